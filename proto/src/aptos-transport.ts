@@ -2,7 +2,12 @@
  * The Aptos SDK's HTTP client. A node is untrusted, so requests have a deadline and a size limit,
  * and do not follow redirects. It uses node:http, which takes far less CPU time than fetch.
  */
-import { request as httpRequest, validateHeaderValue, type IncomingMessage } from 'node:http';
+import {
+  request as httpRequest,
+  validateHeaderValue,
+  type ClientRequest as HttpRequest,
+  type IncomingMessage,
+} from 'node:http';
 import { Agent, request as httpsRequest } from 'node:https';
 
 /** The fields of the SDK's request that are sent. */
@@ -12,6 +17,10 @@ interface ClientRequest {
   readonly params?: unknown;
   readonly headers?: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly body?: unknown;
+}
+interface Answer {
+  readonly response: IncomingMessage;
+  readonly text: string;
 }
 
 const MAX_ANSWER_BYTES = 8 * 1024 * 1024;
@@ -32,8 +41,12 @@ const urlOf = (url: string, params: unknown): URL => {
 const headersOf = (request: ClientRequest): Record<string, string> => {
   try {
     const headers: Record<string, string> = {};
-    for (const [name, value] of Object.entries(request.headers ?? {}))
-      if (value !== undefined) validateHeaderValue(name, (headers[name] = String(value).trim()));
+    for (const [name, value] of Object.entries(request.headers ?? {})) {
+      if (value === undefined) continue;
+      const text = String(value).trim();
+      validateHeaderValue(name, text);
+      headers[name] = text;
+    }
     return headers;
   } catch {
     // The original error quotes the header's value, which must not reach a log.
@@ -41,17 +54,34 @@ const headersOf = (request: ClientRequest): Record<string, string> => {
   }
 };
 
-const bodyOf = (body: unknown): string | Uint8Array | undefined =>
-  body === undefined || body === null ? undefined : body instanceof Uint8Array ? body : JSON.stringify(body);
+const bodyOf = (body: unknown): string | Uint8Array | undefined => {
+  if (body === undefined || body === null) return undefined;
+  return body instanceof Uint8Array ? body : JSON.stringify(body);
+};
 
 const REDIRECTS: ReadonlySet<number | undefined> = new Set([301, 302, 303, 307, 308]);
 
-const exchange = (request: ClientRequest, timeoutMs: number, proxy: string | undefined) =>
-  new Promise<{ readonly response: IncomingMessage; readonly text: string }>((resolve, reject) => {
-    const url = urlOf(request.url, request.params);
-    const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
-    const agent = proxy === undefined ? undefined : new Agent({ proxyEnv: { HTTPS_PROXY: proxy } });
-    const sent = send(url, { method: request.method, headers: headersOf(request), agent });
+const startRequest = (request: ClientRequest, proxy: string | undefined): HttpRequest => {
+  const url = urlOf(request.url, request.params);
+  const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
+  const agent = proxy === undefined ? undefined : new Agent({ proxyEnv: { HTTPS_PROXY: proxy } });
+  return send(url, { method: request.method, headers: headersOf(request), agent });
+};
+
+const readBody = (response: IncomingMessage, fail: (reason: string) => void, done: (text: string) => void): void => {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  response.on('data', (chunk: Buffer) => {
+    size += chunk.length;
+    if (size > MAX_ANSWER_BYTES) fail('the answer is too long');
+    else chunks.push(chunk);
+  });
+  response.on('end', () => done(Buffer.concat(chunks).toString('utf8')));
+};
+
+const exchange = (request: ClientRequest, timeoutMs: number, proxy: string | undefined): Promise<Answer> =>
+  new Promise((resolve, reject) => {
+    const sent = startRequest(request, proxy);
     const fail = (reason: string, cause?: unknown): void => {
       clearTimeout(deadline);
       reject(new TransportError(reason, { cause }));
@@ -64,16 +94,9 @@ const exchange = (request: ClientRequest, timeoutMs: number, proxy: string | und
     sent.on('error', broken).on('response', (response) => {
       response.on('error', broken);
       if (REDIRECTS.has(response.statusCode)) return fail('the answer is a redirect');
-      const chunks: Buffer[] = [];
-      let size = 0;
-      response.on('data', (chunk: Buffer) => {
-        size += chunk.length;
-        if (size > MAX_ANSWER_BYTES) fail('the answer is too long');
-        else chunks.push(chunk);
-      });
-      response.on('end', () => {
+      readBody(response, fail, (text) => {
         clearTimeout(deadline);
-        resolve({ response, text: Buffer.concat(chunks).toString('utf8') });
+        resolve({ response, text });
       });
     });
     sent.end(bodyOf(request.body));

@@ -4,6 +4,9 @@
  * at which a recovery begins (N9). A command is sent to one master after another until one decides
  * it or two refuse it. An uncertified reply such as "decided" is only a hint, so callers read the
  * certified record before they act.
+ *
+ * A leaf is one record of the masters' state, with its proof. A task over many Vaults is wide: its
+ * leaf is only a head, and a reader fetches the pieces that it needs.
  */
 import { status } from '@grpc/grpc-js';
 import { leafFault, type LeafPiece, type CertifiedLeaf, type Committee } from '@scs/protocol/core';
@@ -115,8 +118,11 @@ const ATTEMPT_MS = 10_000;
 const STATUS_MS = 2_000;
 const MAX_BACKOFF_MS = 5_000;
 const DEFAULT_TIMEOUT_MS = 30_000;
+const DEFAULT_ROTATE_MS = 30_000;
 const MIN_AGREEING = 2;
+/** A refusal comes from a master that may lie, so its code and its message are limited. */
 const CODE = /^[A-Z][A-Za-z]{2,60}$/;
+const MAX_MESSAGE_LENGTH = 1000;
 /** These codes mean that a retry may succeed. */
 const TRANSIENT = new Set(['Unavailable', 'NoLeader', 'Busy', 'TimedOut']);
 /** Limits the remembered heights, one per key. The oldest are evicted first. */
@@ -154,14 +160,30 @@ const statementKey = (command: Command): string => {
 /** Keys a leaf by generation too, because a recovered generation reuses the lost heights. */
 const streamKey = ({ key, certificate }: CertifiedLeaf): string => `${certificate.head.generation}/${key}`;
 
-/** One master's reply. It is final if `done`, and otherwise counts once two masters give one. */
-type Attempt<T> = { readonly done: true; readonly value: T } | { readonly done: false; readonly agree: T };
+const isSeen = (leaf: CertifiedLeaf, seenHeights: ReadonlyMap<string, bigint>): boolean =>
+  leaf.certificate.head.height <= (seenHeights.get(streamKey(leaf)) ?? -1n);
+
+interface Question {
+  /** Describes the question in an error. */
+  readonly what: string;
+  /** If the answer has no certificate, a repeat with this key begins at another master. */
+  readonly repeatKey?: string;
+}
+
+/** One master's reply. Unless it is final, it counts only once two masters have given one. */
+interface Reply<T> {
+  readonly isFinal: boolean;
+  readonly value: T;
+}
+const final = <T>(value: T): Reply<T> => ({ isFinal: true, value });
+const needsSecond = <T>(value: T): Reply<T> => ({ isFinal: false, value });
 
 class GrpcMasters implements MastersPort {
   readonly #clients: Client[];
   readonly #options: MastersOptions;
   #genesis: Genesis;
   #committee: Committee;
+  /** The height at which each key was last read. No later read may be lower. */
   readonly #floors = new BoundedMap<string, bigint>(MAX_FLOORS);
   /** Remembers who last gave an uncertified answer, so that a repeat asks another master first. */
   readonly #lastAnswerers = new BoundedMap<string, number>(MAX_FLOORS);
@@ -181,22 +203,26 @@ class GrpcMasters implements MastersPort {
 
   submit(command: Command, callOptions: MastersCallOptions = {}): Promise<SubmitResult> {
     const bytes = encodeCommand(command);
-    const ask = { what: `submit ${command.type}`, about: statementKey(command) };
-    return this.#ask<SubmitResult>(ask, callOptions, async (client, call) => {
+    const question = { what: `submit ${command.type}`, repeatKey: statementKey(command) };
+    return this.#ask<SubmitResult>(question, callOptions, async (client, call) => {
       const { height, code, message } = await client.submit({ command: bytes }, call);
-      if (code === '') return { done: true, value: { ok: true, height } };
+      if (code === '') return final<SubmitResult>({ ok: true, height });
       if (TRANSIENT.has(code)) throw new LeafInvalid(code);
-      const refusal = { ok: false, code: CODE.test(code) ? code : 'Refused', message: message.slice(0, 1000) } as const;
-      return code === 'AlreadyDecided' ? { done: true, value: refusal } : { done: false, agree: refusal };
+      const refusal: SubmitResult = {
+        ok: false,
+        code: CODE.test(code) ? code : 'Refused',
+        message: message.slice(0, MAX_MESSAGE_LENGTH),
+      };
+      return code === 'AlreadyDecided' ? final(refusal) : needsSecond(refusal);
     });
   }
 
   getLeaf(key: string, callOptions: MastersCallOptions & ReadingOptions = {}): Promise<CertifiedLeaf | undefined> {
     return this.#ask<CertifiedLeaf | undefined>({ what: `leaf ${key}` }, callOptions, async (client, call) => {
       try {
-        return { done: true, value: await this.#read(client, key, callOptions, call) };
+        return final(await this.#read(client, key, callOptions, call));
       } catch (error) {
-        if (isNotFound(error)) return { done: false, agree: undefined };
+        if (isNotFound(error)) return needsSecond(undefined);
         throw error;
       }
     });
@@ -207,52 +233,48 @@ class GrpcMasters implements MastersPort {
     return this.#ask<string>({ what: `put blob ${name}` }, callOptions, async (client, call) => {
       const { digest } = await client.putBlob({ task, name, blob }, call);
       if (digest !== expected) throw new LeafInvalid('BlobDigestMismatch');
-      return { done: false, agree: digest };
+      return needsSecond(digest);
     });
   }
 
   getBlob(task: string, name: string, callOptions: MastersCallOptions = {}): Promise<Uint8Array | undefined> {
-    return this.#ask<Uint8Array | undefined>(
-      { what: `blob ${name}`, about: `${task}/${name}` },
-      callOptions,
-      async (client, call) => {
-        try {
-          const { blob } = await client.getBlob({ task, name }, call);
-          if (name.startsWith('result/') && name !== `result/${blobDigest(blob)}`)
-            throw new LeafInvalid('BlobDigestMismatch');
-          return { done: true, value: blob };
-        } catch (error) {
-          if (isNotFound(error)) return { done: false, agree: undefined };
-          throw error;
-        }
-      },
-    );
+    const question = { what: `blob ${name}`, repeatKey: `${task}/${name}` };
+    return this.#ask<Uint8Array | undefined>(question, callOptions, async (client, call) => {
+      try {
+        const { blob } = await client.getBlob({ task, name }, call);
+        if (name.startsWith('result/') && name !== `result/${blobDigest(blob)}`)
+          throw new LeafInvalid('BlobDigestMismatch');
+        return final(blob);
+      } catch (error) {
+        if (isNotFound(error)) return needsSecond(undefined);
+        throw error;
+      }
+    });
   }
 
   async *watchTasks(options: WatchOptions): AsyncGenerator<CertifiedLeaf, void> {
     const { uid = '', signal, reading = this.#options.reading } = options;
     const request = { uid, vaults: [...(reading?.vaults ?? [])] };
-    const seen = new BoundedMap<string, bigint>(MAX_FLOORS);
+    const seenHeights = new BoundedMap<string, bigint>(MAX_FLOORS);
     let failures = 0;
     for (let master = this.#preferred; !signal.aborted; master = (master + 1) % this.#clients.length) {
-      const rotate = AbortSignal.timeout(this.#options.rotateMs ?? 30_000);
+      const rotate = AbortSignal.timeout(this.#options.rotateMs ?? DEFAULT_ROTATE_MS);
       const attempt = AbortSignal.any([signal, rotate]);
       try {
         const client = this.#clients[master]!;
         for await (const wire of client.watchTasks(request, { signal: attempt })) {
-          const head = await this.#verified(client, wire);
-          if (!head.key.startsWith('task/')) throw new LeafInvalid('WrongKey');
-          const isWide = isWideLeaf(head);
-          // Reading the pieces gives a later head, which may overtake those in the stream.
-          if (isWide && head.certificate.head.height <= (seen.get(streamKey(head)) ?? -1n)) continue;
-          if (!isWide) this.#checkHeight(head);
-          const leaf = isWide
-            ? await this.#read(client, head.key, options, { timeoutMs: ATTEMPT_MS, signal: attempt })
-            : head;
+          let leaf = await this.#verified(client, wire);
+          if (!leaf.key.startsWith('task/')) throw new LeafInvalid('WrongKey');
+          if (isWideLeaf(leaf)) {
+            // Reading the pieces gives a later head, which may overtake those in the stream.
+            if (isSeen(leaf, seenHeights)) continue;
+            leaf = await this.#read(client, leaf.key, options, { timeoutMs: ATTEMPT_MS, signal: attempt });
+          } else {
+            this.#checkHeight(leaf);
+          }
           failures = 0;
-          const height = leaf.certificate.head.height;
-          if (height <= (seen.get(streamKey(leaf)) ?? -1n)) continue;
-          seen.set(streamKey(leaf), height);
+          if (isSeen(leaf, seenHeights)) continue;
+          seenHeights.set(streamKey(leaf), leaf.certificate.head.height);
           yield leaf;
         }
       } catch (error) {
@@ -281,36 +303,41 @@ class GrpcMasters implements MastersPort {
     for (const client of this.#clients) client.close();
   }
 
-  /** Asks the masters in turn until one is done, two agree or time runs out. */
-  async #ask<T>(
-    { what, about }: { readonly what: string; readonly about?: string },
-    { timeoutMs = DEFAULT_TIMEOUT_MS, signal }: MastersCallOptions,
-    attempt: (client: Client, call: { timeoutMs: number; signal?: AbortSignal }) => Promise<Attempt<T>>,
-  ): Promise<T> {
-    const end = Date.now() + timeoutMs;
-    const agreed = new Map<number, T>();
-    const before = about === undefined ? undefined : this.#lastAnswerers.get(about);
-    if (Date.now() - this.#preferredSince >= (this.#options.rotateMs ?? 30_000)) {
+  /** Chooses the master to ask first, and rotates the preferred one when that is due. */
+  #firstToAsk(repeatKey: string | undefined): number {
+    if (Date.now() - this.#preferredSince >= (this.#options.rotateMs ?? DEFAULT_ROTATE_MS)) {
       this.#preferred = (this.#preferred + 1) % this.#clients.length;
       this.#preferredSince = Date.now();
     }
-    const first = before === undefined ? this.#preferred : before + 1;
+    const lastAnswerer = repeatKey === undefined ? undefined : this.#lastAnswerers.get(repeatKey);
+    return lastAnswerer === undefined ? this.#preferred : lastAnswerer + 1;
+  }
+
+  /** Asks the masters in turn until one reply is final, two agree or time runs out. */
+  async #ask<T>(
+    { what, repeatKey }: Question,
+    { timeoutMs = DEFAULT_TIMEOUT_MS, signal }: MastersCallOptions,
+    attempt: (client: Client, call: CallOptions) => Promise<Reply<T>>,
+  ): Promise<T> {
+    const end = Date.now() + timeoutMs;
+    const first = this.#firstToAsk(repeatKey);
+    const agreeing = new Set<number>();
     let failure: unknown;
     // oxlint-disable-next-line no-unmodified-loop-condition -- aborted from outside
     for (let tries = 0; Date.now() < end && !signal?.aborted; tries++) {
       const master = (first + tries) % this.#clients.length;
-      if (tries > 0 && tries % this.#clients.length === 0)
-        await this.#pause(tries / this.#clients.length - 1, signal, end - Date.now());
+      const beginsAnotherRound = tries > 0 && tries % this.#clients.length === 0;
+      if (beginsAnotherRound) await this.#pause(tries / this.#clients.length - 1, signal, end - Date.now());
       const call = { timeoutMs: Math.max(1, Math.min(ATTEMPT_MS, end - Date.now())), ...(signal && { signal }) };
       try {
-        const outcome = await attempt(this.#clients[master]!, call);
-        if (outcome.done) {
+        const { isFinal, value } = await attempt(this.#clients[master]!, call);
+        if (isFinal) {
           this.#preferred = master;
-          if (about !== undefined) this.#lastAnswerers.set(about, master);
-          return outcome.value;
+          if (repeatKey !== undefined) this.#lastAnswerers.set(repeatKey, master);
+          return value;
         }
-        agreed.set(master, outcome.agree);
-        if (agreed.size >= Math.min(MIN_AGREEING, this.#clients.length)) return outcome.agree;
+        agreeing.add(master);
+        if (agreeing.size >= Math.min(MIN_AGREEING, this.#clients.length)) return value;
       } catch (error) {
         failure = error;
         this.#options.onFault?.(master, codeOf(error));
@@ -385,9 +412,14 @@ class GrpcMasters implements MastersPort {
     if (!pieces) throw new LeafInvalid('PiecesUnproven');
     this.#checkHeight(leaf);
     if (!isWide) return leaf;
-    const lists = [...pieces.filter(isList), ...this.#lists].map((list) => [listDigest(list), list] as const);
-    this.#lists = [...new Map(lists).values()].slice(0, MAX_LISTS);
+    this.#rememberLists(pieces);
     return { ...leaf, pieces };
+  }
+
+  #rememberLists(pieces: readonly LeafPiece[]): void {
+    const latestFirst = [...pieces.filter(isList), ...this.#lists];
+    const byDigest = new Map(latestFirst.map((list) => [listDigest(list), list]));
+    this.#lists = [...byDigest.values()].slice(0, MAX_LISTS);
   }
 
   async #pause(failures: number, signal?: AbortSignal, atMostMs = MAX_BACKOFF_MS): Promise<void> {

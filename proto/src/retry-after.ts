@@ -20,49 +20,67 @@ export interface RateLimitOptions {
   readonly clock?: Clock;
 }
 
+const TOO_MANY_REQUESTS = 429;
+const SERVICE_UNAVAILABLE = 503;
 const MIN_PAUSE_MS = 1_000;
 const MAX_GUESSED_PAUSE_MS = 30_000;
 /** Aptos Labs uses five-minute windows. A wrong header must not silence a master for longer. */
 const MAX_PAUSE_MS = 300_000;
 
-/** Returns NaN if the answer has no Retry-After. */
-const retryAfterMsOf = ({ headers }: Answer, now: number): number => {
-  const value =
-    typeof headers === 'object' && headers !== null && 'retry-after' in headers ? String(headers['retry-after']) : '';
-  return /^\d+$/.test(value) ? Number(value) * 1_000 : Date.parse(value) - now;
+/** Reads Retry-After, which is a number of seconds or a date. Undefined without either. */
+const retryAfterMsOf = ({ headers }: Answer, now: number): number | undefined => {
+  if (typeof headers !== 'object' || headers === null || !('retry-after' in headers)) return undefined;
+  const value = String(headers['retry-after']);
+  if (/^\d+$/.test(value)) return Number(value) * 1_000;
+  const date = Date.parse(value);
+  return Number.isNaN(date) ? undefined : date - now;
 };
+
+const clampPause = (pauseMs: number, maxMs: number): number => Math.min(maxMs, Math.max(MIN_PAUSE_MS, pauseMs));
+
+/** The pause that one node's answers have asked for. */
+class Pause {
+  /** The monotonic time before which no request may be sent. */
+  until = -Infinity;
+  /** The pause after the next refusal that names no time. */
+  #guessMs = 0;
+
+  /** Extends the pause if the answer is a refusal, and says whether it is. */
+  record(answer: Answer, clock: Clock): boolean {
+    const askedMs = retryAfterMsOf(answer, clock.now());
+    const now = monotonic(clock);
+    const isRefusal =
+      answer.status === TOO_MANY_REQUESTS || (answer.status === SERVICE_UNAVAILABLE && askedMs !== undefined);
+    if (!isRefusal) {
+      this.#guessMs = 0;
+      return false;
+    }
+    const pauseMs = askedMs === undefined ? this.#guessMs : clampPause(askedMs, MAX_PAUSE_MS);
+    // Concurrent refusals count as one.
+    if (this.until <= now) this.#guessMs = clampPause(2 * this.#guessMs, MAX_GUESSED_PAUSE_MS);
+    this.until = Math.max(this.until, now + pauseMs);
+    return true;
+  }
+}
 
 /** Returns a wrapper for all requests to one node. It throws RateLimited or the request's error. */
 export const honorRetryAfter = ({ patienceMs = 0, onWait, signal, clock = realClock }: RateLimitOptions = {}) => {
-  let quietUntil = -Infinity;
-  let guessMs = 0;
-  const isRefusal = (answer: Answer): boolean => {
-    const asked = retryAfterMsOf(answer, clock.now());
-    const now = monotonic(clock);
-    if (answer.status !== 429 && (answer.status !== 503 || Number.isNaN(asked))) {
-      guessMs = 0;
-      return false;
-    }
-    const pause = Number.isNaN(asked) ? guessMs : Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, asked));
-    // Concurrent refusals count as one.
-    if (quietUntil <= now) guessMs = Math.min(MAX_GUESSED_PAUSE_MS, Math.max(MIN_PAUSE_MS, 2 * guessMs));
-    quietUntil = Math.max(quietUntil, now + pause);
-    return true;
-  };
+  const pause = new Pause();
   return async <T extends Answer>(request: () => Promise<T>): Promise<T> => {
     const deadline = monotonic(clock) + patienceMs;
     for (;;) {
-      const left = quietUntil - monotonic(clock);
-      if (left > 0) {
-        const seconds = Math.ceil(left / 1_000);
-        if (quietUntil > deadline)
+      const leftMs = pause.until - monotonic(clock);
+      if (leftMs > 0) {
+        const seconds = Math.ceil(leftMs / 1_000);
+        if (pause.until > deadline)
           throw new RateLimited(`the node limits how often it is asked, and wants a pause of ${seconds} s`);
         onWait?.(seconds);
-        await clock.sleep(left, signal);
+        await clock.sleep(leftMs, signal);
         signal?.throwIfAborted();
       }
       const answer = await request();
-      if (!isRefusal(answer) || patienceMs === 0) return answer;
+      const isRefusal = pause.record(answer, clock);
+      if (!isRefusal || patienceMs === 0) return answer;
     }
   };
 };

@@ -2,10 +2,16 @@
  * Writes subject IDs as a Parquet file with the one BIGINT column `subject`, which is how an
  * executor takes them. The sidecar has no database, and one uncompressed page needs none. The field
  * numbers are those of parquet.thrift, in Thrift's compact protocol.
+ *
+ *   "PAR1" | page header | values | footer | the footer's length | "PAR1"
  */
 import { utf8 } from '@scs/protocol/core';
 
-type Field = readonly [number: number, type: number, bytes: readonly number[]];
+/** A value in Thrift's compact protocol. */
+interface Encoded {
+  readonly type: number;
+  readonly bytes: readonly number[];
+}
 /** Thrift's compact type IDs. */
 const I32 = 5;
 const I64 = 6;
@@ -20,66 +26,109 @@ const PLAIN = 0;
 const RLE = 3;
 const UNCOMPRESSED = 0;
 const MAGIC = utf8('PAR1');
+const VALUE_BYTES = 8;
+const FOOTER_LENGTH_BYTES = 4;
 
+/** Seven bits in each byte, the lowest first. The eighth bit says that another byte follows. */
 const varint = (value: number): number[] =>
   value < 128 ? [value] : [(value % 128) + 128, ...varint(Math.floor(value / 128))];
 /** Signed numbers are zigzag-encoded, and none here is negative. */
 const zigzag = (value: number): number[] => varint(2 * value);
-const text = (value: string): number[] => [...varint(value.length), ...utf8(value)];
-const list = (type: number, ...items: readonly number[][]): number[] => [items.length * 16 + type, ...items.flat()];
-/** Each field begins with a byte: the step from the last field's number, and the type. */
-const struct = (...fields: readonly Field[]): number[] => [
-  ...fields.flatMap(([number, type, bytes], i) => [(number - (fields[i - 1]?.[0] ?? 0)) * 16 + type, ...bytes]),
-  0,
-];
+const nibbles = (high: number, low: number): number => high * 16 + low;
 
-/** PageHeader: type, plain and stored bytes, and the values' count and encodings. */
-const pageHeader = (count: number): number[] =>
-  struct(
-    [1, I32, zigzag(DATA_PAGE)],
-    [2, I32, zigzag(8 * count)],
-    [3, I32, zigzag(8 * count)],
-    [5, STRUCT, struct([1, I32, zigzag(count)], [2, I32, zigzag(PLAIN)], [3, I32, zigzag(RLE)], [4, I32, zigzag(RLE)])],
-  );
+const i32 = (value: number): Encoded => ({ type: I32, bytes: zigzag(value) });
+const i64 = (value: number): Encoded => ({ type: I64, bytes: zigzag(value) });
+const text = (value: string): Encoded => ({ type: BINARY, bytes: [...varint(value.length), ...utf8(value)] });
+const list = (itemType: number, ...items: readonly Encoded[]): Encoded => ({
+  type: LIST,
+  bytes: [nibbles(items.length, itemType), ...items.flatMap(({ bytes }) => bytes)],
+});
 
-const footer = (count: number, pageBytes: number): number[] => {
-  // ColumnMetaData: type, encodings, path, codec, values, plain and stored bytes, page offset.
-  const column = struct(
-    [1, I32, zigzag(INT64)],
-    [2, LIST, list(I32, zigzag(PLAIN))],
-    [3, LIST, list(BINARY, text('subject'))],
-    [4, I32, zigzag(UNCOMPRESSED)],
-    [5, I64, zigzag(count)],
-    [6, I64, zigzag(pageBytes)],
-    [7, I64, zigzag(pageBytes)],
-    [9, I64, zigzag(MAGIC.length)],
-  );
-  const rowGroup = struct(
-    [1, LIST, list(STRUCT, struct([2, I64, zigzag(0)], [3, STRUCT, column]))],
-    [2, I64, zigzag(pageBytes)],
-    [3, I64, zigzag(count)],
-  );
-  const schema = list(
-    STRUCT,
-    struct([4, BINARY, text('schema')], [5, I32, zigzag(1)]),
-    struct([1, I32, zigzag(INT64)], [3, I32, zigzag(REQUIRED)], [4, BINARY, text('subject')]),
-  );
-  const rowGroups = count === 0 ? list(STRUCT) : list(STRUCT, rowGroup);
-  // FileMetaData: version, schema, rows, row groups.
-  return struct([1, I32, zigzag(1)], [2, LIST, schema], [3, I64, zigzag(count)], [4, LIST, rowGroups]);
+/**
+ * Takes the fields by their numbers. Each begins with a byte: the step from the last field's
+ * number, and the type. A zero ends the struct.
+ */
+const struct = (fields: Readonly<Record<number, Encoded>>): Encoded => {
+  const bytes: number[] = [];
+  let lastNumber = 0;
+  for (const [number, field] of Object.entries(fields)) {
+    bytes.push(nibbles(Number(number) - lastNumber, field.type), ...field.bytes);
+    lastNumber = Number(number);
+  }
+  return { type: STRUCT, bytes: [...bytes, 0] };
+};
+
+const pageHeader = (count: number): Encoded => {
+  const dataPageHeader = struct({
+    1: i32(count), // num_values
+    2: i32(PLAIN), // encoding
+    3: i32(RLE), // definition_level_encoding
+    4: i32(RLE), // repetition_level_encoding
+  });
+  return struct({
+    1: i32(DATA_PAGE), // type
+    2: i32(VALUE_BYTES * count), // uncompressed_page_size
+    3: i32(VALUE_BYTES * count), // compressed_page_size
+    5: dataPageHeader,
+  });
+};
+
+const rowGroup = (count: number, pageBytes: number): Encoded => {
+  const columnMetaData = struct({
+    1: i32(INT64), // type
+    2: list(I32, i32(PLAIN)), // encodings
+    3: list(BINARY, text('subject')), // path_in_schema
+    4: i32(UNCOMPRESSED), // codec
+    5: i64(count), // num_values
+    6: i64(pageBytes), // total_uncompressed_size
+    7: i64(pageBytes), // total_compressed_size
+    9: i64(MAGIC.length), // data_page_offset
+  });
+  const columnChunk = struct({
+    2: i64(0), // file_offset
+    3: columnMetaData,
+  });
+  return struct({
+    1: list(STRUCT, columnChunk), // columns
+    2: i64(pageBytes), // total_byte_size
+    3: i64(count), // num_rows
+  });
+};
+
+const fileMetaData = (count: number, pageBytes: number): Encoded => {
+  const root = struct({
+    4: text('schema'), // name
+    5: i32(1), // num_children
+  });
+  const column = struct({
+    1: i32(INT64), // type
+    3: i32(REQUIRED), // repetition_type
+    4: text('subject'), // name
+  });
+  const rowGroups = count === 0 ? list(STRUCT) : list(STRUCT, rowGroup(count, pageBytes));
+  return struct({
+    1: i32(1), // version
+    2: list(STRUCT, root, column), // schema
+    3: i64(count), // num_rows
+    4: rowGroups,
+  });
 };
 
 export const subjectsParquet = (ids: Uint32Array): Uint8Array => {
-  const valueBytes = 8 * ids.length;
-  const header = Uint8Array.from(pageHeader(ids.length));
-  const metadata = Uint8Array.from(footer(ids.length, header.length + valueBytes));
+  const valuesLength = VALUE_BYTES * ids.length;
+  const header = pageHeader(ids.length).bytes;
+  const footer = fileMetaData(ids.length, header.length + valuesLength).bytes;
   const valuesAt = MAGIC.length + header.length;
-  const file = Buffer.alloc(valuesAt + valueBytes + metadata.length + 4 + MAGIC.length);
+  const footerAt = valuesAt + valuesLength;
+  const footerEnd = footerAt + footer.length;
+
+  const file = Buffer.alloc(footerEnd + FOOTER_LENGTH_BYTES + MAGIC.length);
   file.set([...MAGIC, ...header]);
-  file.set(metadata, valuesAt + valueBytes);
-  file.writeUInt32LE(metadata.length, valuesAt + valueBytes + metadata.length);
+  file.set(footer, footerAt);
+  file.writeUInt32LE(footer.length, footerEnd);
   file.set(MAGIC, file.length - MAGIC.length);
-  const values = new DataView(file.buffer, file.byteOffset + valuesAt, valueBytes);
-  for (let i = 0; i < ids.length; i++) values.setUint32(8 * i, ids[i]!, true);
+  // The values are little-endian, and their upper four bytes stay zero.
+  const values = new DataView(file.buffer, file.byteOffset + valuesAt, valuesLength);
+  for (let i = 0; i < ids.length; i++) values.setUint32(VALUE_BYTES * i, ids[i]!, true);
   return file;
 };

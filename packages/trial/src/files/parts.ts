@@ -21,6 +21,19 @@ export interface OpenPart extends OpenTable {
 }
 type Column = FileTable['columns'][number];
 
+/** A column of the whole table, with its counterpart in each part that has one. */
+interface MatchedColumn {
+  readonly united: Column;
+  readonly byPart: ReadonlyMap<OpenPart, Column>;
+}
+/** A part's rows in a Parquet file that has the columns of the whole table. */
+interface PartCopy {
+  readonly part: OpenPart;
+  readonly pathSql: string;
+  readonly rowsBefore: number;
+  readonly rows: number;
+}
+
 const contentDigest = async ({ path, name }: OpenPart): Promise<string> => {
   const digest = createHash('sha256').update(JSON.stringify(partitionsOf(name)));
   for await (const chunk of createReadStream(path)) digest.update(chunk as Buffer);
@@ -28,7 +41,7 @@ const contentDigest = async ({ path, name }: OpenPart): Promise<string> => {
 };
 
 /** Drops the parts that repeat an earlier one, since a Vault imports the same bytes only once. */
-const withoutCopies = async (parts: readonly OpenPart[]) => {
+const withoutDuplicates = async (parts: readonly OpenPart[]): Promise<{ parts: OpenPart[]; notes: ImportNote[] }> => {
   const originals = new Map<string, OpenPart>();
   const notes: ImportNote[] = [];
   for (const part of parts) {
@@ -42,26 +55,38 @@ const withoutCopies = async (parts: readonly OpenPart[]) => {
 };
 
 /**
- * Returns a matrix by column, then by part. Headings that differ only in spelling are one column.
+ * Gives each of a part's columns the key by which it is matched. Headings that differ only in
+ * spelling get the same key, unless one part has several of them.
  */
-const matchedColumns = (parts: readonly OpenPart[]): (Column | undefined)[][] => {
-  const keyed = parts.map(({ table }) => {
-    const alike = Map.groupBy(table.columns, ({ name }) => signedNameOf(name));
-    return new Map(
-      [...alike].flatMap(([key, namesakes]) =>
-        namesakes.map((column, i) => [namesakes[1] ? `${column.name}/${i}` : key, column]),
-      ),
-    );
-  });
-  return [...new Set(keyed.flatMap((own) => [...own.keys()]))].map((key) => keyed.map((own) => own.get(key)));
+const columnsByKey = ({ table }: OpenPart): Map<string, Column> => {
+  const columns = new Map<string, Column>();
+  for (const [key, namesakes] of Map.groupBy(table.columns, ({ name }) => signedNameOf(name))) {
+    const isAmbiguous = namesakes.length > 1;
+    for (const [i, column] of namesakes.entries()) columns.set(isAmbiguous ? `${column.name}/${i}` : key, column);
+  }
+  return columns;
 };
 
-/** Parts that disagree about a column's type give it as text. */
-const unitedColumn = (inParts: readonly (Column | undefined)[], place: number): Column => {
-  const present = inParts.filter((column) => column !== undefined);
-  const first = present.find(problemOf) ?? present[0]!;
-  const isMixed = !problemOf(first) && present.some(({ type }) => type !== first.type);
-  return { ...(isMixed ? { name: first.name, type: 'VARCHAR' } : first), sql: `c${place}` };
+/** A column is unreadable if it is so in one part, and text if the parts disagree on its type. */
+const unitedColumn = (inParts: readonly Column[], place: number): Column => {
+  const sql = `c${place}`;
+  const unreadable = inParts.find(problemOf);
+  if (unreadable) return { ...unreadable, sql };
+  const first = inParts[0]!;
+  const isMixed = inParts.some(({ type }) => type !== first.type);
+  return isMixed ? { name: first.name, type: 'VARCHAR', sql } : { ...first, sql };
+};
+
+const matchColumns = (parts: readonly OpenPart[]): MatchedColumn[] => {
+  const matches = new Map<string, Map<OpenPart, Column>>();
+  for (const part of parts) {
+    for (const [key, column] of columnsByKey(part)) {
+      const byPart = matches.get(key) ?? new Map<OpenPart, Column>();
+      byPart.set(part, column);
+      matches.set(key, byPart);
+    }
+  }
+  return [...matches.values()].map((byPart, place) => ({ united: unitedColumn([...byPart.values()], place), byPart }));
 };
 
 const cellSql = (inPart: Column | undefined, united: Column): string => {
@@ -70,49 +95,59 @@ const cellSql = (inPart: Column | undefined, united: Column): string => {
   return inPart.type === united.type ? inPart.sql : asText(inPart.sql, inPart.type);
 };
 
-/**
- * Returns one table with the rows of all parts. The parts are copied one by one, so that their
- * number costs no memory. Throws ScsError.
- */
+/** Copies the parts one by one, so that their number costs no memory. */
+const copyParts = async (
+  scratch: Scratch,
+  parts: readonly OpenPart[],
+  columns: readonly MatchedColumn[],
+): Promise<PartCopy[]> => {
+  const targets = parts.map((part) => ({ part, pathSql: quoteLiteral(scratch.newPath('parquet')) }));
+  const copies: PartCopy[] = [];
+  let rowsBefore = 0;
+  for (const { part, pathSql } of targets) {
+    const cells = columns.map(({ united, byPart }) => `${cellSql(byPart.get(part), united)} AS ${united.sql}`);
+    const copySql = `COPY (SELECT ${cells.join()} FROM ${part.table.source}) TO ${pathSql}`;
+    const [outcome] = await withFormatErrors(part.table, () => scratch.sql.rows(copySql)).catch(inFile(part.path));
+    const rows = Number(outcome?.['Count']);
+    copies.push({ part, pathSql, rowsBefore, rows });
+    rowsBefore += rows;
+  }
+  return copies;
+};
+
+const absenceNotes = ({ united: { name }, byPart }: MatchedColumn, copies: readonly PartCopy[]): ImportNote[] => {
+  const lacking = copies.filter(({ part, rows }) => !byPart.has(part) && rows !== 0);
+  if (lacking.length === 0) return [];
+  const partNames = formatColumnNames(lacking.map(({ part }) => part.name));
+  return [importNote('column-absent', { column: name })`column ${name} is not in ${partNames}, and is NULL there`];
+};
+
+/** Translates an error's row number in the whole table into its part, and the row there. */
+const locateInPart = async (error: unknown, copies: readonly PartCopy[]): Promise<unknown> => {
+  if (!(error instanceof RowError)) return error;
+  const { code, fault } = error;
+  const copy = copies.find(({ rowsBefore, rows }) => rowsBefore < fault.row && fault.row <= rowsBefore + rows);
+  if (!copy) return error;
+  return copy.part.located(new RowError(code, { ...fault, part: copy.part.name, row: fault.row - copy.rowsBefore }));
+};
+
+/** Returns one table with the rows of all parts, and closes the parts. Throws ScsError. */
 export const unitedParts = async (scratch: Scratch, given: readonly OpenPart[]): Promise<OpenTable> => {
-  const { parts, notes } = await withoutCopies(given);
-  const matched = matchedColumns(parts);
-  const columns = matched.map(unitedColumn);
-  const copies = parts.map(() => quoteLiteral(scratch.newPath('parquet')));
-  // `starts[i]` is the number of rows before part i.
-  const starts = [0];
-  for (const [i, { table, path }] of parts.entries()) {
-    const cells = columns.map((column, place) => `${cellSql(matched[place]![i], column)} AS ${column.sql}`);
-    const copy = `COPY (SELECT ${cells.join()} FROM ${table.source}) TO ${copies[i]}`;
-    const [copied] = await withFormatErrors(table, () => scratch.sql.rows(copy)).catch(inFile(path));
-    starts.push(starts[i]! + Number(copied?.['Count']));
-  }
+  const { parts, notes: duplicateNotes } = await withoutDuplicates(given);
+  const columns = matchColumns(parts);
+  const copies = await copyParts(scratch, parts, columns);
   for (const { close } of given) await close();
-  for (const [place, { name }] of columns.entries()) {
-    const lacking = parts.filter((_, i) => !matched[place]![i] && starts[i] !== starts[i + 1]).map((part) => part.name);
-    if (lacking.length > 0)
-      notes.push(
-        importNote('column-absent', {
-          column: name,
-        })`column ${name} is not in ${formatColumnNames(lacking)}, and is NULL there`,
-      );
-  }
-  // Translates an error's row number in the whole table into its part, and the row there.
-  const located = async (error: unknown): Promise<unknown> => {
-    if (!(error instanceof RowError)) return error;
-    const { code, fault } = error;
-    const i = starts.findLastIndex((start) => start < fault.row);
-    const part = parts[i];
-    if (!part) return error;
-    return part.located(new RowError(code, { ...fault, part: part.name, row: fault.row - starts[i]! }));
-  };
   const table: FileTable = {
     ...parts[0]!.table,
-    source: `read_parquet([${copies.join()}], hive_partitioning = false)`,
+    source: `read_parquet([${copies.map(({ pathSql }) => pathSql).join()}], hive_partitioning = false)`,
     number: 'row_number() OVER ()',
-    rows: BigInt(starts.at(-1)!),
-    columns,
-    notes: [...distinctNotes(parts.flatMap((part) => part.table.notes)), ...notes],
+    rows: BigInt(copies.reduce((sum, { rows }) => sum + rows, 0)),
+    columns: columns.map(({ united }) => united),
+    notes: [
+      ...distinctNotes(parts.flatMap((part) => part.table.notes)),
+      ...duplicateNotes,
+      ...columns.flatMap((column) => absenceNotes(column, copies)),
+    ],
   };
-  return { table, located, close: () => Promise.resolve() };
+  return { table, located: (error) => locateInPart(error, copies), close: () => Promise.resolve() };
 };

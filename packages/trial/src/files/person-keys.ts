@@ -1,4 +1,10 @@
-/** Keeps a database's composite keys of people whole, by a computed column in each table. */
+/**
+ * Keeps a database's composite keys of people whole, by a computed column in each table.
+ *
+ * If `patients` has the key (clinic_id, patient_no), then patient 7 of one clinic is not patient 7
+ * of another. The key's `person` is patient_no, its `scope` is clinic_id, and its home is
+ * `patients`. Every table that refers to patients then reads patient_no as clinic_id/patient_no.
+ */
 import { noteOf, type Note } from '@scs/protocol/core';
 import { personKeyOf, referringKey, sqlNameOf, wholeKeyColumn, type PersonKey } from '@scs/ingest';
 import { namedColumns, thingOf } from '../names/link-names.ts';
@@ -24,40 +30,57 @@ const homeKeyOf = ({ name, database }: KeyedTable, chosen: string | undefined): 
   return isUnique || isReference ? undefined : key;
 };
 
+/** Returns `home`, and the keys that refer to it by declared foreign keys. */
+const declaredUsesOf = (home: PlacedKey, tables: readonly KeyedTable[]): PlacedKey[] => {
+  const foreignKeys = tables.flatMap((table) =>
+    (table.database?.foreignKeys ?? []).map((foreignKey) => ({ table, foreignKey })),
+  );
+  const uses = [home];
+  const isKnown = (table: KeyedTable, column: string): boolean =>
+    uses.some((use) => use.table === table && use.person === column);
+  // The loop also visits the keys that it appends, and so follows chains of foreign keys.
+  for (const use of uses) {
+    for (const { table, foreignKey } of foreignKeys) {
+      if (foreignKey.table !== use.table.name) continue;
+      const key = referringKey(use, foreignKey);
+      if (key && !isKnown(table, key.person)) uses.push({ ...key, table });
+    }
+  }
+  return uses;
+};
+
+/** Finds the heading that seems, by its name alone, to refer to the people of `home`. */
+const referringHeading = (home: PlacedKey, headings: readonly string[]): string | undefined => {
+  const homeStem = thingOf({ name: home.table.name, columns: [] });
+  const columns = namedColumns(headings.map((heading) => ({ name: sqlNameOf(heading), heading })));
+  const references = columns.filter(({ stem, isKeyLike }) => isKeyLike && stem !== '');
+  return references.find(({ heading, stem }) => stem === homeStem || heading === home.person)?.heading;
+};
+
 /**
  * Returns the key `home`, and the columns of other tables that refer to it. Empty if a table names
  * these people without the key's scope, since that table could then join no other.
  */
 const usesOf = (home: PlacedKey, tables: readonly KeyedTable[]): PlacedKey[] => {
-  const uses = [home];
-  const isKnown = (table: KeyedTable, column: string): boolean =>
-    uses.some((use) => use.table === table && use.person === column);
-  // The loop also visits the keys that it appends, and so follows chains of foreign keys.
-  for (const use of uses)
-    for (const table of tables)
-      for (const foreign of table.database?.foreignKeys ?? []) {
-        const key = foreign.table === use.table.name && referringKey(use, foreign);
-        if (key && !isKnown(table, key.person)) uses.push({ ...key, table });
-      }
+  const uses = declaredUsesOf(home, tables);
   // A schema may declare only some of its foreign keys.
-  const thing = thingOf({ name: home.table.name, columns: [] });
-  for (const table of tables.filter((one) => !uses.some((use) => use.table === one))) {
+  const otherTables = tables.filter((table) => !uses.some((use) => use.table === table));
+  for (const table of otherTables) {
     const { headings = [] } = table;
-    const person = namedColumns(headings.map((heading) => ({ name: sqlNameOf(heading), heading }))).find(
-      ({ heading, stem, isKeyLike }) => isKeyLike && stem !== '' && (stem === thing || heading === home.person),
-    );
-    if (!person) continue;
+    const person = referringHeading(home, headings);
+    if (person === undefined) continue;
     if (!home.scope.every((part) => headings.includes(part))) return [];
-    uses.push({ scope: home.scope, person: person.heading, table });
+    uses.push({ scope: home.scope, person, table });
   }
   return uses;
 };
 
 /** Finds the composite keys of people in one site's tables. `subject` is COLUMN or TABLE.COLUMN. */
 export const personKeysIn = (tables: readonly KeyedTable[], subject?: string): PlacedKey[] => {
-  const [column, home] = subject?.split('.').toReversed() ?? [];
+  const [subjectColumn, subjectTable] = subject?.split('.').toReversed() ?? [];
   return tables.flatMap((table) => {
-    const key = homeKeyOf(table, home === undefined || sqlNameOf(home) === table.name ? column : undefined);
+    const subjectApplies = subjectTable === undefined || sqlNameOf(subjectTable) === table.name;
+    const key = homeKeyOf(table, subjectApplies ? subjectColumn : undefined);
     return key ? usesOf({ ...key, table }, tables) : [];
   });
 };

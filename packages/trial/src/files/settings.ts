@@ -1,4 +1,7 @@
-/** Opens files, each with the settings that the user's mappings have for it. */
+/**
+ * Opens files, each with the settings that the user's mappings have for it. A mapping (`--mapping`)
+ * says how to read files: which column names the person, which rows to keep, what to compute.
+ */
 import { basename, join, resolve, sep } from 'node:path';
 import { textsOf } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
@@ -14,7 +17,14 @@ import {
   type FileColumn,
   type MappingPreset,
 } from '@scs/ingest';
-import { firstRows, inputsOfComputed, keptRows, type OpenTable, type SourceFile } from '@scs/ingest/staging';
+import {
+  firstRows,
+  inputsOfComputed,
+  keptRows,
+  type FileTable,
+  type OpenTable,
+  type SourceFile,
+} from '@scs/ingest/staging';
 import type { DatabaseTable } from './declarations.ts';
 import { assertComputes, withOwnComputed } from './computed.ts';
 import type { TablePlace } from './discovery.ts';
@@ -35,6 +45,7 @@ export interface ReadOptions {
   readonly catalogue?: Catalogue | undefined;
 }
 export interface OpenFile extends OpenTable, SourceFile {}
+type TableSource = Pick<TablePlace, 'path' | 'parts' | 'database'>;
 
 /** A table has at most so many columns beside the person's. */
 const MAX_COLUMNS = 500;
@@ -49,8 +60,15 @@ const refuseWide = ({ length }: readonly FileColumn[]): void => {
     );
 };
 
+const isWithin = (path: string, folder: string): boolean =>
+  join(resolve(path), sep).startsWith(join(resolve(folder), sep));
+
 const appliesTo = ({ file }: FileMapping, path: string): boolean =>
-  file === undefined || file === basename(path) || join(resolve(path), sep).startsWith(join(resolve(file), sep));
+  file === undefined || file === basename(path) || isWithin(path, file);
+
+/** The settings of each mapping that applies to the path. */
+const presetsFor = (path: string, mappings: readonly FileMapping[]): MappingPreset[] =>
+  mappings.filter((mapping) => appliesTo(mapping, path)).map(({ settings }) => settings);
 
 /** Reads only the top of a file. Undefined if it has no headings that can be read. */
 export const headingsOf = async (
@@ -58,8 +76,7 @@ export const headingsOf = async (
   path: string,
   { mappings = [] }: ReadOptions,
 ): Promise<string[] | undefined> => {
-  const presets = mappings.filter((mapping) => appliesTo(mapping, path)).map(({ settings }) => settings);
-  const { csv, sheet } = presets.reduce(mergedSettings, {});
+  const { csv, sheet } = presetsFor(path, mappings).reduce(mergedSettings, {});
   try {
     const columns = await scratch.columnsOf(path, { csv, sheet });
     return columns.map(({ name }) => name);
@@ -69,6 +86,9 @@ export const headingsOf = async (
   }
 };
 
+/** The text's words between spaces, so that `includes` matches only whole words. */
+const spacedWords = (text: string): string => ` ${wordsOf(text).join(' ')} `;
+
 /** Whether the user's settings name the table, or may name one of its columns. */
 export const isMapped = (
   { path, headings = [] }: TablePlace,
@@ -76,11 +96,10 @@ export const isMapped = (
   identifier = '',
 ): boolean => {
   const applicable = mappings.filter((mapping) => appliesTo(mapping, path) && !mapping.types);
-  const text = sqlWordsOf(JSON.stringify([identifier, applicable.map(({ settings }) => settings)]));
-  return applicable.some(({ file }) => file) || headings.some((heading) => text.includes(sqlWordsOf(heading)));
+  if (applicable.some(({ file }) => file)) return true;
+  const settingWords = spacedWords(JSON.stringify([identifier, applicable.map(({ settings }) => settings)]));
+  return headings.some((heading) => settingWords.includes(spacedWords(heading)));
 };
-/** The text's words between spaces, so that `includes` matches only whole words. */
-const sqlWordsOf = (text: string): string => ` ${wordsOf(text).join(' ')} `;
 
 /** One mapping may serve several tables, so each file takes the settings of its own columns. */
 const settingsFor = (
@@ -97,6 +116,23 @@ const settingsFor = (
   };
 };
 
+const withDataFrameTypes = (table: FileTable, types: NonNullable<FileMapping['types']>): FileTable => {
+  const columns = table.columns.map((column) =>
+    types[column.name] === 'float'
+      ? { ...column, type: 'DOUBLE', sql: `${column.sql}::DOUBLE` }
+      : { ...column, isText: types[column.name] === 'text' },
+  );
+  return { ...table, columns };
+};
+
+/** Throws ImportError if the file seems to have no row of headings, or two. */
+const checkHeader = async ({ sql }: Scratch, table: FileTable, settings: MappingPreset): Promise<void> => {
+  const topRows = await firstRows(sql, keptRows(table, settings), HEADER_ROWS);
+  const isMissing = !settings.csv?.columns && lacksHeader(topRows);
+  const problem = isMissing ? NO_HEADER : secondHeaderProblem(topRows, settings);
+  if (problem) throw new ImportError('FormatInvalid', [problem, ...textsOf(table.notes)].join('; '));
+};
+
 /** Opens the file at `path`, or the file `part` in that folder, and checks its header. */
 const openFile = async (
   scratch: Scratch,
@@ -104,7 +140,7 @@ const openFile = async (
   { mappings = [], catalogue }: ReadOptions,
   part = '',
 ): Promise<OpenFile> => {
-  const presets = mappings.filter((mapping) => appliesTo(mapping, path)).map(({ settings }) => settings);
+  const presets = presetsFor(path, mappings);
   const opened = await scratch.read(
     part ? join(path, part) : path,
     {
@@ -116,19 +152,8 @@ const openFile = async (
   const { table } = opened;
   const settings = presets.map((one) => settingsFor(table.columns, one)).reduce(mergedSettings, {});
   const types = mappings.find((mapping) => mapping.types && appliesTo(mapping, path))?.types;
-  if (types) {
-    const columns = table.columns.map((column) =>
-      types[column.name] === 'float'
-        ? { ...column, type: 'DOUBLE', sql: `${column.sql}::DOUBLE` }
-        : { ...column, isText: types[column.name] === 'text' },
-    );
-    return { ...opened, table: { ...table, columns }, path, settings };
-  }
-  if (table.format === 'csv' || table.format === 'xlsx') {
-    const first = await firstRows(scratch.sql, keptRows(table, settings), HEADER_ROWS);
-    const problem = !settings.csv?.columns && lacksHeader(first) ? NO_HEADER : secondHeaderProblem(first, settings);
-    if (problem) throw new ImportError('FormatInvalid', [problem, ...textsOf(table.notes)].join('; '));
-  }
+  if (types) return { ...opened, table: withDataFrameTypes(table, types), path, settings };
+  if (table.format === 'csv' || table.format === 'xlsx') await checkHeader(scratch, table, settings);
   return { ...opened, path, settings };
 };
 
@@ -142,7 +167,8 @@ const openParts = async (
   const parts: (OpenFile & OpenPart)[] = [];
   for (const name of names) {
     const path = join(folder, name);
-    parts.push({ ...(await openFile(scratch, folder, options, name).catch(inFile(path))), path, name });
+    const file = await openFile(scratch, folder, options, name).catch(inFile(path));
+    parts.push({ ...file, path, name });
   }
   const widest = parts.reduce((a, b) => (b.table.columns.length > a.table.columns.length ? b : a));
   return { ...(await unitedParts(scratch, parts)), path: folder, settings: widest.settings };
@@ -162,9 +188,7 @@ const openCopy = async (
     ...copied.columns.get(column.name),
     isText: column.type === 'VARCHAR',
   }));
-  const presets = mappings
-    .filter((mapping) => appliesTo(mapping, path))
-    .map(({ settings }) => settingsFor(columns, settings));
+  const presets = presetsFor(path, mappings).map((preset) => settingsFor(columns, preset));
   return {
     ...opened,
     table: { ...opened.table, columns },
@@ -173,13 +197,23 @@ const openCopy = async (
   };
 };
 
+const openSource = (
+  scratch: Scratch,
+  { path, parts, database }: TableSource,
+  options: ReadOptions,
+): Promise<OpenFile> => {
+  if (database) return openCopy(scratch, path, database, options);
+  if (parts) return openParts(scratch, path, parts, options);
+  return openFile(scratch, path, options);
+};
+
 /** Adds the computed columns. Other settings may name these, so the settings are chosen again. */
 const withComputedColumns = async (
   { sql }: Scratch,
   file: OpenFile,
   { mappings = [] }: ReadOptions,
 ): Promise<OpenFile> => {
-  const presets = mappings.filter((mapping) => appliesTo(mapping, file.path)).map(({ settings }) => settings);
+  const presets = presetsFor(file.path, mappings);
   const { table, computed } = await withOwnComputed(sql, file.table, presets.reduce(mergedSettings, {}));
   if (computed.length === 0) return { ...file, table };
   const { where: _chosenAgain, ...earlier } = file.settings;
@@ -197,13 +231,15 @@ const withValidFilters = (file: OpenFile): OpenFile => {
   return file;
 };
 
+const pathList = (files: readonly OpenFile[]): string => files.map(({ path }) => path).join(', ');
+
 /** Throws ScsError if the mapping names a file or a column that is not there. */
 const checkUsed = async ({ sql }: Scratch, mapping: FileMapping, files: readonly OpenFile[]): Promise<void> => {
   const mappedFiles = files.filter(({ path }) => appliesTo(mapping, path));
-  const paths = (mappedFiles.length > 0 ? mappedFiles : files).map(({ path }) => path).join(', ');
   if (mappedFiles.length === 0)
-    throw new ScsError('MappingInvalid', `A mapping is for ${mapping.file}, but the files are ${paths}.`);
-  const find = columnFinder(mappedFiles.flatMap(({ table }) => table.columns));
+    throw new ScsError('MappingInvalid', `A mapping is for ${mapping.file}, but the files are ${pathList(files)}.`);
+
+  const paths = pathList(mappedFiles);
   const { subject, where = [], attributes = [], computed = [] } = mapping.settings;
   const used = new Set(mappedFiles.flatMap(({ settings }) => settings.computed ?? []).map(({ column }) => column));
   const unused = computed.find(({ column }) => !used.has(column));
@@ -214,31 +250,27 @@ const checkUsed = async ({ sql }: Scratch, mapping: FileMapping, files: readonly
       `Computed column ${unused.column} needs a file with ${inputs}, unlike ${paths}.`,
     );
   }
-  const unknown = [subject, ...[...where, ...attributes].map(({ column }) => column)].find(
-    (name) => name && !find(name),
-  );
+
+  const find = columnFinder(mappedFiles.flatMap(({ table }) => table.columns));
+  const namedColumns = [...where, ...attributes].map(({ column }) => column);
+  const unknown = [subject, ...namedColumns].find((name) => name && !find(name));
   if (unknown) throw new ScsError('ColumnMissing', `A mapping names the column ${unknown}, which is not in ${paths}.`);
 };
 
 /** Throws ScsError, also for a setting that applies to no file. */
 export const openFiles = async (
   scratch: Scratch,
-  places: readonly (string | Pick<TablePlace, 'path' | 'parts' | 'database'>)[],
+  places: readonly (string | TableSource)[],
   options: ReadOptions,
 ): Promise<OpenFile[]> => {
   const files: OpenFile[] = [];
   for (const place of places) {
-    const { path, parts, database }: Exclude<typeof place, string> =
-      typeof place === 'string' ? { path: place } : place;
-    const opening =
-      (database && openCopy(scratch, path, database, options)) ??
-      (parts ? openParts(scratch, path, parts, options) : openFile(scratch, path, options));
-    files.push(
-      await opening
-        .then((file) => withComputedColumns(scratch, file, options))
-        .then(withValidFilters)
-        .catch(inFile(path)),
-    );
+    const source = typeof place === 'string' ? { path: place } : place;
+    const file = await openSource(scratch, source, options)
+      .then((opened) => withComputedColumns(scratch, opened, options))
+      .then(withValidFilters)
+      .catch(inFile(source.path));
+    files.push(file);
   }
   for (const mapping of options.mappings ?? []) await checkUsed(scratch, mapping, files);
   return files;

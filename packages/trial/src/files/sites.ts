@@ -37,8 +37,12 @@ export const withNotes = (cause: unknown, notes: readonly Note[]): unknown => {
   return cause;
 };
 
+/** A table directly in the site's folder has this depth. */
+const TOP_DEPTH = 1;
+
 /** A copy of a table in a subfolder gives way to the one above it. Throws ScsError. */
 const withUniqueNames = (folder: string, entries: readonly Entry[]): Entry[] => {
+  // The path of a table in parts is their folder, so its files lie one level deeper.
   const depthOf = ({ path, parts }: TablePlace): number => relative(folder, path).split(sep).length + (parts ? 1 : 0);
   const namesakes = Map.groupBy(entries.filter(isPlace), ({ name }) => name);
   return entries.map((entry) => {
@@ -46,7 +50,7 @@ const withUniqueNames = (folder: string, entries: readonly Entry[]): Entry[] => 
     const { name, path } = entry;
     const rival = namesakes.get(name)?.find((other) => other !== entry && depthOf(other) <= depthOf(entry));
     if (!rival) return entry;
-    if (depthOf(entry) === 1)
+    if (depthOf(entry) === TOP_DEPTH)
       throw new ScsError('TableUnclear', `${path} and ${rival.path} have the name of one table. Keep one of them.`);
     const advice = `put the parts of one table into one subfolder ${name}, or give each site's folder on its own`;
     return { path, reason: `${rival.path} is called ${name} too; ${advice}` };
@@ -56,7 +60,8 @@ const withUniqueNames = (folder: string, entries: readonly Entry[]): Entry[] => 
 /** Lists the tables in the file or folder `given`. Throws ScsError. */
 export const siteAt = async (given: string, search: Search): Promise<Site> => {
   const owner = wordsOfPath(given).join('-');
-  if (!(await stat(given).catch(inFile(given))).isDirectory())
+  const stats = await stat(given).catch(inFile(given));
+  if (!stats.isDirectory())
     return { owner, tables: [{ name: tableNameOf(given), path: given }], isAlone: true, unread: [] };
   const entries = withUniqueNames(given, await entriesIn(given, search).catch(inFile(given)));
   const tables = entries.filter(isPlace);
@@ -66,24 +71,32 @@ export const siteAt = async (given: string, search: Search): Promise<Site> => {
   throw withNotes(new ScsError('FileMissing', message), unreadNotes(unread));
 };
 
+/** The end of a name such as visits_2024_01 or visits_part3. */
+const PART_NUMBER = /_?(part_?)?\d[\d_]*$/;
+const stemOf = ({ name }: TablePlace): string => name.replace(PART_NUMBER, '');
+
+/**
+ * Whether `other` seems to hold more rows of `table`. For visits, a numbered name such as
+ * visits_2024 must share most columns, and a name such as old_visits must share all.
+ */
+const seemsPartOf = (other: TablePlace, table: TablePlace): boolean => {
+  const overlap = overlapOf(table.headings ?? [], other.headings ?? []);
+  if (stemOf(other) === table.name) return overlap > 0.5;
+  return overlap === 1 && `_${stemOf(other)}_`.includes(`_${stemOf(table)}_`);
+};
+
 /** Notes tables such as visits_2024 beside visits: an answer about visits lacks their rows. */
 export const splitTableNotes = ({ tables }: Site, isUsed: (table: string) => boolean): Note[] => {
-  const stemOf = ({ name }: TablePlace): string => name.replace(/_?(part_?)?\d[\d_]*$/, '');
-  const isPartOf = (table: TablePlace, other: TablePlace): boolean => {
-    const overlap = overlapOf(table.headings ?? [], other.headings ?? []);
-    if (stemOf(other) === table.name) return overlap > 0.5;
-    return overlap === 1 && `_${stemOf(other)}_`.includes(`_${stemOf(table)}_`);
-  };
+  const notes: Note[] = [];
   const noted = new Set<TablePlace>();
-  return tables.flatMap((table) => {
-    if (table.database || noted.has(table) || !isUsed(table.name)) return [];
-    const others = tables.filter((other) => other !== table && isPartOf(table, other));
-    for (const other of others) noted.add(other);
-    if (others.length === 0) return [];
-    return noteOf(
-      'table-split',
-      `Table ${table.name} lacks the rows of ${others.map(({ path }) => path).join(', ')}, though the columns are alike. If they are parts of one table, move them all into a subfolder ${stemOf(table)}.`,
-      { table: table.name },
-    );
-  });
+  for (const table of tables) {
+    if (table.database || noted.has(table) || !isUsed(table.name)) continue;
+    const parts = tables.filter((other) => other !== table && seemsPartOf(other, table));
+    if (parts.length === 0) continue;
+    for (const part of parts) noted.add(part);
+    const paths = parts.map(({ path }) => path).join(', ');
+    const text = `Table ${table.name} lacks the rows of ${paths}, though the columns are alike. If they are parts of one table, move them all into a subfolder ${stemOf(table)}.`;
+    notes.push(noteOf('table-split', text, { table: table.name }));
+  }
+  return notes;
 };

@@ -53,6 +53,13 @@ interface Importing {
   readonly write: (scratch: Scratch, select: string) => Promise<WrittenRecords>;
 }
 
+/** The rows that staging has left out. */
+interface Losses {
+  /** These rows name no person. They never refuse the file. */
+  readonly unnamed: StagedFile['losses'];
+  readonly faulty: StagedFile['losses'];
+}
+
 /** Nobody is rewarded for the records of a trial. */
 const NO_PRODUCER = `0x${'0'.repeat(64)}`;
 
@@ -81,51 +88,84 @@ const keptRecords = async ({ sql }: Scratch, staged: StagedFile, mapping: Mappin
   return recordsSql(rows, mapping);
 };
 
-const stageAndWrite = async (
-  scratch: Scratch,
+/** Checks every cell. Throws ImportError if it loses rows that the mapping does not let it skip. */
+const stageRows = async (
+  { sql }: Scratch,
   table: FileTable,
   { domain, mapping, isNoted }: MappedFile,
-  { catalogue, needsOneRow, write }: Importing,
-): Promise<ImportedFile> => {
-  const { sql } = scratch;
-  const { subject, unmatched } = mapping;
-  const columns = importAttributesOf(catalogue, domain);
+  catalogue: Catalogue,
+): Promise<{ staged: StagedFile; losses: Losses }> => {
   const rules = stagingRules(catalogue, domain, { ...mapping, producer: NO_PRODUCER });
   // Inference has not seen the rows without a person, so their other cells must not be judged.
   const person = rules.expected.find(({ name }) => name === 'subject');
-  const expected = person ? [person, ...rules.expected.filter((field) => field !== person)] : rules.expected;
-  const staged = await stage(sql, table, { ...rules, expected, skipsFindings: isNoted });
-  const { fields, notes, findings } = staged;
-  const { unnamed = [], losses = [] } = Object.groupBy(staged.losses, ({ column, reason }) =>
-    column === person?.from && reason === 'Missing' && staged.rows > 0n ? 'unnamed' : 'losses',
+  const personFirst = person ? [person, ...rules.expected.filter((field) => field !== person)] : rules.expected;
+  const staged = await stage(sql, table, { ...rules, expected: personFirst, skipsFindings: isNoted });
+  const unnamed = staged.losses.filter(
+    ({ column, reason }) => column === person?.from && reason === 'Missing' && staged.rows > 0n,
   );
-  assertLossesAllowed(losses, Number(staged.rows), unmatched);
+  const faulty = staged.losses.filter((loss) => !unnamed.includes(loss));
+  assertLossesAllowed(faulty, Number(staged.rows), mapping.unmatched);
+  return { staged, losses: { unnamed, faulty } };
+};
+
+/** The select list of all the table's attributes. Those that the file lacks are NULL. */
+const attributesSql = (catalogue: Catalogue, domain: string, { fields }: StagedFile): string => {
+  const values = importAttributesOf(catalogue, domain).map((attribute) => {
+    const name = quoteIdentifier(attribute.name);
+    const isStaged = fields.some((field) => field.name === attribute.name);
+    return `${isStaged ? name : 'NULL'}::${sqlType(attribute)} AS ${name}`;
+  });
+  return values.join(', ');
+};
+
+const stagingNotes = ({ notes, findings }: StagedFile, { unnamed, faulty }: Losses): Note[] => [
+  ...notes,
+  ...unnamed.map((loss) => unnamedRowsNote(loss.column, Number(loss.rows))),
+  ...faulty.map((loss) => noteOf('rows-left-out', `left out ${describeLoss(loss)}`, { columns: [loss.column] })),
+  ...findings.map((finding) => noteOf('values-changed', findingLine(finding), { columns: [finding.column] })),
+];
+
+const stageAndWrite = async (
+  scratch: Scratch,
+  table: FileTable,
+  mapped: MappedFile,
+  { catalogue, needsOneRow, write }: Importing,
+): Promise<ImportedFile> => {
+  const { sql } = scratch;
+  const { domain, mapping } = mapped;
+  const { staged, losses } = await stageRows(scratch, table, mapped, catalogue);
   const records = await keptRecords(scratch, staged, mapping);
   const rows = Number(mapping.key === undefined ? staged.rows : await sql.countRows(records));
   if (rows === 0)
     throw new ImportError('NothingMapped', 'it has headings and no rows; export it again, or leave it out');
-  const values = columns.map((column) => {
-    const name = quoteIdentifier(column.name);
-    return `${fields.some((field) => field.name === column.name) ? name : 'NULL'}::${sqlType(column)} AS ${name}`;
-  });
-  const written = await withFormatErrors(table, () =>
-    write(scratch, `SELECT subject, ${values.join(', ')} FROM ${records}`),
-  );
-  const secondRow = needsOneRow && written.people < rows ? await secondRowIn(sql, records) : undefined;
-  if (secondRow !== undefined) throw new RowError('KeyNotUnique', secondRowFault(subject, secondRow));
+
+  const select = `SELECT subject, ${attributesSql(catalogue, domain, staged)} FROM ${records}`;
+  const written = await withFormatErrors(table, () => write(scratch, select));
+  if (needsOneRow && written.people < rows) {
+    const secondRow = await secondRowIn(sql, records);
+    if (secondRow !== undefined) throw new RowError('KeyNotUnique', secondRowFault(mapping.subject, secondRow));
+  }
   const limitNotes = await rowLimitNotes(sql, catalogue, domain, `read_parquet(${quoteLiteral(written.path)})`);
   await unstage(sql);
-  return {
-    ...written,
-    rows,
-    notes: [
-      ...notes,
-      ...unnamed.map((loss) => unnamedRowsNote(loss.column, Number(loss.rows))),
-      ...losses.map((loss) => noteOf('rows-left-out', `left out ${describeLoss(loss)}`, { columns: [loss.column] })),
-      ...findings.map((finding) => noteOf('values-changed', findingLine(finding), { columns: [finding.column] })),
-      ...limitNotes,
-    ],
-  };
+  return { ...written, rows, notes: [...stagingNotes(staged, losses), ...limitNotes] };
+};
+
+/**
+ * Numbering the rows takes one thread. So the first attempt goes without numbers, and only a faulty
+ * file is staged again, to say where the fault lies.
+ */
+const importUnnumberedFirst = async (
+  scratch: Scratch,
+  mapped: MappedFile,
+  importing: Importing,
+): Promise<ImportedFile> => {
+  const { table } = mapped.file;
+  try {
+    return await stageAndWrite(scratch, { ...table, number: '0::BIGINT' }, mapped, importing);
+  } catch (cause) {
+    if (!(cause instanceof ImportError)) throw cause;
+    return stageAndWrite(scratch, table, mapped, importing);
+  }
 };
 
 /** Throws ScsError with the code and the message with which a Vault would refuse the file. */
@@ -133,14 +173,9 @@ export const importFile = async (scratch: Scratch, mapped: MappedFile, importing
   const { table, path, located, close } = mapped.file;
   try {
     const { key, unmatched } = mapped.mapping;
-    if (key !== undefined || unmatched === 'skip') return await stageAndWrite(scratch, table, mapped, importing);
-    // Numbering the rows takes one thread, so here it is done only to say where a fault lies.
-    return await stageAndWrite(scratch, { ...table, number: '0::BIGINT' }, mapped, importing).catch(
-      (cause: unknown) => {
-        if (!(cause instanceof ImportError)) throw cause;
-        return stageAndWrite(scratch, table, mapped, importing);
-      },
-    );
+    const needsRowNumbers = key !== undefined || unmatched === 'skip';
+    if (needsRowNumbers) return await stageAndWrite(scratch, table, mapped, importing);
+    return await importUnnumberedFirst(scratch, mapped, importing);
   } catch (cause) {
     return inFile(path)(await located(cause));
   } finally {

@@ -36,6 +36,7 @@ interface DataOptions extends ReadOptions {
   /** Without it, databases are closed as soon as their tables are copied. */
   readonly connections?: DisposableStack;
 }
+type VaultTable = TablePlace & Pick<DataFile, 'vault' | 'isAlone' | 'isOnly'>;
 
 /**
  * Returns notes on the files' layout, and on signs of a change log. An import gives these too, but
@@ -49,55 +50,72 @@ export const fileNotes = async (
   for (const { path, table, settings, parts } of files) {
     const handled = [settings.deleted ?? [], settings.where ?? []].flat().map(({ column }) => column);
     const rules = { handled, hasKey: settings.key !== undefined };
-    const ofChanges = await withFormatErrors(table, () => changeLogNotes(sql, table, rules)).catch(inFile(path));
-    const ofLayout = table.notes.filter((note) => parts ?? note.code === 'sheets-unread');
-    notes.push(...[...ofLayout, ...ofChanges].map((note) => prefixedNote(`${path}: `, note)));
+    const changeNotes = await withFormatErrors(table, () => changeLogNotes(sql, table, rules)).catch(inFile(path));
+    const layoutNotes = parts ? table.notes : table.notes.filter(({ code }) => code === 'sheets-unread');
+    for (const note of [...layoutNotes, ...changeNotes]) notes.push(prefixedNote(`${path}: `, note));
   }
   return notes;
 };
 
-/** Each path is one Vault: a file, a folder with its tables, or a database. Throws ScsError. */
-export const openData = async (scratch: Scratch, paths: readonly string[], options: DataOptions): Promise<OpenData> => {
-  const { mentions = new Mentions(), catalogue, subject, identifier } = options;
-  const sites = new Map<string, Site>();
-  using connections = new DisposableStack();
+/** Lists the tables at each path, by Vault. The databases stay open until `connections` ends. */
+const listSites = async (
+  scratch: Scratch,
+  paths: readonly string[],
+  options: ReadOptions & { readonly mentions: Mentions },
+  connections: DisposableStack,
+): Promise<Map<string, Site>> => {
+  const { mentions, catalogue } = options;
   const isWanted = (view: string): boolean =>
     catalogue?.domains.some(({ name }) => name.split('.').at(-1) === view) ?? mentions.names(view);
+  const sites = new Map<string, Site>();
   for (const given of paths) {
     const taken = Array.from(sites.values(), ({ owner }) => owner);
     const site = isDatabaseUrl(given)
-      ? (options.connections ?? connections).use(await openDatabase(scratch, given, { isWanted, taken }))
+      ? connections.use(await openDatabase(scratch, given, { isWanted, taken }))
       : await siteAt(given, { mentions, headingsOf: (path) => headingsOf(scratch, path, options) });
     const vault = `${site.owner}/main`;
     sites.set(sites.has(vault) ? `${vault}-${sites.size + 1}` : vault, site);
   }
-  const allPlaces = [...sites].flatMap(([vault, { tables, isAlone }]) =>
-    tables.map((one) => ({ ...one, vault, isAlone, isOnly: tables.length === 1 })),
+  return sites;
+};
+
+const tablesToOpen = (sites: OpenData['sites'], mentions: Mentions, options: DataOptions): VaultTable[] => {
+  const { catalogue, subject, identifier } = options;
+  const all = [...sites].flatMap(([vault, { tables, isAlone }]) =>
+    tables.map((table) => ({ ...table, vault, isAlone, isOnly: tables.length === 1 })),
   );
-  const needed =
-    mentions.isSelective && !catalogue
-      ? neededTables(allPlaces, mentions, subject, (place) => isMapped(place, options, identifier))
-      : undefined;
+  if (!mentions.isSelective || catalogue) return all;
+  const needed = neededTables(all, mentions, subject, (place) => isMapped(place, options, identifier));
   // A Vault's only table may be asked by another name.
-  const places = allPlaces.filter(({ name, isOnly }) => !needed || needed.has(name) || isOnly);
-  const keys = [...sites.values()]
+  return all.filter(({ name, isOnly }) => needed.has(name) || isOnly);
+};
+
+const siteNotes = (sites: OpenData['sites'], mentions: Mentions): Note[] => {
+  const isUsed = (table: string): boolean => !mentions.isSelective || mentions.names(table);
+  return [...sites.values()].flatMap((site) => [...unreadNotes(site.unread), ...splitTableNotes(site, isUsed)]);
+};
+
+/** Each path is one Vault: a file, a folder with its tables, or a database. Throws ScsError. */
+export const openData = async (scratch: Scratch, paths: readonly string[], options: DataOptions): Promise<OpenData> => {
+  const { mentions = new Mentions(), subject } = options;
+  using ownConnections = new DisposableStack();
+  const sites = await listSites(scratch, paths, { ...options, mentions }, options.connections ?? ownConnections);
+  const places = tablesToOpen(sites, mentions, options);
+
+  // A person's key of several columns is read as one column, by a mapping of its own.
+  const compositeKeys = [...sites.values()]
     .flatMap(({ tables }) => personKeysIn(tables, subject))
     .filter(({ table }) => places.some(({ path }) => path === table.path));
-  const mappings = [...keys.map(wholeKeyMapping), ...(options.mappings ?? [])];
-  const files = (await openFiles(scratch, places, { ...options, mappings })).map((file, i) => ({
-    ...file,
-    ...places[i]!,
-  }));
-  const isUsed = (table: string): boolean => !mentions.isSelective || mentions.names(table);
-  const siteNotes = [...sites.values()].flatMap((site) => [
-    ...unreadNotes(site.unread),
-    ...splitTableNotes(site, isUsed),
-  ]);
-  return {
-    files,
-    sites,
-    notes: [...siteNotes, ...distinctNotes(keys.map(wholeKeyNote)), ...(await fileNotes(scratch, files))],
-  };
+  const mappings = [...compositeKeys.map(wholeKeyMapping), ...(options.mappings ?? [])];
+  const opened = await openFiles(scratch, places, { ...options, mappings });
+  const files = opened.map((file, i) => ({ ...file, ...places[i]! }));
+
+  const notes = [
+    ...siteNotes(sites, mentions),
+    ...distinctNotes(compositeKeys.map(wholeKeyNote)),
+    ...(await fileNotes(scratch, files)),
+  ];
+  return { files, sites, notes };
 };
 
 export const columnNamesOf = (file: DataFile): Set<string> =>
@@ -107,7 +125,7 @@ export const columnNamesOf = (file: DataFile): Set<string> =>
 const isAlike = (a: DataFile, b: DataFile): boolean => {
   // Two sites may have different headings for the person.
   const persons = [a, b].flatMap(({ settings: { subject } }) => (subject ? sqlNameOf(subject).toLowerCase() : []));
-  const namesOf = (file: DataFile) =>
+  const namesOf = (file: DataFile): Set<string> =>
     new Set([...columnNamesOf(file)].map((name) => (persons.includes(name) ? 'subject' : name)));
   const namesOfA = namesOf(a);
   const namesOfB = namesOf(b);
@@ -115,19 +133,28 @@ const isAlike = (a: DataFile, b: DataFile): boolean => {
 };
 
 /**
- * Groups the files by their tables. A table has its file's name. A file that is given alone joins
- * an earlier table with mostly the same columns, unless the statement reads both by name.
+ * Names the table of a file that is given alone. The file joins an earlier table with mostly the
+ * same columns, unless the statement reads both by name.
  */
+const tableOfLoneFile = (
+  file: DataFile,
+  tables: ReadonlyMap<string, readonly DataFile[]>,
+  mentions: Mentions,
+): string => {
+  const readsBoth = (table: string): boolean => mentions.reads(file.name) && mentions.reads(table);
+  const [alike] = [...tables].find(([table, files]) => isAlike(files[0]!, file) && !readsBoth(table)) ?? [];
+  if (tables.has(file.name)) return file.name;
+  return alike ?? file.name;
+};
+
+/** Groups the files by their tables. A table has its first file's name. */
 export const byTable = (files: readonly DataFile[], mentions = new Mentions()): Map<string, DataFile[]> => {
   const tables = Map.groupBy(
     files.filter(({ isAlone }) => !isAlone),
     ({ name }) => name,
   );
   for (const file of files.filter(({ isAlone }) => isAlone)) {
-    const alike = [...tables].find(
-      ([name, [first]]) => isAlike(first!, file) && !(mentions.reads(file.name) && mentions.reads(name)),
-    );
-    const name = tables.has(file.name) ? file.name : (alike?.[0] ?? file.name);
+    const name = tableOfLoneFile(file, tables, mentions);
     tables.set(name, [...(tables.get(name) ?? []), file]);
   }
   return tables;

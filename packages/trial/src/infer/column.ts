@@ -25,6 +25,13 @@ import { hasTellingPrefixes, KEY_NOTE, withKeyHint } from './serial-numbers.ts';
 import { asPersonal, asText, withCutNote } from './texts.ts';
 
 const DATE_HEADING = /(^|_)(date|datetime|timestamp|dob|born|birthday|birthdate)(_|$)|_(at|on)$/;
+/** A decimal that is no whole number, such as 2.5. */
+const FRACTION = /^\d+\.\d*[1-9]$/;
+const ACCOUNT_ADDRESS = /^0x[0-9a-f]{64}$/;
+
+/** Whether the texts spell true, or false, in several ways, as "yes" and "Y" do. */
+const hasSynonyms = (texts: readonly string[]): boolean =>
+  [TRUE_WORDS, FALSE_WORDS].some((words) => texts.filter((text) => words.includes(text.toLowerCase())).length > 1);
 
 /**
  * Reads a column of flags as boolean. Yes and no stay as written, unless sites spell them
@@ -33,11 +40,11 @@ const DATE_HEADING = /(^|_)(date|datetime|timestamp|dob|born|birthday|birthdate)
 const asBoolean = (column: Evidence): InferredColumn | undefined => {
   const cells = column.values.map(({ value }) => value).filter(isPresent);
   const has = (pattern: RegExp): boolean => cells.some((cell) => pattern.test(cell));
+  const hasLetters = has(/\p{L}/u);
   // F without T is a sex.
-  if (!cells.every(isFlag) || !has(/\p{L}/u) || (has(/^f$/i) && !has(/^t$/i))) return undefined;
-  const hasSynonyms = (texts: readonly string[]): boolean =>
-    [TRUE_WORDS, FALSE_WORDS].some((words) => texts.filter((text) => words.includes(text.toLowerCase())).length > 1);
-  const sitesDiffer = hasSynonyms(cells) && !column.written.some((own) => hasSynonyms(own.cells));
+  const isSex = has(/^f$/i) && !has(/^t$/i);
+  if (!cells.every(isFlag) || !hasLetters || isSex) return undefined;
+  const sitesDiffer = hasSynonyms(cells) && !column.written.some((inFile) => hasSynonyms(inFile.cells));
   if (!sitesDiffer && !has(/^(true|false)$/i)) return undefined;
   const notes = hasSynonyms(cells)
     ? [noteOf('read-as-boolean', `is read as true and false, from ${cells.toSorted().join(', ')}`)]
@@ -48,8 +55,10 @@ const asBoolean = (column: Evidence): InferredColumn | undefined => {
 /** Numbers that could be a spreadsheet's days are dates only if the column's name says so. */
 const asDate = (column: Evidence): InferredColumn | undefined => {
   const from = column.name;
-  const read = (own: WrittenColumn): DateReading | undefined =>
-    dateReading(own) ?? (DATE_HEADING.test(from) && !isAmount(own.given) ? serialReading(own) : undefined);
+  const read = (inFile: WrittenColumn): DateReading | undefined => {
+    const mayBeSerial = DATE_HEADING.test(from) && !isAmount(inFile.given);
+    return dateReading(inFile) ?? (mayBeSerial ? serialReading(inFile) : undefined);
+  };
   const readings = readingsOf(column, read);
   if (!readings) return undefined;
   if (readings.some(({ hasTime }) => hasTime)) return typedColumn(column, { kind: 'timestamp', from }, readings);
@@ -59,13 +68,10 @@ const asDate = (column: Evidence): InferredColumn | undefined => {
 };
 
 /** Adds a note to a column of numbers that could be Excel's serial dates. */
-const withSerialNote = (column: Evidence, inferred: InferredColumn | undefined): InferredColumn | undefined => {
-  if (
-    !inferred?.spellings ||
-    column.distinct < column.minimumPeople ||
-    !readingsOf(column, (own) => serialReading(own, SERIALS[1990]))
-  )
-    return inferred;
+const withSerialNote = (column: Evidence, inferred: InferredColumn): InferredColumn => {
+  if (!inferred.spellings || column.distinct < column.minimumPeople) return inferred;
+  const datesSince1990 = readingsOf(column, (inFile) => serialReading(inFile, SERIALS[1990]));
+  if (!datesSince1990) return inferred;
   const note = noteOf(
     'may-be-dates',
     `is read as numbers, but may hold Excel's dates; if so, give the mapping ${settingText(column.name, column.heading, { dateFormat: 'excel' })}`,
@@ -82,25 +88,35 @@ const isKey = ({ heading, isShared, longest, values, written }: Evidence): boole
   !isShared &&
   longest <= MAX_TEXT_LENGTH &&
   !written.some(({ given }) => isAmount(given)) &&
-  !values.some(({ value }) => /^\d+\.\d*[1-9]$/.test(value)) &&
+  !values.some(({ value }) => FRACTION.test(value)) &&
   !personalByContent(values)?.isLeftOut;
+
+/** Whether a source declares the column as text, and no mapping reads dates or amounts from it. */
+const isDeclaredText = ({ inFiles }: Evidence): boolean =>
+  inFiles.some((source) => source?.isText && !source.given?.dateFormat && !isAmount(source.given ?? {}));
 
 /** Tries in turn: empty, personal, boolean, date, key, number, text. */
 const columnByType = (column: Evidence): InferredColumn => {
   const { name, heading } = column;
   const present = column.values.map(({ value }) => value).filter(isPresent);
   if (present.length === 0) return { notes: [noteOf('column-left-out', 'is left out: it is empty')] };
-  if (name === 'producer' && present.every((value) => /^0x[0-9a-f]{64}$/.test(value))) return { notes: [] };
+  // An import reads the address of a record's producer itself, so the table needs no such column.
+  if (name === 'producer' && present.every((value) => ACCOUNT_ADDRESS.test(value))) return { notes: [] };
   const personal = personalByHeading(heading);
   // A column `email` of yes and no says whether somebody gets mail, and holds no address.
   if (personal && !present.every(isFlag)) return asPersonal(column, personal);
-  const isText = column.inFiles.some((own) => own?.isText && !own.given?.dateFormat && !isAmount(own.given ?? {}));
-  const typed = isText ? undefined : (asBoolean(column) ?? asDate(column));
-  if (typed) return typed;
+
+  const isText = isDeclaredText(column);
+  if (!isText) {
+    const booleanOrDate = asBoolean(column) ?? asDate(column);
+    if (booleanOrDate) return booleanOrDate;
+  }
   if (isKey(column))
     return { rule: { kind: hasTellingPrefixes(column) ? 'text' : 'key', from: name }, notes: [KEY_NOTE] };
   if (isPersonHeading(heading)) return asPersonal(column, { holds: "people's ids", isLeftOut: false });
-  return (isText ? undefined : withSerialNote(column, asNumber(column))) ?? asText(column);
+  if (isText) return asText(column);
+  const numeric = asNumber(column);
+  return numeric ? withSerialNote(column, numeric) : asText(column);
 };
 
 export const inferColumn = (column: Evidence): InferredColumn =>

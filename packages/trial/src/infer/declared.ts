@@ -1,6 +1,9 @@
-/** Holds an inferred column to the type that its database declares. */
+/**
+ * Corrects an inferred column by the type that its database declares. Inference sees only values,
+ * so it would take a numeric(10,2) that happens to hold whole numbers for an integer.
+ */
 import { isNumberType, type DerivationRule } from '@scs/protocol/catalogue';
-import { noteOf, type Note } from '@scs/protocol/core';
+import { noteOf } from '@scs/protocol/core';
 import { INSTANT_TYPE, MAX_PLACES, type DatabaseType } from '@scs/ingest';
 import type { Evidence, InferredColumn } from './inferred-column.ts';
 
@@ -12,11 +15,11 @@ const MAX_DECIMAL = { digits: 17, places: 9 };
  * A trial has all rows, so it needs only the places observed.
  */
 const placesOf = ({ written, isProposal }: Evidence, scale: number, observed: number): number => {
-  const largest = Math.max(1, ...written.flatMap(({ cells }) => cells.map((cell) => Math.abs(Number(cell)) || 0)));
-  const room = MAX_DECIMAL.digits - Math.ceil(Math.log10(largest + 1));
-  return isProposal || observed === MAX_PLACES
-    ? Math.max(observed, Math.min(scale, room, MAX_DECIMAL.places))
-    : observed;
+  // Inference observes at most MAX_PLACES, so at that limit the values may have more.
+  if (!isProposal && observed !== MAX_PLACES) return observed;
+  const magnitudes = written.flatMap(({ cells }) => cells.map((cell) => Math.abs(Number(cell)) || 0));
+  const wholeDigits = Math.ceil(Math.log10(Math.max(1, ...magnitudes) + 1));
+  return Math.max(observed, Math.min(scale, MAX_DECIMAL.digits - wholeDigits, MAX_DECIMAL.places));
 };
 
 const asDeclaredNumber = (
@@ -26,23 +29,42 @@ const asDeclaredNumber = (
   { sqlType = 'numeric', scale = MAX_PLACES }: DatabaseType,
 ): InferredColumn => {
   const places = placesOf(column, scale, rule.places ?? 0);
-  // A list of rounded numbers would miss the exact ones.
-  const wasRounded = places > MAX_PLACES && inferred.notes.some(({ code }) => code === 'cells-rounded');
-  const kept = wasRounded && rule.kind === 'listedNumbers' ? ({ kind: 'number', from: rule.from } as const) : rule;
-  const rounding = scale > places ? [noteOf('cells-rounded', `is rounded to ${places} places`)] : [];
-  return {
-    ...inferred,
-    rule: { ...kept, ...(places > 0 && { places }) },
-    ...(places > 0 && { hints: {} }),
-    ...((sqlType !== 'numeric' || places === 0) && { declared: { sqlType } }),
-    notes: inferred.notes.flatMap((note) => (wasRounded && note.code === 'cells-rounded' ? rounding : note)),
-  };
+  let numberRule = rule;
+  let { notes } = inferred;
+  const wasRoundedTooFar = places > MAX_PLACES && notes.some(({ code }) => code === 'cells-rounded');
+  if (wasRoundedTooFar) {
+    // A list of rounded numbers would miss the exact ones.
+    if (rule.kind === 'listedNumbers') numberRule = { kind: 'number', from: rule.from };
+    const remainingRounding = scale > places ? [noteOf('cells-rounded', `is rounded to ${places} places`)] : [];
+    notes = notes.flatMap((note) => (note.code === 'cells-rounded' ? remainingRounding : note));
+  }
+  if (places === 0) return { ...inferred, rule: numberRule, declared: { sqlType }, notes };
+  const decimal: InferredColumn = { ...inferred, rule: { ...numberRule, places }, hints: {}, notes };
+  // A column with places is a numeric without saying so.
+  return sqlType === 'numeric' ? decimal : { ...decimal, declared: { sqlType } };
+};
+
+/** The type to declare for a column that is stored as text. */
+const sqlTypeOfText = (type: DatabaseType): string | undefined => {
+  if (type.labels) return 'other';
+  if (type.sqlType === 'integer') return undefined;
+  return isNumberType(type) ? 'other' : type.sqlType;
+};
+
+/** Numbers that are kept as codes, and an enum with other labels, lose their order. */
+const asDeclaredText = (inferred: InferredColumn, type: DatabaseType): InferredColumn => {
+  const { collation } = type;
+  const sqlType = sqlTypeOfText(type);
+  const declared = { ...(sqlType && { sqlType }), ...(collation && { collation }) };
+  // Inference has told apart spellings that citext holds equal, so its hints don't apply.
+  return type.sqlType === 'citext' ? { ...inferred, hints: {}, declared } : { ...inferred, declared };
 };
 
 const asDeclaredTime = (column: Evidence, inferred: InferredColumn, timeZone: string): InferredColumn => {
   const hasInstants = column.written.some(({ type }) => type === INSTANT_TYPE);
-  // Midnights count as days. They may be none on another clock, or in later rows.
-  const needsTime = (column.isProposal && !inferred.hints?.period) || (hasInstants && timeZone !== 'UTC');
+  // Inference takes a column of midnights for days. Later rows or another clock may have times.
+  const laterRowsMayDiffer = column.isProposal && !inferred.hints?.period;
+  const needsTime = laterRowsMayDiffer || (hasInstants && timeZone !== 'UTC');
   return {
     ...inferred,
     ...(needsTime && { rule: { kind: 'timestamp', from: column.name } }),
@@ -52,8 +74,9 @@ const asDeclaredTime = (column: Evidence, inferred: InferredColumn, timeZone: st
 
 const withType = (column: Evidence, inferred: InferredColumn, type: DatabaseType, timeZone: string): InferredColumn => {
   const { rule } = inferred;
-  const { labels, sqlType, collation } = type;
-  if (labels && column.inFiles.every((own) => own?.declared && !own.given?.values.length))
+  const { labels } = type;
+  // An enum's labels are its list, unless a plain file or a mapping may bring other values.
+  if (labels && column.inFiles.every((source) => source?.declared && !source.given?.values.length))
     return {
       rule: { kind: 'values', from: column.name, values: [...labels] },
       declared: { sqlType: 'enum' },
@@ -63,16 +86,7 @@ const withType = (column: Evidence, inferred: InferredColumn, type: DatabaseType
     const isScaled = column.written.some(({ given }) => given.scale !== undefined);
     return isNumberType(type) && !isScaled ? asDeclaredNumber(column, inferred, rule, type) : inferred;
   }
-  if (rule?.kind === 'values' || rule?.kind === 'text') {
-    // Numbers that are kept as codes, and an enum with other labels, lose their order.
-    const kept = labels || (isNumberType(type) && sqlType !== 'integer') ? 'other' : sqlType;
-    return {
-      ...inferred,
-      // Inference has told apart spellings that this type holds equal.
-      ...(sqlType === 'citext' && { hints: {} }),
-      declared: { ...(kept && kept !== 'integer' && { sqlType: kept }), ...(collation && { collation }) },
-    };
-  }
+  if (rule?.kind === 'values' || rule?.kind === 'text') return asDeclaredText(inferred, type);
   const hasTimes = column.written.some((own) => own.type.startsWith('TIMESTAMP'));
   return hasTimes && (rule?.kind === 'timestamp' || rule?.kind === 'aggregate')
     ? asDeclaredTime(column, inferred, timeZone)
@@ -97,9 +111,8 @@ export const asDeclared = (column: Evidence, inferred: InferredColumn, timeZone 
     ({ sqlType, labels }) => sqlType === widest.sqlType && labels?.join() === widest.labels?.join(),
   );
   const typed = agree ? withType(column, inferred, widest, timeZone) : inferred;
-  const notes: Note[] = [
-    ...(agree ? [] : [TYPES_DIFFER]),
-    ...(types.some((one) => one.hasNonFinite) ? [NOT_FINITE] : []),
-  ];
-  return { ...typed, notes: [...typed.notes, ...notes] };
+  const notes = [...typed.notes];
+  if (!agree) notes.push(TYPES_DIFFER);
+  if (types.some(({ hasNonFinite }) => hasNonFinite)) notes.push(NOT_FINITE);
+  return { ...typed, notes };
 };

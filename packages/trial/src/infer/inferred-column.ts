@@ -1,7 +1,7 @@
 /** The input and the outcome of inferring one column. */
 import { prefixedNote, type Note } from '@scs/protocol/core';
 import type { Profile, Reading, Spelling, WrittenColumn } from '@scs/ingest';
-import type { ColumnDefinition, DeclaredType, DerivationRule } from '@scs/protocol/catalogue';
+import type { ColumnDefinition, DeclaredType, DerivationRule, IdentifierDefinition } from '@scs/protocol/catalogue';
 import type { TableColumn } from '../names/headings.ts';
 
 export interface Evidence extends TableColumn, Profile {
@@ -23,6 +23,10 @@ export interface InferredColumn {
   readonly spellings?: readonly Spelling[];
   /** Each continues the sentence "column x ...". */
   readonly notes: readonly Note[];
+}
+/** A column with what was inferred for it. An identifier has a definition in place of a rule. */
+export interface DescribedColumn extends TableColumn, Pick<Evidence, 'values'>, InferredColumn {
+  readonly identifier?: IdentifierDefinition;
 }
 
 /** Undefined unless `read` finds a reading in each file. */

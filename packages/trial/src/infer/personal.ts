@@ -14,26 +14,26 @@ const FREE_TEXT = 'free text';
 const ROLES =
   'patient|customer|client|user|member|person|student|employee|contact|owner|author|doctor|physician|nurse|' +
   'surgeon|teacher|manager|agent|mother|father|parent|spouse|child|passenger|holder|recipient|sender';
-/** Each pattern is matched against the heading's words, joined by spaces. */
-const BY_HEADING: readonly (readonly [RegExp, Personal])[] = [
-  [
-    new RegExp(
-      `\\b(first|last|full|given|family|middle|maiden|sur|fore|nick|vor|nach|f|l|${ROLES})( s)? ?names?\\b|` +
-        `^name (of )?(the )?(first|last|full|given|family|middle|${ROLES})$|^(maiden|pr[eé]nom|apellidos?|cognome)$`,
-    ),
-    { holds: NAMES, isLeftOut: true },
-  ],
-  [
-    /(^| )(e ?mail|(tele)?phone|mobile|fax|address|addr|adresse|street|stra(ss|ß)e|ssn|nric|passport|iban|ip)( ?(address|number|no|line|name))?( ?\d)?$/,
-    { holds: CONTACTS, isLeftOut: true },
-  ],
-  [
-    /^(names?|nom|nombre|first|last|given|family|doctor|physician|surgeon|nurse|teacher|manager|author)$/,
-    { holds: NAMES, isLeftOut: false },
-  ],
-  [/(^| )(zip ?(code)?|post(al)? ?code|plz)$/, { holds: 'parts of addresses', isLeftOut: false }],
-  [/(^| )(comments?|notes?|remarks?|message|feedback|free ?text|narrative)$/, { holds: FREE_TEXT, isLeftOut: false }],
-];
+const NAME_HEADING = new RegExp(
+  `\\b(first|last|full|given|family|middle|maiden|sur|fore|nick|vor|nach|f|l|${ROLES})( s)? ?names?\\b|` +
+    `^name (of )?(the )?(first|last|full|given|family|middle|${ROLES})$|^(maiden|pr[eé]nom|apellidos?|cognome)$`,
+);
+const CONTACT_HEADING =
+  /(^| )(e ?mail|(tele)?phone|mobile|fax|address|addr|adresse|street|stra(ss|ß)e|ssn|nric|passport|iban|ip)( ?(address|number|no|line|name))?( ?\d)?$/;
+const POSSIBLE_NAME_HEADING =
+  /^(names?|nom|nombre|first|last|given|family|doctor|physician|surgeon|nurse|teacher|manager|author)$/;
+const POSTCODE_HEADING = /(^| )(zip ?(code)?|post(al)? ?code|plz)$/;
+const COMMENT_HEADING = /(^| )(comments?|notes?|remarks?|message|feedback|free ?text|narrative)$/;
+
+export const personalByHeading = (heading: string): Personal | undefined => {
+  const words = wordsOf(heading).join(' ');
+  if (NAME_HEADING.test(words)) return { holds: NAMES, isLeftOut: true };
+  if (CONTACT_HEADING.test(words)) return { holds: CONTACTS, isLeftOut: true };
+  if (POSSIBLE_NAME_HEADING.test(words)) return { holds: NAMES, isLeftOut: false };
+  if (POSTCODE_HEADING.test(words)) return { holds: 'parts of addresses', isLeftOut: false };
+  if (COMMENT_HEADING.test(words)) return { holds: FREE_TEXT, isLeftOut: false };
+  return undefined;
+};
 
 /** Common given names and surnames of several languages, without those that are also places. */
 const COMMON_NAMES = new Set(
@@ -46,35 +46,49 @@ const COMMON_NAMES = new Set(
     /\s+/,
   ),
 );
-const isName = (value: string): boolean =>
-  /^(dr|mr|mrs|ms|prof)\.? \p{L}/iu.test(value) ||
-  (wordsOf(value).length <= 4 && wordsOf(value.replaceAll(/\d/g, '')).some((word) => COMMON_NAMES.has(word)));
-/** E-mail addresses; phone, social security and IP numbers; English streets; other streets. */
+const TITLED_NAME = /^(dr|mr|mrs|ms|prof)\.? \p{L}/iu;
+const MAX_NAME_WORDS = 4;
+
+const isName = (value: string): boolean => {
+  if (TITLED_NAME.test(value)) return true;
+  if (wordsOf(value).length > MAX_NAME_WORDS) return false;
+  return wordsOf(value.replaceAll(/\d/g, '')).some((word) => COMMON_NAMES.has(word));
+};
+
 const CONTACT = [
+  // E-mail addresses.
   /[^\s@]@[^\s@]+\.\p{L}{2}/u,
+  // Phone, social security and IP numbers.
   /^(\+\d[\d ().-]{7,}|\(?\d{3}\)?[ .-]\d{3}[ .-]\d{4}|\d{3}-\d\d-\d{4}|\d{1,3}(\.\d{1,3}){3})$/,
+  // Streets in English.
   /\d.* (street|st|road|rd|avenue|ave|lane|ln|drive|dr|boulevard|blvd|way|court|place)\b/i,
+  // Streets in other languages.
   /(stra(ss|ß)e|str\.|weg|gasse|platz) \d|\b(rue|calle|via|jalan) .*\d|\d,? (rue|calle|via|jalan) /i,
 ];
 const isContact = (value: string): boolean => CONTACT.some((pattern) => pattern.test(value));
-const isSentence = (value: string): boolean => wordsOf(value).length >= (/[.!?]$/.test(value) ? 4 : 10);
+
+const isSentence = (value: string): boolean => {
+  const minWords = /[.!?]$/.test(value) ? 4 : 10;
+  return wordsOf(value).length >= minWords;
+};
 
 /** A column is of the kind if at least this share of its distinct values is. */
-const BY_CONTENT: readonly (readonly [(value: string) => boolean, share: number, Personal])[] = [
-  [isContact, 0.5, { holds: CONTACTS, isLeftOut: true }],
-  [isSentence, 0.3, { holds: FREE_TEXT, isLeftOut: false }],
-  [isName, 0.15, { holds: NAMES, isLeftOut: false }],
-];
+const MIN_SHARE = { contacts: 0.5, sentences: 0.3, names: 0.15 };
 const EXAMINED_VALUES = 300;
-
-export const personalByHeading = (heading: string): Personal | undefined =>
-  BY_HEADING.find(([pattern]) => pattern.test(wordsOf(heading).join(' ')))?.[1];
 
 export const personalByContent = (values: readonly CountedValue[]): Personal | undefined => {
   const texts = values.slice(0, EXAMINED_VALUES).map(({ value }) => value);
-  return BY_CONTENT.find(([matches, share]) => texts.filter(matches).length >= share * texts.length)?.[2];
+  const hasShare = (matches: (value: string) => boolean, share: number): boolean =>
+    texts.filter(matches).length >= share * texts.length;
+  if (hasShare(isContact, MIN_SHARE.contacts)) return { holds: CONTACTS, isLeftOut: true };
+  if (hasShare(isSentence, MIN_SHARE.sentences)) return { holds: FREE_TEXT, isLeftOut: false };
+  if (hasShare(isName, MIN_SHARE.names)) return { holds: NAMES, isLeftOut: false };
+  return undefined;
 };
+
+const MAX_LISTED_LENGTH = 64;
+const CONTROL_CHARACTER = /\p{Cc}/u;
 
 /** A stray address in a column of categories stays off the list too. */
 export const mayBeListed = (value: string): boolean =>
-  value.length <= 64 && !isContact(value) && !/\p{Cc}/u.test(value);
+  value.length <= MAX_LISTED_LENGTH && !isContact(value) && !CONTROL_CHARACTER.test(value);

@@ -4,7 +4,7 @@ import { ScsError } from '@scs/client/errors';
 import { placeholderNotes, placeholdersAmong, type CountedName, type Habits } from '@scs/ingest';
 import { keptRows, partialKeyNotes, Sample, type Profiled, type SourceFile, type Sql } from '@scs/ingest/staging';
 import { columnCalled, layoutNotes, type TableColumn } from '../names/headings.ts';
-import { LINKED_PERSON, peopleOf, settlesPerson, type People } from './subject.ts';
+import { chosenSubject, LINKED_PERSON, peopleOf, settlesPerson, type People } from './subject.ts';
 
 export interface Profiles extends People {
   /** The needed columns. The person's is among them only if it is the identifier too. */
@@ -45,37 +45,72 @@ const mergedPeopleNotes = async (
   return notes;
 };
 
-/** Profiles a sample of a long file for a proposal, and all rows for a trial. Throws ScsError. */
-export const profilesOf = async (
+const takeSample = (
   sql: Pick<Sql, 'rows'>,
   files: readonly SourceFile[],
   readable: readonly TableColumn[],
-  { subject: option, identifier, isProposal = false, minimumPeople, isNeeded }: Profiling,
-): Promise<Profiles> => {
-  const named = files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
-  const chosen = named === undefined ? undefined : columnCalled(readable, named);
-  const isSettled = !isProposal && readable.some((one) => one === chosen || settlesPerson(one.heading));
-  await using sample = await Sample.of(sql, files, readable, isSettled ? { maxRows: FEW_ROWS, firstWith: chosen } : {});
+  { subject, isProposal }: Profiling,
+): Promise<Sample> => {
+  const chosen = chosenSubject(files, readable, subject);
+  const isSettled = !isProposal && readable.some((column) => column === chosen || settlesPerson(column.heading));
+  return Sample.of(sql, files, readable, isSettled ? { maxRows: FEW_ROWS, firstWith: chosen } : {});
+};
+
+const checkNoFileIsEmpty = (sample: Sample, files: readonly SourceFile[]): void => {
   const empty = files.find((_, i) => sample.rows[i] === 0);
   if (empty)
     throw new ScsError(
       'NoRecords',
       `${empty.path} has headings and no rows. Export it again, or leave it out.${layoutNotes([empty])}`,
     );
+};
 
-  const people = await peopleOf(sample, files, readable, option, isProposal);
-  const { subject } = people;
+/** Profiles the needed columns, and finds the people with the most rows. */
+const profileColumns = async (
+  sample: Sample,
+  readable: readonly TableColumn[],
+  { subject, hasOneRowEach }: People,
+  { identifier, isProposal, minimumPeople, isNeeded }: Profiling,
+): Promise<{ columns: Profiles['columns']; heaviest: CountedName[] }> => {
   const others = readable.filter((column) => column.name !== subject.name && isNeeded(column));
-  // The tally below leaves out most of the person's values.
-  const asIdentifier = await sample.profiled(identifier && columnCalled([subject], identifier) ? [subject] : []);
-  const isCounted = !sample.isWhole && !isProposal;
-  if (isCounted) await sample.countAllRows(subject, others, minimumPeople);
-  const columns = [...asIdentifier, ...(await sample.profiled(others))];
-  const heaviest = people.hasOneRowEach && !isCounted ? [] : await sample.mostRowsBy(subject, minimumPeople);
-  // The order of day and month may show only in a column that is not asked.
-  const unneeded = readable.filter((column) => !isNeeded(column));
+  // Counting all rows leaves out most of the person's values, so their profile comes first.
+  const subjectIsIdentifier = Boolean(identifier && columnCalled([subject], identifier));
+  const identifiers = await sample.profiled(subjectIsIdentifier ? [subject] : []);
+
+  const countsAllRows = !sample.isWhole && !isProposal;
+  if (countsAllRows) await sample.countAllRows(subject, others, minimumPeople);
+  const columns = [...identifiers, ...(await sample.profiled(others))];
+  if (hasOneRowEach && !countsAllRows) return { columns, heaviest: [] };
+  return { columns, heaviest: await sample.mostRowsBy(subject, minimumPeople) };
+};
+
+/** The `unneeded` columns count too, since the order of day and month may show only there. */
+const habitsByFile = async (
+  sample: Sample,
+  files: readonly SourceFile[],
+  columns: Profiles['columns'],
+  unneeded: readonly TableColumn[],
+): Promise<Habits[]> => {
   const habits: Habits[] = [];
   for (const file of files.keys()) habits.push(sample.habitsOf(file, columns, await sample.someCells(file, unneeded)));
+  return habits;
+};
+
+/** Profiles a sample of a long file for a proposal, and all rows for a trial. Throws ScsError. */
+export const profilesOf = async (
+  sql: Pick<Sql, 'rows'>,
+  files: readonly SourceFile[],
+  readable: readonly TableColumn[],
+  options: Profiling,
+): Promise<Profiles> => {
+  await using sample = await takeSample(sql, files, readable, options);
+  checkNoFileIsEmpty(sample, files);
+  const people = await peopleOf(sample, files, readable, options.subject, options.isProposal);
+  const { columns, heaviest } = await profileColumns(sample, readable, people, options);
+  const unneeded = readable.filter((column) => !options.isNeeded(column));
+  const habits = await habitsByFile(sample, files, columns, unneeded);
+
+  const { subject } = people;
   const hasOneRowEach = people.hasOneRowEach && heaviest.every(({ rows }) => rows === 1);
   const namesPerson = subject.heading !== LINKED_PERSON;
   const doubts =

@@ -10,9 +10,13 @@ export const KEY_NOTE = noteOf('column-is-key', 'is a key: no two people share a
 
 /** Among fewer values, it says little that no two people share one. */
 const MIN_VALUES = 200;
-/** Where chance should make so many pairs of numbers equal, it makes none once in 22,000. */
+/** If chance should make ten pairs of numbers equal, it makes none only once in 22,000 (e^10). */
 const MIN_EXPECTED_PAIRS = 10;
+/** A word with a digit, perhaps after a word of letters: "A-17" or "Invoice 17". */
 const CODE = /^(\p{L}+ )?\S*\d\S*$/u;
+/** Captures what stands before a number: "C" in C536379, and "" in 536379. */
+const PREFIXED_NUMBER = /^(\D*)\d+$/;
+const FRACTION = /^-?\d+[.,]\d+$/;
 /** Numbers of so many digits, all of one length, are codes even if they lie far apart. */
 const CODE_DIGITS = 7;
 
@@ -21,19 +25,26 @@ const cellsOf = ({ values }: Evidence): string[] => values.map(({ value }) => va
 const mayBeKey = ({ isShared, isDisclosed, distinct, heading }: Evidence): boolean =>
   !isShared && !isDisclosed && distinct >= MIN_VALUES && !isPersonHeading(heading);
 
-const hasSerialNumbers = (column: Evidence): boolean => {
-  const { name, heading, distinct } = column;
+const namesQuantity = ({ name, heading }: Evidence): boolean => {
+  const words = wordsOf(heading);
   // The word "number" ends the heading of a key, and begins that of a count.
-  const words = wordsOf(heading).filter((word, i, all) => i < all.length - 1 || !word.startsWith('num'));
-  if (mayBeMoney(name, false) || words.some((word) => QUANTITY_WORD.test(word))) return false;
+  const telling = words.at(-1)?.startsWith('num') ? words.slice(0, -1) : words;
+  return mayBeMoney(name, false) || telling.some((word) => QUANTITY_WORD.test(word));
+};
+
+/** Whether numbers that no two people share were handed out, and don't just happen to differ. */
+const hasSerialNumbers = (column: Evidence): boolean => {
+  if (namesQuantity(column)) return false;
   const cells = cellsOf(column);
   if (!cells.every((cell) => /^\d+$/.test(cell))) return false;
   if (cells.every(({ length }) => length >= CODE_DIGITS && length === column.longest)) return true;
   const span = Math.max(...cells.map(Number)) - Math.min(...cells.map(Number));
-  return distinct ** 2 / (2 * span) >= MIN_EXPECTED_PAIRS;
+  // As in the birthday problem, n random numbers within a span have n² / (2 × span) equal pairs.
+  const expectedPairs = column.distinct ** 2 / (2 * span);
+  return expectedPairs >= MIN_EXPECTED_PAIRS;
 };
 
-/** A random code may happen to have no digit. */
+/** Whether most texts look like codes. Not all must, since a random code may have no digit. */
 const hasCodes = (column: Evidence): boolean => {
   const cells = cellsOf(column);
   const isPersonal = personalByHeading(column.heading)?.isLeftOut || personalByContent(column.values)?.isLeftOut;
@@ -42,20 +53,25 @@ const hasCodes = (column: Evidence): boolean => {
 
 /** A letter before some of the numbers has a meaning, as the C of a cancelled invoice. */
 export const hasTellingPrefixes = (column: Evidence): boolean => {
-  const prefixes = new Set(column.written.flatMap(({ cells }) => cells).map((cell) => /^(\D*)\d+$/.exec(cell)?.[1]));
-  return mayBeKey(column) && column.written.length === 1 && prefixes.size > 1 && !prefixes.has(undefined);
+  if (!mayBeKey(column) || column.written.length !== 1) return false;
+  const prefixes = column.written[0]!.cells.map((cell) => PREFIXED_NUMBER.exec(cell)?.[1]);
+  const allAreNumbered = !prefixes.includes(undefined);
+  return allAreNumbered && new Set(prefixes).size > 1;
 };
 
-/** The column keeps its type, so that a statement can still match or compare its values. */
+/**
+ * Marks a column of serial numbers or codes as a key. The column keeps its type, so that a
+ * statement can still match or compare its values.
+ */
 export const withKeyHint = (column: Evidence, inferred: InferredColumn): InferredColumn => {
   const { rule } = inferred;
   if (!mayBeKey(column)) return inferred;
   // Measurements that a stray cell has made text differ from person to person too.
-  const hasFractions = cellsOf(column).some((cell) => /^-?\d+[.,]\d+$/.test(cell));
+  const hasFractions = cellsOf(column).some((cell) => FRACTION.test(cell));
   if (rule?.kind === 'text' && !hasFractions && hasCodes(column))
     return { rule, hints: { key: true }, notes: [KEY_NOTE] };
   if (rule?.kind !== 'number' || rule.places || !hasSerialNumbers(column)) return inferred;
   // A range would clamp the numbers of later deliveries to one value.
-  const open = column.isProposal ? { kind: rule.kind, from: rule.from } : rule;
-  return { ...inferred, rule: open, hints: { key: true }, notes: [...inferred.notes, KEY_NOTE] };
+  const keyRule = column.isProposal ? { kind: rule.kind, from: rule.from } : rule;
+  return { ...inferred, rule: keyRule, hints: { key: true }, notes: [...inferred.notes, KEY_NOTE] };
 };

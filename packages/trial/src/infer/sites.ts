@@ -6,78 +6,97 @@ import type { Evidence } from './inferred-column.ts';
 
 /** A site that lacks a value with such a share of another site's rows has another word for it. */
 const TELLING_SHARE = 0.2;
+const MAX_EXAMPLES = 3;
+
+type CountedNumber = CountedValue & { readonly number: number };
+/** A column's values in the file of one site. Their `rows` count only that file. */
+interface Site<V = CountedValue> {
+  readonly path: string;
+  readonly heading: string;
+  readonly values: readonly V[];
+  readonly rows: number;
+}
 
 /** Splits the values' counts by file. Leaves out files with too few rows to compare. */
-const sitesOf = <V extends CountedValue>({ written, minimumPeople }: Evidence, values: readonly V[]) =>
+const sitesOf = <V extends CountedValue>({ written, minimumPeople }: Evidence, values: readonly V[]): Site<V>[] =>
   written
-    .map((column, file) => {
-      const own = values.map((one) => ({ ...one, rows: one.rowsByFile[file] ?? 0 })).filter(({ rows }) => rows > 0);
-      return { ...column, values: own, rows: rowsOf(own) };
+    .map(({ path, heading }, file) => {
+      const inFile = values
+        .map((value) => ({ ...value, rows: value.rowsByFile[file] ?? 0 }))
+        .filter(({ rows }) => rows > 0);
+      return { path, heading, values: inFile, rows: rowsOf(inFile) };
     })
     .filter(({ rows }) => rows >= minimumPeople);
+
 const examplesText = (values: readonly CountedValue[]): string =>
   values
-    .slice(0, 3)
+    .slice(0, MAX_EXAMPLES)
     .map(({ value }) => JSON.stringify(value))
     .toSorted()
     .join(', ');
 
+const unitingAdvice = (name: string, heading: string, from: string, to: string): string =>
+  `to unite such values, give the mapping ${settingText(name, heading, { values: [{ from, to }], keepOthers: true })}`;
+
+/** The common values that `site` has and `other` lacks. Empty unless they fill many rows. */
+const exclusiveValues = (site: Site, other: Site, minimumPeople: number): CountedValue[] => {
+  const known = new Set(other.values.map(({ value }) => value));
+  const exclusive = site.values.filter(({ value, people }) => people >= minimumPeople && !known.has(value));
+  return rowsOf(exclusive) >= TELLING_SHARE * site.rows ? exclusive : [];
+};
+
+/** Describes the first two sites that use different words, such as "M" and "male". */
+const differentWords = (column: Evidence, values: readonly CountedValue[]): string | undefined => {
+  for (const [a, b] of pairsOf(sitesOf(column, values))) {
+    const onlyInA = exclusiveValues(a, b, column.minimumPeople);
+    const onlyInB = exclusiveValues(b, a, column.minimumPeople);
+    if (!onlyInA[0] || !onlyInB[0]) continue;
+    const advice = unitingAdvice(column.name, b.heading, onlyInB[0].value, 'OTHER VALUE');
+    return `differs between the files: only ${a.path} has ${examplesText(onlyInA)}, and only ${b.path} has ${examplesText(onlyInB)}; ${advice}`;
+  }
+  return undefined;
+};
+
+/** Describes the first common word with two spellings, such as "Male" and "male". */
+const differentSpellings = (column: Evidence, values: readonly CountedValue[]): string | undefined => {
+  const common = values.filter(({ people }) => people >= column.minimumPeople);
+  const words = common.filter(({ value }) => /\p{L}/u.test(value));
+  for (const [usual, other] of Map.groupBy(words, ({ value }) => foldValue(value)).values()) {
+    if (!usual || !other) continue;
+    const advice = unitingAdvice(column.name, column.heading, other.value, usual.value);
+    return `has ${examplesText([usual, other])} as two values; ${advice}`;
+  }
+  return undefined;
+};
+
 /** Notes the categories that one site has and another lacks, and those with two spellings. */
 export const categoryNotes = (column: Evidence, values: readonly CountedValue[]): readonly Note[] => {
-  const common = values.filter(({ people }) => people >= column.minimumPeople);
-  const advice = (heading: string, from: string, to: string): string =>
-    `to unite such values, give the mapping ${settingText(column.name, heading, { values: [{ from, to }], keepOthers: true })}`;
-  const sites = sitesOf(column, values);
-  const onlyIn = (site: (typeof sites)[number], other: typeof site): readonly CountedValue[] => {
-    const known = new Set(other.values.map(({ value }) => value));
-    const only = site.values.filter(({ value, people }) => people >= column.minimumPeople && !known.has(value));
-    return rowsOf(only) >= TELLING_SHARE * site.rows ? only : [];
-  };
-  for (const [a, b] of pairsOf(sites)) {
-    const ofA = onlyIn(a, b);
-    const ofB = onlyIn(b, a);
-    if (ofA[0] && ofB[0])
-      return [
-        noteOf(
-          'values-differ',
-          `differs between the files: only ${a.path} has ${examplesText(ofA)}, and only ${b.path} has ${examplesText(ofB)}; ${advice(b.heading, ofB[0].value, 'OTHER VALUE')}`,
-        ),
-      ];
+  const difference = differentWords(column, values) ?? differentSpellings(column, values);
+  return difference ? [noteOf('values-differ', difference)] : [];
+};
+
+const quantileOf = (site: Site<CountedNumber>, share: number): number => {
+  let rowsSoFar = 0;
+  for (const { number, rows } of site.values) {
+    rowsSoFar += rows;
+    if (rowsSoFar >= share * site.rows) return number;
   }
-  const words = common.filter(({ value }) => /\p{L}/u.test(value));
-  const [usual, other] =
-    [...Map.groupBy(words, ({ value }) => foldValue(value)).values()].find(({ length }) => length > 1) ?? [];
-  return usual && other
-    ? [
-        noteOf(
-          'values-differ',
-          `has ${examplesText([usual, other])} as two values; ${advice(column.heading, other.value, usual.value)}`,
-        ),
-      ]
-    : [];
+  return 0;
 };
 
 /** Notes the sites whose numbers seem to have different units. `numbers` are in rising order. */
-export const scaleNotes = (
-  column: Evidence,
-  numbers: readonly (CountedValue & { readonly number: number })[],
-): readonly Note[] => {
-  const sites = sitesOf(column, numbers).map(({ path, values, rows }) => {
-    const quantile = (share: number): number => {
-      let below = 0;
-      return values.find((one) => (below += one.rows) >= share * rows)?.number ?? 0;
-    };
-    return { path, rows, low: quantile(0.25), median: quantile(0.5), high: quantile(0.75) };
-  });
-  const [small, large] =
-    pairsOf(sites.toSorted((a, b) => a.median - b.median)).find(([a, b]) => haveOtherScales(a, b)) ?? [];
-  const typical = ({ path, median }: (typeof sites)[number]): string => `${Number(median.toPrecision(2))} in ${path}`;
-  return small && large
-    ? [
-        noteOf(
-          'scales-differ',
-          `differs between the files: its median is about ${typical(small)}, and ${typical(large)}; check the units and the decimal marks`,
-        ),
-      ]
-    : [];
+export const scaleNotes = (column: Evidence, numbers: readonly CountedNumber[]): readonly Note[] => {
+  const spreads = sitesOf(column, numbers).map((site) => ({
+    path: site.path,
+    rows: site.rows,
+    low: quantileOf(site, 0.25),
+    median: quantileOf(site, 0.5),
+    high: quantileOf(site, 0.75),
+  }));
+  const byMedian = spreads.toSorted((a, b) => a.median - b.median);
+  const differing = pairsOf(byMedian).find(([a, b]) => haveOtherScales(a, b));
+  if (!differing) return [];
+  const medians = differing.map(({ path, median }) => `${Number(median.toPrecision(2))} in ${path}`);
+  const text = `differs between the files: its median is about ${medians.join(', and ')}; check the units and the decimal marks`;
+  return [noteOf('scales-differ', text)];
 };

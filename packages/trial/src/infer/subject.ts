@@ -20,6 +20,8 @@ export interface People {
   readonly hasOneRowEach: boolean;
   readonly notes: readonly Note[];
 }
+/** A column with a summary of its sampled values. */
+type SketchedColumn = TableColumn & Parameters<typeof guessSubject>[0][number];
 
 /** A heading such as patient_id needs no further evidence. */
 export const settlesPerson = (heading: string): boolean => isPersonHeading(heading) && isSubjectHeading(heading);
@@ -32,6 +34,59 @@ export const rivalNote = ({ name, heading }: TableColumn, subject: TableColumn):
     { columns: [heading] },
   );
 
+const guessNote = ({ heading }: TableColumn): Note =>
+  noteOf('person-guessed', `Column ${heading} is taken to name the person; --subject chooses another.`, {
+    columns: [heading],
+  });
+
+const pathsOf = (files: readonly SourceFile[]): string => files.map(({ path }) => path).join(' and ');
+
+/** The column that the user names as the person: in a file's settings, or else by `--subject`. */
+export const chosenSubject = <C extends TableColumn>(
+  files: readonly SourceFile[],
+  columns: readonly C[],
+  option: string | undefined,
+): C | undefined => {
+  const named = files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
+  return named === undefined ? undefined : columnCalled(columns, named);
+};
+
+/** The columns whose values are needed to find the person, or to doubt the user's choice. */
+const columnsToExamine = (
+  readable: readonly TableColumn[],
+  chosen: TableColumn | undefined,
+): readonly TableColumn[] => {
+  const candidates = readable.filter(
+    (column) => column === chosen || isSubjectHeading(column.heading) || mayNamePeople(column.heading),
+  );
+  // Any other column may show that a mere `id` only numbers the rows.
+  const isSettled = chosen !== undefined || candidates.some(({ heading }) => settlesPerson(heading));
+  return isSettled ? candidates : readable;
+};
+
+/** Throws ScsError if no column fits, or if the guess is too unsure for a public proposal. */
+const guessedSubject = (
+  columns: readonly SketchedColumn[],
+  files: readonly SourceFile[],
+  isProposal: boolean,
+): SketchedColumn => {
+  const guess = guessSubject(columns, pathsOf(files));
+  if ('question' in guess) throw new ScsError('NoSubjectColumn', guess.question + layoutNotes(files));
+  const doubt = isProposal ? doubtAbout(guess.column.heading, pathsOf(files)) : undefined;
+  if (doubt) throw new ScsError('NoSubjectColumn', doubt);
+  return guess.column;
+};
+
+const checkInEveryFile = (subject: TableColumn, files: readonly SourceFile[]): void => {
+  const lacking = files.find((_, i) => !subject.inFiles[i]);
+  if (lacking)
+    throw new ScsError(
+      'ColumnsDiffer',
+      `${lacking.path} has no column ${subject.heading}. Name the person of each file, as in --mapping '${lacking.path}=subject: COLUMN'. ` +
+        'If the files are different tables, put each into a folder of its own.',
+    );
+};
+
 /**
  * Finds the person's column: by a file's settings, else by `--subject` (`option`), else by a guess.
  * Throws ScsError.
@@ -43,45 +98,20 @@ export const peopleOf = async (
   option: string | undefined,
   isProposal = false,
 ): Promise<People> => {
-  const paths = files.map(({ path }) => path).join(' and ');
-  const named = files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
-  const chosen = named === undefined ? undefined : columnCalled(readable, named);
-  const candidates = readable.filter(
-    (column) => column === chosen || isSubjectHeading(column.heading) || mayNamePeople(column.heading),
-  );
-  // Any other column may show that a mere `id` only numbers the rows.
-  const isSettled = chosen !== undefined || candidates.some(({ heading }) => settlesPerson(heading));
-  const columns = await sample.sketched(isSettled ? candidates : readable);
-  const guess = chosen ? { column: columns[candidates.indexOf(chosen)]! } : guessSubject(columns, paths);
-  if ('question' in guess) throw new ScsError('NoSubjectColumn', guess.question + layoutNotes(files));
-  const { column: subject } = guess;
-  const doubt = isProposal && !chosen && doubtAbout(subject.heading, paths);
-  if (doubt) throw new ScsError('NoSubjectColumn', doubt);
-  const lacking = files.find((_, i) => !subject.inFiles[i]);
-  if (lacking)
-    throw new ScsError(
-      'ColumnsDiffer',
-      `${lacking.path} has no column ${subject.heading}. Name the person of each file, as in --mapping '${lacking.path}=subject: COLUMN'. ` +
-        'If the files are different tables, put each into a folder of its own.',
-    );
+  const chosen = chosenSubject(files, readable, option);
+  const examined = columnsToExamine(readable, chosen);
+  const columns: SketchedColumn[] = await sample.sketched(examined);
+  const subject = chosen ? columns[examined.indexOf(chosen)]! : guessedSubject(columns, files, isProposal);
+  checkInEveryFile(subject, files);
+
   const counted = await sample.countPeopleBy(subject);
   if (counted.people === 0)
     throw new ScsError(
       'NoSubjectColumn',
-      `Column ${subject.heading} of ${paths} is empty. Name another with --subject.`,
+      `Column ${subject.heading} of ${pathsOf(files)} is empty. Name another with --subject.`,
     );
   const rivals = repeatedReferences(subject, columns).filter(({ heading }) => mayNamePeople(heading));
-  const notes = [
-    ...(chosen
-      ? []
-      : [
-          noteOf(
-            'person-guessed',
-            `Column ${subject.heading} is taken to name the person; --subject chooses another.`,
-            { columns: [subject.heading] },
-          ),
-        ]),
-    ...rivals.map((rival) => rivalNote(rival, subject)),
-  ];
+  const notes = rivals.map((rival) => rivalNote(rival, subject));
+  if (!chosen) notes.unshift(guessNote(subject));
   return { subject, hasOneRowEach: counted.hasOneRowEach, notes };
 };

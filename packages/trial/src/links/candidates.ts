@@ -24,6 +24,7 @@ export interface CopiedTable {
   readonly rows: string;
 }
 
+/** The added column with the name of a row's Vault. */
 export const VAULT = '"link/vault"';
 const MAX_CANDIDATES = 32;
 /** A text's hash lies above this, and a whole number below. */
@@ -41,6 +42,7 @@ export const numberSql = ({ inFiles }: TableColumn, { settings }: DataFile, inde
   if (!column || problemOf(column)) return 'NULL::BIGINT';
   const text = asText(column.sql, column.type);
   const missing = ['', ...(settings.missing ?? MARKERS)].map(quoteLiteral);
+  // The cases: a plain integer of up to 15 digits; one with spaces or `.0`; any other value.
   return `CASE WHEN strlen(${text}) <= 15 AND try_cast(${text} AS BIGINT)::VARCHAR = ${text} THEN ${text}::BIGINT
     WHEN regexp_full_match(${text}, ' *(0|-?[1-9]\\d{0,14})(\\.0)? *') THEN ${text}::BIGINT
     WHEN NOT list_contains([${missing.join()}], trim(${text})) THEN ${FIRST_HASH} + (hash(trim(${text})) >> 2)::BIGINT END`;
@@ -60,16 +62,12 @@ const currentRowsSql = ({ table, settings }: DataFile): string => {
     WHERE NOT ${deletedSql(settings, cellOf(deleted?.column))})`;
 };
 
-/** Copies a table's first column, those with a key's heading, and the `isWanted` ones. */
-export const copyCandidates = async (
+/** Copies the chosen columns of each file. Returns the SQL relation of all the copies. */
+const copyAsNumbers = async (
   scratch: Scratch,
-  [name, files]: readonly [string, readonly DataFile[]],
-  isWanted: (column: TableColumn & NamedColumn) => boolean,
-): Promise<CopiedTable> => {
-  const chosen = namedColumns(tableColumns(files))
-    .map((column) => withDeclarations(files, column))
-    .filter((column, i) => i === 0 || column.isKeyLike || isWanted(column))
-    .filter((column, i) => i < MAX_CANDIDATES || column.origin !== undefined || isWanted(column));
+  files: readonly DataFile[],
+  chosen: readonly DeclaredColumn[],
+): Promise<string> => {
   const paths = files.map(() => quoteLiteral(scratch.newPath('parquet')));
   for (const [i, file] of files.entries()) {
     const values = chosen.map(
@@ -81,22 +79,44 @@ export const copyCandidates = async (
       scratch.sql.run(`COPY (${select}) TO ${paths[i]} (COMPRESSION uncompressed, DICTIONARY_SIZE_LIMIT 1)`),
     ).catch(inFile(file.path));
   }
-  const rows = `read_parquet([${paths.join()}])`;
-  // One query counts the rows, and computes three aggregates for each column.
-  const aggregates = namesSql(chosen).flatMap((column, i) => [
-    `count(${column})`,
-    `max(${column}) >= ${FIRST_HASH}`,
-    `count_if("floated/${i}")`,
-  ]);
-  const named = ['count(*)', ...aggregates].map((fact, i) => `${fact} AS n${i}`);
-  const [row = {}] = await scratch.sql.rows(`SELECT ${named.join()} FROM ${rows} r`);
-  const [count = 0, ...results] = Object.values(row).map(Number);
-  const columns = chosen.map((column, i) => ({
-    ...column,
-    filled: results[3 * i]!,
-    isInteger: !results[3 * i + 1],
-    floated: results[3 * i + 2]!,
+  return `read_parquet([${paths.join()}])`;
+};
+
+/** Counts the copied rows, and the kinds of values in each column, by one query. */
+const countValues = async (
+  scratch: Scratch,
+  rows: string,
+  chosen: readonly DeclaredColumn[],
+): Promise<Pick<CopiedTable, 'columns' | 'count'>> => {
+  const counters = namesSql(chosen).map((column, place) => ({
+    filled: `count(${column})`,
+    hasText: `max(${column}) >= ${FIRST_HASH}`,
+    floated: `count_if("floated/${place}")`,
   }));
+  const aggregates = ['count(*)', ...counters.flatMap(({ filled, hasText, floated }) => [filled, hasText, floated])];
+  const selectList = aggregates.map((aggregate, i) => `${aggregate} AS n${i}`);
+  const [row = {}] = await scratch.sql.rows(`SELECT ${selectList.join()} FROM ${rows} r`);
+  const resultOf = (aggregate: string): number => Number(row[`n${aggregates.indexOf(aggregate)}`]);
+
+  const columns = chosen.map((column, place) => {
+    const { filled, hasText, floated } = counters[place]!;
+    return { ...column, filled: resultOf(filled), isInteger: !resultOf(hasText), floated: resultOf(floated) };
+  });
+  return { columns, count: resultOf('count(*)') };
+};
+
+/** Copies a table's first column, those with a key's heading, and the `isWanted` ones. */
+export const copyCandidates = async (
+  scratch: Scratch,
+  [name, files]: readonly [string, readonly DataFile[]],
+  isWanted: (column: TableColumn & NamedColumn) => boolean,
+): Promise<CopiedTable> => {
+  const chosen = namedColumns(tableColumns(files))
+    .map((column) => withDeclarations(files, column))
+    .filter((column, i) => i === 0 || column.isKeyLike || isWanted(column))
+    .filter((column, i) => i < MAX_CANDIDATES || column.origin !== undefined || isWanted(column));
+  const rows = await copyAsNumbers(scratch, files, chosen);
+  const { columns, count } = await countValues(scratch, rows, chosen);
   return { name, files, columns, count, rows };
 };
 

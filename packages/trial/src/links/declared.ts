@@ -21,16 +21,16 @@ export const DECLARED = LIKENESS.name + 1;
 
 /** Adds what the databases declare about the column's part in primary and foreign keys. */
 export const withDeclarations = (files: readonly DataFile[], column: DeclaredColumn): DeclaredColumn => {
-  const places = files.flatMap(({ database }, i) =>
-    database ? { ...database, heading: column.inFiles[i]?.name ?? '' } : [],
+  const sources = files.flatMap(({ database }, i) =>
+    database ? { database, heading: column.inFiles[i]?.name ?? '' } : [],
   );
-  const origin = places.map(({ origins, heading }) => origins.get(heading)).find(Boolean);
-  const key = places.find(({ primaryKey, heading }) => primaryKey.includes(heading))?.primaryKey;
+  const origin = sources.map(({ database, heading }) => database.origins.get(heading)).find(Boolean);
+  const key = sources.find(({ database, heading }) => database.primaryKey.includes(heading))?.database.primaryKey;
   if (origin === undefined && !key) return column;
   const isPrimary = key?.length === 1;
   // A primary key such as `pk` names the rows of its table, as `id` does.
-  const stem = isPrimary && !column.isKeyLike && !isPersonHeading(column.heading) ? '' : column.stem;
-  return { ...column, origin, isPrimary, stem, isKeyLike: true };
+  const actsAsId = isPrimary && !column.isKeyLike && !isPersonHeading(column.heading);
+  return { ...column, origin, isPrimary, stem: actsAsId ? '' : column.stem, isKeyLike: true };
 };
 
 /** Finds columns by their headings. Empty unless the table has all of them. */
@@ -51,27 +51,35 @@ export const keysToTry = <C>(table: DeclaringTable<C>, subject: C | undefined, g
     keys
       .map((key) => columnsCalled(table, key))
       .filter((key) => key.length <= MAX_KEY_COLUMNS && key.some((column) => column !== subject));
+  const referred = declared.flatMap(({ referredKeys }) => referredKeys);
   const primary = declared.map(({ primaryKey }) => primaryKey);
   const meaningful = primary.filter((key) => !ROW_NUMBER.test(key.join().toLowerCase()));
-  return [...usable([...declared.flatMap((one) => one.referredKeys), ...meaningful]), ...guessed, ...usable(primary)];
+  return [...usable(referred), ...usable(meaningful), ...guessed, ...usable(primary)];
 };
 
-export const foreignKeysTo = <C>(table: DeclaringTable<C>, target: DeclaringTable<C>) =>
+/** Each foreign key leads from `columns` of the table `to` those of the target. */
+export const foreignKeysTo = <C>(table: DeclaringTable<C>, target: DeclaringTable<C>): { columns: C[]; to: C[] }[] =>
   table.files
     .flatMap(({ database }) => database?.foreignKeys ?? [])
     .filter((key) => key.table === target.name)
     .map((key) => ({ columns: columnsCalled(table, key.columns), to: columnsCalled(target, key.to) }))
     .filter(({ columns, to }) => columns.length > 0 && to.length > 0);
 
-/** Says whether a column has the values of another table's `key`. Undefined if names decide. */
+/**
+ * Rates by the declarations whether a column refers to the `key` of `table`: DECLARED if foreign
+ * keys join the two, and LIKENESS.none if the column has another role. Undefined if names decide.
+ */
 export const declaredLikeness = (
   column: DeclaredColumn,
   table: NamedTable,
   key: DeclaredColumn,
 ): number | undefined => {
-  if (column.origin !== undefined && column.origin === key.origin) return DECLARED;
-  const isNamedAfter = column.stem === thingOf(table) || isPersonHeading(column.heading);
-  // A schema may declare only some of its foreign keys.
-  if (isNamedAfter && (key.origin === undefined || column.origin === undefined || column.isPrimary)) return undefined;
-  return column.origin !== undefined || column.isPrimary ? LIKENESS.none : undefined;
+  const hasForeignKey = column.origin !== undefined;
+  if (hasForeignKey && column.origin === key.origin) return DECLARED;
+  if (!hasForeignKey && !column.isPrimary) return undefined;
+
+  // A schema may declare only some of its foreign keys, so a fitting name can still count.
+  const hasFittingName = column.stem === thingOf(table) || isPersonHeading(column.heading);
+  const mayBeUndeclared = key.origin === undefined || column.isPrimary;
+  return hasFittingName && mayBeUndeclared ? undefined : LIKENESS.none;
 };

@@ -15,7 +15,9 @@ interface LinkEnd {
   readonly table: string;
   /** An SQL relation with VAULT and the fields. */
   readonly rows: string;
+  /** The link's columns as the user knows them. */
   readonly columns: readonly string[];
+  /** The names of those columns in `rows`. */
   readonly fields: readonly string[];
 }
 interface RatedLink {
@@ -32,15 +34,28 @@ export interface MatchRates {
   readonly notes: readonly Note[];
 }
 
-/** Counts, for each Vault, the rows that have a value for the link, and those that find a match. */
-const countsOf = async (sql: Sql, { from, to }: RatedLink) => {
+interface MatchCount {
+  readonly vault: string;
+  /** The number of rows that have a value for the link. */
+  readonly filled: number;
+  /** The number of those that find a row at its other end. */
+  readonly matched: number;
+}
+
+/** A complete link is not counted again. This count gives it the rate 100%. */
+const ALL_MATCHED: MatchCount = { vault: '', filled: 1, matched: 1 };
+
+/** Counts the matches in each Vault that has rows at both ends. */
+const countsOf = async (sql: Sql, { from, to }: RatedLink): Promise<MatchCount[]> => {
   const sourceFields = from.fields.map((field) => `r.${quoteIdentifier(field)}`);
   const keys = to.fields.map(quoteIdentifier);
+  const equalsKey = sourceFields.map((field, i) => `${field} = p.${keys[i]}`).join(' AND ');
+  const isFilled = sourceFields.map((field) => `${field} IS NOT NULL`).join(' AND ');
   const rows = await sql.rows(
     `SELECT r.${VAULT} AS vault, count(*) AS filled, count(p.${VAULT}) AS matched
      FROM ${from.rows} r LEFT JOIN (SELECT DISTINCT ${VAULT}, ${keys.join()} FROM ${to.rows}) p
-       ON p.${VAULT} = r.${VAULT} AND ${sourceFields.map((field, i) => `${field} = p.${keys[i]}`).join(' AND ')}
-     WHERE ${sourceFields.map((field) => `${field} IS NOT NULL`).join(' AND ')} AND r.${VAULT} IN (SELECT ${VAULT} FROM ${to.rows})
+       ON p.${VAULT} = r.${VAULT} AND ${equalsKey}
+     WHERE ${isFilled} AND r.${VAULT} IN (SELECT ${VAULT} FROM ${to.rows})
      GROUP BY 1 ORDER BY 1`,
   );
   return rows.map((row) => ({
@@ -51,30 +66,31 @@ const countsOf = async (sql: Sql, { from, to }: RatedLink) => {
 };
 
 const nameOf = ({ table, columns }: LinkEnd): string =>
-  `${table}.${columns.length > 1 ? `(${columns.join(', ')})` : columns[0]}`;
+  columns.length > 1 ? `${table}.(${columns.join(', ')})` : `${table}.${columns[0]}`;
+
+const rateText = ({ from, to }: RatedLink, counts: readonly MatchCount[]): string => {
+  const matched = counts.reduce((sum, count) => sum + count.matched, 0);
+  const filled = counts.reduce((sum, count) => sum + count.filled, 0);
+  return `${nameOf(from)} to ${to.table} ${matchRateText(matched, filled)}`;
+};
+
+const countText = ({ vault, filled, matched }: MatchCount): string =>
+  `${formatNumber(matched)} of ${formatNumber(filled)} rows (${matchRateText(matched, filled)}) in ${vault}`;
+
+const lowRateNote = ({ from, to }: RatedLink, counts: readonly MatchCount[]): Note =>
+  noteOf(
+    'low-match-rate',
+    `${nameOf(from)} matches ${nameOf(to)} in ${counts.map(countText).join(', and ')}. A join finds nothing for the others. If the keys are spelled differently, repair one by mapping.computed.`,
+  );
 
 const ratesOf = async (sql: Sql, links: readonly RatedLink[]): Promise<MatchRates> => {
   const rates: string[] = [];
   const notes: Note[] = [];
   for (const link of links) {
-    const { from, to, isLoose, isComplete } = link;
-    const counts = isComplete ? [{ vault: '', filled: 1, matched: 1 }] : await countsOf(sql, link);
-    const total = (count: 'filled' | 'matched'): number => counts.reduce((sum, own) => sum + own[count], 0);
-    if (!isLoose && counts.length > 0)
-      rates.push(`${nameOf(from)} to ${to.table} ${matchRateText(total('matched'), total('filled'))}`);
-    const faults = counts
-      .filter(({ filled, matched }) => (isLoose ? matched === 0 : matched < filled))
-      .map(
-        ({ vault, filled, matched }) =>
-          `${formatNumber(matched)} of ${formatNumber(filled)} rows (${matchRateText(matched, filled)}) in ${vault}`,
-      );
-    if (faults.length > 0)
-      notes.push(
-        noteOf(
-          'low-match-rate',
-          `${nameOf(from)} matches ${nameOf(to)} in ${faults.join(', and ')}. A join finds nothing for the others. If the keys are spelled differently, repair one by mapping.computed.`,
-        ),
-      );
+    const counts = link.isComplete ? [ALL_MATCHED] : await countsOf(sql, link);
+    if (!link.isLoose && counts.length > 0) rates.push(rateText(link, counts));
+    const suspect = counts.filter(({ filled, matched }) => (link.isLoose ? matched === 0 : matched < filled));
+    if (suspect.length > 0) notes.push(lowRateNote(link, suspect));
   }
   return { rates, notes };
 };
@@ -97,21 +113,40 @@ const endOf = ({ name, rows }: FoundTable, columns: readonly Candidate[]): LinkE
   return { table: name, rows, columns: names, fields: names };
 };
 
+/** The columns of a table of people that seem to refer to something, but are part of no link. */
+const unlinkedReferences = (table: FoundTable): Candidate[] => {
+  if (!table.owned) return [];
+  const linked = [...table.links, ...table.unmatched].flatMap(({ columns }) => columns);
+  return table.columns
+    .filter((column) => column.isKeyLike && column.stem !== '' && !ROW_NUMBER.test(column.name))
+    .filter((column) => column !== table.subject && !linked.includes(column));
+};
+
 /**
  * Links key columns of the same name. A statement may join two tables by a key whose own table is
  * missing.
  */
 const namesakeLinks = (tables: readonly FoundTable[], mentions: Mentions): RatedLink[] => {
-  const ends = tables.flatMap((table) => {
-    const linked = [...table.links, ...table.unmatched].flatMap(({ columns }) => columns);
-    return table.columns
-      .filter((column) => column.isKeyLike && column.stem !== '' && !ROW_NUMBER.test(column.name))
-      .filter((column) => table.owned && column !== table.subject && !linked.includes(column))
-      .map((column) => endOf(table, [column]));
-  });
-  return [...Map.groupBy(ends, ({ columns }) => columns.join())].flatMap(([name, [to, ...others]]) =>
-    to && others.length > 0 && mentions.names(name) ? others.map((from) => ({ from, to, isLoose: true })) : [],
+  const ends = tables.flatMap((table) => unlinkedReferences(table).map((column) => endOf(table, [column])));
+  const links: RatedLink[] = [];
+  for (const [name, namesakes] of Map.groupBy(ends, ({ columns }) => columns.join())) {
+    if (namesakes.length < 2 || !mentions.names(name)) continue;
+    for (const from of namesakes.slice(1)) links.push({ from, to: namesakes[0]!, isLoose: true });
+  }
+  return links;
+};
+
+/** A table's links, and those without any match that the user may have expected to work. */
+const inferredLinks = (table: FoundTable, mentions: Mentions): RatedLink[] => {
+  const failed = table.unmatched.filter(
+    ({ columns, likeness }) =>
+      (!mentions.isSelective && likeness >= LIKENESS.thing) || columns.every(({ name }) => mentions.names(name)),
   );
+  return [...table.links, ...failed].map(({ columns, target, matched }) => ({
+    from: endOf(table, columns),
+    to: endOf(target, target.key),
+    isComplete: matched > 0 && columns.some(({ filled }) => filled === matched),
+  }));
 };
 
 /** The rates of the inferred links between the `used` tables, and of those that failed. */
@@ -121,20 +156,18 @@ export const inferredMatchRates = (
   used: readonly FoundTable[],
   mentions: Mentions,
 ): Promise<MatchRates> => {
-  const links = used.flatMap((table) => {
-    const failed = table.unmatched.filter(
-      ({ columns, likeness }) =>
-        (!mentions.isSelective && likeness >= LIKENESS.thing) || columns.every(({ name }) => mentions.names(name)),
-    );
-    return [...table.links, ...failed].map(({ columns, target, matched }) => ({
-      from: endOf(table, columns),
-      to: endOf(target, target.key),
-      isComplete: matched > 0 && columns.some(({ filled }) => filled === matched),
-    }));
-  });
+  const links = used.flatMap((table) => inferredLinks(table, mentions));
   const people = found.flatMap((table) => (table.subject ? endOf(table, [table.subject]) : []));
   const isUsed = (table: string): boolean => used.some(({ name }) => name === table);
   return ratesOf(sql, [...personLinks(people, isUsed), ...links, ...namesakeLinks(used, mentions)]);
+};
+
+/** An SQL relation with a table's imported rows from all Vaults, and the column VAULT. */
+const storedRowsSql = (files: readonly StoredTable[]): string => {
+  const selects = files.map(
+    ({ vault, path }) => `SELECT *, ${quoteLiteral(vault)} AS ${VAULT} FROM read_parquet(${quoteLiteral(path)})`,
+  );
+  return `(${selects.join(' UNION ALL BY NAME ')})`;
 };
 
 /** The rates of a table file's links, over the imported rows. */
@@ -145,20 +178,20 @@ export const declaredMatchRates = (
 ): Promise<MatchRates> => {
   const files = Map.groupBy(stored, ({ table }) => table);
   const tables = storedTables(catalogue).filter(({ name }) => files.has(name));
-  const end = (table: string, { columns, fields }: Pick<LinkEnd, 'columns' | 'fields'>): LinkEnd => {
-    const selects = files
-      .get(table)!
-      .map(
-        ({ vault, path }) => `SELECT *, ${quoteLiteral(vault)} AS ${VAULT} FROM read_parquet(${quoteLiteral(path)})`,
-      );
-    return { table, columns, fields, rows: `(${selects.join(' UNION ALL BY NAME ')})` };
-  };
-  const links = tables.flatMap((table) =>
-    [table.owner ?? [], table.links].flat().flatMap((link) => {
+  const end = (table: string, { columns, fields }: Pick<LinkEnd, 'columns' | 'fields'>): LinkEnd => ({
+    table,
+    columns,
+    fields,
+    rows: storedRowsSql(files.get(table)!),
+  });
+  const links: RatedLink[] = [];
+  for (const table of tables) {
+    const declared = table.owner ? [table.owner, ...table.links] : table.links;
+    for (const link of declared) {
       const key = tables.find(({ name }) => name === link.table)?.key;
-      return key ? { from: end(table.name, link), to: end(link.table, key) } : [];
-    }),
-  );
+      if (key) links.push({ from: end(table.name, link), to: end(link.table, key) });
+    }
+  }
   const people = tables
     .filter(({ owner, withoutPeople }) => !owner && !withoutPeople)
     .map(({ name }) => end(name, { columns: ['subject'], fields: ['subject'] }));

@@ -1,4 +1,11 @@
-/** Finds the column that names the person, in each table of a folder that has one. */
+/**
+ * Finds the column that names the person, in each table of a folder that has one.
+ *
+ * The search begins at the roots: the columns that the user names, or else a column such as
+ * patients.id whose name leaves no doubt. Each other table then takes the column that refers to a
+ * root, such as visits.patient_id. A column's stem is the thing that it names: "patient" for
+ * patient_id, and "" for a bare `id`.
+ */
 import { basename } from 'node:path';
 import type { Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
@@ -13,50 +20,74 @@ import {
 } from '@scs/ingest';
 import type { DataFile } from '../import/layout.ts';
 import type { Mentions } from '../names/mentions.ts';
-import { columnCalled } from '../names/headings.ts';
 import type { Scratch } from '../files/scratch.ts';
-import { rivalNote } from '../infer/subject.ts';
+import { chosenSubject, rivalNote } from '../infer/subject.ts';
 import { repeatsOf, type Candidate, type CopiedTable } from './candidates.ts';
 import type { FoundTable } from './schema.ts';
 import { declaredLikeness } from './declared.ts';
 import { areOtherKinds, isThing } from '../names/link-kinds.ts';
 import { likeness, LIKENESS, thingOf } from '../names/link-names.ts';
 
+const TABLE_DOT_COLUMN = /^([^.]+)\.(.+)$/;
+
 /** Moves a `--subject TABLE.COLUMN` into the settings of that table's files. Throws ScsError. */
-export const withSubjectOfTable = (files: readonly DataFile[], subject: string | undefined) => {
-  const [, table = '', column = ''] = /^([^.]+)\.(.+)$/.exec(subject ?? '') ?? [];
-  const own = files.filter(({ name }) => name === sqlNameOf(table));
+export const withSubjectOfTable = (
+  files: readonly DataFile[],
+  subject: string | undefined,
+): { files: readonly DataFile[]; subject: string | undefined } => {
+  const [, table = '', column = ''] = TABLE_DOT_COLUMN.exec(subject ?? '') ?? [];
+  const isOfTable = ({ name }: DataFile): boolean => name === sqlNameOf(table);
   // A heading may have a dot too, as FHIR's subject.reference does.
   const isHeading = files.some((file) => file.table.columns.some(({ name }) => name === subject));
-  if (own.length === 0 || isHeading) return { files, subject };
-  const named = (file: DataFile): DataFile => {
+  if (!files.some(isOfTable) || isHeading) return { files, subject };
+  const withSubject = (file: DataFile): DataFile => {
     const found = columnFinder(file.table.columns)(column)?.columns[0];
     if (found) return { ...file, settings: { subject: found.name, ...file.settings } };
     const headings = formatColumnNames(file.table.columns.map(({ name }) => name));
     throw new ScsError('ColumnMissing', `--subject names ${subject}, but ${file.path} has ${headings}.`);
   };
-  return { files: files.map((file) => (own.includes(file) ? named(file) : file)), subject: undefined };
+  return { files: files.map((file) => (isOfTable(file) ? withSubject(file) : file)), subject: undefined };
 };
 
-type Place = readonly [table: CopiedTable, column: Candidate];
+/** A column in its table. */
+interface Place {
+  readonly table: CopiedTable;
+  readonly column: Candidate;
+}
+interface PersonSearch {
+  readonly tables: readonly CopiedTable[];
+  /** The value of `--subject`. */
+  readonly option: string | undefined;
+  readonly mentions: Mentions;
+  /** Whether each table's `id` numbers its own rows, so that equal ids are not the same person. */
+  readonly idsNumberRows: boolean;
+}
+
+const nameOf = ({ table, column }: Place): string => `${table.name}.${column.name}`;
+const subjectOption = (place: Place): string => `--subject ${nameOf(place)}`;
+const mappingOption = ({ table, column }: Place): string =>
+  `--mapping '${basename(table.files[0]!.path)}=subject: ${column.heading}'`;
 
 const ambiguityError = (places: readonly Place[], option: (first: Place) => string): ScsError => {
-  const names = formatColumnNames(places.map(([table, { name }]) => `${table.name}.${name}`));
+  const names = formatColumnNames(places.map(nameOf));
   return new ScsError(
     'NoSubjectColumn',
     `Several columns could name the person: ${names}. Choose one, as in ${option(places[0]!)}.`,
   );
 };
-const subjectOption = ([table, { name }]: Place): string => `--subject ${table.name}.${name}`;
+
 /** The kind of thing that a column names: "customer" for customer_id and for customers.id. */
-const thingAt = ([table, { stem }]: Place): string => stem || thingOf(table);
-const namesPeople = ([table, { name, stem, isKeyLike }]: Place): boolean => {
+const thingAt = ({ table, column }: Place): string => column.stem || thingOf(table);
+
+/** Whether the column is a key of people by its name, or as the bare `id` of a table of people. */
+const namesPeople = ({ table, column: { name, stem, isKeyLike } }: Place): boolean => {
   if (!isKeyLike) return false;
   if (stem) return isPersonHeading(name);
   // A customer's `code` gives way to their customer_id.
   const isBest =
     isSubjectHeading(name) || !table.columns.some((other) => other.isKeyLike && isSubjectHeading(other.name));
-  return isBest && isPersonHeading(`${table.name.replace('people', 'person').replace(/s$/, '')}_id`);
+  const singularName = table.name.replace('people', 'person').replace(/s$/, '');
+  return isBest && isPersonHeading(`${singularName}_id`);
 };
 
 /** The column that a table would take for its person, if it were read on its own. */
@@ -65,51 +96,98 @@ export const likelyPerson = ({ columns }: Pick<CopiedTable, 'columns'>): Candida
   const named = likely.filter(({ name, stem }) => stem !== '' && !name.includes('mail'));
   return named.find(({ name, isKeyLike }) => isKeyLike || name === 'subject') ?? named[0] ?? likely[0];
 };
-/** Whether two of the columns, within one Vault, name different kinds of people. */
-const areMixed = (places: readonly Place[]): boolean =>
-  places.some((a) => places.some((b) => sharesVault(a[0], b[0]) && areOtherKinds(a, b)));
+
 const sharesVault = (a: CopiedTable, b: CopiedTable): boolean =>
   a.files.some(({ vault }) => b.files.some((file) => file.vault === vault));
 
+/** Whether two of the columns, within one Vault, name different kinds of people. */
+const areMixed = (places: readonly Place[]): boolean =>
+  places.some((a) => places.some((b) => sharesVault(a.table, b.table) && areOtherKinds(a, b)));
+
 /** Chooses between kinds of people by the tables that the statement names. Throws ScsError. */
 const askedKind = (places: readonly Place[], mentions: Mentions): Place[] => {
-  const asked = places.filter((place) => !isThing(place) && (!mentions.isGiven || mentions.names(place[0].name)));
+  const asked = places.filter((place) => !isThing(place) && (!mentions.isGiven || mentions.names(place.table.name)));
   if (asked.length === 0 || areMixed(asked)) throw ambiguityError(places, subjectOption);
   return asked;
 };
 
-/** The columns from which the search begins. Without any, each table is guessed on its own. */
-const rootsOf = (
-  tables: readonly CopiedTable[],
-  option: string | undefined,
-  numbersRows: boolean,
-  mentions: Mentions,
-): Place[] => {
-  // First, the columns that a mapping or `--subject` names.
-  const given = tables.flatMap((table): Place[] => {
-    const wanted = table.files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
-    const column = wanted === undefined ? undefined : columnCalled(table.columns, wanted);
-    return column ? [[table, column]] : [];
-  });
-  if (option && numbersRows && given.filter(([, { stem }]) => !stem).length > 1) {
-    if (given.filter(namesPeople).length !== 1) throw ambiguityError(given, subjectOption);
-    return given.filter(namesPeople);
+/**
+ * Where order_id refers to orders.id, an `id` numbers the rows of its table. So does a key where
+ * foreign keys are declared.
+ */
+const numbersItsRows = (table: CopiedTable, tables: readonly CopiedTable[]): boolean => {
+  if (table.columns.some(({ origin }) => origin)) return true;
+  const id = table.columns.find(({ name }) => name === 'id');
+  if (!id) return false;
+  const others = tables.filter((other) => other !== table).flatMap(({ columns }) => columns);
+  return others.some((column) => likeness(column, table, id) === LIKENESS.thing);
+};
+
+/** Chooses among the columns that `--subject` names in several tables. Throws ScsError. */
+const rootsByOption = (named: readonly Place[], { idsNumberRows, mentions }: PersonSearch): readonly Place[] => {
+  const bareIds = named.filter(({ column }) => !column.stem);
+  if (idsNumberRows && bareIds.length > 1) {
+    const ofPeople = named.filter(namesPeople);
+    if (ofPeople.length !== 1) throw ambiguityError(named, subjectOption);
+    return ofPeople;
   }
-  if (option && areMixed(given)) return askedKind(given, mentions);
-  if (option || given.length > 0) return given;
-  // Otherwise guess by the headings, with one column for each kind of people.
-  const allPlaces = tables.flatMap((table) => table.columns.map((column): Place => [table, column]));
-  const likely = allPlaces.some(namesPeople)
-    ? allPlaces.filter(namesPeople)
-    : allPlaces.filter(([, { name }]) => name === 'subject');
-  const kinds = [...Map.groupBy(likely, thingAt).values()].map(
-    (own) => own.find(([, { stem, isPrimary }]) => !stem || isPrimary) ?? own[0]!,
+  return areMixed(named) ? askedKind(named, mentions) : named;
+};
+
+/** Keeps one column for each kind of people, if possible the key of their own table. */
+const onePerKind = (places: readonly Place[]): Place[] =>
+  [...Map.groupBy(places, thingAt).values()].map(
+    (ofKind) => ofKind.find(({ column }) => !column.stem || column.isPrimary) ?? ofKind[0]!,
   );
+
+/** Guesses the roots by the headings. Throws ScsError. */
+const guessedRoots = ({ tables, idsNumberRows, mentions }: PersonSearch): Place[] => {
+  const allPlaces = tables.flatMap((table) => table.columns.map((column) => ({ table, column })));
+  const ofPeople = allPlaces.filter(namesPeople);
+  const likely = ofPeople.length > 0 ? ofPeople : allPlaces.filter(({ column }) => column.name === 'subject');
+  const kinds = onePerKind(likely);
   if (kinds.length === 1) return areMixed(likely) ? askedKind(likely, mentions) : kinds;
-  const guesses = allPlaces.filter(([table, column]) => column === likelyPerson(table));
-  if (kinds.length > 1 && (numbersRows || guesses.length < tables.length)) throw ambiguityError(kinds, subjectOption);
+
+  const guesses = allPlaces.filter(({ table, column }) => column === likelyPerson(table));
+  const eachTableStandsAlone = !idsNumberRows && guesses.length >= tables.length;
+  if (kinds.length > 1 && !eachTableStandsAlone) throw ambiguityError(kinds, subjectOption);
   return areMixed(guesses) ? askedKind(guesses, mentions) : [];
 };
+
+/** The columns from which the search begins. Without any, each table is guessed on its own. */
+const rootsOf = (search: PersonSearch): readonly Place[] => {
+  const named = search.tables.flatMap((table): Place[] => {
+    const column = chosenSubject(table.files, table.columns, search.option);
+    return column ? [{ table, column }] : [];
+  });
+  if (search.option) return rootsByOption(named, search);
+  return named.length > 0 ? named : guessedRoots(search);
+};
+
+const likenessToRoot = (column: Candidate, root: Place, idsNumberRows: boolean): number => {
+  const declared = declaredLikeness(column, root.table, root.column);
+  if (declared !== undefined) return declared;
+  if (column.name === root.column.name && !idsNumberRows) return LIKENESS.name;
+  return likeness(column, root.table, root.column);
+};
+
+/** Finds the column that refers to a root most clearly. Throws ScsError if several tie. */
+const bestReference = (
+  places: readonly Place[],
+  roots: readonly Place[],
+  idsNumberRows: boolean,
+): Place | undefined => {
+  const scoreOf = ({ column }: Place): number =>
+    Math.max(...roots.map((root) => likenessToRoot(column, root, idsNumberRows)));
+  const bestScore = Math.max(LIKENESS.role, ...places.map(scoreOf));
+  const best = places.filter((place) => scoreOf(place) === bestScore);
+  if (best.length > 1) throw ambiguityError(best, mappingOption);
+  return best[0];
+};
+
+/** Whether a known person's column has the same name, but means another kind of people. */
+const namesOtherPeople = (place: Place, known: readonly Place[]): boolean =>
+  known.some((other) => other.column.name === place.column.name && areOtherKinds(other, place));
 
 /**
  * Returns the person's column for each table that has one. Throws ScsError NoSubjectColumn if there
@@ -121,38 +199,20 @@ export const personColumns = (
   mentions: Mentions,
   isProposal = false,
 ): Map<CopiedTable, Candidate> => {
-  // Where order_id refers to orders.id, an `id` numbers the rows of its table. So does a key
-  // where foreign keys are declared.
-  const numbersRows = tables.some((table) => {
-    if (table.columns.some(({ origin }) => origin)) return true;
-    const id = table.columns.find(({ name }) => name === 'id');
-    const others = tables.filter((other) => other !== table).flatMap(({ columns }) => columns);
-    return id && others.some((column) => likeness(column, table, id) === LIKENESS.thing);
-  });
-  const roots = rootsOf(tables, option, numbersRows, mentions);
-  const personByTable = new Map(roots);
-  const likenessToRoots = (column: Candidate): number =>
-    Math.max(
-      ...roots.map(
-        ([table, key]) =>
-          declaredLikeness(column, table, key) ??
-          (column.name === key.name && !numbersRows ? LIKENESS.name : likeness(column, table, key)),
-      ),
-    );
-  for (const table of tables.filter((one) => !personByTable.has(one))) {
-    const namesOtherPeople = (column: Candidate): boolean =>
-      [...personByTable].some((place) => place[1].name === column.name && areOtherKinds(place, [table, column]));
-    const filled = table.columns.filter((column) => column.filled > 0 && !namesOtherPeople(column));
-    const best = Math.max(LIKENESS.role, ...filled.map(likenessToRoots));
-    const places = filled.filter((column) => likenessToRoots(column) === best).map((column): Place => [table, column]);
-    if (places.length > 1)
-      throw ambiguityError(
-        places,
-        ([, { heading }]) => `--mapping '${basename(table.files[0]!.path)}=subject: ${heading}'`,
-      );
-    const doubt = isProposal && places[0] && doubtAbout(places[0][1].heading, table.files[0]!.path);
+  const idsNumberRows = tables.some((table) => numbersItsRows(table, tables));
+  const roots = rootsOf({ tables, option, mentions, idsNumberRows });
+  const personByTable = new Map(roots.map(({ table, column }) => [table, column]));
+  for (const table of tables) {
+    if (personByTable.has(table)) continue;
+    const known = Array.from(personByTable, ([other, column]) => ({ table: other, column }));
+    const candidates = table.columns
+      .map((column) => ({ table, column }))
+      .filter((place) => place.column.filled > 0 && !namesOtherPeople(place, known));
+    const person = bestReference(candidates, roots, idsNumberRows)?.column;
+    if (!person) continue;
+    const doubt = isProposal ? doubtAbout(person.heading, table.files[0]!.path) : undefined;
     if (doubt) throw new ScsError('NoSubjectColumn', doubt);
-    if (places[0]) personByTable.set(...places[0]);
+    personByTable.set(table, person);
   }
   return personByTable;
 };
@@ -167,16 +227,15 @@ export const rivalNotes = async (scratch: Scratch, unasked: readonly FoundTable[
   for (const table of unasked) {
     const { subject, columns, count } = table;
     if (!subject) continue;
-    const rivals = columns.filter(
-      (one) =>
-        one !== subject &&
-        one.filled === count &&
-        mayNamePeople(one.heading) &&
-        one.stem.includes(thingAt([table, subject])),
-    );
-    for (const rival of rivals)
-      if ((await repeatsOf(scratch, table, [rival])) > (await repeatsOf(scratch, table, [subject])))
-        notes.push(rivalNote(rival, subject));
+    const personStem = thingAt({ table, column: subject });
+    const rivals = columns
+      .filter((column) => column !== subject && column.filled === count)
+      .filter(({ heading, stem }) => mayNamePeople(heading) && stem.includes(personStem));
+    for (const rival of rivals) {
+      const rivalRepeats = await repeatsOf(scratch, table, [rival]);
+      const subjectRepeats = await repeatsOf(scratch, table, [subject]);
+      if (rivalRepeats > subjectRepeats) notes.push(rivalNote(rival, subject));
+    }
   }
   return notes;
 };

@@ -31,28 +31,38 @@ export interface FoundTable extends CopiedTable {
   /** SQL for its rows with the added column PERSON. Set only if the table has people. */
   owned?: string;
 }
+/** A link whose matches are not counted yet. */
+type PossibleLink = Omit<FoundLink, 'matched'>;
 
 export const PERSON = '"link/person"';
 /** Published vocabularies repeat a code now and then. */
 const MAX_REPEATED_SHARE = 0.01;
 /** If a larger share of rows lead to other people, the column means that, and is no link. */
 const MAX_STRAY_SHARE = 0.05;
+/** A key that is named after its table gains this much, which outweighs one step of LIKENESS. */
+const OWN_NAME_BONUS = 1.5;
+
+/** Pairs each column of each link with the part of the target's key that it matches. */
+export const linkedPairs = (tables: readonly FoundTable[]): Candidate[][] =>
+  tables
+    .flatMap(({ links }) => links)
+    .flatMap(({ columns, target }) => columns.map((column, i) => [column, target.key[i]!]));
 
 /** Joins the link's target as `p`. `values` are a Vault's name and the link's columns. */
-export const joinSql = ({ owned, rows, key }: FoundTable, values: readonly string[]): string =>
-  `JOIN ${owned ?? rows} p ON ${[`p.${VAULT}`, ...namesSql(key, 'p')].map((name, i) => `${name} = ${values[i]}`).join(' AND ')}`;
+export const joinSql = ({ owned, rows, key }: FoundTable, values: readonly string[]): string => {
+  const targetColumns = [`p.${VAULT}`, ...namesSql(key, 'p')];
+  const conditions = targetColumns.map((name, i) => `${name} = ${values[i]}`);
+  return `JOIN ${owned ?? rows} p ON ${conditions.join(' AND ')}`;
+};
 const linkSql = ({ columns, target }: Pick<FoundLink, 'columns' | 'target'>): string =>
   joinSql(target, [`r.${VAULT}`, ...namesSql(columns)]);
 
 /** The table's columns that name the same things as the parts of another table's key. */
-const namesakes = (table: FoundTable, key: readonly Candidate[]): Candidate[] => [
-  ...new Set(
-    key.flatMap(
-      (part) =>
-        table.columns.find(({ stem }) => stem === part.stem && stem !== '' && !ROW_NUMBER.test(part.name)) ?? [],
-    ),
-  ),
-];
+const namesakes = (table: FoundTable, key: readonly Candidate[]): Candidate[] => {
+  const namedParts = key.filter(({ stem, name }) => stem !== '' && !ROW_NUMBER.test(name));
+  const columns = namedParts.flatMap((part) => table.columns.find(({ stem }) => stem === part.stem) ?? []);
+  return [...new Set(columns)];
+};
 
 /** The first two and the first three columns, since an export puts a composite key first. */
 const compositeKeys = ({ columns }: FoundTable): Candidate[][] =>
@@ -62,8 +72,10 @@ const compositeKeys = ({ columns }: FoundTable): Candidate[][] =>
 const likelyKeys = (table: FoundTable, tables: readonly FoundTable[]): Candidate[][] => {
   const others = tables.filter((other) => other !== table);
   const referring = others.flatMap(({ columns, subject }) => columns.filter((column) => column !== subject));
-  const weight = (key: Candidate): number =>
-    Math.max(0, ...referring.map((column) => likeness(column, table, key))) + (isOwnName(table, key) ? 1.5 : 0);
+  const weight = (key: Candidate): number => {
+    const bestReference = Math.max(LIKENESS.none, ...referring.map((column) => likeness(column, table, key)));
+    return isOwnName(table, key) ? bestReference + OWN_NAME_BONUS : bestReference;
+  };
   const single = table.columns.filter(
     (key) => key !== table.subject && weight(key) > 0 && (key.isKeyLike || !table.subject),
   );
@@ -78,48 +90,57 @@ const takeFirstUnique = async (scratch: Scratch, table: FoundTable, keys: readon
   for (const key of keys) {
     const repeats = await repeatsOf(scratch, table, key);
     const mayRepeat = key.length === 1 && !table.subject && isOwnName(table, key[0]!);
-    if (repeats <= (mayRepeat ? MAX_REPEATED_SHARE * table.count : 0))
-      return void Object.assign(table, { key, repeats });
+    const maxRepeats = mayRepeat ? MAX_REPEATED_SHARE * table.count : 0;
+    if (repeats > maxRepeats) continue;
+    table.key = key;
+    table.repeats = repeats;
+    return;
   }
 };
 
 /** `isJoined` says whether the user's statement compares two columns. */
 type IsJoined = (one: Candidate, other: Candidate) => boolean;
 
-/** The links from `table` to the key of `target` that names or the statement suggest. */
-const likelyLinks = (table: FoundTable, target: FoundTable, isJoined: IsJoined): Omit<FoundLink, 'matched'>[] => {
-  const [key, second] = target.key;
-  if (!key) return [];
-  if (second) {
-    const columns = namesakes(table, target.key);
-    const fits = target.key.every(
-      (part, i) => columns[i] && (part === target.subject) === (columns[i] === table.subject),
-    );
-    return fits && target !== table ? [{ columns, target, likeness: LIKENESS.thing }] : [];
-  }
-  return table.columns
-    .filter(
-      (column) =>
-        column !== table.subject && column !== key && !(table.key.includes(column) && isOwnName(table, column)),
-    )
-    .map((column) => ({
-      columns: [column],
-      target,
-      likeness: likeness(column, target, key) || Number(isJoined(column, key)),
-    }))
-    .filter((link) => link.likeness > LIKENESS.none);
+/** Whether the link has the table's person exactly where the target's key has the target's. */
+const alignsPeople = (table: FoundTable, { columns, target }: PossibleLink): boolean =>
+  columns.every((column, i) => (column === table.subject) === (target.key[i] === target.subject));
+
+const likelyCompositeLinks = (table: FoundTable, target: FoundTable): PossibleLink[] => {
+  const link = { columns: namesakes(table, target.key), target, likeness: LIKENESS.thing };
+  const hasAllParts = link.columns.length === target.key.length;
+  return target !== table && hasAllParts && alignsPeople(table, link) ? [link] : [];
 };
 
-/** The foreign keys to the target's key, and the guesses that no declaration contradicts. */
-const possibleLinks: typeof likelyLinks = (table, target, isJoined) => {
-  const declared = foreignKeysTo<Candidate>(table, target)
+/** The links from `table` to the key of `target` that names or the statement suggest. */
+const likelyLinks = (table: FoundTable, target: FoundTable, isJoined: IsJoined): PossibleLink[] => {
+  if (target.key.length > 1) return likelyCompositeLinks(table, target);
+  const [key] = target.key;
+  if (!key) return [];
+  const links: PossibleLink[] = [];
+  for (const column of table.columns) {
+    const isOwnKey = table.key.includes(column) && isOwnName(table, column);
+    if (column === table.subject || column === key || isOwnKey) continue;
+    const byName = likeness(column, target, key);
+    if (byName > LIKENESS.none) links.push({ columns: [column], target, likeness: byName });
+    else if (isJoined(column, key)) links.push({ columns: [column], target, likeness: LIKENESS.role });
+  }
+  return links;
+};
+
+/** The foreign keys that cover the target's key, with their columns in that key's order. */
+const declaredLinks = (table: FoundTable, target: FoundTable): PossibleLink[] =>
+  foreignKeysTo<Candidate>(table, target)
     .filter(({ to }) => target.key.length > 0 && target.key.every((part) => to.includes(part)))
     .map(({ columns, to }) => ({
       columns: target.key.map((part) => columns[to.indexOf(part)]!),
       target,
       likeness: DECLARED,
     }))
-    .filter(({ columns }) => columns.every((one, i) => (one === table.subject) === (target.key[i] === target.subject)));
+    .filter((link) => alignsPeople(table, link));
+
+/** The foreign keys to the target's key, and the guesses that no declaration contradicts. */
+const possibleLinks = (table: FoundTable, target: FoundTable, isJoined: IsJoined): PossibleLink[] => {
+  const declared = declaredLinks(table, target);
   const isUncontradicted = (column: Candidate, i: number): boolean =>
     declaredLikeness(column, target, target.key[i]!) !== LIKENESS.none;
   const isBackwards = target !== table && foreignKeysTo(target, table).length > 0;
@@ -127,8 +148,19 @@ const possibleLinks: typeof likelyLinks = (table, target, isJoined) => {
   return [...declared, ...guessed.filter(({ columns }) => columns.every(isUncontradicted))];
 };
 
-const isDeclared = (link: FoundLink): number => Number(link.likeness === DECLARED);
-const isHome = ({ target }: FoundLink): number => Number(isOwnName(target, target.key[0]!));
+type LinkOrder = (a: FoundLink, b: FoundLink) => number;
+const highestFirst =
+  (score: (link: FoundLink) => number | boolean): LinkOrder =>
+  (a, b) =>
+    Number(score(b)) - Number(score(a));
+
+const byDeclaration = highestFirst((link) => link.likeness === DECLARED);
+const byAnyMatch = highestFirst((link) => link.matched > 0);
+/** Having the key's very name counts no more than naming the same thing. */
+const byLikeness = highestFirst((link) => Math.min(link.likeness, LIKENESS.thing));
+/** An order_id leads to orders, rather than to another table with the key order_id. */
+const byOwnName = highestFirst(({ target }) => isOwnName(target, target.key[0]!));
+const byMatches = highestFirst((link) => link.matched);
 
 /** Counts each possible link's matches, and returns the best link for each set of columns. */
 const linksOf = async (
@@ -142,15 +174,11 @@ const linksOf = async (
     const matched = Number(await scratch.sql.countRows(`${table.rows} r SEMI ${linkSql(link)}`));
     links.push({ ...link, matched });
   }
-  const rank = (link: FoundLink): number => Math.min(link.likeness, LIKENESS.thing) + isHome(link) / 2;
-  const best = links.toSorted(
-    (a, b) =>
-      isDeclared(b) - isDeclared(a) ||
-      Math.sign(b.matched) - Math.sign(a.matched) ||
-      rank(b) - rank(a) ||
-      b.matched - a.matched,
+  const bestFirst = links.toSorted(
+    (a, b) => byDeclaration(a, b) || byAnyMatch(a, b) || byLikeness(a, b) || byOwnName(a, b) || byMatches(a, b),
   );
-  return [...Map.groupBy(best, ({ columns }) => namesSql(columns).join()).values()].map(([first]) => first!);
+  const byColumns = Map.groupBy(bestFirst, ({ columns }) => namesSql(columns).join());
+  return [...byColumns.values()].map((rivals) => rivals[0]!);
 };
 
 /** Gives an owner to each table that links to people, nearest first. */
@@ -160,16 +188,34 @@ const followLinks = (tables: readonly FoundTable[]): void => {
     .flatMap((table) => {
       const [owner] = table.links
         .filter(({ target }) => target.owned)
-        .toSorted((a, b) => isDeclared(b) - isDeclared(a) || b.matched - a.matched);
+        .toSorted((a, b) => byDeclaration(a, b) || byMatches(a, b));
       return owner ? { table, owner } : [];
     });
   for (const { table, owner } of reached) {
     table.owner = owner;
     table.owned = `(SELECT r.*, p.${PERSON} FROM ${table.rows} r LEFT ${linkSql(owner)})`;
-    if (table.repeats > 0) Object.assign(table, { key: [], repeats: 0 });
+    // A repeated key could give a row to two people.
+    if (table.repeats > 0) {
+      table.key = [];
+      table.repeats = 0;
+    }
   }
   for (const table of tables) table.links = table.links.filter(({ target }) => target.key.length > 0);
   if (reached.length > 0) followLinks(tables);
+};
+
+/** Says why a column that is named after a table of people has not become a link to it. */
+const brokenLinkError = (table: FoundTable, column: Candidate, target: FoundTable): ScsError => {
+  const start = `Column ${column.heading} of ${table.name} seems to lead to the people of ${target.name}`;
+  if (target.key.length === 1)
+    return new ScsError(
+      'NoSubjectColumn',
+      `${start}, but no value is in its ${target.key[0]!.heading}. Export both alike, or repair one by mapping.computed.`,
+    );
+  return new ScsError(
+    'KeyNotUnique',
+    `${start}, but the key is repeated or missing there, so a row could belong to two people. Correct ${target.name}, or write a table file.`,
+  );
 };
 
 /**
@@ -177,29 +223,21 @@ const followLinks = (tables: readonly FoundTable[]): void => {
  * must not become a table without people.
  */
 const checkNoBrokenLink = (table: FoundTable, tables: readonly FoundTable[]): void => {
-  const parent = tables.find(
-    (one) =>
-      one.owned &&
-      foreignKeysTo<Candidate>(table, one).some(({ columns }) => columns.every(({ filled }) => filled > 0)),
+  const tablesOfPeople = tables.filter(({ owned }) => owned);
+  const parent = tablesOfPeople.find((target) =>
+    foreignKeysTo<Candidate>(table, target).some(({ columns }) => columns.every(({ filled }) => filled > 0)),
   );
   if (parent)
     throw new ScsError(
       'NoSubjectColumn',
       `A foreign key leads from ${table.name} to the people of ${parent.name}, but it finds no row by the one key that ${parent.name} has here. Read a view of ${table.name} that has the person, or leave the table out by ?tables=A,B.`,
     );
-  for (const column of table.columns.filter((one) => one.isKeyLike && one.filled > 0 && !isOwnName(table, one))) {
-    const target = tables.find((one) => one.owned && thingOf(one) === column.stem);
-    if (!target) continue;
-    const start = `Column ${column.heading} of ${table.name} seems to lead to the people of ${target.name}`;
-    throw target.key.length === 1
-      ? new ScsError(
-          'NoSubjectColumn',
-          `${start}, but no value is in its ${target.key[0]!.heading}. Export both alike, or repair one by mapping.computed.`,
-        )
-      : new ScsError(
-          'KeyNotUnique',
-          `${start}, but the key is repeated or missing there, so a row could belong to two people. Correct ${target.name}, or write a table file.`,
-        );
+  const references = table.columns.filter(
+    (column) => column.isKeyLike && column.filled > 0 && !isOwnName(table, column),
+  );
+  for (const column of references) {
+    const target = tablesOfPeople.find((other) => thingOf(other) === column.stem);
+    if (target) throw brokenLinkError(table, column, target);
   }
 };
 
@@ -214,17 +252,20 @@ const staysWithPerson = async (scratch: Scratch, table: FoundTable, link: FoundL
   return link.strays <= MAX_STRAY_SHARE * link.matched && link.target !== table;
 };
 
+/** Before any link is known, only a table that names its person has people. */
+const unlinkedTable = (copied: CopiedTable & Pick<FoundTable, 'subject'>): FoundTable => {
+  const table: FoundTable = { ...copied, key: [], repeats: 0, links: [], unmatched: [] };
+  if (table.subject) table.owned = `(SELECT *, ${namesSql([table.subject]).join()} AS ${PERSON} FROM ${table.rows} r)`;
+  return table;
+};
+
 /** Finds the keys, then the links, then each table's way to a person. Throws ScsError. */
 export const findSchema = async (
   scratch: Scratch,
   copied: readonly (CopiedTable & Pick<FoundTable, 'subject'>)[],
   isJoined: IsJoined,
 ): Promise<FoundTable[]> => {
-  const tables = copied.map((table): FoundTable => {
-    const { subject } = table;
-    const owned = subject && { owned: `(SELECT *, ${namesSql([subject]).join()} AS ${PERSON} FROM ${table.rows} r)` };
-    return { ...table, key: [], repeats: 0, links: [], unmatched: [], ...owned };
-  });
+  const tables = copied.map(unlinkedTable);
   for (const table of tables)
     await takeFirstUnique(scratch, table, keysToTry<Candidate>(table, table.subject, likelyKeys(table, tables)));
   for (const table of tables) {
@@ -239,6 +280,7 @@ export const findSchema = async (
     table.links = kept;
     if (table.owned) continue;
     checkNoBrokenLink(table, tables);
+    // A table without people needs a key, even if no name suggests one.
     if (table.key.length === 0)
       await takeFirstUnique(scratch, table, [table.columns.slice(0, 1), ...compositeKeys(table)]);
   }

@@ -5,30 +5,23 @@
  *   layout.ts        opens the tables that the statement may need, and matches them across Vaults
  *   settings.ts      each file gets its part of the user's mappings
  *   ../links/        the tables and mappings, from the files; or described.ts, from a catalogue
- *   import-file.ts   a Vault's staging checks every cell
- *   snapshot.ts      the executor gets the records
+ *   import-vault.ts  a Vault's staging checks every cell, and the executor gets the records
  */
-import { storedTables, tryChanges, type Catalogue } from '@scs/protocol/catalogue';
-import { distinctNotes, noteOf, prefixedNote, type Note } from '@scs/protocol/core';
+import { tryChanges, type Catalogue } from '@scs/protocol/catalogue';
+import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
-import { formatNumber } from '@scs/client/sql';
-import { allRowsSql } from '@scs/executor';
-import { hasOneRowPerSubject } from '@scs/ingest';
 import { inferDatabase, type InferredDatabase } from '../links/index.ts';
 import { declaredMatchRates } from '../links/match-rates.ts';
 import { withSubjectOfTable } from '../links/person.ts';
-import { planSnapshots } from '../links/snapshots.ts';
-import type { Snapshots, StoredTable, TrialRecords, TrialSnapshot, TrialVault } from '../records.ts';
+import type { Snapshots, StoredTable, TrialRecords } from '../records.ts';
 import { accountOf, type Account, type Loaded } from '../import/account.ts';
 import { describedFile, isUnasked, isUndescribed } from '../import/described.ts';
-import { importFile, type MappedFile } from '../import/import-file.ts';
 import { byTable, openData, type OpenData } from '../import/layout.ts';
 import { Mentions } from '../names/mentions.ts';
-import { nearSubjectNotes } from '../files/near-subjects.ts';
 import { Scratch } from '../files/scratch.ts';
 import type { ReadOptions } from '../files/settings.ts';
 import { withNotes } from '../files/sites.ts';
-import { openSnapshot, tableWriter, writeRowForEach, writeSnapshot, type WrittenRecords } from '../files/snapshot.ts';
+import { importVault, type ImportedVault, type ReadFile } from './import-vault.ts';
 
 export interface FileOptions extends ReadOptions {
   /** Each is one Vault: a file, or a folder with a file for each table. */
@@ -44,16 +37,6 @@ export interface FileOptions extends ReadOptions {
   readonly statement?: string | undefined;
   /** Makes the reading fail, and all later questions. */
   readonly signal?: AbortSignal | undefined;
-}
-
-export interface ReadFile {
-  readonly path: string;
-  readonly vault: string;
-  readonly table: string;
-  /** The column that names the person, if it has one. */
-  readonly subject: string | undefined;
-  readonly rows: number;
-  readonly people: number;
 }
 
 export interface FileRecords extends TrialRecords, Account {
@@ -122,16 +105,6 @@ const mappedFiles = async (
   };
 };
 
-const checkOneFilePerTable = (files: readonly MappedFile[]): void => {
-  const [first, second] =
-    [...Map.groupBy(files, ({ domain }) => domain).values()].find(({ length }) => length > 1) ?? [];
-  if (first && second)
-    throw new ScsError(
-      'TableUnclear',
-      `${first.file.path} and ${second.file.path} both hold ${first.domain}. A folder is one Vault, with one file for each table. Give each file its own --data.`,
-    );
-};
-
 /**
  * Drops `one-per-subject` from tables that turn out to have more rows than people. An import may
  * find that two spellings of a name are one person.
@@ -145,67 +118,20 @@ const withTrueRows = (catalogue: Catalogue, files: readonly ReadFile[]): Catalog
   }),
 });
 
-const originOf = ({ file: { database, table, settings }, mapping }: MappedFile): StoredTable['origin'] =>
-  database && { database, columns: table.columns, rows: table.rows, mapping, given: settings };
-
-/** Imports all files, and opens a snapshot for each Vault. */
-const importedVaults = async (
+const importVaults = async (
   scratch: Scratch,
   loaded: MappedFiles,
   options: FileOptions,
   closing: DisposableStack,
-) => {
-  const { catalogue, files: mapped } = loaded;
-  const notes: Note[] = [];
-  const files: ReadFile[] = [];
-  const vaults: TrialVault[] = [];
-  const stored: StoredTable[] = [];
-  const snapshots = new Map<string, TrialSnapshot>();
-  for (const [vault, vaultFiles] of Map.groupBy(mapped, ({ file }) => file.vault)) {
-    checkOneFilePerTable(vaultFiles);
-    const tables: Record<string, string> = {};
-    let soleTable: WrittenRecords | undefined;
-    for (const described of storedTables(catalogue)) {
-      const mappedFile = vaultFiles.find(({ domain }) => domain === described.name);
-      if (!mappedFile) continue;
-      const { file, domain: table, mapping } = mappedFile;
-      const hasOneRow = hasOneRowPerSubject(catalogue, table);
-      const needsOneRow = hasOneRow && options.catalogue !== undefined;
-      const isPlain = vaultFiles.length === 1 && !described.key && !described.owner && described.links.length === 0;
-      const write = isPlain ? (hasOneRow ? writeRowForEach : writeSnapshot) : tableWriter(described, tables);
-      const imported = await importFile(scratch, mappedFile, { catalogue, needsOneRow, write });
-      const { rows, people, unowned } = imported;
-      tables[table] = imported.path;
-      stored.push({ vault, table, path: imported.path, origin: originOf(mappedFile) });
-      if (isPlain) soleTable = imported;
-      const subject = (described.owner ?? described.withoutPeople) ? undefined : mapping.subject;
-      files.push({ path: file.path, vault, table, subject, rows, people });
-      notes.push(...imported.notes.map((note) => prefixedNote(`${file.path}: `, note, { table, sites: [vault] })));
-      if (unowned && described.owner)
-        notes.push(
-          noteOf(
-            'rows-without-person',
-            `${file.path}: ${formatNumber(unowned)} of the rows find no person in ${described.owner.table}, and are never used.`,
-            { table, sites: [vault] },
-          ),
-        );
-    }
-    if (!soleTable) notes.push(...(await nearSubjectNotes(scratch, tables)));
-    snapshots.set(
-      vault,
-      soleTable ? await openSnapshot(scratch, soleTable, closing) : planSnapshots(scratch, catalogue, tables, closing),
-    );
-    const subjects = `(SELECT DISTINCT subject FROM (${allRowsSql(tables)}) WHERE subject IS NOT NULL)`;
-    vaults.push({
-      vault,
-      tables: Object.keys(tables),
-      people: Math.max(
-        loaded.people?.get(vault) ?? 0,
-        soleTable?.people ?? Number(await scratch.sql.countRows(subjects)),
-      ),
-    });
+): Promise<ImportedVault[]> => {
+  const context = { scratch, catalogue: loaded.catalogue, isInferred: !options.catalogue, closing };
+  const vaults: ImportedVault[] = [];
+  for (const [vault, files] of Map.groupBy(loaded.files, ({ file }) => file.vault)) {
+    const imported = await importVault(vault, files, context);
+    // Inference has also counted the people of the tables that are not loaded.
+    vaults.push({ ...imported, people: Math.max(loaded.people?.get(vault) ?? 0, imported.people) });
   }
-  return { files, vaults, stored, snapshots, notes };
+  return vaults;
 };
 
 /** Like `fileRecords`, with `mentions` in place of the statement. */
@@ -215,9 +141,13 @@ export const recordsFor = async (mentions: Mentions, options: FileOptions): Prom
   const data = await openData(scratch, options.data, { ...options, mentions, connections: closing });
   const explained = (cause: unknown): Promise<never> => Promise.reject(withNotes(cause, data.notes));
   const loaded = await mappedFiles(scratch, data, mentions, options).catch(explained);
-  const { files, vaults, stored, snapshots, notes } = await importedVaults(scratch, loaded, options, closing).catch(
-    explained,
-  );
+  const imported = await importVaults(scratch, loaded, options, closing).catch(explained);
+
+  const files = imported.flatMap((vault) => vault.files);
+  const stored = imported.flatMap((vault) => vault.stored);
+  const notes = imported.flatMap((vault) => vault.notes);
+  const snapshots = new Map(imported.map(({ vault, snapshot }) => [vault, snapshot]));
+  const vaults = imported.map(({ vault, tables, people }) => ({ vault, tables, people }));
   const declared = options.catalogue && (await declaredMatchRates(scratch.sql, options.catalogue, stored));
   for (const site of data.sites.values()) site.closeWhenIdle?.();
   const open = closing.move();

@@ -11,46 +11,63 @@ export interface TableColumn {
   readonly inFiles: readonly (SourceColumn | undefined)[];
 }
 
+/** A column of one file, with the heading by which it is matched. */
+interface HeadedColumn {
+  readonly column: SourceColumn;
+  readonly heading: string;
+  readonly fileIndex: number;
+}
+
 const repeated = (texts: readonly string[]): string[] =>
-  [...Map.groupBy(texts, (text) => text)].flatMap(([text, { length }]) => (length > 1 ? text : []));
+  [...Map.groupBy(texts, (text) => text)].filter(([, copies]) => copies.length > 1).map(([text]) => text);
 
 /**
- * Pairs each of a file's columns with the heading by which it is matched. A mapping may give a
- * column another heading, and each site may have its own for the person.
+ * Lists a file's columns. A mapping may give a column another heading. Each site may have its own
+ * heading for the person, so that column is matched as `person`.
  */
-const headedColumns = (file: SourceFile, person: string | undefined) => {
+const headedColumns = (file: SourceFile, fileIndex: number, person: string | undefined): HeadedColumn[] => {
+  const headingOf = ({ name, given }: SourceColumn): string => {
+    if (person && name === file.settings.subject) return person;
+    return given?.attribute ?? name.trim();
+  };
   const columns = unreadColumns(withSettings(file), [])
     .filter(({ name }) => name.trim() !== '')
-    .map((column) => ({
-      column,
-      heading:
-        column.name === file.settings.subject && person ? person : (column.given?.attribute ?? column.name.trim()),
-    }));
+    .map((column) => ({ column, heading: headingOf(column), fileIndex }));
   const [twice] = repeated(columns.map(({ heading }) => heading));
   if (twice) throw new ScsError('ColumnTwice', `${file.path} has two columns called ${twice}. Rename one of them.`);
   return columns;
 };
 
+/**
+ * Groups the files' columns that are one column of the table. Spelling is ignored, as in "Order ID"
+ * and "order_id", unless that would merge two columns of one file or leave no name.
+ */
+const matchColumns = (files: readonly SourceFile[]): HeadedColumn[][] => {
+  const person = files.map(({ settings }) => settings.subject).find(Boolean);
+  const byFile = files.map((file, i) => headedColumns(file, i, person));
+  const ambiguous = new Set(byFile.flatMap((columns) => repeated(columns.map(({ heading }) => signedNameOf(heading)))));
+  const keyOf = ({ heading }: HeadedColumn): string => {
+    const name = signedNameOf(heading);
+    return name === '' || ambiguous.has(name) ? uniqueNameOf(heading) : name;
+  };
+  return [...Map.groupBy(byFile.flat(), keyOf).values()];
+};
+
+/** Gives each heading the first of its possible names that no other heading could have. */
+const sqlNamesFor = (headings: readonly string[]): string[] => {
+  const choices = headings.map((heading) => NAMINGS.map((naming) => naming(heading)));
+  const contested = new Set(repeated(choices.flatMap((names) => [...new Set(names)])));
+  return choices.map((names) => names.find((name) => name !== '' && !contested.has(name)) ?? names.at(-1)!);
+};
+
 /** The files may order and spell their columns differently, and lack some. Throws ScsError. */
 export const tableColumns = (files: readonly SourceFile[]): readonly TableColumn[] => {
-  const person = files.map(({ settings }) => settings.subject).find(Boolean);
-  const headed = files.map((file) => headedColumns(file, person));
-  const ambiguous = new Set([
-    '',
-    ...headed.flatMap((own) => repeated(own.map(({ heading }) => signedNameOf(heading)))),
-  ]);
-  const matched = Map.groupBy(
-    headed.flatMap((own, file) => own.map((one) => ({ ...one, file }))),
-    ({ heading }) => (ambiguous.has(signedNameOf(heading)) ? uniqueNameOf(heading) : signedNameOf(heading)),
-  );
-  const groups = [...matched.values()];
-  // Each column takes the first of its possible names that no other column could have.
-  const names = groups.map(([first]) => NAMINGS.map((naming) => naming(first!.heading)));
-  const contested = new Set(['', ...repeated(names.flatMap((own) => [...new Set(own)]))]);
+  const groups = matchColumns(files);
+  const names = sqlNamesFor(groups.map((group) => group[0]!.heading));
   return groups.map((group, i) => ({
-    name: names[i]!.find((name) => !contested.has(name)) ?? names[i]!.at(-1)!,
+    name: names[i]!,
     heading: group[0]!.column.name.trim(),
-    inFiles: files.map((_, file) => group.find((one) => one.file === file)?.column),
+    inFiles: files.map((_, file) => group.find(({ fileIndex }) => fileIndex === file)?.column),
   }));
 };
 

@@ -4,7 +4,7 @@ import { areOtherKinds, isThing, kindOfTable, type PersonPlace } from './link-ki
 
 const placeOf = (layout: string): PersonPlace => {
   const table = aCopiedTable(layout);
-  return [table, table.columns[0]!];
+  return { table, column: table.columns[0]! };
 };
 
 test.each([
@@ -33,5 +33,5 @@ test.each([
   ['children(id)', false, 'child'],
   ['constructor(id)', false, undefined],
 ])('%s is a thing: %s', (layout, thing, kind) =>
-  expect([isThing(placeOf(layout)), kindOfTable(placeOf(layout)[0])]).toEqual([thing, kind]),
+  expect([isThing(placeOf(layout)), kindOfTable(placeOf(layout).table)]).toEqual([thing, kind]),
 );

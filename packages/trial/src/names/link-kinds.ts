@@ -32,29 +32,47 @@ const kindCalled = (stem: string): string | undefined => {
 /** Set for a table with the name of some people, such as `patients`. */
 export const kindOfTable = (table: NamedTable): string | undefined => kindCalled(thingOf(table));
 
-export type PersonPlace = readonly [table: NamedTable, column: NamedColumn];
+export interface PersonPlace {
+  readonly table: NamedTable;
+  readonly column: NamedColumn;
+}
 
 /** The kind of people, or of things, that a column names. Undefined if its names don't tell. */
-const kindAt = ([table, { stem }]: PersonPlace): string | undefined => {
-  const ofColumn = kindCalled(stem);
-  const ofTable = kindOfTable(table);
-  if (stem === '') return THINGS.has(thingOf(table)) ? thingOf(table) : ofTable;
-  return ofTable && STAFF.has(ofTable) && ANYBODY.has(ofColumn ?? '') ? ofTable : ofColumn;
+const kindAt = ({ table, column }: PersonPlace): string | undefined => {
+  const tableKind = kindOfTable(table);
+  const isBareId = column.stem === '';
+  if (isBareId) return THINGS.has(thingOf(table)) ? thingOf(table) : tableKind;
+  const columnKind = kindCalled(column.stem);
+  // The column employees.person_id names employees.
+  const isNarrowedByTable = STAFF.has(tableKind ?? '') && ANYBODY.has(columnKind ?? '');
+  return isNarrowedByTable ? tableKind : columnKind;
 };
 
 export const isThing = (place: PersonPlace): boolean => THINGS.has(kindAt(place) ?? '');
 
+/** Whether a kind is more specific than "person" or "user". An unknown kind is not. */
+const isSpecific = (kind: string | undefined): boolean => kind !== undefined && !ANYBODY.has(kind);
+const isStaffOrThing = (kind: string | undefined): boolean =>
+  kind !== undefined && (STAFF.has(kind) || THINGS.has(kind));
+
 /** Whether two columns, each taken to name its table's person, seem to mean different people. */
 export const areOtherKinds = (a: PersonPlace, b: PersonPlace): boolean => {
-  const one = kindAt(a);
-  const other = kindAt(b);
-  const isSameHeading = a[1].name === b[1].name;
-  if (one === other) return false;
+  const kindOfA = kindAt(a);
+  const kindOfB = kindAt(b);
+  if (kindOfA === kindOfB) return false;
+
+  // Under one heading such as person_id, the tables decide.
   // An employee may be one of the users, but is not one of the patients.
-  if (isSameHeading && a[1].stem !== '') return [a, b].every(([table]) => !ANYBODY.has(kindOfTable(table) ?? 'person'));
+  const isSameHeading = a.column.name === b.column.name;
+  if (isSameHeading && a.column.stem !== '')
+    return isSpecific(kindOfTable(a.table)) && isSpecific(kindOfTable(b.table));
+
+  const areBothKnown = kindOfA !== undefined && kindOfB !== undefined;
   // Each kind has its own table, as `users` and `customers` do.
-  if (one && other && kindOfTable(a[0]) === one && kindOfTable(b[0]) === other) return true;
-  if (isSameHeading && !(one && other)) return false;
-  const kinds = [one ?? 'person', other ?? 'person'];
-  return kinds.some((kind) => STAFF.has(kind) || THINGS.has(kind)) || !kinds.some((kind) => ANYBODY.has(kind));
+  if (areBothKnown && kindOfTable(a.table) === kindOfA && kindOfTable(b.table) === kindOfB) return true;
+  // The `id` of doctors and the `id` of visits may name the same people.
+  if (isSameHeading && !areBothKnown) return false;
+
+  if (isStaffOrThing(kindOfA) || isStaffOrThing(kindOfB)) return true;
+  return isSpecific(kindOfA) && isSpecific(kindOfB);
 };

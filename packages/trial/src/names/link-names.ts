@@ -27,12 +27,21 @@ export const singular = (word: string): string =>
     .replace(/s?es?$/, '')
     .replace(/s+$/, '');
 
+const SHORT_PREFIX = /^[a-z]{1,3}_(?!id$)/;
+/** Underscores, and the words that warehouses put before or after a table's name. */
+const TABLE_DECORATION = /^(dim|fact|fct|tbl|raw|stg)_|_(dim|data|dataset|table)$|_/g;
+
+/** The short prefix that all names share, such as l_ in l_orderkey. Empty if there is none. */
+const sharedPrefix = (names: readonly string[]): string => {
+  const [first = '', ...others] = names.map((name) => SHORT_PREFIX.exec(name)?.[0] ?? '');
+  return others.every((prefix) => prefix === first) ? first : '';
+};
+
+/** Adds to each column of one table what its name tells. */
 export const namedColumns = <C extends { name: string; heading: string }>(
   columns: readonly C[],
 ): (C & NamedColumn)[] => {
-  // Ignore a short prefix that all columns share, such as l_ in l_orderkey.
-  const prefixes = new Set(columns.map(({ name }) => /^[a-z]{1,3}_(?!id$)/.exec(name)?.[0] ?? ''));
-  const [prefix = ''] = prefixes.size === 1 ? prefixes : [];
+  const prefix = sharedPrefix(columns.map(({ name }) => name));
   return columns.map((column) => ({
     ...column,
     stem: singular(column.name.slice(prefix.length).replace(KEY_WORD, '').replaceAll('_', '')),
@@ -42,9 +51,7 @@ export const namedColumns = <C extends { name: string; heading: string }>(
 
 /** The thing that each row of a table is, by its name: `dim_order_items` gives `orderitem`. */
 export const thingOf = ({ name }: NamedTable): string =>
-  singular(
-    name.replaceAll(/^(dim|fact|fct|tbl|raw|stg)_|_(dim|data|dataset|table)$|_/g, '').replace('people', 'person'),
-  );
+  singular(name.replaceAll(TABLE_DECORATION, '').replace('people', 'person'));
 
 /** Whether the column names the rows of its own table, as `id` and orders' o_orderkey do. */
 export const isOwnName = (table: NamedTable, { stem, isKeyLike }: NamedColumn): boolean =>
@@ -61,7 +68,8 @@ export const likeness = (column: NamedColumn, table: NamedTable, key: NamedColum
   if (ROW_NUMBER.test(column.name)) return LIKENESS.none;
   if (namesake?.name === key.name) return LIKENESS.name;
   // The table has the column too, as a person's two ids. A parent_category_id is no such case.
-  if (namesake && !namesake.stem.match(`.${thingOf(table)}$`)) return LIKENESS.none;
+  const hasRoleBeforeThing = namesake?.stem.match(`.${thingOf(table)}$`);
+  if (namesake && !hasRoleBeforeThing) return LIKENESS.none;
   const things = [key.stem, thingOf(table)].filter(Boolean);
   if (things.includes(column.stem)) return LIKENESS.thing;
   return column.isKeyLike && things.some((thing) => column.stem.endsWith(thing)) ? LIKENESS.role : LIKENESS.none;

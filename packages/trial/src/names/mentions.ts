@@ -11,39 +11,61 @@ const WORD = /[\p{L}\p{M}\d_]+/gu;
  * of count(*) a bracket.
  */
 const ALL_COLUMNS = /(\b(select|distinct|all)|[.,])\s*\*|\*\s*(,|from\b)|\b(natural|table)\s/;
+/** Matches a table that renames its columns, as `FROM visit v(a, b)`. */
+const COLUMN_ALIASES =
+  /(\bfrom|\bjoin|,)\s*[\w.]+(\s*\([^()]*=>[^()]*\))?\s+(as\s+)?(?!(using|in|on|as|where)\b)\w+\s*\([\w\s,]+\)/;
 const COMMENT = /--.*|\/\*[^]*?\*\//g;
+const QUOTED_NAME = /"([^"]+)"/g;
+/** Captures the three parts of `[ONLY] [schema.]name`. */
+const QUALIFIED_NAME = /(\bonly[\s(]+)?(?:(\w+)\.)*(\w+)/g;
+/** Captures the two columns of `a = t.b`. */
+const EQUALITY = /(\w+)\s*=\s*\w+\.([a-z]\w*)/g;
+
+interface Wording {
+  /** The statement in lower case and without double quotes. */
+  readonly text: string;
+  readonly words: Set<string>;
+  readonly trialNames: ReadonlySet<string>;
+  /** The pair of columns in each equality. */
+  readonly compared: readonly (readonly string[])[];
+}
+type Question = (wording: Wording) => boolean;
 
 /**
- * Lists the names that the statement's tables could have in a trial. A trial has the names
- * order_items, archive_orders and only_orders for a database's tables.
+ * Lists the names that the statement's tables could have in a trial. There, a database's
+ * "Order Items" is order_items, archive.orders may be archive_orders, and ONLY orders is
+ * only_orders.
  */
 const trialNamesIn = (statement: string): string[] => {
-  const text = statement.replaceAll(/"([^"]+)"/g, (_, name: string) => ` ${sqlNameOf(name)} `).toLowerCase();
-  const qualified = text.replaceAll(/\s*\.\s*/g, '.').matchAll(/(\bonly[\s(]+)?(?:(\w+)\.)*(\w+)/g);
+  const text = statement.replaceAll(QUOTED_NAME, (_, name: string) => ` ${sqlNameOf(name)} `).toLowerCase();
+  const qualified = text.replaceAll(/\s*\.\s*/g, '.').matchAll(QUALIFIED_NAME);
   return [...qualified].flatMap(([, only, schema, name]) => {
     const names = schema ? [name!, `${schema}_${name}`] : [name!];
     return only ? [...names, ...names.map((one) => `only_${one}`)] : names;
   });
 };
 
-const wordingOf = (statement: string) => {
+const wordingOf = (statement: string): Wording => {
   const text = statement.toLowerCase().replaceAll('"', '');
   return {
     // A literal may look like a comment, so both readings count.
     text: `${text};${text.replaceAll(COMMENT, ' ')}`,
     words: new Set(text.match(WORD)),
     trialNames: new Set(trialNamesIn(statement)),
-    compared: [...text.matchAll(/(\w+)\s*=\s*\w+\.([a-z]\w*)/g)].map((pair) => pair.slice(1)),
+    compared: [...text.matchAll(EQUALITY)].map((match) => match.slice(1)),
   };
 };
-type Wording = ReturnType<typeof wordingOf>;
 
+/**
+ * Answers questions about a statement, and remembers them. Files that were loaded for it can serve
+ * another statement that gives the same answers.
+ */
 export class Mentions {
   /** Whether the tables and columns that the statement does not need may stay unread. */
   readonly isSelective: boolean;
   readonly isGiven: boolean;
   readonly #wording: Wording;
-  readonly #answers = new Map<string, readonly [question: (wording: Wording) => boolean, answer: boolean]>();
+  readonly #answers = new Map<string, { readonly question: Question; readonly answer: boolean }>();
 
   constructor(statement = '', isSelective = false) {
     this.#wording = wordingOf(statement);
@@ -52,10 +74,12 @@ export class Mentions {
   }
 
   /** Answers a question about the statement, and records it for `holdFor`. */
-  #ask(key: string, question: (wording: Wording) => boolean): boolean {
-    const asked = this.#answers.get(key) ?? [question, question(this.#wording)];
-    this.#answers.set(key, asked);
-    return asked[1];
+  #ask(key: string, question: Question): boolean {
+    const known = this.#answers.get(key);
+    if (known) return known.answer;
+    const answer = question(this.#wording);
+    this.#answers.set(key, { question, answer });
+    return answer;
   }
 
   names(name: string): boolean {
@@ -76,9 +100,7 @@ export class Mentions {
 
   /** Columns can be used unnamed: by a star, a natural join, or aliases as in `visit v(a, b)`. */
   needsAllColumns(): boolean {
-    const aliases =
-      /(\bfrom|\bjoin|,)\s*[\w.]+(\s*\([^()]*=>[^()]*\))?\s+(as\s+)?(?!(using|in|on|as|where)\b)\w+\s*\([\w\s,]+\)/;
-    return !this.isSelective || this.#ask('all', ({ text }) => ALL_COLUMNS.test(text) || aliases.test(text));
+    return !this.isSelective || this.#ask('all', ({ text }) => ALL_COLUMNS.test(text) || COLUMN_ALIASES.test(text));
   }
 
   /** The names that an unknown word may be a misspelling of. */
@@ -89,6 +111,6 @@ export class Mentions {
   /** Whether the files would be read in the same way for another statement. */
   holdFor(statement: string): boolean {
     const other = wordingOf(statement);
-    return [...this.#answers.values()].every(([question, answer]) => question(other) === answer);
+    return [...this.#answers.values()].every(({ question, answer }) => question(other) === answer);
   }
 }

@@ -49,15 +49,17 @@ const guessedCauses = (columns: readonly TableColumn[]): string[] => {
 };
 
 /**
- * Returns a function that lowers a row's texts where SCS has them so. The database shows any one
+ * Lowers the database's texts where SCS has them only in lower case. The database shows any one
  * spelling for a group of a citext.
  */
-const spelledAs = (scsResult: StatementResult): ((row: Row) => Row) => {
-  const texts = scsResult.columns.map((_, i) => new Set(scsResult.rows.map((row) => row[i]!.text)));
-  return (row) =>
-    row.map((text, i) =>
-      text && !texts[i]?.has(text) && texts[i]?.has(text.toLowerCase()) ? text.toLowerCase() : text,
-    );
+const spelledAs = (scsResult: StatementResult, rows: readonly Row[]): Row[] => {
+  const textsByColumn = scsResult.columns.map((_, i) => new Set(scsResult.rows.map((row) => row[i]!.text)));
+  const respelled = (text: string | null, column: number): string | null => {
+    const scsTexts = textsByColumn[column];
+    if (!text || !scsTexts || scsTexts.has(text)) return text;
+    return scsTexts.has(text.toLowerCase()) ? text.toLowerCase() : text;
+  };
+  return rows.map((row) => row.map(respelled));
 };
 
 const answered = async (
@@ -72,7 +74,7 @@ const answered = async (
   const { results, hasLeftOutRows, hasReals } = await askDatabase(texts, copies, { sql, postgres, isNamed });
   const columns = copies.flatMap(({ table }) => table.columns).filter(({ name }) => isNamed(name));
   const isCaseless = columns.some(({ attribute }) => attribute.sqlType === 'citext');
-  const causes = async (known: readonly string[]) => {
+  const causes = async (known: readonly string[]): Promise<string[]> => {
     // A count that the database refuses only costs the hint.
     const counted = await Promise.allSettled(copies.map((copied) => changedColumns(copied, sql, isNamed)));
     const found = [...known, ...counted.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))];
@@ -84,7 +86,7 @@ const answered = async (
       `The truth is the database's own answer${hasLeftOutRows ? ', without the rows that the trial left out' : ''}.`,
     ),
     answer: {
-      results: isCaseless ? results.map((rows) => rows.map(spelledAs(scsResult))) : results,
+      results: isCaseless ? results.map((rows) => spelledAs(scsResult, rows)) : results,
       tolerance: hasReals ? TOLERANCE_OF_REALS : undefined,
       causes,
     },

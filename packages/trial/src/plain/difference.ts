@@ -6,13 +6,30 @@ import { BOOLEAN_OID, byKey, counterparts, type Row } from '../comparison.ts';
 
 /** SCS computes fractions with nine places, and squares of them add up the error. */
 const TOLERANCE = 1e-6;
-/** The types boolean, text and varchar. */
-const LABEL_OIDS: ReadonlySet<number> = new Set([BOOLEAN_OID, 25, 1043]);
+const TEXT_OID = 25;
+const VARCHAR_OID = 1043;
+const LABEL_OIDS: ReadonlySet<number> = new Set([BOOLEAN_OID, TEXT_OID, VARCHAR_OID]);
+const NON_FINITE = /^(NaN|-?Infinity)$/;
+/** SCS adds a column p[2] for each of an array's percentiles, and p[days] for an interval. */
+const ADDED_COLUMN = /^(.*)\[(\d+|days)\]$/;
 
 type Column = StatementResult['columns'][number];
+/** Says where a plain row has the value for one of SCS's columns. */
+interface ColumnSource {
+  readonly index: number;
+  /** For an added column: "days", or the number of an array's element, counted from 1. */
+  readonly part?: string;
+}
+interface Comparison {
+  /** The name of the plain engine in messages. */
+  readonly engine?: string;
+  readonly tolerance?: number | undefined;
+}
 
+/** Whether this is the row in which SCS groups the rare values of a free text. */
 export const isOfOthers = (row: Row): boolean => row.some(({ text }) => text === OTHER_KEY);
 
+/** Orders rows by the first number in which they differ. */
 const byNumbers = (a: Row, b: Row): number =>
   a.map(({ text }, i) => Number(text) - Number(b[i]!.text)).find(Boolean) ?? 0;
 
@@ -23,29 +40,42 @@ const daysIn = (interval: string): number => {
   return Number(/(-?\d+) day/.exec(interval)?.[1] ?? 0) + (sign ? -time : time);
 };
 
-/** Gives plain rows the columns of `own`, and its order where no key tells rows apart. */
-export const shapedLike = (own: StatementResult, plain: readonly PlainRow[]): StatementResult => {
-  const names = own.columns.map(({ name }) => name);
-  // SCS adds a column such as p[2] for each element of an array of percentiles, and p[days]
-  // for an interval.
-  const elements = names.map((name) => (names.length === plain[0]?.length ? null : /^(.*)\[(\d+|days)\]$/.exec(name)));
-  const given = [...names.keys()].filter((i) => !elements[i]);
-  const rows = plain.map((row) =>
-    elements.map((element, i) => {
-      const text = row[given.indexOf(element ? names.lastIndexOf(element[1]!, i) : i)] ?? null;
-      if (element?.[2] === 'days') return { text: text && String(daysIn(text)) };
-      return { text: element ? (text?.slice(1, -1).split(',')[Number(element[2]) - 1] ?? null) : text };
-    }),
-  );
-  const ownGroups = byKey(own);
-  const ordered = [...byKey({ ...own, rows })].flatMap(([key, group]) => {
-    const ours = ownGroups.get(key);
-    if (ours?.length !== group.length) return group;
-    const theirs = group.toSorted(byNumbers);
-    const ofSameRank = new Map(ours.toSorted(byNumbers).map((row, rank) => [row, theirs[rank]!]));
-    return ours.map((row) => ofSameRank.get(row)!);
+const columnSources = ({ columns }: StatementResult, plain: readonly PlainRow[]): ColumnSource[] => {
+  const names = columns.map(({ name }) => name);
+  if (names.length === plain[0]?.length) return names.map((_, index) => ({ index }));
+  const sharedPositions = [...names.keys()].filter((i) => !ADDED_COLUMN.test(names[i]!));
+  return names.map((name, position) => {
+    const [, baseName = '', part] = ADDED_COLUMN.exec(name) ?? [];
+    if (part === undefined) return { index: sharedPositions.indexOf(position) };
+    return { index: sharedPositions.indexOf(names.lastIndexOf(baseName, position)), part };
   });
-  return { ...own, rows: ordered };
+};
+
+const textAt = (row: PlainRow, { index, part }: ColumnSource): string | null => {
+  const text = row[index] ?? null;
+  if (text === null || part === undefined) return text;
+  if (part === 'days') return text === '' ? text : String(daysIn(text));
+  const elements = text.slice(1, -1).split(',');
+  return elements[Number(part) - 1] ?? null;
+};
+
+/** Puts the smallest of `rows` where `model` has its smallest, and so on. */
+const orderedLike = (model: readonly Row[], rows: readonly Row[]): Row[] => {
+  const sorted = rows.toSorted(byNumbers);
+  const ofSameRank = new Map(model.toSorted(byNumbers).map((row, rank) => [row, sorted[rank]!]));
+  return model.map((row) => ofSameRank.get(row)!);
+};
+
+/** Gives plain rows the columns of SCS's result, and its order where no key tells rows apart. */
+export const shapedLike = (scsResult: StatementResult, plain: readonly PlainRow[]): StatementResult => {
+  const sources = columnSources(scsResult, plain);
+  const rows = plain.map((row) => sources.map((source) => ({ text: textAt(row, source) })));
+  const scsGroups = byKey(scsResult);
+  const ordered = [...byKey({ ...scsResult, rows })].flatMap(([key, group]) => {
+    const scsGroup = scsGroups.get(key);
+    return scsGroup?.length === group.length ? orderedLike(scsGroup, group) : group;
+  });
+  return { ...scsResult, rows: ordered };
 };
 
 const displayText = (text: string | null, { type }: Column): string => {
@@ -56,9 +86,35 @@ const displayText = (text: string | null, { type }: Column): string => {
 
 /** The relative difference of two numbers. Another boolean or label counts as 1. */
 const gapOf = (ours: string | null, truth: string | null, column: Column): number =>
-  LABEL_OIDS.has(column.type) || /^(NaN|-?Infinity)$/.test(truth ?? '')
+  LABEL_OIDS.has(column.type) || NON_FINITE.test(truth ?? '')
     ? Number(displayText(ours, column) !== displayText(truth, column))
     : Math.abs(Number(ours) - Number(truth)) / Math.max(1, Math.abs(Number(truth)));
+
+/** Names a row by its values without noise, as " for (north, 2024)". Empty if it has none. */
+const rowLabel = (row: Row, columns: readonly Column[]): string => {
+  const keys = row.filter((_, i) => !columns[i]!.noised).map(({ text }) => text ?? 'NULL');
+  return keys.length > 0 ? ` for (${keys.join(', ')})` : '';
+};
+
+/** Describes the value that differs most between paired rows, if it exceeds the tolerance. */
+const largestGap = (
+  pairs: ReadonlyMap<Row, Row>,
+  columns: readonly Column[],
+  engine: string,
+  tolerance: number,
+): string | undefined => {
+  const cells = [...pairs].flatMap(([row, plainRow]) =>
+    row.map(({ text }, i) => {
+      const column = columns[i]!;
+      const truth = plainRow[i]!.text;
+      return { row, column, text, truth, gap: gapOf(text, truth, column) };
+    }),
+  );
+  const [worst] = cells.filter(({ gap }) => gap > tolerance).toSorted((a, b) => b.gap - a.gap);
+  if (!worst) return undefined;
+  const { row, column, text, truth } = worst;
+  return `give ${displayText(text, column)} as ${column.name}${rowLabel(row, columns)}, where ${engine} gives ${displayText(truth, column)}`;
+};
 
 /**
  * The largest difference, which continues "SCS would ...". `findsAll` is false if SCS shows only
@@ -68,32 +124,19 @@ export const differenceOf = (
   scsResult: StatementResult,
   plain: StatementResult,
   findsAll: boolean,
-  {
-    engine = 'plain SQL',
-    tolerance = TOLERANCE,
-  }: { readonly engine?: string; readonly tolerance?: number | undefined } = {},
+  { engine = 'plain SQL', tolerance = TOLERANCE }: Comparison = {},
 ): string | undefined => {
   const { columns } = scsResult;
   const pairs = counterparts(scsResult, plain);
-  const keyOf = (row: Row): string => {
-    const keys = row.filter((_, i) => !columns[i]!.noised).map(({ text }) => text ?? 'NULL');
-    return keys.length > 0 ? ` for (${keys.join(', ')})` : '';
-  };
-  const values = [...pairs].flatMap(([row, plainRow]) =>
-    row.map(({ text }, i) => ({ row, plainRow, i, gap: gapOf(text, plainRow[i]!.text, columns[i]!) })),
-  );
-  const [worst] = values.filter(({ gap }) => gap > tolerance).toSorted((a, b) => b.gap - a.gap);
-  if (worst) {
-    const { row, plainRow, i } = worst;
-    const column = columns[i]!;
-    return `give ${displayText(row[i]!.text, column)} as ${column.name}${keyOf(row)}, where ${engine} gives ${displayText(plainRow[i]!.text, column)}`;
-  }
+  const gap = largestGap(pairs, columns, engine, tolerance);
+  if (gap) return gap;
+
   const matched = new Set([...pairs].flat());
   // A row about nobody is always suppressed.
   const isUnmatched = (row: Row): boolean =>
     !matched.has(row) && row.some(({ text }, i) => columns[i]!.noised && Number(text) !== 0);
   const lacking = findsAll ? plain.rows.find(isUnmatched) : undefined;
-  if (lacking) return `lack ${engine}'s row${keyOf(lacking)}`;
+  if (lacking) return `lack ${engine}'s row${rowLabel(lacking, columns)}`;
   const extra = scsResult.rows.find((row) => isUnmatched(row) && !isOfOthers(row));
-  return extra && `give a row${keyOf(extra)} that ${engine} lacks`;
+  return extra && `give a row${rowLabel(extra, columns)} that ${engine} lacks`;
 };

@@ -2,13 +2,13 @@
  * Runs a plain statement on pooled rows. PostgreSQL defines its meaning, but is slow in this
  * process and can't be interrupted. So DuckDB takes the large ones, set to compute as PostgreSQL.
  */
-import type { Node, SelectStmt, TypeCast } from 'libpg-query';
+import type { FuncCall, Node, SelectStmt, TypeCast } from 'libpg-query';
 import { quoteIdentifier } from '@scs/protocol/core';
 import type { ColumnType } from '@scs/protocol/sql';
 import type { Postgres, Row } from '@scs/client/postgres';
 import { as, findAll, functionName, lastName, nameNodes, rewrite } from '@scs/client/syntax-tree';
 import { type Sql } from '@scs/ingest/staging';
-import type { Pool } from './pool.ts';
+import type { Pool, PooledTable } from './pool.ts';
 import type { PlainStatement } from './statement.ts';
 
 /** Returns the statement's rows. If it has a LIMIT, its rows without that follow. */
@@ -30,33 +30,46 @@ export const unlimited = (limited: SelectStmt): Node[] => {
   return (limitCount ?? limitOffset) ? [{ SelectStmt: select }] : [];
 };
 
+/** A table on its way from DuckDB to PostgreSQL, with each column's values as one JSON array. */
+interface ExportedTable extends PooledTable {
+  readonly jsonArrays: string[];
+}
+
+const exportTable = async (sql: Sql, table: PooledTable): Promise<ExportedTable> => {
+  const [row = {}] = await sql.rows(`SELECT to_json(list(COLUMNS(*)::VARCHAR))::VARCHAR FROM (${table.select})`);
+  return { ...table, jsonArrays: table.columns.map(({ name }) => String(row[name])) };
+};
+
+const createTempTable = (postgres: Postgres, { name: table, columns, jsonArrays }: ExportedTable): void => {
+  const values = columns.map(
+    ({ name, type }, i) =>
+      `json_array_elements_text($${i + 1})::${POSTGRES_TYPES[type] ?? type} AS ${quoteIdentifier(name)}`,
+  );
+  postgres.query(`CREATE TEMP TABLE ${quoteIdentifier(table)} AS SELECT ${values.join()}`, jsonArrays);
+  postgres.query(`ANALYZE ${quoteIdentifier(table)}`);
+};
+
+const estimatedCost = (postgres: Postgres, query: string): number => {
+  // EXPLAIN's first line has "cost=STARTUP..TOTAL".
+  const firstLine = postgres.query(`EXPLAIN ${query}`).rows[0]![0]!;
+  return Number(/\.\.(\d+)/.exec(firstLine)?.[1]);
+};
+
 /** Undefined if it would take too long. Throws PostgresError. */
 export const inPostgres: Engine<undefined> = async ({ text, select }, { tables, rows }, sql, postgres) => {
   if (rows > MAX_POSTGRES.rows) return undefined;
-  const lists: string[][] = [];
-  for (const table of tables) {
-    const [row = {}] = await sql.rows(`SELECT to_json(list(COLUMNS(*)::VARCHAR))::VARCHAR FROM (${table.select})`);
-    lists.push(table.columns.map(({ name }) => String(row[name])));
-  }
-  const texts = [text, ...unlimited(select).map((node) => postgres.deparse(node))];
-  // EXPLAIN's first line has "cost=STARTUP..TOTAL".
-  const isCheap = (one: string): boolean =>
-    Number(/\.\.(\d+)/.exec(postgres.query(`EXPLAIN ${one}`).rows[0]![0]!)?.[1]) <= MAX_POSTGRES.cost;
+  const exported: ExportedTable[] = [];
+  for (const table of tables) exported.push(await exportTable(sql, table));
+  const queries = [text, ...unlimited(select).map((node) => postgres.deparse(node))];
   // Nothing is awaited until the rollback, so no other user of the instance sees the tables.
   postgres.query('BEGIN');
   try {
     postgres.query('SET LOCAL default_statistics_target = 5');
     // A wrong estimate of one row would make a nested loop look cheap.
     postgres.query('SET LOCAL enable_nestloop = off');
-    for (const [t, { name: table, columns }] of tables.entries()) {
-      const values = columns.map(
-        ({ name, type }, i) =>
-          `json_array_elements_text($${i + 1})::${POSTGRES_TYPES[type] ?? type} AS ${quoteIdentifier(name)}`,
-      );
-      postgres.query(`CREATE TEMP TABLE ${quoteIdentifier(table)} AS SELECT ${values.join()}`, lists[t]);
-      postgres.query(`ANALYZE ${quoteIdentifier(table)}`);
-    }
-    return texts.every(isCheap) ? texts.map((one) => postgres.query(one).rows) : undefined;
+    for (const table of exported) createTempTable(postgres, table);
+    const areCheap = queries.every((query) => estimatedCost(postgres, query) <= MAX_POSTGRES.cost);
+    return areCheap ? queries.map((query) => postgres.query(query).rows) : undefined;
   } finally {
     postgres.query('ROLLBACK');
   }
@@ -91,17 +104,13 @@ const called = (name: string, args: Node[]): Node => ({ FuncCall: { funcname: na
 const castForDuckDb = ({ arg, typeName = {} }: TypeCast): Node | undefined => {
   const type = lastName(typeName.names);
   if (type === 'numeric' && !typeName.typmods) return asDouble(rewrite(arg!, forDuckDb));
-  const unit = INTERVAL_UNITS[as('A_Const', typeName.typmods?.[0])?.ival?.ival ?? 0];
+  const unitBit = as('A_Const', typeName.typmods?.[0])?.ival?.ival ?? 0;
+  const unit = INTERVAL_UNITS[unitBit];
   return type === 'interval' && unit ? called(`to_${unit}`, [castTo('int4', arg!)]) : undefined;
 };
 
-/** Rewrites a node whose meaning differs in DuckDB. Undefined leaves it as it is. */
-const forDuckDb = (node: Node): Node | undefined => {
-  if ('TypeCast' in node) return castForDuckDb(node.TypeCast);
-  const { name: operator, lexpr, rexpr } = as('A_Expr', node) ?? {};
-  if (lastName(operator) === '~' && lexpr) return called('regexp_matches', rewrite([lexpr, rexpr!], forDuckDb));
-  if (!('FuncCall' in node)) return undefined;
-  const call = rewrite(node.FuncCall, forDuckDb);
+/** Gives a call a type that keeps fractions where its type in PostgreSQL does. */
+const callForDuckDb = (call: FuncCall): Node => {
   const name = functionName(call);
   // A macro can't tell the type of an aggregate, as in sum(count(*)) OVER ().
   if (name === 'sum' && call.over && findAll('FuncCall', call.args).length > 0) return asDouble({ FuncCall: call });
@@ -111,6 +120,16 @@ const forDuckDb = (node: Node): Node | undefined => {
     return { FuncCall: { ...call, agg_order: [{ SortBy: { ...order, node: asDouble(order.node!) } }] } };
   }
   return name === 'extract' || name === 'date_part' ? asDouble({ FuncCall: call }) : { FuncCall: call };
+};
+
+/** Rewrites a node whose meaning differs in DuckDB. Undefined leaves it as it is. */
+const forDuckDb = (node: Node): Node | undefined => {
+  if ('TypeCast' in node) return castForDuckDb(node.TypeCast);
+  if ('FuncCall' in node) return callForDuckDb(rewrite(node.FuncCall, forDuckDb));
+  // DuckDB's ~ must match the whole text, and PostgreSQL's any part of it.
+  const { name: operator, lexpr, rexpr } = as('A_Expr', node) ?? {};
+  if (lastName(operator) === '~' && lexpr) return called('regexp_matches', rewrite([lexpr, rexpr!], forDuckDb));
+  return undefined;
 };
 
 /** Throws DuckDB's error. */

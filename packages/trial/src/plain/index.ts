@@ -5,11 +5,11 @@
 import { noteOf, type Note } from '@scs/protocol/core';
 import type { Table } from '@scs/protocol/sql';
 import { OTHER_KEY, type PlannedStatement } from '@scs/client/planner';
-import { PostgresError, type Postgres } from '@scs/client/postgres';
+import { PostgresError, type Postgres, type Row } from '@scs/client/postgres';
 import type { StatementResult } from '@scs/client/sql';
 import type { Scratch } from '../files/scratch.ts';
 import type { StoredTable } from '../records.ts';
-import { databaseTruth } from './database.ts';
+import { databaseTruth, type DatabaseTruth } from './database.ts';
 import { differenceOf, isOfOthers, shapedLike } from './difference.ts';
 import { inDuckDb, inPostgres } from './engines.ts';
 import { poolOf, type Pool } from './pool.ts';
@@ -28,71 +28,101 @@ interface Sources {
   readonly stored: readonly StoredTable[];
 }
 
-/** SCS's result without noise and bounds. */
+/** SCS's result without noise and bounds, with the statement's LIMIT and without it. */
 type OwnResults = readonly [limited: StatementResult, unlimited: StatementResult];
+
+/** The statement's rows from an engine other than SCS. */
+interface PlainAnswer {
+  readonly engine: 'the database' | 'PostgreSQL' | 'DuckDB';
+  /** If the statement has a LIMIT, its rows without that come second. */
+  readonly results: readonly (readonly Row[])[];
+  /** Set if the user's own database has answered. */
+  readonly database?: DatabaseTruth['answer'];
+  readonly notes: readonly Note[];
+}
+
+const DEPENDS_ON_ORDER = /\b(row_number|lag|lead|first_value|last_value|distinct\s+on)\b/i;
 
 const groupsRareValues = ({ aggregates }: PlannedStatement): boolean =>
   aggregates.some(({ dimensions }) => dimensions.some(({ cells }) => cells.includes(OTHER_KEY)));
 
 /** Sentences on the features of a plan that can make SCS differ from plain SQL. */
-const causesIn = (planned: PlannedStatement): string[] =>
-  [
-    planned.blocks.some(({ measures }) => measures.some(({ statistic }) => statistic.kind === 'quantile')) &&
-      'A percentile is read from a histogram.',
-    planned.aggregates.some(({ clipped }) => clipped) &&
-      'A many-to-many join keeps a limited number of matches for each row.',
-    planned.notes.some(({ code }) => code === 'cells-searched') && 'The search for cells leaves out rare values.',
-    /\b(row_number|lag|lead|first_value|last_value|distinct\s+on)\b/i.test(planned.text) &&
-      'If rows tie in ORDER BY, each engine may choose another.',
-    groupsRareValues(planned) && `Rare values of a free text are grouped as ${OTHER_KEY}.`,
-  ].filter((cause) => typeof cause === 'string');
+const causesIn = (planned: PlannedStatement): string[] => {
+  const causes: string[] = [];
+  if (planned.blocks.some(({ measures }) => measures.some(({ statistic }) => statistic.kind === 'quantile')))
+    causes.push('A percentile is read from a histogram.');
+  if (planned.aggregates.some(({ clipped }) => clipped))
+    causes.push('A many-to-many join keeps a limited number of matches for each row.');
+  if (planned.notes.some(({ code }) => code === 'cells-searched'))
+    causes.push('The search for cells leaves out rare values.');
+  if (DEPENDS_ON_ORDER.test(planned.text)) causes.push('If rows tie in ORDER BY, each engine may choose another.');
+  if (groupsRareValues(planned)) causes.push(`Rare values of a free text are grouped as ${OTHER_KEY}.`);
+  return causes;
+};
 
-/** The statement's rows from the pooled copies, with the name of the engine that gave them. */
-const pooledAnswer = async (statement: PlainStatement, pool: Pool, { scratch, postgres }: Sources, notes: Note[]) => {
-  const fromPostgres = await inPostgres(statement, pool, scratch.sql, postgres).catch((cause: unknown) => {
+/** Asks the user's database, or else runs the statement on the pool in PostgreSQL or DuckDB. */
+const plainAnswer = async (
+  statement: PlainStatement,
+  pool: Pool,
+  scsResult: StatementResult,
+  { scratch: { sql }, postgres, stored }: Sources,
+): Promise<PlainAnswer> => {
+  const truth = await databaseTruth(statement, scsResult, { sql, postgres, stored });
+  const notes = truth ? [truth.note] : [];
+  if (truth?.answer) return { engine: 'the database', results: truth.answer.results, database: truth.answer, notes };
+  try {
+    const results = await inPostgres(statement, pool, sql, postgres);
+    if (results) return { engine: 'PostgreSQL', results, notes };
+  } catch (cause) {
     if (!(cause instanceof PostgresError)) throw cause;
     notes.push(
       noteOf('truth-by-duckdb', `PostgreSQL fails on this statement (${cause.message}), so the truth is DuckDB's.`),
     );
-  });
-  return {
-    results: fromPostgres ?? (await inDuckDb(statement, pool, scratch.sql, postgres)),
-    engine: fromPostgres ? 'PostgreSQL' : 'DuckDB',
-  };
+  }
+  return { engine: 'DuckDB', results: await inDuckDb(statement, pool, sql, postgres), notes };
 };
+
+const differenceNote = async (
+  difference: string,
+  planned: PlannedStatement,
+  pool: Pool,
+  { engine, database }: PlainAnswer,
+): Promise<Note> => {
+  const known = [...(await pool.causes()), ...causesIn(planned)];
+  const causes = database ? await database.causes(known) : known;
+  const unknown = `The cause is not known, and the truth is ${engine}'s. The manual's page on SQL lists where SCS differs.`;
+  const code = database ? 'differs-from-database' : 'differs-without-noise';
+  return noteOf(code, `Even without noise, SCS would ${difference}. ${causes.join(' ') || unknown}`);
+};
+
+/** Keeps only the rows of rare values, which no plain engine has. */
+const onlyRowsOfOthers = (result: StatementResult): StatementResult => ({
+  ...result,
+  rows: result.rows.filter(isOfOthers),
+});
 
 const independentTruth = async (planned: PlannedStatement, own: OwnResults, sources: Sources): Promise<Truth> => {
   const { scratch, postgres, tables, stored } = sources;
+  const [ownLimited, ownUnlimited] = own;
   const statement = plainStatement(planned.text, tables, postgres);
   const notes = statement.ownWords.map((word) => noteOf('only-in-scs', `Only SCS has ${word}.`));
   await scratch.sql.run("SET memory_limit = '1GiB'");
   const pool = await poolOf(scratch.sql, statement, stored);
-  const { note, answer } = (await databaseTruth(statement, own[1], { ...sources, sql: scratch.sql })) ?? {};
-  if (note) notes.push(note);
-  const { results, engine } = answer
-    ? { ...answer, engine: 'the database' }
-    : await pooledAnswer(statement, pool, sources, notes);
-  const [limitedRows = [], allRows = limitedRows] = results;
-  const limited = shapedLike(own[0], limitedRows);
-  const unlimited = shapedLike(own[1], allRows);
+  const answer = await plainAnswer(statement, pool, ownUnlimited, sources);
+  notes.push(...answer.notes);
+
+  const [limitedRows = [], allRows = limitedRows] = answer.results;
+  const limited = shapedLike(ownLimited, limitedRows);
+  const unlimited = shapedLike(ownUnlimited, allRows);
   // An empty result has no row (other) that could stand for the missing ones.
-  const findsAll = !groupsRareValues(planned) || own[1].rows.length === 0;
-  const difference = differenceOf(own[1], unlimited, findsAll, answer && { ...answer, engine });
-  if (difference) {
-    const known = [...(await pool.causes()), ...causesIn(planned)];
-    const causes = ((await answer?.causes(known)) ?? known).join(' ');
-    const unknown = `The cause is not known, and the truth is ${engine}'s. The manual's page on SQL lists where SCS differs.`;
-    notes.push(
-      noteOf(
-        answer ? 'differs-from-database' : 'differs-without-noise',
-        `Even without noise, SCS would ${difference}. ${causes || unknown}`,
-      ),
-    );
-  }
-  const others = own.map((result) => ({ ...result, rows: result.rows.filter(isOfOthers) }));
-  if (others[0]!.rows.length > 0)
+  const findsAll = !groupsRareValues(planned) || ownUnlimited.rows.length === 0;
+  const comparison = answer.database ? { engine: answer.engine, tolerance: answer.database.tolerance } : undefined;
+  const difference = differenceOf(ownUnlimited, unlimited, findsAll, comparison);
+  if (difference) notes.push(await differenceNote(difference, planned, pool, answer));
+
+  if (ownLimited.rows.some(isOfOthers))
     notes.push(noteOf('only-in-scs', `Only SCS has the row ${OTHER_KEY}, whose truth is its own sum.`));
-  return { results: [limited, unlimited, ...others], notes };
+  return { results: [limited, unlimited, ...own.map(onlyRowsOfOthers)], notes };
 };
 
 /**

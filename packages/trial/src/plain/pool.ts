@@ -23,10 +23,18 @@ export interface Pool {
   causes(): Promise<string[]>;
 }
 
+interface PooledColumn {
+  readonly name: string;
+  readonly type: ColumnType;
+  /** The SQL that computes it from the stored rows. */
+  readonly value: string;
+}
+
 const isAmong = (value: string, texts: readonly string[]): string =>
   `list_contains([${texts.map(quoteLiteral).join()}], ${value}::VARCHAR)`;
-const caseSql = (cases: readonly (readonly [condition: string, name: string | undefined])[]): string =>
-  `CASE ${cases.map(([condition, name]) => `WHEN ${condition} THEN ${name ? quoteLiteral(name) : 'NULL'}`).join(' ')} END`;
+const whenSql = (condition: string, label: string | undefined): string =>
+  `WHEN ${condition} THEN ${label ? quoteLiteral(label) : 'NULL'}`;
+const caseSql = (branches: readonly string[]): string => `CASE ${branches.join(' ')} END`;
 
 /** SQL for a column's value. Its groups and bands apply, because they are its definition. */
 const valueSql = (column: TableColumn): string => {
@@ -37,15 +45,16 @@ const valueSql = (column: TableColumn): string => {
   if (rule.kind === 'values' && rule.otherwise)
     return `if(${isAmong(stored, rule.values)}, ${stored}::VARCHAR, ${quoteLiteral(rule.otherwise)})`;
   if (rule.kind === 'bucket') {
-    const groups = rule.buckets.map(({ name, values }) => [isAmong(stored, values), name] as const);
-    return caseSql([...groups, ['true', rule.otherwise]]);
+    const groups = rule.buckets.map(({ name, values }) => whenSql(isAmong(stored, values), name));
+    return caseSql([...groups, whenSql('true', rule.otherwise)]);
   }
   if (rule.kind === 'threshold') {
-    const bands = rule.bands.map(({ name, atLeast }) => [`${stored} >= ${atLeast}`, name] as const);
-    return caseSql([...bands.toReversed(), [`${stored} IS NOT NULL`, rule.below]]);
+    const bands = rule.bands.map(({ name, atLeast }) => whenSql(`${stored} >= ${atLeast}`, name));
+    return caseSql([...bands.toReversed(), whenSql(`${stored} IS NOT NULL`, rule.below)]);
   }
   if (rule.kind === 'nullableBoolean') return `${stored}::BOOLEAN`;
   if (rule.kind === 'timestamp') return `make_timestamp(${stored})`;
+  // A decimal is stored as an integer, so one with two places is multiplied by 0.01.
   if (column.places) return `${stored} * ${(10 ** -column.places).toFixed(column.places)}`;
   return column.type === 'text' ? `${stored}::VARCHAR` : stored;
 };
@@ -60,23 +69,32 @@ const rowsSql = ({ table, choice }: TableRead, stored: readonly StoredTable[]): 
     .map(({ vault, path }) => `SELECT *, ${quoteLiteral(vault)} AS vault FROM read_parquet(${quoteLiteral(path)})`)
     .join(' UNION ALL BY NAME ');
 
+/** The SQL test for a value outside the column's range or list, and what SCS makes of one. */
+const limitOf = ({ range, values, type }: TableColumn): { outsideSql: string; fate: string } | undefined => {
+  if (range)
+    return {
+      outsideSql: `NOT BETWEEN ${range.low} AND ${range.high}`,
+      fate: `outside of ${range.low} to ${range.high}, and counts as the nearer end`,
+    };
+  if (!values) return undefined;
+  const literals = type === 'text' ? values.map(quoteLiteral) : values;
+  return { outsideSql: `NOT IN (${literals.join()})`, fate: 'not listed, and counts as NULL' };
+};
+
 /** A sentence on the rows whose value lies outside the column's range or list, if there are any. */
 const limitCause = async (sql: Sql, rows: string, column: TableColumn): Promise<string[]> => {
-  const { name, range, values, type } = column;
-  const list = type === 'text' ? values?.map(quoteLiteral) : values;
-  const outside = range ? `NOT BETWEEN ${range.low} AND ${range.high}` : list && `NOT IN (${list.join()})`;
-  const count = outside ? await countOf(sql, `FROM (${rows}) WHERE ${valueSql(column)} ${outside}`) : 0;
-  const fate = range
-    ? `outside of ${range.low} to ${range.high}, and counts as the nearer end`
-    : 'not listed, and counts as NULL';
-  return count > 0 ? [`In ${formatNumber(count)} of the rows, ${name} is ${fate}.`] : [];
+  const limit = limitOf(column);
+  if (!limit) return [];
+  const count = await countOf(sql, `FROM (${rows}) WHERE ${valueSql(column)} ${limit.outsideSql}`);
+  return count > 0 ? [`In ${formatNumber(count)} of the rows, ${column.name} is ${limit.fate}.`] : [];
 };
 
 /** Finds texts that a plan cuts, and values that belie a column's hints. */
 const readingCauses = async (sql: Sql, rows: string, column: TableColumn): Promise<string[]> => {
   const { name, derivation, period, key } = column.attribute;
   const stored = storedSql(column);
-  const has = async (clauses: string) => (await countOf(sql, `SELECT 1 FROM (${rows}) ${clauses}`)) > 0;
+  const has = async (clauses: string): Promise<boolean> =>
+    (await countOf(sql, `SELECT 1 FROM (${rows}) ${clauses}`)) > 0;
   const causes = [];
   if (derivation.kind === 'text' && (await has(`WHERE length(${stored}) > ${MAX_TEXT_CHARACTERS}`)))
     causes.push(`SCS sees the first ${MAX_TEXT_CHARACTERS} characters of ${name}, and some values are longer.`);
@@ -88,10 +106,14 @@ const readingCauses = async (sql: Sql, rows: string, column: TableColumn): Promi
 };
 
 const causesIn = async (sql: Sql, { table, rows, columns }: PooledRead): Promise<string[]> => {
-  const count = table.withoutPeople ? 0 : await countOf(sql, `FROM (${rows}) WHERE subject IS NULL`);
-  const causes = count > 0 ? [`SCS uses no row without a person, and ${table.name} has ${formatNumber(count)}.`] : [];
-  if (table.withoutPeople && (await countOf(sql, `SELECT DISTINCT count(*) FROM (${rows}) GROUP BY vault`)) > 1)
-    causes.push(`The Vaults have different rows in ${table.name}, and each joins only its own.`);
+  const causes: string[] = [];
+  if (table.withoutPeople) {
+    const sizes = await countOf(sql, `SELECT DISTINCT count(*) FROM (${rows}) GROUP BY vault`);
+    if (sizes > 1) causes.push(`The Vaults have different rows in ${table.name}, and each joins only its own.`);
+  } else {
+    const unowned = await countOf(sql, `FROM (${rows}) WHERE subject IS NULL`);
+    if (unowned > 0) causes.push(`SCS uses no row without a person, and ${table.name} has ${formatNumber(unowned)}.`);
+  }
   for (const column of columns)
     causes.push(...(await limitCause(sql, rows, column)), ...(await readingCauses(sql, rows, column)));
   return causes;
@@ -108,28 +130,32 @@ const capCause = async (sql: Sql, reads: readonly PooledRead[]): Promise<string[
   return count > 0 ? [cause] : [];
 };
 
-const pooledTable = (
-  read: PooledRead,
-  { needsColumn, text }: PlainStatement,
-  ofSite: ReadonlySet<TableColumn>,
-): PooledTable => {
+const keyColumn = (name: string, value: string): PooledColumn => ({ name, value, type: 'key' });
+
+/** The columns that a table of people has beside its attributes: the person, and the Vault. */
+const implicitColumns = ({ table }: TableRead, { needsColumn, text }: PlainStatement): PooledColumn[] => {
+  if (table.withoutPeople) return [];
+  const personNames = table.subject && needsColumn(table.subject) ? [table.subject, 'subject'] : ['subject'];
+  const columns = personNames.map((name) => keyColumn(name, siteKeySql('r.subject')));
+  if (/\bvault\b/i.test(text)) columns.push({ name: 'vault', type: 'text', value: 'vault' });
+  return columns;
+};
+
+const attributeColumn = (column: TableColumn, isSiteLocal: boolean): PooledColumn => {
+  if (isSiteLocal) return keyColumn(column.name, siteKeySql(storedSql(column)));
+  return { ...column, value: column.type === 'key' ? keySql(storedSql(column)) : valueSql(column) };
+};
+
+const pooledTable = (read: PooledRead, statement: PlainStatement, siteLocal: ReadonlySet<TableColumn>): PooledTable => {
   const { table, rows } = read;
-  const asKey = (name: string, value: string) => ({ name, value, type: 'key' as const });
-  const pooled = (column: TableColumn) => {
-    if (ofSite.has(column)) return asKey(column.name, siteKeySql(storedSql(column)));
-    return { ...column, value: column.type === 'key' ? keySql(storedSql(column)) : valueSql(column) };
-  };
-  const people = table.withoutPeople ? [] : [...[table.subject ?? []].flat().filter(needsColumn), 'subject'];
+  const attributes = table.withoutPeople ? [...read.columns, ...keyOf(read)] : read.columns;
+  const identifiers = (table.identifiers ?? []).filter(({ name }) => statement.needsColumn(name));
   const candidates = [
-    ...people.map((name) => asKey(name, siteKeySql('r.subject'))),
-    ...(/\bvault\b/i.test(text) && !table.withoutPeople
-      ? [{ name: 'vault', type: 'text' as const, value: 'vault' }]
-      : []),
-    ...[...read.columns, ...(table.withoutPeople ? keyOf(read) : [])].map(pooled),
-    ...(table.identifiers ?? [])
-      .filter(({ name }) => needsColumn(name))
-      .map(({ name, column }) => asKey(name, keySql(quoteIdentifier(column)))),
+    ...implicitColumns(read, statement),
+    ...attributes.map((column) => attributeColumn(column, siteLocal.has(column))),
+    ...identifiers.map(({ name, column }) => keyColumn(name, keySql(quoteIdentifier(column)))),
   ];
+  // The last column of each name counts.
   const columns = [...new Map(candidates.map((column) => [column.name, column])).values()];
   const values = columns.map(({ name, value }) => `${value} AS ${quoteIdentifier(name)}`);
   // Each Vault has its copy of a table without people.
@@ -147,12 +173,12 @@ export const poolOf = async (sql: Sql, statement: PlainStatement, stored: readon
     rows: rowsSql(read, stored),
     columns: read.table.columns.filter(({ name }) => statement.needsColumn(name)),
   }));
-  const { ofSite, shared } = await siteKeys(sql, reads, statement);
+  const { siteLocal, shared } = await siteKeys(sql, reads, statement);
   const causes = async (): Promise<string[]> => {
     const found = shared.map((name) => `People share values of ${name}, but as a key it belongs to one person.`);
     for (const read of reads) found.push(...(await causesIn(sql, read)));
     return [...(await capCause(sql, reads)), ...new Set(found)];
   };
   const rows = await countOf(sql, reads.map((read) => `SELECT 1 FROM (${read.rows})`).join(' UNION ALL '));
-  return { tables: reads.map((read) => pooledTable(read, statement, ofSite)), rows, causes };
+  return { tables: reads.map((read) => pooledTable(read, statement, siteLocal)), rows, causes };
 };

@@ -14,6 +14,12 @@ export interface PooledRead extends TableRead {
   /** The columns that the statement needs. */
   readonly columns: readonly TableColumn[];
 }
+interface SiteKeys {
+  /** The columns whose values hold only within one site. */
+  readonly siteLocal: ReadonlySet<TableColumn>;
+  /** The names of the keys that people share. */
+  readonly shared: readonly string[];
+}
 
 export const storedSql = ({ attribute }: TableColumn): string => quoteIdentifier(attribute.derivation.from);
 export const countOf = async (sql: Sql, select: string): Promise<number> => Number(await sql.countRows(`(${select})`));
@@ -45,41 +51,68 @@ const sitesDisagree = async (sql: Sql, read: PooledRead): Promise<boolean> => {
   return (await countOf(sql, `SELECT 1 FROM (${read.rows}) GROUP BY ${key} HAVING min(${row}) <> max(${row})`)) > 0;
 };
 
-/**
- * Returns the columns whose values hold only within one site (`ofSite`), and the names of the keys
- * that people share. Throws if the statement needs the value of a number that means something else
- * at each site.
- */
-export const siteKeys = async (sql: Sql, reads: readonly PooledRead[], { select }: PlainStatement) => {
-  // Find the names that are compared with each other, and those whose values are used.
-  const pairs = findAll('A_Expr', select).map(({ lexpr, rexpr }) => [nameOf(lexpr), nameOf(rexpr)]);
-  const computed = findAll('FuncCall', select).filter(({ funcname }) => lastName(funcname) !== 'count');
-  const asValues = new Set([
-    ...pairs.filter((pair) => pair.includes('')).flat(),
-    ...[...targetsOf(select).map(({ val }) => val), ...computed.flatMap(({ args = [] }) => args)].map(nameOf),
-  ]);
-  const withCompared = (names: readonly string[]): Set<string> =>
-    new Set([...names, ...pairs.filter((pair) => pair.some((name) => names.includes(name))).flat()]);
-  const shared = await sharedKeys(sql, reads);
-  const codes = withCompared(shared);
-  const keys = reads.flatMap(({ columns }) => columns).filter(({ type, name }) => type === 'key' && !codes.has(name));
+/** Whether the sites number the rows of some table without people differently. */
+const lookupsDisagree = async (sql: Sql, reads: readonly PooledRead[]): Promise<boolean> => {
+  for (const read of reads) if (read.table.withoutPeople && (await sitesDisagree(sql, read))) return true;
+  return false;
+};
 
-  let hasOwnLookups = false;
-  for (const read of reads.filter(({ table }) => table.withoutPeople)) hasOwnLookups ||= await sitesDisagree(sql, read);
-  const targets = reads.filter(({ table }) => (table.withoutPeople ? hasOwnLookups : !table.key?.includes('subject')));
-  // Both ends of a link are local to a site if the target's key is.
-  const ends = reads.flatMap(({ table, columns }) =>
+/** Both ends of a link are local to a site if the target's key is. */
+const localLinkEnds = (reads: readonly PooledRead[], areLookupsLocal: boolean): TableColumn[] => {
+  const targets = reads.filter(({ table }) =>
+    table.withoutPeople ? areLookupsLocal : !table.key?.includes('subject'),
+  );
+  return reads.flatMap(({ table, columns }) =>
     (table.links ?? []).flatMap((link) => {
       const target = targets.find((one) => one.table.name === link.table);
       const linkColumns = columns.filter(({ name }) => link.columns.includes(name));
       return target && linkColumns.length > 0 ? [...linkColumns, ...keyOf(target)] : [];
     }),
   );
-  const usedAsValue = ends.find(({ name, type }) => type !== 'key' && asValues.has(name));
+};
+
+/** The columns on the two sides of each operator. A side that is no column has the name "". */
+const operandPairs = ({ select }: PlainStatement): string[][] =>
+  findAll('A_Expr', select).map(({ lexpr, rexpr }) => [nameOf(lexpr), nameOf(rexpr)]);
+
+/** Adds the columns that the statement compares with one of `names`. */
+const withCompared = (names: readonly string[], statement: PlainStatement): Set<string> => {
+  const pairs = operandPairs(statement).filter((pair) => pair.some((name) => names.includes(name)));
+  return new Set([...names, ...pairs.flat()]);
+};
+
+/** The columns that the statement does more with than count them or compare them with columns. */
+const usedAsValues = (statement: PlainStatement): Set<string> => {
+  const besideExpressions = operandPairs(statement)
+    .filter((pair) => pair.includes(''))
+    .flat();
+  const shown = targetsOf(statement.select).map(({ val }) => nameOf(val));
+  const calls = findAll('FuncCall', statement.select).filter(({ funcname }) => lastName(funcname) !== 'count');
+  const passedToCalls = calls.flatMap(({ args = [] }) => args).map(nameOf);
+  return new Set([...besideExpressions, ...shown, ...passedToCalls]);
+};
+
+/** Throws if the statement needs the value of a number that means something else at each site. */
+export const siteKeys = async (
+  sql: Sql,
+  reads: readonly PooledRead[],
+  statement: PlainStatement,
+): Promise<SiteKeys> => {
+  const shared = await sharedKeys(sql, reads);
+  const codes = withCompared(shared, statement);
+  const keys = reads.flatMap(({ columns }) => columns).filter(({ type, name }) => type === 'key' && !codes.has(name));
+
+  const linkEnds = localLinkEnds(reads, await lookupsDisagree(sql, reads));
+  const valueNames = usedAsValues(statement);
+  const usedAsValue = linkEnds.find(({ name, type }) => type !== 'key' && valueNames.has(name));
   if (usedAsValue) throw new Error(`${usedAsValue.name} has its own meaning at each site`);
-  const compared = withCompared(ends.map(({ name }) => name));
-  const others = reads.flatMap((read) =>
+
+  const compared = withCompared(
+    linkEnds.map(({ name }) => name),
+    statement,
+  );
+  const comparedWithEnds = reads.flatMap((read) =>
     read.columns.filter(({ name }) => compared.has(name) && !isDeclared(read, name)),
   );
-  return { ofSite: new Set([...keys, ...ends, ...others]), shared };
+  return { siteLocal: new Set([...keys, ...linkEnds, ...comparedWithEnds]), shared };
 };

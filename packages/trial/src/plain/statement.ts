@@ -30,8 +30,9 @@ const HALF: Node = { A_Const: { fval: { fval: '0.5' } } };
 /** Replaces sample_avg and sample_median by their counterparts in plain SQL. */
 const plainAggregate = (node: Node): Node | undefined => {
   const call = as('FuncCall', node);
-  if (call && functionName(call) === 'sample_avg') return { FuncCall: { ...call, funcname: nameNodes('avg') } };
-  if (!call || functionName(call) !== 'sample_median') return undefined;
+  if (!call) return undefined;
+  if (functionName(call) === 'sample_avg') return { FuncCall: { ...call, funcname: nameNodes('avg') } };
+  if (functionName(call) !== 'sample_median') return undefined;
   const order = { agg_within_group: true, agg_order: [{ SortBy: { node: call.args![0]! } }] };
   return { FuncCall: { ...call, ...order, funcname: nameNodes('percentile_cont'), args: [HALF] } };
 };
@@ -43,25 +44,24 @@ const withoutBins = (node: Node): Node | undefined => {
 
 const numberAsText = (node: Node): Node => {
   const { ival, fval } = as('A_Const', node) ?? {};
-  return (ival ?? fval) ? { A_Const: { sval: { sval: fval?.fval ?? String(ival?.ival ?? 0) } } } : node;
+  if (!ival && !fval) return node;
+  const text = fval?.fval ?? String(ival?.ival ?? 0);
+  return { A_Const: { sval: { sval: text } } };
 };
 
 /** SCS reads `code = 250` as `code = '250'` if the column is a text. */
 const withQuotedCodes = (select: SelectStmt, tables: readonly Table[]): SelectStmt =>
   rewrite(select, (node) => {
     const comparison = as('A_Expr', node);
-    const name = lastName(as('ColumnRef', comparison?.lexpr)?.fields);
-    if (!tables.some(({ columns }) => columns.some((one) => one.name === name && one.type === 'text')))
-      return undefined;
-    const items = as('List', comparison?.rexpr)?.items;
-    return (
-      comparison?.rexpr && {
-        A_Expr: {
-          ...comparison,
-          rexpr: items ? { List: { items: items.map(numberAsText) } } : numberAsText(comparison.rexpr),
-        },
-      }
+    if (!comparison?.rexpr) return undefined;
+    const name = lastName(as('ColumnRef', comparison.lexpr)?.fields);
+    const isText = tables.some(({ columns }) =>
+      columns.some((column) => column.name === name && column.type === 'text'),
     );
+    if (!isText) return undefined;
+    const items = as('List', comparison.rexpr)?.items;
+    const rexpr: Node = items ? { List: { items: items.map(numberAsText) } } : numberAsText(comparison.rexpr);
+    return { A_Expr: { ...comparison, rexpr } };
   });
 
 /** Whether a column can matter without being named, as in SELECT DISTINCT *. */
@@ -71,44 +71,66 @@ const readsUnnamedColumns = (select: SelectStmt): boolean => {
   return renamesTable || has('isNatural') || (has('A_Star') && has('distinctClause', 'colnames', 'aliascolnames'));
 };
 
-/** `text` is one statement that the planner has accepted. */
-export const plainStatement = (text: string, tables: readonly Table[], postgres: Postgres): PlainStatement => {
-  const given = as('SelectStmt', postgres.parse(text)[0]?.stmt)!;
-  const { tree, choices } = takeChoices(given);
+/**
+ * Finds the tables that the statement reads, and gives each read a name without a schema. A read
+ * with a choice of Vaults gets a name of its own. `choices` go by a table's location in the text.
+ */
+const nameReads = (
+  select: SelectStmt,
+  tables: readonly Table[],
+  choices: ReadonlyMap<number, VaultChoice>,
+): { renamed: SelectStmt; reads: TableRead[] } => {
   const reads = new Map<string, TableRead>();
-  const asWritten = rewrite(rewrite(tree, withoutBins), plainAggregate);
-  const renamed = rewrite(withDeclaredMeaning(asWritten, tables, postgres).select, (node) => {
+  const renamed = rewrite(select, (node) => {
     const range = as('RangeVar', node);
-    const table = range && findTable(tableName(range), tables);
-    if (!range || typeof table !== 'object') return undefined;
+    if (!range) return undefined;
+    const table = findTable(tableName(range), tables);
+    // For another name, such as that of a WITH query, `findTable` returns a message.
+    if (typeof table === 'string') return undefined;
     const choice = choices.get(range.location ?? 0);
     const name = choice ? `chosen_${range.location}` : tableName(range);
     reads.set(name, { name, table, choice });
     if (name === range.relname) return undefined;
     return { RangeVar: { relname: name, inh: true, alias: range.alias ?? { aliasname: range.relname! } } };
   });
-  const read = [...reads.values()].map(({ table }) => table);
-  const select = withQuotedCodes(renamed, read);
-  const person = read.find(({ subject }) => subject)?.subject;
-  const names = new Set(findAll('String', [given, select]).map(({ sval }) => sval));
+  return { renamed, reads: [...reads.values()] };
+};
+
+const ownWordsIn = (given: SelectStmt, names: ReadonlySet<string | undefined>, tables: readonly Table[]): string[] => {
+  const person = tables.find(({ subject }) => subject)?.subject;
+  const hasVaultColumn = tables.some(({ columns }) => columns.some(({ name }) => name === 'vault'));
+  const hasBins = findAll('FuncCall', given).some((call) => functionName(call) === 'binned');
   const options = new Set(findAll('NamedArgExpr', given).map(({ name }) => name));
+
+  const words: string[] = [];
+  if (names.has('subject') && person !== undefined) words.push(`subject, which stands for ${person}`);
+  if (names.has('vault') && !hasVaultColumn) words.push('the column vault');
+  if (names.has('sample_avg')) words.push('sample_avg, whose truth is that of avg');
+  if (names.has('sample_median')) words.push('sample_median, whose truth is that of percentile_cont(0.5)');
+  if (hasBins) words.push('binned, whose truth has no bins');
+  if (options.has('vaults')) words.push('vaults =>, whose truth is that of the chosen Vaults');
+  if (options.has('events')) words.push('events =>, which does not limit the truth');
+  return words;
+};
+
+/** `text` is one statement that the planner has accepted. */
+export const plainStatement = (text: string, tables: readonly Table[], postgres: Postgres): PlainStatement => {
+  const given = as('SelectStmt', postgres.parse(text)[0]?.stmt)!;
+  const { tree, choices } = takeChoices(given);
+  const asWritten = rewrite(rewrite(tree, withoutBins), plainAggregate);
+  const typed = withDeclaredMeaning(asWritten, tables, postgres).select;
+  const { renamed, reads } = nameReads(typed, tables, choices);
+  const readTables = reads.map(({ table }) => table);
+  const select = withQuotedCodes(renamed, readTables);
+
+  const names = new Set(findAll('String', [given, select]).map(({ sval }) => sval));
   const needsAll = readsUnnamedColumns(select);
   return {
     text: JSON.stringify(select) === JSON.stringify(given) ? text : postgres.deparse({ SelectStmt: select }),
     select,
     asWritten,
-    reads: [...reads.values()],
+    reads,
     needsColumn: (name) => needsAll || names.has(name),
-    ownWords: [
-      names.has('subject') && person !== undefined && `subject, which stands for ${person}`,
-      names.has('vault') &&
-        read.every(({ columns }) => columns.every(({ name }) => name !== 'vault')) &&
-        'the column vault',
-      names.has('sample_avg') && 'sample_avg, whose truth is that of avg',
-      names.has('sample_median') && 'sample_median, whose truth is that of percentile_cont(0.5)',
-      findAll('FuncCall', given).some((call) => functionName(call) === 'binned') && 'binned, whose truth has no bins',
-      options.has('vaults') && 'vaults =>, whose truth is that of the chosen Vaults',
-      options.has('events') && 'events =>, which does not limit the truth',
-    ].filter((word) => word !== false),
+    ownWords: ownWordsIn(given, names, readTables),
   };
 };

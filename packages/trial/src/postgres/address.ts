@@ -19,6 +19,18 @@ export interface Address {
 }
 
 const SCHEME = /^(jdbc:)?postgres(ql)?(\+\w+)?:\/\//i;
+/** Captures [user[:password]@]host[:port], /database and ?parameters. */
+const URL_PARTS = /^((?:[^:/?]*(?::[^/]*)?@)?[^/?@#,]*)(?:\/([^/?@&=;\s]*))?(?:\?([^@]*))?$/;
+/** Captures the login and the port of `user@:5432`. */
+const PORT_WITHOUT_HOST = /^(.*@)?:(\d+)$/;
+const JDBC_WITH_SSL = /^jdbc:.*[?&]ssl(=true)?(&|$)/i;
+const BRACKETED_IPV6 = /^\[(.*)\]$/;
+const SIGNS_OF_ADDRESS = [
+  /^[a-z][\w+:.-]+:\//i, // mysql://host
+  /^(jdbc|postgres(ql)?):/i, // postgres:name
+  /\b(password|pwd) *=/i, // host=db password=secret
+  /^\w+:.*@/, // user:secret@host
+];
 const FORM =
   'Write a database as postgresql://USER@HOST:PORT/NAME, with one host, %40 for @, %2F for / and %25 for % inside a part. From other databases and from the web, save the tables as files first.';
 
@@ -27,7 +39,16 @@ const FORM =
  * because a message about a missing file would quote them.
  */
 export const isDatabaseUrl = (given: string): boolean =>
-  /^[a-z][\w+:.-]+:\/|^(jdbc|postgres(ql)?):|\b(password|pwd) *=|^\w+:.*@/i.test(given) && !existsSync(given);
+  SIGNS_OF_ADDRESS.some((sign) => sign.test(given)) && !existsSync(given);
+
+/** Splits [user[:password]@]host[:port]. */
+const serverParts = (server: string): Record<'user' | 'password' | 'host' | 'port', string | null | undefined> => {
+  // Unlike libpq, the library wants a host before a port, and these signs encoded.
+  const [, login = '', lonePort] = PORT_WITHOUT_HOST.exec(server) ?? [];
+  const encoded = (lonePort ? login : server).replaceAll(/[?# ]/g, encodeURIComponent);
+  const { user, password, host, port } = parse(`postgres://${encoded}/`);
+  return { user, password, host, port: lonePort ?? port };
+};
 
 /**
  * Splits a URL into named parameters. The library gets no parameters, because it would read their
@@ -35,19 +56,13 @@ export const isDatabaseUrl = (given: string): boolean =>
  * was not encoded.
  */
 const partsOf = (url: string): (readonly [string, string])[] => {
-  // [user[:password]@]host[:port], then /database, then ?parameters.
-  const [, server, path = '', query = ''] =
-    /^((?:[^:/?]*(?::[^/]*)?@)?[^/?@#,]*)(?:\/([^/?@&=;\s]*))?(?:\?([^@]*))?$/.exec(url.replace(SCHEME, '')) ?? [];
+  const [, server, path = '', query = ''] = URL_PARTS.exec(url.replace(SCHEME, '')) ?? [];
   if (server === undefined || !SCHEME.test(url)) throw new UsageError(FORM);
   try {
-    // Unlike libpq, the library wants these signs encoded, and a host before a port.
-    const [, login = '', lonePort] = /^(.*@)?:(\d+)$/.exec(server) ?? [];
-    const { user, password, host, port } = parse(
-      `postgres://${(lonePort ? login : server).replaceAll(/[?# ]/g, encodeURIComponent)}/`,
-    );
-    const parts = { user, password, host, port: lonePort ?? port, dbname: decodeURIComponent(path) };
+    const parts = { ...serverParts(server), dbname: decodeURIComponent(path) };
     return [
       ...Object.entries(parts).map(([name, value]) => [name, value ?? ''] as const),
+      // For libpq, a + is no space.
       ...new URLSearchParams(query.replaceAll('+', '%2B')),
     ];
   } catch {
@@ -57,10 +72,10 @@ const partsOf = (url: string): (readonly [string, string])[] => {
 
 const sslModeOf = (url: string, parameter: Address['parameter']): Address['sslMode'] => {
   // JDBC's ssl=true checks the certificate and its name, and libpq's does not.
-  const isStrictJdbc = /^jdbc:.*[?&]ssl(=true)?(&|$)/i.test(url) && !url.includes('sslmode=');
+  const isStrictJdbc = JDBC_WITH_SSL.test(url) && !url.includes('sslmode=');
   if (isStrictJdbc || parameter('sslrootcert') === 'system') return 'verify-full';
-  const mode =
-    SSL_MODES.find((one) => one === parameter('sslmode')) ?? (parameter('requiressl') === '1' ? 'require' : 'prefer');
+  const defaultMode = parameter('requiressl') === '1' ? 'require' : 'prefer';
+  const mode = SSL_MODES.find((known) => known === parameter('sslmode')) ?? defaultMode;
   if (parameter('sslnegotiation') === 'direct' && !/^(require|verify)/.test(mode))
     throw new UsageError('sslnegotiation=direct needs sslmode=require, verify-ca or verify-full.');
   return mode;
@@ -76,7 +91,7 @@ export const addressOf = (url: string, env = process.env): Address => {
   const port = Number(parameter('port') ?? 5432);
   if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new UsageError(FORM);
   const user = parameter('user') ?? userInfo().username;
-  const host = parameter('host')?.replace(/^\[(.*)\]$/, '$1') ?? defaultHost(port);
+  const host = parameter('host')?.replace(BRACKETED_IPV6, '$1') ?? defaultHost(port);
   return { host, port, database: parameter('dbname') ?? user, user, sslMode, parameter };
 };
 

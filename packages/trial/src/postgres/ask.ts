@@ -1,5 +1,5 @@
 /** Runs a trial's statement in the database from which its rows were copied. */
-import { DatabaseError, types, type Client } from 'pg';
+import { DatabaseError, types, type Client, type QueryArrayResult } from 'pg';
 import { quoteIdentifier } from '@scs/protocol/core';
 import { findTable, withTableNames } from '@scs/client/planner';
 import type { Postgres, Row } from '@scs/client/postgres';
@@ -28,18 +28,34 @@ export interface DatabaseAnswer {
   readonly hasReals: boolean;
 }
 
+interface AskContext {
+  /** DuckDB, which reads the trial's copies. */
+  readonly sql: Sql;
+  /** The embedded PostgreSQL, which only parses and prints SQL here. */
+  readonly postgres: Postgres;
+  /** Whether the statement needs the column. */
+  readonly isNamed: (column: string) => boolean;
+}
+
+const TRAILING_SPACES = / +$/;
+const ZONE_OFFSET = /[+-][\d:]+$/;
+const SYMBOLS_AND_THOUSANDS_MARKS = /[^\d.,]|[.,](?=\d{3})/g;
+
+/** Turns "($1,234.50)" and "-1.234,50 €" into "-1234.50". */
+const moneyAsNumber = (text: string): string => {
+  const sign = /[-(]/.test(text) ? '-' : '';
+  return sign + text.replaceAll(SYMBOLS_AND_THOUSANDS_MARKS, '').replace(',', '.');
+};
+
 /** Spells a value as the trial's own result does. */
 const SPELLINGS = new Map<number, (text: string) => string>([
-  [types.builtins.BPCHAR, (text) => text.replace(/ +$/, '')],
-  [types.builtins.TIMESTAMPTZ, (text) => text.replace(/[+-][\d:]+$/, '')],
-  [
-    types.builtins.MONEY,
-    (text) => (/[-(]/.test(text) ? '-' : '') + text.replaceAll(/[^\d.,]|[.,](?=\d{3})/g, '').replace(',', '.'),
-  ],
+  [types.builtins.BPCHAR, (text) => text.replace(TRAILING_SPACES, '')],
+  [types.builtins.TIMESTAMPTZ, (text) => text.replace(ZONE_OFFSET, '')],
+  [types.builtins.MONEY, moneyAsNumber],
 ]);
 const AS_TEXT = { getTypeParser: (oid: number) => SPELLINGS.get(oid) ?? String };
 
-const fetchRows = async (client: Client, select: string) => {
+const fetchRows = async (client: Client, select: string): Promise<QueryArrayResult<(string | null)[]>> => {
   await client.query(`DECLARE asked NO SCROLL CURSOR FOR ${select}`);
   const result = await client.query<(string | null)[]>({
     text: `FETCH ${MAX_ROWS + 1} FROM asked`,
@@ -83,12 +99,8 @@ const refuseConverted = (copied: CopiedTable, isNamed: (name: string) => boolean
     const isMapped =
       setting && (setting.values.length > 0 || setting.missing || setting.dateFormat || isAmount(setting));
     const isComputed = copied.mapping.computed?.some((one) => one.column === column?.name);
-    if (
-      !column ||
-      isMapped ||
-      isComputed ||
-      ['bucket', 'boolean', 'threshold', 'hash'].includes(attribute.derivation.kind)
-    )
+    const isGrouped = ['bucket', 'boolean', 'threshold', 'hash'].includes(attribute.derivation.kind);
+    if (!column || isMapped || isComputed || isGrouped)
       throw new NotAsked(`the mapping or the table file gives ${name} other values than it has there`);
   }
 };
@@ -103,51 +115,78 @@ const conditionOn = async (client: Client, sql: Sql, copied: CopiedTable): Promi
   throw new NotAsked(`the trial has left out rows of ${copied.table.name} that no condition describes`);
 };
 
+/** Defines those of the statement's `words` that are SCS's names for columns, as `subject` is. */
+const aliasesSql = (copied: CopiedTable, words: ReadonlySet<string | undefined>): string[] => {
+  const { table, mapping, database } = copied;
+  const personNames: string[] = [];
+  if (sourceColumn(copied, mapping.subject)) {
+    personNames.push('subject');
+    if (table.subject !== undefined) personNames.push(table.subject);
+  }
+  return [...personNames, ...table.columns.map(({ name }) => name)]
+    .filter((name) => words.has(name) && !database.relation.columns.includes(name))
+    .map((name) => {
+      const source = personNames.includes(name) ? mapping.subject : name;
+      return `${columnSql(copied, source)} AS ${quoteIdentifier(name)}`;
+    });
+};
+
+/** SQL for the database's table as the trial sees it: with its rows, and its names for columns. */
+const trialViewSql = (copied: CopiedTable, condition: string | undefined, aliases: readonly string[]): string => {
+  const relation = relationSql(copied);
+  if (condition === undefined && aliases.length === 0) return relation;
+  const columns = [...copied.database.relation.columns.map(quoteIdentifier), ...aliases];
+  return `(SELECT ${columns.join()} FROM ${relation} WHERE ${condition ?? 'true'})`;
+};
+
 /** The texts are one statement with and without its LIMIT. Throws NotAsked. */
 export const askDatabase = (
   texts: readonly string[],
   copies: readonly CopiedTable[],
-  {
-    sql,
-    postgres,
-    isNamed,
-  }: { readonly sql: Sql; readonly postgres: Postgres; readonly isNamed: (column: string) => boolean },
+  { sql, postgres, isNamed }: AskContext,
 ): Promise<DatabaseAnswer> =>
   inSnapshot(copies, async (client) => {
     const words = new Set(findAll('String', postgres.parse(texts[0]!)).map(({ sval }) => sval));
-    const replacements = new Map<unknown, string>();
+    const viewByTable = new Map<unknown, string>();
     let hasLeftOutRows = false;
     for (const copied of copies) {
-      const { table, mapping, database } = copied;
       refuseConverted(copied, isNamed);
       const condition = await conditionOn(client, sql, copied);
       hasLeftOutRows ||= condition !== undefined;
-      // The statement may use SCS's names, such as `subject`, beside the database's own.
-      const person = sourceColumn(copied, mapping.subject) ? ['subject', table.subject ?? []].flat() : [];
-      const aliases = [...person, ...table.columns.map(({ name }) => name)]
-        .filter((name) => words.has(name) && !database.relation.columns.includes(name))
-        .map(
-          (name) => `${columnSql(copied, person.includes(name) ? mapping.subject : name)} AS ${quoteIdentifier(name)}`,
-        );
-      const list = [...database.relation.columns.map(quoteIdentifier), ...aliases].join();
-      const relation = relationSql(copied);
-      replacements.set(
-        table,
-        (condition ?? aliases[0]) ? `(SELECT ${list} FROM ${relation} WHERE ${condition ?? 'true'})` : relation,
-      );
+      viewByTable.set(copied.table, trialViewSql(copied, condition, aliasesSql(copied, words)));
     }
+
     const tables = copies.map(({ table }) => table);
     const results = [];
-    for (const text of texts)
-      results.push(
-        await fetchRows(
-          client,
-          withTableNames(text, (range) => replacements.get(findTable(tableName(range), tables)), postgres),
-        ),
-      );
+    for (const text of texts) {
+      const query = withTableNames(text, (range) => viewByTable.get(findTable(tableName(range), tables)), postgres);
+      results.push(await fetchRows(client, query));
+    }
     const hasReals = results[0]!.fields.some(({ dataTypeID }) => dataTypeID === Number(types.builtins.FLOAT4));
     return { results: results.map(({ rows }) => rows), hasLeftOutRows, hasReals };
   });
+
+interface ComparedColumn {
+  readonly name: string;
+  /** Its name in the trial's stored rows. */
+  readonly field: string;
+  /** The cast that the database's values need for the comparison, if any. */
+  readonly cast: string;
+}
+
+const comparedColumns = ({ table }: CopiedTable): ComparedColumn[] => {
+  const columns = table.columns.map(({ name, type, attribute }) => ({
+    name,
+    field: attribute.derivation.from,
+    cast: type === 'text' ? '::text' : '',
+  }));
+  if (table.withoutPeople) return columns;
+  return [{ name: table.subject ?? 'subject', field: 'subject', cast: '' }, ...columns];
+};
+
+/** Both engines run this query. It gives a text such as "10 values, 3 of them different". */
+const countsSql = (value: string, rows: string): string =>
+  `SELECT concat(count(${value}), ' values, ', count(DISTINCT ${value}), ' of them different') AS counts FROM ${rows}`;
 
 /** Sentences on the columns that have lost values, or merged them. Throws NotAsked. */
 export const changedColumns = (
@@ -156,27 +195,16 @@ export const changedColumns = (
   isNamed: (column: string) => boolean,
 ): Promise<string[]> =>
   inSnapshot([copied], async (client) => {
-    const { columns, subject = 'subject', withoutPeople } = copied.table;
-    const rows = `${relationSql(copied)} WHERE ${(await conditionOn(client, sql, copied)) ?? 'true'}`;
-    const fields = [
-      ...(withoutPeople ? [] : [{ name: subject, field: 'subject', cast: '' }]),
-      ...columns.map(({ name, type, attribute }) => ({
-        name,
-        field: attribute.derivation.from,
-        cast: type === 'text' ? '::text' : '',
-      })),
-    ];
-    const counts = (value: string): string =>
-      `concat(count(${value}), ' values, ', count(DISTINCT ${value}), ' of them different') AS counts`;
+    const condition = await conditionOn(client, sql, copied);
+    const keptRows = `${relationSql(copied)} WHERE ${condition ?? 'true'}`;
     const sentences: string[] = [];
-    for (const { name, field, cast } of fields) {
-      const column = isNamed(name) && sourceColumn(copied, name);
+    for (const { name, field, cast } of comparedColumns(copied)) {
+      const column = isNamed(name) ? sourceColumn(copied, name) : undefined;
       if (!column) continue;
-      const [theirs] = (await fetchRows(client, `SELECT ${counts(quoteIdentifier(column.name) + cast)} FROM ${rows}`))
-        .rows[0]!;
-      const ours = String(
-        (await sql.rows(`SELECT ${counts(quoteIdentifier(field))} FROM ${storedRowsSql(copied)}`))[0]!['counts'],
-      );
+      const inDatabase = await fetchRows(client, countsSql(quoteIdentifier(column.name) + cast, keptRows));
+      const theirs = inDatabase.rows[0]![0];
+      const inCopy = await sql.rows(countsSql(quoteIdentifier(field), storedRowsSql(copied)));
+      const ours = String(inCopy[0]!['counts']);
       if (ours !== theirs)
         sentences.push(`The likely column is ${name}: the database has ${theirs}, and SCS has ${ours}.`);
     }

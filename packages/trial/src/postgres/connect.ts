@@ -60,12 +60,39 @@ const connectOnce = async (address: Address, hasTls: boolean, enteredPassword?: 
   }
 };
 
+/** The server has no TLS, or its pg_hba.conf does not let this connection in. */
+const MAY_WORK_WITHOUT_TLS = /does not support SSL|pg_hba\.conf/;
+/** OpenSSL's errors, and Node's for a certificate or key file that it can't open. */
+const TLS_FAILURE = /certificate|SSL|CRL|decrypt|, (open|stat) '/;
+
+const connectPreferringTls = async (address: Address, enteredPassword?: string): Promise<Client> => {
+  const { sslMode } = address;
+  const hasTls = sslMode !== 'disable' && !isSocket(address);
+  try {
+    return await connectOnce(address, hasTls, enteredPassword);
+  } catch (cause) {
+    const mayBePlain = sslMode === 'prefer' || sslMode === 'allow';
+    if (mayBePlain && MAY_WORK_WITHOUT_TLS.test(String(cause))) return connectOnce(address, false, enteredPassword);
+    throw cause;
+  }
+};
+
+const connectAskingForPassword = async (address: Address, signal: AbortSignal): Promise<Client> => {
+  try {
+    return await connectPreferringTls(address);
+  } catch (cause) {
+    if (!(cause instanceof PasswordNeeded)) throw cause;
+    return connectPreferringTls(address, await typedPassword(address, signal));
+  }
+};
+
 const asScsError = (address: Address, cause: unknown): unknown => {
   if (cause instanceof ScsError || !(cause instanceof Error)) return cause;
   const server = serverOf(address);
+  // If all addresses of a host fail, the error has only a code.
   const why = printable(cause.message || String('code' in cause && cause.code));
   if ('severity' in cause) return new ScsError('DatabaseRefused', `${server} says: ${why}.`);
-  if (/certificate|SSL|CRL|decrypt|, (open|stat) '/.test(why))
+  if (TLS_FAILURE.test(why))
     return new ScsError(
       'DatabaseRefused',
       `TLS with ${server} failed: ${why}. Check sslmode and sslrootcert in the URL.`,
@@ -78,19 +105,8 @@ const asScsError = (address: Address, cause: unknown): unknown => {
  * caller ends the client. Throws ScsError.
  */
 export const connect = async (address: Address, signal: AbortSignal): Promise<Client> => {
-  const { sslMode } = address;
-  const mayBePlain = sslMode === 'prefer' || sslMode === 'allow';
-  const withPassword = (typed?: string): Promise<Client> =>
-    connectOnce(address, sslMode !== 'disable' && !isSocket(address), typed).catch((cause: unknown) => {
-      if (mayBePlain && /does not support SSL|pg_hba\.conf/.test(String(cause)))
-        return connectOnce(address, false, typed);
-      throw cause;
-    });
   try {
-    return await withPassword().catch(async (cause: unknown) => {
-      if (cause instanceof PasswordNeeded) return withPassword(await typedPassword(address, signal));
-      throw cause;
-    });
+    return await connectAskingForPassword(address, signal);
   } catch (cause) {
     signal.throwIfAborted();
     throw asScsError(address, cause);

@@ -24,37 +24,60 @@ interface Connection extends EventEmitter {
   readonly stream: { destroy(): unknown };
 }
 
+/** Follows the server's messages in one login. A fault continues the sentence "The server ...". */
+class Login {
+  readonly #allowedMethods: readonly string[];
+  readonly #needsBinding: boolean;
+  #method = 'none';
+  #hasServerProof = false;
+
+  constructor({ parameter }: Address) {
+    this.#allowedMethods = allowedBy(parameter('require_auth'));
+    this.#needsBinding = parameter('channel_binding') === 'require';
+  }
+
+  /** The server asks for a password by `method`. Returns the fault, if any. */
+  onRequest(method: string, canBind: boolean): string | undefined {
+    this.#method = method;
+    return this.#methodFault(canBind);
+  }
+
+  onServerProof(): void {
+    this.#hasServerProof = true;
+  }
+
+  /** The server lets the client in, perhaps without any request. Returns the fault, if any. */
+  onReady(): string | undefined {
+    const isScram = this.#method === SCRAM;
+    if (isScram && !this.#hasServerProof) return 'has not proved that it knows the password';
+    // For SCRAM, `onRequest` has already checked the binding.
+    return this.#methodFault(isScram);
+  }
+
+  #methodFault(canBind: boolean): string | undefined {
+    if (!this.#allowedMethods.includes(this.#method))
+      return `logs in by the method ${this.#method}, which require_auth rules out`;
+    if (this.#needsBinding && !canBind)
+      return 'does not log in by SCRAM over TLS, which channel_binding=require demands';
+    return undefined;
+  }
+}
+
 /** Closes the connection before a password answers a forbidden request. Throws UsageError. */
 export const guardLogin = (connection: Connection, address: Address, hasTls: boolean): void => {
-  const allowed = allowedBy(address.parameter('require_auth'));
-  const needsBinding = address.parameter('channel_binding') === 'require';
-  let method = 'none';
-  let isProven = false;
-  const faultOf = (canBind: boolean): string | undefined => {
-    if (!allowed.includes(method)) return `logs in by the method ${method}, which require_auth rules out`;
-    return needsBinding && !canBind
-      ? 'does not log in by SCRAM over TLS, which channel_binding=require demands'
-      : undefined;
-  };
-  const refuse = (fault: string | undefined): void => {
+  const login = new Login(address);
+  const refuseOnFault = (fault: string | undefined): void => {
     if (fault === undefined) return;
     connection.stream.destroy();
-    connection.emit(
-      'error',
-      new ScsError(
-        'DatabaseRefused',
-        `${serverOf(address)} ${fault}. Check the host, and how the server lets this role in.`,
-      ),
-    );
+    const message = `${serverOf(address)} ${fault}. Check the host, and how the server lets this role in.`;
+    connection.emit('error', new ScsError('DatabaseRefused', message));
   };
-  for (const [message, asked] of Object.entries(REQUESTS))
+  for (const [message, method] of Object.entries(REQUESTS))
     connection.on(message, ({ mechanisms = [] }: { mechanisms?: string[] }) => {
-      method = asked;
-      refuse(faultOf(hasTls && mechanisms.includes('SCRAM-SHA-256-PLUS')));
+      const canBind = hasTls && mechanisms.includes('SCRAM-SHA-256-PLUS');
+      refuseOnFault(login.onRequest(method, canBind));
     });
   // `pg` fails the login if the proof in this message is wrong, but would not miss the message.
-  connection.on('authenticationSASLFinal', () => (isProven = true));
-  connection.once('readyForQuery', () =>
-    refuse(method === SCRAM && !isProven ? 'has not proved that it knows the password' : faultOf(method === SCRAM)),
-  );
+  connection.on('authenticationSASLFinal', () => login.onServerProof());
+  connection.once('readyForQuery', () => refuseOnFault(login.onReady()));
 };

@@ -77,26 +77,33 @@ const HARMLESS = new Set(
    tcpKeepAlive socketTimeout loginTimeout prepareThreshold reWriteBatchedInserts`.split(/\s+/),
 );
 
-/**
- * Reads and checks the parameters of a connection. An unknown name or value may be a part of a
- * password, so none is quoted. Throws UsageError.
- */
-export const parametersOf = (pairs: readonly (readonly [string, string])[], env: NodeJS.ProcessEnv) => {
-  const given = new Map(pairs.map(([name, value]) => [SYNONYMS.get(name) ?? name, value]));
-  const known: readonly [string, Parameter][] = Object.entries(PARAMETERS);
-  if (given.keys().some((name) => !Object.hasOwn(PARAMETERS, name) && !HARMLESS.has(name))) {
-    const names = known.filter(([, { values }]) => values?.length !== 0).map(([name]) => name);
-    throw new UsageError(`The database's URL has an unknown parameter. Leave out all but ${names.join(', ')}.`);
-  }
+const KNOWN: readonly [string, Parameter][] = Object.entries(PARAMETERS);
+
+const checkNames = (given: ReadonlyMap<string, string>): void => {
+  if (given.keys().every((name) => Object.hasOwn(PARAMETERS, name) || HARMLESS.has(name))) return;
+  const usable = KNOWN.filter(([, { values }]) => values === undefined || values.length > 0);
+  const names = usable.map(([name]) => name);
+  throw new UsageError(`The database's URL has an unknown parameter. Leave out all but ${names.join(', ')}.`);
+};
+
+/** Adds the security settings of PGSERVICE where the URL has none. */
+const addServiceProtection = (given: Map<string, string>, env: NodeJS.ProcessEnv): void => {
   if (env['PGSERVICE'] && !given.get('host'))
     throw new UsageError("PGSERVICE does not choose the server here. Write that into the database's URL.");
   for (const [name, value] of serviceProtection(env)) if (!given.get(name)) given.set(name, value);
-  // The older ways to demand TLS come before PGSSLMODE, as all of the URL does.
+};
+
+/** Turns the older ways to demand TLS into `sslmode`. Like all of the URL, they beat PGSSLMODE. */
+const applyOlderTlsFlags = (given: Map<string, string>, env: NodeJS.ProcessEnv): void => {
   const demandsTls = ['ssl', 'requiressl'].some((name) => /^(true|1|require)$/.test(given.get(name) ?? ''));
-  if (demandsTls && !/^(require|verify)/.test(given.get('sslmode') ?? env['PGSSLMODE'] ?? ''))
-    given.set('sslmode', 'require');
+  const sslMode = given.get('sslmode') ?? env['PGSSLMODE'] ?? '';
+  if (demandsTls && !/^(require|verify)/.test(sslMode)) given.set('sslmode', 'require');
+};
+
+/** Takes each parameter from `given` or else from its variable, and checks the value. */
+const checkedValues = (given: ReadonlyMap<string, string>, env: NodeJS.ProcessEnv): Map<string, string> => {
   const checked = new Map<string, string>();
-  for (const [name, { variable = '', values, advice = '' }] of known) {
+  for (const [name, { variable = '', values, advice = '' }] of KNOWN) {
     const value = given.get(name) || env[variable];
     if (!value) continue;
     if (values && !values.includes(value)) {
@@ -105,5 +112,21 @@ export const parametersOf = (pairs: readonly (readonly [string, string])[], env:
     }
     checked.set(name, value);
   }
-  return (name: ParameterName): string | undefined => checked.get(name);
+  return checked;
+};
+
+/**
+ * Reads and checks the parameters of a connection. An unknown name or value may be a part of a
+ * password, so none is quoted. Throws UsageError.
+ */
+export const parametersOf = (
+  pairs: readonly (readonly [string, string])[],
+  env: NodeJS.ProcessEnv,
+): ((name: ParameterName) => string | undefined) => {
+  const given = new Map(pairs.map(([name, value]) => [SYNONYMS.get(name) ?? name, value]));
+  checkNames(given);
+  addServiceProtection(given, env);
+  applyOlderTlsFlags(given, env);
+  const checked = checkedValues(given, env);
+  return (name) => checked.get(name);
 };

@@ -20,29 +20,35 @@ const linesOf = (file: string): string[] => {
   }
 };
 
-/**
- * Returns the service's security settings. The first file with the service counts, and a setting's
- * first line. Throws UsageError.
- */
-export const serviceProtection = (env: NodeJS.ProcessEnv): ReadonlyMap<string, string> => {
-  const { PGSERVICE: service, PGSERVICEFILE: userFile, PGSYSCONFDIR: systemFolder } = env;
-  const files = [
-    userFile ?? join(homedir(), '.pg_service.conf'),
-    ...(systemFolder ? [systemFolder] : SYSTEM_FOLDERS).map((folder) => join(folder, 'pg_service.conf')),
-  ];
-  const settings = new Map<string, string>();
-  for (const file of service ? files : []) {
+const serviceFiles = ({ PGSERVICEFILE: userFile, PGSYSCONFDIR: systemFolder }: NodeJS.ProcessEnv): string[] => {
+  const folders = systemFolder ? [systemFolder] : SYSTEM_FOLDERS;
+  return [userFile ?? join(homedir(), '.pg_service.conf'), ...folders.map((folder) => join(folder, 'pg_service.conf'))];
+};
+
+/** The lines of the section `[service]`, in the first file that has it. */
+const sectionOf = (service: string, files: readonly string[]): string[] => {
+  for (const file of files) {
     const lines = linesOf(file);
     const start = lines.findIndex((line) => line.startsWith(`[${service}]`));
     if (start < 0) continue;
-    for (const line of lines.slice(start + 1)) {
-      if (line.startsWith('[')) break;
-      if (line.startsWith('ldap'))
-        throw new UsageError('PGSERVICE takes its settings from LDAP. Unset it, and write them into the URL.');
-      const [name = '', value = ''] = line.split(/\s*=\s*(.*)/);
-      if (PROTECTION.test(name) && !settings.has(name)) settings.set(name, value);
-    }
-    break;
+    const rest = lines.slice(start + 1);
+    const end = rest.findIndex((line) => line.startsWith('['));
+    return end < 0 ? rest : rest.slice(0, end);
+  }
+  return [];
+};
+
+/** Returns the service's security settings. A setting's first line counts. Throws UsageError. */
+export const serviceProtection = (env: NodeJS.ProcessEnv): ReadonlyMap<string, string> => {
+  const service = env['PGSERVICE'];
+  const settings = new Map<string, string>();
+  if (!service) return settings;
+  for (const line of sectionOf(service, serviceFiles(env))) {
+    if (line.startsWith('ldap'))
+      throw new UsageError('PGSERVICE takes its settings from LDAP. Unset it, and write them into the URL.');
+    // This splits only at the first equals sign.
+    const [name = '', value = ''] = line.split(/\s*=\s*(.*)/);
+    if (PROTECTION.test(name) && !settings.has(name)) settings.set(name, value);
   }
   return settings;
 };

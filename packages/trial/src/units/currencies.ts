@@ -3,7 +3,7 @@ import type { SelectStmt } from 'libpg-query';
 import { mayBeMoney } from '@scs/protocol/catalogue';
 import { advisingNote, quoteIdentifier, type Note } from '@scs/protocol/core';
 import type { Postgres } from '@scs/client/postgres';
-import { as, findAll, fromItems, lastName } from '@scs/client/syntax-tree';
+import { as, findAll, fromItems, lastName, targetsOf } from '@scs/client/syntax-tree';
 import { formatColumnNames, isCurrencyName, printable } from '@scs/ingest';
 import type { Sql } from '@scs/ingest/staging';
 import { inDuckDb } from '../plain/engines.ts';
@@ -16,26 +16,33 @@ export interface Amount extends Measure {
   readonly currency: { readonly alias: string; readonly name: string };
 }
 
-const currencyOf = (
-  { select, alias: own, column }: Measure,
-  { reads }: PlainStatement,
-): Amount['currency'] | undefined => {
-  const all = fromItems(select.fromClause).flatMap((item) => {
+type CurrencyColumn = Amount['currency'];
+
+/** The columns that may name a currency, in all tables of the query's FROM. */
+const currencyColumns = (select: SelectStmt, { reads }: PlainStatement): CurrencyColumn[] =>
+  fromItems(select.fromClause).flatMap((item) => {
     const range = as('RangeVar', item);
     const read = reads.find(({ name }) => name === range?.relname);
     if (!read) return [];
-    const columns = read.table.columns.filter(({ name, places }) => isCurrencyName(name) && !places && name !== column);
+    const columns = read.table.columns.filter(({ name, places }) => isCurrencyName(name) && !places);
     return columns.map(({ name }) => ({ alias: range?.alias?.aliasname ?? read.name, name }));
   });
-  const [prefix] = column.split('_');
-  return all.find(({ name }) => name.startsWith(`${prefix}_`)) ?? all.find(({ alias }) => alias === own) ?? all[0];
+
+/** For fee_amount, prefers a column such as fee_currency, and then one of the same table. */
+const currencyOf = (measure: Measure, statement: PlainStatement): CurrencyColumn | undefined => {
+  const candidates = currencyColumns(measure.select, statement).filter(({ name }) => name !== measure.column);
+  const [prefix] = measure.column.split('_');
+  const withSamePrefix = candidates.find(({ name }) => name.startsWith(`${prefix}_`));
+  const inSameTable = candidates.find(({ alias }) => alias === measure.alias);
+  return withSamePrefix ?? inSameTable ?? candidates[0];
 };
 
 /** A statement takes care of a currency by grouping, converting or joining by it. */
 const heeds = ({ select: root }: PlainStatement, { select }: Measure, currency: string): boolean => {
   const outerConditions = root === select ? [] : [root.whereClause];
-  const deciding = [findAll('CaseExpr', root), findAll('JoinExpr', root).map(({ quals }) => quals)];
-  return namesIn([root.targetList, root.groupClause, outerConditions, deciding]).has(currency);
+  const conversions = findAll('CaseExpr', root);
+  const joinConditions = findAll('JoinExpr', root).map(({ quals }) => quals);
+  return namesIn([root.targetList, root.groupClause, outerConditions, conversions, joinConditions]).has(currency);
 };
 
 /** The measures that are money, and whose currency the statement at most filters. */
@@ -47,20 +54,28 @@ export const amountsAmong = (measures: readonly Measure[], statement: PlainState
     return currency && !heeds(statement, measure, currency.name) ? { ...measure, currency } : [];
   });
 
-/** The query of the currencies in one of the statement's groups that has several. */
-const mixedGroupQuery = ({ select, alias, column, strata, currency }: Amount, root: SelectStmt, postgres: Postgres) => {
-  const own = (name: string, table = alias): string => `${quoteIdentifier(table)}.${quoteIdentifier(name)}`;
-  const shown = (root.targetList ?? []).map((one) => lastName(as('ColumnRef', as('ResTarget', one)?.val)?.fields));
-  const groups = strata.filter((name) => shown.includes(name)).map((name) => own(name));
-  const code = `CASE WHEN ${own(column)} IS NOT NULL THEN upper(${own(currency.name, currency.alias)}::text) END`;
+const qualified = (table: string, column: string): string => `${quoteIdentifier(table)}.${quoteIdentifier(column)}`;
+
+/** Groups by those of the amount's strata that the statement's result shows. */
+const groupBySql = ({ alias, strata }: Amount, root: SelectStmt): string => {
+  const shown = targetsOf(root).map(({ val }) => lastName(as('ColumnRef', val)?.fields));
+  const groups = strata.filter((name) => shown.includes(name)).map((name) => qualified(alias, name));
+  return groups.length > 0 ? `GROUP BY ${groups.join()}` : '';
+};
+
+/** The query of the currencies, as "EUR,USD", in one of the statement's groups that has several. */
+const mixedGroupQuery = (amount: Amount, root: SelectStmt, postgres: Postgres): SelectStmt => {
+  const { select, alias, column, currency } = amount;
+  const code = `CASE WHEN ${qualified(alias, column)} IS NOT NULL THEN upper(${qualified(currency.alias, currency.name)}::text) END`;
   const text = `SELECT * FROM (SELECT string_agg(DISTINCT ${code}, ',') FROM asked
-    ${groups.length > 0 ? `GROUP BY ${groups.join()}` : ''} HAVING count(DISTINCT ${code}) > 1 LIMIT 1) mixed`;
+    ${groupBySql(amount, root)} HAVING count(DISTINCT ${code}) > 1 LIMIT 1) mixed`;
   const query = as('SelectStmt', postgres.parse(text)[0]?.stmt)!;
-  Object.assign(findAll('SelectStmt', query)[0]!, {
-    fromClause: select.fromClause,
-    ...(select.whereClause && { whereClause: select.whereClause }),
-    ...(root.withClause && { withClause: root.withClause }),
-  });
+
+  // The statement's own rows replace the placeholder `asked`.
+  const inner = findAll('SelectStmt', query)[0]!;
+  inner.fromClause = select.fromClause!;
+  if (select.whereClause) inner.whereClause = select.whereClause;
+  if (root.withClause) inner.withClause = root.withClause;
   return query;
 };
 
@@ -69,12 +84,14 @@ export const currencyNotes = async (
   statement: PlainStatement,
   { pool, sql, postgres }: { readonly pool: Pool; readonly sql: Sql; readonly postgres: Postgres },
 ): Promise<Note[]> => {
-  const ask = (asked: Amount) =>
-    inDuckDb({ ...statement, select: mixedGroupQuery(asked, statement.select, postgres) }, pool, sql, postgres);
+  const mixedCurrencies = (select: SelectStmt): Promise<string[] | undefined> => {
+    const query = mixedGroupQuery({ ...amount, select }, statement.select, postgres);
+    const results = inDuckDb({ ...statement, select: query }, pool, sql, postgres);
+    return results.then(([rows]) => rows?.[0]?.[0]?.split(',').toSorted());
+  };
   // The conditions of a correlated subquery can't run on their own.
   const { whereClause: _, ...unfiltered } = amount.select;
-  const [rows] = await ask(amount).catch(() => ask({ ...amount, select: unfiltered }));
-  const codes = rows?.[0]?.[0]?.split(',').toSorted();
+  const codes = await mixedCurrencies(amount.select).catch(() => mixedCurrencies(unfiltered));
   if (!codes) return [];
   const { column, currency } = amount;
   const advice = {

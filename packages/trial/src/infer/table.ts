@@ -1,0 +1,283 @@
+/**
+ * Infers one table from its files: profiles the columns, gives each a type, and writes the table's
+ * definition and each file's mapping. A trial uses these at once. A proposal (`table new`) becomes
+ * public and also binds later rows, so it assumes less.
+ */
+import { noteOf, type Note } from '@scs/protocol/core';
+import { parseWithSchema, ScsError } from '@scs/client/core';
+import { examplesOf, INSTANT_TYPE, isPresent, problemOf, rowsOf, sqlNameOf, type Habits } from '@scs/ingest';
+import { groupNames, type ColumnDefinition, type TableDefinition } from '@scs/protocol/catalogue';
+import { Mapping } from '@scs/protocol/resources';
+import type { Profiled, SourceFile, Sql } from '@scs/ingest/staging';
+import { columnCalled, tableColumns, type TableColumn } from '../names/headings.ts';
+import type { Mentions } from '../names/mentions.ts';
+import { inferColumn } from './column.ts';
+import { asDeclared } from './declared.ts';
+import { identifierKind, identifierSpelling } from './identifier.ts';
+import type { DescribedColumn, Evidence, InferredColumn } from './inferred-column.ts';
+import { columnNotes, neverNullNote, proposalNotes, sampleNote, unnamedRowsNote, unreadableNote } from './notes.ts';
+import { personalByContent, personalByHeading } from './personal.ts';
+import { profilesOf, type Profiles } from './profiles.ts';
+import { proposedRowLimit } from './row-limit.ts';
+
+const DEFAULT_MINIMUM_PEOPLE = 10;
+const SUBJECT_AS_KEY = 'subject_as_key';
+/** So many values of each file show how it spells an identifier. */
+const IDENTIFIER_EXAMPLES = 100;
+
+export type RowSource = Pick<Sql, 'rows'>;
+export interface TableFiles {
+  readonly name: string;
+  /** Each file is that of one Vault. */
+  readonly files: readonly SourceFile[];
+  /** Such a table is disclosed, so even a value of one row may be listed. */
+  readonly withoutPeople?: boolean;
+  /** The columns of its key and links, which every statement needs. */
+  readonly keys?: readonly string[];
+  /** Gives the columns of keys and links the type that these need. */
+  readonly retyped?: (name: string, inferred: InferredColumn) => InferredColumn;
+}
+export interface InferenceOptions {
+  /** With several tables, one that lacks this column has its subject guessed. */
+  readonly subject?: string | undefined;
+  readonly identifier?: string | undefined;
+  /** A column that the statement names is not left out for holding names or addresses. */
+  readonly mentions?: Mentions | undefined;
+  readonly minimumPeople?: number | undefined;
+  /** The description is to become public, so a mere `id` is not taken for the person. */
+  readonly isProposal?: boolean;
+}
+export interface InferredTable {
+  readonly definition: TableDefinition;
+  /** There is one for each file. Its attributes are those that an import can't read unaided. */
+  readonly mappings: readonly Mapping[];
+  /** Whole sentences about what was guessed, left out or not listed. */
+  readonly notes: readonly Note[];
+  /** The columns that the statement does not need. */
+  readonly unneeded: readonly string[];
+}
+
+/** The results from which a table's definition and notes are written. */
+interface Findings {
+  readonly profiles: Profiles;
+  /** All profiled columns, including those that are left out. */
+  readonly described: readonly DescribedColumn[];
+  readonly kept: readonly DescribedColumn[];
+  /** The kept columns that have a value in every row. */
+  readonly neverNull: readonly DescribedColumn[];
+}
+
+/** Says why one of the files can't give the column. */
+const problemIn = ({ inFiles }: TableColumn): string | undefined =>
+  inFiles.map((own) => own && problemOf(own)).find(Boolean);
+
+/** The column that `--identifier` names, by which a join finds a person in several Vaults. */
+const identifierAmong = (columns: readonly TableColumn[], { identifier }: InferenceOptions): TableColumn | undefined =>
+  identifier === undefined ? undefined : columnCalled(columns, identifier);
+
+const evidenceOf = (
+  { profile, ...column }: Profiled<TableColumn>,
+  files: readonly SourceFile[],
+  habits: readonly Habits[],
+  { minimumPeople = DEFAULT_MINIMUM_PEOPLE, mentions, isProposal = false }: InferenceOptions,
+): Evidence => {
+  // Every table has a column `subject`, so one with another meaning needs another name.
+  const name = column.name === 'subject' ? 'subject_value' : column.name;
+  const written = files.map(({ path }, file) => {
+    const { name: heading = column.heading, type = 'VARCHAR', given = {} } = column.inFiles[file] ?? {};
+    return { path, name, heading, type, given, cells: examplesOf(profile, file), habits: habits[file]! };
+  });
+  const isPersonal = personalByHeading(column.heading)?.isLeftOut || personalByContent(profile.values)?.isLeftOut;
+  const isMapped = column.inFiles.some((source) => source?.given ?? source?.expression);
+  const isWanted = (isPersonal && mentions?.names(name)) || isMapped;
+  return { ...column, ...profile, name, written, minimumPeople, isProposal, isWanted };
+};
+
+const asIdentifier = ({ name, written, values }: Evidence): Omit<DescribedColumn, keyof Evidence> => {
+  const valuesByFile = written.map((_, file) =>
+    values
+      .filter(({ rowsByFile }) => rowsByFile[file])
+      .slice(-IDENTIFIER_EXAMPLES)
+      .map(({ value }) => value),
+  );
+  const kind = identifierKind(name, valuesByFile.flat());
+  const spellings = written.map(({ given, cells }, file) =>
+    given.hashed ? {} : identifierSpelling(kind, [...cells, ...valuesByFile[file]!]),
+  );
+  const notes = spellings.some(({ hashed }) => hashed)
+    ? [noteOf('read-as-hashes', 'is read as hashes by the rules of UID2')]
+    : [];
+  return { identifier: { name, form: { kind } }, spellings, notes };
+};
+
+/** Where no row is a person, the heading `name` is no sign of people's names. */
+const asDisclosed = (column: Evidence): Evidence => ({
+  ...column,
+  isDisclosed: true,
+  ...(column.name === 'name' && { heading: 'label' }),
+});
+
+/** Infers a type from the values, and fits it to the table's links and to a declared type. */
+const inferType = (column: Evidence, { files, withoutPeople, keys = [], retyped }: TableFiles): InferredColumn => {
+  const byValues = inferColumn(withoutPeople ? asDisclosed(column) : column);
+  const inferred = retyped ? retyped(column.name, byValues) : byValues;
+  const timeZone = files.map(({ settings }) => settings.timeZone).find(Boolean);
+  // Both ends of a link need one stored form, so a key gains no places.
+  return asDeclared(keys.includes(column.name) ? { ...column, isProposal: false } : column, inferred, timeZone);
+};
+
+const describeColumns = (
+  table: TableFiles,
+  { columns, habits, isWhole }: Profiles,
+  options: InferenceOptions,
+): DescribedColumn[] => {
+  const identifier = identifierAmong(columns, options);
+  const mayListAllValues = table.withoutPeople && isWhole;
+  const columnOptions = mayListAllValues ? { ...options, minimumPeople: 1 } : options;
+  return columns.map((column) => {
+    const evidence = evidenceOf(column, table.files, habits, columnOptions);
+    const inferred = column === identifier ? asIdentifier(evidence) : inferType(evidence, table);
+    return { ...evidence, ...inferred };
+  });
+};
+
+const keptColumns = (
+  { files }: TableFiles,
+  described: readonly DescribedColumn[],
+  subject: TableColumn,
+  { isProposal }: InferenceOptions,
+): DescribedColumn[] => {
+  const kept = described.filter((column) => column.rule ?? column.identifier);
+  const eachFileHasColumn = files.every((_, file) => kept.some(({ rule, inFiles }) => rule && inFiles[file]));
+  if (eachFileHasColumn || isProposal) return kept;
+  // A table needs a column. So for a file with nothing but names, a trial adds the person as a key.
+  const rule = { kind: 'key', from: SUBJECT_AS_KEY } as const;
+  return [...kept, { ...subject, values: [], name: SUBJECT_AS_KEY, rule, notes: [] }];
+};
+
+/** Finds the columns that have one of their few values in each row, whatever a mapping does. */
+const neverNullColumns = (
+  { files, withoutPeople }: TableFiles,
+  kept: readonly DescribedColumn[],
+  { rows, isWhole }: Profiles,
+): DescribedColumn[] => {
+  const hasMissingMarkers = files.some(({ settings }) => settings.missing);
+  if (!isWhole || withoutPeople || hasMissingMarkers) return [];
+  return kept.filter(({ rule, values, inFiles }) => {
+    if (!rule || groupNames(rule).length === 0) return false;
+    const isAbsentOrMapped = inFiles.some((source) => !source || source.given);
+    return !isAbsentOrMapped && rowsOf(values.filter(({ value }) => isPresent(value))) === rows;
+  });
+};
+
+const columnDefinitions = ({ kept, neverNull }: Findings, { isProposal }: InferenceOptions): ColumnDefinition[] => {
+  const definitions: ColumnDefinition[] = [];
+  for (const column of kept) {
+    const { name, rule, declared, hints } = column;
+    if (!rule) continue;
+    const definition: ColumnDefinition = { name, derivation: rule, ...declared, ...hints };
+    // A proposal also binds later deliveries and other sites, so its author decides.
+    if (!isProposal && neverNull.includes(column)) definition.nullable = false;
+    definitions.push(definition);
+  }
+  return definitions;
+};
+
+const definitionOf = (
+  { name, withoutPeople }: TableFiles,
+  findings: Findings,
+  options: InferenceOptions,
+): TableDefinition => {
+  const { subject, columns, hasOneRowEach, heaviest } = findings.profiles;
+  const { minimumPeople = DEFAULT_MINIMUM_PEOPLE } = options;
+  const maxRows = hasOneRowEach || withoutPeople ? undefined : proposedRowLimit(heaviest, minimumPeople);
+  const subjectHasOwnName = subject.name !== 'subject' && subject.name !== identifierAmong(columns, options)?.name;
+  const identifiers = findings.kept.flatMap((column) => column.identifier ?? []);
+  return {
+    name,
+    ...(hasOneRowEach && { rows: 'one-per-subject' }),
+    ...(maxRows && { maxRows }),
+    ...(withoutPeople && { rows: 'without-people' }),
+    ...(subjectHasOwnName && { subject: subject.name }),
+    columns: columnDefinitions(findings, options),
+    ...(identifiers.length > 0 && { identifiers }),
+  };
+};
+
+/** Writes the mapping of the table's file number `file`. */
+const mappingOf = (
+  { settings }: SourceFile,
+  file: number,
+  { kept, profiles }: Findings,
+  { isProposal }: InferenceOptions,
+): Mapping => {
+  const attributes = kept.flatMap(({ name, inFiles, spellings }) => {
+    const source = inFiles[file];
+    if (!source) return [];
+    const spelling = { ...source.given, ...spellings?.[file] };
+    const isReadUnaided = sqlNameOf(source.name) === name && Object.keys(spelling).length === 0;
+    return isReadUnaided ? [] : { ...spelling, attribute: name, column: source.name };
+  });
+  const hasInstants = kept.some(({ inFiles }) => inFiles[file]?.type === INSTANT_TYPE || inFiles[file]?.isInt96);
+  const fields = {
+    ...(hasInstants && { timeZone: 'UTC' }),
+    ...settings,
+    subject: profiles.subject.inFiles[file]?.name,
+    attributes,
+  };
+  const mapping = parseWithSchema(Mapping, fields, 'The inferred mapping', 'MappingInvalid');
+  return isProposal && profiles.hasUnnamedRows ? { ...mapping, unmatched: 'skip' } : mapping;
+};
+
+const tableNotes = (
+  files: readonly SourceFile[],
+  allColumns: readonly TableColumn[],
+  { profiles, described, kept, neverNull }: Findings,
+  { isProposal }: InferenceOptions,
+): Note[] => {
+  const notes = [...profiles.notes];
+  if (isProposal && profiles.hasUnnamedRows) notes.push(unnamedRowsNote(profiles.subject));
+  if (isProposal) notes.push(...proposalNotes(kept));
+  for (const column of allColumns) {
+    const problem = problemIn(column);
+    if (problem) notes.push(unreadableNote(column, problem));
+  }
+  for (const column of described) notes.push(...columnNotes(column, files));
+  if (!profiles.isWhole) notes.push(sampleNote());
+  if (isProposal && neverNull.length > 0) notes.push(neverNullNote(neverNull));
+  return notes;
+};
+
+/** `isAsked` says whether the user's statement needs a column. Throws ScsError. */
+export const inferTable = async (
+  sql: RowSource,
+  table: TableFiles,
+  options: InferenceOptions,
+  isAsked: (column: TableColumn) => boolean,
+): Promise<InferredTable> => {
+  const { files, keys = [] } = table;
+  const allColumns = tableColumns(files);
+  const readable = allColumns.filter((column) => !problemIn(column));
+  if (readable.length === 0) {
+    const paths = files.map(({ path }) => path).join(' and ');
+    throw new ScsError('NoRecords', `No column of ${paths} has a heading and can be read.`);
+  }
+
+  const { minimumPeople = DEFAULT_MINIMUM_PEOPLE, identifier } = options;
+  const identifierName = identifier && columnCalled(readable, identifier)?.name;
+  const isNeeded = (column: TableColumn): boolean =>
+    keys.includes(column.name) || column.name === identifierName || isAsked(column);
+  const profiles = await profilesOf(sql, files, readable, { ...options, minimumPeople, isNeeded });
+
+  const described = describeColumns(table, profiles, options);
+  const kept = keptColumns(table, described, profiles.subject, options);
+  const findings = { profiles, described, kept, neverNull: neverNullColumns(table, kept, profiles) };
+  return {
+    definition: definitionOf(table, findings, options),
+    mappings: files.map((file, i) => mappingOf(file, i, findings, options)),
+    notes: tableNotes(files, allColumns, findings, options),
+    unneeded: readable
+      .filter((column) => column.name !== profiles.subject.name && !isNeeded(column))
+      .map((column) => column.name),
+  };
+};

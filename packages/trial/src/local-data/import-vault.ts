@@ -1,0 +1,143 @@
+/** Imports the files of one Vault of a trial, and opens the snapshot on which plans run. */
+import { storedTables, type Catalogue, type StoredTable as TableSchema } from '@scs/protocol/catalogue';
+import { noteOf, prefixedNote, type Note } from '@scs/protocol/core';
+import { ScsError } from '@scs/client/errors';
+import { formatNumber } from '@scs/client/sql';
+import { allRowsSql } from '@scs/executor';
+import { hasOneRowPerSubject } from '@scs/ingest';
+import { nearSubjectNotes } from '../files/near-subjects.ts';
+import type { Scratch } from '../files/scratch.ts';
+import { openSnapshot, tableWriter, writeRowForEach, writeSnapshot, type WrittenRecords } from '../files/snapshot.ts';
+import { importFile, type ImportedFile, type MappedFile } from '../import/import-file.ts';
+import { planSnapshots } from '../links/snapshots.ts';
+import type { StoredTable, TrialSnapshot, TrialVault } from '../records.ts';
+
+export interface ReadFile {
+  readonly path: string;
+  readonly vault: string;
+  readonly table: string;
+  /** The column that names the person, if it has one. */
+  readonly subject: string | undefined;
+  readonly rows: number;
+  readonly people: number;
+}
+
+export interface ImportedVault extends TrialVault {
+  readonly files: readonly ReadFile[];
+  readonly stored: readonly StoredTable[];
+  readonly snapshot: TrialSnapshot;
+  readonly notes: readonly Note[];
+}
+
+interface ImportContext {
+  readonly scratch: Scratch;
+  readonly catalogue: Catalogue;
+  /** An inferred catalogue gives way to the rows. Only the user's can demand one row per person. */
+  readonly isInferred: boolean;
+  /** The snapshot ends with this stack. */
+  readonly closing: DisposableStack;
+}
+
+interface ImportedTable extends MappedFile {
+  readonly schema: TableSchema;
+  readonly records: ImportedFile;
+  /** Whether it is its Vault's only table and has no key or link. Its file is then the snapshot. */
+  readonly isStandalone: boolean;
+}
+
+const checkOneFilePerTable = (files: readonly MappedFile[]): void => {
+  for (const [first, second] of Map.groupBy(files, ({ domain }) => domain).values()) {
+    if (first && second)
+      throw new ScsError(
+        'TableUnclear',
+        `${first.file.path} and ${second.file.path} both hold ${first.domain}. A folder is one Vault, with one file for each table. Give each file its own --data.`,
+      );
+  }
+};
+
+/** The Parquet file of each table. */
+const pathsOf = (tables: readonly ImportedTable[]): Record<string, string> =>
+  Object.fromEntries(tables.map(({ domain, records }) => [domain, records.path]));
+
+/** Imports each table after the one in which its rows find their person. */
+const importTables = async (
+  files: readonly MappedFile[],
+  { scratch, catalogue, isInferred }: ImportContext,
+): Promise<ImportedTable[]> => {
+  const tables: ImportedTable[] = [];
+  for (const schema of storedTables(catalogue)) {
+    const mapped = files.find(({ domain }) => domain === schema.name);
+    if (!mapped) continue;
+    const hasOneRow = hasOneRowPerSubject(catalogue, schema.name);
+    const isStandalone = files.length === 1 && !schema.key && !schema.owner && schema.links.length === 0;
+    const writeStandalone = hasOneRow ? writeRowForEach : writeSnapshot;
+    const write = isStandalone ? writeStandalone : tableWriter(schema, pathsOf(tables));
+    const records = await importFile(scratch, mapped, { catalogue, needsOneRow: hasOneRow && !isInferred, write });
+    tables.push({ ...mapped, schema, records, isStandalone });
+  }
+  return tables;
+};
+
+const asReadFile = ({ file, domain, mapping, schema, records: { rows, people } }: ImportedTable): ReadFile => {
+  const namesPerson = !schema.owner && !schema.withoutPeople;
+  const subject = namesPerson ? mapping.subject : undefined;
+  return { path: file.path, vault: file.vault, table: domain, subject, rows, people };
+};
+
+const asStoredTable = ({ file, domain, mapping, records }: ImportedTable): StoredTable => {
+  const { vault, database, table, settings } = file;
+  const origin = database && { database, columns: table.columns, rows: table.rows, mapping, given: settings };
+  return { vault, table: domain, path: records.path, origin };
+};
+
+const importNotes = ({ file, domain, schema, records }: ImportedTable): Note[] => {
+  const about = { table: domain, sites: [file.vault] };
+  const notes: Note[] = records.notes.map((note) => prefixedNote(`${file.path}: `, note, about));
+  if (records.unowned && schema.owner) {
+    const text = `${file.path}: ${formatNumber(records.unowned)} of the rows find no person in ${schema.owner.table}, and are never used.`;
+    notes.push(noteOf('rows-without-person', text, about));
+  }
+  return notes;
+};
+
+type OpenVault = Pick<ImportedVault, 'snapshot' | 'people' | 'notes'>;
+
+const openStandalone = async (records: WrittenRecords, { scratch, closing }: ImportContext): Promise<OpenVault> => ({
+  snapshot: await openSnapshot(scratch, records, closing),
+  people: records.people,
+  notes: [],
+});
+
+const openLinked = async (
+  paths: Record<string, string>,
+  { scratch, catalogue, closing }: ImportContext,
+): Promise<OpenVault> => {
+  const notes = await nearSubjectNotes(scratch, paths);
+  const snapshot = planSnapshots(scratch, catalogue, paths, closing);
+  const subjects = `(SELECT DISTINCT subject FROM (${allRowsSql(paths)}) WHERE subject IS NOT NULL)`;
+  return { snapshot, people: Number(await scratch.sql.countRows(subjects)), notes };
+};
+
+/** Throws ScsError. */
+export const importVault = async (
+  vault: string,
+  files: readonly MappedFile[],
+  context: ImportContext,
+): Promise<ImportedVault> => {
+  checkOneFilePerTable(files);
+  const tables = await importTables(files, context);
+  const paths = pathsOf(tables);
+  const standalone = tables.find(({ isStandalone }) => isStandalone);
+  const { snapshot, people, notes } = standalone
+    ? await openStandalone(standalone.records, context)
+    : await openLinked(paths, context);
+  return {
+    vault,
+    tables: Object.keys(paths),
+    people,
+    files: tables.map(asReadFile),
+    stored: tables.map(asStoredTable),
+    snapshot,
+    notes: [...tables.flatMap(importNotes), ...notes],
+  };
+};
