@@ -23,16 +23,39 @@ const fitsEpsilon = (costs: readonly Cost[], limit: bigint): boolean =>
 export const fitsWithin = (parts: readonly Cost[], whole: Cost): boolean =>
   fitsFee(parts, parseSym(whole.maxFee)) && fitsEpsilon(parts, parseEpsilon(whole.epsilon));
 
-const FEE = { field: 'spec.maxFee', fits: fitsFee, format: (limit: bigint) => `${formatSym(limit)} SYM` };
+/** One limit of the signer's chart, and the field of a Task that counts against it. */
+interface LimitRule {
+  readonly name: keyof Limits;
+  readonly field: string;
+  readonly fits: (costs: readonly Cost[], limit: bigint) => boolean;
+  readonly format: (limit: bigint) => string;
+}
+
+const FEE = { field: 'spec.maxFee', fits: fitsFee, format: (limit: bigint): string => `${formatSym(limit)} SYM` };
 const EPSILON = { field: 'spec.privacy.epsilon', fits: fitsEpsilon, format: formatEpsilon };
-const PER_TASK = [
+const PER_TASK: readonly LimitRule[] = [
   { name: 'feePerTask', ...FEE },
   { name: 'epsilonPerTask', ...EPSILON },
-] as const;
-const PER_DAY = [
+];
+const PER_DAY: readonly LimitRule[] = [
   { name: 'feePerDay', ...FEE },
   { name: 'epsilonPerDay', ...EPSILON },
-] as const;
+];
+
+const firstExceeded = (rules: readonly LimitRule[], costs: readonly Cost[], limits: Limits): LimitRule | undefined =>
+  rules.find(({ name, fits }) => !fits(costs, limits[name]));
+
+/**
+ * Returns when enough of `recent`, oldest first, has left the last 24 hours for `cost` to fit.
+ * The cost must fit the daily limits by itself.
+ */
+const fitsAgainAtMs = (cost: Cost, recent: readonly Spending[], limits: Limits): number => {
+  const lastToExpire = recent.find((_, index) => {
+    const remaining = recent.slice(index + 1);
+    return !firstExceeded(PER_DAY, [cost, ...remaining], limits);
+  });
+  return lastToExpire!.signedAtMs + DAY_MS;
+};
 
 /** Says why a question may not be signed now. `others` are all other questions that were signed. */
 export const limitRefusal = (
@@ -41,25 +64,23 @@ export const limitRefusal = (
   limits: Limits,
   nowMs: number,
 ): ScsError | undefined => {
-  const exceeded = [...PER_TASK, ...PER_DAY].find(({ name, fits }) => !fits([cost], limits[name]));
-  if (exceeded) {
-    const { field, name, format } = exceeded;
+  const exceededAlone = firstExceeded([...PER_TASK, ...PER_DAY], [cost], limits);
+  if (exceededAlone) {
+    const { field, name, format } = exceededAlone;
     return new ScsError(
       'SignerLimitExceeded',
       `${field} is above the signer's limit of ${format(limits[name])}. Lower it, or raise limits.${name} in the signer's chart.`,
     );
   }
-  const reachedWith = (counted: readonly Cost[]) =>
-    PER_DAY.find(({ name, fits }) => !fits([cost, ...counted], limits[name]));
   const recent = others
     .filter(({ signedAtMs }) => signedAtMs > nowMs - DAY_MS)
     .toSorted((a, b) => a.signedAtMs - b.signedAtMs);
-  const reached = reachedWith(recent);
-  if (!reached) return undefined;
-  const lastToExpire = recent.find((_, i) => !reachedWith(recent.slice(i + 1)))!;
-  const { name, format } = reached;
+  const exceededTogether = firstExceeded(PER_DAY, [cost, ...recent], limits);
+  if (!exceededTogether) return undefined;
+  const { name, format } = exceededTogether;
+  const until = rfc3339(fitsAgainAtMs(cost, recent, limits));
   return new Delay(
     'DailyLimitReached',
-    `With the Tasks of the last 24 hours, this one would exceed limits.${name} of the signer's chart, ${format(limits[name])}. It waits until ${rfc3339(lastToExpire.signedAtMs + DAY_MS)} at least, unless you raise that limit.`,
+    `With the Tasks of the last 24 hours, this one would exceed limits.${name} of the signer's chart, ${format(limits[name])}. It waits until ${until} at least, unless you raise that limit.`,
   );
 };

@@ -1,6 +1,9 @@
 /**
  * Plans a question from its beginning, with the results of its recorded steps, up to the first Task
  * that has not run. So a restarted signer takes the same path as one that never stopped.
+ *
+ * A question is an unsigned Task that a user has applied. Its steps are signed Tasks: first those
+ * that find keys or bounds, if any are needed, and then the one that answers.
  */
 import { rulesInForce } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
@@ -18,9 +21,13 @@ import type { Question, Step } from './records.ts';
 const VALID_SECONDS = 86_400;
 /** The characters kept of a name. This leaves room for the id and for a round's suffix. */
 const KEPT_NAME_LENGTH = 32;
+const KEPT_ID_LENGTH = 10;
+const TRAILING_PUNCTUATION = /[-.]+$/;
 
-const signedName = ({ name, id }: Question): string =>
-  `${name.slice(0, KEPT_NAME_LENGTH).replace(/[-.]+$/, '')}-${id.slice(0, 10)}`;
+const signedName = ({ name, id }: Question): string => {
+  const shortName = name.slice(0, KEPT_NAME_LENGTH).replace(TRAILING_PUNCTUATION, '');
+  return `${shortName}-${id.slice(0, KEPT_ID_LENGTH)}`;
+};
 
 /** Ends the planning at a Task that must run first. */
 class MustRunFirst extends Error {
@@ -62,7 +69,10 @@ const signAnswer = async (
   const { settings, genesis } = group;
   const problems: string[] = [];
   const rules = await rulesInForce({ ...settings, err: (line) => problems.push(line) }, genesis);
-  if (!rules.isCurrent) throw groupUnseen(`its catalogue${problems.map((line) => ` (${line})`).join('')}`);
+  if (!rules.isCurrent) {
+    const details = problems.map((line) => ` (${line})`).join('');
+    throw groupUnseen(`its catalogue${details}`);
+  }
   const name = signedName(question);
   // With a TTL, the masters could delete a result before the signer has read it.
   const { ttlSecondsAfterFinished: _, ...spec } = applied.spec;
@@ -81,45 +91,67 @@ const signAnswer = async (
   return task;
 };
 
-/** Signs the question's next Task, and neither records nor sends it. Throws ScsError. */
-export const nextStep = async (group: Group, applied: AppliedTask, question: Question): Promise<Step> => {
-  if ((applied.spec['resultKey'] ?? group.resultKey) !== group.resultKey)
-    throw new ScsError(
-      'WrongKey',
-      "The signer can't open a result that is sealed to spec.resultKey. Leave that field out.",
-    );
-  const signedAtMs = group.settings.now().getTime();
-  const proofs = await Promise.all(question.steps.map((step) => verifiedProof(group, step)));
+/** One run of the planner over a question. */
+interface Planning {
+  readonly question: Question;
+  /** The verified results of the question's recorded steps. */
+  readonly proofs: readonly TaskProof[];
+  readonly signedAtMs: number;
+  /** The planner adds its notes here. */
+  readonly notes: Note[];
+}
+
+const planOptionsOf = ({ question, proofs, signedAtMs, notes }: Planning): PlanOptions => {
   const earlierTasks: EarlierTasks = {
     isResuming: proofs.length > 0,
     validSeconds: VALID_SECONDS,
     nameOf: (index) => `${signedName(question)}-${index + 1}`,
     run: (wanted, index) => replay(proofs[index], wanted),
   };
-  const notes: Note[] = [];
-  const onNotes = (more: readonly Note[]): void => void notes.push(...more);
-  const stepOf = (task: Task, answers: boolean): Step => {
-    const cost = costOf(task);
-    if (!fitsWithin([...question.steps, cost], question)) throw planChanged();
-    const metadata = { ...task.metadata, labels: { [QUESTION_LABEL]: question.id } };
-    const { signature } = task.spec.authorization!;
-    return {
-      ...cost,
-      name: metadata.name,
-      answers,
-      signature,
-      signedAtMs,
-      chargedBefore: formatSym(proofs.reduce((sum, proof) => sum + chargeOf(proof), 0n)),
-      warnings: answers ? warningsAmong(notes) : [],
-      unsent: JSON.stringify({ ...task, metadata }),
-    };
-  };
   // All steps read `current_date` as the day of the first.
-  const today = new Date(question.steps[0]?.signedAtMs ?? signedAtMs).toISOString().slice(0, 10);
+  const firstSignedAt = new Date(question.steps[0]?.signedAtMs ?? signedAtMs);
+  const today = firstSignedAt.toISOString().slice(0, 'YYYY-MM-DD'.length);
+  const onNotes = (more: readonly Note[]): void => void notes.push(...more);
+  return { today, onNotes, earlierTasks };
+};
+
+/** Throws ScsError if all steps together would cost more than the question allows. */
+const stepOf = (planning: Planning, task: Task, { answers }: Pick<Step, 'answers'>): Step => {
+  const { question, proofs, signedAtMs, notes } = planning;
+  const cost = costOf(task);
+  if (!fitsWithin([...question.steps, cost], question)) throw planChanged();
+  const metadata = { ...task.metadata, labels: { [QUESTION_LABEL]: question.id } };
+  const { signature } = task.spec.authorization!;
+  return {
+    ...cost,
+    name: metadata.name,
+    answers,
+    signature,
+    signedAtMs,
+    chargedBefore: formatSym(proofs.reduce((sum, proof) => sum + chargeOf(proof), 0n)),
+    warnings: answers ? warningsAmong(notes) : [],
+    unsent: JSON.stringify({ ...task, metadata }),
+  };
+};
+
+/** Signs the question's next Task, and neither records nor sends it. Throws ScsError. */
+export const nextStep = async (group: Group, applied: AppliedTask, question: Question): Promise<Step> => {
+  const resultKey = applied.spec['resultKey'] ?? group.resultKey;
+  if (resultKey !== group.resultKey)
+    throw new ScsError(
+      'WrongKey',
+      "The signer can't open a result that is sealed to spec.resultKey. Leave that field out.",
+    );
+  const signedAtMs = group.settings.now().getTime();
+  const proofs = await Promise.all(question.steps.map((step) => verifiedProof(group, step)));
+  const planning: Planning = { question, proofs, signedAtMs, notes: [] };
+  const options = planOptionsOf(planning);
   try {
-    return stepOf(await signAnswer(group, applied, question, { today, onNotes, earlierTasks }), true);
+    const task = await signAnswer(group, applied, question, options);
+    return stepOf(planning, task, { answers: true });
   } catch (error) {
-    if (error instanceof MustRunFirst) return stepOf(error.task, false);
-    throw error instanceof ScsError && error.code === 'BoundsUnknown' ? groupUnseen('any Vault for this Task') : error;
+    if (error instanceof MustRunFirst) return stepOf(planning, error.task, { answers: false });
+    if (error instanceof ScsError && error.code === 'BoundsUnknown') throw groupUnseen('any Vault for this Task');
+    throw error;
   }
 };

@@ -1,4 +1,7 @@
-/** The status of an unsigned Task, with the conditions that kstatus reads. */
+/**
+ * The status of an unsigned Task, with the conditions that kstatus reads for Helm and Flux. The
+ * signer answers such a Task with one or more signed Tasks, its steps, and relays their progress.
+ */
 import { ServerFailure } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
 import { formatSym, parseSym } from '@scs/protocol/core';
@@ -14,6 +17,8 @@ import type { Step } from './records.ts';
 
 const PHASES = ['Ready', 'Reconciling', 'Stalled'] as const;
 const MAX_MESSAGE_BYTES = 2048;
+
+type Conditions = NonNullable<TaskStatus['conditions']>;
 
 export interface Progress {
   /** The one condition that is true. */
@@ -40,26 +45,35 @@ export const answered = ({ metadata }: AppliedTask): Progress => ({
 const asReason = (given: string | undefined, fallback: string): string =>
   given !== undefined && /^[A-Za-z][A-Za-z0-9]*$/.test(given) ? given : fallback;
 
+/** Returns the masters' condition that says why the signed Task is not ready. */
+const unreadyCondition = (signed: Task): Conditions[number] | undefined => {
+  // Before a master has seen the Task, it has the default status.
+  const isSeen = (signed.status?.observedGeneration ?? -1) > 0;
+  if (!isSeen) return undefined;
+  return signed.status?.conditions?.find(
+    ({ type, status }) => (type === 'Reconciling' || type === 'Stalled') && status === 'True',
+  );
+};
+
 /** Relays what the masters say of a signed Task that has failed, or has no result yet. */
 export const progressOfSigned = (step: Step, signed: Task): Progress => {
-  const { state = 'waiting for the masters', reason, message, conditions = [] } = signed.status ?? {};
+  const { state = 'waiting for the masters', reason, message } = signed.status ?? {};
   const prefix = step.answers ? '' : `task/${step.name} prepares the question. `;
-  if (hasFailed(signed))
+  if (hasFailed(signed)) {
+    const cause = message ?? `It ended ${state}.`;
     return {
       phase: 'Stalled',
       reason: asReason(reason, 'Rejected'),
-      message: `${prefix}${message ?? `It ended ${state}.`} To ask again, apply the Task under a new name.`,
+      message: `${prefix}${cause} To ask again, apply the Task under a new name.`,
       latest: { step, signed },
     };
-  const activeCondition = conditions.find(
-    ({ type, status }) => (type === 'Reconciling' || type === 'Stalled') && status === 'True',
-  );
-  // Before a master has seen the Task, it has the default status.
-  const seen = (signed.status?.observedGeneration ?? -1) > 0 ? activeCondition : undefined;
+  }
+  const condition = unreadyCondition(signed);
+  const detail = condition?.message ?? message ?? `The signed Task is ${state}.`;
   return {
-    phase: seen?.type === 'Stalled' ? 'Stalled' : 'Reconciling',
-    reason: asReason(seen?.reason ?? reason, 'Submitted'),
-    message: `${prefix}${seen?.message ?? message ?? `The signed Task is ${state}.`}`,
+    phase: condition?.type === 'Stalled' ? 'Stalled' : 'Reconciling',
+    reason: asReason(condition?.reason ?? reason, 'Submitted'),
+    message: `${prefix}${detail}`,
     latest: { step, signed },
   };
 };
@@ -90,15 +104,15 @@ export const progressOfError = (error: unknown): Progress => {
  * Copies the signed Task's status fields. The fee is that of the whole question, with the Tasks
  * that found its keys and bounds.
  */
-const factsOf = (task: AppliedTask, step: Step, { metadata, status }: Task): TaskStatus => {
+const relayedFields = (task: AppliedTask, step: Step, { metadata, status }: Task): TaskStatus => {
   const { state, fee, vaults, coverage, training } = status ?? {};
-  const withEarlier = (amount: string | undefined) =>
+  const plusEarlierCharges = (amount: string | undefined): string | undefined =>
     amount && formatSym(parseSym(amount) + parseSym(step.chargedBefore));
   const totalFee = fee && {
     maximum: costOf(task).maxFee,
     locked: fee.locked,
-    quoted: step.answers ? withEarlier(fee.quoted) : undefined,
-    charged: withEarlier(fee.charged),
+    quoted: step.answers ? plusEarlierCharges(fee.quoted) : undefined,
+    charged: plusEarlierCharges(fee.charged),
   };
   return {
     state,
@@ -110,14 +124,10 @@ const factsOf = (task: AppliedTask, step: Step, { metadata, status }: Task): Tas
   };
 };
 
-export const statusOf = (task: AppliedTask, progress: Progress, nowMs: number): TaskStatus => {
-  const { generation: observedGeneration, name } = task.metadata;
-  const message = cutUtf8(progress.message, MAX_MESSAGE_BYTES);
-  const { phase, reason, latest } = progress;
-  // A delivered answer keeps its facts. Otherwise the status shows only what was just read.
-  const kept = phase === 'Ready' ? task.status : { signer: task.status?.signer };
-  const facts = latest ? factsOf(task, latest.step, latest.signed) : kept;
-  const conditions = PHASES.map((type) => {
+/** Builds one condition for each phase. An unchanged one keeps its time of transition. */
+const conditionsOf = (task: AppliedTask, { phase, reason, message }: Progress, nowMs: number): Conditions => {
+  const observedGeneration = task.metadata.generation;
+  return PHASES.map((type) => {
     const status = type === phase ? 'True' : 'False';
     const unchanged = task.status?.conditions?.find(
       (old) => old.type === type && old.status === status && old.observedGeneration === observedGeneration,
@@ -125,6 +135,16 @@ export const statusOf = (task: AppliedTask, progress: Progress, nowMs: number): 
     const lastTransitionTime = unchanged?.lastTransitionTime ?? rfc3339(nowMs);
     return { type, status, reason, message, observedGeneration, lastTransitionTime } as const;
   });
-  const signer = { ...facts?.signer, secret: phase === 'Ready' ? answerName(name) : undefined };
-  return { ...facts, observedGeneration, reason, message, signer, conditions };
+};
+
+export const statusOf = (task: AppliedTask, progress: Progress, nowMs: number): TaskStatus => {
+  const { generation: observedGeneration, name } = task.metadata;
+  const message = cutUtf8(progress.message, MAX_MESSAGE_BYTES);
+  const { phase, reason, latest } = progress;
+  // A delivered answer keeps its fields. Otherwise the status shows only what was just read.
+  const keptFields = phase === 'Ready' ? task.status : { signer: task.status?.signer };
+  const fields = latest ? relayedFields(task, latest.step, latest.signed) : keptFields;
+  const conditions = conditionsOf(task, { phase, reason, message }, nowMs);
+  const signer = { ...fields?.signer, secret: phase === 'Ready' ? answerName(name) : undefined };
+  return { ...fields, observedGeneration, reason, message, signer, conditions };
 };

@@ -1,5 +1,7 @@
 /**
  * Reconciles one name: it cancels the questions that are gone, and advances the one that is asked.
+ * A question is the signer's record of an unsigned Task. A Task of the same name with another spec
+ * is another question.
  */
 import { isTerminal } from '@scs/protocol/rules';
 import type { TaskStatus } from '@scs/protocol/resources';
@@ -15,12 +17,16 @@ import { abandon, advance, idOf, type Signer } from './questions.ts';
 import type { Question } from './records.ts';
 import { PLANNING, progressOfError, statusOf, type Progress } from './status.ts';
 
-/**
- * The pause before the next reconcile, which grows with the Task's age. Checking a running Task is
- * cheap, and planning is not.
- */
-const pauseMs = ({ phase, latest }: Progress, ageMs: number): number =>
-  phase === 'Reconciling' && latest ? Math.min(15_000, 100 + ageMs / 100) : Math.min(300_000, 2_000 + ageMs / 10);
+/** Checking a running Task is cheap, and planning is not. */
+const CHECKING_PAUSE = { minMs: 100, maxMs: 15_000, ageDivisor: 100 };
+const PLANNING_PAUSE = { minMs: 2_000, maxMs: 300_000, ageDivisor: 10 };
+
+/** The pause before the next reconcile, which grows with the Task's age. */
+const pauseMs = ({ phase, latest }: Progress, ageMs: number): number => {
+  const isRunning = phase === 'Reconciling' && latest !== undefined;
+  const { minMs, maxMs, ageDivisor } = isRunning ? CHECKING_PAUSE : PLANNING_PAUSE;
+  return Math.min(maxMs, minMs + ageMs / ageDivisor);
+};
 
 /** A finished Task of this age is checked only in turns with all others. */
 const OLD_MS = 3_600_000;
@@ -42,7 +48,7 @@ const abandonOthers = async (
   return named.find((question) => question.id === id);
 };
 
-const publish = async (
+const publishStatus = async (
   { cluster, events, clock }: Signer,
   task: AppliedTask,
   progress: Progress,
@@ -67,11 +73,12 @@ const publish = async (
  * waits for the signed Task to end.
  */
 const expiryMs = ({ spec }: AppliedTask, { state, conditions }: TaskStatus): number => {
-  const ttl = spec['ttlSecondsAfterFinished'];
-  const outcome = state === 'completed' ? 'Ready' : 'Stalled';
-  const ended = conditions?.find(({ type, status }) => type === outcome && status === 'True');
-  if (typeof ttl !== 'number' || !ended || !state || !isTerminal(state)) return Infinity;
-  return Date.parse(ended.lastTransitionTime) + ttl * 1000;
+  const ttlSeconds = spec['ttlSecondsAfterFinished'];
+  if (typeof ttlSeconds !== 'number' || !state || !isTerminal(state)) return Infinity;
+  const finalType = state === 'completed' ? 'Ready' : 'Stalled';
+  const finalCondition = conditions?.find(({ type, status }) => type === finalType && status === 'True');
+  if (!finalCondition) return Infinity;
+  return Date.parse(finalCondition.lastTransitionTime) + ttlSeconds * 1000;
 };
 
 const deleteSteps = async ({ group, records }: Signer, task: AppliedTask): Promise<void> => {
@@ -83,6 +90,24 @@ const deleteSteps = async ({ group, records }: Signer, task: AppliedTask): Promi
   }
 };
 
+/** Advances the Task's question, and turns a lasting error into progress that a status can show. */
+const tryToAdvance = async (signer: Signer, name: string, task: AppliedTask): Promise<Progress> => {
+  try {
+    const known = await abandonOthers(signer, name, task);
+    return await advance(signer, task, known);
+  } catch (error) {
+    // Neither a transient error nor a shutdown says anything about the Task.
+    if (isTransient(error) || signer.group.settings.signal.aborted) throw error;
+    return progressOfError(error);
+  }
+};
+
+const deleteExpired = async (signer: Signer, task: AppliedTask, { phase }: Progress): Promise<void> => {
+  // A failure is not verified, so its Task may yet have a result.
+  if (phase === 'Ready') await deleteSteps(signer, task);
+  await signer.cluster.delete(refOf(task), { uid: task.metadata.uid });
+};
+
 /** `task` is the unsigned Task of that name, if one exists. Throws what a retry may fix. */
 export const reconcileTask = async (signer: Signer, name: string, task: AppliedTask | undefined): Promise<Requeue> => {
   signer.finished.delete(name);
@@ -92,27 +117,19 @@ export const reconcileTask = async (signer: Signer, name: string, task: AppliedT
   }
   if (task.status?.signer === undefined) {
     // The default status says that no signer runs. This write brings the Task back into the queue.
-    await publish(signer, task, PLANNING);
+    await publishStatus(signer, task, PLANNING);
     return {};
   }
-  const progress = await abandonOthers(signer, name, task)
-    .then((known) => advance(signer, task, known))
-    .catch((error: unknown) => {
-      // Neither a transient error nor a shutdown says anything about the Task.
-      if (isTransient(error) || signer.group.settings.signal.aborted) throw error;
-      return progressOfError(error);
-    });
-  const status = await publish(signer, task, progress);
+  const progress = await tryToAdvance(signer, name, task);
+  const status = await publishStatus(signer, task, progress);
   const nowMs = signer.clock.now();
-  const leftMs = expiryMs(task, status) - nowMs;
+  const ttlLeftMs = expiryMs(task, status) - nowMs;
   const ageMs = Math.max(0, nowMs - createdAtMs(task));
-  if (leftMs > 0 && ageMs > OLD_MS && isFinished(status)) {
+  if (ttlLeftMs > 0 && ageMs > OLD_MS && isFinished(status)) {
     signer.finished.add(name);
-    return leftMs === Infinity ? {} : { requeueAfterMs: Math.min(leftMs, MAX_TIMER_MS) };
+    return ttlLeftMs === Infinity ? {} : { requeueAfterMs: Math.min(ttlLeftMs, MAX_TIMER_MS) };
   }
-  if (leftMs > 0) return { requeueAfterMs: Math.min(leftMs, pauseMs(progress, ageMs)) };
-  // A failure is not verified, so its Task may yet have a result.
-  if (progress.phase === 'Ready') await deleteSteps(signer, task);
-  await signer.cluster.delete(refOf(task), { uid: task.metadata.uid });
+  if (ttlLeftMs > 0) return { requeueAfterMs: Math.min(ttlLeftMs, pauseMs(progress, ageMs)) };
+  await deleteExpired(signer, task, progress);
   return {};
 };

@@ -2,8 +2,8 @@
  * A submitter's session with one group: it quotes, asks, opens and verifies. The commands, the
  * console, `serve` and the library all ask through it (ADR 0066). Its methods throw ScsError.
  */
-import { semanticVersion } from '@scs/protocol/catalogue';
-import { affiliationInGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
+import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
+import { affiliationInGenesis } from '@scs/protocol/governance';
 import { tablesOf } from '@scs/protocol/sql';
 import {
   distinctAggregates,
@@ -26,8 +26,6 @@ import { planLookalike } from './fit/joined/plan.ts';
 import { groupHas, withoutFeature } from './governance/policy.ts';
 import type { FitQuote, TrainingQuote } from './fit/quote.ts';
 import { fitOfProof } from './fit/task-fit.ts';
-import { findGenesis } from './genesis/find-genesis.ts';
-import { rulesInForce, type RulesInForce } from './governance/in-force.ts';
 import { readPublicFile } from './keys/key-folder.ts';
 import { connect, taskName, type KubeAccess } from './kube/client.ts';
 import { pinned } from './kube/pinned.ts';
@@ -35,24 +33,20 @@ import { tryCluster } from './genesis/optional-cluster.ts';
 import { withOwnRules } from './permissions/ruled-quote.ts';
 import { withOwnColumns } from './permissions/ruled-table.ts';
 import { queryAnswer } from './spec-query/answer.ts';
+import { noTableError, sqlResultTable } from './result-table.ts';
 import { openProof } from './result/open-proof.ts';
 import { decodeSavedResult, readProof, type TaskProof } from './result/proof.ts';
 import { readSavedResult } from './result/saved-result.ts';
+import { RulesCache, type Rules, type RulesReader } from './session-rules.ts';
 import { keysIfGiven, keysOf, withTexts, type Settings } from './settings.ts';
 import { ask, findBounds, type PostProcessor } from './sql/asking/ask.ts';
 import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
-import {
-  clusterRunner,
-  OpenedResults,
-  releaseOf,
-  waitForResult,
-  type Connection,
-} from './sql/asking/cluster-runner.ts';
+import { clusterRunner, OpenedResults, waitForResult, type Connection } from './sql/asking/cluster-runner.ts';
 import { withAbsentSites } from './sql/asking/absent-sites.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
-import { domainObject, withCellLosses } from './sql/asking/quote-context.ts';
+import { domainObject, withCellLosses, type QuoteContext } from './sql/asking/quote-context.ts';
 import { quoteOf, type Quote } from './sql/asking/quote.ts';
-import type { TaskRequest } from './sql/asking/runner.ts';
+import type { TaskRequest, TaskRunner } from './sql/asking/runner.ts';
 import type { ReportAnswer } from './sql/asking/report-answer.ts';
 import { plannedRequests } from './sql/asking/tasks.ts';
 import { Turns } from './sql/asking/turns.ts';
@@ -60,8 +54,6 @@ import { termsOf } from './sql/asking/budget-request.ts';
 import { lookupsOfObjects } from './sql/lookup-rows.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { shownTable, type ShownTable } from './sql/output/tables.ts';
-import { uncheckedWarning, withPlanForText } from './sql/foreign-answer.ts';
-import { answerOfProof, foundBoundsOnly, presentationOfTask } from './sql/task-answer.ts';
 import { catalogueOf } from './verify/bundle.ts';
 import { verifyProof, type VerifiedProof } from './verify-proof.ts';
 
@@ -70,14 +62,12 @@ export interface SessionOptions {
   /** Asks no cluster. Such a session can only quote, from a genesis file. */
   readonly offline?: boolean;
   /** Reads the rules in force. The plugin's own also heeds --catalogue. */
-  readonly rules?: (settings: Settings, genesis: Genesis) => Promise<RulesInForce>;
+  readonly rules?: RulesReader;
   /** Gives the access through which Tasks are created, and stored ones are found. */
   readonly connect?: typeof connect;
 }
 
-export interface Rules extends RulesInForce {
-  readonly genesis: Genesis;
-}
+export type { Rules };
 
 interface Scope extends WaitOptions {
   /** The namespace of the Tasks, if it is not the session's. */
@@ -99,11 +89,57 @@ export interface FitQuoteOptions extends FitOptions, Scope {
 /** A text, or a report that was planned under the session's rules. */
 export type Question = SqlSource | Report;
 
+interface PlannedQuestion {
+  readonly report: Report;
+  readonly rules: Rules;
+}
+
+interface QuotedQuestion {
+  readonly quote: Quote;
+  /** Undefined without a cluster or without keys. */
+  readonly runner: TaskRunner | undefined;
+  readonly plannedSpending: Spent;
+  /** The runner adds each Task that it creates. */
+  readonly created: readonly TaskRequest[];
+}
+
+interface GroupAccess {
+  readonly settings: Settings;
+  /** Undefined in an offline session. */
+  readonly kube: KubeAccess | undefined;
+  /** The submitter's key folder. */
+  readonly keys: string | undefined;
+}
+
 /** The rules in force are cached for this long. */
 const RULES_MS = 60_000;
 /** A Task that is paid for under outdated rules would not be found again. */
 const RULES_BEFORE_PAYING_MS = 5_000;
 const versionOf = ({ catalogue, policy }: Rules): string => `${semanticVersion(catalogue)} ${policy.version}`;
+
+const NOTHING_SPENT: Spent = { fee: 0n, budget: 0 };
+
+/** Throws ScsError if no key folder is named, before any work is done. */
+const requireKeys = (settings: Settings): void => void keysOf(settings);
+
+/** Gathers what a price depends on: the Vaults' offers, and their rules for this submitter. */
+const readQuoteContext = async (
+  { report, rules }: PlannedQuestion,
+  options: QuoteOptions,
+  { settings, kube, keys }: GroupAccess,
+): Promise<QuoteContext> => {
+  const submitter = keys === undefined ? undefined : (await readPublicFile(keys)).address;
+  const terms = {
+    ...termsOf(options, submitter, report),
+    affiliation: affiliationInGenesis(rules.genesis, submitter),
+  };
+  let context = await reportQuoteContext(report, rules.policy, terms, kube);
+  context = await withAbsentSites(context, report.tables, rules.catalogue, kube);
+  const reachableCluster = kube && rules.isCurrent ? settings : undefined;
+  const hasCellLosses = await groupHas(reachableCluster, rules.genesis, 'cellLosses').catch(withoutFeature);
+  context = withCellLosses(context, hasCellLosses);
+  return withOwnRules(context, report, { kube, keys, now: settings.now() });
+};
 
 export class Session {
   readonly #settings: Settings;
@@ -112,8 +148,7 @@ export class Session {
   readonly #tally: Tally;
   readonly #opened = new OpenedResults();
   readonly #turns = new Turns();
-  #lastCurrent: Rules | undefined;
-  #rules: { readonly at: number; readonly rules: Promise<Rules> } | undefined;
+  readonly #rules: RulesCache;
 
   /** Sends no request. */
   constructor(settings: Settings, options: SessionOptions = {}) {
@@ -123,6 +158,7 @@ export class Session {
     this.#options = options;
     this.#connect = options.connect ?? connect;
     this.#tally = new Tally(options.cap ?? {});
+    this.#rules = new RulesCache(this.#settings, options.rules);
   }
 
   /** The cost of the Tasks that were created, and of those that questions under way may create. */
@@ -132,31 +168,7 @@ export class Session {
 
   /** The catalogue and the policy in force. */
   rules(maxAgeMs = RULES_MS): Promise<Rules> {
-    const at = this.#settings.now().getTime();
-    if (!this.#rules || at - this.#rules.at > maxAgeMs) this.#rules = { at, rules: this.#readRules() };
-    return this.#rules.rules;
-  }
-
-  /**
-   * Reads the rules. While the cluster is unreachable, its last ones apply, or else the genesis'.
-   */
-  async #readRules(): Promise<Rules> {
-    const last = this.#lastCurrent;
-    const settings = last ? { ...this.#settings, err: () => undefined } : this.#settings;
-    let rules: Rules | undefined;
-    try {
-      const { genesis } = await findGenesis(settings, () => connect(settings));
-      rules = { genesis, ...(await (this.#options.rules ?? rulesInForce)(settings, genesis)) };
-      // The policy of the genesis also stands in where only the request for the policy has failed.
-      if (last && rules.policy.version < last.policy.version && genesisDigest(genesis) === genesisDigest(last.genesis))
-        rules = { ...rules, policy: last.policy };
-      return rules.isCurrent ? (this.#lastCurrent = rules) : (last ?? rules);
-    } catch (error) {
-      if (last && error instanceof ScsError) return last;
-      throw error;
-    } finally {
-      if (!rules?.isCurrent && !last) this.#rules = undefined;
-    }
+    return this.#rules.get(maxAgeMs);
   }
 
   async tables(): Promise<ShownTable[]> {
@@ -171,10 +183,10 @@ export class Session {
   }
 
   async plan(source: SqlSource, options: Pick<AskOptions, 'today'> = {}): Promise<Report> {
-    return (await this.#planned(source, options)).report;
+    return (await this.#planQuestion(source, options)).report;
   }
 
-  async #planned(source: Question, options: AskOptions): Promise<{ report: Report; rules: Rules }> {
+  async #planQuestion(source: Question, options: AskOptions): Promise<PlannedQuestion> {
     if ('statements' in source) return { report: source, rules: await this.rules() };
     const today = todayOf(options.today, this.#settings.now());
     const [rules, postgres] = await Promise.all([this.rules(), loadPostgres()]);
@@ -205,55 +217,38 @@ export class Session {
 
   /** Prices a question, and pays nothing. Waits for an equal question that is under way. */
   async quote(source: Question, options: QuoteOptions = {}): Promise<Quote> {
-    return (await this.#quoted(await this.#planned(source, options), { ...options, waitForApproval: false })).quote;
+    const question = await this.#planQuestion(source, options);
+    const { quote } = await this.#quoteQuestion(question, { ...options, waitForApproval: false });
+    return quote;
   }
 
-  /**
-   * Returns the quote, a runner, the planned spending, and a list to which the runner adds each
-   * Task that it creates.
-   */
-  async #quoted({ report, rules }: { report: Report; rules: Rules }, options: QuoteOptions) {
+  async #quoteQuestion({ report, rules }: PlannedQuestion, options: QuoteOptions): Promise<QuotedQuestion> {
     if (!report.table)
       throw new ScsError('SqlUnknownName', 'The statement reads no table. kubectl symphony tables lists them.');
     const settings = this.#settingsIn(options);
     const keys = keysIfGiven(settings);
     const kube = this.#options.offline ? undefined : this.#connect(settings);
-    const submitter = keys === undefined ? undefined : (await readPublicFile(keys)).address;
-    const terms = {
-      ...termsOf(options, submitter, report),
-      affiliation: affiliationInGenesis(rules.genesis, submitter),
-    };
-    const reached = await reportQuoteContext(report, rules.policy, terms, kube);
-    const offered = await withAbsentSites(reached, report.tables, rules.catalogue, kube);
-    const hasCellLosses = await groupHas(
-      kube && rules.isCurrent ? settings : undefined,
-      rules.genesis,
-      'cellLosses',
-    ).catch(withoutFeature);
-    const quoteContext = await withOwnRules(withCellLosses(offered, hasCellLosses), report, {
-      kube,
-      keys,
-      now: settings.now(),
-    });
+    const quoteContext = await readQuoteContext({ report, rules }, options, { settings, kube, keys });
     const created: TaskRequest[] = [];
-    const onCreate = (request: TaskRequest) => created.push(request);
+    const onCreate = (request: TaskRequest): number => created.push(request);
     const runner =
       kube && keys !== undefined
         ? clusterRunner({ ...this.#connection(rules, kube, options), onCreate }, quoteContext, options.name)
         : undefined;
     const quoted = await quoteOf(report, options, quoteContext, settings.now(), runner);
-    const planned = spendingOn(plannedRequests(quoted.preparation), quoteContext);
-    const quote = { ...quoted, obstacle: quoted.obstacle ?? this.#tally.obstacleTo(planned) };
-    return { quote, runner, planned, created };
+    const plannedSpending = spendingOn(plannedRequests(quoted.preparation), quoteContext);
+    const quote = { ...quoted, obstacle: quoted.obstacle ?? this.#tally.obstacleTo(plannedSpending) };
+    return { quote, runner, plannedSpending, created };
   }
 
   /** Pays nothing. Undefined unless the answer to every statement is stored. */
   async stored(source: Question, options: QuoteOptions = {}): Promise<ReportAnswer | undefined> {
-    keysOf(this.#settings);
-    const { quote, runner } = await this.#quoted(await this.#planned(source, options), options);
-    return quote.isStored && runner
-      ? ask(quote.preparation, runner, options.answer ?? (await loadPostgres()))
-      : undefined;
+    requireKeys(this.#settings);
+    const question = await this.#planQuestion(source, options);
+    const { quote, runner } = await this.#quoteQuestion(question, options);
+    if (!quote.isStored || !runner) return undefined;
+    const engine = options.answer ?? (await loadPostgres());
+    return ask(quote.preparation, runner, engine);
   }
 
   /**
@@ -262,43 +257,45 @@ export class Session {
    */
   async ask(source: Question, options: QuoteOptions = {}): Promise<ReportAnswer> {
     const engine = options.answer ?? (await loadPostgres());
-    return this.#paying(source, options, (preparation, runner) => ask(preparation, runner, engine));
+    return this.#payAndRun(source, options, (preparation, runner) => ask(preparation, runner, engine));
   }
 
   /** Pays only for the Tasks that come before the answer. */
   findBounds(source: Question, options: QuoteOptions): ReturnType<typeof findBounds> {
-    return this.#paying(source, options, findBounds);
+    return this.#payAndRun(source, options, findBounds);
   }
 
   /**
    * Quotes the question, reserves its cost under the cap, and runs `work`. Starts over if the rules
    * have changed since the question was planned.
    */
-  async #paying<T>(
+  async #payAndRun<T>(
     source: Question,
     options: QuoteOptions,
-    work: (...given: Parameters<typeof findBounds>) => Promise<T>,
+    work: (preparation: Quote['preparation'], runner: TaskRunner) => Promise<T>,
   ): Promise<T> {
-    keysOf(this.#settings);
-    const { report, rules } = await this.#planned(source, options);
+    requireKeys(this.#settings);
+    const { report, rules } = await this.#planQuestion(source, options);
     const aggregateKeys = distinctAggregates(report.statements).map(({ key }) => key);
     const answer = await this.#turns.take(aggregateKeys, this.#settingsIn(options).signal, async () => {
-      const { quote, runner, planned, created } = await this.#quoted({ report, rules }, options);
+      const { quote, runner, plannedSpending, created } = await this.#quoteQuestion({ report, rules }, options);
       const { preparation, quoteContext, isStored } = quote;
       if (!quoteContext.availability || !runner)
         throw new ScsError('QuorumUnreachable', `No Vault serves ${report.table!.name}. See kubectl symphony tables.`);
       const latest = isStored ? rules : await this.rules(RULES_BEFORE_PAYING_MS);
-      if (latest !== rules && versionOf(latest) !== versionOf(rules)) return undefined;
+      const haveRulesChanged = latest !== rules && versionOf(latest) !== versionOf(rules);
+      if (haveRulesChanged) return undefined;
       // Other questions may have taken from the cap since the quote.
-      const obstacle = quote.obstacle ?? this.#tally.obstacleTo(planned);
+      const obstacle = quote.obstacle ?? this.#tally.obstacleTo(plannedSpending);
       if (obstacle) throw obstacle;
       options.onQuote?.(quote);
-      const settle = this.#tally.reserve(planned);
+      const settle = this.#tally.reserve(plannedSpending);
       return work(preparation, runner).finally(() => settle(spendingOn(created, quoteContext)));
     });
-    return answer ?? this.#paying(source, options, work);
+    return answer ?? this.#payAndRun(source, options, work);
   }
 
+  /** Returns the arguments that the planners of fits share. */
   async #fitInputs(source: SqlSource, options: FitOptions): Promise<Parameters<typeof planFit>> {
     const [{ catalogue }, postgres] = await Promise.all([this.rules(RULES_BEFORE_PAYING_MS), loadPostgres()]);
     const lookups = options.lookups ? lookupsOfObjects(options.lookups) : source.lookups;
@@ -318,8 +315,9 @@ export class Session {
     const rows = planRows(statement, catalogue, postgres, today);
     const rules = await this.rules();
     const kube = this.#options.offline ? undefined : this.#connect(settings);
-    const hasWeightedFits = await groupHas(kube && settings, rules.genesis, 'weightedFits');
-    const hasRevisedFits = await groupHas(kube && settings, rules.genesis, 'revisedFits');
+    const cluster = kube ? settings : undefined;
+    const hasWeightedFits = await groupHas(cluster, rules.genesis, 'weightedFits');
+    const hasRevisedFits = await groupHas(cluster, rules.genesis, 'revisedFits');
     const quote = await quoteInGroup(
       rows,
       options,
@@ -336,36 +334,41 @@ export class Session {
    */
   async fit(source: SqlSource, options: FitQuoteOptions): Promise<FitAnswer> {
     const settings = this.#settingsIn(options);
-    keysOf(settings);
+    requireKeys(settings);
     if (options.clip) return clippedFit(this, await this.#fitInputs(source, options), options);
     const joined = planLookalike(...(await this.#fitInputs(source, options)));
     if (joined) return askLookalike(this, joined, options);
-    return this.#turns.take([source.text], settings.signal, async () => {
-      const quote = await this.#quoteTraining(source, options);
-      const { planned, quoteContext, cost, storedIn } = quote;
-      const rules = await this.rules();
-      if (!quoteContext.availability)
-        throw new ScsError('QuorumUnreachable', `No Vault serves ${planned.plan.domain}. See kubectl symphony tables.`);
-      let spent: Spent = { fee: 0n, budget: 0 };
-      const price = storedIn === undefined ? spendingAt(cost, quoteContext) : spent;
-      // Other questions may have taken from the cap since the quote.
-      const obstacle = quote.obstacle ?? this.#tally.obstacleTo(price);
-      if (obstacle) throw obstacle;
-      options.onQuote?.(quote);
-      const connection = this.#connection(rules, connect(settings), options);
-      const settle = this.#tally.reserve(price);
-      return fitInGroup(quote, connection, () => (spent = price), options.name).finally(() => settle(spent));
-    });
+    return this.#turns.take([source.text], settings.signal, () => this.#payForTraining(source, options, settings));
+  }
+
+  async #payForTraining(source: SqlSource, options: FitQuoteOptions, settings: Settings): Promise<FitAnswer> {
+    const quote = await this.#quoteTraining(source, options);
+    const { planned, quoteContext, cost, storedIn } = quote;
+    const rules = await this.rules();
+    if (!quoteContext.availability)
+      throw new ScsError('QuorumUnreachable', `No Vault serves ${planned.plan.domain}. See kubectl symphony tables.`);
+    const price = storedIn === undefined ? spendingAt(cost, quoteContext) : NOTHING_SPENT;
+    // Other questions may have taken from the cap since the quote.
+    const obstacle = quote.obstacle ?? this.#tally.obstacleTo(price);
+    if (obstacle) throw obstacle;
+    options.onQuote?.(quote);
+    const connection = this.#connection(rules, connect(settings), options);
+    const settle = this.#tally.reserve(price);
+    let spent = NOTHING_SPENT;
+    const onCreate = (): void => {
+      spent = price;
+    };
+    return fitInGroup(quote, connection, onCreate, options.name).finally(() => settle(spent));
   }
 
   /** Opens the Task of a fit that has its result. */
   async openFit(task: TaskReference, scope: Scope = {}): Promise<FitAnswer> {
     const settings = this.#settingsIn(scope);
-    const proof = await this.#proof(task, settings);
+    const proof = await this.#readProof(task, settings);
     return fitOfProof(proof, await openProof(proof, keysOf(settings)));
   }
 
-  async #proof(task: TaskReference, settings: Settings): Promise<TaskProof> {
+  async #readProof(task: TaskReference, settings: Settings): Promise<TaskProof> {
     return typeof task === 'string'
       ? readProof(connect(settings), taskName(task), settings.signal)
       : decodeSavedResult(await readSavedResult(task.file));
@@ -378,33 +381,21 @@ export class Session {
     const kube = connect(settings);
     if (typeof task === 'string')
       await waitForResult(await kube.task(taskName(task)), { ...settings, kube, onProgress: scope.onProgress });
-    const proof = await this.#proof(task, settings);
+    const proof = await this.#readProof(task, settings);
     const opened = await openProof(proof, keys);
-    const { record, result } = opened;
     const { metadata, spec } = proof.task;
-    const noTable = (holds: string): ScsError =>
-      new ScsError('NoResult', `task/${metadata.name} holds ${holds}. kubectl symphony result shows it.`);
-    const findCatalogue = async () => catalogueOf(proof.bundle, (await this.rules()).genesis);
-    if (spec.class === 'train') throw noTable('a model');
-    if (spec.sql === undefined || spec.audience)
-      return queryAnswer(proof.task, record, result, result.measures && (await findCatalogue()));
-    const release = releaseOf(proof.task, opened);
-    if (foundBoundsOnly(release)) throw noTable('only the bounds or keys for another Task');
-    const presentation = await presentationOfTask(proof.task, async () => {
-      const catalogue = await findCatalogue();
-      if (catalogue) return catalogue;
-      throw new ScsError(
-        'ResultMalformed',
-        `The catalogue of task/${metadata.name} is not in this genesis or its proof.`,
-      );
-    });
-    const answer = await answerOfProof(proof, presentation, release, keys);
-    const warning = await uncheckedWarning(proof.task, keys, findCatalogue);
-    return warning === undefined ? answer : withPlanForText(answer, proof.task, warning);
+    const findCatalogue = async (): Promise<Catalogue | undefined> => {
+      const { genesis } = await this.rules();
+      return catalogueOf(proof.bundle, genesis);
+    };
+    if (spec.class === 'train') throw noTableError(metadata.name, 'a model');
+    if (spec.sql !== undefined && !spec.audience) return sqlResultTable(proof, opened, keys, findCatalogue);
+    const catalogue = opened.result.measures ? await findCatalogue() : undefined;
+    return queryAnswer(proof.task, opened.record, opened.result, catalogue);
   }
 
   async verify(task: TaskReference, scope: Scope = {}): Promise<VerifiedProof> {
     const settings = this.#settingsIn(scope);
-    return verifyProof(settings, () => this.#proof(task, settings));
+    return verifyProof(settings, () => this.#readProof(task, settings));
   }
 }

@@ -13,31 +13,49 @@ export interface OptionTexts<Text extends string, Flag extends string = never> {
   readonly now: () => Date;
 }
 
+/** Parses an option's text. For an invalid one, it throws RangeError or a UsageError `problem`. */
+type Parser<T> = (text: string, problem: string) => T;
+
+const DECIMAL = /^\d+(\.\d+)?$/;
+/** Splits at the last "=", because the name may contain one itself. */
+const NAME_AND_VALUE = /^(.+)=([^=]*)$/s;
+const MAX_BOUND = 1e18;
+
 /** Parses a number above 0 and up to `most`, or throws `problem` as a UsageError. */
-const positive = (text: string, problem: string, most = Infinity): number => {
-  const number = /^\d+(\.\d+)?$/.test(text) ? Number(text) : 0;
-  if (number > 0 && number <= most) return number;
+const parsePositive = (text: string, problem: string, most = Infinity): number => {
+  const number = Number(text);
+  if (DECIMAL.test(text) && number > 0 && number <= most) return number;
   throw new UsageError(problem);
 };
 
-/** Parses each `--bound NAME=NUMBER`. The name may contain "=" itself. Throws UsageError. */
-export const boundsOption = (given: OptionTexts<'bound'>): Map<string, number> =>
-  new Map(
-    given.texts('bound').map((text) => {
-      const [, name = '', length = ''] = /^(.+)=([^=]*)$/s.exec(text) ?? [];
-      return [
-        name,
-        positive(length, '--bound takes a sum or a column and a number above 0, such as "sum(spend)=20000".', 1e18),
-      ];
-    }),
-  );
+/** For example, `5%` gives 5. */
+const parsePercent = (text: string, problem: string, most: number): number => {
+  if (!text.endsWith('%')) throw new UsageError(problem);
+  return parsePositive(text.slice(0, -1).trim(), problem, most);
+};
+
+const parseTargetError = (text: string, problem: string): AskOptions['within'] =>
+  text.endsWith('%') ? `${parsePercent(text, problem, 100)}%` : parsePositive(text, problem);
+
+/** Parses each `--bound NAME=NUMBER`. Throws UsageError. */
+export const boundsOption = (given: OptionTexts<'bound'>): Map<string, number> => {
+  const problem = '--bound takes a sum or a column and a number above 0, such as "sum(spend)=20000".';
+  const bounds = new Map<string, number>();
+  for (const text of given.texts('bound')) {
+    const match = NAME_AND_VALUE.exec(text);
+    if (!match) throw new UsageError(problem);
+    const [, name, bound] = match;
+    bounds.set(name!, parsePositive(bound!, problem, MAX_BOUND));
+  }
+  return bounds;
+};
 
 /** Parses one option, if it is given. `takes` describes a valid value. Throws UsageError. */
 export const option = <Name extends string, T>(
   given: OptionTexts<NoInfer<Name>>,
   name: Name,
   takes: string,
-  parse: (text: string, problem: string) => T,
+  parse: Parser<T>,
 ): T | undefined => {
   const text = given.text(name);
   const problem = `--${name} takes ${takes}.`;
@@ -49,8 +67,12 @@ export const option = <Name extends string, T>(
 };
 
 /** Returns a parser of the integers from 1 to `most`. */
-export const whole = (most: number) => (text: string, problem: string) =>
-  positive(text.includes('.') ? '' : text, problem, most);
+export const whole =
+  (most: number): Parser<number> =>
+  (text, problem) => {
+    if (text.includes('.')) throw new UsageError(problem);
+    return parsePositive(text, problem, most);
+  };
 
 /** Throws UsageError. */
 export const percentOption = <Name extends string>(
@@ -58,9 +80,7 @@ export const percentOption = <Name extends string>(
   name: Name,
   most: number,
 ): number | undefined =>
-  option(given, name, 'a share of your budget, such as 5%', (text, problem) =>
-    positive(text.endsWith('%') ? text.slice(0, -1).trim() : '', problem, most),
-  );
+  option(given, name, 'a share of your budget, such as 5%', (text, problem) => parsePercent(text, problem, most));
 
 /** Throws UsageError. */
 export const accuracyOf = (given: OptionTexts<'within' | 'questions'>): Pick<AskOptions, 'within' | 'questions'> => ({
@@ -68,8 +88,7 @@ export const accuracyOf = (given: OptionTexts<'within' | 'questions'>): Pick<Ask
     given,
     'within',
     "a number above 0 in the column's unit, such as 100, or a share of a typical cell, such as 2%",
-    (text, problem): AskOptions['within'] =>
-      text.endsWith('%') ? `${positive(text.slice(0, -1).trim(), problem, 100)}%` : positive(text, problem),
+    parseTargetError,
   ),
   questions: option(given, 'questions', 'a whole number, such as 200', whole(1_000_000)),
 });
@@ -97,7 +116,7 @@ export const askOptions = (given: OptionTexts<AskOption, 'fresh'>): AskOptions =
   if (!usage) throw new UsageError(`--usage takes ${usages.join(', ')}.`);
   const budget = percentOption(given, 'budget', 100);
   const epsilon = option(given, 'epsilon', 'a number above 0, such as 0.5', (text, problem) => {
-    positive(text, problem);
+    parsePositive(text, problem); // Only validates, because an epsilon is kept as an exact decimal.
     return formatEpsilon(parseEpsilon(text));
   });
   if (budget !== undefined && epsilon !== undefined) throw new UsageError('Give --budget or --epsilon, not both.');

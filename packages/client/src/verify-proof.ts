@@ -46,6 +46,7 @@ const withoutAttestation = (check: ProofCheck): ProofCheck =>
     ? { ...check, skipped: 'not proven in a pilot, where anybody can forge an attestation' }
     : check;
 
+/** Follows the changes of masters up to the latest generation that has certified a part. */
 const withMastersOfProof = async (settings: Settings, known: Genesis, proof: TaskProof): Promise<Genesis> => {
   let genesis = known;
   for (const { bundle, files } of [proof, ...(proof.training?.earlier ?? [])]) {
@@ -57,20 +58,36 @@ const withMastersOfProof = async (settings: Settings, known: Genesis, proof: Tas
 };
 
 /**
- * The line on a task's SQL follows that on its plan, or all rounds of a fit. Only a text that the
- * submitter signed is planned.
+ * Adds the check that the task's SQL matches its plan. It stands after the check of the plan, or
+ * after all rounds of a fit. Only a text that the submitter signed is planned.
  */
 const withSqlCheck = async (
   checks: readonly ProofCheck[],
   { task, bundle, training }: TaskProof,
   genesis: Genesis,
 ): Promise<readonly ProofCheck[]> => {
-  if (task.spec.sql === undefined || failedChecks(checks).some(({ name }) => name === 'manifest')) return checks;
+  if (task.spec.sql === undefined) return checks;
+  const hasBadManifest = failedChecks(checks).some(({ name }) => name === 'manifest');
+  if (hasBadManifest) return checks;
   const catalogue = catalogueOf(bundle, genesis);
   const place = training ? checks.length : checks.findIndex(({ name }) => name === 'plan') + 1;
   // Only a fit's parent has the presentation, and only a round's spec is certified.
   const { metadata } = training?.parent ?? task;
   return checks.toSpliced(place, 0, await sqlCheck({ metadata, spec: task.spec }, catalogue));
+};
+
+/** Opens the result if there is a key folder, and asks the chain about its settlement. */
+const verifyInputOf = async (
+  settings: Settings,
+  proof: TaskProof,
+  genesis: Genesis,
+  keys: string | undefined,
+): Promise<VerifyInput> => {
+  const { task, bundle } = proof;
+  const opening: ResultOpening = keys
+    ? await openWithFolder(bundle.sealed, keys, task)
+    : { kind: 'skipped', why: 'no --keys given' };
+  return { task, genesis, bundle, opening, chain: await chainFacts(settings, proof, genesis) };
 };
 
 const checksOf = async (
@@ -80,23 +97,18 @@ const checksOf = async (
   rebuild?: Rebuild,
 ): Promise<readonly ProofCheck[]> => {
   const keys = keysIfGiven(settings);
-  const inputOf = async (one: TaskProof): Promise<VerifyInput> => {
-    const { task, bundle } = one;
-    const opening: ResultOpening = keys
-      ? await openWithFolder(bundle.sealed, keys, task)
-      : { kind: 'skipped', why: 'no --keys given' };
-    return { task, genesis, bundle, opening, chain: await chainFacts(settings, one, genesis) };
-  };
-  const inputs = await Promise.all([...(proof.training?.earlier ?? []), proof].map(inputOf));
-  const checks = await withSqlCheck(
-    proof.training ? verifyTraining(proof.training.parent, inputs) : inputs.flatMap(verifyTask),
-    proof,
-    genesis,
-  );
+  const { training } = proof;
+  // A training has one proof for each of its rounds.
+  const proofs = [...(training?.earlier ?? []), proof];
+  const inputs = await Promise.all(proofs.map((one) => verifyInputOf(settings, one, genesis, keys)));
+  const taskChecks = training ? verifyTraining(training.parent, inputs) : inputs.flatMap(verifyTask);
+  const checks = await withSqlCheck(taskChecks, proof, genesis);
   // A proof that fails must not choose the code that --rebuild runs.
   if (failedChecks(checks).length > 0) return [...checks, sourceUnknown];
   const builds = buildsOf(inputs);
-  return [...checks, rebuild ? sourceRebuilt(builds, genesis, await rebuild(builds)) : sourceNamed(builds, genesis)];
+  if (!rebuild) return [...checks, sourceNamed(builds, genesis)];
+  const difference = await rebuild(builds);
+  return [...checks, sourceRebuilt(builds, genesis, difference)];
 };
 
 /** Asks the chain about the proof's batch, or returns the reason why it was not asked. */

@@ -5,7 +5,7 @@
 import { explain, type Rejection } from '@scs/protocol/core';
 import type { Condition, TaskState } from '@scs/protocol/resources';
 import { hasStarted, isTerminal } from '@scs/protocol/rules';
-import { awaitsOwners, isHeld, isParent, type HistoryEntry, type TaskRecord } from '@scs/protocol/task';
+import { awaitsOwners, isHeld, isParent, type HistoryEntry, type TaskRecord, type VaultPart } from '@scs/protocol/task';
 import { cutUtf8 } from '../../kube/text.ts';
 import { rfc3339 } from '../../kube/conditions.ts';
 import { parentStageMessage, waitingForRounds } from './training.ts';
@@ -14,53 +14,75 @@ export interface ConditionReason {
   readonly reason: string;
   readonly message: string;
 }
-const shortList = (names: readonly string[]): string =>
-  names.length > 5 ? `${names.slice(0, 5).join(', ')} and ${names.length - 5} more` : names.join(', ');
 
-const waitingToDispatch = ({ parts }: TaskRecord): ConditionReason => {
-  const asked = parts.filter((p) => p.state === 'asked').map((p) => p.vault);
+const MAX_MESSAGE_BYTES = 2048;
+const MAX_LISTED_NAMES = 5;
+
+const shortList = (names: readonly string[]): string => {
+  const listed = names.slice(0, MAX_LISTED_NAMES).join(', ');
+  const unlisted = names.length - MAX_LISTED_NAMES;
+  return unlisted > 0 ? `${listed} and ${unlisted} more` : listed;
+};
+
+const vaultsIn = ({ parts }: TaskRecord, state: VaultPart['state']): string[] =>
+  parts.filter((part) => part.state === state).map((part) => part.vault);
+
+const waitingToDispatch = (record: TaskRecord): ConditionReason => {
+  const total = record.parts.length;
+  const awaited = vaultsIn(record, 'asked');
+  const waitingFor = awaited.length > 0 ? `; waiting for ${shortList(awaited)}` : '';
   return {
     reason: 'WaitingForVaults',
-    message: `${parts.length - asked.length} of ${parts.length} Vaults have answered${asked.length > 0 ? `; waiting for ${shortList(asked)}` : ''}.`,
+    message: `${total - awaited.length} of ${total} Vaults have answered${waitingFor}.`,
   };
 };
+
 /** Returns undefined unless a Vault has put the task's statement before its owners. */
 export const waitingForOwners = (record: TaskRecord): ConditionReason | undefined => {
   const awaited = isHeld(record) ? record.parts.filter(awaitsOwners).map(({ vault }) => vault) : [];
   if (awaited.length === 0) return undefined;
+  const holds = record.chainless ? 'no budget' : 'no fee and no budget';
   return {
     reason: 'WaitingForOwners',
-    message: `Waiting for the owners of ${shortList(awaited)} to approve it, until ${rfc3339(record.deadline)}. It holds ${record.chainless ? '' : 'no fee and '}no budget meanwhile.`,
+    message: `Waiting for the owners of ${shortList(awaited)} to approve it, until ${rfc3339(record.deadline)}. It holds ${holds} meanwhile.`,
   };
 };
-const waitingToResolve = (record: TaskRecord): ConditionReason =>
-  record.parts.length > 0
-    ? (waitingForOwners(record) ?? waitingToDispatch(record))
-    : { reason: 'Resolving', message: 'The masters resolve it next.' };
-const waitingForEvidence = (record: TaskRecord): ConditionReason => {
-  const { parts, survivors, aggregatorEnclave, aggregators, aggregator, standbyAggregators = [] } = record;
-  const who = [aggregators?.[aggregator ?? 0] ?? 'the aggregator', ...standbyAggregators].join(' or ');
-  if (survivors && aggregatorEnclave && record.plan?.join)
-    return {
-      reason: 'WaitingForAggregate',
-      message: `All Vaults have released; their slices send rows to the joiner at ${who}. If this lasts, see kubectl get slices in its namespace and in theirs.`,
-    };
-  if (survivors)
-    return aggregatorEnclave
-      ? {
-          reason: 'WaitingForAggregate',
-          message: `Output of ${shortList(survivors)} is released; waiting for the aggregate by ${who}.`,
-        }
-      : { reason: 'WaitingForAggregator', message: `Waiting for an attested aggregator of ${who}.` };
-  const starting = parts.filter((p) => p.state === 'reserved').map((p) => p.vault);
-  if (starting.length > 0)
+
+const waitingToResolve = (record: TaskRecord): ConditionReason => {
+  if (record.parts.length === 0) return { reason: 'Resolving', message: 'The masters resolve it next.' };
+  return waitingForOwners(record) ?? waitingToDispatch(record);
+};
+
+/** A slice is the part of a task that runs in one Vault's enclave. */
+const waitingForSlices = (record: TaskRecord): ConditionReason => {
+  const starting = vaultsIn(record, 'reserved');
+  if (starting.length > 0) {
+    const costNote = hasStarted(record) ? '' : ' Nothing is spent until a slice runs.';
     return {
       reason: 'WaitingForEnclaves',
-      message: `No attested enclave yet for ${shortList(starting)}: see kubectl get slices in their namespaces.${hasStarted(record) ? '' : ' Nothing is spent until a slice runs.'}`,
+      message: `No attested enclave yet for ${shortList(starting)}: see kubectl get slices in their namespaces.${costNote}`,
     };
-  const running = parts.filter((p) => p.state === 'ready').map((p) => p.vault);
+  }
+  const running = vaultsIn(record, 'ready');
   return { reason: 'WaitingForReleases', message: `Slices run; waiting for the output of ${shortList(running)}.` };
 };
+
+/** `survivors` are the Vaults whose output is released for the aggregate. */
+const waitingForAggregate = (record: TaskRecord, survivors: readonly string[]): ConditionReason => {
+  const { aggregatorEnclave, aggregators, aggregator: chosenIndex, standbyAggregators = [] } = record;
+  const chosen = aggregators?.[chosenIndex ?? 0] ?? 'the aggregator';
+  const hosts = [chosen, ...standbyAggregators].join(' or ');
+  if (!aggregatorEnclave)
+    return { reason: 'WaitingForAggregator', message: `Waiting for an attested aggregator of ${hosts}.` };
+  const message = record.plan?.join
+    ? `All Vaults have released; their slices send rows to the joiner at ${hosts}. If this lasts, see kubectl get slices in its namespace and in theirs.`
+    : `Output of ${shortList(survivors)} is released; waiting for the aggregate by ${hosts}.`;
+  return { reason: 'WaitingForAggregate', message };
+};
+
+const waitingForEvidence = (record: TaskRecord): ConditionReason =>
+  record.survivors ? waitingForAggregate(record, record.survivors) : waitingForSlices(record);
+
 const waitingForSettlement = (record: TaskRecord): ConditionReason => {
   if (isParent(record)) return waitingForRounds(record);
   const { readyAt, deadline, batch } = record;
@@ -103,40 +125,42 @@ const WITHOUT_CHAIN: Partial<Record<Rejection['code'], string>> = {
 /** Returns the reason why a task ended without a result, if it did. */
 export const failureReason = ({ rejection, chainless }: TaskRecord): ConditionReason | undefined => {
   if (!rejection) return undefined;
-  const sentence = (chainless && WITHOUT_CHAIN[rejection.code]) ?? explain(rejection);
-  return { reason: rejection.code, message: cutUtf8(sentence, 2048) };
+  const chainlessSentence = chainless ? WITHOUT_CHAIN[rejection.code] : undefined;
+  const sentence = chainlessSentence ?? explain(rejection);
+  return { reason: rejection.code, message: cutUtf8(sentence, MAX_MESSAGE_BYTES) };
 };
 
 interface Stage {
   readonly type: string;
   readonly state: TaskState;
-  readonly done: (record: TaskRecord) => string;
+  readonly doneMessage: (record: TaskRecord) => string;
 }
 /** The stages in lifecycle order. A stage's condition is true once its state was entered. */
 const stages: readonly Stage[] = [
   {
     type: 'Accepted',
     state: 'accepted',
-    done: ({ hold, chainless }) =>
-      chainless
-        ? 'Signature and actor fit.'
-        : `Signature, actor and escrow fit${hold?.hasWaited ? '' : '; maxFee is locked'}.`,
+    doneMessage: ({ hold, chainless }) => {
+      if (chainless) return 'Signature and actor fit.';
+      const lockNote = hold?.hasWaited ? '' : '; maxFee is locked';
+      return `Signature, actor and escrow fit${lockNote}.`;
+    },
   },
   {
     type: 'Resolved',
     state: 'resolving',
-    done: ({ parts }) => `The query has a plan; ${parts.length} Vaults were asked.`,
+    doneMessage: ({ parts }) => `The query has a plan; ${parts.length} Vaults were asked.`,
   },
-  { type: 'Dispatched', state: 'dispatched', done: () => 'The envelope is certified; slices may run.' },
+  { type: 'Dispatched', state: 'dispatched', doneMessage: () => 'The envelope is certified; slices may run.' },
   {
     type: 'Verified',
     state: 'awaiting_settlement',
-    done: () => 'Every master checked the evidence; the sealed result is there.',
+    doneMessage: () => 'Every master checked the evidence; the sealed result is there.',
   },
   {
     type: 'Completed',
     state: 'completed',
-    done: ({ batch, transaction, chainless }) =>
+    doneMessage: ({ batch, transaction, chainless }) =>
       chainless ? 'The result is final.' : `Settled in batch ${batch}, transaction ${transaction?.hash ?? 'unknown'}.`,
   },
 ];
@@ -162,14 +186,16 @@ const condition = (type: string, status: 'True' | 'False', why: ConditionReason,
   lastTransitionTime: rfc3339(since.time),
 });
 
-const stageCondition = (record: TaskRecord, { type, state, done }: Stage, next: boolean): Condition => {
+const stageCondition = (record: TaskRecord, { type, state, doneMessage }: Stage, isNext: boolean): Condition => {
   const entry = entered(record, state);
-  const end = failureReason(record);
-  const refused = state === 'accepted' && wasRejectedAtAdmission(record);
-  if (entry && !refused)
-    return condition(type, 'True', { reason: type, message: parentStageMessage(record, state) ?? done(record) }, entry);
-  if (end) return condition(type, 'False', end, record.history.at(-1)!);
-  return condition(type, 'False', next ? waitingReason(record) : PENDING, record.history[0]!);
+  const failure = failureReason(record);
+  const wasNeverAccepted = state === 'accepted' && wasRejectedAtAdmission(record);
+  if (entry && !wasNeverAccepted) {
+    const message = parentStageMessage(record, state) ?? doneMessage(record);
+    return condition(type, 'True', { reason: type, message }, entry);
+  }
+  if (failure) return condition(type, 'False', failure, record.history.at(-1)!);
+  return condition(type, 'False', isNext ? waitingReason(record) : PENDING, record.history[0]!);
 };
 
 /** Unlike the other conditions, AwaitingSettlement is true only while the task is in that state. */
@@ -186,7 +212,9 @@ const settlementCondition = (record: TaskRecord): Condition => {
 export const taskConditions = (record: TaskRecord): readonly Condition[] => {
   const next = stages.find(({ state }) => !entered(record, state));
   const conditions = stages.map((stage) => stageCondition(record, stage, stage === next));
-  return record.chainless ? conditions : conditions.toSpliced(-1, 0, settlementCondition(record));
+  if (record.chainless) return conditions;
+  // AwaitingSettlement stands before Completed, the last stage.
+  return conditions.toSpliced(-1, 0, settlementCondition(record));
 };
 
 /** Returns the condition of a Task that is not in the log yet. */
@@ -194,7 +222,7 @@ export const unadmittedCondition = (why: ConditionReason, createdAt: string | un
   type: 'Accepted',
   status: 'False',
   ...why,
-  message: cutUtf8(why.message, 2048),
+  message: cutUtf8(why.message, MAX_MESSAGE_BYTES),
   lastTransitionTime: createdAt ?? rfc3339(0),
   observedGeneration: 1,
 });

@@ -1,4 +1,8 @@
-/** Lists the Vaults that hold a domain's slots, for `kubectl get domains` (rule B1). */
+/**
+ * Lists the Vaults that hold a domain's slots, for `kubectl get domains` (rule B1). A Vault holds a
+ * slot while it serves the domain. A removed Vault keeps it until its spending is replenished.
+ * Details are left out where they would make the Kubernetes object too large.
+ */
 import type { Policy } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
 import type { DomainStatus } from '@scs/protocol/resources';
@@ -8,10 +12,20 @@ import { wholeTable } from '@scs/protocol/task';
 
 /** The printer column shows this many names. The field `places` has all of them. */
 const MAX_NAMES = 10;
-/** Limits the submitters, programs and partners over all slots, so that the object stays small. */
+/** Limits each kind of list over all slots: permissions, fields and unsupplied columns. */
 const MAX_LISTED = 4000;
+/** The sealed rules of all slots have at most this many characters together. */
+const MAX_SEALED = 400_000;
 
 type DomainSlotRow = NonNullable<DomainStatus['places']>[number];
+
+interface DomainSlotStatus {
+  readonly vaults: number;
+  readonly away: number;
+  readonly heldBy: string;
+  readonly places: readonly DomainSlotRow[];
+}
+
 const rowOf = (state: State, domain: string, policy: Policy, { vault, serves, lostIn }: DomainSlot): DomainSlotRow => {
   if (!serves) return { vault, state: 'Gone', ...(lostIn.length > 0 && { freeAfter: [...lostIn] }) };
   const offer = state.must('vault', vault);
@@ -37,46 +51,64 @@ const rowOf = (state: State, domain: string, policy: Policy, { vault, serves, lo
     }),
   };
 };
-const listedIn = ({ actors = [], programs = [], matching }: DomainSlotRow): number =>
+
+const permissionCount = ({ actors = [], programs = [], matching }: DomainSlotRow): number =>
   actors.length + programs.length + Object.values(matching ?? {}).flat().length;
+
 /** Drops the lists of submitters, programs and partners if together they are too long. */
-const withinSize = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] =>
-  rows.reduce((sum, row) => sum + listedIn(row), 0) <= MAX_LISTED
-    ? rows
-    : rows.map(({ actors: _actors, programs: _programs, matching: _matching, ...row }) => row);
+const limitPermissions = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] => {
+  const count = rows.reduce((sum, row) => sum + permissionCount(row), 0);
+  if (count <= MAX_LISTED) return rows;
+  return rows.map(({ actors: _actors, programs: _programs, matching: _matching, ...row }) => row);
+};
+
 /**
  * Drops the fields if there are too many. Fields have their own limit, so that a wide table does
  * not hide who may ask.
  */
-const withFewFields = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] =>
-  rows.flatMap(({ fields = [] }) => fields).length <= MAX_LISTED
-    ? rows
-    : rows.map(({ fields: _fields, ...row }) => row);
-const withFewUnsupplied = (rows: readonly DomainSlotRow[], domain: string): readonly DomainSlotRow[] =>
-  rows.flatMap(({ unsupplied = [] }) => unsupplied).length <= MAX_LISTED
-    ? rows
-    : rows.map((row) => (row.unsupplied ? { ...row, unsupplied: [wholeTable(domain)] } : row));
-/** The sealed rules of all slots have at most this many characters together. */
-const MAX_SEALED = 400_000;
-/** Keeps the rows' sealed rules until their total exceeds `MAX_SEALED`, and drops the rest. */
-const withRulesThatFit = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] => {
-  let length = 0;
-  return rows.map(({ rules, ...row }) => {
-    length += (rules ?? []).reduce((sum, { sealed }) => sum + sealed.length, 0);
-    return rules && length <= MAX_SEALED ? { ...row, rules } : row;
-  });
+const limitFields = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] => {
+  const count = rows.flatMap(({ fields = [] }) => fields).length;
+  if (count <= MAX_LISTED) return rows;
+  return rows.map(({ fields: _fields, ...row }) => row);
 };
-const named = ({ vault, state }: DomainSlotRow): string =>
+
+/** Replaces each list of unsupplied columns with `DOMAIN.*` if there are too many. */
+const limitUnsupplied = (rows: readonly DomainSlotRow[], domain: string): readonly DomainSlotRow[] => {
+  const count = rows.flatMap(({ unsupplied = [] }) => unsupplied).length;
+  if (count <= MAX_LISTED) return rows;
+  return rows.map((row) => (row.unsupplied ? { ...row, unsupplied: [wholeTable(domain)] } : row));
+};
+
+/** Keeps the rows' sealed rules until their total exceeds `MAX_SEALED`, and drops the rest. */
+const limitRules = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] => {
+  const limited: DomainSlotRow[] = [];
+  let totalLength = 0;
+  for (const { rules, ...row } of rows) {
+    for (const { sealed } of rules ?? []) totalLength += sealed.length;
+    limited.push(rules && totalLength <= MAX_SEALED ? { ...row, rules } : row);
+  }
+  return limited;
+};
+
+const holderLabel = ({ vault, state }: DomainSlotRow): string =>
   state === 'Serving' ? vault : `${vault} (${state.toLowerCase()})`;
 
-export const domainSlotStatus = (state: State, domain: string, policy: Policy) => {
-  const rows = withRulesThatFit(slotsIn(state, domain).map((place) => rowOf(state, domain, policy, place)));
-  const places = withFewUnsupplied(withFewFields(withinSize(rows)), domain);
-  const more = places.length - MAX_NAMES;
+const holdersText = (rows: readonly DomainSlotRow[]): string => {
+  const labels = rows.slice(0, MAX_NAMES).map(holderLabel);
+  if (rows.length > MAX_NAMES) labels.push(`${rows.length - MAX_NAMES} more`);
+  return labels.join(', ');
+};
+
+export const domainSlotStatus = (state: State, domain: string, policy: Policy): DomainSlotStatus => {
+  let rows: readonly DomainSlotRow[] = slotsIn(state, domain).map((slot) => rowOf(state, domain, policy, slot));
+  rows = limitRules(rows);
+  rows = limitPermissions(rows);
+  rows = limitFields(rows);
+  rows = limitUnsupplied(rows, domain);
   return {
-    vaults: places.length,
-    away: places.filter((place) => place.state === 'Away').length,
-    heldBy: [...places.slice(0, MAX_NAMES).map(named), ...(more > 0 ? [`${more} more`] : [])].join(', '),
-    places,
+    vaults: rows.length,
+    away: rows.filter((row) => row.state === 'Away').length,
+    heldBy: holdersText(rows),
+    places: rows,
   };
 };

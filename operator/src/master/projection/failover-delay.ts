@@ -12,19 +12,19 @@ import { monotonic, type Clock } from '@scs/runtime';
 /** The longest wait after the first unwritten decision, as a multiple of the base delay. */
 const MAX_DELAY_FACTOR = 4;
 /** Under a backlog, intermediate steps are deferred so that one write covers several of them. */
-const BACKLOG_DELAY = { from: 16, eachMs: 300, mostMs: 30_000 };
+const BACKLOG_DELAY = { keysWithoutDelay: 16, perExtraKeyMs: 300, maxMs: 30_000 };
 
 export class FailoverDelay {
   readonly #clock: Clock;
-  readonly #ms: number;
+  readonly #baseDelayMs: number;
   /** The time when a pending object was last brought up to date. */
   #lastProgressAt = -Infinity;
   /** The time of the oldest unwritten decision for each key. */
   readonly #pendingSince = new Map<string, number>();
 
-  constructor(clock: Clock, ms: number) {
+  constructor(clock: Clock, baseDelayMs: number) {
     this.#clock = clock;
-    this.#ms = ms;
+    this.#baseDelayMs = baseDelayMs;
   }
 
   markDecided(key: string): void {
@@ -37,16 +37,19 @@ export class FailoverDelay {
 
   /** Returns how much longer to defer an intermediate step. Followers defer twice as long. */
   deferMs(key: string, isPrimary: boolean): number {
-    const ms =
-      Math.min(BACKLOG_DELAY.mostMs, (this.#pendingSince.size - BACKLOG_DELAY.from) * BACKLOG_DELAY.eachMs) *
-      (isPrimary ? 1 : 2);
-    return Math.max(0, (this.#pendingSince.get(key) ?? -Infinity) + ms - monotonic(this.#clock));
+    const extraKeys = this.#pendingSince.size - BACKLOG_DELAY.keysWithoutDelay;
+    const primaryDelayMs = Math.min(BACKLOG_DELAY.maxMs, extraKeys * BACKLOG_DELAY.perExtraKeyMs);
+    const delayMs = isPrimary ? primaryDelayMs : primaryDelayMs * 2;
+    const pendingSince = this.#pendingSince.get(key) ?? -Infinity;
+    return Math.max(0, pendingSince + delayMs - monotonic(this.#clock));
   }
 
   /** Returns whether a follower should keep waiting for the primary. */
   shouldLeaveToPrimary(key: string): boolean {
     const now = monotonic(this.#clock);
-    const first = this.#pendingSince.get(key) ?? -Infinity;
-    return now - this.#lastProgressAt <= this.#ms && now - first < MAX_DELAY_FACTOR * this.#ms;
+    const pendingSince = this.#pendingSince.get(key) ?? -Infinity;
+    const hasRecentProgress = now - this.#lastProgressAt <= this.#baseDelayMs;
+    const mayWaitLonger = now - pendingSince < MAX_DELAY_FACTOR * this.#baseDelayMs;
+    return hasRecentProgress && mayWaitLonger;
   }
 }

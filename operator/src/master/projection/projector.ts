@@ -2,9 +2,13 @@
  * Keeps the custom resources in line with the log (rules N6, G7). The primary writes at once.
  * Followers check a little later and have work only if the primary failed or lied
  * (`failover-delay.ts`). The cost is proportional to what changed.
+ *
+ * A decided block or a watch event puts a key into one work queue, and `#reconcile` writes that
+ * key's object. Finished tasks leave the work queue, and wait in the cheaper `ResyncQueue`.
  */
 import type { Genesis } from '@scs/protocol/governance';
 import { isTerminal, policyOf } from '@scs/protocol/rules';
+import type { TaskRecord } from '@scs/protocol/task';
 import type { Logger } from '@scs/runtime';
 import { startInformer, type Change, type Informer } from '../../kube/informer.ts';
 import { ConfigMap, scpKind } from '../../kube/kinds.ts';
@@ -20,6 +24,7 @@ import {
   desiredNames,
   desiredObject,
   type ClusterKind,
+  type DesiredObject,
   type ProjectionSources,
 } from './cluster-objects.ts';
 import { FailoverDelay } from './failover-delay.ts';
@@ -46,6 +51,14 @@ export interface ProjectorOptions extends Omit<TaskReconcilerOptions, 'genesis' 
 }
 /** The key `patrol` stands for a tick of the resync queue. */
 type ProjectionKey = 'patrol' | `task/${string}` | `object/${string}/${string}`;
+
+/** A task has the same key in the work queue and in the log's state. */
+const isTaskKey = (key: string): boolean => key.startsWith('task/');
+const uidOf = (taskKey: string): string => taskKey.slice('task/'.length);
+
+const hasSpecAndLabels = (found: ProjectedObject, { spec, labels = {} }: DesiredObject): boolean =>
+  Object.entries(labels).every(([label, value]) => found.metadata.labels?.[label] === value) &&
+  sameJson(found.spec, spec);
 
 /** Counters that many tasks change are written at most this often. */
 const COALESCE_MS = 500;
@@ -102,7 +115,7 @@ export class Projector {
     for (const kind of clusterKinds) {
       // Each own write comes back as a change, which must not start the next one at once.
       const onChange = ({ object }: Change<ProjectedObject>): void =>
-        void this.#queue.addAfter(`object/${kind}/${object.metadata.name}`, this.#delay(COALESCE_MS));
+        void this.#queue.addAfter(`object/${kind}/${object.metadata.name}`, this.#writeDelayMs(COALESCE_MS));
       this.#informers.set(kind, startInformer({ cluster, kind: scpKind(kind), clock, logger, onChange }));
     }
     void this.#initialSync();
@@ -115,7 +128,7 @@ export class Projector {
     } catch {
       return; // The projector was stopped first.
     }
-    for (const [kind, name] of desiredNames(this.#sources())) this.#add(`object/${kind}/${name}`);
+    for (const [kind, name] of desiredNames(this.#sources())) this.#enqueue(`object/${kind}/${name}`);
   }
 
   /** Repairs each result of the namespace that changes, until the signal aborts. */
@@ -129,13 +142,15 @@ export class Projector {
           const uid = labels?.[TASK_LABEL] ?? '';
           if (!this.#options.log.state().map.has(`task/${uid}`)) return;
           this.#taskReconciler.resultChanged(uid, type === 'DELETED' ? undefined : resourceVersion);
-          this.#queue.addAfter(`task/${uid}`, this.#delay(STEPS_MS));
+          this.#queue.addAfter(`task/${uid}`, this.#writeDelayMs(STEPS_MS));
         },
         onGap: () => this.#recheckResults(namespace),
       },
       signal,
     );
   }
+
+  /** Checks every result of the namespace again, because the watch may have missed changes. */
   #recheckResults(namespace: string): void {
     const { tasks, clock } = this.#options;
     for (const uid of tasks().uids()) {
@@ -144,7 +159,7 @@ export class Projector {
       this.#taskReconciler.resultChanged(uid);
       const schedule = this.#resync.get(key);
       if (schedule) this.#resync.set(key, { ...schedule, lookAt: clock.now() });
-      else this.#add(key);
+      else this.#enqueue(key);
     }
   }
 
@@ -154,17 +169,19 @@ export class Projector {
     const isResync = type === 'modified' && old.metadata.resourceVersion === object.metadata.resourceVersion;
     if (isResync && this.#resync.has(key)) return;
     if (this.#isUpToDate(object, key)) this.#failoverDelay.markWritten(key);
-    this.#addTask(object.metadata.uid);
+    this.#enqueueTask(object.metadata.uid);
   }
-  #addTask(uid: string): void {
+  #enqueueTask(uid: string): void {
     this.#resync.delete(`task/${uid}`);
-    this.#queue.addAfter(`task/${uid}`, this.#delay(this.#isUrgent(uid) ? 0 : STEPS_MS));
+    this.#queue.addAfter(`task/${uid}`, this.#writeDelayMs(this.#isUrgent(uid) ? 0 : STEPS_MS));
   }
   /** Returns whether the task's start, result or end is waiting to be shown. */
   #isUrgent(uid: string): boolean {
     const record = this.#options.log.state().get('task', uid);
     const shown = this.#options.tasks().byUid(uid)?.status;
-    return !record || !shown?.state || isTerminal(record.state) || (record.sealedResult !== undefined && !shown.result);
+    if (!record || !shown?.state) return true;
+    const hasUnshownResult = record.sealedResult !== undefined && !shown.result;
+    return isTerminal(record.state) || hasUnshownResult;
   }
   /** Returns whether the object's proof is for the latest decided record. */
   #isUpToDate({ status }: TaskObject, key: ProjectionKey): boolean {
@@ -181,7 +198,7 @@ export class Projector {
   standingChanged(): void {
     const postponed = [...this.#postponed];
     this.#postponed.clear();
-    for (const key of postponed) this.#add(key);
+    for (const key of postponed) this.#enqueue(key);
     const isReadOnly = this.#options.isReadOnly?.() ?? false;
     if (isReadOnly !== this.#wasReadOnly) this.enqueueAll();
     this.#wasReadOnly = isReadOnly;
@@ -196,20 +213,20 @@ export class Projector {
   }
 
   #recordChanged(key: string): void {
-    if (key.startsWith('task/')) {
+    if (isTaskKey(key)) {
       this.#failoverDelay.markDecided(key);
-      this.#addTask(key.slice('task/'.length));
+      this.#enqueueTask(uidOf(key));
     }
     for (const [kind, name] of objectsOfKey(key, this.#sources())) {
       this.#failoverDelay.markDecided(`object/${kind}/${name}`);
-      this.#queue.addAfter(`object/${kind}/${name}`, this.#delay(COALESCE_MS));
+      this.#queue.addAfter(`object/${kind}/${name}`, this.#writeDelayMs(COALESCE_MS));
     }
   }
-  #add(key: ProjectionKey): void {
-    this.#queue.addAfter(key, this.#delay(0));
+  #enqueue(key: ProjectionKey): void {
+    this.#queue.addAfter(key, this.#writeDelayMs(0));
   }
   /** The delay before a write. The primary waits `primaryMs`, or longer under a backlog. */
-  #delay(primaryMs: number): number {
+  #writeDelayMs(primaryMs: number): number {
     if (!this.#options.log.isPrimary()) return this.#followMs * (1 + this.#random());
     return this.#backlog.size() > 0 ? BACKLOG_FACTOR * primaryMs : primaryMs;
   }
@@ -220,7 +237,7 @@ export class Projector {
   }
 
   #taskOf(key: ProjectionKey): TaskObject | undefined {
-    return key.startsWith('task/') ? this.#options.tasks().byUid(key.slice('task/'.length)) : undefined;
+    return isTaskKey(key) ? this.#options.tasks().byUid(uidOf(key)) : undefined;
   }
   /**
    * Whether this master may write the key's object. Normally it must have caught up. If all masters
@@ -229,23 +246,29 @@ export class Projector {
   #mayPublish(key: ProjectionKey): boolean {
     const { isCurrent, isReadOnly, log } = this.#options;
     if (isCurrent()) return true;
-    const task = isReadOnly?.() ? this.#taskOf(key) : undefined;
+    if (!isReadOnly?.()) return false;
+    const task = this.#taskOf(key);
     return task !== undefined && !task.status?.state && !log.state().map.has(key);
   }
 
   async #reconcile(key: ProjectionKey): Promise<Requeue | void> {
-    if (!this.#mayPublish(key)) return void this.#postponed.add(key);
+    if (!this.#mayPublish(key)) {
+      this.#postponed.add(key);
+      return undefined;
+    }
     if (key === 'patrol') return this.#resyncTick();
-    const deferredMs = key.startsWith('task/') ? this.#failoverDelay.deferMs(key, this.#options.log.isPrimary()) : 0;
-    if (deferredMs > 0 && !this.#isUrgent(key.slice('task/'.length))) return { requeueAfterMs: deferredMs };
+    if (isTaskKey(key)) {
+      const deferredMs = this.#failoverDelay.deferMs(key, this.#options.log.isPrimary());
+      if (deferredMs > 0 && !this.#isUrgent(uidOf(key))) return { requeueAfterMs: deferredMs };
+    }
     if (!this.#options.log.isPrimary() && this.#failoverDelay.shouldLeaveToPrimary(key))
-      return { requeueAfterMs: this.#delay(0) };
+      return { requeueAfterMs: this.#writeDelayMs(0) };
     const requeue = await this.#reconcileKey(key);
     this.#failoverDelay.markWritten(key);
     return requeue;
   }
   #reconcileKey(key: ProjectionKey): Promise<Requeue | void> {
-    if (key.startsWith('task/')) return this.#reconcileTask(key.slice('task/'.length));
+    if (isTaskKey(key)) return this.#reconcileTask(uidOf(key));
     const [, kind, ...name] = key.split('/');
     return this.#reconcileObject(kind as ClusterKind, name.join('/'));
   }
@@ -254,12 +277,15 @@ export class Projector {
     const { log, tasks, archiveBatches, clock } = this.#options;
     const key = `task/${uid}` as const;
     this.#resync.delete(key);
-    const object = log.state().map.has(key) ? undefined : tasks().byUid(uid);
-    if (object && archiveBatches.mayHaveForgotten(object.metadata, log.state()))
-      return archiveBatches.checks.add([uid], clock.now());
-    if (object && hasEndedInLostBlock(object, this.#options)) return undefined;
+    const unrecorded = log.state().map.has(key) ? undefined : tasks().byUid(uid);
+    if (unrecorded) {
+      // A Task without a record need not be new. Its record may be in the archive, or lost.
+      if (archiveBatches.mayHaveForgotten(unrecorded.metadata, log.state()))
+        return archiveBatches.checks.add([uid], clock.now());
+      if (hasEndedInLostBlock(unrecorded, this.#options)) return undefined;
+    }
     const requeue = await this.#taskReconciler.reconcile(uid);
-    const finished = log.state().map.isEvicted(key) && tasks().byUid(uid) && log.state().get('task', uid);
+    const finished = this.#finishedRecord(uid);
     if (!finished || expiryOf(finished) <= clock.now()) return requeue;
     this.#resync.set(key, {
       lookAt: clock.now() + (requeue?.requeueAfterMs ?? Infinity),
@@ -267,6 +293,15 @@ export class Projector {
     });
     this.#queue.addAfter('patrol', RESYNC_TICK_MS);
   }
+
+  /** Returns the record of a finished task whose Task object still exists. */
+  #finishedRecord(uid: string): TaskRecord | undefined {
+    const { log, tasks } = this.#options;
+    // Only a finished task's record is evicted from memory.
+    const isFinished = log.state().map.isEvicted(`task/${uid}`);
+    return isFinished && tasks().byUid(uid) ? log.state().get('task', uid) : undefined;
+  }
+
   #resyncTick(): Requeue {
     for (const key of this.#resync.takeDue(this.#options.clock.now())) this.#queue.add(key);
     return { requeueAfterMs: RESYNC_TICK_MS };
@@ -280,11 +315,8 @@ export class Projector {
       if (found) await cluster.delete({ kind: scpKind(kind), name }, { uid: found.metadata.uid });
       return;
     }
-    const labelled = Object.entries(wanted.labels ?? {}).every(
-      ([label, value]) => found?.metadata.labels?.[label] === value,
-    );
     const stored =
-      found && labelled && sameJson(found.spec, wanted.spec)
+      found && hasSpecAndLabels(found, wanted)
         ? found
         : await writeSpec(cluster, kind, name, wanted.spec, wanted.labels);
     const status = { ...wanted.status, observedGeneration: stored.metadata.generation ?? 1 };

@@ -32,32 +32,44 @@ const RETRY = { requeueAfterMs: 1_000 };
 /** Matches the records that affect whether a proposal can be enacted. */
 const RELEVANT_KEYS = /^(proposal|governance|version|upgrade|semantics|replacement|bond|actor|vault)\//;
 
-const reconcile = async (name: string, found: ProposalObject | undefined, o: Options): Promise<Requeue | void> => {
-  const { log, cluster, genesis, genesisDigest, clock } = o;
+const reconcile = async (
+  name: string,
+  found: ProposalObject | undefined,
+  options: Options,
+): Promise<Requeue | void> => {
+  const { log, cluster, genesis, genesisDigest, clock } = options;
   // A master that is behind would write an outdated status.
   if (!log.isCurrent() || log.condition() !== undefined) return RETRY;
   const state = log.state();
   const record = state.get('proposal', name);
   if (record && isPending(record)) {
     const { reason, change } = record.proposal;
-    if (found?.spec.reason !== reason || !sameJson(found.spec.change, change))
-      return void (await writeSpec(cluster, 'Proposal', name, { reason, change }));
+    // A pending proposal's object is restored if somebody has deleted or edited it.
+    if (found?.spec.reason !== reason || !sameJson(found.spec.change, change)) {
+      await writeSpec(cluster, 'Proposal', name, { reason, change });
+      return;
+    }
   }
   if (!found) return;
   const now = { time: clock.now(), height: log.height() + 1n };
   const sources = { genesis, genesisDigest, state, leaf: (key: string) => log.leaf(key) };
   const next = decideProposalStep(name, found.spec, { ...sources, ...now });
-  if ('bring' in next) return (await log.propose(next.bring)).ok ? { requeueAfterMs: 0 } : RETRY;
-  const status = { ...next.show, observedGeneration: found.metadata.generation ?? 1 };
+  if ('vote' in next) {
+    const outcome = await log.propose(next.vote);
+    return outcome.ok ? { requeueAfterMs: 0 } : RETRY;
+  }
+  const status = { ...next.status, observedGeneration: found.metadata.generation ?? 1 };
   if (!sameStatus(found.status, status, genesisDigest, committeeOf(genesis)))
     await writeStatus(cluster, 'Proposal', found, status);
 };
 
 /** Reconciles Proposal objects until the signal aborts. */
-export const followProposals = async (o: Options, signal: AbortSignal): Promise<void> => {
-  const { log, cluster, clock, logger, followMs = FOLLOW_MS } = o;
-  const enqueue = (name: string): void =>
-    void queue.addAfter(name, log.isPrimary() ? 0 : followMs * (1 + Math.random()));
+export const followProposals = async (options: Options, signal: AbortSignal): Promise<void> => {
+  const { log, cluster, clock, logger, followMs = FOLLOW_MS } = options;
+  const enqueue = (name: string): void => {
+    const delayMs = log.isPrimary() ? 0 : followMs * (1 + Math.random());
+    queue.addAfter(name, delayMs);
+  };
   const kind = scpKind('Proposal');
   const objects = startInformer<ProposalObject>({
     cluster,
@@ -67,15 +79,18 @@ export const followProposals = async (o: Options, signal: AbortSignal): Promise<
     onChange: ({ object }) => enqueue(object.metadata.name),
   });
   const queue = createWorkQueue<string>({
-    reconcile: (name) => objects.hasSynced().then(() => reconcile(name, objects.get(undefined, name), o)),
+    reconcile: (name) => objects.hasSynced().then(() => reconcile(name, objects.get(undefined, name), options)),
     concurrency: 2,
     clock,
     logger,
   });
   const enqueueUndecided = (): void => {
-    for (const name of [...proposalNames(log.state(), 'open'), ...proposalNames(log.state(), 'accepted')])
-      enqueue(name);
-    for (const { metadata } of objects.list()) if (!log.state().get('proposal', metadata.name)) enqueue(metadata.name);
+    const pending = [...proposalNames(log.state(), 'open'), ...proposalNames(log.state(), 'accepted')];
+    for (const name of pending) enqueue(name);
+    for (const { metadata } of objects.list()) {
+      const isInLog = log.state().get('proposal', metadata.name) !== undefined;
+      if (!isInLog) enqueue(metadata.name);
+    }
   };
   const unsubscribe = log.onDecided(({ touched }) => {
     for (const key of touched) if (key.startsWith('proposal/')) enqueue(key.slice('proposal/'.length));

@@ -18,36 +18,50 @@ import type { ProjectionSources } from './desired-object.ts';
 type ProposalStatusFields = Omit<ProposalStatus, 'observedGeneration'>;
 type ProposalInputs = ProjectionSources & Omit<RuleContext, 'state'>;
 
-const truncate = (text: string): string => (text.length > 1000 ? `${text.slice(0, 997)}...` : text).toWellFormed();
+const MAX_TEXT_LENGTH = 1000;
+const ELLIPSIS = '...';
 /** A status holds this many lines, and a file of many tables can make more. */
 const MAX_LINES = 256;
-const shownLines = (lines: readonly string[]): string[] =>
-  (lines.length > MAX_LINES
-    ? [...lines.slice(0, MAX_LINES - 1), `and ${lines.length - MAX_LINES + 1} more lines; read spec.change`]
-    : lines
-  ).map(truncate);
+
+const truncate = (text: string): string => {
+  if (text.length <= MAX_TEXT_LENGTH) return text.toWellFormed();
+  const kept = text.slice(0, MAX_TEXT_LENGTH - ELLIPSIS.length);
+  return `${kept}${ELLIPSIS}`.toWellFormed();
+};
+
+const shownLines = (lines: readonly string[]): string[] => {
+  if (lines.length <= MAX_LINES) return lines.map(truncate);
+  const kept = lines.slice(0, MAX_LINES - 1);
+  return [...kept, `and ${lines.length - kept.length} more lines; read spec.change`].map(truncate);
+};
+
+/** A simulation gives the lines that describe the change, or one text that says why it fails. */
+const isProblem = (outcome: readonly string[] | string): outcome is string => typeof outcome === 'string';
+
 const UNVOTED = { difference: [], tally: 'none', votes: [], uncounted: [] };
 const refused = (problem: string): ProposalStatusFields => ({
   ...UNVOTED,
   state: 'refused',
   message: truncate(problem),
 });
-const OPEN = 'it needs a yes from two masters';
+const OPEN_MESSAGE = 'it needs a yes from two masters';
 
 const messageOf = (
   { state: proposalState, proposal, problem, epoch }: ProposalRecord,
   { state }: ProjectionSources,
 ): string => {
   const accepted = proposalNames(state, 'accepted');
-  const before = accepted[accepted.indexOf(proposal.name) - 1];
-  return {
-    open: OPEN,
-    accepted: `it applies at the end of epoch ${state.must('meta').epoch}${before ? `, after ${before}` : ''}`,
+  const predecessor = accepted[accepted.indexOf(proposal.name) - 1];
+  const order = predecessor ? `, after ${predecessor}` : '';
+  const messageByState = {
+    open: OPEN_MESSAGE,
+    accepted: `it applies at the end of epoch ${state.must('meta').epoch}${order}`,
     enacted: `it holds since epoch ${epoch}`,
     rejected: 'two masters voted no',
     refused: `at the end of the epoch it could not be made: ${problem}`,
     lapsed: 'it found no majority in two weeks',
-  }[proposalState];
+  };
+  return messageByState[proposalState];
 };
 
 const statusOfRecord = (record: ProposalRecord, inputs: ProposalInputs): ProposalStatusFields => {
@@ -56,12 +70,12 @@ const statusOfRecord = (record: ProposalRecord, inputs: ProposalInputs): Proposa
   const yes = votes.filter(({ approve }) => approve).length;
   const leaf = inputs.leaf(`proposal/${record.proposal.name}`);
   const proof = leaf && shortProofOf(leaf);
+  const message = isProblem(outcome) ? `as things stand it can't be made: ${outcome}` : messageOf(record, inputs);
+  const difference = isProblem(outcome) ? record.difference : outcome;
   return {
     state: record.state,
-    message: truncate(
-      typeof outcome === 'string' ? `as things stand it can't be made: ${outcome}` : messageOf(record, inputs),
-    ),
-    difference: shownLines(typeof outcome === 'string' ? record.difference : outcome),
+    message: truncate(message),
+    difference: shownLines(difference),
     tally: `${yes} yes, ${votes.length - yes} no`,
     votes: votes.map((vote) => ({ ...vote, time: new Date(vote.time).toISOString() })),
     uncounted: [],
@@ -71,33 +85,34 @@ const statusOfRecord = (record: ProposalRecord, inputs: ProposalInputs): Proposa
 };
 const currentStatus = (proposal: Proposal, inputs: ProposalInputs): ProposalStatusFields => {
   const record = inputs.state.get('proposal', proposal.name);
-  if (record)
-    return isCanonicallyEqual(record.proposal, proposal)
-      ? statusOfRecord(record, inputs)
-      : refused(nameTaken(proposal));
+  if (record) {
+    const isSameProposal = isCanonicallyEqual(record.proposal, proposal);
+    return isSameProposal ? statusOfRecord(record, inputs) : refused(nameTaken(proposal));
+  }
   const outcome = simulateProposal(inputs.state, proposal, inputs);
-  return typeof outcome === 'string'
-    ? refused(outcome)
-    : { ...UNVOTED, state: 'open', message: OPEN, difference: shownLines(outcome) };
+  if (isProblem(outcome)) return refused(outcome);
+  return { ...UNVOTED, state: 'open', message: OPEN_MESSAGE, difference: shownLines(outcome) };
 };
 
-/** Returns the first uncounted vote that the rules accept (`bring`), or else a status (`show`). */
+/** Returns the first uncounted vote that the rules accept, or else the status to write. */
 export const decideProposalStep = (
   name: string,
   spec: ProposalSpec,
   inputs: ProposalInputs,
-): { readonly bring: Command } | { readonly show: ProposalStatusFields } => {
+): { readonly vote: Command } | { readonly status: ProposalStatusFields } => {
   const proposal = readProposal({ ...spec, name });
-  if (typeof proposal === 'string') return { show: refused(proposal) };
-  const shown = currentStatus(proposal, inputs);
+  if (typeof proposal === 'string') return { status: refused(proposal) };
+  const status = currentStatus(proposal, inputs);
   const uncounted: ProposalStatusFields['uncounted'] = [];
   for (const { key, approve, expiry, signature } of spec.votes ?? []) {
     const statement = Ballot.safeParse({ proposal, key, approve, expiry }).data;
-    if (!statement || shown.votes.some((vote) => vote.key === key && vote.approve === approve)) continue;
-    const bring = { type: 'proposal.vote', statement, signature } as const;
-    const applied = apply(inputs.state, bring, inputs);
-    if (applied.ok) return { bring };
+    if (!statement) continue;
+    const isCounted = status.votes.some((counted) => counted.key === key && counted.approve === approve);
+    if (isCounted) continue;
+    const vote = { type: 'proposal.vote', statement, signature } as const;
+    const applied = apply(inputs.state, vote, inputs);
+    if (applied.ok) return { vote };
     uncounted.push({ key, message: truncate(applied.fault.message) });
   }
-  return { show: { ...shown, uncounted } };
+  return { status: { ...status, uncounted } };
 };

@@ -9,8 +9,11 @@ import { cutUtf8 } from '../../kube/text.ts';
 import { failureReason, unadmittedCondition, waitingReason, type ConditionReason } from './conditions.ts';
 
 export const READINESS_TYPES = ['Ready', 'Reconciling', 'Stalled'] as const;
+type ReadinessType = (typeof READINESS_TYPES)[number];
 
-const TRUE_IN_STATE: Readonly<Record<TaskState, (typeof READINESS_TYPES)[number]>> = {
+const MAX_MESSAGE_BYTES = 2048;
+
+const TRUE_IN_STATE: Readonly<Record<TaskState, ReadinessType>> = {
   accepted: 'Reconciling',
   resolving: 'Reconciling',
   dispatched: 'Reconciling',
@@ -23,25 +26,37 @@ const TRUE_IN_STATE: Readonly<Record<TaskState, (typeof READINESS_TYPES)[number]
 };
 
 const readyReason = (record: TaskRecord): ConditionReason => {
-  const standing = record.state === 'completed' ? 'The result is final.' : waitingReason(record).message;
-  const sentences = [coverageWarning(coverageOf(record)) ?? [], 'kubectl symphony result opens the result.', standing];
-  return { reason: 'Verified', message: sentences.flat().join(' ') };
+  const finality = record.state === 'completed' ? 'The result is final.' : waitingReason(record).message;
+  const warning = coverageWarning(coverageOf(record));
+  const advice = `kubectl symphony result opens the result. ${finality}`;
+  return { reason: 'Verified', message: warning === undefined ? advice : `${warning} ${advice}` };
+};
+
+const readinessReason = (record: TaskRecord): ConditionReason => {
+  const failure = failureReason(record);
+  if (failure) return failure;
+  return TRUE_IN_STATE[record.state] === 'Ready' ? readyReason(record) : waitingReason(record);
+};
+
+/** Returns the time since which the condition has had its present value. */
+const lastTransitionMs = ({ state, history }: TaskRecord, type: ReadinessType): number => {
+  const isTrueIn = (taskState: TaskState): boolean => TRUE_IN_STATE[taskState] === type;
+  const lastDifferent = history.findLastIndex((entry) => isTrueIn(entry.state) !== isTrueIn(state));
+  const transition = history[lastDifferent + 1] ?? history.at(-1)!;
+  return transition.time;
 };
 
 export const readinessConditions = (record: TaskRecord): Condition[] => {
-  const { state, history } = record;
-  const { reason, message } =
-    failureReason(record) ?? (TRUE_IN_STATE[state] === 'Ready' ? readyReason(record) : waitingReason(record));
+  const { reason, message } = readinessReason(record);
   return READINESS_TYPES.map((type) => {
-    const isTrue = TRUE_IN_STATE[state] === type;
-    const lastOther = history.findLastIndex((entry) => (TRUE_IN_STATE[entry.state] === type) !== isTrue);
+    const isTrue = TRUE_IN_STATE[record.state] === type;
     return {
       type,
       observedGeneration: 1,
       status: isTrue ? 'True' : 'False',
       reason,
-      message: isTrue || type === 'Ready' ? cutUtf8(message, 2048) : '',
-      lastTransitionTime: rfc3339((history[lastOther + 1] ?? history.at(-1)!).time),
+      message: isTrue || type === 'Ready' ? cutUtf8(message, MAX_MESSAGE_BYTES) : '',
+      lastTransitionTime: rfc3339(lastTransitionMs(record, type)),
     };
   });
 };
@@ -68,9 +83,9 @@ export const READ_ONLY: ConditionReason = {
 export const withObstacle = (status: TaskStatus, why: ConditionReason): TaskStatus => ({
   ...status,
   ...why,
-  conditions: status.conditions?.map((condition) =>
-    READINESS_TYPES.some((type) => type === condition.type)
-      ? { ...condition, ...why, status: condition.type === 'Reconciling' ? 'True' : 'False' }
-      : condition,
-  ),
+  conditions: status.conditions?.map((condition) => {
+    const isReadiness = READINESS_TYPES.some((type) => type === condition.type);
+    if (!isReadiness) return condition;
+    return { ...condition, ...why, status: condition.type === 'Reconciling' ? 'True' : 'False' };
+  }),
 });

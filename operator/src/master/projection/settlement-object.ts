@@ -12,9 +12,14 @@ import type { ProjectionSources, DesiredObject } from './desired-object.ts';
 
 /** Settlements accumulate without limit, so only the newest of each kind get an object. */
 const MAX_SHOWN = 200n;
-const nameOf = (record: string): string => `settlement-${record}`;
 
-const collecting = ({ state, genesis }: ProjectionSources, { number, epoch }: SettlementRecord): DesiredObject => {
+/** A record's name is a batch's number, such as `7`, or that of another leaf: `node-rewards-7`. */
+const objectNameOf = (recordName: string): string => `settlement-${recordName}`;
+
+const collectingBatchObject = (
+  { state, genesis }: ProjectionSources,
+  { number, epoch }: SettlementRecord,
+): DesiredObject => {
   const due = nextPendingBatch(state, policyInForce({ genesis, state }))?.due ?? Infinity;
   return {
     spec: { kind: 'batch', number: Number(number), epoch, taskCount: waitingCount(state, epoch) },
@@ -58,48 +63,55 @@ const leafObject = (
 ): DesiredObject | undefined => {
   const bytes = state.map.get(`${kind}/${number}`);
   if (!bytes) return undefined;
-  const given = distributedAmount(kind, bytes);
+  const distributed = distributedAmount(kind, bytes);
   return {
     spec: { kind, number: Number(number), epoch, taskCount: 0 },
-    status: { observedGeneration: 1, state: progress, ...(given !== undefined && { distributed: formatSym(given) }) },
+    status: {
+      observedGeneration: 1,
+      state: progress,
+      ...(distributed !== undefined && { distributed: formatSym(distributed) }),
+    },
   };
 };
 
-const nextOf = (state: State, { leaf }: SettlementRecord): bigint =>
+const nextNumberOfKind = (state: State, { leaf }: SettlementRecord): bigint =>
   leaf ? economyIn(state).next[leaf] : state.must('meta').nextBatch;
 
 /** Whether the key is that of a record with a Settlement object. */
 export const isSettlementShown = (state: State, key: string): boolean => {
   const record = key.startsWith('settlement/') ? state.get('settlement', key.slice('settlement/'.length)) : undefined;
-  return record !== undefined && record.number >= nextOf(state, record) - MAX_SHOWN;
+  return record !== undefined && record.number >= nextNumberOfKind(state, record) - MAX_SHOWN;
 };
 
-const wantedOf = (sources: ProjectionSources, record: SettlementRecord): DesiredObject | undefined => {
-  if (record.state === 'collecting') return collecting(sources, record);
+const objectWithoutProof = (sources: ProjectionSources, record: SettlementRecord): DesiredObject | undefined => {
+  if (record.state === 'collecting') return collectingBatchObject(sources, record);
   return record.leaf ? leafObject(sources, record.leaf, record) : batchObject(sources, record);
 };
 
 export const settlementObject = (sources: ProjectionSources, name: string): DesiredObject | undefined => {
   const { state, leaf } = sources;
-  const key = name.replace(/^settlement-/, '');
-  const record = state.get('settlement', key);
-  if (!record || !isSettlementShown(state, `settlement/${key}`)) return undefined;
-  const wanted = wantedOf(sources, record);
-  return wanted && { ...wanted, status: { ...wanted.status, ...proofField(leaf(`settlement/${key}`)) } };
+  const recordName = name.replace(/^settlement-/, '');
+  const key = `settlement/${recordName}`;
+  const record = state.get('settlement', recordName);
+  if (!record || !isSettlementShown(state, key)) return undefined;
+  const object = objectWithoutProof(sources, record);
+  if (!object) return undefined;
+  return { ...object, status: { ...object.status, ...proofField(leaf(key)) } };
 };
 
-const newest = (next: bigint, nameOfNumber: (number: bigint) => string): string[] => {
+/** Returns the last `MAX_SHOWN` numbers below `next`. Numbers start at 1. */
+const newestNumbers = (next: bigint): bigint[] => {
   const from = next > MAX_SHOWN ? next - MAX_SHOWN : 1n;
-  return Array.from({ length: Number(next - from) }, (_, i) => nameOf(nameOfNumber(from + BigInt(i))));
+  return Array.from({ length: Number(next - from) }, (_, i) => from + BigInt(i));
 };
+
 /** Returns the names of all Settlement objects that should exist. */
 export const settlementNames = (state: State): readonly string[] => {
   const { nextBatch } = state.must('meta');
   const { next } = economyIn(state);
-  const open = state.get('settlement', String(nextBatch)) ? [nameOf(String(nextBatch))] : [];
-  return [
-    ...newest(nextBatch, String),
-    ...open,
-    ...leafKinds.flatMap((kind) => newest(next[kind], (n) => leafName(kind, n))),
-  ];
+  const batches = newestNumbers(nextBatch).map(String);
+  const isCollecting = state.get('settlement', String(nextBatch)) !== undefined;
+  if (isCollecting) batches.push(String(nextBatch));
+  const otherLeaves = leafKinds.flatMap((kind) => newestNumbers(next[kind]).map((number) => leafName(kind, number)));
+  return [...batches, ...otherLeaves].map(objectNameOf);
 };

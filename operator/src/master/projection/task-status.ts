@@ -1,4 +1,7 @@
-/** Computes a Task's `status` from its certified record (rule N6). */
+/**
+ * Computes a Task's `status` from its certified record (rule N6). A parent is the Task of a
+ * training, whose rounds run as Tasks of their own.
+ */
 import { digest, formatSym, utf8, type CertifiedLeaf } from '@scs/protocol/core';
 import type { Plan } from '@scs/protocol/plan';
 import type { TaskStatus } from '@scs/protocol/resources';
@@ -21,7 +24,7 @@ import { finalRound, stopReason, trainingStatus, waitingForReturn } from './trai
 
 const MAX_SHOWN_UNSUPPLIED = 100;
 
-const shownCoverage = ({ unsupplied, ...coverage }: Coverage) => ({
+const shownCoverage = ({ unsupplied, ...coverage }: Coverage): NonNullable<TaskStatus['coverage']> => ({
   summary: `${coverage.answered}/${coverage.total}`,
   ...coverage,
   missing: [...coverage.missing],
@@ -34,12 +37,18 @@ const shownCoverage = ({ unsupplied, ...coverage }: Coverage) => ({
 
 const SUFFIX = '-result';
 const MAX_NAME_LENGTH = 253;
+const DIGEST_DIGITS = 16;
+const TRAILING_PUNCTUATION = /[-.]+$/;
+
 /** Returns the name of the result's ConfigMap. A digest keeps truncated names unique. */
 export const resultName = (task: string): string => {
   if (task.length + SUFFIX.length <= MAX_NAME_LENGTH) return `${task}${SUFFIX}`;
-  const mark = digest('result-name', utf8(task)).slice(0, 16);
-  return `${task.slice(0, MAX_NAME_LENGTH - SUFFIX.length - mark.length - 1).replace(/[-.]+$/, '')}-${mark}${SUFFIX}`;
+  const shortDigest = digest('result-name', utf8(task)).slice(0, DIGEST_DIGITS);
+  const ending = `-${shortDigest}${SUFFIX}`;
+  const beginning = task.slice(0, MAX_NAME_LENGTH - ending.length).replace(TRAILING_PUNCTUATION, '');
+  return `${beginning}${ending}`;
 };
+
 const iso = (ms: number): string => new Date(ms).toISOString();
 
 /**
@@ -48,7 +57,8 @@ const iso = (ms: number): string => new Date(ms).toISOString();
  */
 const freed = (record: TaskRecord): bigint | undefined => {
   if (record.charge === undefined) return undefined;
-  return wasRejectedAtAdmission(record) ? 0n : record.maxFee - record.charge; // Nothing was locked.
+  if (wasRejectedAtAdmission(record)) return 0n; // Nothing was locked.
+  return record.maxFee - record.charge;
 };
 const feeOf = (record: TaskRecord): NonNullable<TaskStatus['fee']> => {
   const freedFee = freed(record);
@@ -61,8 +71,9 @@ const feeOf = (record: TaskRecord): NonNullable<TaskStatus['fee']> => {
   };
 };
 const settlementOf = ({ batch, transaction }: TaskRecord): TaskStatus['settlement'] => {
-  const landed = transaction && { transaction: transaction.hash, version: transaction.version.toString() };
-  return batch === undefined ? undefined : { batch: Number(batch), ...landed };
+  if (batch === undefined) return undefined;
+  if (!transaction) return { batch: Number(batch) };
+  return { batch: Number(batch), transaction: transaction.hash, version: transaction.version.toString() };
 };
 
 const suppressionOf = ({ minimumResultCardinality, overlapBound }: Plan): TaskStatus['suppression'] => ({
@@ -82,49 +93,75 @@ const resultOf = (record: TaskRecord): TaskStatus['result'] => {
   return record.rejection ? { ...result, invalid: true } : result;
 };
 /** A finished parent shows the total charge of its rounds. */
-const withRounds = (record: TaskRecord): TaskRecord =>
+const withChargeOfRounds = (record: TaskRecord): TaskRecord =>
   record.training && record.charge !== undefined ? { ...record, charge: chargeOfRounds(record.training) } : record;
 
 /** A thousand messages would not fit into one object. The record has them all. */
 const MAX_MESSAGES = 100;
-const lateMessage = ({ enclave }: VaultPart, isPaid: boolean): string =>
-  `It delivered no output in time${isPaid ? ', and earns nothing' : ''}. ${enclave ? 'Its slice had started, so its privacy budget is spent.' : 'Its slice had not started, so no privacy budget is spent.'}`;
-const vaultsOf = ({ parts, survivors, chainless }: TaskRecord): NonNullable<TaskStatus['vaults']> => {
-  let messages = 0;
-  return parts.map((part) => {
-    const { vault, state, refusal } = part;
-    const message = refusal?.message ?? (state === 'late' && survivors ? lateMessage(part, !chainless) : undefined);
-    return {
-      vault,
-      state,
-      ...(refusal && { reason: refusal.code }),
-      ...(message !== undefined && messages++ < MAX_MESSAGES && { message: cutUtf8(message, 1024) }),
-    };
-  });
+const MAX_MESSAGE_BYTES = 1024;
+
+/** Says why a Vault refused, or what it means that the result was made without it. */
+const vaultMessage = ({ state, refusal, enclave }: VaultPart, record: TaskRecord): string | undefined => {
+  if (refusal?.message !== undefined) return refusal.message;
+  if (state !== 'late' || !record.survivors) return undefined;
+  const earnings = record.chainless ? '' : ', and earns nothing';
+  const budget = enclave
+    ? 'Its slice had started, so its privacy budget is spent.'
+    : 'Its slice had not started, so no privacy budget is spent.';
+  return `It delivered no output in time${earnings}. ${budget}`;
+};
+
+type VaultRow = NonNullable<TaskStatus['vaults']>[number];
+
+const vaultsOf = (record: TaskRecord): VaultRow[] => {
+  const rows: VaultRow[] = [];
+  let shownMessages = 0;
+  for (const part of record.parts) {
+    const row: VaultRow = { vault: part.vault, state: part.state };
+    if (part.refusal) row.reason = part.refusal.code;
+    const message = vaultMessage(part, record);
+    if (message !== undefined && shownMessages < MAX_MESSAGES) {
+      row.message = cutUtf8(message, MAX_MESSAGE_BYTES);
+      shownMessages += 1;
+    }
+    rows.push(row);
+  }
+  return rows;
+};
+
+const historyOf = ({ history }: TaskRecord): NonNullable<TaskStatus['history']> =>
+  history.map(({ state, height, time, reason }) => ({
+    state,
+    height: Number(height),
+    time: iso(time),
+    ...(reason !== undefined && { reason }),
+  }));
+
+/** Says why the task has failed, waits or has stopped, after any warnings about its result. */
+const explanationOf = (record: TaskRecord, coverage: Coverage | undefined): Pick<TaskStatus, 'reason' | 'message'> => {
+  const why = failureReason(record) ?? waitingForOwners(record) ?? waitingForReturn(record) ?? stopReason(record);
+  const reviewWarning = record.rejection ? undefined : unansweredWarning(record.reviews);
+  const sentences = [coverageWarning(coverage), reviewWarning, why?.message];
+  const message = sentences.filter((sentence) => sentence !== undefined).join(' ');
+  return { ...(why && { reason: why.reason }), ...(message && { message }) };
 };
 
 export const taskStatus = (record: TaskRecord, leaf: CertifiedLeaf | undefined): TaskStatus => {
-  const why = failureReason(record) ?? waitingForOwners(record) ?? waitingForReturn(record) ?? stopReason(record);
   const result = resultOf(record);
   const training = trainingStatus(record);
   const settlement = settlementOf(record);
   const aggregator = record.aggregators?.[record.aggregator ?? 0];
   const proof = leaf && shortProofOf(leaf);
   const coverage = result && !result.invalid ? coverageOf(record) : undefined;
-  const unconfirmed = record.rejection ? undefined : unansweredWarning(record.reviews);
-  const message = [coverageWarning(coverage), unconfirmed, why?.message]
-    .filter((sentence) => sentence !== undefined)
-    .join(' ');
   return {
     state: record.state,
-    ...(why && { reason: why.reason }),
-    ...(message && { message }),
+    ...explanationOf(record, coverage),
     observedGeneration: 1,
     ...(record.envelope && { envelopeDigest: record.envelope }),
     epoch: record.epoch,
     policyVersion: record.policyVersion,
     semanticVersion: record.semanticVersion,
-    ...(!record.chainless && { fee: feeOf(withRounds(record)) }),
+    ...(!record.chainless && { fee: feeOf(withChargeOfRounds(record)) }),
     vaults: vaultsOf(record),
     ...(coverage && { coverage: shownCoverage(coverage) }),
     ...(record.plan && { suppression: suppressionOf(record.plan) }),
@@ -133,12 +170,7 @@ export const taskStatus = (record: TaskRecord, leaf: CertifiedLeaf | undefined):
     ...(result && { result }),
     ...(settlement && { settlement }),
     ...(!isTerminal(record.state) && { deadline: iso(record.deadline), finalDeadline: iso(record.finalDeadline) }),
-    history: record.history.map(({ state, height, time, reason }) => ({
-      state,
-      height: Number(height),
-      time: iso(time),
-      ...(reason !== undefined && { reason }),
-    })),
+    history: historyOf(record),
     conditions: [...readinessConditions(record), ...taskConditions(record)],
     ...(proof && { proof }),
   };

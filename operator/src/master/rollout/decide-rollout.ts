@@ -24,24 +24,36 @@ export interface RolloutHistory {
 /** Has undefined for a master without a pod. */
 type Pods = readonly (MasterPod | undefined)[];
 
-export const hasMajority = (pods: Pods): boolean =>
-  pods.filter((pod) => pod?.readyForMs !== undefined).length >= QUORUM;
+const isReady = (pod: MasterPod | undefined): boolean => pod?.readyForMs !== undefined;
+const isUnsettled = (pod: MasterPod | undefined): boolean =>
+  pod?.readyForMs === undefined || pod.readyForMs < SETTLE_MS;
+const needsRestart = (pod: MasterPod | undefined): boolean => pod !== undefined && pod.isOutdated && !pod.isLeaving;
+
+export const hasMajority = (pods: Pods): boolean => pods.filter(isReady).length >= QUORUM;
+
+/**
+ * A group without a majority has nothing to lose, and the upgrade may be its repair. If the
+ * majority was lost on the way, the upgrade may be the cause, so one master must run it well.
+ */
+const mayUpgradeRepair = (pods: Pods, hadMajority: boolean): boolean => {
+  if (hasMajority(pods)) return false;
+  if (!hadMajority) return true;
+  return pods.some((pod) => !needsRestart(pod) && !isUnsettled(pod));
+};
 
 export const decideRollout = (pods: Pods, { hasRestarted, hadMajority }: RolloutHistory): RolloutStep => {
-  const indices = [...pods.keys()];
-  const outdated = indices.filter((i) => pods[i]?.isOutdated === true && !pods[i].isLeaving);
-  const unready = indices.filter((i) => pods[i]?.readyForMs === undefined);
-  const unsettled = indices.filter((i) => (pods[i]?.readyForMs ?? -1) < SETTLE_MS);
+  const masters = [...pods.keys()];
+  const outdated = masters.filter((master) => needsRestart(pods[master]));
+  const unready = masters.filter((master) => !isReady(pods[master]));
+  const unsettled = masters.filter((master) => isUnsettled(pods[master]));
   if (outdated.length === 0) {
     const awaited = hasRestarted ? unsettled : unready;
     return awaited.length > 0 ? { kind: 'wait', masters: awaited } : { kind: 'done' };
   }
-  // A group without a majority has nothing to lose, and the upgrade may be its repair. If the
-  // majority was lost on the way, the upgrade may be the cause, so one master must run it well.
-  const isProven = indices.some((i) => !outdated.includes(i) && !unsettled.includes(i));
-  const isRepair = !hasMajority(pods) && (!hadMajority || isProven);
-  // Otherwise the one master that has not settled may go first. A rollback fixes a bad upgrade that
+  // The one master that has not settled may itself go first. A rollback fixes a bad upgrade that
   // way.
-  const master = outdated.find((i) => (isRepair ? unready.includes(i) : unsettled.every((other) => other === i)));
-  return master === undefined ? { kind: 'wait', masters: unsettled } : { kind: 'restart', master };
+  const haveOthersSettled = (master: number): boolean => unsettled.every((other) => other === master);
+  const restartable = mayUpgradeRepair(pods, hadMajority) ? unready : masters.filter(haveOthersSettled);
+  const next = outdated.find((master) => restartable.includes(master));
+  return next === undefined ? { kind: 'wait', masters: unsettled } : { kind: 'restart', master: next };
 };

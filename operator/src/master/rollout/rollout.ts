@@ -21,16 +21,19 @@ const MASTERS = ['scs-master-0', 'scs-master-1', 'scs-master-2'];
 const LOOK_EVERY_MS = 2_000;
 const COMPLAIN_EVERY_MS = 60_000;
 
+/** Returns undefined until this upgrade has reached the set, and its controller has seen that. */
+const revisionOf = (set: StatefulSet | undefined, mark: string): string | undefined => {
+  if (set?.metadata.annotations?.[MARK] !== mark) return undefined;
+  const isObserved = set.status?.observedGeneration === set.metadata.generation;
+  return isObserved ? set.status?.updateRevision : undefined;
+};
+
 /** Returns the revision that each master should run, or undefined until all are known. */
 const revisionsOf = async ({ cluster, namespace, mark }: RolloutContext): Promise<readonly string[] | undefined> => {
   const sets = await Promise.all(
     MASTERS.map((name) => cluster.get<StatefulSet>({ kind: kinds.StatefulSet, namespace, name })),
   );
-  const revisions = sets.flatMap((set) =>
-    set?.metadata.annotations?.[MARK] === mark && set.status?.observedGeneration === set.metadata.generation
-      ? (set.status?.updateRevision ?? [])
-      : [],
-  );
+  const revisions = sets.flatMap((set) => revisionOf(set, mark) ?? []);
   return revisions.length === MASTERS.length ? revisions : undefined;
 };
 
@@ -50,25 +53,29 @@ const stateOf = ({ metadata, status }: Pod, revision: string, now: number): Mast
  */
 export const rollOut = async (context: RolloutContext): Promise<void> => {
   const { cluster, namespace, clock, log } = context;
-  const refOf = (master: number) => ({ kind: kinds.Pod, namespace, name: `${MASTERS[master]}-0` });
+  const podRef = (master: number): kinds.ObjectRef => ({ kind: kinds.Pod, namespace, name: `${MASTERS[master]}-0` });
   const history = { hasRestarted: false, hadMajority: false };
   let loggedAt = clock.now();
-  for (; ; await clock.sleep(LOOK_EVERY_MS)) {
+  for (;;) {
     const revisions = await revisionsOf(context);
-    if (!revisions) continue;
-    const pods = await Promise.all(MASTERS.map((_, master) => cluster.get<Pod>(refOf(master))));
+    if (!revisions) {
+      await clock.sleep(LOOK_EVERY_MS);
+      continue;
+    }
+    const pods = await Promise.all(MASTERS.map((_, master) => cluster.get<Pod>(podRef(master))));
     const states = pods.map((pod, master) => pod && stateOf(pod, revisions[master]!, clock.now()));
     history.hadMajority ||= hasMajority(states);
     const step = decideRollout(states, history);
     if (step.kind === 'done') return log.info({}, 'all masters are up to date and ready');
     if (step.kind === 'restart') {
       log.info({ master: step.master }, 'restarting');
-      await cluster.delete(refOf(step.master), { uid: pods[step.master]!.metadata.uid! });
+      await cluster.delete(podRef(step.master), { uid: pods[step.master]!.metadata.uid! });
       history.hasRestarted = true;
       loggedAt = clock.now();
     } else if (clock.now() - loggedAt >= COMPLAIN_EVERY_MS) {
       loggedAt = clock.now();
       log.warn({ masters: step.masters }, 'not ready, so no other is restarted; kubectl symphony masters says why');
     }
+    await clock.sleep(LOOK_EVERY_MS);
   }
 };

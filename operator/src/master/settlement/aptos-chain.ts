@@ -34,7 +34,25 @@ export interface AptosChainConfig {
 }
 
 /** The cache of settling transactions holds more than one chain reading reports. */
-const MAX_LANDINGS = 100;
+const MAX_CACHED_TRANSACTIONS = 100;
+
+/** The view `settlement::observe` returns one list for each field, in the order of `addresses`. */
+const parseEscrows = (
+  addresses: readonly string[],
+  columns: readonly MoveValue[],
+  timestampMs: bigint,
+): Record<string, EscrowReading> => {
+  const [balances = [], withdrawals = [], expirySeconds = [], debts = []] = columns.map(parseAptosIntegers);
+  const escrows: Record<string, EscrowReading> = {};
+  for (const [i, address] of addresses.entries()) {
+    const balance = requirePresent(balances[i]);
+    const hasWithdrawalExpired = requirePresent(expirySeconds[i]) * 1000n <= timestampMs;
+    const withdrawing = hasWithdrawalExpired ? 0n : requirePresent(withdrawals[i]);
+    escrows[address] = { balance, withdrawing, debt: requirePresent(debts[i]) };
+  }
+  return escrows;
+};
+
 /**
  * Connects lazily. The first call checks the chain id and the genesis digest. All transactions of
  * one account must share one `AptosSender`.
@@ -46,7 +64,7 @@ export class AptosChain implements Chain {
   readonly #sender: AptosSender;
   readonly #economy: AptosEconomy;
   /** Keyed by batch number. */
-  readonly #landings = new BoundedMap<bigint, CommittedTransaction>(MAX_LANDINGS);
+  readonly #settlingTransactions = new BoundedMap<bigint, CommittedTransaction>(MAX_CACHED_TRANSACTIONS);
   #genesisChecked = false;
 
   constructor(node: AptosNode, sender: AptosSender, { contract, genesis }: AptosChainConfig) {
@@ -67,18 +85,13 @@ export class AptosChain implements Chain {
     if (at) await this.#checkPoint(at, latest);
     const escrows: Record<string, EscrowReading> = {};
     let nextBatch = 0n;
+    // The view also gives the next batch's number, so it is called even without addresses.
     for (let from = 0; from === 0 || from < addresses.length; from += ADDRESSES_PER_VIEW) {
       const asked = addresses.slice(from, from + ADDRESSES_PER_VIEW);
       const argument = new MoveVector(asked.map((a) => AccountAddress.from(a)));
       const [next, ...columns] = await this.#view('settlement::observe', [argument], ledgerVersion);
       nextBatch = parseAptosInteger(next);
-      const [balances = [], withdrawing = [], expiries = [], debts = []] = columns.map(parseAptosIntegers);
-      for (const [i, address] of asked.entries())
-        escrows[address] = {
-          balance: requirePresent(balances[i]),
-          withdrawing: requirePresent(expiries[i]) * 1000n <= timestampMs ? 0n : requirePresent(withdrawing[i]),
-          debt: requirePresent(debts[i]),
-        };
+      Object.assign(escrows, parseEscrows(asked, columns, timestampMs));
     }
     return { ledgerVersion, timestampMs, nextBatch, escrows };
   }
@@ -106,9 +119,10 @@ export class AptosChain implements Chain {
     return this.#sender.serialized(() => this.#economy.report(proof));
   }
 
-  async settledBatch(number: bigint, at?: bigint): Promise<SettledBatch | undefined> {
+  async settledBatch(number: bigint, versionHint?: bigint): Promise<SettledBatch | undefined> {
     const ledger = await this.#ledger();
-    return (await this.#nextNumber(ledger.ledgerVersion)) > number ? this.#settled(number, ledger, at) : undefined;
+    const next = await this.#nextBatch(ledger.ledgerVersion);
+    return number < next ? this.#readSettledBatch(number, ledger, versionHint) : undefined;
   }
 
   async gas(): Promise<GasReading> {
@@ -118,48 +132,51 @@ export class AptosChain implements Chain {
 
   async #settle(leaf: CertifiedLeaf, batch: Batch): Promise<SettledBatch> {
     const { ledgerVersion } = await this.#ledger();
-    const next = await this.#nextNumber(ledgerVersion);
+    const next = await this.#nextBatch(ledgerVersion);
     if (batch.number > next) throw new ChainError({ code: 'BatchOutOfOrder', next, got: batch.number });
-    if (batch.number < next) return this.#landed(batch);
+    if (batch.number < next) return this.#confirmSettled(batch);
     const sent = await this.#transact('settlement::settle', leafArguments(leaf));
-    if (!('fault' in sent)) return { tasksRoot: batch.tasksRoot, ...this.#remember(batch.number, sent) };
-    if (sent.fault.code === 'ContractRefused' && sent.fault.reason === 'AlreadySettled') return this.#landed(batch);
+    if (!('fault' in sent)) return { tasksRoot: batch.tasksRoot, ...this.#cacheTransaction(batch.number, sent) };
+    if (sent.fault.code === 'ContractRefused' && sent.fault.reason === 'AlreadySettled')
+      return this.#confirmSettled(batch);
     throw new ChainError(sent.fault);
   }
 
   /** Handles a batch whose number is already settled. The same content counts as success. */
-  async #landed(batch: Batch): Promise<SettledBatch> {
-    const settled = await this.#settled(batch.number, await this.#ledger());
+  async #confirmSettled(batch: Batch): Promise<SettledBatch> {
+    const settled = await this.#readSettledBatch(batch.number, await this.#ledger());
     if (settled.tasksRoot === batch.tasksRoot) return settled;
     throw new ChainError({ code: 'SettledOtherwise', number: batch.number, tasksRoot: settled.tasksRoot });
   }
 
-  async #settled(number: bigint, ledger: Ledger, at?: bigint): Promise<SettledBatch> {
+  async #readSettledBatch(number: bigint, ledger: Ledger, versionHint?: bigint): Promise<SettledBatch> {
     const [root] = await this.#view('settlement::batch', [number], ledger.ledgerVersion);
-    return { tasksRoot: parseAptosDigest(root), ...(await this.#landing(number, ledger, at)) };
+    return { tasksRoot: parseAptosDigest(root), ...(await this.#findSettlingTransaction(number, ledger, versionHint)) };
   }
 
   /** Finds the transaction that settled the batch, unless the node has pruned it. */
-  async #landing(
+  async #findSettlingTransaction(
     number: bigint,
     { ledgerVersion: newest, oldestVersion: oldest }: Ledger,
-    at?: bigint,
+    versionHint?: bigint,
   ): Promise<CommittedTransaction | undefined> {
-    const known = this.#landings.get(number) ?? (at === undefined ? undefined : await this.#landingAt(at, number));
-    if (known) return this.#remember(number, known);
-    const happenedBy = async (version: bigint): Promise<boolean> => (await this.#nextNumberThen(version)) > number;
+    let known = this.#settlingTransactions.get(number);
+    if (!known && versionHint !== undefined) known = await this.#settlingTransactionAt(versionHint, number);
+    if (known) return this.#cacheTransaction(number, known);
+    const happenedBy = async (version: bigint): Promise<boolean> => (await this.#historicNextBatch(version)) > number;
     const version = await firstVersion({ happenedBy, oldest, newest });
-    const found = version === undefined ? undefined : await this.#landingAt(version, number);
-    return found && this.#remember(number, found);
+    if (version === undefined) return undefined;
+    const found = await this.#settlingTransactionAt(version, number);
+    return found && this.#cacheTransaction(number, found);
   }
-  async #landingAt(version: bigint, number: bigint): Promise<CommittedTransaction | undefined> {
+  async #settlingTransactionAt(version: bigint, number: bigint): Promise<CommittedTransaction | undefined> {
     const found = await this.#node.transactionAt(version);
     return found && settles(found, this.#contract, number) ? { txHash: found.hash, version } : undefined;
   }
-  #remember(number: bigint, { txHash, version }: CommittedTransaction): CommittedTransaction {
-    const landing = { txHash, version };
-    this.#landings.set(number, landing);
-    return landing;
+  #cacheTransaction(number: bigint, { txHash, version }: CommittedTransaction): CommittedTransaction {
+    const transaction = { txHash, version };
+    this.#settlingTransactions.set(number, transaction);
+    return transaction;
   }
 
   /** Checks that the version was still the latest at that time, using the next block's time. */
@@ -190,19 +207,20 @@ export class AptosChain implements Chain {
     await this.#node.checkModule(contract, 'committee');
     const [initialized] = await this.#view('committee::is_initialized', []);
     if (initialized !== true) throw new ChainError({ code: 'ContractMissing', contract });
-    const got = parseAptosDigest((await this.#view('committee::genesis', []))[0]);
+    const [genesis] = await this.#view('committee::genesis', []);
+    const got = parseAptosDigest(genesis);
     if (got !== expected) throw new ChainError({ code: 'WrongGenesis', expected, got });
     this.#genesisChecked = true;
   }
 
-  async #nextNumber(version: bigint): Promise<bigint> {
+  async #nextBatch(version: bigint): Promise<bigint> {
     const [next] = await this.#view('settlement::next_number', [], version);
     return parseAptosInteger(next);
   }
   /**
    * The next batch number at any version. It is 0 before the contracts existed, where a view fails.
    */
-  async #nextNumberThen(version: bigint): Promise<bigint> {
+  async #historicNextBatch(version: bigint): Promise<bigint> {
     const found = await this.#node.resource(this.#contract, `${this.#contract}::settlement::Settlements`, version);
     return found === undefined ? 0n : parseAptosInteger(found['next']);
   }

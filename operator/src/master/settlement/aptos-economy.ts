@@ -2,6 +2,9 @@
  * The economy's calls on Aptos (rules K6, K7, G3, G4): bonds, minting and leaves other than
  * batches. Each leaf is looked up before it is sent, and an "already done" abort counts as success.
  * A crash at any point therefore repeats nothing.
+ *
+ * A leaf is a numbered decision that the masters have certified. It has landed once the contracts
+ * have carried it out. The interface `Chain` describes each call.
  */
 import { AccountAddress, MoveVector, U64, U8, type MoveValue } from '@aptos-labs/ts-sdk';
 import { stakeRoles, type Equivocation } from '@scs/protocol/economy';
@@ -25,16 +28,16 @@ export interface ContractClient {
   transact(name: EntryName, args: readonly EntryArgument[]): Promise<SendResult>;
 }
 
-const listOf = (items: readonly string[]): MoveVector<MoveVector<U8>> =>
+const byteVectors = (items: readonly string[]): MoveVector<MoveVector<U8>> =>
   new MoveVector(items.map((item) => MoveVector.U8(fromHex(item))));
 
 /** Encodes a certified leaf as arguments: head, masters, signatures, value and siblings. */
 export const leafArguments = ({ certificate: { head, votes }, value, siblings }: CertifiedLeaf): EntryArgument[] => [
   MoveVector.U8(encodeHead(head)),
   MoveVector.U8(votes.map((v) => v.master)),
-  listOf(votes.map((v) => v.signature)),
+  byteVectors(votes.map((v) => v.signature)),
   MoveVector.U8(fromHex(value)),
-  listOf(siblings),
+  byteVectors(siblings),
 ];
 
 interface LeafFunctions {
@@ -49,9 +52,18 @@ const leafFunctions: { readonly [K in LeafKind]: LeafFunctions } = {
   slash: { entry: 'staking::slash', done: 'staking::is_slashed', doneBefore: 'AlreadySlashed' },
   governance: { entry: 'governance::record', done: 'governance::is_recorded', doneBefore: 'AlreadyRecorded' },
 };
-const throwUnlessReason = (sent: SendResult, reason: string): void => {
-  if ('fault' in sent && !(sent.fault.code === 'ContractRefused' && sent.fault.reason === reason))
-    throw new ChainError(sent.fault);
+
+/** Throws the transaction's fault, unless the contract refused it for the harmless reason. */
+const throwUnlessReason = (sent: SendResult, harmlessReason: string): void => {
+  if (!('fault' in sent)) return;
+  const isHarmless = sent.fault.code === 'ContractRefused' && sent.fault.reason === harmlessReason;
+  if (!isHarmless) throw new ChainError(sent.fault);
+};
+
+/** Pairs the holders with a view's list of amounts. */
+const bondsByHolder = (holders: readonly string[], [answer]: readonly MoveValue[]): Record<string, bigint> => {
+  const amounts = parseAptosIntegers(answer);
+  return Object.fromEntries(holders.map((holder, i) => [holder, requirePresent(amounts[i])]));
 };
 
 export class AptosEconomy {
@@ -67,36 +79,46 @@ export class AptosEconomy {
     const [, , minted] = await this.#node.view('inflation::schedule', [], ledgerVersion);
     const [, pot] = await this.#node.view('treasury::totals', [], ledgerVersion);
     const [promised] = await this.#node.view('dividends::promised', [], ledgerVersion);
-    const bonded: Record<string, bigint> = {};
-    const recordBonds = (holders: readonly string[], [answer]: readonly MoveValue[]): void => {
-      const amounts = parseAptosIntegers(answer);
-      for (const [i, holder] of holders.entries()) bonded[holder] = requirePresent(amounts[i]);
-    };
-    recordBonds(masters, await this.#node.view('staking::masters_standing', [listOf(masters)], ledgerVersion));
-    for (let from = 0; from < enterprises.length; from += ADDRESSES_PER_VIEW) {
-      const asked = enterprises.slice(from, from + ADDRESSES_PER_VIEW);
-      const owners = new MoveVector(asked.map((a) => AccountAddress.from(a)));
-      recordBonds(
-        asked,
-        await this.#node.view('staking::standing', [new U8(stakeRoles.enterprise), owners], ledgerVersion),
-      );
-    }
+    const bonded = await this.#readBonds(masters, enterprises, ledgerVersion);
     const landed: Record<LeafKind, bigint> = { 'node-rewards': 0n, dividends: 0n, slash: 0n, governance: 0n };
-    for (const kind of leafKinds) landed[kind] = await this.#landed(kind, open[kind], ledgerVersion);
-    return {
+    for (const kind of leafKinds) landed[kind] = await this.#lastLanded(kind, open[kind], ledgerVersion);
+    const snapshot: EconomySnapshot = {
       minted: parseAptosInteger(minted),
       unpromised: parseAptosInteger(pot) - parseAptosInteger(promised),
       bonded,
       landed,
-      ...(nextToRollOver !== undefined && (await this.#rolledOver(nextToRollOver, landed.dividends, ledgerVersion))),
     };
+    if (nextToRollOver === undefined) return snapshot;
+    const rolledOverTo = await this.#endOfSpentRoots(nextToRollOver, landed.dividends, ledgerVersion);
+    return rolledOverTo > nextToRollOver ? { ...snapshot, rolledOverTo } : snapshot;
   }
 
-  async #rolledOver(from: bigint, last: bigint, version: bigint): Promise<Pick<EconomySnapshot, 'rolledOverTo'>> {
-    let to = from;
-    while (to <= last && to < from + ROLL_OVERS_PER_READING && (await this.#isSpent(to, version))) to += 1n;
-    return to > from ? { rolledOverTo: to } : {};
+  async #readBonds(
+    masters: readonly string[],
+    enterprises: readonly string[],
+    version: bigint,
+  ): Promise<Record<string, bigint>> {
+    const mastersAnswer = await this.#node.view('staking::masters_standing', [byteVectors(masters)], version);
+    const bonded = bondsByHolder(masters, mastersAnswer);
+    for (let from = 0; from < enterprises.length; from += ADDRESSES_PER_VIEW) {
+      const addresses = enterprises.slice(from, from + ADDRESSES_PER_VIEW);
+      const owners = new MoveVector(addresses.map((address) => AccountAddress.from(address)));
+      const answer = await this.#node.view('staking::standing', [new U8(stakeRoles.enterprise), owners], version);
+      Object.assign(bonded, bondsByHolder(addresses, answer));
+    }
+    return bonded;
   }
+
+  /** Skips the roots of dividends that have nothing left, and returns the number after them. */
+  async #endOfSpentRoots(first: bigint, last: bigint, version: bigint): Promise<bigint> {
+    let root = first;
+    while (root <= last && root < first + ROLL_OVERS_PER_READING) {
+      if (!(await this.#isSpent(root, version))) break;
+      root += 1n;
+    }
+    return root;
+  }
+
   async #isSpent(root: bigint, version: bigint): Promise<boolean> {
     const [, , total, paid] = await this.#node.view('dividends::root', [root], version);
     return parseAptosInteger(total) === parseAptosInteger(paid);
@@ -106,24 +128,26 @@ export class AptosEconomy {
     const { ledgerVersion, timestampMs } = await this.#node.ledger();
     const [, , expiresAt] = await this.#node.view('dividends::terms', [number], ledgerVersion);
     if (timestampMs < parseAptosInteger(expiresAt) * 1000n) return false;
-    if (!(await this.#isSpent(number, ledgerVersion)))
-      throwUnlessReason(await this.#node.transact('dividends::roll_over', [new U64(number)]), 'ZeroAmount');
+    if (await this.#isSpent(number, ledgerVersion)) return true;
+    const sent = await this.#node.transact('dividends::roll_over', [new U64(number)]);
+    throwUnlessReason(sent, 'ZeroAmount');
     return true;
   }
 
   /** Returns the last of the consecutive landed leaves from `from` on, or `from` - 1. */
-  async #landed(kind: LeafKind, { from, to }: { from: bigint; to: bigint }, version: bigint): Promise<bigint> {
+  async #lastLanded(kind: LeafKind, { from, to }: { from: bigint; to: bigint }, version: bigint): Promise<bigint> {
     let number = from;
-    while (number < to && (await this.#isDone(kind, number, version))) number += 1n;
+    while (number < to && (await this.#hasLanded(kind, number, version))) number += 1n;
     return number - 1n;
   }
-  async #isDone(kind: LeafKind, number: bigint, version: bigint): Promise<boolean> {
-    return parseAptosBoolean((await this.#node.view(leafFunctions[kind].done, [number], version))[0]);
+  async #hasLanded(kind: LeafKind, number: bigint, version: bigint): Promise<boolean> {
+    const [isDone] = await this.#node.view(leafFunctions[kind].done, [number], version);
+    return parseAptosBoolean(isDone);
   }
 
   async land(kind: LeafKind, number: bigint, leaf: CertifiedLeaf): Promise<void> {
     const { ledgerVersion } = await this.#node.ledger();
-    if (await this.#isDone(kind, number, ledgerVersion)) return;
+    if (await this.#hasLanded(kind, number, ledgerVersion)) return;
     const { entry, doneBefore } = leafFunctions[kind];
     throwUnlessReason(await this.#node.transact(entry, leafArguments(leaf)), doneBefore);
   }

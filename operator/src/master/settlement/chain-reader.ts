@@ -40,24 +40,46 @@ const MAX_BATCHES = 20;
 /** Limits the escrows and the bonds in one command, which keeps it well below the size limit. */
 const MAX_REPORTED = 1_000;
 /** Admissions request escrows several times per second, but the economy is read less often. */
-const ASKED_EVERY_MS = 2_000;
+const REQUESTED_ECONOMY_MS = 2_000;
 /** An idle group's intervals for escrows, the economy, and a reading without news. */
 export const IDLE_MS = { escrows: 120_000, economy: 360_000, decided: 3_600_000 } as const;
 
 /** Truncates a reading to fit one command. The next reading reports the rest. */
-const firstPart = (fullReading: Observed): Observed => {
+const truncated = (fullReading: Observed): Observed => {
   const { economy, escrows } = fullReading;
   if (escrows.length <= MAX_REPORTED && (economy?.bonds.length ?? 0) <= MAX_REPORTED) return fullReading;
-  const cutEconomy = economy && { economy: { ...economy, bonds: economy.bonds.slice(0, MAX_REPORTED) } };
-  return { ...fullReading, escrows: escrows.slice(0, MAX_REPORTED), settled: [], ...cutEconomy, partial: true };
+  const partial: Observed = { ...fullReading, escrows: escrows.slice(0, MAX_REPORTED), settled: [], partial: true };
+  if (!economy) return partial;
+  return { ...partial, economy: { ...economy, bonds: economy.bonds.slice(0, MAX_REPORTED) } };
+};
+
+/** Lists the escrows that the log knows with other amounts, sorted by account. */
+const changedEscrows = (state: State, reading: ChainReading): Observed['escrows'] =>
+  Object.entries(reading.escrows)
+    .filter(([account, { balance, withdrawing }]) => {
+      const known = state.get('escrow', account);
+      return known !== undefined && (known.balance !== balance || known.withdrawing !== withdrawing);
+    })
+    .map(([account, { balance, withdrawing }]) => ({ account, balance, withdrawing }))
+    .toSorted((a, b) => (a.account < b.account ? -1 : 1));
+
+const isNewerThanDecided = (state: State, { ledgerVersion, timestampMs }: ChainReading): boolean => {
+  const decided = state.must('meta').chain;
+  if (!decided) return true;
+  const time = Number(timestampMs);
+  if (ledgerVersion < decided.ledgerVersion || time < decided.time) return false;
+  return ledgerVersion > decided.ledgerVersion || time > decided.time;
 };
 
 export class ChainReader {
   readonly #options: ChainReaderOptions;
   #candidate: Observed | undefined;
+  /** The last reading, even if it has no news. */
   #spare: Observed | undefined;
-  #asked = false;
+  #isRequested = false;
+  /** True while a follower reads in the primary's place, after it has landed a transaction. */
   #standsIn = false;
+  /** Ends the pause between two reads early. */
   #wake = new AbortController();
   #lastReadAt = 0;
   #economyReadAt = 0;
@@ -83,7 +105,7 @@ export class ChainReader {
   }
   /** Requests a fresh reading. */
   request(): void {
-    this.#asked = true;
+    this.#isRequested = true;
     this.#wake.abort();
   }
   /** Reports a landed transaction. A follower that stood in keeps reading until the log has it. */
@@ -103,55 +125,60 @@ export class ChainReader {
     const { clock, everyMs = 1_500, soonestMs = 250 } = this.#options;
     while (!signal.aborted) {
       this.#lastTurnAt = clock.now();
-      if ((this.#standsIn || this.#options.active()) && !this.#candidate && !this.#mayRest()) await this.#read();
+      if (this.#shouldRead()) await this.#read();
       await clock.sleep(soonestMs, signal);
       if (this.#wake.signal.aborted) this.#wake = new AbortController();
-      if (!this.#asked) await clock.sleep(everyMs - soonestMs, AbortSignal.any([signal, this.#wake.signal]));
+      if (!this.#isRequested) await clock.sleep(everyMs - soonestMs, AbortSignal.any([signal, this.#wake.signal]));
     }
   }
 
   #isIdle(): boolean {
     return this.#options.isIdle?.() === true;
   }
-  #mayRest(): boolean {
+
+  #shouldRead(): boolean {
+    const isResponsible = this.#standsIn || this.#options.active();
+    if (!isResponsible || this.#candidate) return false;
     const sinceMs = this.#options.clock.now() - this.#lastReadAt;
-    return !this.#asked && sinceMs >= 0 && sinceMs < IDLE_MS.escrows && this.#isIdle();
+    const hasReadRecently = sinceMs >= 0 && sinceMs < IDLE_MS.escrows;
+    return this.#isRequested || !hasReadRecently || !this.#isIdle();
   }
 
   async #read(): Promise<void> {
     const { chain, accounts, state, clock, logger } = this.#options;
-    const asked = this.#asked;
-    this.#asked = false;
+    const wasRequested = this.#isRequested;
+    this.#isRequested = false;
     try {
-      const settled = await this.#settled();
+      const settled = await this.#readNewlySettled();
       const reading = await chain.observe([...accounts, ...payersIn(state())]);
-      const economy = await this.#economy(reading, asked);
+      const economy = await this.#readEconomy(reading, wasRequested);
       this.#lastReadAt = clock.now();
       this.#spare = this.#buildObservation(state(), reading, settled, economy);
-      this.#candidate = this.#spare && this.#isWorthABlock(this.#spare, asked) ? this.#spare : undefined;
+      this.#candidate = this.#spare && this.#isWorthABlock(this.#spare, wasRequested) ? this.#spare : undefined;
       if (this.#candidate) this.#options.onReading();
-      else if (!this.#asked) this.#standsIn = false;
+      else if (!this.#isRequested) this.#standsIn = false;
     } catch (thrown) {
       logger.warn(errorFields(thrown), 'the chain could not be read');
     }
   }
 
   /** Returns the economy's changes at the same ledger version, if a read is due. */
-  async #economy(reading: ChainReading, asked: boolean): Promise<EconomyReading | undefined> {
+  async #readEconomy(reading: ChainReading, wasRequested: boolean): Promise<EconomyReading | undefined> {
     const { chain, genesis, state, clock, economyEveryMs = 10_000 } = this.#options;
-    const unaskedMs = this.#isIdle() ? IDLE_MS.economy : economyEveryMs;
-    const everyMs = asked ? Math.min(ASKED_EVERY_MS, economyEveryMs) : unaskedMs;
+    const usualMs = this.#isIdle() ? IDLE_MS.economy : economyEveryMs;
+    const everyMs = wasRequested ? Math.min(REQUESTED_ECONOMY_MS, economyEveryMs) : usualMs;
     const question = economyQueryOf(genesis, state());
     // A challenge is waiting for its penalty to land.
-    const isAwaited = question.open.slash.from < question.open.slash.to;
-    if (!isAwaited && this.#economyReadAt > 0 && clock.now() - this.#economyReadAt < everyMs) return undefined;
+    const isPenaltyAwaited = question.open.slash.from < question.open.slash.to;
+    const hasReadRecently = this.#economyReadAt > 0 && clock.now() - this.#economyReadAt < everyMs;
+    if (hasReadRecently && !isPenaltyAwaited) return undefined;
     const figures = await chain.economy(question, reading);
     this.#economyReadAt = clock.now();
     return economyChanges(question, figures, state());
   }
 
   /** Returns, in order, the batches that the chain has settled and the log has not yet recorded. */
-  async #settled(): Promise<Observed['settled']> {
+  async #readNewlySettled(): Promise<Observed['settled']> {
     const { chain: decided, nextBatch } = this.#options.state().must('meta');
     const landed: Observed['settled'] = [];
     const first = (decided?.settled ?? 0n) + 1n;
@@ -164,12 +191,14 @@ export class ChainReader {
     return landed;
   }
 
-  #isWorthABlock({ ledgerVersion, escrows, settled, economy }: Observed, asked: boolean): boolean {
+  #isWorthABlock({ ledgerVersion, escrows, settled, economy }: Observed, wasRequested: boolean): boolean {
     const { state, clock, maxAgeMs } = this.#options;
-    const { chain } = state().must('meta');
-    if (!chain || escrows.length > 0 || settled.length > 0 || economy) return true;
+    const decided = state().must('meta').chain;
+    const hasNews = escrows.length > 0 || settled.length > 0 || economy !== undefined;
+    if (!decided || hasNews) return true;
     const refreshMs = Math.max(maxAgeMs() / 2, this.#isIdle() ? IDLE_MS.decided : 0);
-    return clock.now() - chain.time > refreshMs || (asked && ledgerVersion > chain.ledgerVersion);
+    if (clock.now() - decided.time > refreshMs) return true;
+    return wasRequested && ledgerVersion > decided.ledgerVersion;
   }
 
   /** Returns undefined unless the reading is newer than the decided one. */
@@ -179,28 +208,17 @@ export class ChainReader {
     settled: Observed['settled'],
     economy: EconomyReading | undefined,
   ): Observed | undefined {
-    const { chain } = state.must('meta');
-    const time = Number(reading.timestampMs);
-    const escrows = Object.entries(reading.escrows)
-      .filter(([account, { balance, withdrawing }]) => {
-        const known = state.get('escrow', account);
-        return known !== undefined && (known.balance !== balance || known.withdrawing !== withdrawing);
-      })
-      .map(([account, { balance, withdrawing }]) => ({ account, balance, withdrawing }))
-      .toSorted((a, b) => (a.account < b.account ? -1 : 1));
-    const inTime = settled.filter(({ version }) => version <= reading.ledgerVersion);
-    if (chain && (reading.ledgerVersion < chain.ledgerVersion || time < chain.time)) return undefined;
-    if (chain && reading.ledgerVersion === chain.ledgerVersion && time === chain.time) return undefined;
-    const { ledgerVersion } = reading;
+    if (!isNewerThanDecided(state, reading)) return undefined;
+    const { ledgerVersion, timestampMs } = reading;
     const observed: Observed = {
       type: 'chain.observed',
       ledgerVersion,
-      time,
-      escrows,
-      settled: inTime,
+      time: Number(timestampMs),
+      escrows: changedEscrows(state, reading),
+      settled: settled.filter(({ version }) => version <= ledgerVersion),
       ...(economy && { economy }),
     };
-    const reported = firstPart(observed);
+    const reported = truncated(observed);
     // A node may report numbers that no block can hold, which would also block other commands.
     if (Command.safeParse(reported).success) return reported;
     throw new ChainError({ code: 'ChainMisbehaves', detail: 'the node told figures out of all bounds' });

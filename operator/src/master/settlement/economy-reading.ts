@@ -1,5 +1,9 @@
-/** Builds and checks the economy part of `chain.observed` (rules K6, K7, N3, G3). */
-import { leafKinds } from '@scs/protocol/core';
+/**
+ * Builds and checks the economy part of `chain.observed` (rules K6, K7, N3, G3). One master reads
+ * bonds, minting and landed leaves from the chain, and reports what has changed. The others compare
+ * that claim with their own snapshot of the chain.
+ */
+import { leafKinds, type LeafKind } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import type { EconomyReading, State } from '@scs/protocol/log';
 import { actorsIn, bondedBy, economyIn } from '@scs/protocol/rules';
@@ -10,7 +14,8 @@ export const economyQueryOf = (
   state: State,
 ): EconomyQuery => {
   const { landed, next, rolledOver } = economyIn(state);
-  const open = (kind: (typeof leafKinds)[number]) => ({ from: landed[kind] + 1n, to: next[kind] });
+  /** The numbers of the leaves that are decided, and not known to have landed. */
+  const open = (kind: LeafKind): { from: bigint; to: bigint } => ({ from: landed[kind] + 1n, to: next[kind] });
   return {
     enterprises: actorsIn(state, { actors })
       .filter((a) => a.role === 'enterprise')
@@ -34,22 +39,34 @@ const bondsOf = ({ enterprises, masters }: EconomyQuery, { bonded }: EconomySnap
 
 /** Returns the changes to report to the log, or undefined if there are none. */
 export const economyChanges = (
-  question: EconomyQuery,
-  figures: EconomySnapshot,
+  query: EconomyQuery,
+  snapshot: EconomySnapshot,
   state: State,
 ): EconomyReading | undefined => {
   const known = economyIn(state);
-  const bonds = bondsOf(question, figures).filter(
-    ({ role, holder, bonded }) => bondedBy(state, role, holder) !== bonded,
-  );
-  const { minted, unpromised, landed, rolledOverTo } = figures;
-  const same =
+  const bonds = bondsOf(query, snapshot).filter(({ role, holder, bonded }) => bondedBy(state, role, holder) !== bonded);
+  const { minted, unpromised, landed, rolledOverTo } = snapshot;
+  const isUnchanged =
     bonds.length === 0 &&
     rolledOverTo === undefined &&
     minted === known.minted &&
     unpromised === known.unpromised &&
     leafKinds.every((kind) => landed[kind] === known.landed[kind]);
-  return same ? undefined : { minted, unpromised, landed, bonds, ...(rolledOverTo !== undefined && { rolledOverTo }) };
+  if (isUnchanged) return undefined;
+  return { minted, unpromised, landed, bonds, ...(rolledOverTo !== undefined && { rolledOverTo }) };
+};
+
+const firstMisreportedBond = (
+  actual: readonly Bond[],
+  claimed: readonly Bond[],
+  before: State | undefined,
+): Bond | undefined => {
+  const claimedAmounts = new Map(claimed.map(({ role, holder, bonded }) => [`${role}/${holder}`, bonded]));
+  return actual.find(({ role, holder, bonded }) => {
+    const claimedAmount = claimedAmounts.get(`${role}/${holder}`);
+    if (claimedAmount !== undefined) return claimedAmount !== bonded;
+    return before !== undefined && bondedBy(before, role, holder) !== bonded;
+  });
 };
 
 /**
@@ -58,22 +75,19 @@ export const economyChanges = (
  */
 export const economyReadingProblem = (
   claimed: EconomyReading,
-  question: EconomyQuery,
-  figures: EconomySnapshot,
+  query: EconomyQuery,
+  snapshot: EconomySnapshot,
   before: State | undefined,
 ): string | undefined => {
-  if (figures.minted !== claimed.minted) return 'so much is not minted';
-  if (figures.unpromised !== claimed.unpromised) return 'another amount is in the dividend pot for no one';
-  if (figures.rolledOverTo !== claimed.rolledOverTo) return 'other dividends have rolled over';
-  const kind = leafKinds.find((k) => figures.landed[k] !== claimed.landed[k]);
-  if (kind) return `${kind} have landed otherwise`;
-  const reported = new Map(claimed.bonds.map(({ role, holder, bonded }) => [`${role}/${holder}`, bonded]));
-  const other = bondsOf(question, figures).find(
-    ({ role, holder, bonded }) =>
-      (reported.get(`${role}/${holder}`) ?? (before ? bondedBy(before, role, holder) : bonded)) !== bonded,
-  );
-  if (other) return `the bond of ${other.holder} reads otherwise`;
-  const asked = new Set([...question.masters, ...question.enterprises]);
-  const stranger = claimed.bonds.find(({ holder }) => !asked.has(holder));
-  return stranger && `${stranger.holder} is nobody who bonds`;
+  if (snapshot.minted !== claimed.minted) return 'so much is not minted';
+  if (snapshot.unpromised !== claimed.unpromised) return 'another amount is in the dividend pot for no one';
+  if (snapshot.rolledOverTo !== claimed.rolledOverTo) return 'other dividends have rolled over';
+  const differingKind = leafKinds.find((kind) => snapshot.landed[kind] !== claimed.landed[kind]);
+  if (differingKind) return `${differingKind} have landed otherwise`;
+  const misreported = firstMisreportedBond(bondsOf(query, snapshot), claimed.bonds, before);
+  if (misreported) return `the bond of ${misreported.holder} reads otherwise`;
+  const holders = new Set([...query.masters, ...query.enterprises]);
+  const unknownBond = claimed.bonds.find(({ holder }) => !holders.has(holder));
+  if (unknownBond) return `${unknownBond.holder} is nobody who bonds`;
+  return undefined;
 };

@@ -23,7 +23,7 @@ export interface SettlementEffectsOptions extends Partial<Pick<LanesOptions, 're
 const POLL_MS = 200;
 /** Landing takes seconds, and the reading that reports it takes a few more. */
 const FOLLOW_MS = 30_000;
-const retry = { baseMs: 500, capMs: 30_000 };
+const RETRY_BACKOFF = { baseMs: 500, capMs: 30_000 };
 
 /** These refusals clear by themselves, as when a pot is filled later. */
 const TRANSIENT_REASONS: ReadonlySet<string> = new Set(['PotInsufficient']);
@@ -31,12 +31,13 @@ const isTransientFailure = (thrown: unknown): boolean =>
   thrown instanceof ChainError &&
   (thrown.transient || (thrown.fault.code === 'ContractRefused' && TRANSIENT_REASONS.has(thrown.fault.reason)));
 
+/** A lane, with the state of its retries. */
 interface Track {
   readonly lane: SettlementLane;
   failures: number;
   notBefore: number;
   /** On a follower, the item that the primary should do and the time when it becomes overdue. */
-  waits?: { readonly what: string; readonly late: number };
+  awaited?: { readonly what: string; readonly overdueAt: number };
 }
 
 export class SettlementEffects {
@@ -77,23 +78,31 @@ export class SettlementEffects {
     const { log, clock, random = Math.random } = this.#options;
     if (clock.now() < track.notBefore) return;
     const work = track.lane.next(log.state());
-    const follows = !track.lane.byAll && !log.isPrimary();
-    if (follows && !this.#isLate(track, work)) return;
-    const done = work === undefined || (await this.#do(work));
-    track.failures = done ? 0 : track.failures + 1;
-    track.notBefore = done ? 0 : clock.now() + backoffMs(track.failures, retry, random);
+    const isLeftToPrimary = !track.lane.byAll && !log.isPrimary();
+    if (isLeftToPrimary && !this.#isOverdue(track, work)) return;
+    const isDone = work === undefined || (await this.#tryToLand(work));
+    if (isDone) {
+      track.failures = 0;
+      track.notBefore = 0;
+    } else {
+      track.failures += 1;
+      track.notBefore = clock.now() + backoffMs(track.failures, RETRY_BACKOFF, random);
+    }
   }
 
-  /** Returns whether the primary has left this item undone for too long. */
-  #isLate(track: Track, work: ChainWorkItem | undefined): boolean {
+  /** Whether the primary has left this item undone for too long. A new item starts a wait. */
+  #isOverdue(track: Track, work: ChainWorkItem | undefined): boolean {
     const { clock, random = Math.random, followMs = FOLLOW_MS } = this.#options;
-    if (!work) delete track.waits;
-    else if (track.waits?.what !== work.what)
-      track.waits = { what: work.what, late: clock.now() + followMs * (1 + random()) };
-    return track.waits !== undefined && clock.now() >= track.waits.late;
+    if (!work) {
+      delete track.awaited;
+      return false;
+    }
+    if (track.awaited?.what !== work.what)
+      track.awaited = { what: work.what, overdueAt: clock.now() + followMs * (1 + random()) };
+    return clock.now() >= track.awaited.overdueAt;
   }
 
-  async #do(work: ChainWorkItem): Promise<boolean> {
+  async #tryToLand(work: ChainWorkItem): Promise<boolean> {
     const { logger, onFault } = this.#options;
     try {
       await work.run();

@@ -35,62 +35,65 @@ export interface LanesOptions {
 const maxOf = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 
 /** Builds a work item that reports its landing, so that the chain is read again. */
-const reported = (o: LanesOptions, what: string, land: () => Promise<void>): ChainWorkItem => ({
+const reportingItem = (options: LanesOptions, what: string, land: () => Promise<void>): ChainWorkItem => ({
   what,
-  run: () => land().then(() => o.onLanded(what)),
+  run: () => land().then(() => options.onLanded(what)),
 });
 
-/** Lands numbered leaves in order. `done` tracks landings that the log may not know yet. */
-const numberedLane = (
-  o: LanesOptions,
-  bounds: (state: State) => { readonly landed: bigint; readonly next: bigint },
-  keyOf: (number: bigint) => string,
-  land: (number: bigint, leaf: CertifiedLeaf) => Promise<unknown>,
-): SettlementLane => {
-  let done = 0n;
+/** Certified leaves with consecutive numbers, which a lane lands in order. */
+interface LeafSeries {
+  /** Returns the last number that the log knows to have landed, and the first undecided one. */
+  readonly bounds: (state: State) => { readonly landed: bigint; readonly next: bigint };
+  readonly keyOf: (number: bigint) => string;
+  readonly land: (number: bigint, leaf: CertifiedLeaf) => Promise<unknown>;
+}
+
+const numberedLane = (options: LanesOptions, { bounds, keyOf, land }: LeafSeries): SettlementLane => {
+  // The log may not know yet what this master has landed.
+  let lastLandedHere = 0n;
   return {
     next: (state) => {
       const { landed, next } = bounds(state);
-      const number = maxOf(landed, done) + 1n;
-      const leaf = number < next ? o.log.leaf(keyOf(number)) : undefined;
+      const number = maxOf(landed, lastLandedHere) + 1n;
+      const leaf = number < next ? options.log.leaf(keyOf(number)) : undefined;
       if (!leaf) return undefined;
-      return reported(o, keyOf(number), async () => {
+      return reportingItem(options, keyOf(number), async () => {
         await land(number, leaf);
-        done = number;
+        lastLandedHere = number;
       });
     },
   };
 };
-const batches = (o: LanesOptions): SettlementLane =>
-  numberedLane(
-    o,
-    (state) => {
+
+const batches = (options: LanesOptions): SettlementLane =>
+  numberedLane(options, {
+    bounds: (state) => {
       const { chain, nextBatch } = state.must('meta');
       return { landed: chain?.settled ?? 0n, next: nextBatch };
     },
-    batchKey,
-    (_, leaf) => o.chain.settle({ leaf }),
-  );
-const leaves = (kind: LeafKind, o: LanesOptions): SettlementLane =>
-  numberedLane(
-    o,
-    (state) => {
+    keyOf: batchKey,
+    land: (_, leaf) => options.chain.settle({ leaf }),
+  });
+
+const leaves = (kind: LeafKind, options: LanesOptions): SettlementLane =>
+  numberedLane(options, {
+    bounds: (state) => {
       const { landed, next } = economyIn(state);
       return { landed: landed[kind], next: next[kind] };
     },
-    (number) => `${kind}/${number}`,
-    (number, leaf) => o.chain.land(kind, number, leaf),
-  );
+    keyOf: (number) => `${kind}/${number}`,
+    land: (number, leaf) => options.chain.land(kind, number, leaf),
+  });
 
 /** The chain accepts this generation's certificates only once it knows the committee (P5). */
-const committees = (o: LanesOptions): SettlementLane => {
-  const waiting = [...o.replacements];
+const committees = (options: LanesOptions): SettlementLane => {
+  const waiting = [...options.replacements];
   return {
     next: () => {
       const [link] = waiting;
       if (!link) return undefined;
-      return reported(o, `committee/${appointedBy(link)}`, async () => {
-        await o.chain.appoint(link);
+      return reportingItem(options, `committee/${appointedBy(link)}`, async () => {
+        await options.chain.appoint(link);
         waiting.shift();
       });
     },
@@ -98,14 +101,14 @@ const committees = (o: LanesOptions): SettlementLane => {
 };
 
 /** Mints once per epoch (K7). The amount depends on the chain's time, not on the frequency. */
-const minting = (o: LanesOptions): SettlementLane => {
+const minting = (options: LanesOptions): SettlementLane => {
   let lastMintedEpoch = 0;
   return {
     next: (state) => {
       const { epoch } = state.must('meta');
       if (Math.max(economyIn(state).mintedEpoch, lastMintedEpoch) >= epoch) return undefined;
-      return reported(o, `mint/${epoch}`, async () => {
-        await o.chain.mintDue();
+      return reportingItem(options, `mint/${epoch}`, async () => {
+        await options.chain.mintDue();
         lastMintedEpoch = epoch;
       });
     },
@@ -114,20 +117,20 @@ const minting = (o: LanesOptions): SettlementLane => {
 
 /** Rolls expired roots of dividends over in order (K6). One that is not due waits an epoch. */
 export const rollOvers = (chain: Pick<Chain, 'rollOver'>): SettlementLane => {
-  let next = 0n;
-  let notDueIn: number | undefined;
+  let nextRoot = 0n;
+  let notDueInEpoch: number | undefined;
   return {
     next: (state) => {
       const { epoch } = state.must('meta');
       const { rolledOver, landed } = economyIn(state);
-      if (!rolledOver || notDueIn === epoch) return undefined;
-      const number = next > rolledOver.to ? next : rolledOver.to;
+      if (!rolledOver || notDueInEpoch === epoch) return undefined;
+      const number = maxOf(nextRoot, rolledOver.to);
       if (number > landed.dividends) return undefined;
       return {
         what: `expiry-check/${number}`,
         run: async () => {
-          if (await chain.rollOver(number)) next = number + 1n;
-          else notDueIn = epoch;
+          if (await chain.rollOver(number)) nextRoot = number + 1n;
+          else notDueInEpoch = epoch;
         },
       };
     },
@@ -135,18 +138,18 @@ export const rollOvers = (chain: Pick<Chain, 'rollOver'>): SettlementLane => {
 };
 
 /** Every master submits its own proofs. They need no vote, and no other may have them (G4). */
-const accusations = (o: LanesOptions): SettlementLane => {
+const accusations = (options: LanesOptions): SettlementLane => {
   const submitted = new Set<string>();
   const nameOf = ({ master, votes }: Equivocation): string => `equivocation/${votes[0].head.generation}/${master}`;
   return {
     byAll: true,
     next: () => {
-      const proof = o.offences().find((p) => !submitted.has(nameOf(p)));
+      const proof = options.offences().find((p) => !submitted.has(nameOf(p)));
       if (!proof) return undefined;
       return {
         what: nameOf(proof),
         run: async () => {
-          await o.chain.report(proof);
+          await options.chain.report(proof);
           submitted.add(nameOf(proof));
         },
       };
@@ -154,11 +157,11 @@ const accusations = (o: LanesOptions): SettlementLane => {
   };
 };
 
-export const lanesOf = (o: LanesOptions): readonly SettlementLane[] => [
-  committees(o),
-  batches(o),
-  ...leafKinds.map((kind) => leaves(kind, o)),
-  minting(o),
-  rollOvers(o.chain),
-  accusations(o),
+export const lanesOf = (options: LanesOptions): readonly SettlementLane[] => [
+  committees(options),
+  batches(options),
+  ...leafKinds.map((kind) => leaves(kind, options)),
+  minting(options),
+  rollOvers(options.chain),
+  accusations(options),
 ];

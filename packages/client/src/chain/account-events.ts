@@ -38,34 +38,44 @@ const Fields = z.object({
 export const formatChainTime = (seconds: bigint): string => new Date(Number(seconds) * 1000).toISOString();
 
 const sentences: Readonly<Record<string, (event: AccountEvent) => string>> = {
-  Deposited: (event) =>
-    `move ${event.amount} SYM into the escrow${event.repaid === '0' ? '' : `, of it ${event.repaid} to repay the debt`}`,
+  Deposited: (event) => {
+    const repayment = event.repaid === '0' ? '' : `, of it ${event.repaid} to repay the debt`;
+    return `move ${event.amount} SYM into the escrow${repayment}`;
+  },
   WithdrawalRequested: (event) =>
     `ask ${event.amount} SYM back from the escrow: to be collected from ${event.ripensAt} until ${event.expiresAt}`,
   WithdrawalCancelled: () => 'end the withdrawal; its amount is lockable again',
   Withdrawn: (event) => `pay ${event.amount} SYM out of the escrow`,
   RewardClaimed: (event) => `pay ${event.amount} SYM of rewards`,
-  DividendClaimed: (event) =>
-    `pay ${event.amount} SYM of dividends${event.withheld === '0' ? '' : `; ${event.withheld} SYM go to the treasury, for want of a stake as producer`}`,
+  DividendClaimed: (event) => {
+    const payment = `pay ${event.amount} SYM of dividends`;
+    if (event.withheld === '0') return payment;
+    return `${payment}; ${event.withheld} SYM go to the treasury, for want of a stake as producer`;
+  },
   Staked: (event) => `bond ${event.amount} SYM as ${event.role}`,
   UnbondRequested: (event) => `unbond ${event.amount} SYM as ${event.role}: to be collected from ${event.ripensAt}`,
   UnbondCancelled: (event) => `bond again what was unbonding as ${event.role}, counted as from now`,
   Unstaked: (event) => `pay out ${event.amount} SYM that were bonded as ${event.role}`,
 };
 
-/** Returns the events of `contract` that concern accounts, and ignores all others. */
-export const accountEventsOf = (events: readonly ChainEvent[], contract: string): AccountEvent[] =>
-  events.flatMap(({ type, data }) => {
-    const [address, , event] = type.split('::');
-    const fields = Fields.safeParse(data).data;
-    if (!event || !fields || !sentences[event] || withoutLeadingZeros(address) !== withoutLeadingZeros(contract))
-      return [];
-    const { role, amount, repaid, withheld, ripens_at: ripensAt, expires_at: expiresAt } = fields;
-    const details = { role, amount, repaid, withheld, ripensAt, expiresAt };
-    return [{ event, ...Object.fromEntries(Object.entries(details).filter(([, value]) => value !== undefined)) }];
-  });
 /** Nodes drop leading zeros of addresses in type names. */
 const withoutLeadingZeros = (address: string | undefined): string | undefined => address?.replace(/^0x0*/, '');
+
+/** An event's type is `ADDRESS::MODULE::EVENT`. */
+const accountEventOf = ({ type, data }: ChainEvent, contract: string): AccountEvent | undefined => {
+  const [address, , event] = type.split('::');
+  const fields = Fields.safeParse(data).data;
+  if (!event || !fields || !sentences[event]) return undefined;
+  if (withoutLeadingZeros(address) !== withoutLeadingZeros(contract)) return undefined;
+  const { role, amount, repaid, withheld, ripens_at: ripensAt, expires_at: expiresAt } = fields;
+  const details = { role, amount, repaid, withheld, ripensAt, expiresAt };
+  const presentDetails = Object.entries(details).filter(([, value]) => value !== undefined);
+  return { event, ...Object.fromEntries(presentDetails) };
+};
+
+/** Returns the events of `contract` that concern accounts, and ignores all others. */
+export const accountEventsOf = (events: readonly ChainEvent[], contract: string): AccountEvent[] =>
+  events.map((event) => accountEventOf(event, contract)).filter((event) => event !== undefined);
 
 export const describeAccountEvent = (happening: AccountEvent): string =>
   sentences[happening.event]?.(happening) ?? happening.event;

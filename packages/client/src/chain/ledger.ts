@@ -8,12 +8,9 @@ import {
   Aptos,
   APTOS_COIN,
   AptosApiError,
-  AptosConfig,
   Ed25519PrivateKey,
   getAptosFullNode,
   isUserTransactionResponse,
-  Network,
-  type Client,
   type EntryFunctionArgumentTypes,
   type InputGenerateTransactionOptions as GasOptions,
   type LedgerInfo,
@@ -21,13 +18,12 @@ import {
   type SimpleTransaction,
   type UserTransactionResponse,
 } from '@aptos-labs/ts-sdk';
-import { aptosTransport, TransportError, firstVersion, honorRetryAfter } from '@scs/proto';
-import { proxyFor, realClock, type Clock } from '@scs/runtime';
+import { firstVersion } from '@scs/proto';
 import { fromHex } from '@scs/protocol/core';
-import type { Settings } from '../settings.ts';
 import { ScsError } from '../errors.ts';
 import { accountEventsOf, type AccountEvent } from './account-events.ts';
 import { toChainError, isOutOfGas, noChainError, noGasError, errorOfVmStatus } from './chain-errors.ts';
+import { rejectOnTimeout, sdkConfigOf, type Caller } from './node-transport.ts';
 
 export type MoveArgument = SimpleEntryFunctionArgumentTypes | EntryFunctionArgumentTypes;
 /** An entry function such as `escrow::deposit`, and its arguments after the signer. */
@@ -58,8 +54,6 @@ export interface LedgerPoint {
   readonly seconds: bigint;
 }
 
-/** The timeout of one request. */
-const NODE_TIMEOUT_MS = 60_000;
 /** A sponsored transaction travels to a phone for its signature, and back. */
 const SIGNING_SECONDS = 120;
 /** In gas units. A claim has at most 64 leaves, of about 7,000 units each on the devnet. */
@@ -72,46 +66,6 @@ const gasOptionsOf = ({ gas_used, max_gas_amount, gas_unit_price }: UserTransact
   const wanted = (parseChainInteger(gas_used) * 3n) / 2n;
   const affordable = parseChainInteger(max_gas_amount);
   return { maxGasAmount: Number(wanted < affordable ? wanted : affordable), gasUnitPrice: Number(gas_unit_price) };
-};
-
-/** The part of the timeout that may be spent in pauses that the node requests. */
-const MAX_RETRY_WAIT_MS = 45_000;
-type Caller = Partial<Pick<Settings, 'signal' | 'err' | 'variable'>> & { readonly clock?: Clock };
-
-const AFTER_HANG_UP_MS = 2_000;
-/**
- * Whether a request failed by a connection reset, and is safe to repeat. A node or proxy may close
- * a kept-alive connection just as it is reused. A transaction is never sent twice, because it may
- * have been committed.
- */
-const canRetryRequest = ({ url }: { readonly url: string }, thrown: unknown): boolean => {
-  const cause = thrown instanceof TransportError ? thrown.cause : undefined;
-  return cause instanceof Error && 'code' in cause && cause.code === 'ECONNRESET' && !url.endsWith('/transactions');
-};
-
-/** Configures the SDK with a transport that uses the proxy and waits out rate limits. */
-const configOf = (fullnode: string, { signal, err, variable, clock = realClock }: Caller): AptosConfig => {
-  const key = variable?.('SCS_CHAIN_API_KEY')?.trim();
-  const config = new AptosConfig({ network: Network.CUSTOM, ...(key && { clientConfig: { API_KEY: key } }) });
-  const onWait = (seconds: number) => err?.(`The node limits how often it is asked; waiting ${seconds} s.`);
-  const proxy =
-    URL.canParse(fullnode) && fullnode.startsWith('https:') ? proxyFor(new URL(fullnode), process.env) : undefined;
-  // The SDK's own client knows no proxy, and repeats requests on its own.
-  const direct: Client = aptosTransport(NODE_TIMEOUT_MS, proxy);
-  const limited = honorRetryAfter({ patienceMs: MAX_RETRY_WAIT_MS, signal, onWait, clock });
-  const provider: Client['provider'] = async (request) => {
-    try {
-      return await direct.provider(request);
-    } catch (cause) {
-      if (!canRetryRequest(request, cause)) throw cause;
-      await clock.sleep(AFTER_HANG_UP_MS, signal);
-      return direct.provider(request);
-    }
-  };
-  const client: Client = { provider: (request) => limited(() => provider(request)) };
-  // Given a URL, the SDK's constructor prints a note to standard output, which is reserved for
-  // results.
-  return Object.assign(config, { fullnode, client });
 };
 
 const NOT_FOUND = 404;
@@ -137,7 +91,7 @@ export class Ledger {
     caller: Caller = {},
   ) {
     if (!chain) throw noChainError();
-    this.aptos = new Aptos(configOf(url, caller));
+    this.aptos = new Aptos(sdkConfigOf(url, caller));
     this.#contract = chain.contract;
     this.#chainId = chain.chainId;
     this.#signal = caller.signal;
@@ -178,23 +132,34 @@ export class Ledger {
   /** Returns the transaction that settled a batch, or undefined if the node has pruned it. */
   settlementTransaction(number: bigint): Promise<{ readonly hash: string; readonly version: string } | undefined> {
     return this.#ask('the settling transaction', async () => {
-      const info = await this.#info();
-      // The node goes on pruning meanwhile, and another behind its address may have kept less.
-      let newestPruned = -1n;
-      const version = await firstVersion({
-        happenedBy: async (at) => {
-          const next = await unlessStatus(PRUNED, this.#nextBatch(at));
-          if (next === undefined && at > newestPruned) newestPruned = at;
-          return next !== undefined && next > number;
-        },
-        oldest: parseChainInteger(info.oldest_ledger_version),
-        newest: parseChainInteger(info.ledger_version),
-      });
-      if (version === undefined || version - 1n <= newestPruned) return undefined;
+      const version = await this.#settlingVersion(number);
+      if (version === undefined) return undefined;
       const found = await unlessStatus(PRUNED, this.aptos.getTransactionByVersion({ ledgerVersion: version }));
       return found && isUserTransactionResponse(found) ? { hash: found.hash, version: found.version } : undefined;
     });
   }
+
+  /** Searches the node's history for the first version at which the batch is settled. */
+  async #settlingVersion(batch: bigint): Promise<bigint | undefined> {
+    const info = await this.#info();
+    // The node goes on pruning meanwhile, and another behind its address may have kept less.
+    let newestPruned = -1n;
+    const isSettledAt = async (at: bigint): Promise<boolean> => {
+      const next = await unlessStatus(PRUNED, this.#nextBatch(at));
+      if (next !== undefined) return next > batch;
+      if (at > newestPruned) newestPruned = at;
+      return false;
+    };
+    const version = await firstVersion({
+      happenedBy: isSettledAt,
+      oldest: parseChainInteger(info.oldest_ledger_version),
+      newest: parseChainInteger(info.ledger_version),
+    });
+    if (version === undefined) return undefined;
+    // If the version before it is pruned, the batch may have been settled earlier.
+    return version - 1n <= newestPruned ? undefined : version;
+  }
+
   /** Returns the next batch's number at a version, or 0 before the contracts were published. */
   async #nextBatch(at: bigint): Promise<bigint> {
     const asked = this.aptos.getAccountResource<{ next: unknown }>({
@@ -224,12 +189,12 @@ export class Ledger {
 
   /** Signs and changes nothing. Throws ScsError with an explanation if the contract aborts. */
   async simulate(seed: string, call: ContractCall): Promise<CallOutcome> {
-    return this.#receipt(call, undefined, await this.#simulated(accountOf(seed), call));
+    return this.#outcomeOf(call, undefined, await this.#simulateAs(accountOf(seed), call));
   }
 
-  #simulated(account: Account, call: ContractCall): Promise<UserTransactionResponse> {
+  #simulateAs(account: Account, call: ContractCall): Promise<UserTransactionResponse> {
     const address = account.accountAddress.toStringLong();
-    const request = async () =>
+    const request = async (): Promise<UserTransactionResponse> =>
       this.#simulateBuilt(call, address, {
         signerPublicKey: account.publicKey,
         transaction: await this.#build(account, call),
@@ -254,8 +219,8 @@ export class Ledger {
   async call(seed: string, call: ContractCall): Promise<CallOutcome> {
     const account = accountOf(seed);
     const address = account.accountAddress.toStringLong();
-    const simulated = await this.#simulated(account, call);
-    const request = async () => {
+    const simulated = await this.#simulateAs(account, call);
+    const request = async (): Promise<CallOutcome> => {
       const transaction = await this.#build(account, call, gasOptionsOf(simulated));
       const pending = await this.aptos.signAndSubmitTransaction({ signer: account, transaction });
       const done = await this.aptos.waitForTransaction({
@@ -265,7 +230,7 @@ export class Ledger {
       if (!isUserTransactionResponse(done))
         throw new ScsError('ChainMalformed', `${done.hash} is no transaction of an account.`);
       if (!done.success) throw errorOfVmStatus(call.name, done.vm_status, address);
-      return this.#receipt(call, done.hash, done);
+      return this.#outcomeOf(call, done.hash, done);
     };
     return this.#ask(call.name, request, address);
   }
@@ -275,28 +240,31 @@ export class Ledger {
    * throws ScsError if the call would fail. The sender's account need not exist.
    */
   prepareSponsored(sender: string, feePayer: string, call: ContractCall): Promise<SimpleTransaction> {
-    const request = async () => {
-      const expireTimestamp = Number((await this.check()).seconds) + SIGNING_SECONDS;
-      const build = async (gas: GasOptions) => {
-        const options = { ...gas, expireTimestamp };
-        const built = await this.aptos.transaction.build.simple({
-          sender,
-          data: this.#payload(call),
-          options,
-          withFeePayer: true,
-        });
-        built.feePayerAddress = AccountAddress.from(feePayer);
-        return built;
-      };
+    const request = async (): Promise<SimpleTransaction> => {
+      const { seconds } = await this.check();
+      const expireTimestamp = Number(seconds) + SIGNING_SECONDS;
       // A node would estimate the gas limit from the sender's balance, which is empty.
       const { gas_estimate: gasUnitPrice } = await this.aptos.getGasPriceEstimation();
       const affordable = Number((await this.gasBalance(feePayer)) / BigInt(gasUnitPrice));
       if (affordable === 0) throw noGasError(feePayer);
-      const transaction = await build({ gasUnitPrice, maxGasAmount: Math.min(affordable, MAX_SPONSORED_GAS) });
-      const simulated = await this.#simulateBuilt(call, feePayer, { transaction });
-      return build(gasOptionsOf(simulated));
+      const maxGasAmount = Math.min(affordable, MAX_SPONSORED_GAS);
+      const trial = await this.#buildSponsored(sender, feePayer, call, { gasUnitPrice, maxGasAmount, expireTimestamp });
+      const simulated = await this.#simulateBuilt(call, feePayer, { transaction: trial });
+      return this.#buildSponsored(sender, feePayer, call, { ...gasOptionsOf(simulated), expireTimestamp });
     };
     return this.#ask(call.name, request, feePayer);
+  }
+
+  async #buildSponsored(
+    sender: string,
+    feePayer: string,
+    call: ContractCall,
+    options: GasOptions,
+  ): Promise<SimpleTransaction> {
+    const data = this.#payload(call);
+    const transaction = await this.aptos.transaction.build.simple({ sender, data, options, withFeePayer: true });
+    transaction.feePayerAddress = AccountAddress.from(feePayer);
+    return transaction;
   }
 
   /** Calls a view function at `point`, or at the latest version. */
@@ -305,7 +273,7 @@ export class Ledger {
     functionArguments: (string | bigint | number)[],
     point?: LedgerPoint,
   ): Promise<readonly unknown[]> {
-    const payload = { function: this.#function(name), functionArguments };
+    const payload = { function: this.#qualifiedName(name), functionArguments };
     return this.#ask(name, () =>
       this.aptos.view(point ? { payload, options: { ledgerVersion: point.version } } : { payload }),
     );
@@ -323,10 +291,14 @@ export class Ledger {
   }
 
   #payload({ name, args, address, typeArguments = [] }: ContractCall) {
-    return { function: this.#function(name, address), functionArguments: [...args], typeArguments: [...typeArguments] };
+    return {
+      function: this.#qualifiedName(name, address),
+      functionArguments: [...args],
+      typeArguments: [...typeArguments],
+    };
   }
 
-  #receipt({ name }: ContractCall, hash: string | undefined, done: UserTransactionResponse): CallOutcome {
+  #outcomeOf({ name }: ContractCall, hash: string | undefined, done: UserTransactionResponse): CallOutcome {
     const happenings = accountEventsOf(done.events, this.#contract);
     return {
       call: name,
@@ -337,7 +309,7 @@ export class Ledger {
     };
   }
 
-  #function(name: string, address = this.#contract): `${string}::${string}::${string}` {
+  #qualifiedName(name: string, address = this.#contract): `${string}::${string}::${string}` {
     const [module, fn] = name.split('::');
     return `${address}::${module}::${fn}`;
   }
@@ -351,23 +323,6 @@ export class Ledger {
     }
   }
 }
-
-/** Rejects when the user interrupts, or after a minute. */
-const rejectOnTimeout = (what: string, signal: AbortSignal | undefined): Promise<never> =>
-  new Promise((_resolve, reject) => {
-    const limit = AbortSignal.any([AbortSignal.timeout(NODE_TIMEOUT_MS), ...(signal ? [signal] : [])]);
-    const stop = () =>
-      reject(
-        signal?.aborted
-          ? new ScsError(
-              'Interrupted',
-              'Interrupted. A transaction that was sent may still land: see kubectl symphony account.',
-            )
-          : new ScsError('ChainUnreachable', `The chain gave no answer about ${what} in ${NODE_TIMEOUT_MS / 1000} s.`),
-      );
-    if (limit.aborted) stop();
-    else limit.addEventListener('abort', stop, { once: true });
-  });
 
 export const accountOf = (seed: string): Account =>
   Account.fromPrivateKey({ privateKey: new Ed25519PrivateKey(fromHex(seed)) });

@@ -24,20 +24,20 @@ export interface ArchivistOptions {
   readonly logger: Logger;
 }
 
-const EVERY_MS = 5_000;
+const TICK_MS = 5_000;
 /** One file is rechecked per minute. */
 const TICKS_PER_CHECK = 12;
 const FILES_PER_TICK = 8;
-const PEER_MS = 30_000;
+const PEER_TIMEOUT_MS = 30_000;
 
 export class Archivist {
   readonly #options: ArchivistOptions;
   #ticks = 0;
   /** The first height of the file that was checked last. */
-  #checked = 0n;
+  #lastChecked = 0n;
   #reconciled = false;
-  /** Selects the next gap and the peer to ask for it. */
-  #tries = 0;
+  /** Selects the next hole and the peer to ask for it. */
+  #failedFetches = 0;
   #missing = 0;
 
   constructor(options: ArchivistOptions) {
@@ -52,7 +52,7 @@ export class Archivist {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
     while (!signal.aborted) {
-      await clock.sleep(EVERY_MS, signal);
+      await clock.sleep(TICK_MS, signal);
       if (signal.aborted) return;
       try {
         await this.tick(signal);
@@ -64,20 +64,40 @@ export class Archivist {
 
   /** Runs one maintenance pass. Rejects with DiskError or ArchiveError. */
   async tick(signal: AbortSignal): Promise<void> {
-    const { archive, height } = this.#options;
     if (!this.#reconciled) await this.#reconcile();
-    for (let files = 0; files < FILES_PER_TICK && !signal.aborted; files += 1)
-      if (!(await archive.move(this.#options.upTo()))) break;
+    await this.#archiveOldBlocks(signal);
     this.#ticks += 1;
-    if (this.#ticks % TICKS_PER_CHECK === 0) await this.#checkNextFile();
-    let holes = archive.holes(height());
-    for (let files = 0; files < FILES_PER_TICK && !signal.aborted && (await this.#fetch(holes, signal)); files += 1)
-      holes = archive.holes(height());
+    if (this.#isCheckDue()) await this.#checkNextFile();
+    const holes = await this.#fillHoles(signal);
     this.#missing = holes.reduce((sum, { first, last }) => sum + Number(last - first) + 1, 0);
     // A bucket that was away may have answered "not found" to all three masters.
-    if (holes.length > 0 && this.#ticks % TICKS_PER_CHECK === 0) await this.#reconcile();
+    if (holes.length > 0 && this.#isCheckDue()) await this.#reconcile();
   }
 
+  #isCheckDue(): boolean {
+    return this.#ticks % TICKS_PER_CHECK === 0;
+  }
+
+  async #archiveOldBlocks(signal: AbortSignal): Promise<void> {
+    for (let files = 0; files < FILES_PER_TICK && !signal.aborted; files += 1) {
+      const hasMoved = await this.#options.archive.move(this.#options.upTo());
+      if (!hasMoved) return;
+    }
+  }
+
+  /** A hole is a range of missing blocks. Returns the holes that remain. */
+  async #fillHoles(signal: AbortSignal): Promise<readonly HeightRange[]> {
+    const { archive, height } = this.#options;
+    let holes = archive.holes(height());
+    for (let files = 0; files < FILES_PER_TICK && !signal.aborted; files += 1) {
+      const hasFetched = await this.#fetch(holes, signal);
+      if (!hasFetched) break;
+      holes = archive.holes(height());
+    }
+    return holes;
+  }
+
+  /** Compares the archive's files with its index. This repeats while files are ahead of the log. */
   async #reconcile(): Promise<void> {
     const found = await this.#options.archive.reconcile();
     this.#reconciled = !found.ahead;
@@ -92,33 +112,37 @@ export class Archivist {
   /** Checks the files round-robin. */
   async #checkNextFile(): Promise<void> {
     const ranges = this.#options.archive.ranges();
-    const next = ranges.find(({ first }) => first > this.#checked) ?? ranges[0];
+    const next = ranges.find(({ first }) => first > this.#lastChecked) ?? ranges[0];
     if (!next) return;
-    this.#checked = next.first;
+    this.#lastChecked = next.first;
     const fault = await this.#options.archive.check(next);
     if (fault) this.#warnMissing(fault.code, fault.message);
   }
 
-  /** Fetches one file of one gap from one peer. Returns true on success. */
+  /** Fetches one file of one hole from one peer. Returns true on success. */
   async #fetch(holes: readonly HeightRange[], signal: AbortSignal): Promise<boolean> {
     const { peers, logger } = this.#options;
-    const peer = peers[this.#tries % Math.max(1, peers.length)];
-    const hole = holes[Math.floor(this.#tries / Math.max(1, peers.length)) % Math.max(1, holes.length)];
-    if (!peer || !hole) return false;
+    if (peers.length === 0 || holes.length === 0) return false;
+    // Each failure moves on to the next peer, and a round of failures to the next hole.
+    const failedRounds = Math.floor(this.#failedFetches / peers.length);
+    const peer = peers[this.#failedFetches % peers.length]!;
+    const hole = holes[failedRounds % holes.length]!;
     const why = await this.#ask(peer, hole, signal).catch((error: unknown) => {
       if (error instanceof DiskError) throw error;
       return error instanceof Error ? error.message : String(error);
     });
     if (why === undefined) return true;
-    this.#tries += 1;
+    this.#failedFetches += 1;
     logger.info(
       { from: peer.index, height: Number(hole.first), why },
       'blocks that are missing here did not come from that master',
     );
     return false;
   }
+
+  /** Resolves with the reason why the peer's blocks were not taken, or undefined if they were. */
   #ask(peer: HistoryPeer, hole: HeightRange, signal: AbortSignal): Promise<string | undefined> {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(PEER_MS)]);
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(PEER_TIMEOUT_MS)]);
     return this.#options.archive.fill(hole, peer.history(hole.first, limit));
   }
 }

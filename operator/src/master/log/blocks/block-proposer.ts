@@ -1,4 +1,7 @@
-/** Builds the next block and gets the second signature for it (N2, N7). */
+/**
+ * Builds the next block and gets the second signature for it (N2, N7). This master validates and
+ * signs its own block, and then offers it to both peers. The first valid signature is enough.
+ */
 import type { Committee } from '@scs/protocol/core';
 import {
   encodeBlock,
@@ -47,19 +50,43 @@ const SIGN_BACKOFF = { baseMs: 50, capMs: 400 };
 /** A command is dropped after a peer has been unable to check it this many times. */
 const MAX_UNAVAILABLE_TRIES = 4;
 
-/** After a large block, the next waits `eachMs` per command beyond `from`, up to `mostMs`. */
-const LINGER = { mostMs: 400, from: 4, eachMs: 50 } as const;
-/** Blocks are `eachMs` apart for each task of a backlog. A turn lapses only after two seconds. */
-const PACE = { mostMs: 800, eachMs: 100 } as const;
+/** The wait for more commands. After a large block, it grows with each command of that block. */
+const LINGER = { maxMs: 400, smallBlockCommands: 4, perExtraCommandMs: 50 } as const;
+/** The distance between blocks under a backlog of tasks. A turn lapses only after two seconds. */
+const PACE = { maxMs: 800, perTaskMs: 100 } as const;
+
+/** A block with this master's signature, as both peers are asked to sign it. */
+interface Offer {
+  readonly block: Block;
+  readonly bytes: Uint8Array;
+  readonly statement: AnchorStatement;
+  readonly ownSignature: AnchorSignature;
+  /** The time on the monotonic clock after which no peer is asked again. */
+  readonly until: number;
+}
+
+/** The two peers and a timer race to settle an offer. Only the first outcome counts. */
+class OutcomeRace {
+  readonly #first = Promise.withResolvers<ProposalOutcome>();
+  readonly outcome = this.#first.promise;
+  isSettled = false;
+
+  settle(outcome: ProposalOutcome): void {
+    this.isSettled = true;
+    this.#first.resolve(outcome);
+  }
+}
 
 export class BlockProposer {
   readonly #options: BlockProposerOptions;
   readonly #backlog: Backlog;
-  #lastCommands = 0;
+  #lastBlockCommands = 0;
   constructor(options: BlockProposerOptions) {
     this.#options = options;
     this.#backlog = new Backlog(options.replica, options.clock);
-    options.replica.onDecided(({ block }) => (this.#lastCommands = block.commands.length));
+    options.replica.onDecided(({ block }) => {
+      this.#lastBlockCommands = block.commands.length;
+    });
   }
 
   /** Returns this master's own candidates and the follow-ups, which peers may not have seen. */
@@ -77,11 +104,13 @@ export class BlockProposer {
   shouldLinger(due: readonly Command[], dueMs: number): boolean {
     const { rules, replica, commands, clock } = this.#options;
     // The waits count from the last block's time, so a slow chain has already used them up.
-    const sinceMs = Math.abs(clock.now() - replica.time());
-    if (Math.max(dueMs, sinceMs) < Math.min(PACE.mostMs, this.#backlog.size() * PACE.eachMs)) return true;
-    if (dueMs >= LINGER.mostMs) return false;
-    const crowdedMs = Math.min(LINGER.mostMs, (this.#lastCommands - LINGER.from) * LINGER.eachMs);
-    if (sinceMs < crowdedMs) return true;
+    const sinceLastBlockMs = Math.abs(clock.now() - replica.time());
+    const backlogWaitMs = Math.min(PACE.maxMs, this.#backlog.size() * PACE.perTaskMs);
+    if (Math.max(dueMs, sinceLastBlockMs) < backlogWaitMs) return true;
+    if (dueMs >= LINGER.maxMs) return false;
+    const extraCommands = this.#lastBlockCommands - LINGER.smallBlockCommands;
+    const largeBlockWaitMs = Math.min(LINGER.maxMs, extraCommands * LINGER.perExtraCommandMs);
+    if (sinceLastBlockMs < largeBlockWaitMs) return true;
     return rules.awaitsMore(replica.state(), [...due, ...commands.all()]);
   }
 
@@ -94,8 +123,8 @@ export class BlockProposer {
       if (!block) return 'nothing';
       const verdict = await validateBlock(this.#options, encodeBlock(block), clock.now());
       if (replica.height() !== height || this.#options.isOver()) return 'refused';
-      if (verdict.ok) return this.#collect(verdict.evaluated, triedMs);
-      if (!this.#leaveOut(block, verdict)) return 'refused';
+      if (verdict.ok) return this.#collectSignatures(verdict.evaluated, triedMs);
+      if (!this.#dropBlamedCommand(block, verdict)) return 'refused';
     }
     return 'refused';
   }
@@ -123,8 +152,8 @@ export class BlockProposer {
     });
   }
 
-  /** Drops the blamed command. Returns false if the block as a whole was refused. */
-  #leaveOut(
+  /** Returns false if the block as a whole was refused. */
+  #dropBlamedCommand(
     { commands }: Block,
     { command: index, code, message }: Extract<BlockVerdict | SignResult, { ok: false }>,
   ): boolean {
@@ -137,7 +166,7 @@ export class BlockProposer {
   }
 
   /** Signs the block, and asks both peers at once for the second signature. */
-  async #collect(evaluated: EvaluatedBlock, triedMs: number): Promise<ProposalOutcome> {
+  async #collectSignatures(evaluated: EvaluatedBlock, triedMs: number): Promise<ProposalOutcome> {
     const { signing, peers, clock, chainTime } = this.#options;
     const { block, bytes } = evaluated;
     const validitySeconds = Math.min(
@@ -145,47 +174,35 @@ export class BlockProposer {
       Math.max(VALIDITY_SECONDS.least, Math.ceil(triedMs / 1_000)),
     );
     const statement = signing.statement(block, BigInt(Math.floor(chainTime()) + validitySeconds));
-    const own = signing.sign(evaluated, statement);
-    const firstOutcome = Promise.withResolvers<ProposalOutcome>();
-    const until = monotonic(clock) + OFFERED_MS;
-    let isSettled = false;
-    const settle = (outcome: ProposalOutcome): void => {
-      isSettled = true;
-      firstOutcome.resolve(outcome);
-    };
-    const shouldRetry = (): boolean => !isSettled && !this.#options.isOver() && monotonic(clock) < until;
-    const asked = peers.map((peer) => this.#ask(peer, { block, bytes, statement, own }, settle, shouldRetry));
-    void Promise.all(asked).then(() => settle('refused'));
-    void clock.sleep(OFFERED_MS).then(() => settle('refused')); // A silent peer must not delay the next attempt.
-    return firstOutcome.promise;
+    const ownSignature = signing.sign(evaluated, statement);
+    const offer: Offer = { block, bytes, statement, ownSignature, until: monotonic(clock) + OFFERED_MS };
+    const race = new OutcomeRace();
+    const requests = peers.map((peer) => this.#askToSign(peer, offer, race));
+    void Promise.all(requests).then(() => race.settle('refused'));
+    // A silent peer must not delay the next attempt.
+    void clock.sleep(OFFERED_MS).then(() => race.settle('refused'));
+    return race.outcome;
   }
-  async #ask(
-    peer: Peer,
-    { block, bytes, statement, own }: Offer,
-    settle: (outcome: ProposalOutcome) => void,
-    shouldRetry: () => boolean,
-  ) {
+
+  /** Asks one peer until it signs, it blames a command, or the offer ends. */
+  async #askToSign(peer: Peer, offer: Offer, race: OutcomeRace): Promise<void> {
+    const { block, bytes, statement, ownSignature, until } = offer;
     const { committee, clock, random, onSigned } = this.#options;
-    const proposal = { statement, signature: own.signature, bytes };
+    const proposal = { statement, signature: ownSignature.signature, bytes };
     await retry({ clock, delayMs: (tries) => backoffMs(tries, SIGN_BACKOFF, random) }, async (tries) => {
       const answer = await peer
         .sign(proposal)
         .catch((): SignResult => ({ ok: false, code: UNAVAILABLE, message: 'it did not answer' }));
       if (answer.ok) {
-        const signed = { master: peer.index, signature: answer.signature };
-        if (!verifyAnchorSignature(committee.keys, 'anchor', statement, signed)) return undefined;
-        onSigned({ ...statement, signatures: [own, signed].toSorted((a, b) => a.master - b.master) });
-        return settle('signed');
+        const peerSignature = { master: peer.index, signature: answer.signature };
+        if (!verifyAnchorSignature(committee.keys, 'anchor', statement, peerSignature)) return undefined;
+        onSigned({ ...statement, signatures: [ownSignature, peerSignature].toSorted((a, b) => a.master - b.master) });
+        return race.settle('signed');
       }
       const blamesCommand = answer.code !== UNAVAILABLE || tries >= MAX_UNAVAILABLE_TRIES;
-      if (blamesCommand && this.#leaveOut(block, answer)) return settle('refused');
-      return shouldRetry() ? AGAIN : undefined;
+      if (blamesCommand && this.#dropBlamedCommand(block, answer)) return race.settle('refused');
+      const isStillOffered = !race.isSettled && !this.#options.isOver() && monotonic(clock) < until;
+      return isStillOffered ? AGAIN : undefined;
     });
   }
-}
-interface Offer {
-  readonly block: Block;
-  readonly bytes: Uint8Array;
-  readonly statement: AnchorStatement;
-  readonly own: AnchorSignature;
 }

@@ -1,4 +1,8 @@
-/** Signs blocks for the register, and answers peers' requests for the second signature (N7, N8). */
+/**
+ * Signs blocks for the register, and answers peers' requests for the second signature (N7, N8).
+ * The register orders the log. It takes two kinds of statement, each signed by two masters:
+ * `anchor` appends a block, and `begin` starts a new generation of masters.
+ */
 import { unlessMalformed, type Committee } from '@scs/protocol/core';
 import {
   blockDigest,
@@ -48,6 +52,9 @@ export const VALIDITY_SECONDS = { least: 30, most: 600 } as const;
  */
 const MIN_REMAINING_SECONDS = 15;
 
+/** A block that is signed and undecided. Its signatures expire at a chain time in seconds. */
+type OpenBlock = Pick<AnchorStatement, 'height' | 'expires'>;
+
 const decline = (code: string, message: string, command?: number): SignResult => ({
   ok: false,
   code,
@@ -59,8 +66,7 @@ export class BlockSigner {
   readonly #options: BlockSignerOptions;
   /** The masters with a proposal under validation. Each may have one at a time. */
   readonly #validating = new Set<number>();
-  /** Each proposer's signed, undecided blocks, with their expiry in seconds. */
-  readonly #open = new Map<number, { readonly height: bigint; readonly expires: bigint }[]>();
+  readonly #openByProposer = new Map<number, OpenBlock[]>();
 
   constructor(options: BlockSignerOptions) {
     this.#options = options;
@@ -81,21 +87,24 @@ export class BlockSigner {
     return signAnchor(seed, index, 'anchor', statement);
   }
 
+  /** Signs the proposal of master `from`, or says why not. */
   async answer(from: number, proposal: BlockProposal): Promise<SignResult> {
     if (this.#validating.has(from)) return decline('Busy', 'a proposal of yours is being judged');
     this.#validating.add(from);
     try {
-      return await (proposal.bytes.length === 0 ? this.#begin(from, proposal) : this.#anchor(from, proposal));
+      const beginsGeneration = proposal.bytes.length === 0;
+      if (beginsGeneration) return await this.#cosignBeginning(from, proposal);
+      return await this.#cosignBlock(from, proposal);
     } finally {
       this.#validating.delete(from);
     }
   }
 
-  async #anchor(from: number, { statement, signature, bytes }: BlockProposal): Promise<SignResult> {
+  async #cosignBlock(from: number, { statement, signature, bytes }: BlockProposal): Promise<SignResult> {
     const arrived = this.#options.clock.now();
     const { replica, committee, onSigned } = this.#options;
-    const misfit = this.#checkStatement(from, statement, bytes) ?? (await this.#checkTiming(from, statement));
-    if (misfit) return misfit;
+    const refusal = this.#checkStatement(from, statement, bytes) ?? (await this.#checkTiming(from, statement));
+    if (refusal) return refusal;
     const proposerSignature = { master: from, signature };
     if (!verifyAnchorSignature(committee.keys, 'anchor', statement, proposerSignature))
       return decline('BadSignature', 'the proposal is not signed by you');
@@ -103,13 +112,14 @@ export class BlockSigner {
     if (!verdict.ok) return decline(verdict.code, verdict.message, verdict.command);
     if (replica.parent() !== statement.parent) return decline('AlreadyDecided', 'another block was decided meanwhile');
     const ownSignature = this.sign(verdict.evaluated, statement);
-    this.#open.set(from, [...this.#openOf(from), statement]);
+    this.#openByProposer.set(from, [...this.#openBlocksOf(from), statement]);
     onSigned({ ...statement, signatures: [proposerSignature, ownSignature].toSorted((a, b) => a.master - b.master) });
     return { ok: true, signature: ownSignature.signature };
   }
-  #openOf(from: number): { readonly height: bigint; readonly expires: bigint }[] {
+
+  #openBlocksOf(from: number): OpenBlock[] {
     const now = BigInt(Math.floor(this.#options.chainTime()));
-    return (this.#open.get(from) ?? []).filter(
+    return (this.#openByProposer.get(from) ?? []).filter(
       ({ height, expires }) => height > this.#options.replica.height() && expires >= now,
     );
   }
@@ -127,23 +137,24 @@ export class BlockSigner {
     const secondsLeft = Number(statement.expires) - this.#options.chainTime();
     if (secondsLeft > VALIDITY_SECONDS.most + MIN_REMAINING_SECONDS)
       return decline('StatementMisfit', 'it would hold for too long');
-    return secondsLeft < MIN_REMAINING_SECONDS
-      ? decline('StatementMisfit', 'it would not hold for long enough')
-      : undefined;
+    if (secondsLeft < MIN_REMAINING_SECONDS) return decline('StatementMisfit', 'it would not hold for long enough');
+    return undefined;
   }
+
+  /** Checks that the block is the next one, and that its proposer may propose at present. */
   async #checkTiming(from: number, { height, parent }: AnchorStatement): Promise<SignResult | undefined> {
     const { replica, mayPropose } = this.#options;
     if (height <= replica.height()) return decline('AlreadyDecided', 'that height is decided');
     if (parent !== replica.parent()) return decline('Behind', 'blocks before it are not decided here');
     if (!mayPropose(from)) return decline('NotYourTurn', 'another master has yet to let its turn lapse');
-    if (this.#openOf(from).length >= MAX_OPEN_BLOCKS) return decline('Busy', 'blocks of yours wait to be taken');
-    return (await this.#options.place()) === 'level'
-      ? undefined
-      : decline('Behind', 'the chain node of this master does not show the block before it');
+    if (this.#openBlocksOf(from).length >= MAX_OPEN_BLOCKS) return decline('Busy', 'blocks of yours wait to be taken');
+    const isInSync = (await this.#options.place()) === 'level';
+    if (!isInSync) return decline('Behind', 'the chain node of this master does not show the block before it');
+    return undefined;
   }
 
   /** A generation's first block is fixed by the genesis file, so it only needs to match. */
-  async #begin(from: number, { statement, signature }: BlockProposal): Promise<SignResult> {
+  async #cosignBeginning(from: number, { statement, signature }: BlockProposal): Promise<SignResult> {
     const expected = this.beginning();
     if (!expected || (await this.#options.place()) !== 'to-begin')
       return decline('Behind', 'this master does not begin an order');

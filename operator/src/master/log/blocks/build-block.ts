@@ -36,50 +36,77 @@ const forgets = ({ type }: Command): boolean => type === 'records.forget';
 const resolvesJoin = (state: State, command: Command): boolean =>
   command.type === 'task.resolve' && state.get('task', command.uid)?.spec.join !== undefined;
 
-/** Returns undefined if there is nothing to decide. Commands that do not fit wait for later. */
-export const buildBlock = ({ rules, state, base, commands, refused }: BuildInput): Block | undefined => {
-  const chosen: Command[] = [];
-  const seen = new Set<string>();
-  let current = state;
-  let bytes = 0;
-  let hasJoin = false;
-  /** Returns false when the block is full. */
-  const add = (command: Command): boolean => {
+/** A block under construction. */
+class BlockDraft {
+  readonly commands: Command[] = [];
+  /** The state after `commands`. */
+  state: State;
+  readonly #input: BuildInput;
+  readonly #triedIds = new Set<string>();
+  #bytes = 0;
+  #hasJoin = false;
+
+  constructor(input: BuildInput) {
+    this.#input = input;
+    this.state = input.state;
+  }
+
+  /** Returns true if it added a command and the block is not full. */
+  addAll(commands: readonly Command[]): boolean {
+    const countBefore = this.commands.length;
+    for (const command of commands) if (this.#add(command) === 'full') return false;
+    return this.commands.length > countBefore;
+  }
+
+  #add(command: Command): 'added' | 'skipped' | 'full' {
+    const { rules, state: parentState, base, refused } = this.#input;
     const size = sizeOf(command);
     if (size === undefined) {
       refused(command, {
         code: 'CommandMalformed',
         message: 'it has no canonical form, or more bytes than a command may have',
       });
-      return true;
+      return 'skipped';
     }
-    if (chosen.length >= MAX_COMMANDS || bytes + size > MAX_BYTES) return false;
-    const isJoin = resolvesJoin(current, command);
-    if (isJoin && hasJoin) return true;
+    if (this.commands.length >= MAX_COMMANDS || this.#bytes + size > MAX_BYTES) return 'full';
+    const isJoin = resolvesJoin(this.state, command);
+    if (isJoin && this.#hasJoin) return 'skipped';
     const id = commandId(command);
-    if (seen.has(id)) return true;
-    seen.add(id);
-    const applied = rules.apply(current, command, base);
-    if (applied.ok) {
-      current = applied.state;
-      bytes += size;
-      chosen.push(command);
-      hasJoin ||= isJoin;
-    } else if (current === state || !rules.apply(state, command, base).ok) refused(command, applied.fault);
-    return true;
-  };
-  /** Returns true if it added a command and the block is not full. */
-  const addAll = (batch: readonly Command[]): boolean => {
-    const before = chosen.length;
-    return batch.every(add) && chosen.length > before;
-  };
-  const due = rules.next(state, base.time);
+    if (this.#triedIds.has(id)) return 'skipped';
+    this.#triedIds.add(id);
+
+    const applied = rules.apply(this.state, command, base);
+    if (!applied.ok) {
+      const failsOnParent = this.state === parentState || !rules.apply(parentState, command, base).ok;
+      if (failsOnParent) refused(command, applied.fault);
+      return 'skipped';
+    }
+    this.state = applied.state;
+    this.#bytes += size;
+    this.commands.push(command);
+    this.#hasJoin ||= isJoin;
+    return 'added';
+  }
+}
+
+/** Orders the waiting commands and the follow-ups that are due. Evidence may appear twice. */
+const inBlockOrder = (waiting: readonly Command[], due: readonly Command[]): Command[] => {
   // Evidence goes first, because no master signs a tick that expires a task with evidence (T5).
-  const evidence = due.some(({ type }) => type === 'tick') ? commands.filter(evidenceFor) : [];
+  const evidence = due.some(({ type }) => type === 'tick') ? waiting.filter(evidenceFor) : [];
   // Only the first command of a block may forget (T9), so other archive batches wait for a later
   // block.
-  const forgetting = commands.filter(forgets).slice(0, 1);
-  let hasGrown = addAll([...forgetting, ...evidence, ...due, ...commands.filter((command) => !forgets(command))]);
-  while (hasGrown) hasGrown = addAll(rules.next(current, base.time));
-  return chosen.length === 0 ? undefined : { ...base, commands: chosen };
+  const forgetting = waiting.filter(forgets).slice(0, 1);
+  const others = waiting.filter((command) => !forgets(command));
+  return [...forgetting, ...evidence, ...due, ...others];
+};
+
+/** Returns undefined if there is nothing to decide. Commands that do not fit wait for later. */
+export const buildBlock = (input: BuildInput): Block | undefined => {
+  const { rules, state, base, commands } = input;
+  const draft = new BlockDraft(input);
+  const due = rules.next(state, base.time);
+  let hasGrown = draft.addAll(inBlockOrder(commands, due));
+  // Each added command may make further follow-ups due.
+  while (hasGrown) hasGrown = draft.addAll(rules.next(draft.state, base.time));
+  return draft.commands.length === 0 ? undefined : { ...base, commands: draft.commands };
 };

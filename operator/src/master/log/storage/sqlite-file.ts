@@ -2,28 +2,29 @@
 import { DatabaseSync, type StatementSync, type SQLOutputValue } from 'node:sqlite';
 import { DiskError, type DiskErrorCode } from './disk.ts';
 
-/** SQLite's result codes: BUSY, READONLY, IOERR, CORRUPT, FULL, CANTOPEN and NOTADB. */
-const faults: Readonly<Record<number, DiskErrorCode>> = {
-  5: 'DiskInUse',
-  8: 'DiskFailed',
-  10: 'DiskFailed',
-  11: 'DiskCorrupt',
-  13: 'DiskFull',
-  14: 'DiskFailed',
-  26: 'DiskCorrupt',
+const FAULT_BY_RESULT_CODE: Readonly<Record<number, DiskErrorCode>> = {
+  5: 'DiskInUse', // SQLITE_BUSY
+  8: 'DiskFailed', // SQLITE_READONLY
+  10: 'DiskFailed', // SQLITE_IOERR
+  11: 'DiskCorrupt', // SQLITE_CORRUPT
+  13: 'DiskFull', // SQLITE_FULL
+  14: 'DiskFailed', // SQLITE_CANTOPEN
+  26: 'DiskCorrupt', // SQLITE_NOTADB
 };
-/**
- * Runs `work`, and turns SQLite's errors into DiskErrors. Their lowest byte is the primary code.
- */
+/** The lowest byte of an extended result code is the primary one. */
+const PRIMARY_CODE_MASK = 0xff;
+
+const isSqliteError = (error: unknown): error is Error & { readonly errcode: number } =>
+  error instanceof Error && 'errcode' in error && typeof error.errcode === 'number';
+
+/** Runs `work`, and turns SQLite's errors into DiskErrors. */
 export const guarded = <T>(file: string, work: () => T): T => {
   try {
     return work();
   } catch (error) {
-    const code =
-      error instanceof Error && 'errcode' in error && typeof error.errcode === 'number'
-        ? faults[error.errcode & 0xff]
-        : undefined;
-    if (code) throw new DiskError(code, `${file}: ${error instanceof Error ? error.message : code}`, { cause: error });
+    if (!isSqliteError(error)) throw error;
+    const code = FAULT_BY_RESULT_CODE[error.errcode & PRIMARY_CODE_MASK];
+    if (code) throw new DiskError(code, `${file}: ${error.message}`, { cause: error });
     throw error;
   }
 };
@@ -52,7 +53,7 @@ export class SqliteFile {
   readonly #db: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
   #inTransaction = false;
-  #failed: DiskError | undefined;
+  #writeFailure: DiskError | undefined;
   #closed = false;
 
   /** Opens or creates the file and locks it for this process. Throws DiskError. */
@@ -76,12 +77,12 @@ export class SqliteFile {
    * Runs a write. After a failed write or sync, the kernel may drop the data, so all later writes
    * fail too.
    */
-  #written(work: () => void): void {
-    if (this.#failed) throw this.#failed;
+  #write(work: () => void): void {
+    if (this.#writeFailure) throw this.#writeFailure;
     try {
       guarded(this.path, work);
     } catch (error) {
-      if (error instanceof DiskError && error.code === 'DiskFailed') this.#failed = error;
+      if (error instanceof DiskError && error.code === 'DiskFailed') this.#writeFailure = error;
       throw error;
     }
   }
@@ -111,10 +112,10 @@ export class SqliteFile {
     }
   }
   run(sql: string, ...values: Value[]): void {
-    this.#written(() => this.#prepare(sql).run(...values));
+    this.#write(() => this.#prepare(sql).run(...values));
   }
   schema(sql: string): void {
-    this.#written(() => this.#db.exec(sql));
+    this.#write(() => this.#db.exec(sql));
   }
 
   /**
@@ -136,14 +137,14 @@ export class SqliteFile {
       }
     } finally {
       this.#inTransaction = false;
-      if (!durable && !this.#failed) this.schema('PRAGMA synchronous = FULL');
+      if (!durable && !this.#writeFailure) this.schema('PRAGMA synchronous = FULL');
     }
   }
   /**
    * A full disk may already have ended the transaction. A failed ROLLBACK would hide that cause.
    */
   #rollBack(): void {
-    if (this.#db.isTransaction && !this.#failed) this.run('ROLLBACK');
+    if (this.#db.isTransaction && !this.#writeFailure) this.run('ROLLBACK');
   }
 
   close(): void {

@@ -1,36 +1,26 @@
 /**
  * Builds a task's result ConfigMap, which holds the sealed result and everything that `verify`
- * needs (rules M5, N6, P3, T8).
+ * needs (rules M5, N6, P3, T8). A `.leaf` file is one record of the masters' state, with its Merkle
+ * path and their certificate.
  */
 import {
   decodeCanonical,
   encodeCanonical,
-  fromHex,
   fromUtf8,
-  hex,
   leafFault,
-  MASTERS,
   utf8,
   type CertifiedLeaf,
   type Committee,
 } from '@scs/protocol/core';
-import {
-  batchKey,
-  decodeBatch,
-  encodeSettlementLeaf,
-  installmentRoot,
-  MAX_TRANSFERS,
-  listPath,
-  rootFromPath,
-} from '@scs/protocol/economy';
+import { batchKey } from '@scs/protocol/economy';
 import type { Genesis } from '@scs/protocol/governance';
-import { encodeSuccession, successionOf, listsOf, type SettlementRecord, type State } from '@scs/protocol/log';
+import { encodeSuccession, successionOf, listsOf, type State } from '@scs/protocol/log';
 import { API_VERSION } from '@scs/protocol/resources';
-import { settlementLeafOf } from '@scs/protocol/rules';
 import { envelopeKey, type TaskRecord } from '@scs/protocol/task';
-import type { KubeObject } from '../../../kube/objects.ts';
+import type { KubeObject, OwnerReference } from '../../../kube/objects.ts';
 import type { Log } from '../../log/log.ts';
 import { leafFile } from './proof.ts';
+import { installmentFiles, settlementFile } from './settlement-files.ts';
 import { resultName } from '../task-status.ts';
 import type { TaskObject } from '../../task-objects.ts';
 
@@ -44,48 +34,6 @@ export interface ResultConfigMap extends KubeObject {
   binaryData?: Record<string, string>;
 }
 export type ResultFiles = Pick<ResultConfigMap, 'data' | 'binaryData'>;
-
-/** Caches the last batch's leaves. A decided batch never changes, and its tasks ask in a row. */
-let lastLeaves: { readonly tasks: readonly string[]; readonly leaves: readonly Uint8Array[] } | undefined;
-const leavesOf = ({ tasks }: SettlementRecord, state: State): readonly Uint8Array[] => {
-  if (lastLeaves?.tasks !== tasks)
-    lastLeaves = { tasks, leaves: tasks.map((uid) => encodeSettlementLeaf(settlementLeafOf(state.must('task', uid)))) };
-  return lastLeaves.leaves;
-};
-
-/** Returns the Merkle path in the existing ConfigMap, without verifying it. */
-const pathInConfigMap = (found: Pick<ResultConfigMap, 'data'> | undefined): readonly Uint8Array[] =>
-  (found?.data?.['settlement.json']?.match(/[0-9a-f]{64}/g) ?? []).map(fromHex);
-
-/** Returns the index, count and Merkle path of the task's leaf in its batch. */
-const settlementFile = (record: TaskRecord, state: State, found: readonly Uint8Array[]): string | undefined => {
-  const batch = record.batch === undefined ? undefined : state.get('settlement', String(record.batch));
-  const bytes = batch && state.map.get(batchKey(batch.number));
-  if (!batch || !bytes) return undefined;
-  const index = batch.tasks.indexOf(record.uid);
-  const count = batch.tasks.length;
-  // Reuse a valid path, because building one reads every record of the batch, often from disk.
-  const root = rootFromPath(index, count, encodeSettlementLeaf(settlementLeafOf(record)), found);
-  const path = root && hex(root) === decodeBatch(bytes).tasksRoot ? found : listPath(index, leavesOf(batch, state));
-  return fromUtf8(encodeCanonical({ index, count, path: path.map(hex) }));
-};
-
-/**
- * A task with fewer Vaults fits into one batch. Besides the transfers to its Vaults' enterprises,
- * it has a debit, and transfers to the masters and its aggregator.
- */
-const MIN_VAULTS_FOR_INSTALLMENTS = MAX_TRANSFERS - 1 - MASTERS;
-/** Returns the batches that paid a part of the task's charge before its last one (P1). */
-const installmentFiles = (record: TaskRecord, log: Pick<Log, 'leaf' | 'state'>): Record<string, string> => {
-  const files: Record<string, string> = {};
-  if (record.batch === undefined || record.parts.length < MIN_VAULTS_FOR_INSTALLMENTS) return files;
-  const root = installmentRoot(settlementLeafOf(record));
-  for (let back = 1n; ; back++) {
-    const leaf = log.leaf(batchKey(record.batch - back));
-    if (!leaf || decodeBatch(fromHex(leaf.value)).tasksRoot !== root) return files;
-    files[`installment-${back}.leaf`] = leafFile(leaf);
-  }
-};
 
 /** Leaves room for the other files in the ConfigMap. */
 const MAX_CATALOGUE_BYTES = 400_000;
@@ -126,12 +74,10 @@ export const resultFiles = (
   const task = log.leaf(`task/${record.uid}`);
   const envelope = log.leaf(envelopeKey(record.uid));
   const batch = record.batch === undefined ? undefined : log.leaf(batchKey(record.batch));
-  const settlement = settlementFile(record, log.state(), pathInConfigMap(found));
-  const catalogue = catalogueFile(
-    record,
-    log.state(),
-    MAX_LARGE_FILES_BYTES - sealed.length - (task?.value.length ?? 0) - (record.wide ? WIDE_FILES_BYTES : 0),
-  );
+  const settlement = settlementFile(record, log.state(), found?.data?.['settlement.json']);
+  const usedBytes = sealed.length + (task?.value.length ?? 0);
+  const reservedBytes = record.wide ? WIDE_FILES_BYTES : 0;
+  const catalogue = catalogueFile(record, log.state(), MAX_LARGE_FILES_BYTES - usedBytes - reservedBytes);
   const policy = log.leaf(`policy/${record.policyVersion}`);
   const ownAttributes = record.plan?.vault === undefined ? undefined : log.leaf(`own/${record.plan.vault}`);
   return {
@@ -153,6 +99,16 @@ export const resultFiles = (
   };
 };
 
+const taskOwners = (task: TaskObject, record: TaskRecord, parent: TaskObject | undefined): OwnerReference[] => {
+  const type = { apiVersion: API_VERSION, kind: 'Task' };
+  const controller = { ...type, name: task.metadata.name, uid: task.metadata.uid ?? record.uid, controller: true };
+  if (!parent || parent === task) return [controller];
+  return [controller, { ...type, name: parent.metadata.name, uid: parent.metadata.uid ?? '' }];
+};
+
+const foreignOwners = (found: ResultConfigMap | undefined): OwnerReference[] =>
+  found?.metadata.ownerReferences?.filter(({ kind, controller }) => kind !== 'Task' && !controller) ?? [];
+
 /**
  * Builds the ConfigMap and keeps the labels, annotations and owners that others added to `found`.
  * Kubernetes deletes it only when both `task` and `parent` are gone, so a training keeps the
@@ -173,19 +129,7 @@ export const resultConfigMap = (
     name,
     namespace: record.namespace,
     labels: { ...found?.metadata.labels, [TASK_LABEL]: record.uid },
-    ownerReferences: [
-      ...(found?.metadata.ownerReferences?.filter(({ kind, controller }) => kind !== 'Task' && !controller) ?? []),
-      {
-        apiVersion: API_VERSION,
-        kind: 'Task',
-        name: task.metadata.name,
-        uid: task.metadata.uid ?? record.uid,
-        controller: true,
-      },
-      ...(parent && parent !== task
-        ? [{ apiVersion: API_VERSION, kind: 'Task', name: parent.metadata.name, uid: parent.metadata.uid ?? '' }]
-        : []),
-    ],
+    ownerReferences: [...foreignOwners(found), ...taskOwners(task, record, parent)],
   },
   ...files,
 });

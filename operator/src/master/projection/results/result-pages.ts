@@ -1,4 +1,8 @@
-/** Reads and writes the further ConfigMaps that hold the large files of a wide task's proof. */
+/**
+ * The proof of a wide task, which has many Vaults, may not fit into one ConfigMap. Its large files
+ * are compressed and cut into pages, each in a ConfigMap of its own. The result's ConfigMap then
+ * holds an index with the number of pages of each file, such as `{"evidence.json":3}`.
+ */
 import { cutIntoPages, joinPages, PAGE_INDEX, pagedFiles, pageKey, pageName, pagesIn, type Page } from '@scs/proto';
 import { encodeCanonical, fromUtf8, unlessMalformed, utf8 } from '@scs/protocol/core';
 import type { TaskRecord } from '@scs/protocol/task';
@@ -12,22 +16,28 @@ const MAX_UNPAGED_BYTES = 32 * 1024;
 export interface FoundPage extends Page {
   readonly found: ResultConfigMap | undefined;
 }
-export const readPage = (cluster: Cluster, { uid, namespace }: TaskRecord, page: Page) =>
+export const readPage = (
+  cluster: Cluster,
+  { uid, namespace }: TaskRecord,
+  page: Page,
+): Promise<ResultConfigMap | undefined> =>
   cluster.get<ResultConfigMap>({ kind: ConfigMap, namespace, name: pageName(uid, page) });
 
 const listedPages = (result: ResultConfigMap | undefined): readonly Page[] => {
   const index = result?.data?.[PAGE_INDEX];
+  if (index === undefined) return [];
   // The files of a damaged index count as missing, and are written again.
-  return index === undefined ? [] : (unlessMalformed(() => pagesIn(utf8(index))) ?? []);
+  return unlessMalformed(() => pagesIn(utf8(index))) ?? [];
 };
+
 export const readPages = (
   cluster: Cluster,
   record: TaskRecord,
   result: ResultConfigMap | undefined,
-): Promise<readonly FoundPage[]> =>
-  Promise.all(
-    listedPages(record.wide && result).map(async (page) => ({ ...page, found: await readPage(cluster, record, page) })),
-  );
+): Promise<readonly FoundPage[]> => {
+  const pages = record.wide ? listedPages(result) : [];
+  return Promise.all(pages.map(async (page) => ({ ...page, found: await readPage(cluster, record, page) })));
+};
 
 const textOf = (pages: readonly FoundPage[]): string => {
   const packed = pages.map((page) => Buffer.from(page.found?.binaryData?.[pageKey(page)] ?? '', 'base64'));
@@ -45,21 +55,30 @@ export const withPagedFiles = (result: ResultConfigMap, pages: readonly FoundPag
 export interface WantedPage extends Page {
   readonly files: ResultFiles;
 }
+
+const pagesOfFile = (file: Page['file'], text: string): WantedPage[] =>
+  cutIntoPages(utf8(text)).map((bytes, number) => {
+    const binaryData = { [pageKey({ file, number })]: Buffer.from(bytes).toString('base64') };
+    return { file, number, files: { binaryData } };
+  });
+
+const indexText = (pages: readonly Page[]): string => {
+  const counts: Record<string, number> = {};
+  for (const { file } of pages) counts[file] = (counts[file] ?? 0) + 1;
+  return fromUtf8(encodeCanonical(counts));
+};
+
 /** Moves the large files of a wide task into pages. */
 export const inPages = (
   { wide }: TaskRecord,
   files: ResultFiles,
 ): { readonly files: ResultFiles; readonly pages: readonly WantedPage[] } => {
-  const large = pagedFiles.filter((file) => wide && (files.data?.[file]?.length ?? 0) > MAX_UNPAGED_BYTES);
-  if (large.length === 0) return { files, pages: [] };
-  const pages = large.flatMap((file) =>
-    cutIntoPages(utf8(files.data![file]!)).map((bytes, number) => {
-      const binaryData = { [pageKey({ file, number })]: Buffer.from(bytes).toString('base64') };
-      return { file, number, files: { binaryData } };
-    }),
-  );
-  const small = Object.entries(files.data ?? {}).filter(([name]) => !large.some((file) => file === name));
-  const counts = Object.fromEntries(pages.map(({ file, number }) => [file, number + 1]));
-  const data = { ...Object.fromEntries(small), [PAGE_INDEX]: fromUtf8(encodeCanonical(counts)) };
+  if (!wide) return { files, pages: [] };
+  const texts = files.data ?? {};
+  const largeFiles = pagedFiles.filter((file) => (texts[file]?.length ?? 0) > MAX_UNPAGED_BYTES);
+  if (largeFiles.length === 0) return { files, pages: [] };
+  const pages = largeFiles.flatMap((file) => pagesOfFile(file, texts[file]!));
+  const data: Record<string, string> = { ...texts, [PAGE_INDEX]: indexText(pages) };
+  for (const file of largeFiles) delete data[file];
   return { files: { ...files, data }, pages };
 };
