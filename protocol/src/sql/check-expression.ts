@@ -1,4 +1,11 @@
-/** Checks one expression of a plan: its names, types, constants and size, and finds its cuts. */
+/**
+ * Checks one expression of a plan: its names, types, constants and size, and finds its cuts.
+ *
+ * A cut is a place at which the plan tells an attribute's values apart. `day < '2024-03-01'` cuts
+ * the days at March 1. `granularity.ts` later refuses cuts that are finer than the catalogue
+ * allows. A trace says how a value follows from an attribute, as `day + 7` does, so that a
+ * comparison of the value can be turned into cuts of the attribute (`lineage.ts`).
+ */
 import { versionHas } from '../core/protocol-version.ts';
 import { checkTextCall } from './check-text.ts';
 import { constantNumber } from './constants.ts';
@@ -41,19 +48,24 @@ export interface Checked extends Traced {
   readonly ranges: readonly Cut[];
 }
 
-export interface Scope {
-  readonly columns: ReadonlyMap<string, Checked>;
-  /** Shared by the whole plan. */
-  readonly size: {
-    nodes: number;
-    steps: number;
-    readonly hasTimestamps: boolean;
-    readonly followsGaps: boolean;
-    readonly pairsValues: boolean;
-  };
+/** The counters and settings that all expressions of a plan share. */
+interface PlanSize {
+  nodes: number;
+  /** The checker's work so far (`countSteps`). */
+  steps: number;
+  readonly hasTimestamps: boolean;
+  /** A comparison of a person's own days hands the bounds of one on to the other (ADR 0111). */
+  readonly followsGaps: boolean;
+  /** A product may compare values of any type, and not only keys (ADR 0110). */
+  readonly pairsValues: boolean;
 }
 
-export const emptySize = (tables: readonly Pick<Table, 'columns'>[], version: number): Scope['size'] => ({
+export interface Scope {
+  readonly columns: ReadonlyMap<string, Checked>;
+  readonly size: PlanSize;
+}
+
+export const emptySize = (tables: readonly Pick<Table, 'columns'>[], version: number): PlanSize => ({
   nodes: 0,
   steps: 0,
   hasTimestamps: tables.some(({ columns }) => columns.some(({ type }) => type === 'timestamp')),
@@ -64,18 +76,21 @@ export const emptySize = (tables: readonly Pick<Table, 'columns'>[], version: nu
 /** Cuts and traces can multiply with each operator, so the work of following them has a limit. */
 const MAX_STEPS = 200_000;
 const MAX_TRACES = 32;
+const READS_PER_STEP = 8;
+const LISTED_VALUES_PER_STEP = 16;
+const MAX_TYPES_IN_MESSAGE = 8;
 
 /** Adds the work of following this value to the plan's total. Throws above the limits. */
 export const countSteps = ({ size }: Pick<Scope, 'size'>, { cuts, traces, reads }: Checked, path: PlanPath): void => {
-  size.steps += traces.length + reads.size / 8;
-  for (const { kind, origin } of cuts)
-    if (kind !== 'gap' || size.followsGaps)
-      size.steps += kind === 'texts' ? 1 + (origin.column.values?.length ?? 0) / 16 : 1;
+  size.steps += traces.length + reads.size / READS_PER_STEP;
+  for (const { kind, origin } of cuts) {
+    if (kind === 'gap' && !size.followsGaps) continue;
+    const listedValues = kind === 'texts' ? (origin.column.values?.length ?? 0) : 0;
+    size.steps += 1 + listedValues / LISTED_VALUES_PER_STEP;
+  }
   if (size.steps > MAX_STEPS || traces.length > MAX_TRACES)
     throw tooLarge('the report has too many conditions to be checked; split it', path);
 };
-
-const knownValues = new WeakMap<TableColumn, ReadonlySet<Constant>>();
 
 export const union = <T>(sets: readonly Iterable<T>[]): ReadonlySet<T> => new Set(sets.flatMap((set) => [...set]));
 
@@ -117,6 +132,9 @@ export const checkConstant = (type: ColumnType, value: Constant, path: PlanPath)
   return { value, number: numberOf(type, number) };
 };
 
+/** Caches each column's listed values as a set. */
+const knownValues = new WeakMap<TableColumn, ReadonlySet<Constant>>();
+
 /**
  * Refuses a constant that is not among the column's listed values. A misspelt value would silently
  * match nobody, and the budget would be spent.
@@ -146,17 +164,19 @@ const checkCall = (op: FunctionName, args: readonly Checked[], path: PlanPath): 
   if (op !== 'isNull') refuseKeys(args, path);
   const types = args.map((arg) => arg.type);
   const type = resultType(op, types);
-  if (!type) throw malformed(`${op} does not take (${types.slice(0, 8).join(', ')})`, path);
+  if (!type) throw malformed(`${op} does not take (${types.slice(0, MAX_TYPES_IN_MESSAGE).join(', ')})`, path);
   if (isOfKind(op, 'comparison')) return checkComparison(op, args[0]!, args[1]!, path);
   const value = derived(type, args);
   if (op === 'and') return { ...value, ranges: [...union(args.map(({ ranges }) => ranges))] };
   if (op === 'isNull') return value;
   if (isTextFunction(op)) return checkTextCall(op, args, value, path);
-  if (!isOfKind(op, 'selection') && [type, ...types].includes('timestamp'))
+  if (isOfKind(op, 'selection')) {
+    const results = op === 'case' ? caseParts(args).results : args;
+    return { ...value, traces: selectionTraces(results), shows: union(results.map(({ shows }) => shows)) };
+  }
+  if ([type, ...types].includes('timestamp'))
     return { ...value, isAttribute: op === 'toDate' && args[0]!.isAttribute, traces: timestampTraces(op, type, args) };
-  if (!isOfKind(op, 'selection')) return { ...value, traces: arithmeticTraces(op, type, args) };
-  const results = op === 'case' ? caseParts(args).results : args;
-  return { ...value, traces: selectionTraces(results), shows: union(results.map(({ shows }) => shows)) };
+  return { ...value, traces: arithmeticTraces(op, type, args) };
 };
 
 const checkIn = (value: Checked, list: readonly Constant[], path: PlanPath): Checked => {
@@ -180,12 +200,12 @@ const checkNumberLookup = (value: Checked, { from, to, type, keys }: Lookup, pat
     throw malformed('lookup needs one result for each key', path);
   for (const result of to) checkConstant(type, result, path);
   const results = new Map(numbers.map((number, i) => [number, to[i]]));
-  const endsOfRuns = (step: number): readonly number[] =>
-    numbers.filter(
-      (number) =>
-        keys === 'decimal' || keys === 'timestamp' || (results.get(number + step) ?? null) !== results.get(number),
-    );
-  return derived(type, [value], cutsOf(value, { below: endsOfRuns(-1), above: endsOfRuns(1), classOf: String }, path));
+  const isContinuous = keys === 'decimal' || keys === 'timestamp';
+  const differsFromNeighbour = (number: number, neighbour: number): boolean =>
+    isContinuous || (results.get(neighbour) ?? null) !== results.get(number);
+  const runStarts = numbers.filter((number) => differsFromNeighbour(number, number - 1));
+  const runEnds = numbers.filter((number) => differsFromNeighbour(number, number + 1));
+  return derived(type, [value], cutsOf(value, { below: runStarts, above: runEnds, classOf: String }, path));
 };
 
 const checkTextLookup = (value: Checked, { from, to, type }: Lookup, path: PlanPath): Checked => {
@@ -214,15 +234,16 @@ const checkNode = (expression: Expression, scope: Scope, path: PlanPath): Checke
   refuseKeys([value], path);
   if (expression.op === 'in') return checkIn(value, expression.list, path);
   if (expression.op === 'lookup')
-    return (expression.keys ? checkNumberLookup : checkTextLookup)(value, expression, path);
+    return expression.keys ? checkNumberLookup(value, expression, path) : checkTextLookup(value, expression, path);
   if (value.type !== 'date') throw malformed(`${expression.op} does not take ${value.type}`, path);
-  const [type, part] =
-    expression.op === 'dateTrunc' ? (['date', expression.period] as const) : (['integer', expression.part] as const);
+  const type = expression.op === 'dateTrunc' ? 'date' : 'integer';
+  const part = expression.op === 'dateTrunc' ? expression.period : expression.part;
   return { ...derived(type, [value]), isAttribute: value.isAttribute, traces: periodTraces(value, part) };
 };
 
 export const checkExpression = (expression: Expression, scope: Scope, path: PlanPath): Checked => {
-  if (++scope.size.nodes > MAX_EXPRESSION_NODES)
+  scope.size.nodes += 1;
+  if (scope.size.nodes > MAX_EXPRESSION_NODES)
     throw tooLarge(`the expressions have more than ${MAX_EXPRESSION_NODES} parts; split the report`, path);
   const value = checkNode(expression, scope, path);
   countSteps(scope, value, path);

@@ -6,10 +6,12 @@
  * A review goes from `waiting` to `running` to `overdue`, and then ends as ReviewMissed. A finding
  * ends it in either of the last two periods.
  *
- * These periods are counted in small steps, each from the block that ends the previous one. A halt
- * of the masters therefore uses up none of the enterprise's time.
+ * These periods are counted in short intervals, each from the block that ends the previous one. A
+ * halt of the masters therefore uses up none of the enterprise's time.
+ *
+ * A `step` is the work under review: a Vault's slice (by the Vault's name), the sum, or the join.
  */
-import { AGGREGATION, isRunning, JOIN, type ReviewFinding, type Review } from '../../task/challenge.ts';
+import { AGGREGATION, JOIN, type ReviewFinding, type Review } from '../../task/challenge.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import { lastAdmission } from '../../task/task-stages.ts';
 import { moveChallenge } from './lifecycle.ts';
@@ -26,12 +28,15 @@ import { chainOf } from '../../governance/chain.ts';
 
 export type ChallengedStep = Pick<Review, 'step' | 'enterprise' | 'host'>;
 
-const STEPS_PER_PERIOD = 6;
+const INTERVALS_PER_PERIOD = 6;
+/** One period as `running`, and one as `overdue`. */
+const PERIODS_PER_REVIEW = 2;
+const PERIODS_WITH_MARGIN = PERIODS_PER_REVIEW + 1;
 
 const reviewQueueOf = (vault: string): string => `reviews/${vault}`;
 const periodMs = (task: TaskRecord, ctx: RuleContext): number => policyOf(ctx, task.policyVersion).windows.executionMs;
-const stepMs = (task: TaskRecord, ctx: RuleContext): number =>
-  slotTime(Math.ceil(periodMs(task, ctx) / STEPS_PER_PERIOD));
+const intervalMs = (task: TaskRecord, ctx: RuleContext): number =>
+  slotTime(Math.ceil(periodMs(task, ctx) / INTERVALS_PER_PERIOD));
 const reviewOf = ({ reviews = [] }: TaskRecord, step: string): Review =>
   reviews.find((review) => review.step === step)!;
 const openReviews = ({ reviews = [] }: TaskRecord): readonly Review[] =>
@@ -52,34 +57,33 @@ const markReviewing = (draft: Draft, id: string, reason: string, message: string
   if (draft.must('challenge', id).state === 'opened')
     moveChallenge(draft, id, { state: 'reviewing', reason, message }, ctx);
 };
+
 /**
- * Runs the review's clock for one step of its remaining `leftMs`. Before `reviewClock`, a step is a
- * whole period.
+ * Runs the review's clock for one interval of its remaining `leftMs`. Before `reviewClock`, an
+ * interval is a whole period.
  */
 const runClock = (draft: Draft, task: TaskRecord, review: Review, leftMs: number, ctx: RuleContext): void => {
   const stage = leftMs > periodMs(task, ctx) ? 'running' : 'overdue';
-  if (!has(draft, 'reviewClock'))
-    return saveReview(draft, task, { ...review, stage, deadline: slotTime(ctx.time + periodMs(task, ctx)) });
-  const nextMs = Math.min(leftMs, stepMs(task, ctx));
+  if (!has(draft, 'reviewClock')) {
+    saveReview(draft, task, { ...review, stage, deadline: slotTime(ctx.time + periodMs(task, ctx)) });
+    return;
+  }
+  const nextMs = Math.min(leftMs, intervalMs(task, ctx));
   keepProgram(draft, task, slotTime(ctx.time + leftMs + nextMs));
-  return saveReview(draft, task, {
-    ...review,
-    stage,
-    deadline: slotTime(ctx.time + nextMs),
-    remainingMs: leftMs - nextMs,
-  });
+  saveReview(draft, task, { ...review, stage, deadline: slotTime(ctx.time + nextMs), remainingMs: leftMs - nextMs });
 };
-/** Returns the time that a running review has left at the end of a step. */
+
+/** Returns the time that a running review has left at the end of an interval. */
 const timeLeftMs = (task: TaskRecord, { stage, deadline, remainingMs }: Review, ctx: RuleContext): number => {
   const leftMs = remainingMs ?? (stage === 'running' ? periodMs(task, ctx) : 0);
-  // A tick this late shows that the masters were halted, so the step does not count.
-  const stoodStill = has(ctx.state, 'reviewClock') && ctx.time - deadline > stepMs(task, ctx);
-  return stoodStill ? leftMs + stepMs(task, ctx) : leftMs;
+  // A tick this late shows that the masters were halted, so the interval does not count.
+  const wereMastersHalted = has(ctx.state, 'reviewClock') && ctx.time - deadline > intervalMs(task, ctx);
+  return wereMastersHalted ? leftMs + intervalMs(task, ctx) : leftMs;
 };
 
 const startReview = (draft: Draft, task: TaskRecord, step: string, ctx: RuleContext): void => {
   const review = reviewOf(task, step);
-  runClock(draft, task, review, 2 * periodMs(task, ctx), ctx);
+  runClock(draft, task, review, PERIODS_PER_REVIEW * periodMs(task, ctx), ctx);
   const mark = (reason: string, message: string): void => markReviewing(draft, review.challenge, reason, message, ctx);
   if (step === AGGREGATION) mark('CheckingProof', 'Each master checks the proof of the sum.');
   else if (step === JOIN) mark('Replaying', 'Fresh enclaves run all slices and the join again.');
@@ -93,9 +97,11 @@ const advanceReviewQueue = (draft: Draft, vault: string, ctx: RuleContext): void
     if (uid === undefined) return;
     // A review that ran out of turn stays in the queue, and its task may be forgotten by now.
     const task = draft.get('task', uid);
-    const stage = task ? reviewOf(task, vault).stage : 'ended';
-    if (task && stage === 'waiting') startReview(draft, task, vault, ctx);
-    if (stage !== 'ended') return;
+    if (task) {
+      const { stage } = reviewOf(task, vault);
+      if (stage === 'waiting') startReview(draft, task, vault, ctx);
+      if (stage !== 'ended') return;
+    }
     dequeue(draft, reviewQueueOf(vault), 1);
   }
 };
@@ -109,7 +115,7 @@ const lastStart = (task: TaskRecord, ctx: RuleContext): number => {
   const admitted = task.spec.round ? ctx.state.must('task', task.spec.round.of) : task;
   const withdrawableAt = lastAdmission(admitted).time + Number(chainOf(ctx.genesis).escrowDelaySeconds) * 1000;
   const lastEnd = withdrawableAt - policyInForce(ctx).settlement.maxDelayMs;
-  return slotTime(Math.max(ctx.time + periodMs(task, ctx), lastEnd - 3 * periodMs(task, ctx)));
+  return slotTime(Math.max(ctx.time + periodMs(task, ctx), lastEnd - PERIODS_WITH_MARGIN * periodMs(task, ctx)));
 };
 
 export const askForReviews = (
@@ -126,7 +132,7 @@ export const askForReviews = (
       ? task
       : transitioned({ ...task, windowEnd: task.windowEnd ?? task.deadline }, 'challenged', ctx);
   saveChallenged(draft, { ...challenged, reviews: [...(task.reviews ?? []), ...asked] });
-  keepProgram(draft, task, slotTime(deadline + 3 * periodMs(task, ctx)));
+  keepProgram(draft, task, slotTime(deadline + PERIODS_WITH_MARGIN * periodMs(task, ctx)));
   for (const { step } of steps) {
     // The reviews of a join need each other, so none waits in a queue.
     if (step === AGGREGATION || task.plan?.join) startReview(draft, draft.must('task', task.uid), step, ctx);
@@ -162,13 +168,28 @@ export const endReview = (
     concludeChallenge(draft, task, challenge, ctx);
   if (openReviews(task).length === 0) concludeTask(draft, task, ctx);
   advanceReviewQueue(draft, step, ctx);
-  for (const [other, otherFinding] of reviewsEndingWith(task, step))
-    endReview(draft, draft.must('task', task.uid), other, otherFinding, ctx);
+  for (const ending of reviewsEndingWith(task, step))
+    endReview(draft, draft.must('task', task.uid), ending.step, ending.finding, ctx);
 };
 
 /** Whether the enterprise is to blame if this review ends without a finding. */
-const isOwed = (draft: Draft, task: TaskRecord, review: Review): boolean =>
-  review.step === JOIN ? isJoinReviewMissed(review) : review.step !== AGGREGATION && hasProgram(draft, task);
+const isEnterpriseToBlame = (draft: Draft, task: TaskRecord, review: Review): boolean => {
+  if (review.step === JOIN) return isJoinReviewMissed(review);
+  // The masters check a sum themselves, and they keep the program that a replay needs.
+  return review.step !== AGGREGATION && hasProgram(draft, task);
+};
+
+const passDeadline = (draft: Draft, task: TaskRecord, review: Review, ctx: RuleContext): void => {
+  if (review.stage === 'waiting') {
+    if (has(draft, 'reviewsOutOfTurn')) startReview(draft, task, review.step, ctx);
+    else endReview(draft, task, review.step, 'ReviewLapsed', ctx);
+    return;
+  }
+  const leftMs = timeLeftMs(task, review, ctx);
+  const findingAtEnd = isEnterpriseToBlame(draft, task, review) ? 'ReviewMissed' : 'ReviewLapsed';
+  if (leftMs > 0) runClock(draft, task, review, leftMs, ctx);
+  else endReview(draft, task, review.step, findingAtEnd, ctx);
+};
 
 /**
  * Starts, continues or ends each review whose deadline has passed. An enterprise whose review has
@@ -179,10 +200,6 @@ export const passReviewDeadlines = (draft: Draft, due: TaskRecord, ctx: RuleCont
     const task = draft.must('task', due.uid);
     // The end of a join's review ends those that only waited for it.
     if (reviewOf(task, review.step).stage === 'ended') continue;
-    const leftMs = isRunning(review) ? timeLeftMs(task, review, ctx) : 0;
-    const wasOwed = isRunning(review) && isOwed(draft, task, review);
-    if (review.stage === 'waiting' && has(draft, 'reviewsOutOfTurn')) startReview(draft, task, review.step, ctx);
-    else if (leftMs > 0) runClock(draft, task, review, leftMs, ctx);
-    else endReview(draft, task, review.step, wasOwed ? 'ReviewMissed' : 'ReviewLapsed', ctx);
+    passDeadline(draft, task, review, ctx);
   }
 };

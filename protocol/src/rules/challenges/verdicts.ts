@@ -1,4 +1,12 @@
-/** Applies the consequences of reviews' findings (rules H3, H4, H5, G3, T8). */
+/**
+ * Applies the consequences of reviews' findings (rules H3, H4, H5, G3, T8). The most severe finding
+ * decides:
+ *
+ *   confirmed_challenge   an output is wrong: a penalty, and the result is void
+ *   liveness              an enterprise showed no replay: a penalty, and it loses its share
+ *   undecided             nothing is proven: the challenger's bond is returned
+ *   unfounded             the challenge has failed: the bond goes to the treasury
+ */
 import { someOf } from '../../core/lists.ts';
 import { isUnanswered, stepName, type ReviewFinding, type Review } from '../../task/challenge.ts';
 import type { Rejection } from '../../core/rejection.ts';
@@ -24,38 +32,71 @@ import { roundInvalid } from '../execution/training.ts';
 import { has } from '../common/versions.ts';
 
 type FindingSeverity = Extract<Offence, 'confirmed_challenge' | 'liveness'> | 'undecided' | 'unfounded';
-/** Findings, from the most to the least severe. The most severe one decides a challenge. */
-const findings: Readonly<
-  Record<ReviewFinding, readonly [weight: FindingSeverity, sentence: (steps: string) => string]>
-> = {
-  ReplayDiffers: ['confirmed_challenge', (steps) => `The replay of ${steps} gives another output than was released.`],
-  ProofFails: ['confirmed_challenge', () => 'The result is not the sum of what the Vaults released.'],
-  InputsWithheld: ['liveness', (steps) => `The reviewing enclave did not get the committed inputs of ${steps}.`],
-  ReviewMissed: ['liveness', (steps) => `No enclave replayed ${steps} by the deadline.`],
-  ReplayUnstable: ['undecided', (steps) => `Two replays of ${steps} differ from each other, which proves nothing.`],
-  ReleaseDiffers: [
-    'undecided',
-    (steps) => `Another release replayed ${steps} and got another output, which proves nothing.`,
-  ],
-  ReviewLapsed: [
-    'undecided',
-    (steps) => `The review of ${steps} could not take place in time, by no fault of the enterprise.`,
-  ],
-  DisclosureUnfit: ['unfounded', () => 'The disclosed key does not open the result.'],
-  ReplayMatches: ['unfounded', (steps) => `The replay of ${steps} gives the released output, byte for byte.`],
-  ProofHolds: ['unfounded', () => 'The result opens the sum of what the Vaults released.'],
+
+interface FindingRule {
+  readonly severity: FindingSeverity;
+  readonly sentence: (steps: string) => string;
+}
+
+interface Verdict {
+  readonly severity: FindingSeverity;
+  readonly reason: ReviewFinding;
+  readonly message: string;
+}
+
+interface Misconduct {
+  readonly offender: string;
+  readonly offence: Offence;
+  readonly finding: ReviewFinding;
+}
+
+/** Findings, from the most to the least severe. */
+const findings: Readonly<Record<ReviewFinding, FindingRule>> = {
+  ReplayDiffers: {
+    severity: 'confirmed_challenge',
+    sentence: (steps) => `The replay of ${steps} gives another output than was released.`,
+  },
+  ProofFails: {
+    severity: 'confirmed_challenge',
+    sentence: () => 'The result is not the sum of what the Vaults released.',
+  },
+  InputsWithheld: {
+    severity: 'liveness',
+    sentence: (steps) => `The reviewing enclave did not get the committed inputs of ${steps}.`,
+  },
+  ReviewMissed: { severity: 'liveness', sentence: (steps) => `No enclave replayed ${steps} by the deadline.` },
+  ReplayUnstable: {
+    severity: 'undecided',
+    sentence: (steps) => `Two replays of ${steps} differ from each other, which proves nothing.`,
+  },
+  ReleaseDiffers: {
+    severity: 'undecided',
+    sentence: (steps) => `Another release replayed ${steps} and got another output, which proves nothing.`,
+  },
+  ReviewLapsed: {
+    severity: 'undecided',
+    sentence: (steps) => `The review of ${steps} could not take place in time, by no fault of the enterprise.`,
+  },
+  DisclosureUnfit: { severity: 'unfounded', sentence: () => 'The disclosed key does not open the result.' },
+  ReplayMatches: {
+    severity: 'unfounded',
+    sentence: (steps) => `The replay of ${steps} gives the released output, byte for byte.`,
+  },
+  ProofHolds: { severity: 'unfounded', sentence: () => 'The result opens the sum of what the Vaults released.' },
 };
-const isOffence = (weight: FindingSeverity) => weight === 'confirmed_challenge' || weight === 'liveness';
+const findingsBySeverity = Object.keys(findings) as ReviewFinding[];
+
+const isOffence = (severity: FindingSeverity): severity is 'confirmed_challenge' | 'liveness' =>
+  severity === 'confirmed_challenge' || severity === 'liveness';
+
 /** The maximum number of names in one message. */
 const MAX_NAMED = 8;
 
-const mostSevere = (reviews: readonly Review[]) => {
-  const reason = (Object.keys(findings) as ReviewFinding[]).find((one) =>
-    reviews.some(({ finding }) => finding === one),
-  )!;
-  const [weight, sentence] = findings[reason];
+const verdictOf = (reviews: readonly Review[]): Verdict => {
+  const reason = findingsBySeverity.find((candidate) => reviews.some(({ finding }) => finding === candidate))!;
+  const { severity, sentence } = findings[reason];
   const steps = reviews.filter(({ finding }) => finding === reason).map(({ step }) => stepName(step));
-  return { weight, reason, message: sentence(someOf(steps, MAX_NAMED)) };
+  return { severity, reason, message: sentence(someOf(steps, MAX_NAMED)) };
 };
 
 /**
@@ -67,8 +108,20 @@ export const REPAIR_TIME_MS = 7 * 86_400_000;
  * Whether a finding of this severity voids the result. Without proof of a wrong result, only the
  * offender's share is refunded (ADR 0060).
  */
-const invalidates = (draft: Draft, weight: FindingSeverity): boolean =>
-  weight === 'confirmed_challenge' || (weight === 'liveness' && !has(draft, 'forfeitedShares'));
+const invalidates = (draft: Draft, severity: FindingSeverity): boolean =>
+  severity === 'confirmed_challenge' || (severity === 'liveness' && !has(draft, 'forfeitedShares'));
+
+/** The replay of a join includes its challenger's own steps, whose penalty earns it nothing. */
+const challengerBasisPoints = (
+  draft: Draft,
+  task: TaskRecord,
+  challenger: string,
+  offender: string,
+  ctx: RuleContext,
+): bigint => {
+  if (task.plan?.join && sideOf(challenger, draft.must('actor', challenger)).includes(offender)) return 0n;
+  return BigInt(challengePolicy(policyOf(ctx, task.policyVersion)).shareBasisPoints);
+};
 
 /**
  * Decides the offender's penalty, or returns the earlier one that covers this fault. An enterprise
@@ -76,39 +129,40 @@ const invalidates = (draft: Draft, weight: FindingSeverity): boolean =>
  * all tasks so far, because one lost volume affects many tasks and must not escalate to expulsion.
  * That penalty also covers reviews missed during the repair time.
  */
-const punish = (
+const penalizeOnce = (
   draft: Draft,
   task: TaskRecord,
   id: string,
-  offender: string,
-  offence: Offence,
-  finding: ReviewFinding,
+  { offender, offence, finding }: Misconduct,
   ctx: RuleContext,
 ): DecidedPenalty => {
-  const name = offence === 'liveness' ? `unshown/${offender}` : `${task.uid}/review/${offender}`;
-  const known = draft.get('offence', name);
-  const isRepairing = finding === 'ReviewMissed' && known?.time !== undefined && ctx.time < known.time + REPAIR_TIME_MS;
-  if (known && (isRepairing || (known.height ?? 0n) >= lastAdmission(task).height))
-    return { number: known.number, text: `Penalty ${known.number} covers this fault too.` };
+  const caseName = offence === 'liveness' ? `unshown/${offender}` : `${task.uid}/review/${offender}`;
+  const earlier = draft.get('offence', caseName);
+  if (earlier) {
+    const isInRepairTime = earlier.time !== undefined && ctx.time < earlier.time + REPAIR_TIME_MS;
+    const coversTask = (earlier.height ?? 0n) >= lastAdmission(task).height;
+    if (coversTask || (finding === 'ReviewMissed' && isInRepairTime))
+      return { number: earlier.number, text: `Penalty ${earlier.number} covers this fault too.` };
+  }
   const challenger = draft.must('challenge', id).bond!.account;
-  // The replay of a join includes its challenger's own steps, whose penalty earns it nothing.
-  const isOwn = task.plan?.join && sideOf(challenger, draft.must('actor', challenger)).includes(offender);
-  const share = isOwn ? 0n : BigInt(challengePolicy(policyOf(ctx, task.policyVersion)).shareBasisPoints);
+  const share = challengerBasisPoints(draft, task, challenger, offender, ctx);
   const penalty = penalize(draft, { offender, offence, case: id, challenger, share });
   const record = { offender, number: penalty.number, height: ctx.height };
-  draft.put('offence', name, has(draft, 'timeToRepairReviewers') ? { ...record, time: ctx.time } : record);
+  draft.put('offence', caseName, has(draft, 'timeToRepairReviewers') ? { ...record, time: ctx.time } : record);
   return penalty;
 };
 
 /** Penalizes each enterprise at fault, and approves the challenge. */
 const confirm = (draft: Draft, task: TaskRecord, id: string, reviews: readonly Review[], ctx: RuleContext): void => {
-  const penalties = [...Map.groupBy(reviews, ({ enterprise }) => enterprise)].flatMap(([enterprise, ofEnterprise]) => {
-    const { weight, reason } = mostSevere(ofEnterprise);
-    return isOffence(weight) ? [punish(draft, task, id, enterprise, weight, reason, ctx)] : [];
-  });
+  const penalties: DecidedPenalty[] = [];
+  for (const [offender, ownReviews] of Map.groupBy(reviews, ({ enterprise }) => enterprise)) {
+    const { severity, reason } = verdictOf(ownReviews);
+    if (isOffence(severity))
+      penalties.push(penalizeOnce(draft, task, id, { offender, offence: severity, finding: reason }, ctx));
+  }
   const lastNumber = penalties.reduce((most, { number }) => (number > most ? number : most), 0n);
   const texts = penalties.slice(0, MAX_NAMED).map(({ text }) => text);
-  const refund = invalidates(draft, mostSevere(reviews).weight)
+  const refund = invalidates(draft, verdictOf(reviews).severity)
     ? 'the submitter pays nothing'
     : 'the submitter does not pay the share of an enterprise at fault. Nothing shows that the result is wrong, or right';
   approvePenalty(draft, id, lastNumber, `${texts.join(' ')} The bond is returned, and ${refund}.`, ctx);
@@ -117,16 +171,22 @@ const confirm = (draft: Draft, task: TaskRecord, id: string, reviews: readonly R
 /** Decides a challenge and its bond, once all of its reviews have ended. */
 export const concludeChallenge = (draft: Draft, task: TaskRecord, id: string, ctx: RuleContext): void => {
   const reviews = task.reviews!.filter(({ challenge }) => challenge === id);
-  const { weight, ...why } = mostSevere(reviews);
-  moveChallenge(draft, id, { state: isOffence(weight) ? 'confirmed' : 'not_confirmed', ...why }, ctx);
-  if (weight === 'unfounded') forfeitBond(draft, id, ctx.time);
-  else unlockBond(draft, id, 'returned');
-  if (isOffence(weight)) return confirm(draft, task, id, reviews, ctx);
-  const bond =
-    weight === 'unfounded'
-      ? { reason: 'BondForfeited', message: 'The bond goes to the treasury.' }
-      : { reason: 'BondReturned', message: 'The bond is returned.' };
-  return moveChallenge(draft, id, { state: 'closed_without_penalty', ...bond }, ctx);
+  const { severity, reason, message } = verdictOf(reviews);
+  if (isOffence(severity)) {
+    moveChallenge(draft, id, { state: 'confirmed', reason, message }, ctx);
+    unlockBond(draft, id, 'returned');
+    confirm(draft, task, id, reviews, ctx);
+    return;
+  }
+  moveChallenge(draft, id, { state: 'not_confirmed', reason, message }, ctx);
+  const state = 'closed_without_penalty';
+  if (severity === 'unfounded') {
+    forfeitBond(draft, id, ctx.time);
+    moveChallenge(draft, id, { state, reason: 'BondForfeited', message: 'The bond goes to the treasury.' }, ctx);
+  } else {
+    unlockBond(draft, id, 'returned');
+    moveChallenge(draft, id, { state, reason: 'BondReturned', message: 'The bond is returned.' }, ctx);
+  }
 };
 
 /**
@@ -171,17 +231,14 @@ const forfeitShare = (
  * Voids or upholds a result once all reviews have ended. If upheld, it keeps its original window.
  */
 export const concludeTask = (draft: Draft, task: TaskRecord, ctx: RuleContext): void => {
-  const { weight, reason, message } = mostSevere(task.reviews!);
-  if (invalidates(draft, weight)) return invalidate(draft, task, { code: 'ChallengeConfirmed', problem: message }, ctx);
+  const { severity, reason, message } = verdictOf(task.reviews!);
+  if (invalidates(draft, severity))
+    return invalidate(draft, task, { code: 'ChallengeConfirmed', problem: message }, ctx);
   const shareOf = sharesOfEnterprises(task, policyOf(ctx, task.policyVersion).fees.shares, ctx.genesis);
-  const charged = task
-    .reviews!.filter(isUnanswered)
-    .reduce((soFar, review) => forfeitShare(draft, soFar, review, shareOf(review.enterprise), ctx), task);
-  const upheld = transitioned<TaskState>(
-    charged,
-    'awaiting_settlement',
-    ctx,
-    weight === 'liveness' ? reason : 'NotConfirmed',
-  );
+  let charged = task;
+  for (const review of task.reviews!.filter(isUnanswered))
+    charged = forfeitShare(draft, charged, review, shareOf(review.enterprise), ctx);
+  const upheldReason = severity === 'liveness' ? reason : 'NotConfirmed';
+  const upheld = transitioned<TaskState>(charged, 'awaiting_settlement', ctx, upheldReason);
   return saveTask(draft, { ...upheld, deadline: Math.max(task.windowEnd!, slotTime(ctx.time + 1)) });
 };

@@ -7,14 +7,18 @@ const countDefined = (...fields: readonly unknown[]): number => fields.filter((f
 const firstDuplicate = (names: readonly string[] = []): string | undefined =>
   names.find((name, i) => names.indexOf(name) !== i);
 
-const oneProgram: Check = ({ program, score, rule, features }) =>
-  countDefined(program, score, rule ?? features) === 1
-    ? undefined
-    : 'spec.compute needs exactly one of program, score, and features or a rule';
-const oneOutput: Check = ({ output: { vector, audience, features } }) =>
-  countDefined(vector, audience, features) === 1
-    ? undefined
-    : 'spec.compute.output needs exactly one of vector, audience and features';
+const isZeroDecimal = (decimal: string): boolean => !/[1-9]/.test(decimal);
+
+const oneProgram: Check = ({ program, score, rule, features }) => {
+  if (countDefined(program, score, rule ?? features) === 1) return undefined;
+  return 'spec.compute needs exactly one of program, score, and features or a rule';
+};
+
+const oneOutput: Check = ({ output: { vector, audience, features } }) => {
+  if (countDefined(vector, audience, features) === 1) return undefined;
+  return 'spec.compute.output needs exactly one of vector, audience and features';
+};
+
 const namesDiffer: Check = ({ output, kept, features }) => {
   const name =
     firstDuplicate((output.vector ?? output.features)?.names) ??
@@ -22,12 +26,17 @@ const namesDiffer: Check = ({ output, kept, features }) => {
     firstDuplicate(features?.map((feature) => feature.name));
   return name === undefined ? undefined : `spec.compute has the name ${name} twice`;
 };
-const rangesHold: Check = ({ rule }) => {
-  const invalidRange = rule?.find(
-    ({ atLeast, below }) => countDefined(atLeast, below) === 0 || (atLeast ?? -Infinity) >= (below ?? Infinity),
-  );
-  return invalidRange && `the rule on ${invalidRange.feature} needs atLeast or below, or both with atLeast the smaller`;
+
+const rangesHold: Check = ({ rule = [] }) => {
+  for (const { feature, atLeast, below } of rule) {
+    const isUnbounded = atLeast === undefined && below === undefined;
+    const isEmpty = (atLeast ?? -Infinity) >= (below ?? Infinity);
+    if (isUnbounded || isEmpty)
+      return `the rule on ${feature} needs atLeast or below, or both with atLeast the smaller`;
+  }
+  return undefined;
 };
+
 const keptIsRead: Check = ({ kept, rule, program }) =>
   kept && !rule && !program ? 'kept features are read by a rule or by a program' : undefined;
 
@@ -40,16 +49,16 @@ const vectorValid: Check = ({ output: { vector }, program, score }) => {
     ? undefined
     : "a program's output.vector needs bound, and either names or length";
 };
+
 export const audienceProblem = (
   { best, chance }: NonNullable<Compute['output']['audience']>,
   usage: Usage,
 ): string | undefined => {
   if (usage !== 'marketing') return `an audience is for usage marketing, not ${usage}`;
-  // A decimal without a digit from 1 to 9 is zero.
-  return [best, chance].some((share) => share !== undefined && !/[1-9]/.test(share))
-    ? "an audience's best and chance must be above 0"
-    : undefined;
+  const hasZero = [best, chance].some((share) => share !== undefined && isZeroDecimal(share));
+  return hasZero ? "an audience's best and chance must be above 0" : undefined;
 };
+
 const audienceValid: Check = ({ output: { audience }, features = [], rule, score }, usage) => {
   if (!audience) return undefined;
   const problem = audienceProblem(audience, usage);
@@ -64,15 +73,17 @@ const audienceValid: Check = ({ output: { audience }, features = [], rule, score
     ? 'an audience is selected by one number: give one feature, or a rule over several'
     : undefined;
 };
+
 const keptFeaturesValid: Check = ({ output, program, rule, features }) => {
   if (!output.features) return undefined;
-  if (countDefined(program, output.features.names) === 1)
-    return 'output.features needs names for a program, and takes none otherwise';
-  const misnamed = rule ? undefined : features?.find(({ name }) => !KeptName.safeParse(name).success);
-  return (
-    misnamed &&
-    `feature ${misnamed.name} is kept, so its name needs a lowercase letter first, then such letters, digits, _ and -`
-  );
+  const hasProgram = program !== undefined;
+  const hasNames = output.features.names !== undefined;
+  if (hasProgram !== hasNames) return 'output.features needs names for a program, and takes none otherwise';
+  // A rule keeps only its verdict, and not the features that it reads.
+  if (rule) return undefined;
+  const misnamed = features?.find(({ name }) => !KeptName.safeParse(name).success);
+  if (!misnamed) return undefined;
+  return `feature ${misnamed.name} is kept, so its name needs a lowercase letter first, then such letters, digits, _ and -`;
 };
 
 const checks = [

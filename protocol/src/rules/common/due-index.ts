@@ -13,26 +13,32 @@
 import type { Draft, ReadableState } from './draft.ts';
 
 export const SLOT_MS = 100;
-const CHUNK = 64;
-const MINUTE = 60_000 / SLOT_MS;
-const HOUR = 60 * MINUTE;
+const CHUNK_SIZE = 64;
+const SLOTS_PER_MINUTE = 60_000 / SLOT_MS;
+const SLOTS_PER_HOUR = 60 * SLOTS_PER_MINUTE;
 
 /** Rounds a log time, in milliseconds, up to the end of its slot. */
 export const slotTime = (timeMs: number): number => Math.ceil(timeMs / SLOT_MS) * SLOT_MS;
 
-/**
- * Returns the hour, minute and slot lists that lead to `slot`, each with the number it must
- * contain.
- */
-const lists = (slot: number): readonly (readonly [name: string, member: number])[] => {
-  const hour = Math.floor(slot / HOUR);
-  const minute = Math.floor(slot / MINUTE);
+const HOURS_INDEX = 'due';
+const minutesIndex = (hour: number | string): string => `due/h/${hour}`;
+const slotsIndex = (minute: number | string): string => `due/m/${minute}`;
+const countIndex = (slot: number | string): string => `due/s/${slot}`;
+const chunkIndex = (slot: number | string, chunk: number): string => `due/s/${slot}/${chunk}`;
+
+/** Returns the three indexes that lead to `slot`, each with the number that it must contain. */
+const pathTo = (slot: number): readonly { readonly index: string; readonly member: number }[] => {
+  const hour = Math.floor(slot / SLOTS_PER_HOUR);
+  const minute = Math.floor(slot / SLOTS_PER_MINUTE);
   return [
-    ['due', hour],
-    [`due/h/${hour}`, minute],
-    [`due/m/${minute}`, slot],
+    { index: HOURS_INDEX, member: hour },
+    { index: minutesIndex(hour), member: minute },
+    { index: slotsIndex(minute), member: slot },
   ];
 };
+
+const entryCount = (state: ReadableState, slot: number | string): number =>
+  Number(state.get('index', countIndex(slot))?.[0] ?? '0');
 
 /** Adds a number to an index of ascending numbers. */
 export const insertNumber = (draft: Draft, name: string, member: number): void => {
@@ -56,24 +62,35 @@ export const removeNumber = (draft: Draft, name: string, member: number): boolea
 export const addDue = (draft: Draft, timeMs: number, entry: string): void => {
   const slot = timeMs / SLOT_MS;
   if (!Number.isInteger(slot)) throw new RangeError(`${timeMs} is not the time of a slot`);
-  const count = Number(draft.get('index', `due/s/${slot}`)?.[0] ?? '0');
-  if (count === 0) for (const [name, member] of lists(slot)) insertNumber(draft, name, member);
-  const chunk = `due/s/${slot}/${Math.floor(count / CHUNK)}`;
-  draft.put('index', chunk, [...(count % CHUNK === 0 ? [] : draft.must('index', chunk)), entry]);
-  draft.put('index', `due/s/${slot}`, [String(count + 1)]);
+  const count = entryCount(draft, slot);
+  if (count === 0) for (const { index, member } of pathTo(slot)) insertNumber(draft, index, member);
+  const chunk = chunkIndex(slot, Math.floor(count / CHUNK_SIZE));
+  const earlierEntries = count % CHUNK_SIZE === 0 ? [] : draft.must('index', chunk);
+  draft.put('index', chunk, [...earlierEntries, entry]);
+  draft.put('index', countIndex(slot), [String(count + 1)]);
 };
 
 /** Returns the time of the earliest slot with entries, if any. */
 export const earliestDue = (state: ReadableState): number | undefined => {
-  const hour = state.get('index', 'due')?.[0];
+  const hour = state.get('index', HOURS_INDEX)?.[0];
   if (hour === undefined) return undefined;
-  const minute = state.must('index', `due/h/${hour}`)[0]!;
-  return Number(state.must('index', `due/m/${minute}`)[0]!) * SLOT_MS;
+  const minute = state.must('index', minutesIndex(hour))[0]!;
+  const slot = state.must('index', slotsIndex(minute))[0]!;
+  return Number(slot) * SLOT_MS;
 };
 
+/** Removes the slot, and its minute and hour if it was their last. */
 const dropSlot = (draft: Draft, slot: number): void => {
-  draft.drop('index', `due/s/${slot}`);
-  for (const [name, member] of lists(slot).toReversed()) if (!removeNumber(draft, name, member)) return;
+  draft.drop('index', countIndex(slot));
+  for (const { index, member } of pathTo(slot).toReversed()) {
+    const isEmpty = removeNumber(draft, index, member);
+    if (!isEmpty) return;
+  }
+};
+
+const entriesOf = (state: ReadableState, slot: string): readonly string[] => {
+  const chunks = Math.ceil(entryCount(state, slot) / CHUNK_SIZE);
+  return Array.from({ length: chunks }, (_, chunk) => state.get('index', chunkIndex(slot, chunk)) ?? []).flat();
 };
 
 /**
@@ -81,16 +98,12 @@ const dropSlot = (draft: Draft, slot: number): void => {
  * entries are included.
  */
 export const dueBefore = (state: ReadableState, end: number): readonly string[] => {
-  const list = (name: string): readonly string[] => state.get('index', name) ?? [];
-  const within = (members: readonly string[], length: number) =>
-    members.filter((member) => Number(member) * length * SLOT_MS < end);
-  const slots = within(list('due'), HOUR)
-    .flatMap((hour) => within(list(`due/h/${hour}`), MINUTE))
-    .flatMap((minute) => within(list(`due/m/${minute}`), 1));
-  return slots.flatMap((slot) => {
-    const chunks = Math.ceil(Number(list(`due/s/${slot}`)[0] ?? '0') / CHUNK);
-    return Array.from({ length: chunks }, (_, chunk) => list(`due/s/${slot}/${chunk}`)).flat();
-  });
+  const membersBeforeEnd = (index: string, slotsPerMember: number): readonly string[] =>
+    (state.get('index', index) ?? []).filter((member) => Number(member) * slotsPerMember * SLOT_MS < end);
+  const hours = membersBeforeEnd(HOURS_INDEX, SLOTS_PER_HOUR);
+  const minutes = hours.flatMap((hour) => membersBeforeEnd(minutesIndex(hour), SLOTS_PER_MINUTE));
+  const slots = minutes.flatMap((minute) => membersBeforeEnd(slotsIndex(minute), 1));
+  return slots.flatMap((slot) => entriesOf(state, slot));
 };
 
 /** Takes one chunk (at most 64 entries) of the earliest slot if it is due at `now`. */
@@ -98,10 +111,11 @@ export const takeDue = (draft: Draft, now: number): readonly string[] | undefine
   const time = earliestDue(draft);
   if (time === undefined || time > now) return undefined;
   const slot = time / SLOT_MS;
-  const last = Math.ceil(Number(draft.must('index', `due/s/${slot}`)[0]) / CHUNK) - 1;
-  const entries = draft.must('index', `due/s/${slot}/${last}`);
-  draft.drop('index', `due/s/${slot}/${last}`);
-  if (last === 0) dropSlot(draft, slot);
-  else draft.put('index', `due/s/${slot}`, [String(last * CHUNK)]);
+  const count = Number(draft.must('index', countIndex(slot))[0]);
+  const lastChunk = Math.ceil(count / CHUNK_SIZE) - 1;
+  const entries = draft.must('index', chunkIndex(slot, lastChunk));
+  draft.drop('index', chunkIndex(slot, lastChunk));
+  if (lastChunk === 0) dropSlot(draft, slot);
+  else draft.put('index', countIndex(slot), [String(lastChunk * CHUNK_SIZE)]);
   return entries;
 };

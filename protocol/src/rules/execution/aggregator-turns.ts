@@ -23,8 +23,9 @@ const MANY_ROWS = 100_000;
 export const turnEnd = (task: TaskRecord, ctx: RuleContext): number => {
   const policy = policyOf(ctx, task.policyVersion);
   const { aggregatorReplaceMs, executionMs } = policy.windows;
-  const isLong = task.plan?.join && task.parts.some(({ sizeBand }) => bandSubjects(policy, sizeBand) > MANY_ROWS);
-  return Math.min(slotTime(ctx.time + Math.max(aggregatorReplaceMs, isLong ? executionMs : 0)), task.finalDeadline);
+  const isLargeJoin = task.plan?.join && task.parts.some(({ sizeBand }) => bandSubjects(policy, sizeBand) > MANY_ROWS);
+  const turnMs = isLargeJoin ? Math.max(aggregatorReplaceMs, executionMs) : aggregatorReplaceMs;
+  return Math.min(slotTime(ctx.time + turnMs), task.finalDeadline);
 };
 
 /**
@@ -47,15 +48,14 @@ const passTurn = (task: DispatchedTask, ctx: RuleContext): DispatchedTask => {
   const { aggregators, aggregator: index, standbyAggregators = [] } = task;
   const following = [...aggregators.slice(index + 1), ...aggregators.slice(0, index)];
   const aggregator = firstAggregator(task, aggregators, ctx, following);
-  const standby = [...standbyAggregators, aggregatorOf(task)].filter(
-    (enterprise) => enterprise !== aggregators[aggregator],
-  );
-  return {
-    ...rest,
-    aggregator,
-    formerAggregatorEnclaves: withRetiredEnclave(task.formerAggregatorEnclaves ?? [], aggregatorEnclave),
-    ...(!aggregatorEnclave && has(ctx.state, 'waitingForPods') && { standbyAggregators: standby }),
-  };
+  const formerAggregatorEnclaves = withRetiredEnclave(task.formerAggregatorEnclaves ?? [], aggregatorEnclave);
+  const passed = { ...rest, aggregator, formerAggregatorEnclaves };
+
+  const staysOnStandby = !aggregatorEnclave && has(ctx.state, 'waitingForPods');
+  if (!staysOnStandby) return passed;
+  const waitingForPods = [...standbyAggregators, aggregatorOf(task)];
+  const successor = aggregators[aggregator];
+  return { ...passed, standbyAggregators: waitingForPods.filter((enterprise) => enterprise !== successor) };
 };
 
 /** Passes the turn on early if the aggregator has no enclave and is down, while another is up. */
@@ -71,11 +71,10 @@ export const passTurnIfDown = (task: DispatchedTask, ctx: RuleContext): Dispatch
  */
 export const nextAggregator = (draft: Draft, task: DispatchedTask, ctx: RuleContext): void => {
   if (!task.aggregatorEnclave) recordMissingPod(draft, task, 'aggregator', aggregatorOf(task), ctx);
-  const ifSoleAggregator = isClosed(task) ? withNewSet(task, ctx) : task;
-  saveTask(draft, {
-    ...(task.aggregators.length === 1 ? ifSoleAggregator : passTurn(task, ctx)),
-    deadline: turnEnd(task, ctx),
-  });
+  const deadline = turnEnd(task, ctx);
+  if (task.aggregators.length !== 1) saveTask(draft, { ...passTurn(task, ctx), deadline });
+  else if (isClosed(task)) saveTask(draft, { ...withNewSet(task, ctx), deadline });
+  else saveTask(draft, { ...task, deadline });
 };
 
 /** Gives the turn to the enterprise whose enclave came first. Its time counts from this moment. */

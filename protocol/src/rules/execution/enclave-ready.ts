@@ -43,8 +43,8 @@ const amendedChips = (draft: Draft, subject: string): Pick<EnclaveRecord, 'signe
   return signedChips ? { signedChips } : {};
 };
 
-const sameStatement = ({ signedChips: _chips, ...a }: EnclaveRecord, b: EnclaveReady): boolean =>
-  isCanonicallyEqual(a, b);
+const sameStatement = ({ signedChips: _chips, ...decided }: EnclaveRecord, statement: EnclaveReady): boolean =>
+  isCanonicallyEqual(decided, statement);
 
 /** Checks that `next` may replace `current`. `former` has the seal keys of retired enclaves. */
 const replacementFault = (
@@ -62,6 +62,8 @@ const replacementFault = (
     ? undefined
     : fault('TooManyEnclaves', `${next.subject} restarted more than ${MAX_ENCLAVES} times`);
 };
+
+/** Checks the enclave's signature and its attestation, under the task's policy. */
 const proofFault = (
   task: TaskRecord,
   { statement, signature }: Ready,
@@ -98,7 +100,9 @@ const sliceReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx: Rul
     formerEnclaves: withRetiredEnclave(former, part.enclave),
   };
   recordRunningPod(draft, 'slice', part.enterprise);
-  const next = withPart(part.enclave ? task : withFreshWindow(task, ctx), part, ready);
+  const isRestart = part.enclave !== undefined;
+  const next = withPart(isRestart ? task : withFreshWindow(task, ctx), part, ready);
+  // A closed mask set outlasts the restart of a member. Any other must name the new keys.
   saveTask(draft, isClosed(task) ? next : withNewSet(next, ctx));
   return undefined;
 };
@@ -124,6 +128,25 @@ const aggregatorReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx
   return undefined;
 };
 
+/** The seal keys of the enclaves that ran the part's slice or, without a part, the join. */
+const originalSealKeys = (task: TaskRecord, part: VaultPart | undefined): readonly string[] => {
+  if (part) return withRetiredEnclave(part.formerEnclaves ?? [], part.enclave);
+  return withRetiredEnclave(task.formerAggregatorEnclaves ?? [], task.aggregatorEnclave);
+};
+
+/**
+ * Returns the version of the policy that accepts a reviewer now, or its fault under the task's
+ * policy. The enterprise may have moved to a newer release, which only the policy in force lists.
+ */
+const acceptingPolicyVersion = (draft: Draft, task: TaskRecord, command: Ready, ctx: RuleContext): number | Fault => {
+  const now = { from: ctx.time, until: ctx.time };
+  const faultUnderTaskPolicy = proofFault(task, command, ctx, now);
+  if (!faultUnderTaskPolicy) return task.policyVersion;
+  const { policyVersion } = draft.must('meta');
+  const faultUnderPolicyInForce = proofFault({ ...task, policyVersion }, command, ctx, now);
+  return faultUnderPolicyInForce ? faultUnderTaskPolicy : policyVersion;
+};
+
 /**
  * Registers a reviewer's enclave. An enclave that ran the slice or the join may not review it (rule
  * H3).
@@ -134,16 +157,16 @@ const reviewerReady = (draft: Draft, task: TaskRecord, command: Ready, ctx: Rule
   const part = task.parts.find(({ vault }) => vault === subject);
   const review = reviewAt(task, subject);
   if (!review || (!part && !review.host)) return fault('TooLate', `no review of ${subject} runs`);
+
+  // A review does not store its enclave's task, role and subject, so the statement supplies them.
   const current = review.enclave && { ...statement, ...review.enclave };
   const former = review.formerEnclaves ?? [];
-  const original = part ?? { formerEnclaves: task.formerAggregatorEnclaves, enclave: task.aggregatorEnclave };
-  const usedSealKeys = [...withRetiredEnclave(original.formerEnclaves ?? [], original.enclave), ...former];
-  // The enterprise may have moved to a newer release, which only the policy in force lists.
-  const faultUnder = (policyVersion: number) =>
-    proofFault({ ...task, policyVersion }, command, ctx, { from: ctx.time, until: ctx.time });
-  const policyVersion = [task.policyVersion, draft.must('meta').policyVersion].find((version) => !faultUnder(version));
+  const usedSealKeys = [...originalSealKeys(task, part), ...former];
+  const policyVersion = acceptingPolicyVersion(draft, task, command, ctx);
   const refusal = replacementFault(current, usedSealKeys, former.length, statement);
-  if (refusal || policyVersion === undefined) return refusal ?? faultUnder(task.policyVersion);
+  if (refusal) return refusal;
+  if (typeof policyVersion !== 'number') return policyVersion;
+
   // A restarted reviewer of a join's slice has no rows, and must replay the slice again.
   const { finding: _, ...unconfirmed } = review;
   saveReview(draft, task, {

@@ -17,26 +17,50 @@ const stages: Readonly<Record<'resolving' | 'dispatched', { isDone: PartTest; is
   dispatched: { isDone: isReleased, isAwaited: isUnreleased },
 };
 
+const NO_BAND = -1;
+const MAX_DOUBLINGS = 20;
+
+interface Progress {
+  /** The number of Vaults that have finished the stage. */
+  readonly done: number;
+  readonly largestDoneBand: number;
+  /** `NO_BAND` if the task waits for no Vault. */
+  readonly largestAwaitedBand: number;
+}
+
+const progressOf = ({ parts }: TaskRecord, stage: keyof typeof stages): Progress => {
+  const { isDone, isAwaited } = stages[stage];
+  let done = 0;
+  let largestDoneBand = 0;
+  let largestAwaitedBand = NO_BAND;
+  for (const part of parts) {
+    if (isAwaited(part)) largestAwaitedBand = Math.max(largestAwaitedBand, part.sizeBand);
+    if (isDone(part)) {
+      done++;
+      largestDoneBand = Math.max(largestDoneBand, part.sizeBand);
+    }
+  }
+  return { done, largestDoneBand, largestAwaitedBand };
+};
+
+/**
+ * A Vault is not slow if the others took long too, or if it is larger than they are. So the grace
+ * is at least the stage's time so far, and doubles for each size band of difference.
+ */
+const scaledGraceMs = (leastMs: number, elapsedMs: number, progress: Progress): number => {
+  const bandsLarger = Math.max(0, progress.largestAwaitedBand - progress.largestDoneBand);
+  const sizeFactor = 1 << Math.min(MAX_DOUBLINGS, bandsLarger);
+  return Math.max(leastMs, elapsedMs) * sizeFactor;
+};
+
 /** Returns the task with the deadline of its grace, or unchanged if it still needs more Vaults. */
 export const withGrace = <T extends TaskRecord>(task: T, stage: keyof typeof stages, ctx: RuleContext): T => {
   if (!has(ctx.state, 'graceBeyondQuorum')) return task;
-  const { isDone, isAwaited } = stages[stage];
-  let done = 0;
-  let largestDone = 0;
-  let largestAwaited = -1;
-  for (const part of task.parts) {
-    if (isAwaited(part)) largestAwaited = Math.max(largestAwaited, part.sizeBand);
-    if (!isDone(part)) continue;
-    done++;
-    largestDone = Math.max(largestDone, part.sizeBand);
-  }
-  if (done < task.spec.coordination.quorum || largestAwaited < 0) return task;
+  const progress = progressOf(task, stage);
+  if (progress.done < task.spec.coordination.quorum || progress.largestAwaitedBand === NO_BAND) return task;
   const policy = policyOf(ctx, task.policyVersion);
   const began = task.history.at(-1)!.time;
-  // A Vault is not slow if the others took long too, or if it is larger than they are.
-  // The grace doubles for each size band of difference, at most 20 times.
-  const graceMs =
-    Math.max(graceMsOf(policy), ctx.time - began) * (1 << Math.min(20, Math.max(0, largestAwaited - largestDone)));
+  const graceMs = scaledGraceMs(graceMsOf(policy), ctx.time - began, progress);
   const windowEnd = Math.max(task.deadline, deadlineOf(stage, task.finalDeadline, policy, began));
   return { ...task, deadline: Math.min(slotTime(ctx.time + graceMs), windowEnd) };
 };

@@ -55,17 +55,21 @@ const isOutage = (round: TaskRecord, { code }: Rejection, ctx: RuleContext): boo
     return round.parts.filter(({ refusal }) => !refusal).length >= round.spec.coordination.quorum;
   if (code !== 'DeadlineExceeded') return false;
   const ranMs = ctx.time - round.history[0]!.time;
-  const isStuck = ctx.time < round.finalDeadline || ranMs >= policyOf(ctx, round.policyVersion).windows.executionMs;
-  return isStuck || wereMastersHalted(round, ctx);
+  const missedStageDeadline = ctx.time < round.finalDeadline;
+  const hadFullWindow = ranMs >= policyOf(ctx, round.policyVersion).windows.executionMs;
+  return missedStageDeadline || hadFullWindow || wereMastersHalted(round, ctx);
 };
 
 /** The Vaults that the failed round waited for in vain. */
 const silentVaults = (round: TaskRecord): string[] => {
   const willing = round.parts.filter(({ refusal }) => !refusal);
-  if (round.envelope === undefined) return willing.filter(({ state }) => state === 'absent').map(({ vault }) => vault);
+  const endedBeforeDispatch = round.envelope === undefined;
+  if (endedBeforeDispatch) return willing.filter(({ state }) => state === 'absent').map(({ vault }) => vault);
   const undelivered = willing.filter((part) => !isReleased(part)).map(({ vault }) => vault);
   const { missedBy } = round;
-  return missedBy && !hasStarted(round) ? undelivered.filter((vault) => missedBy.includes(vault)) : undelivered;
+  if (!missedBy || hasStarted(round)) return undelivered;
+  // In a repeat that never started, the other Vaults may only have waited (`isSliceDue`).
+  return undelivered.filter((vault) => missedBy.includes(vault));
 };
 
 /**
@@ -79,10 +83,34 @@ export const withTimeToWait = (parent: ParentTask, ctx: RuleContext): ParentTask
   return { ...parent, deadline: finalDeadline, finalDeadline };
 };
 
-const canPayAgain = (state: ReadableState, parent: ParentTask, quote: bigint): boolean =>
-  quote === 0n ||
-  (chargeOfRounds(parent.training) + parent.locked + quote <= parent.maxFee &&
-    quote <= freeBalanceOf(state.must('escrow', parent.spec.submitter)));
+const lastRoundQuote = ({ training }: ParentTask): bigint => training.quotes[training.rounds.length - 1]!;
+
+const canPayAgain = (state: ReadableState, parent: ParentTask): boolean => {
+  const quote = lastRoundQuote(parent);
+  if (quote === 0n) return true;
+  const totalFee = chargeOfRounds(parent.training) + parent.locked + quote;
+  return totalFee <= parent.maxFee && quote <= freeBalanceOf(state.must('escrow', parent.spec.submitter));
+};
+
+const hasRepeatsLeft = ({ training }: ParentTask, round: TaskRecord): boolean => {
+  const { rounds, interrupted = [] } = training;
+  // A round that fails twice after its slices began may never succeed, and each try costs budget.
+  const spentBudgetBefore = interrupted.some(({ number, spentBudget }) => number === rounds.length && spentBudget);
+  if (hasStarted(round) && spentBudgetBefore) return false;
+  return interrupted.length < MAX_REPEATS;
+};
+
+/** Moves the training's last round to its interrupted ones, and records the outage. */
+const withInterruption = ({ training }: ParentTask, round: TaskRecord, silent: string[]): ParentTask['training'] => {
+  const { rounds, interrupted = [] } = training;
+  const { name, charge = 0n } = round;
+  return {
+    ...training,
+    rounds: rounds.slice(0, -1),
+    interrupted: [...interrupted, { name, number: rounds.length, charge, spentBudget: hasStarted(round) }],
+    outage: { missedBy: silent, away: silent },
+  };
+};
 
 const isWaitingFor = (task: TaskRecord | undefined, vault: string): task is ParentTask =>
   task?.state === 'dispatched' && isParent(task) && task.training.outage?.away.includes(vault) === true;
@@ -107,26 +135,13 @@ export const waitToRepeat = (
 ): boolean => {
   if (!has(draft, 'repeatedRounds') || !isOutage(round, rejection, ctx)) return false;
   const parent = withTimeToWait(failed, ctx);
-  const { rounds, quotes, interrupted = [] } = parent.training;
-  const number = rounds.length;
-  const quote = quotes[number - 1]!;
-  const spentBudget = hasStarted(round);
-  // A round that fails twice after its slices began may never succeed, and each try costs budget.
-  const isSpentTwice = spentBudget && interrupted.some((one) => one.number === number && one.spentBudget);
-  if (isSpentTwice || interrupted.length >= MAX_REPEATS) return false;
-  if (ctx.time >= parent.finalDeadline || !canPayAgain(draft, parent, quote)) return false;
+  if (!hasRepeatsLeft(parent, round) || ctx.time >= parent.finalDeadline || !canPayAgain(draft, parent)) return false;
 
   const silent = silentVaults(round);
   for (const vault of silent) waitFor(draft, vault, parent.uid, ctx);
+  const quote = lastRoundQuote(parent);
   changeLock(draft, parent.spec.submitter, quote);
-  const { name, charge = 0n } = round;
-  const training = {
-    ...parent.training,
-    rounds: rounds.slice(0, -1),
-    interrupted: [...interrupted, { name, number, charge, spentBudget }],
-    outage: { missedBy: silent, away: silent },
-  };
-  saveTask(draft, { ...parent, training, locked: parent.locked + quote });
+  saveTask(draft, { ...parent, training: withInterruption(parent, round, silent), locked: parent.locked + quote });
   return true;
 };
 

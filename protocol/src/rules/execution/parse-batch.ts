@@ -1,10 +1,13 @@
 /**
  * parse.batch (rules T1, K1, K4; ADR 0043): the masters verify the evidence of many parse tasks at
  * once, count them against the Vault's quota, and score those that claim a reward. Nobody pays.
+ *
+ * In a parse task, an enclave reads one receipt. Its claim for a reward carries a mark, which is a
+ * digest by which the masters recognise a receipt that is handed in twice.
  */
 import { attestationFault } from '../../attestation/verify-attestation.ts';
 import type { CommandOf } from '../../log/commands.ts';
-import { economyOf } from '../../economy/parameters.ts';
+import { economyOf, type Economy } from '../../economy/parameters.ts';
 import { utf8 } from '../../core/encoding/bytes.ts';
 import { digest } from '../../core/encoding/hash.ts';
 import { verifyStatement } from '../../core/statements.ts';
@@ -27,6 +30,11 @@ import { enterpriseOf } from '../common/members.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
 
 type Batch = CommandOf<'parse.batch'>;
+type Judgement = Omit<ParseRecord['last'][number], 'task'>;
+
+const DAY_MS = 86_400_000;
+/** The hex digits of a mark that select its list. */
+const PREFIX_LENGTH = 4;
 /** The maximum difference, in days, between a claim's day and the log's. */
 const CLAIM_DAYS = 2;
 /**
@@ -45,12 +53,11 @@ const markWithin = (enterprise: string, mark: string): string =>
  * Remembers a mark, and returns whether it is new. Marks are stored in 65,536 lists by prefix, each
  * as its suffix followed by its day. A list drops its expired marks when it gets a new one.
  */
-const isFirstSight = (draft: Draft, mark: string, today: number): boolean => {
-  const name = `marks/${mark.slice(0, 4)}`;
-  const suffix = mark.slice(4);
-  const known = (draft.get('index', name) ?? []).filter(
-    (entry) => today - Number(entry.slice(suffix.length)) <= REMEMBERED_DAYS,
-  );
+const rememberIfNew = (draft: Draft, mark: string, today: number): boolean => {
+  const name = `marks/${mark.slice(0, PREFIX_LENGTH)}`;
+  const suffix = mark.slice(PREFIX_LENGTH);
+  const dayOfEntry = (entry: string): number => Number(entry.slice(suffix.length));
+  const known = (draft.get('index', name) ?? []).filter((entry) => today - dayOfEntry(entry) <= REMEMBERED_DAYS);
   if (known.some((entry) => entry.startsWith(suffix))) return false;
   draft.put('index', name, [...known, `${suffix}${today}`]);
   return true;
@@ -76,7 +83,7 @@ const senderFault = (draft: Draft, { statement, signature }: Batch, ctx: RuleCon
 };
 
 const evidenceFault = ({ vault, enclave, tasks }: Batch['statement'], ctx: RuleContext): Fault | undefined => {
-  const period = { from: ctx.time - CLAIM_DAYS * 86_400_000, until: ctx.time };
+  const period = { from: ctx.time - CLAIM_DAYS * DAY_MS, until: ctx.time };
   const identity = readerIdentity(enclave, vault, ctx.genesisDigest);
   const member = enterpriseOf(ctx.state, vault);
   const { protocolVersion } = ctx.state.must('meta');
@@ -99,6 +106,49 @@ const evidenceFault = ({ vault, enclave, tasks }: Batch['statement'], ctx: RuleC
   );
 };
 
+/** The values that are the same for all claims of a batch. */
+interface Scoring {
+  readonly digestKey: string | undefined;
+  readonly quality: Economy['quality'];
+  readonly today: number;
+  readonly demand: number;
+  readonly enterprise: string;
+  /** Whether a receipt is a duplicate only within one enterprise. */
+  readonly isPerEnterprise: boolean;
+}
+
+const scoringFor = (draft: Draft, vault: string, ctx: RuleContext): Scoring => {
+  const policy = policyInForce(ctx);
+  return {
+    digestKey: policy.parse?.digestKey,
+    quality: economyOf(policy).quality,
+    today: dayOf(ctx.time),
+    demand: isInDemand(draft, vault, draft.must('meta').epoch) ? MAX_SCORE : 0,
+    enterprise: draft.must('vault', vault).enterprise,
+    isPerEnterprise: has(draft, 'duplicatesPerEnterprise'),
+  };
+};
+
+/** Scores a claim, and remembers its mark. */
+const judgeClaim = (draft: Draft, claim: QualityClaim | undefined, scoring: Scoring): Judgement => {
+  const { digestKey, quality, today, demand, enterprise, isPerEnterprise } = scoring;
+  if (!claim) return { verdict: 'Unclaimed', score: 0 };
+  if (claim.key !== digestKey || Math.abs(claim.day - today) > CLAIM_DAYS) return { verdict: 'Lapsed', score: 0 };
+  const score = recordScore({ ...claim, nonDuplication: MAX_SCORE, demand }, quality.weights);
+  const mark = isPerEnterprise ? markWithin(enterprise, claim.mark) : claim.mark;
+  if (rememberIfNew(draft, mark, today)) return { verdict: 'Scored', score };
+  return { verdict: 'Duplicate', score: isPerEnterprise ? score : 0 };
+};
+
+const awardPoints = (draft: Draft, vault: string, judgements: readonly Judgement[], { quality }: Scoring): void => {
+  if (!judgements.some(({ score }) => score > 0)) return;
+  let points = 0n;
+  for (const { verdict, score } of judgements) if (verdict === 'Scored') points += BigInt(score);
+  // A batch of only duplicates gets one point, so that the Vault has a pot and its subjects see the
+  // usual steps.
+  addPoints(draft, vault, points > 0n ? points : 1n, quality);
+};
+
 export const takeParseBatch: Rule<'parse.batch'> = (draft, command, ctx) => {
   if (!has(draft, 'allTaskClasses')) return featureInactiveFault('parse.batch', 'allTaskClasses');
   const senderRefusal = senderFault(draft, command, ctx);
@@ -116,25 +166,9 @@ export const takeParseBatch: Rule<'parse.batch'> = (draft, command, ctx) => {
   const forged = evidenceFault(command.statement, ctx);
   if (forged) return forged;
 
-  const { quality } = economyOf(policy);
-  const today = dayOf(ctx.time);
-  const demand = isInDemand(draft, vault, epoch) ? MAX_SCORE : 0;
-  const isPerEnterprise = has(draft, 'duplicatesPerEnterprise');
-  const { enterprise } = draft.must('vault', vault);
-  const judge = (claim: QualityClaim | undefined): Omit<ParseRecord['last'][number], 'task'> => {
-    if (!claim) return { verdict: 'Unclaimed', score: 0 };
-    if (claim.key !== policy.parse?.digestKey || Math.abs(claim.day - today) > CLAIM_DAYS)
-      return { verdict: 'Lapsed', score: 0 };
-    const score = recordScore({ ...claim, nonDuplication: MAX_SCORE, demand }, quality.weights);
-    if (isFirstSight(draft, isPerEnterprise ? markWithin(enterprise, claim.mark) : claim.mark, today))
-      return { verdict: 'Scored', score };
-    return { verdict: 'Duplicate', score: isPerEnterprise ? score : 0 };
-  };
-  const verdicts = tasks.map(({ task, claim }) => ({ task, ...judge(claim) }));
-  draft.put('parse', vault, { batches: number, epoch, tasksInEpoch, height: ctx.height, last: verdicts });
-  const points = verdicts.reduce((sum, { verdict, score }) => sum + (verdict === 'Scored' ? BigInt(score) : 0n), 0n);
-  // A batch of only duplicates gets one point, so that the Vault has a pot and its subjects see the
-  // usual steps.
-  if (verdicts.some(({ score }) => score > 0)) addPoints(draft, vault, points > 0n ? points : 1n, quality);
+  const scoring = scoringFor(draft, vault, ctx);
+  const judgements = tasks.map(({ task, claim }) => ({ task, ...judgeClaim(draft, claim, scoring) }));
+  draft.put('parse', vault, { batches: number, epoch, tasksInEpoch, height: ctx.height, last: judgements });
+  awardPoints(draft, vault, judgements, scoring);
   return undefined;
 };

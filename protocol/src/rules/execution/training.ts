@@ -57,7 +57,10 @@ const withTraining = (parent: ParentTask, change: Partial<Training>): ParentTask
   ...parent,
   training: { ...parent.training, ...change },
 });
-const movedParent = transitioned<TaskState>;
+
+/** A parent passes through the states without their fields, so this type asks for none. */
+const transitionedParent = transitioned<TaskState>;
+
 const hasModel = ({ training }: ParentTask): boolean =>
   training.rounds.some(({ sealedResult }) => sealedResult !== undefined);
 
@@ -71,10 +74,9 @@ export const beginTraining = (
   const quote = planned.quotes.reduce((sum, one) => sum + one, 0n);
   changeLock(draft, task.spec.submitter, quote - task.locked);
   const parent = { ...task, quote, locked: quote, training: { ...planned, rounds: [], unsettled: 0 } };
-  saveTask(draft, {
-    ...movedParent(movedParent(parent, 'resolving', ctx), 'dispatched', ctx),
-    deadline: task.finalDeadline,
-  });
+  const resolving = transitionedParent(parent, 'resolving', ctx);
+  const dispatched = transitionedParent(resolving, 'dispatched', ctx);
+  saveTask(draft, { ...dispatched, deadline: task.finalDeadline });
 };
 
 /**
@@ -107,56 +109,61 @@ export const beginRound = (draft: Draft, parent: ParentTask, round: TaskRecord):
 };
 
 /** Frees the lock for further rounds and deletes the sealed model from the state. */
-const closed = (draft: Draft, parent: ParentTask): ParentTask => {
+const freeLockAndModel = (draft: Draft, parent: ParentTask): ParentTask => {
   changeLock(draft, parent.spec.submitter, -parent.locked);
   draft.drop('model', parent.uid);
   return { ...parent, locked: 0n, charge: 0n };
 };
+
 const saveOrComplete = (draft: Draft, parent: TaskRecord, ctx: RuleContext): void => {
   const isSettled = parent.state === 'awaiting_settlement' && parent.training?.unsettled === 0;
-  saveTask(draft, isSettled ? movedParent(parent, 'completed', ctx) : parent);
+  saveTask(draft, isSettled ? transitionedParent(parent, 'completed', ctx) : parent);
 };
-const stop = (draft: Draft, parent: ParentTask, stoppedBy: StopRule, ctx: RuleContext): void => {
-  const stopped = withTraining(closed(draft, parent), { stoppedBy });
-  const verifying = movedParent(stopped, 'verifying', ctx, `StoppedBy${stoppedBy}`);
-  saveOrComplete(draft, movedParent(verifying, 'awaiting_settlement', ctx), ctx);
+
+/** Ends the training with the model of its last verified round as the result. */
+const stopTraining = (draft: Draft, parent: ParentTask, stoppedBy: StopRule, ctx: RuleContext): void => {
+  const stopped = withTraining(freeLockAndModel(draft, parent), { stoppedBy });
+  const verifying = transitionedParent(stopped, 'verifying', ctx, `StoppedBy${stoppedBy}`);
+  saveOrComplete(draft, transitionedParent(verifying, 'awaiting_settlement', ctx), ctx);
 };
-const fail = (draft: Draft, parent: ParentTask, rejection: Rejection, ctx: RuleContext): void => {
-  const to = ctx.time >= parent.finalDeadline && rejection.code !== 'Cancelled' ? 'timed_out' : 'rejected';
-  saveTask(draft, { ...movedParent(closed(draft, parent), to, ctx, rejection.code), rejection });
+
+const failTraining = (draft: Draft, parent: ParentTask, rejection: Rejection, ctx: RuleContext): void => {
+  const isTimedOut = ctx.time >= parent.finalDeadline && rejection.code !== 'Cancelled';
+  const unlocked = freeLockAndModel(draft, parent);
+  const ended = transitionedParent(unlocked, isTimedOut ? 'timed_out' : 'rejected', ctx, rejection.code);
+  saveTask(draft, { ...ended, rejection });
 };
 
 /**
  * Between rounds, the parent waits for the next one unless it was deleted or its deadline has
  * passed.
  */
-const betweenRounds = (draft: Draft, parent: ParentTask, ctx: RuleContext): void => {
-  if (parent.cancelRequested) return fail(draft, parent, { code: 'Cancelled' }, ctx);
+const waitOrEnd = (draft: Draft, parent: ParentTask, ctx: RuleContext): void => {
+  if (parent.cancelRequested) return failTraining(draft, parent, { code: 'Cancelled' }, ctx);
   if (ctx.time < parent.finalDeadline) return saveTask(draft, parent);
-  if (hasModel(parent)) return stop(draft, parent, 'Deadline', ctx);
-  return fail(
-    draft,
-    parent,
-    { code: 'DeadlineExceeded', waitingFor: `its first round, Task ${roundName(parent.name, 1)}` },
-    ctx,
-  );
+  if (hasModel(parent)) return stopTraining(draft, parent, 'Deadline', ctx);
+  const waitingFor = `its first round, Task ${roundName(parent.name, 1)}`;
+  return failTraining(draft, parent, { code: 'DeadlineExceeded', waitingFor }, ctx);
 };
 
 /** Ends a parent that was deleted or has passed its deadline. A running round must end first. */
 export const endUnlessRunning = (draft: Draft, parent: ParentTask, ctx: RuleContext): void => {
   if (!isBetweenRounds(parent)) return;
   const wasHalted = hasModel(parent) && wereMastersHalted(parent, ctx);
-  betweenRounds(draft, wasHalted ? withTimeToWait(parent, ctx) : parent, ctx);
+  waitOrEnd(draft, wasHalted ? withTimeToWait(parent, ctx) : parent, ctx);
 };
 
 /** Returns the parent, updated with the outcome of its running round. */
-const afterRound = (state: ReadableState, round: TaskRecord): ParentTask | undefined => {
+const parentAfterRound = (state: ReadableState, round: TaskRecord): ParentTask | undefined => {
   const parent = parentOf(state, round);
   if (!parent || runningRound(parent) !== round.uid) return undefined;
   const { uid, name, charge = 0n, sealedResult } = round;
+  const outcome = { uid, name, charge, ...(sealedResult !== undefined && { sealedResult }) };
+  const needsSettlement = charge > 0n || sealedResult !== undefined;
+  const { rounds, unsettled } = parent.training;
   return withTraining(parent, {
-    rounds: parent.training.rounds.with(-1, { uid, name, charge, ...(sealedResult !== undefined && { sealedResult }) }),
-    unsettled: parent.training.unsettled + (charge > 0n || sealedResult !== undefined ? 1 : 0),
+    rounds: rounds.with(-1, outcome),
+    unsettled: needsSettlement ? unsettled + 1 : unsettled,
   });
 };
 
@@ -170,10 +177,10 @@ const withLostVaults = (parent: ParentTask, round: TaskRecord): ParentTask => {
   return { ...parent, leftOut: [...parent.leftOut, ...missingVaults(round).filter(({ vault }) => !known.has(vault))] };
 };
 
+/** Adds the columns that this round's Vaults do not supply to the parent's list of them. */
 const withUnsupplied = (parent: ParentTask, round: TaskRecord): ParentTask => {
-  const unsupplied = mergedUnsupplied([...(parent.unsupplied ?? []), ...unsuppliedIn(round)]).map(
-    ({ vault, columns }) => ({ vault, columns: columns.slice(0, MAX_UNSUPPLIED) }),
-  );
+  const merged = mergedUnsupplied([...(parent.unsupplied ?? []), ...unsuppliedIn(round)]);
+  const unsupplied = merged.map(({ vault, columns }) => ({ vault, columns: columns.slice(0, MAX_UNSUPPLIED) }));
   return unsupplied.length > 0 ? { ...parent, unsupplied } : parent;
 };
 
@@ -187,17 +194,15 @@ export const roundVerified = (
   next: SealedModel | undefined,
   ctx: RuleContext,
 ): void => {
-  const updated = afterRound(draft, round);
+  const updated = parentAfterRound(draft, round);
   if (!updated) return undefined;
   const parent = withUnsupplied(withLostVaults(updated, round), round);
-  if (parent.training.rounds.length === parent.training.quotes.length) return stop(draft, parent, 'Rounds', ctx);
-  if (!next) return stop(draft, parent, 'Metric', ctx);
+  const wasLastRound = parent.training.rounds.length === parent.training.quotes.length;
+  if (wasLastRound) return stopTraining(draft, parent, 'Rounds', ctx);
+  if (!next) return stopTraining(draft, parent, 'Metric', ctx);
   draft.put('model', parent.uid, next);
-  return betweenRounds(
-    draft,
-    withTraining(parent, { from: sealedModelDigest(next), vaults: [...(round.survivors ?? [])] }),
-    ctx,
-  );
+  const advanced = withTraining(parent, { from: sealedModelDigest(next), vaults: [...(round.survivors ?? [])] });
+  return waitOrEnd(draft, advanced, ctx);
 };
 
 /** Whether the round would have begun, had there been more privacy budget or more money. */
@@ -218,14 +223,16 @@ const roundRejection = ({ training }: ParentTask, index: number, cause: Rejectio
  * stop rule.
  */
 export const roundFailed = (draft: Draft, round: TaskRecord, rejection: Rejection, ctx: RuleContext): void => {
-  const parent = afterRound(draft, round);
+  const parent = parentAfterRound(draft, round);
   if (!parent) return undefined;
-  if (parent.cancelRequested) return fail(draft, parent, { code: 'Cancelled' }, ctx);
-  const waits = hasModel(parent) && waitToRepeat(draft, parent, round, rejection, ctx);
-  if (waits) return undefined;
-  if (hasModel(parent) && ctx.time >= parent.finalDeadline) return stop(draft, parent, 'Deadline', ctx);
-  if (hasModel(parent) && lackedBudget(round, rejection)) return stop(draft, parent, 'Budget', ctx);
-  return fail(draft, parent, roundRejection(parent, parent.training.rounds.length - 1, rejection), ctx);
+  if (parent.cancelRequested) return failTraining(draft, parent, { code: 'Cancelled' }, ctx);
+  if (hasModel(parent)) {
+    const willRepeat = waitToRepeat(draft, parent, round, rejection, ctx);
+    if (willRepeat) return undefined;
+    if (ctx.time >= parent.finalDeadline) return stopTraining(draft, parent, 'Deadline', ctx);
+    if (lackedBudget(round, rejection)) return stopTraining(draft, parent, 'Budget', ctx);
+  }
+  return failTraining(draft, parent, roundRejection(parent, parent.training.rounds.length - 1, rejection), ctx);
 };
 
 /**
@@ -243,11 +250,12 @@ export const roundInvalid = (
   const { rounds } = parent.training;
   const index = rounds.findIndex(({ uid }) => uid === round.uid);
   const rejection = roundRejection(parent, index, cause);
-  const refunded = withTraining(closed(draft, parent), {
+  const refunded = withTraining(freeLockAndModel(draft, parent), {
     rounds: rounds.with(index, { uid: round.uid, name: round.name, charge: 0n }),
   });
-  const doubted = parent.state === 'awaiting_settlement' ? movedParent(refunded, 'challenged', ctx) : refunded;
-  saveTask(draft, { ...movedParent(doubted, 'rejected', ctx, rejection.code), rejection });
+  // The lifecycle leads from awaiting_settlement to rejected only through challenged.
+  const doubted = parent.state === 'awaiting_settlement' ? transitionedParent(refunded, 'challenged', ctx) : refunded;
+  saveTask(draft, { ...transitionedParent(doubted, 'rejected', ctx, rejection.code), rejection });
   return runningRound(parent);
 };
 

@@ -22,34 +22,40 @@ import { saveTask, withPart } from '../common/lifecycle.ts';
 import { enqueue } from '../common/queue.ts';
 import { featureInactiveFault, has } from '../common/versions.ts';
 
-type Answer = CommandOf<'vault.answer'>;
-type Given = Extract<VaultAnswer['answer'], { kind: 'reserved' | 'refused' }>;
+type AnswerCommand = CommandOf<'vault.answer'>;
 
-const sameAnswer = (part: VaultPart, answer: Given): boolean =>
+/** An answer to a resolved task. The other kinds are for a task that is held (`hold.ts`). */
+type FinalAnswer = Extract<VaultAnswer['answer'], { kind: 'reserved' | 'refused' }>;
+
+const sameAnswer = (part: VaultPart, answer: FinalAnswer): boolean =>
   answer.kind === 'refused'
     ? part.refusal?.code === answer.code && part.refusal.message === answer.message
     : part.reservedMicroRho === answer.microRho &&
       part.snapshotCommitment === answer.snapshotCommitment &&
       part.consentCommitment === answer.consentCommitment;
-const answeredBefore = (part: VaultPart, answer: Given): Fault => {
+const secondAnswerFault = (part: VaultPart, answer: FinalAnswer): Fault => {
   if (sameAnswer(part, answer)) return fault('AlreadyDecided', `the answer of ${part.vault} is decided`);
   if (part.state === 'absent') return fault('TooLate', `the task went on without ${part.vault}`);
   return fault('Conflicts', `another answer of ${part.vault} is decided`);
 };
 
-const signatureFault = (part: VaultPart, { statement, signature }: Answer, ctx: RuleContext): Fault | undefined =>
+const signatureFault = (
+  part: VaultPart,
+  { statement, signature }: AnswerCommand,
+  ctx: RuleContext,
+): Fault | undefined =>
   verifyStatement(part.key, 'vault.answer', ctx.genesisDigest, statement, signature)
     ? undefined
     : fault('SignatureInvalid', `the answer is not signed by ${part.vault}`);
-const answerFault = (task: ResolvedTask, part: VaultPart, answer: Given): Fault | undefined => {
-  if (part.state !== 'asked') return answeredBefore(part, answer);
+const answerFault = (task: ResolvedTask, part: VaultPart, answer: FinalAnswer): Fault | undefined => {
+  if (part.state !== 'asked') return secondAnswerFault(part, answer);
   if (task.state !== 'resolving') return fault('TooLate', `task ${task.uid} is ${task.state}`);
   if (answer.kind === 'refused' || answer.microRho === task.plan.microRho) return undefined;
   const problem = `the plan costs ${task.plan.microRho} micro-rho, ${part.vault} reserved ${answer.microRho}`;
   return fault('ReservationMismatch', problem);
 };
 
-const answeredPart = (draft: Draft, task: ResolvedTask, part: VaultPart, answer: Given): VaultPart => {
+const answeredPart = (draft: Draft, task: ResolvedTask, part: VaultPart, answer: FinalAnswer): VaultPart => {
   if (answer.kind === 'refused') {
     const { code, message } = answer;
     return { ...withoutReservation(draft, task, part, 'refused'), refusal: { code, message } };
@@ -102,6 +108,33 @@ export const afterAnswer = (draft: Draft, task: TaskRecord, ctx: RuleContext): v
   if (!waitsForAnswers(draft, task)) enqueue(draft, NEXT_BLOCK_QUEUE, ['dispatch', task.uid]);
 };
 
+/** Applies a Vault's answer to a resolved task. The caller has checked the Vault's signature. */
+const answerResolvedTask = (
+  draft: Draft,
+  task: ResolvedTask,
+  part: VaultPart,
+  answer: FinalAnswer,
+  ctx: RuleContext,
+): Fault | undefined => {
+  // A late answer of an absent Vault only marks it as present. Its task has gone on without it.
+  const isLateReturn = isReturning(draft, task, part, ctx);
+  if (!isLateReturn) {
+    const refusal = answerFault(task, part, answer);
+    if (refusal) return refusal;
+  }
+  const journal = answer.kind === 'reserved' ? answer.journal : undefined;
+  if (journal) {
+    const refusal = journalFault(draft, part.vault, journal);
+    if (refusal) return refusal;
+    recordJournalHead(draft, part.vault, journal);
+  }
+  recordVaultPresent(draft, part.vault, ctx);
+  if (isLateReturn) return undefined;
+  const answered = answeredPart(draft, task, part, answer);
+  afterAnswer(draft, withPart(task, part, answered), ctx);
+  return undefined;
+};
+
 export const applyVaultAnswer: Rule<'vault.answer'> = (draft, command, ctx) => {
   const { task: uid, vault, answer } = command.statement;
   if ('unsupplied' in answer && !has(draft, 'unsuppliedColumns'))
@@ -113,18 +146,5 @@ export const applyVaultAnswer: Rule<'vault.answer'> = (draft, command, ctx) => {
   if (answer.kind === 'willing' || answer.kind === 'waiting')
     return fault('AlreadyDecided', `task ${uid} is not held for ${vault}`);
   if (!part || !wasResolved(task)) return fault('NotAsked', `task ${uid} does not ask ${vault}`);
-  const journal = answer.kind === 'reserved' ? answer.journal : undefined;
-  const unsigned = signatureFault(part, command, ctx);
-  // A late answer of an absent Vault only marks it as present. Its task has gone on without it.
-  const isBack = unsigned === undefined && isReturning(draft, task, part, ctx);
-  const refusal =
-    unsigned ??
-    (isBack ? undefined : answerFault(task, part, answer)) ??
-    (journal && journalFault(draft, vault, journal));
-  if (refusal) return refusal;
-  if (journal) recordJournalHead(draft, vault, journal);
-  recordVaultPresent(draft, vault, ctx);
-  if (isBack) return undefined;
-  afterAnswer(draft, withPart(task, part, answeredPart(draft, task, part, answer)), ctx);
-  return undefined;
+  return signatureFault(part, command, ctx) ?? answerResolvedTask(draft, task, part, answer, ctx);
 };

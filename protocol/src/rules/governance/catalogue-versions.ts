@@ -17,6 +17,7 @@ import {
 } from '../../catalogue/tables/version.ts';
 import type { CommandOf } from '../../log/commands.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
+import type { ProtocolFeature } from '../../core/protocol-version.ts';
 import type { State, VaultRecord } from '../../log/state.ts';
 import { approvalFault } from '../common/approvals.ts';
 import { fault, policyInForce, type Fault, type Rule, type RuleContext } from '../common/context.ts';
@@ -46,17 +47,19 @@ export const latestCatalogueVersion = (state: ReadableState): string =>
   state.must('semantics').staged ?? state.must('meta').semanticVersion;
 
 const sameJson = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+
+const newOrChanged = <T extends { readonly name: string }>(objects: readonly T[], known: readonly T[] = []): T[] => {
+  const knownByName = new Map(known.map((object) => [fullName(object), object]));
+  return objects.filter((object) => !sameJson(knownByName.get(fullName(object)), object));
+};
+
 /** Writes only new or changed objects, so that only those are projected. */
 const putObjects = (draft: Draft, catalogue: Catalogue, before?: Catalogue): void => {
   const { domains, canonicalAttributes, queryAttributes } = catalogue;
-  const isNew = <T extends { readonly name: string }>(known: readonly T[] = []) => {
-    const byName = new Map(known.map((object) => [fullName(object), object]));
-    return (object: T) => !sameJson(byName.get(fullName(object)), object);
-  };
-  for (const domain of domains.filter(isNew(before?.domains))) draft.put('domain', domain.name, domain);
-  for (const attribute of canonicalAttributes.filter(isNew(before?.canonicalAttributes)))
+  for (const domain of newOrChanged(domains, before?.domains)) draft.put('domain', domain.name, domain);
+  for (const attribute of newOrChanged(canonicalAttributes, before?.canonicalAttributes))
     draft.put('canonical', attribute.name, attribute);
-  for (const attribute of queryAttributes.filter(isNew(before?.queryAttributes)))
+  for (const attribute of newOrChanged(queryAttributes, before?.queryAttributes))
     draft.put('attribute', fullName(attribute), attribute);
 };
 
@@ -103,31 +106,44 @@ const needsJoins = (change: CatalogueChange): boolean =>
   change.kind === 'withdrawJoin' ||
   ((change.kind === 'addCanonical' || change.kind === 'promote') && change.attribute.type === 'identifier');
 
+interface FeatureGate {
+  readonly feature: ProtocolFeature;
+  readonly isNeededBy: (change: CatalogueChange) => boolean;
+  /** The subject of the sentence "... comes with version n of the protocol". */
+  readonly what: string;
+}
+
+/** The changes that came with later versions of the protocol, in the order of their checks. */
+const FEATURE_GATES: readonly FeatureGate[] = [
+  { feature: 'tables', isNeededBy: changeNeedsTables, what: 'a table file, and each type that came with it,' },
+  {
+    feature: 'links',
+    isNeededBy: changeNeedsLinks,
+    what: 'a table with subject, key or links, or a name beyond ASCII,',
+  },
+  { feature: 'rowLimits', isNeededBy: changeNeedsRowLimits, what: 'a table with maxRows' },
+  {
+    feature: 'declaredTypes',
+    isNeededBy: changeNeedsDeclaredTypes,
+    what: 'a column with sqlType, collation, timeZone or "" in its list',
+  },
+  { feature: 'columnHints', isNeededBy: changeNeedsHints, what: 'a column with common, long, period or key' },
+  { feature: 'bridges', isNeededBy: changeNeedsBridges, what: 'a link with maxMatches' },
+  { feature: 'notNull', isNeededBy: changeNeedsNotNull, what: 'a column with nullable: false' },
+  { feature: 'raisedBounds', isNeededBy: ({ kind }) => kind === 'raiseBound', what: 'raiseBound' },
+  { feature: 'sqlReports', isNeededBy: needsSql, what: 'an attribute with a unit, or of kind values or key,' },
+  { feature: 'joins', isNeededBy: needsJoins, what: 'an identifier' },
+];
+
 /** Checks the changes, and stages the resulting catalogue for the end of the epoch. */
 export const stageCatalogue = (
   draft: Draft,
   { number, base, changes }: Change['statement'],
   ctx: RuleContext,
 ): Fault | undefined => {
-  if (changes.some(changeNeedsTables) && !has(draft, 'tables'))
-    return featureInactiveFault('a table file, and each type that came with it,', 'tables');
-  if (changes.some(changeNeedsLinks) && !has(draft, 'links'))
-    return featureInactiveFault('a table with subject, key or links, or a name beyond ASCII,', 'links');
-  if (changes.some(changeNeedsRowLimits) && !has(draft, 'rowLimits'))
-    return featureInactiveFault('a table with maxRows', 'rowLimits');
-  if (changes.some(changeNeedsDeclaredTypes) && !has(draft, 'declaredTypes'))
-    return featureInactiveFault('a column with sqlType, collation, timeZone or "" in its list', 'declaredTypes');
-  if (changes.some(changeNeedsHints) && !has(draft, 'columnHints'))
-    return featureInactiveFault('a column with common, long, period or key', 'columnHints');
-  if (changes.some(changeNeedsBridges) && !has(draft, 'bridges'))
-    return featureInactiveFault('a link with maxMatches', 'bridges');
-  if (changes.some(changeNeedsNotNull) && !has(draft, 'notNull'))
-    return featureInactiveFault('a column with nullable: false', 'notNull');
-  if (changes.some(({ kind }) => kind === 'raiseBound') && !has(draft, 'raisedBounds'))
-    return featureInactiveFault('raiseBound', 'raisedBounds');
-  if (changes.some(needsSql) && !has(draft, 'sqlReports'))
-    return featureInactiveFault('an attribute with a unit, or of kind values or key,', 'sqlReports');
-  if (changes.some(needsJoins) && !has(draft, 'joins')) return featureInactiveFault('an identifier', 'joins');
+  for (const { feature, isNeededBy, what } of FEATURE_GATES)
+    if (changes.some(isNeededBy) && !has(draft, feature)) return featureInactiveFault(what, feature);
+
   const { first, changes: decided } = draft.must('semantics');
   if (number !== decided + 1)
     return fault(number <= decided ? 'AlreadyDecided' : 'Conflicts', `change ${decided + 1} of the catalogue is next`);
@@ -138,6 +154,7 @@ export const stageCatalogue = (
     const unagreed = change.kind === 'promote' ? promotionFault(draft, change, ctx) : undefined;
     if (unagreed) return unagreed;
   }
+
   const result = applyCatalogueChanges(catalogueOf(draft, present), changes);
   if (!result.ok) return fault('ChangeInvalid', result.problem);
   const catalogue = sortedCatalogue(result.catalogue);

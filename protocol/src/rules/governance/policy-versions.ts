@@ -3,11 +3,11 @@ import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { versionHas, type ProtocolFeature } from '../../core/protocol-version.ts';
 import { changedPolicy, policyDifference } from '../../governance/policy-change.ts';
 import { usages, type Policy } from '../../governance/policy.ts';
-import type { ChangeOf } from '../../governance/proposal.ts';
+import type { ChangeOf, ProposalRecord } from '../../governance/proposal.ts';
 import { ceilingProblem, lossUnder, noYearlyLimitWarning, yearlyMicroRho } from '../../governance/yearly-limit.ts';
 import { grantedWith } from '../budget/granted.ts';
 import { lapsedBefore, scheduleProblem } from '../budget/schedule.ts';
-import { policyInForce, type GroupState } from '../common/context.ts';
+import { policyInForce, type GroupState, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { lockoutProblem } from './lockout.ts';
 import type { ProposalKindRules } from './proposal-kind.ts';
@@ -41,16 +41,20 @@ const latestPolicy = (group: GroupState): Policy =>
   group.state.get('policy', String(nextVersion(group)))?.policy ?? policyInForce(group);
 
 /** Only a demo may go above the ceiling, or give up its yearly limit. */
-const limitProblem = (before: Policy, after: Policy): string | undefined =>
-  before.privacy.yearlyLimit && !after.privacy.yearlyLimit && !after.privacy.demo
-    ? 'privacy.yearlyLimit can be changed, but only a policy with privacy.demo set to true may remove it'
-    : ceilingProblem(after);
+const limitProblem = (before: Policy, after: Policy): string | undefined => {
+  const removesLimit = before.privacy.yearlyLimit && !after.privacy.yearlyLimit;
+  if (removesLimit && !after.privacy.demo)
+    return 'privacy.yearlyLimit can be changed, but only a policy with privacy.demo set to true may remove it';
+  return ceilingProblem(after);
+};
+
+/** Matches a line of `policyDifference` that changes a person's privacy limits. */
+const PRIVACY_LIMIT_LINE = /^privacy\.(yearlyLimit|subjectLimitMicroRho|demo)/;
 
 /** Tells the voters what a change of the privacy limits means for a person. */
 const lossLines = (before: Policy, after: Policy, changes: readonly string[], group: GroupState): readonly string[] => {
   const isChanged =
-    yearlyMicroRho(before) !== yearlyMicroRho(after) ||
-    changes.some((line) => /^privacy\.(yearlyLimit|subjectLimitMicroRho|demo)/.test(line));
+    yearlyMicroRho(before) !== yearlyMicroRho(after) || changes.some((line) => PRIVACY_LIMIT_LINE.test(line));
   if (!isChanged || !has(group.state, 'yearlyLimits')) return [];
   const warning = noYearlyLimitWarning(after);
   return [
@@ -60,32 +64,61 @@ const lossLines = (before: Policy, after: Policy, changes: readonly string[], gr
   ];
 };
 
+const topicsOf = ({
+  set = {},
+  allow = [],
+  retire = [],
+  allowHostData,
+  retireHostData,
+}: ChangeOf<'policy'>): string[] => {
+  const topics = Object.keys(set).toSorted();
+  if (allowHostData || retireHostData) topics.push('enclave.hostData');
+  for (const { measurement } of allow) topics.push(`measurement ${measurement}`);
+  for (const measurement of retire) topics.push(`measurement ${measurement}`);
+  return topics;
+};
+
+/** Refuses a parameter that the protocol version in force can't change. */
+const versionProblem = (draft: Draft, { set = {} }: ChangeOf<'policy'>): string | undefined => {
+  // Sidecars of earlier releases still run, and read all other parameters from the genesis.
+  const changesOnlyEnclaves = Object.keys(set).every((parameter) => parameter.startsWith('enclave.'));
+  if (!has(draft, 'proposals') && !changesOnlyEnclaves)
+    return featureInactiveFault('a change of more than the allowed enclaves', 'proposals').message;
+  for (const [parameter, feature] of Object.entries(FEATURE_OF_PARAMETER))
+    if (set[parameter] !== undefined && !has(draft, feature)) return featureInactiveFault(parameter, feature).message;
+  return undefined;
+};
+
+/** Stores the policy as the next version, and adds the proposal to it. Says why if it can't. */
+const stagePolicy = (
+  draft: Draft,
+  policy: Policy,
+  { proposal: { name, reason }, votes }: ProposalRecord,
+  ctx: RuleContext,
+): string | undefined => {
+  const version = nextVersion(ctx);
+  const earlierProposals = draft.get('policy', String(version))?.proposals ?? [];
+  const proposals = [...earlierProposals, { name, reason, votes }];
+  const record = { policy: { ...policy, version }, epoch: draft.must('meta').epoch + 1, time: ctx.time, proposals };
+  const reservedBytes = has(draft, 'yearlyLimits') ? GRANTED_BYTES : 0;
+  if (encodeCanonical(record).length + reservedBytes > MAX_BYTES)
+    return 'the next policy version has no room for more proposals; wait for the next epoch';
+  draft.put('policy', String(version), record);
+  return undefined;
+};
+
 export const policyKind: ProposalKindRules<ChangeOf<'policy'>> = {
-  about: ({ set = {}, allow = [], retire = [], allowHostData, retireHostData }) => [
-    ...Object.keys(set).toSorted(),
-    ...(allowHostData || retireHostData ? ['enclave.hostData'] : []),
-    ...[...allow.map(({ measurement }) => measurement), ...retire].map((measurement) => `measurement ${measurement}`),
-  ],
-  enact: (draft, change, ctx, { proposal: { name, reason }, votes }) => {
+  about: topicsOf,
+  enact: (draft, change, ctx, proposal) => {
     const before = latestPolicy(ctx);
     const after = changedPolicy(before, change);
     if (typeof after === 'string') return after;
-    // Sidecars of earlier releases still run, and read all other parameters from the genesis.
-    if (
-      !has(draft, 'proposals') &&
-      Object.keys(change.set ?? {}).some((parameter) => !parameter.startsWith('enclave.'))
-    )
-      return featureInactiveFault('a change of more than the allowed enclaves', 'proposals').message;
-    for (const [parameter, feature] of Object.entries(FEATURE_OF_PARAMETER))
-      if (change.set?.[parameter] !== undefined && !has(draft, feature))
-        return featureInactiveFault(parameter, feature).message;
+    const tooNew = versionProblem(draft, change);
+    if (tooNew !== undefined) return tooNew;
     if (policyDifference(before, after).length === 0) return 'it changes nothing: the policy says so already';
-    const version = nextVersion(ctx);
-    const proposals = [...(draft.get('policy', String(version))?.proposals ?? []), { name, reason, votes }];
-    const record = { policy: { ...after, version }, epoch: draft.must('meta').epoch + 1, time: ctx.time, proposals };
-    if (encodeCanonical(record).length + (has(draft, 'yearlyLimits') ? GRANTED_BYTES : 0) > MAX_BYTES)
-      return 'the next policy version has no room for more proposals; wait for the next epoch';
-    draft.put('policy', String(version), record);
+    const tooLarge = stagePolicy(draft, after, proposal, ctx);
+    if (tooLarge !== undefined) return tooLarge;
+    // A proposal is tried on a copy of the state first, so these checks may follow the write.
     return limitProblem(before, after) ?? scheduleProblem(ctx, after) ?? lockoutProblem(before, after, ctx);
   },
   difference: (_, change, ctx) => {

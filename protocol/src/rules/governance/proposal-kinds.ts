@@ -1,6 +1,7 @@
 /**
  * The table of proposal kinds (rule G5). Most share their rule with the command that two masters
- * approve by hand.
+ * approve by hand. Each kind names the topics that it decides (`about`), makes its change or says
+ * why it can't (`enact`), and describes the change to the voters (`difference`).
  */
 import { tryChanges, type CatalogueChange } from '../../catalogue/catalogue-change.ts';
 import { connectionDifference, tableDifference } from '../../catalogue/tables/difference.ts';
@@ -42,8 +43,10 @@ const catalogueLine = (change: Exclude<CatalogueChange, { kind: 'setTable' }>, {
       return `no longer lets joins match people of ${change.domains.join(' and ')} by ${change.name}: ${change.why}`;
     case 'raiseBound':
       return `lets ${change.overlapBound} Vaults ${boundCountsSlots ? 'serve' : 'hold one person of'} ${change.domain}`;
-    case 'move':
-      return `makes the ${change.layer} attribute ${change.name} ${change.to}${change.successor ? `, with the successor ${change.successor}` : ''}`;
+    case 'move': {
+      const successor = change.successor ? `, with the successor ${change.successor}` : '';
+      return `makes the ${change.layer} attribute ${change.name} ${change.to}${successor}`;
+    }
   }
 };
 
@@ -64,8 +67,24 @@ const catalogueLines = (state: ReadableState, changes: readonly CatalogueChange[
  * Marks a change that connects tables, so that an epoch accepts only one. Two proposals could
  * connect tables that neither of them shows together.
  */
-const connecting = ({ joins, links }: { readonly joins?: unknown; readonly links?: unknown }): string[] =>
+const connectionTopics = ({ joins, links }: { readonly joins?: unknown; readonly links?: unknown }): string[] =>
   (joins ?? links) ? ['which tables go together'] : [];
+
+const catalogueTopics = (change: CatalogueChange): string[] => {
+  if (change.kind === 'setTable') return [`the table ${change.table.name}`, ...connectionTopics(change.table)];
+  if (change.kind === 'addDomain') return connectionTopics(change.domain);
+  // Approvals and withdrawals of a use across domains are the changes that give a reason.
+  return 'why' in change ? [`whether ${change.name} may cross domains`] : [];
+};
+
+const catalogueKind: ProposalKindRules<ChangeOf<'catalogue'>> = {
+  about: ({ changes }) => changes.flatMap(catalogueTopics),
+  enact: (draft, { changes }, ctx) => {
+    const number = draft.must('semantics').changes + 1;
+    return stageCatalogue(draft, { number, base: latestCatalogueVersion(draft), changes }, ctx)?.message;
+  },
+  difference: (state, { changes }, ctx) => catalogueLines(state, changes, policyInForce(ctx)),
+};
 
 const protocolKind: ProposalKindRules<Pick<ChangeOf<'protocol'>, 'version'>> = {
   about: () => ['the version of the protocol'],
@@ -73,9 +92,24 @@ const protocolKind: ProposalKindRules<Pick<ChangeOf<'protocol'>, 'version'>> = {
   difference: (state, { version }) => [`protocol version: ${state.must('meta').protocolVersion} -> ${version}`],
 };
 
-/** The protocol version that a change of the policy also activates, as a list of one or none. */
-const versionsOf = ({ protocol }: ChangeOf<'policy'>): { version: number }[] =>
-  protocol === undefined ? [] : [{ version: protocol }];
+/** A change of the policy may also activate a version of the protocol. */
+const policyAndProtocolKind: ProposalKindRules<ChangeOf<'policy'>> = {
+  about: (change) => {
+    const topics = policyKind.about(change);
+    if (change.protocol === undefined) return topics;
+    return [...topics, ...protocolKind.about({ version: change.protocol })];
+  },
+  enact: (draft, change, ctx, record) => {
+    const problem = policyKind.enact(draft, change, ctx, record);
+    if (problem !== undefined || change.protocol === undefined) return problem;
+    return protocolKind.enact(draft, { version: change.protocol }, ctx, record);
+  },
+  difference: (state, change, ctx) => {
+    const lines = policyKind.difference(state, change, ctx);
+    if (change.protocol === undefined) return lines;
+    return [...lines, ...protocolKind.difference(state, { version: change.protocol }, ctx)];
+  },
+};
 
 /** `closesEarly` ends the epoch while such a proposal is accepted. */
 const closingKind = {
@@ -101,33 +135,12 @@ const withClosing = <C extends { readonly closeEpoch?: true }>(kind: ProposalKin
 });
 
 const kinds: { readonly [K in Change['kind']]: ProposalKindRules<ChangeOf<K>> } = {
-  policy: withClosing({
-    about: (change) => [...policyKind.about(change), ...versionsOf(change).flatMap((one) => protocolKind.about(one))],
-    enact: (draft, change, ctx, record) =>
-      policyKind.enact(draft, change, ctx, record) ??
-      versionsOf(change).map((one) => protocolKind.enact(draft, one, ctx, record))[0],
-    difference: (state, change, ctx) => [
-      ...policyKind.difference(state, change, ctx),
-      ...versionsOf(change).flatMap((one) => protocolKind.difference(state, one, ctx)),
-    ],
-  }),
+  policy: withClosing(policyAndProtocolKind),
   admit: { about: ({ enterprise }) => membershipOf(enterprise), enact: admitEnterprise, difference: admissionLines },
   dismiss: dismissalKind,
   submitterKey: submitterKeyKind,
   chips: chipsKind,
-  catalogue: withClosing({
-    about: ({ changes }) =>
-      changes.flatMap((change) => {
-        if (change.kind === 'setTable') return [`the table ${change.table.name}`, ...connecting(change.table)];
-        if (change.kind === 'addDomain') return connecting(change.domain);
-        return 'why' in change ? [`whether ${change.name} may cross domains`] : [];
-      }),
-    enact: (draft, { changes }, ctx) => {
-      const number = draft.must('semantics').changes + 1;
-      return stageCatalogue(draft, { number, base: latestCatalogueVersion(draft), changes }, ctx)?.message;
-    },
-    difference: (state, { changes }, ctx) => catalogueLines(state, changes, policyInForce(ctx)),
-  }),
+  catalogue: withClosing(catalogueKind),
   replenish: {
     about: ({ usage }) => [`the budgets for ${usage}`],
     enact: (draft, { usage }, ctx) =>

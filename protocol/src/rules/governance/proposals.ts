@@ -41,9 +41,11 @@ const save = (draft: Draft, record: ProposalRecord): void => {
   draft.put('proposal', name, record);
   for (const stage of pendingStates) {
     const names = proposalNames(draft, stage);
-    const others = names.filter((other) => other !== name);
-    if (names.includes(name) !== (record.state === stage))
-      draft.put('index', `proposals/${stage}`, record.state === stage ? [...others, name] : others);
+    const isListed = names.includes(name);
+    const belongs = record.state === stage;
+    if (isListed === belongs) continue;
+    const updated = belongs ? [...names, name] : names.filter((other) => other !== name);
+    draft.put('index', `proposals/${stage}`, updated);
   }
 };
 const newRecord = (proposal: Proposal, { time }: Context): ProposalRecord => ({
@@ -90,9 +92,12 @@ export const simulateProposal = (state: State, proposal: Proposal, ctx: Context)
 
 export const nameTaken = ({ name }: Proposal): string => `another proposal has had the name ${name}; choose a new one`;
 
-const open = (draft: Draft, proposal: Proposal, master: number, ctx: Context): Fault | undefined => {
-  if (draft.get('proposal', proposal.name)) return fault('Conflicts', nameTaken(proposal));
-  if (proposalsIn(draft, 'open').filter(({ votes }) => votes[0]?.master === master).length >= MAX_OPEN)
+/** Opens the proposal, unless the log has this very proposal already. */
+const openIfNew = (draft: Draft, proposal: Proposal, master: number, ctx: Context): Fault | undefined => {
+  const known = draft.get('proposal', proposal.name);
+  if (known) return isCanonicallyEqual(known.proposal, proposal) ? undefined : fault('Conflicts', nameTaken(proposal));
+  const openedByMaster = proposalsIn(draft, 'open').filter(({ votes }) => votes[0]?.master === master);
+  if (openedByMaster.length >= MAX_OPEN)
     return fault(
       'Conflicts',
       `${MAX_OPEN} proposals of master ${master} are open; the masters must decide some of them first`,
@@ -118,14 +123,34 @@ export const countedVotes = (
   votes: readonly ProposalVote[],
   { genesis }: Pick<Context, 'genesis'>,
 ): readonly ProposalVote[] => votes.filter(({ master, key }) => genesis.masters[master]?.publicKey === key);
+
 const tallied = (record: ProposalRecord, ctx: Context): ProposalRecord => {
   const votes = countedVotes(record.votes, ctx);
   const yes = votes.filter(({ approve }) => approve).length;
-  return {
-    ...record,
-    votes,
-    state: yes >= MAJORITY ? 'accepted' : votes.length - yes >= MAJORITY ? 'rejected' : 'open',
-  };
+  const no = votes.length - yes;
+  if (yes >= MAJORITY) return { ...record, votes, state: 'accepted' };
+  if (no >= MAJORITY) return { ...record, votes, state: 'rejected' };
+  return { ...record, votes, state: 'open' };
+};
+
+const voteFault = (
+  record: ProposalRecord,
+  { master, key, approve, time }: ProposalVote,
+  expiry: number,
+): Fault | undefined => {
+  const earlier = record.votes.find((cast) => cast.key === key);
+  if (earlier?.approve === approve) return fault('AlreadyDecided', `master ${master} has voted so`);
+  if (!isPending(record)) return fault('TooLate', `proposal ${record.proposal.name} is ${record.state}`);
+  if (earlier?.approve === false)
+    return fault('Conflicts', `master ${master} has voted no, and that stands; propose it under a new name`);
+  if (time > expiry) return fault('TooLate', `the vote of master ${master} expired before it was counted; vote again`);
+  return undefined;
+};
+
+/** Adds the vote, or puts it in the place of the same key's earlier one. */
+const withVote = (votes: readonly ProposalVote[], vote: ProposalVote): ProposalVote[] => {
+  const earlier = votes.findIndex(({ key }) => key === vote.key);
+  return earlier < 0 ? [...votes, vote] : votes.with(earlier, vote);
 };
 
 /**
@@ -139,23 +164,17 @@ export const castVote: Rule<'proposal.vote'> = (draft, { statement, signature },
   const master = ctx.genesis.masters.findIndex(({ publicKey }) => publicKey === key);
   if (!verifyStatement(key, 'proposal.vote', ctx.genesisDigest, statement, signature))
     return fault('SignatureInvalid', `master ${master} did not sign this vote on this proposal`);
-  const known = draft.get('proposal', proposal.name);
-  const openFault =
-    known && isCanonicallyEqual(known.proposal, proposal) ? undefined : open(draft, proposal, master, ctx);
+
+  const openFault = openIfNew(draft, proposal, master, ctx);
   if (openFault) return openFault;
   const record = draft.must('proposal', proposal.name);
-  const before = record.votes.find((cast) => cast.key === key);
-  if (before?.approve === approve) return fault('AlreadyDecided', `master ${master} has voted so`);
-  if (!isPending(record)) return fault('TooLate', `proposal ${proposal.name} is ${record.state}`);
-  if (before?.approve === false)
-    return fault('Conflicts', `master ${master} has voted no, and that stands; propose it under a new name`);
-  if (ctx.time > expiry)
-    return fault('TooLate', `the vote of master ${master} expired before it was counted; vote again`);
+  const vote = { master, key, approve, time: ctx.time };
+  const refusal = voteFault(record, vote, expiry);
+  if (refusal) return refusal;
+
   const difference = approve ? simulateProposal(draft.state, proposal, ctx) : record.difference;
   if (typeof difference === 'string') return fault('ChangeInvalid', difference);
-  const vote = { master, key, approve, time: ctx.time };
-  const votes = before ? record.votes.map((other) => (other === before ? vote : other)) : [...record.votes, vote];
-  save(draft, tallied({ ...record, votes, difference }, ctx));
+  save(draft, tallied({ ...record, votes: withVote(record.votes, vote), difference }, ctx));
   return undefined;
 };
 
@@ -166,9 +185,12 @@ export const castVote: Rule<'proposal.vote'> = (draft, { statement, signature },
 export const enactProposals = (draft: Draft, ctx: RuleContext): void => {
   const epoch = draft.must('meta').epoch + 1;
   for (const record of proposalsIn(draft, 'accepted').map((accepted) => tallied(accepted, ctx))) {
-    const outcome = record.state === 'accepted' ? enact(draft, record, ctx) : undefined;
-    if (outcome === undefined) save(draft, record);
-    else if (typeof outcome === 'string') save(draft, { ...record, state: 'refused', problem: outcome });
+    if (record.state !== 'accepted') {
+      save(draft, record);
+      continue;
+    }
+    const outcome = enact(draft, record, ctx);
+    if (typeof outcome === 'string') save(draft, { ...record, state: 'refused', problem: outcome });
     else save(draft, { ...record, state: 'enacted', difference: outcome, epoch });
   }
   for (const record of proposalsIn(draft, 'open'))

@@ -6,7 +6,7 @@ import { overlapOf, type Policy } from '../../governance/policy.ts';
 import type { JoinedVault } from '../../plan/join.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { TaskSpec, TaskTerms } from '../../resources/task.ts';
-import { invalid, refused, resolved, type Resolved } from '../resolution/outcome.ts';
+import { invalid, refused, resolved, type ColumnRead, type Resolved } from '../resolution/outcome.ts';
 import type { Resolution } from '../resolution/semantics.ts';
 
 /** The part of a typed plan that says what it joins. */
@@ -42,6 +42,19 @@ const sidesProblem = (plan: Plan, vaults: readonly JoinedVault[], { tables }: Jo
   return crossed && `a join can't use ${crossed.column}, which is derived across domains`;
 };
 
+/** The columns by which these tables match people. */
+const identifierReads = (catalogue: Catalogue, { identifier, tables }: JoinedSides): ColumnRead[] =>
+  tables.flat().flatMap((table) =>
+    identifiersOf(catalogue, table)
+      .filter(({ column }) => column === identifier)
+      .map(({ name }) => ({ table, column: name })),
+  );
+
+const largestOverlapBound = (catalogue: Catalogue, { tables }: JoinedSides): number => {
+  const domains = catalogue.domains.filter(({ name }) => tables.flat().includes(name));
+  return Math.max(...domains.map(({ overlapBound }) => overlapBound));
+};
+
 /** Completes the resolution of a report. `sides` is undefined if it is no join. */
 export const withJoin = (
   resolution: Resolved<Resolution>,
@@ -59,16 +72,12 @@ export const withJoin = (
   const { identifier, tables } = sides;
   const unapproved = unapprovedSides(catalogue, identifier, tables);
   if (unapproved) return refused({ code: 'JoinNotApproved', identifier, domains: unapproved });
-  const bounds = catalogue.domains.filter(({ name }) => tables.flat().includes(name)).map((of) => of.overlapBound);
+
   const vaults = join.vaults.toSorted((a, b) => (a.vault < b.vault ? -1 : 1));
-  const matchedBy = tables.flat().flatMap((table) =>
-    identifiersOf(catalogue, table)
-      .filter(({ column }) => column === identifier)
-      .map(({ name }) => ({ table, column: name })),
-  );
+  const overlapBound = overlapOf(policy, largestOverlapBound(catalogue, sides));
   return resolved({
     ...resolution.value,
-    reads: [...resolution.value.reads, ...matchedBy],
-    plan: { ...plan, overlapBound: overlapOf(policy, Math.max(...bounds)), join: { identifier, vaults } },
+    reads: [...resolution.value.reads, ...identifierReads(catalogue, sides)],
+    plan: { ...plan, overlapBound, join: { identifier, vaults } },
   });
 };

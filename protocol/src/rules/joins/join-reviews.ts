@@ -24,18 +24,23 @@ export const joinStep = (
   return { step: JOIN, enterprise, host: task.aggregators.find((host) => !unfit.includes(host)) ?? enterprise };
 };
 
+interface ReviewEnding {
+  readonly step: string;
+  readonly finding: ReviewFinding;
+}
+
 /**
- * Lists the running reviews that have lost their purpose once the review of `step` has ended, with
+ * Lists the running reviews that have lost their purpose with the review of `endedStep`, and
  * the finding that each ends with.
  */
-export const reviewsEndingWith = (
-  { plan, reviews = [] }: TaskRecord,
-  step: string,
-): readonly (readonly [step: string, finding: ReviewFinding])[] => {
+export const reviewsEndingWith = ({ plan, reviews = [] }: TaskRecord, endedStep: string): readonly ReviewEnding[] => {
   const running = reviews.filter(isRunning);
-  if (step === JOIN) return running.flatMap((review) => (review.finding ? [[review.step, review.finding]] : []));
-  const isSide = plan?.join?.vaults.some(({ vault }) => vault === step);
-  return isSide && running.some((review) => review.step === JOIN) ? [[JOIN, 'ReviewLapsed']] : [];
+  // A slice that has its finding stayed only to hand over its rows.
+  if (endedStep === JOIN) return running.flatMap(({ step, finding }) => (finding ? [{ step, finding }] : []));
+  // The join can't be replayed without the rows of one of its slices.
+  const isSliceOfJoin = plan?.join?.vaults.some(({ vault }) => vault === endedStep);
+  const isJoinRunning = running.some(({ step }) => step === JOIN);
+  return isSliceOfJoin && isJoinRunning ? [{ step: JOIN, finding: 'ReviewLapsed' }] : [];
 };
 
 /**

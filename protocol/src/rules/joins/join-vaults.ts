@@ -19,12 +19,12 @@ import { isActiveEnterprise } from '../members/active-enterprise.ts';
 import { budgetExhausted, type VaultSelectionResult } from '../resolution/vault-selection.ts';
 
 type JoinPlan = Plan & { readonly join: PlanJoin };
-type Asking = Pick<TaskRecord, 'spec' | 'affiliation' | 'joinHosts'>;
+type JoinTask = Pick<TaskRecord, 'spec' | 'affiliation' | 'joinHosts'>;
 
 /** Returns why the Vault's offer does not allow this join, or undefined. */
 export const offerRefusal = (
   offer: VaultRecord,
-  { spec, joinHosts }: Asking,
+  { spec, joinHosts }: JoinTask,
   plan: JoinPlan,
 ): { readonly code: string; readonly message: string } | undefined => {
   const { vault } = offer;
@@ -45,7 +45,7 @@ export const offerRefusal = (
 };
 
 /** The namespaces of the active aggregators that are not on the submitter's side. */
-const hostsOf = (state: ReadableState, task: Asking, policy: Policy): string[] =>
+const hostsOf = (state: ReadableState, task: JoinTask, policy: Policy): string[] =>
   state
     .must('index', AGGREGATORS)
     .filter(
@@ -54,40 +54,55 @@ const hostsOf = (state: ReadableState, task: Asking, policy: Policy): string[] =
     .map((address) => state.must('actor', address).enterprise!.namespace)
     .toSorted();
 
-const no = (rejection: Rejection): VaultSelectionResult => ({ ok: false, rejection });
+const rejected = (rejection: Rejection): VaultSelectionResult => ({ ok: false, rejection });
+
+const missingVaultsRejection = (names: readonly string[], found: readonly VaultRecord[]): Rejection | undefined => {
+  const unknown = names.filter((name) => !found.some(({ vault }) => vault === name));
+  if (unknown.length === 0) return undefined;
+  const why = `there is no Vault ${unknown.join(', ')}, and a join needs all that it names`;
+  return { code: 'QuorumUnreachable', quorum: names.length, possible: found.length, why };
+};
+
+const offersRejection = (offers: readonly VaultRecord[], task: JoinTask, plan: JoinPlan): Rejection | undefined => {
+  const refusals = offers.flatMap((offer) => {
+    const refusal = offerRefusal(offer, task, plan);
+    return refusal ? [{ vault: offer.vault, ...refusal }] : [];
+  });
+  return refusals.length > 0 ? { code: 'VaultRefused', vaults: refusals } : undefined;
+};
+
+/**
+ * The micro-rho that a subject may spend in each Vault. An overlap bound that was raised after the
+ * task's admission applies too (rule B1).
+ */
+const budgetShareFor = (state: ReadableState, plan: JoinPlan, policy: Policy): bigint => {
+  const tables = plan.join.vaults.flatMap(({ vault }) => tablesRead(planOfVault(plan, vault)));
+  const bounds = tables.map((domain) => state.must('domain', domain).overlapBound);
+  return budgetShareOfVault(state, plan.usage, Math.max(plan.overlapBound, ...bounds), policy);
+};
 
 /** Returns the named Vaults, or the first reason why one of them can't take part. */
 export const selectJoinedVaults = (
   state: ReadableState,
-  task: Asking,
+  task: JoinTask,
   plan: JoinPlan,
   policy: Policy,
 ): VaultSelectionResult => {
   const names = plan.join.vaults.map(({ vault }) => vault);
   const vaults = names.flatMap((name) => state.get('vault', name) ?? []).filter((one) => one.removedAt === undefined);
-  const unknown = names.filter((name) => !vaults.some(({ vault }) => vault === name));
-  if (unknown.length > 0) {
-    const why = `there is no Vault ${unknown.join(', ')}, and a join needs all that it names`;
-    return no({ code: 'QuorumUnreachable', quorum: names.length, possible: vaults.length, why });
-  }
-  const refusals = vaults.flatMap((offer) => {
-    const refusal = offerRefusal(offer, task, plan);
-    return refusal ? [{ vault: offer.vault, ...refusal }] : [];
-  });
-  if (refusals.length > 0) return no({ code: 'VaultRefused', vaults: refusals });
+  const rejection = missingVaultsRejection(names, vaults) ?? offersRejection(vaults, task, plan);
+  if (rejection) return rejected(rejection);
   const inactive = vaults.find(({ enterprise }) => !isActiveEnterprise(state, enterprise, policy));
-  if (inactive) return no({ code: 'EnterpriseNotActive', vault: inactive.vault });
+  if (inactive) return rejected({ code: 'EnterpriseNotActive', vault: inactive.vault });
+
   const allowed = vaults.map(({ vault, matching }) => ({ vault, hosts: permittedHosts(matching, vault, names) }));
   const joinHosts = hostsOf(state, task, policy).filter((host) => allowed.every(({ hosts }) => hosts.includes(host)));
-  if (joinHosts.length === 0) return no({ code: 'NoJoinHost', allowed });
+  if (joinHosts.length === 0) return rejected({ code: 'NoJoinHost', allowed });
 
-  // An overlap bound that was raised after the task's admission applies too (rule B1).
-  const tables = names.flatMap((vault) => tablesRead(planOfVault(plan, vault)));
-  const bounds = tables.map((domain) => state.must('domain', domain).overlapBound);
-  const part = budgetShareOfVault(state, plan.usage, Math.max(plan.overlapBound, ...bounds), policy);
+  const budgetShare = budgetShareFor(state, plan, policy);
   for (const { vault } of vaults) {
-    const room = minHeadroom(state, { vault, plan }, task.spec.submitter, part, policy);
-    if (room.left < plan.microRho) return budgetExhausted(vault, room, plan);
+    const headroom = minHeadroom(state, { vault, plan }, task.spec.submitter, budgetShare, policy);
+    if (headroom.left < plan.microRho) return budgetExhausted(vault, headroom, plan);
   }
-  return { ok: true, vaults, leftOut: [], part, joinHosts };
+  return { ok: true, vaults, leftOut: [], part: budgetShare, joinHosts };
 };

@@ -28,6 +28,9 @@ type Group = Pick<RuleContext, 'genesis'>;
 export const REGISTRATION_RATE = { atOnce: 20, everyMs: 60_000 } as const;
 /** This part of `MAX_ACTORS` is reserved for enterprises. */
 const KEPT_FOR_ENTERPRISES = 500;
+const MAX_FORMER_NAMES = 8;
+const MAX_SHARED_CHIP_LINES = 20;
+
 /** The index holds the actor that first had the name. It is never released. */
 export const nameIndex = (name: string): string => `named/${name}`;
 
@@ -38,6 +41,13 @@ export const numberFault = (known: Actor | undefined, number: number, signature:
   return number === next ? undefined : fault('Conflicts', `statement ${next} of this actor is next, not ${number}`);
 };
 
+const formerNamesOf = (known: Actor | undefined, newName: string): string[] => {
+  if (!known) return [];
+  const names = [...(known.formerNames ?? []), known.name];
+  return names.filter((name) => name !== newName).slice(-MAX_FORMER_NAMES);
+};
+
+/** An enterprise becomes an applicant until a vote admits it. Other actors are active at once. */
 const recordOf = ({ statement, signature }: Register, known: Actor | undefined): Actor => {
   const { number, enterprise, ...declared } = statement;
   const actor = {
@@ -50,10 +60,7 @@ const recordOf = ({ statement, signature }: Register, known: Actor | undefined):
   };
   if (!enterprise) return { ...actor, state: 'active' };
   const { agentKey: _, ...terms } = enterprise;
-  const formerNames = known
-    ? [...(known.formerNames ?? []), known.name].filter((name) => name !== declared.name).slice(-8)
-    : [];
-  return { ...actor, state: 'applied', enterprise: terms, formerNames };
+  return { ...actor, state: 'applied', enterprise: terms, formerNames: formerNamesOf(known, declared.name) };
 };
 
 const formProblem = (
@@ -65,9 +72,9 @@ const formProblem = (
     return 'an enterprise, and nobody else, names a namespace and an agent';
   if (enterprise && genesis.enclave.kind !== 'simulated' && !enterprise.chips?.length)
     return 'this group runs on hardware: name the chips of your machines';
-  return affiliation === undefined || state.get('actor', affiliation)?.enterprise
-    ? undefined
-    : `the affiliation ${affiliation} is no registered enterprise`;
+  if (affiliation !== undefined && !state.get('actor', affiliation)?.enterprise)
+    return `the affiliation ${affiliation} is no registered enterprise`;
+  return undefined;
 };
 
 const termsOf = ({ enterprise, kubernetesUsers }: Actor): Uint8Array =>
@@ -85,14 +92,14 @@ export const endedKeyProblem = ({ name, successor }: Actor): string =>
  * Says why a known key may not register again. An applicant may change everything. A former member
  * must keep its terms, which others have pinned.
  */
-const returnProblem = (state: ReadableState, known: Actor, next: Actor, group: Group): string | undefined => {
+const reregistrationProblem = (state: ReadableState, known: Actor, next: Actor, group: Group): string | undefined => {
   if (known.state === 'suspended') return `this key is that of ${known.name}, which lost its membership for good`;
   if (isEndedSubmitter(known)) return endedKeyProblem(known);
   if (known.role !== next.role || (known.state !== 'applied' && known.state !== 'left'))
     return `this key is registered as ${known.role} ${known.name}, which is ${known.state}`;
-  return !wasMember(state, known, group) || equalBytes(termsOf(known), termsOf(next))
-    ? undefined
-    : `${known.name} comes back with the namespace (${known.enterprise!.namespace}), chips, users and compute that it had`;
+  if (wasMember(state, known, group) && !equalBytes(termsOf(known), termsOf(next)))
+    return `${known.name} comes back with the namespace (${known.enterprise!.namespace}), chips, users and compute that it had`;
+  return undefined;
 };
 
 const nameProblem = (state: ReadableState, { name, address }: Actor, { genesis }: Group): string | undefined => {
@@ -103,7 +110,7 @@ const nameProblem = (state: ReadableState, { name, address }: Actor, { genesis }
     : `the name ${name} belongs to ${holder}: choose another`;
 };
 
-const othersThan = (state: ReadableState, { address }: Actor, { genesis }: Group): readonly Actor[] =>
+const otherEnterprises = (state: ReadableState, { address }: Actor, { genesis }: Group): readonly Actor[] =>
   enterprisesIn(state, genesis).filter((other) => other.address !== address);
 
 /**
@@ -112,9 +119,10 @@ const othersThan = (state: ReadableState, { address }: Actor, { genesis }: Group
  */
 const namespaceProblem = (state: ReadableState, actor: Actor, group: Group): string | undefined => {
   const namespace = actor.enterprise?.namespace;
-  const holder = othersThan(state, actor, group).find(({ enterprise }) => enterprise!.namespace === namespace);
-  const advice = holder?.state === 'left' ? ', which comes back with its own key alone' : '';
-  return holder && `namespace ${namespace} belongs to enterprise ${holder.name}${advice}`;
+  const holder = otherEnterprises(state, actor, group).find(({ enterprise }) => enterprise!.namespace === namespace);
+  if (!holder) return undefined;
+  const advice = holder.state === 'left' ? ', which comes back with its own key alone' : '';
+  return `namespace ${namespace} belongs to enterprise ${holder.name}${advice}`;
 };
 
 export const capacityProblem = (state: ReadableState, { role }: Actor, { genesis }: Group): string | undefined => {
@@ -128,7 +136,8 @@ export const capacityProblem = (state: ReadableState, { role }: Actor, { genesis
  */
 const applyRateLimit = (draft: Draft, role: Actor['role'], now: number): Fault | undefined => {
   const { atOnce, everyMs } = REGISTRATION_RATE;
-  const emptyAt = Math.max(now, Number(draft.get('index', `registering/${role}`)?.[0] ?? 0)) + everyMs;
+  const previousEmptyAt = Number(draft.get('index', `registering/${role}`)?.[0] ?? 0);
+  const emptyAt = Math.max(now, previousEmptyAt) + everyMs;
   if (emptyAt - now > atOnce * everyMs)
     return fault(
       'TooManyRegistrations',
@@ -138,10 +147,16 @@ const applyRateLimit = (draft: Draft, role: Actor['role'], now: number): Fault |
   return undefined;
 };
 
+/** Lists a new actor, and opens its escrow unless it is a producer. */
 export const enrol = (draft: Draft, { address: account, role }: Actor): void => {
   enqueue(draft, REGISTERED, [account, role]);
   if (role !== 'producer')
     draft.put('escrow', account, { account, balance: 0n, withdrawing: 0n, locked: 0n, ledgerVersion: 0n });
+};
+
+const setAgentKey = (draft: Draft, enterprise: string, key: string): void => {
+  const last = draft.get('agent', enterprise);
+  draft.put('agent', enterprise, { key, number: last ? last.number + 1 : 0 });
 };
 
 export const registerActor: Rule<'actor.register'> = (draft, command, ctx) => {
@@ -156,23 +171,23 @@ export const registerActor: Rule<'actor.register'> = (draft, command, ctx) => {
   const actor = recordOf(command, known);
   const problem =
     formProblem(draft, statement, ctx) ??
-    (known ? returnProblem(draft, known, actor, ctx) : capacityProblem(draft, actor, ctx)) ??
+    (known ? reregistrationProblem(draft, known, actor, ctx) : capacityProblem(draft, actor, ctx)) ??
     nameProblem(draft, actor, ctx) ??
     namespaceProblem(draft, actor, ctx);
   if (problem !== undefined) return fault('RegistrationInvalid', problem);
   if (!known) enrol(draft, actor);
   draft.put('actor', address, actor);
   draft.put('index', nameIndex(actor.name), [address]);
-  if (statement.enterprise)
-    draft.put('agent', address, {
-      key: statement.enterprise.agentKey,
-      number: (draft.get('agent', address)?.number ?? -1) + 1,
-    });
+  if (statement.enterprise) setAgentKey(draft, address, statement.enterprise.agentKey);
+  // A fault discards the draft, so this check may follow the writes.
   return applyRateLimit(draft, actor.role, ctx.time);
 };
 
-export const addToIndex = (draft: Draft, index: string, address: string): void =>
-  draft.put('index', index, [...new Set([...(draft.get('index', index) ?? []), address])].toSorted());
+export const addToIndex = (draft: Draft, index: string, address: string): void => {
+  const addresses = new Set(draft.get('index', index) ?? []);
+  addresses.add(address);
+  draft.put('index', index, [...addresses].toSorted());
+};
 
 /** Enacts an `admit` proposal, or returns the reason why it can't. */
 export const admitEnterprise = (
@@ -206,9 +221,9 @@ export const sharedChipLines = (
   group: Group,
 ): string[] => {
   const ownChips = new Set(chips);
-  return othersThan(state, actor, group)
+  return otherEnterprises(state, actor, group)
     .filter((other) => other.enterprise!.chips?.some((chip) => ownChips.has(chip)))
-    .slice(0, 20)
+    .slice(0, MAX_SHARED_CHIP_LINES)
     .map((other) => `it shares a chip or a cloud with ${other.name} (${other.state})`);
 };
 
@@ -218,12 +233,12 @@ export const admissionLines = (state: ReadableState, { enterprise }: Admission, 
   if (!actor?.enterprise) return [];
   const { namespace, contributesCompute, chips = [] } = actor.enterprise;
   const offences = state.get('conduct', enterprise)?.offences ?? 0;
-  return [
+  const lines = [
     `enterprise ${actor.name} (${enterprise}) becomes a member`,
     `its Vaults are in namespace ${namespace}, it runs ${contributesCompute ? '' : 'no '}aggregators, and it names ${chips.length} chips`,
-    ...(group.genesis.chain ? [`it has bonded ${formatSym(bondedBy(state, 'enterprise', enterprise))} SYM`] : []),
-    ...(actor.formerNames?.length ? [`it was called ${actor.formerNames.join(', ')}`] : []),
-    ...(wasMember(state, actor, group) ? [`it was a member before; penalties against it: ${offences}`] : []),
-    ...sharedChipLines(state, actor, chips, group),
   ];
+  if (group.genesis.chain) lines.push(`it has bonded ${formatSym(bondedBy(state, 'enterprise', enterprise))} SYM`);
+  if (actor.formerNames?.length) lines.push(`it was called ${actor.formerNames.join(', ')}`);
+  if (wasMember(state, actor, group)) lines.push(`it was a member before; penalties against it: ${offences}`);
+  return [...lines, ...sharedChipLines(state, actor, chips, group)];
 };

@@ -18,7 +18,9 @@ import { isTerminal } from '../common/lifecycle.ts';
 import { withdrawOffer } from './register-vault.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
 
+/** The index of the enterprises whose departure has begun. */
 const LEAVING = 'leaving';
+const STATE_ON_DEPARTURE = { applied: 'left', active: 'leaving', suspended: 'suspended' } as const;
 
 /**
  * Starts a departure, or returns why it can't. An applicant leaves at once. A suspended enterprise
@@ -27,7 +29,7 @@ const LEAVING = 'leaving';
 const beginToLeave = (draft: Draft, actor: Records['actor']): string | undefined => {
   if (actor.state === 'left') return `${actor.name} has left already`;
   if (actor.state === 'leaving') return `${actor.name} is leaving already`;
-  const state = ({ applied: 'left', active: 'leaving', suspended: 'suspended' } as const)[actor.state];
+  const state = STATE_ON_DEPARTURE[actor.state];
   draft.put('actor', actor.address, { ...actor, state });
   if (state !== 'left') addToIndex(draft, LEAVING, actor.address);
   return undefined;
@@ -59,43 +61,57 @@ export const dismissEnterprise = (draft: Draft, { enterprise }: Dismissal, ctx: 
     : beginToLeave(draft, actor);
 };
 
-const vaultsOf = (state: ReadableState, enterprise: string): readonly VaultRecord[] =>
-  [...new Set(domainNames(state).flatMap((domain) => state.get('index', offeringIndex(domain)) ?? []))]
-    .map((name) => state.must('vault', name))
-    .filter((vault) => vault.enterprise === enterprise);
+const vaultsOf = (state: ReadableState, enterprise: string): readonly VaultRecord[] => {
+  const names = new Set(domainNames(state).flatMap((domain) => state.get('index', offeringIndex(domain)) ?? []));
+  return [...names].map((name) => state.must('vault', name)).filter((vault) => vault.enterprise === enterprise);
+};
 
-export const dismissalLines = (state: ReadableState, { enterprise }: Dismissal, { genesis }: RuleContext): string[] => [
-  `enterprise ${state.get('actor', enterprise)?.name ?? 'unknown'} (${enterprise}) finishes its tasks and leaves${genesis.chain ? '; it keeps its stake' : ''}`,
-  ...vaultsOf(state, enterprise).map(({ vault }) => `no task asks Vault ${vault} any more`),
-];
+/** Describes a dismissal to the voters. */
+export const dismissalLines = (state: ReadableState, { enterprise }: Dismissal, { genesis }: RuleContext): string[] => {
+  const name = state.get('actor', enterprise)?.name ?? 'unknown';
+  const stakeNote = genesis.chain ? '; it keeps its stake' : '';
+  return [
+    `enterprise ${name} (${enterprise}) finishes its tasks and leaves${stakeNote}`,
+    ...vaultsOf(state, enterprise).map(({ vault }) => `no task asks Vault ${vault} any more`),
+  ];
+};
 
 /**
  * Lists the actors in tasks that are running or can be challenged. All such tasks are in the due
  * index.
  */
-const busyActors = (state: ReadableState): ReadonlySet<string> =>
-  new Set(
-    dueBefore(state, Infinity).flatMap((entry) => {
-      const task = entry.startsWith('task/') ? state.get('task', entry.slice('task/'.length)) : undefined;
-      if (!task || isTerminal(task.state) || task.readyAt !== undefined || task.hold?.hasWaited) return [];
-      return [task.spec.submitter, ...task.parts.map((part) => part.enterprise), ...(task.aggregators ?? [])];
-    }),
-  );
+const busyActors = (state: ReadableState): ReadonlySet<string> => {
+  const busy = new Set<string>();
+  for (const entry of dueBefore(state, Infinity)) {
+    if (!entry.startsWith('task/')) continue;
+    const task = state.get('task', entry.slice('task/'.length));
+    if (!task || isTerminal(task.state)) continue;
+    const isPastChallenges = task.readyAt !== undefined;
+    const isHeldForOwners = task.hold?.hasWaited;
+    if (isPastChallenges || isHeldForOwners) continue;
+    busy.add(task.spec.submitter);
+    for (const { enterprise } of task.parts) busy.add(enterprise);
+    for (const aggregator of task.aggregators ?? []) busy.add(aggregator);
+  }
+  return busy;
+};
+
+const finishDeparture = (draft: Draft, address: string, ctx: RuleContext): void => {
+  for (const { away: _, ...offer } of vaultsOf(draft, address)) {
+    withdrawOffer(draft, offer);
+    draft.put('vault', offer.vault, { ...offer, removedAt: ctx.height });
+    stopWaitingFor(draft, offer.vault);
+  }
+  const actor = draft.must('actor', address);
+  if (actor.state === 'leaving') draft.put('actor', address, { ...actor, state: 'left' });
+};
 
 /** At the end of an epoch, lets each leaving enterprise go that no task needs, with its Vaults. */
 export const finishDepartures = (draft: Draft, ctx: RuleContext): void => {
   const leaving = draft.get('index', LEAVING) ?? [];
   if (leaving.length === 0) return;
   const needed = busyActors(draft);
-  for (const address of leaving.filter((one) => !needed.has(one))) {
-    for (const { away: _, ...vault } of vaultsOf(draft, address)) {
-      withdrawOffer(draft, vault);
-      draft.put('vault', vault.vault, { ...vault, removedAt: ctx.height });
-      stopWaitingFor(draft, vault.vault);
-    }
-    const actor = draft.must('actor', address);
-    if (actor.state === 'leaving') draft.put('actor', address, { ...actor, state: 'left' });
-  }
+  for (const address of leaving) if (!needed.has(address)) finishDeparture(draft, address, ctx);
   const staying = leaving.filter((one) => needed.has(one));
   draft.put('index', LEAVING, staying);
 };

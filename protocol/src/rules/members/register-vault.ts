@@ -25,6 +25,8 @@ import { has } from '../common/versions.ts';
 
 type Register = CommandOf<'vault.register'>;
 
+const domainNames = (offer: VaultOffer): readonly string[] => offer.domains.map(({ name }) => name);
+
 const enterpriseFault = (draft: Draft, { offer, signature }: Register, ctx: RuleContext): Fault | undefined => {
   const actor = draft.get('actor', offer.enterprise);
   if (!actor?.enterprise) return fault('ActorUnknown', `${offer.enterprise} is no registered enterprise`);
@@ -49,6 +51,7 @@ export const sameOffer = (known: VaultRecord, offer: VaultOffer): boolean => {
   const { registeredAt: _, removedAt: _removed, away: _away, ...offered } = known;
   return equalBytes(offerBytes(offered), offerBytes(offer));
 };
+
 const revisionFault = (known: VaultRecord, offer: VaultOffer): Fault | undefined => {
   if (offer.revision > known.revision) {
     const kept = offer.enterprise === known.enterprise && offer.noiseKeyCommitment === known.noiseKeyCommitment;
@@ -72,33 +75,44 @@ const domainFault = (draft: Draft, vault: string, name: string, policy: Policy):
   if (!has(draft, 'vaultRemoval')) return permanentSlotFault(draft, vault, domain);
   return slotFault(draft, vault, domain, policy);
 };
-const offerFault = (draft: Draft, offer: VaultOffer, ctx: RuleContext): Fault | undefined => {
-  const names = domainNames(offer);
+
+const hasDuplicates = (names: readonly string[]): boolean => new Set(names).size !== names.length;
+
+const tooNew = (feature: ProtocolFeature, what: string): string =>
+  `${what}, which takes version ${INTRODUCED_IN[feature]} of the protocol`;
+
+/** Finds a duplicate, an overlong list, or a field that the protocol version in force lacks. */
+const formProblem = (draft: Draft, offer: VaultOffer): string | undefined => {
+  if (hasDuplicates(domainNames(offer))) return 'names a domain twice';
+  if (offer.programs && !has(draft, 'offeredPrograms')) return tooNew('offeredPrograms', 'names its programs');
+  if (offer.period && !has(draft, 'offeredPeriod')) return tooNew('offeredPeriod', 'names its period');
+  if (offer.matching && !has(draft, 'joins')) return tooNew('joins', 'names partners for joins');
+  if (offer.matching?.neutralHost !== undefined && !has(draft, 'neutralHosts'))
+    return tooNew('neutralHosts', 'asks for a neutral host');
+  if (offer.labels && !has(draft, 'chosenVaults')) return tooNew('chosenVaults', 'has labels');
+  if (offer.sharedNoise && !has(draft, 'sharedNoise')) return tooNew('sharedNoise', 'shares noise');
+
   const fields = offer.domains.flatMap((domain) => domain.fields ?? []);
+  if (fields.length > 0 && !has(draft, 'offeredFields')) return tooNew('offeredFields', 'names its fields');
+  if (fields.length > MAX_OFFERED_FIELDS) return `names more than ${MAX_OFFERED_FIELDS} fields`;
+
   const unsupplied = offer.domains.flatMap((domain) => domain.unsupplied ?? []);
-  const limited = (offer.limits ?? []).map(({ usage }) => usage);
-  const needs = (feature: ProtocolFeature, what: string): string | false =>
-    !has(draft, feature) && `${what}, which takes version ${INTRODUCED_IN[feature]} of the protocol`;
-  const problem = [
-    new Set(names).size !== names.length && 'names a domain twice',
-    offer.programs && needs('offeredPrograms', 'names its programs'),
-    offer.period && needs('offeredPeriod', 'names its period'),
-    offer.matching && needs('joins', 'names partners for joins'),
-    offer.matching?.neutralHost !== undefined && needs('neutralHosts', 'asks for a neutral host'),
-    offer.labels && needs('chosenVaults', 'has labels'),
-    offer.sharedNoise && needs('sharedNoise', 'shares noise'),
-    fields.length > 0 && needs('offeredFields', 'names its fields'),
-    fields.length > MAX_OFFERED_FIELDS && `names more than ${MAX_OFFERED_FIELDS} fields`,
-    unsupplied.length > 0 && needs('unsuppliedColumns', 'names unsupplied columns'),
-    unsupplied.length > MAX_OFFERED_FIELDS && `names more than ${MAX_OFFERED_FIELDS} unsupplied columns`,
-    offer.rules && needs('sealedRules', 'shows its rules'),
-    new Set(limited).size !== limited.length && 'limits a usage twice',
-  ].find(Boolean);
+  if (unsupplied.length > 0 && !has(draft, 'unsuppliedColumns'))
+    return tooNew('unsuppliedColumns', 'names unsupplied columns');
+  if (unsupplied.length > MAX_OFFERED_FIELDS) return `names more than ${MAX_OFFERED_FIELDS} unsupplied columns`;
+
+  if (offer.rules && !has(draft, 'sealedRules')) return tooNew('sealedRules', 'shows its rules');
+  const limitedUsages = (offer.limits ?? []).map(({ usage }) => usage);
+  return hasDuplicates(limitedUsages) ? 'limits a usage twice' : undefined;
+};
+
+const offerFault = (draft: Draft, offer: VaultOffer, ctx: RuleContext): Fault | undefined => {
+  const problem = formProblem(draft, offer);
   if (problem) return fault('OfferInvalid', `${offer.vault} ${problem}`);
   const policy = policyInForce(ctx);
   if (offer.sizeBand >= policy.fees.query.perSizeBand.length)
     return fault('OfferInvalid', `size band ${offer.sizeBand} has no price`);
-  return firstFound(names, (name) => domainFault(draft, offer.vault, name, policy));
+  return firstFound(domainNames(offer), (name) => domainFault(draft, offer.vault, name, policy));
 };
 
 const withName = (list: readonly string[], name: string): readonly string[] =>
@@ -106,12 +120,11 @@ const withName = (list: readonly string[], name: string): readonly string[] =>
 
 /** Moves the Vault from the indexes of the domains `before` to those of the domains `now`. */
 const changeIndex = (draft: Draft, vault: string, before: readonly string[], now: readonly string[]): void => {
-  for (const name of before.filter((n) => !now.includes(n)))
-    draft.put(
-      'index',
-      offeringIndex(name),
-      draft.must('index', offeringIndex(name)).filter((v) => v !== vault),
-    );
+  for (const name of before) {
+    if (now.includes(name)) continue;
+    const others = draft.must('index', offeringIndex(name)).filter((other) => other !== vault);
+    draft.put('index', offeringIndex(name), others);
+  }
   for (const name of now) {
     // Vaults that have freed their slot are dropped, so the list never outgrows the bound.
     const joined = slotsIn(draft, name).map((place) => place.vault);
@@ -122,9 +135,6 @@ const changeIndex = (draft: Draft, vault: string, before: readonly string[], now
 /** Removes the Vault from its domains' indexes, so that no new task selects it. */
 export const withdrawOffer = (draft: Draft, offer: VaultOffer): void =>
   changeIndex(draft, offer.vault, domainNames(offer), []);
-
-const domainNames = (offer: VaultOffer | undefined): readonly string[] =>
-  (offer?.domains ?? []).map(({ name }) => name);
 
 export const registerVault: Rule<'vault.register'> = (draft, command, ctx) => {
   const { offer } = command;
@@ -138,7 +148,8 @@ export const registerVault: Rule<'vault.register'> = (draft, command, ctx) => {
   const ownAttributes = updateOwnAttributes(draft.get('own', offer.vault), offer, draft.must('meta').epoch + 1);
   if (typeof ownAttributes === 'string') return fault('OfferInvalid', ownAttributes);
   if (ownAttributes) draft.put('own', offer.vault, ownAttributes);
-  changeIndex(draft, offer.vault, known?.removedAt === undefined ? domainNames(known) : [], domainNames(offer));
+  const offeredBefore = known && known.removedAt === undefined ? domainNames(known) : [];
+  changeIndex(draft, offer.vault, offeredBefore, domainNames(offer));
   draft.put('vault', offer.vault, { ...offer, registeredAt: ctx.height });
   stopWaitingFor(draft, offer.vault);
   recordJournalHead(draft, offer.vault, offer.journal);

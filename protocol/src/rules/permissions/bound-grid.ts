@@ -7,38 +7,60 @@ import type { Contribution } from '../../sql/plan.ts';
 /** Searches use every second step, which leaves them room for finer bins. */
 export const STEPS_PER_DOUBLING = 4;
 
-/** From 2^-20 to below 2^60. */
-const powers = Array.from({ length: 80 * STEPS_PER_DOUBLING }, (_, i) => 2 ** (i / STEPS_PER_DOUBLING - 20));
-const roundNumbers = [1, 1.5, 2, 3, 4, 5, 6, 7, 8, 9].flatMap((digit) =>
-  Array.from({ length: 25 }, (_, i) => Number(`${digit}e${i - 6}`)),
+/** The fractional powers of two reach from 2^-20 to below 2^60. */
+const LEAST_BINARY_EXPONENT = -20;
+const DOUBLINGS = 80;
+const powersOfTwo = Array.from(
+  { length: DOUBLINGS * STEPS_PER_DOUBLING },
+  (_, i) => 2 ** (i / STEPS_PER_DOUBLING + LEAST_BINARY_EXPONENT),
 );
+
+/** The round numbers reach from 1e-6 to 9e18. */
+const LEAST_DECIMAL_EXPONENT = -6;
+const DECADES = 25;
+const roundNumbers = [1, 1.5, 2, 3, 4, 5, 6, 7, 8, 9].flatMap((mantissa) =>
+  Array.from({ length: DECADES }, (_, i) => Number(`${mantissa}e${i + LEAST_DECIMAL_EXPONENT}`)),
+);
+
 /** Release 5's clients fall back on these where noise hid everybody from their search. */
 const GUESSES = [16.0208, 1001.3, 10_013, 100_130_000];
-const GRID = [...powers, ...roundNumbers, ...GUESSES].toSorted((a, b) => a - b);
+const GRID = [...powersOfTwo, ...roundNumbers, ...GUESSES].toSorted((a, b) => a - b);
 
 /**
  * Whether `bound` is `exact` as a plan writes it. A plan rounds a bound up to six places, or from a
  * million on to a whole number.
  */
-export const isWrittenFor = (bound: number, exact: number): boolean =>
-  bound >= exact * (1 - 4 * Number.EPSILON) && bound <= exact + (exact < 1e6 ? 2.5e-6 : 2);
+export const isWrittenFor = (bound: number, exact: number): boolean => {
+  const floatTolerance = 4 * Number.EPSILON;
+  const roundingTolerance = exact < 1e6 ? 2.5e-6 : 2;
+  return bound >= exact * (1 - floatTolerance) && bound <= exact + roundingTolerance;
+};
 
-/** Rounds a bound up to the grid. Nobody is in more than all `cells`, so their root is on it. */
+/** Rounds a bound on the L2 norm of a person's vector up to the grid. */
 export const boundOnGrid = (bound: number, { fn }: Contribution, cells: number): number => {
   if (fn !== 'sum' && bound < 1) return 1;
-  const next = GRID.find((step) => step >= bound || isWrittenFor(bound, step)) ?? bound;
-  return Math.max(bound, Math.min(next, fn === 'people' ? Math.sqrt(cells) : Infinity));
+  const nextStep = GRID.find((step) => step >= bound || isWrittenFor(bound, step)) ?? bound;
+  // A count of people has its greatest norm for a person in all cells. It is on the grid too.
+  const greatestNorm = fn === 'people' ? Math.sqrt(cells) : Infinity;
+  return Math.max(bound, Math.min(nextStep, greatestNorm));
 };
+
+/** The "3.5" of "3.5e+2". */
+const MANTISSA = /^[1-9][^e]*/;
+const floorToPowerOfTen = (value: number): number => Number(value.toExponential().replace(MANTISSA, '1'));
+
+const toSignificantDigits = (value: number, digits: number): number => Number(value.toPrecision(digits));
+
+/** Rounding to so many digits removes the floating-point error of a division. */
+const RELIABLE_DIGITS = 12;
+/** Edges may be multiples of a power of ten that fits at least so often into the bins' width. */
+const MIN_STEPS_IN_WIDTH = 128;
 
 /** Whether the planner might end a percentile's bin here, where all bins together span `width`. */
 export const isRoundEdge = (edge: number, width: number): boolean => {
   const size = Math.abs(edge);
-  // The greatest power of ten up to a 128th of the width.
-  const powerOfTen = Number((width / 128).toExponential().replace(/^[1-9][^e]*/, '1'));
-  const steps = size / powerOfTen;
-  return (
-    size === Number(size.toPrecision(2)) ||
-    Number.isInteger(Number(steps.toPrecision(12))) ||
-    powers.some((power) => size === Math.round(power) || size === Number(power.toPrecision(3)))
-  );
+  if (size === toSignificantDigits(size, 2)) return true;
+  const step = floorToPowerOfTen(width / MIN_STEPS_IN_WIDTH);
+  if (Number.isInteger(toSignificantDigits(size / step, RELIABLE_DIGITS))) return true;
+  return powersOfTwo.some((power) => size === Math.round(power) || size === toSignificantDigits(power, 3));
 };

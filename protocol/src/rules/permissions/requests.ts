@@ -1,4 +1,10 @@
-/** The statements that a Vault's owners were asked for, and what they decided (C5, ADR 0119). */
+/**
+ * The statements that a Vault's owners were asked for, and what they decided (C5, ADR 0119).
+ *
+ * A Vault stores each as a request. A new task is a question, which is compared with the patterns
+ * of the requests. For that, both are reduced to pieces, such as a column that is read or a
+ * statement of sums. A piece consists of parts, and each part has a digest (`normal-form.ts`).
+ */
 import * as z from 'zod';
 import { Address } from '../../core/schemas.ts';
 import { taskClasses, usages } from '../../governance/policy.ts';
@@ -11,7 +17,7 @@ import { MAX_PLAN_BYTES, MAX_SQL_TEXT_LENGTH } from '../../sql/plan.ts';
 import type { Table } from '../../sql/tables.ts';
 import { rowsSectionOf } from '../classes/task-classes.ts';
 import { CataloguePin } from './catalogue-pin.ts';
-import { normalFormOf } from './normal-form.ts';
+import { normalFormOf, type Piece } from './normal-form.ts';
 import { Template } from './template.ts';
 import { termOf } from './term.ts';
 
@@ -129,7 +135,9 @@ export const templateOf = ({ sqlPlan: plan, terms = '{}', ...approved }: Approve
     ? undefined
     : new Template(decodeSignedPlan(plan), JSON.parse(terms), approved.parameters, approved.isTextChecked ?? false);
 
-const termsPiece = ({ terms = '{}' }: Pick<Question, 'terms'>) => ({ parts: [termOf('terms', JSON.parse(terms))] });
+const termsPiece = ({ terms = '{}' }: Pick<Question, 'terms'>): Piece => ({
+  parts: [termOf('terms', JSON.parse(terms))],
+});
 
 /** Returns the digests of a statement's columns and sums, without parameters' constants. */
 export const partsOf = (statement: Question & Approved): readonly string[] => {
@@ -145,9 +153,13 @@ export const hasSumsOf = (whole: Question, question: Question): boolean => {
 
 /** Returns the columns that can be parameters, because the plan compares them with constants. */
 export const comparedColumns = ({ sqlPlan: plan }: Question): readonly string[] => {
+  if (plan === undefined) return [];
   const columns = new Set<string>();
-  // The normal form asks about each compared column. This callback notes it, and says yes.
-  if (plan !== undefined) normalFormOf(decodeSignedPlan(plan), (column) => columns.add(column).has(column));
+  // The normal form asks of each compared column whether it is a parameter.
+  normalFormOf(decodeSignedPlan(plan), (column) => {
+    columns.add(column);
+    return true;
+  });
   return [...columns];
 };
 
@@ -184,7 +196,35 @@ export const patternsOf = (request: StatementRequest): (StatementRequest & Patte
 /**
  * Caches one question's template for each list of parameters. A large plan takes long to reduce.
  */
-type KnownForms = Map<string, Template | undefined>;
+type TemplateCache = Map<string, Template | undefined>;
+
+const cachedTemplateOf = (question: Question, pattern: Approved, cache: TemplateCache): Template | undefined => {
+  const key = JSON.stringify(pattern.parameters);
+  const template = cache.get(key) ?? templateOf({ ...question, parameters: pattern.parameters });
+  cache.set(key, template);
+  return template;
+};
+
+const fitsUsageAndPartners = (question: Question, { usage, partners }: Omit<Pattern, 'state'>): boolean => {
+  if (usage !== question.usage) return false;
+  return partners.length === 0 || question.partners.every((partner) => partners.includes(partner));
+};
+
+/** Returns the pieces, by index, that are not `covered` yet and whose parts the pattern has. */
+const candidatePieces = (
+  pieces: readonly Piece[],
+  { parts }: Pick<Pattern, 'parts'>,
+  covered: ReadonlySet<number>,
+): Map<number, Piece> => {
+  const known = new Set(parts);
+  // A pattern may hold only the first digits of each digest.
+  const digits = parts[0]?.length;
+  const candidates = new Map<number, Piece>();
+  for (const [index, piece] of pieces.entries())
+    if (!covered.has(index) && piece.parts.every(({ id }) => known.has(id.slice(0, digits))))
+      candidates.set(index, piece);
+  return candidates;
+};
 
 /**
  * Whether each piece of the question fits some pattern. So one report can hold several of them.
@@ -194,28 +234,23 @@ export const isCovered = (
   question: Question,
   patterns: readonly Omit<Pattern, 'state'>[],
   tables: readonly Table[] = [],
-  forms: KnownForms = new Map(),
+  cache: TemplateCache = new Map(),
 ): boolean => {
-  const fitting = patterns.filter(
-    ({ usage, partners }) =>
-      usage === question.usage && (partners.length === 0 || question.partners.every((one) => partners.includes(one))),
-  );
   const covered = new Set<number>();
-  return fitting.some((pattern) => {
-    const key = JSON.stringify(pattern.parameters);
-    const asked = forms.get(key) ?? templateOf({ ...question, parameters: pattern.parameters });
-    forms.set(key, asked);
+  for (const pattern of patterns) {
+    if (!fitsUsageAndPartners(question, pattern)) continue;
+    const asked = cachedTemplateOf(question, pattern, cache);
     const pieces = asked?.pieces ?? [termsPiece(question)];
-    const known = new Set(pattern.parts);
-    let template: Template | undefined;
-    for (const [i, piece] of pieces.entries()) {
-      // A pattern may hold only the first digits of each digest.
-      if (covered.has(i) || !piece.parts.every(({ id }) => known.has(id.slice(0, pattern.parts[0]?.length)))) continue;
-      template ??= templateOf(pattern);
-      if (template ? template.allows(piece, tables) : (asked?.isWithinLimits(piece) ?? true)) covered.add(i);
+    const candidates = candidatePieces(pieces, pattern, covered);
+    const approved = candidates.size > 0 ? templateOf(pattern) : undefined;
+    for (const [index, piece] of candidates) {
+      // Without the pattern's plan, only the parameters' limits are left to check.
+      const fits = approved ? approved.allows(piece, tables) : (asked?.isWithinLimits(piece) ?? true);
+      if (fits) covered.add(index);
     }
-    return covered.size === pieces.length;
-  });
+    if (covered.size === pieces.length) return true;
+  }
+  return false;
 };
 
 export type Standing =
@@ -234,10 +269,10 @@ export const standingOf = (
   tables: readonly Table[] = [],
 ): Standing => {
   const inState = (wanted: Pattern['state']) => patterns.filter((pattern) => stateAt(pattern, now) === wanted);
-  const forms: KnownForms = new Map();
+  const cache: TemplateCache = new Map();
   const covering = (wanted: Pattern['state']) =>
-    inState(wanted).find((pattern) => isCovered(question, [pattern], tables, forms));
-  if (isCovered(question, inState('approved'), tables, forms)) return { state: 'approved' };
+    inState(wanted).find((pattern) => isCovered(question, [pattern], tables, cache));
+  if (isCovered(question, inState('approved'), tables, cache)) return { state: 'approved' };
   const waiting = covering('waiting');
   if (waiting) return { state: 'waiting', deadline: waiting.deadline ?? now };
   const declined = covering('declined');

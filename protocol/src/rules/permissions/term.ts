@@ -1,4 +1,8 @@
-/** The nodes of a plan's normal form. Terms with one digest differ only in their comparisons. */
+/**
+ * The nodes of a plan's normal form (`normal-form.ts`). They form a hash tree: a term's digest
+ * covers its content, in which each nested term stands as its own digest. A parameter's constants
+ * enter no digest, so terms with one digest differ only in those comparisons.
+ */
 import { hex, utf8 } from '../../core/encoding/bytes.ts';
 import { taggedHash } from '../../core/encoding/hash.ts';
 import type { Constant } from '../../sql/plan-expressions.ts';
@@ -11,11 +15,23 @@ export interface Comparison {
   readonly constants: readonly Constant[];
 }
 
+export const byText = (a: Constant, b: Constant): number => {
+  if (String(a) === String(b)) return 0;
+  return String(a) < String(b) ? -1 : 1;
+};
+
+const withSortedKeys = (value: unknown): unknown => {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => byText(a, b)));
+};
+
 export class Term {
+  /** The digest in hex, or "parameter" for a hole. */
   id: string;
   readonly children: Term[] = [];
   /** The children whose conditions select rows for this term. The others' exclude rows. */
   selecting: readonly Term[] = this.children;
+  /** Set on a hole, which is the placeholder for a parameter's constants. */
   comparison?: Comparison;
   /** Whether the comparison begins or ends a span of time. */
   isPeriod?: boolean;
@@ -29,12 +45,8 @@ export class Term {
   all?: readonly Term[];
 
   constructor(content: readonly unknown[]) {
-    // Sorts each object's keys, and writes each nested term as its digest while noting it as a
-    // child.
     const text = JSON.stringify(content, (_key, value: unknown) => {
-      if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
-      if (!(value instanceof Term))
-        return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => byText(a, b)));
+      if (!(value instanceof Term)) return withSortedKeys(value);
       this.children.push(value);
       return value.id;
     });
@@ -42,32 +54,37 @@ export class Term {
     this.reads = [...new Set(this.children.flatMap(({ reads }) => reads))];
   }
 
+  /** Sets these fields in place. The digest is not computed again. */
   with(facts: Partial<Term>): this {
     return Object.assign(this, facts);
   }
 }
 
 export const termOf = (...content: unknown[]): Term => new Term(content);
-export const byText = (a: Constant, b: Constant): number =>
-  Number(String(a) > String(b)) - Number(String(a) < String(b));
+
 export const sorted = (terms: readonly Term[]): Term[] => terms.toSorted((a, b) => byText(a.id, b.id));
 
 /** Returns the roots and all their descendants, each once. */
 export const termsUnder = (roots: readonly Term[], along: 'children' | 'selecting' = 'children'): Term[] => {
   const reached = new Set(roots);
+  // The loop also visits the terms that it adds.
   for (const term of reached) for (const child of term[along]) reached.add(child);
   return [...reached];
 };
 
 /** Pairs the comparisons at the same places of two terms, which must have the same digest. */
 export const pairedComparisons = (one: Term, other: Term): (readonly [Comparison, Comparison])[] => {
-  const met = new Map<Term, Set<Term>>();
-  const pairs = [[one, other] as const];
-  for (const [a, b] of pairs) {
-    const partners = met.get(a) ?? new Set();
-    if (partners.has(b)) continue;
-    met.set(a, partners.add(b));
-    for (const [i, child] of a.children.entries()) pairs.push([child, b.children[i]!]);
+  const comparisons: (readonly [Comparison, Comparison])[] = [];
+  // Terms share their children, so one pair can be reached on many paths.
+  const visitedPartners = new Map<Term, Set<Term>>();
+  const queue = [{ left: one, right: other }];
+  for (const { left, right } of queue) {
+    if (left.comparison) comparisons.push([left.comparison, right.comparison!]);
+    const partners = visitedPartners.get(left) ?? new Set<Term>();
+    if (partners.has(right)) continue;
+    partners.add(right);
+    visitedPartners.set(left, partners);
+    for (const [i, child] of left.children.entries()) queue.push({ left: child, right: right.children[i]! });
   }
-  return pairs.flatMap(([a, b]) => (a.comparison ? [[a.comparison, b.comparison!] as const] : []));
+  return comparisons;
 };

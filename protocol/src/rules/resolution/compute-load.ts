@@ -41,12 +41,19 @@ const loadProblem = ({ program, output }: PlanCompute, subjects: number, allowed
 /** A joiner evaluates about so many gates of its circuit in a millisecond. */
 const GATES_PER_MS = 3_000_000;
 
-const joinRejection = (
-  { sql, join }: Pick<Plan, 'sql' | 'join'>,
-  rows: number,
-  allowedMs: number,
-): Rejection | undefined => {
-  const ms = sql && join && isJoin(sql) ? (joinWork(sql, join.vaults) * rows) / GATES_PER_MS : 0;
+/** A Vault has more subjects than the band below its own allows. */
+const leastSubjects = (policy: Policy, sizeBand: number): number =>
+  sizeBand > 0 ? bandSubjects(policy, sizeBand - 1) : 0;
+
+/** Returns 0 for a plan that is no join. */
+const joinerMs = ({ sql, join }: Pick<Plan, 'sql' | 'join'>, rows: number): number => {
+  if (!sql || !join || !isJoin(sql)) return 0;
+  const gatesPerRow = joinWork(sql, join.vaults);
+  return (gatesPerRow * rows) / GATES_PER_MS;
+};
+
+const joinRejection = (plan: Pick<Plan, 'sql' | 'join'>, rows: number, allowedMs: number): Rejection | undefined => {
+  const ms = joinerMs(plan, rows);
   if (ms < allowedMs) return undefined;
   const problem = `for Vaults of over ${rows} subjects in all, the joiner would take ${Math.ceil(ms / 1000)} s, and the policy's window and deadlineSeconds leave ${Math.floor(allowedMs / 1000)} s; ask for fewer cells, days or Vaults`;
   return { code: 'SpecInvalid', problem };
@@ -63,9 +70,11 @@ export const loadRejection = (
   policy: Policy,
 ): Rejection | undefined => {
   const allowedMs = Math.min(policy.windows.executionMs, 1000 * deadlineSeconds);
-  // A joiner works on the rows that there are, and a Vault has more than the band below allows.
-  const rows = sizeBands.reduce((sum, band) => sum + (band > 0 ? bandSubjects(policy, band - 1) : 0), 0);
-  if (!plan.compute) return joinRejection(plan, rows, allowedMs);
+  if (!plan.compute) {
+    // A joiner works only on the rows that there are, so this is a lower bound of its work.
+    const rows = sizeBands.reduce((sum, band) => sum + leastSubjects(policy, band), 0);
+    return joinRejection(plan, rows, allowedMs);
+  }
   const subjects = Math.max(...sizeBands.map((band) => bandSubjects(policy, band)));
   const problem = loadProblem(plan.compute, subjects, allowedMs);
   return problem === undefined
@@ -86,5 +95,6 @@ export const withPriceFactor = (plan: Plan): Plan => {
 /** Adds what the masters add to a resolved plan, so that it can be compared with theirs. */
 export const asCertified = (plan: Plan, certified: Plan | undefined): Plan => {
   const priced = certified?.priceFactor ? withPriceFactor(plan) : plan;
-  return withSharedNoise(certified?.recordCap ? withRecordCap(priced) : priced, certified?.sharedNoise);
+  const capped = certified?.recordCap ? withRecordCap(priced) : priced;
+  return withSharedNoise(capped, certified?.sharedNoise);
 };

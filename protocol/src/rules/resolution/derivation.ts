@@ -43,22 +43,33 @@ const groupsAsked = (
   return asked.length >= finest ? resolved(asked) : tooFine(name, asked.length, finest, 'bucket');
 };
 
+const singleValueBucket = (name: string, value = name): RuleOf<'bucket'>['buckets'][number] => ({
+  name,
+  values: [value],
+});
+
 /**
  * A boolean is two buckets, of which the second is everything else. A listed value is a bucket of
  * its own.
  */
 const asBuckets = (rule: ListedRule): RuleOf<'bucket'> => {
-  if (rule.kind === 'bucket') return rule;
   const { from } = rule;
-  const single = (name: string, value = name) => ({ name, values: [value] });
-  if (rule.kind === 'nullableBoolean')
-    return { kind: 'bucket', from, buckets: [single('true', '1'), single('false', '0')] };
-  const { values } = rule;
-  if (rule.kind === 'listedNumbers')
-    return { kind: 'bucket', from, buckets: values.map((name) => single(name, `${scaledNumber(name, rule.places)}`)) };
-  if (rule.kind === 'boolean') return { kind: 'bucket', from, buckets: [{ name: 'true', values }], otherwise: 'false' };
-  const buckets = values.filter((value) => value !== rule.otherwise).map((value) => single(value));
-  return { kind: 'bucket', from, buckets, otherwise: rule.otherwise };
+  switch (rule.kind) {
+    case 'bucket':
+      return rule;
+    case 'boolean':
+      return { kind: 'bucket', from, buckets: [{ name: 'true', values: rule.values }], otherwise: 'false' };
+    case 'nullableBoolean':
+      return { kind: 'bucket', from, buckets: [singleValueBucket('true', '1'), singleValueBucket('false', '0')] };
+    case 'listedNumbers': {
+      const buckets = rule.values.map((name) => singleValueBucket(name, `${scaledNumber(name, rule.places)}`));
+      return { kind: 'bucket', from, buckets };
+    }
+    case 'values': {
+      const buckets = rule.values.filter((value) => value !== rule.otherwise).map((value) => singleValueBucket(value));
+      return { kind: 'bucket', from, buckets, otherwise: rule.otherwise };
+    }
+  }
 };
 
 const inBuckets = (attribute: QueryAttribute, rule: RuleOf<'bucket'>, predicate: Predicate): Resolved<Alternatives> => {
@@ -74,6 +85,24 @@ const inBuckets = (attribute: QueryAttribute, rule: RuleOf<'bucket'>, predicate:
   return resolved(alternatives);
 };
 
+/** Consecutive indexes, with both ends included. */
+interface Run {
+  first: number;
+  last: number;
+}
+
+/** Finds the runs of adjacent names that are selected. */
+const selectedRuns = (names: readonly string[], selected: readonly string[]): Run[] => {
+  const runs: Run[] = [];
+  for (const [i, name] of names.entries()) {
+    if (!selected.includes(name)) continue;
+    const previous = runs.at(-1);
+    if (previous && previous.last === i - 1) previous.last = i;
+    else runs.push({ first: i, last: i });
+  }
+  return runs;
+};
+
 /**
  * Merges adjacent bands into one range. Ranges are sorted by their bounds, whatever the requested
  * order.
@@ -86,22 +115,19 @@ const inBands = (
   const names = groupNames(rule);
   const selection = groupsAsked(attribute, names, predicate);
   if (!selection.ok) return selection;
-  const bounds = rule.bands.map(({ atLeast }) => atLeast);
-  const wanted = names.map((name) => selection.value.includes(name));
-  const starts = wanted.flatMap((isWanted, i) => (isWanted && !wanted[i - 1] ? [i] : []));
-  return resolved(
-    starts.map((start) => {
-      const past = wanted.findIndex((isWanted, i) => i > start && !isWanted);
-      const atLeast = bounds[start - 1];
-      const below = past < 0 ? undefined : bounds[past - 1];
-      return {
-        op: 'range',
-        column: rule.from,
-        ...(atLeast !== undefined && { atLeast }),
-        ...(below !== undefined && { below }),
-      };
-    }),
-  );
+  // Group i lies between thresholds i - 1 and i. The first and the last group have an open end.
+  const thresholds = rule.bands.map(({ atLeast }) => atLeast);
+  const ranges = selectedRuns(names, selection.value).map(({ first, last }): PlanPredicate => {
+    const atLeast = thresholds[first - 1];
+    const below = thresholds[last];
+    return {
+      op: 'range',
+      column: rule.from,
+      ...(atLeast !== undefined && { atLeast }),
+      ...(below !== undefined && { below }),
+    };
+  });
+  return resolved(ranges);
 };
 
 const inHashGroups = (

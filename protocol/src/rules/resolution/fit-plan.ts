@@ -27,6 +27,7 @@ interface KindRules {
   readonly takes: readonly Option[];
   readonly usualRounds: number;
 }
+
 const UNWEIGHTED: Readonly<Record<Exclude<FitSpec['kind'], 'poisson'>, KindRules>> = {
   linear: { trains: 'ols', needs: ['label'], takes: [], usualRounds: 3 },
   logistic: { trains: 'logit', needs: ['label'], takes: ['rounds'], usualRounds: 5 },
@@ -34,13 +35,14 @@ const UNWEIGHTED: Readonly<Record<Exclude<FitSpec['kind'], 'poisson'>, KindRules
   survival: { trains: 'survival', needs: ['time', 'event'], takes: ['by', 'until'], usualRounds: 1 },
   cox: { trains: 'cox', needs: ['time', 'event'], takes: ['until', 'rounds'], usualRounds: 6 },
 };
-const OF_WEIGHTED = ['method', 'revision', 'formula', 'rounds'] as const;
+const WEIGHTED_OPTIONS = ['method', 'revision', 'formula', 'rounds'] as const;
+/** The rules with `method: weighted`, in which unusual people get less weight. */
 const WEIGHTED: Readonly<Record<FitSpec['kind'], KindRules>> = {
   ...UNWEIGHTED,
-  linear: { trains: 'ols', needs: ['label'], takes: OF_WEIGHTED, usualRounds: 6 },
-  logistic: { trains: 'logit', needs: ['label'], takes: [...OF_WEIGHTED, 'risks'], usualRounds: 7 },
-  poisson: { trains: 'poisson', needs: ['label', 'method'], takes: [...OF_WEIGHTED, 'time'], usualRounds: 7 },
-  cox: { trains: 'cox', needs: ['time', 'event'], takes: [...OF_WEIGHTED, 'until'], usualRounds: 7 },
+  linear: { trains: 'ols', needs: ['label'], takes: WEIGHTED_OPTIONS, usualRounds: 6 },
+  logistic: { trains: 'logit', needs: ['label'], takes: [...WEIGHTED_OPTIONS, 'risks'], usualRounds: 7 },
+  poisson: { trains: 'poisson', needs: ['label', 'method'], takes: [...WEIGHTED_OPTIONS, 'time'], usualRounds: 7 },
+  cox: { trains: 'cox', needs: ['time', 'event'], takes: [...WEIGHTED_OPTIONS, 'until'], usualRounds: 7 },
 };
 const rulesOf = ({ kind, method }: FitSpec): KindRules =>
   method || kind === 'poisson' ? WEIGHTED[kind] : UNWEIGHTED[kind];
@@ -79,23 +81,37 @@ const feature = (name: string, most: number): PlanFeature => ({
 });
 
 /** A number gives one feature. A listed column gives an indicator for each value but its first. */
-const termsOf = ({ name, values, vaults }: FitColumn): PlanFeature[] =>
-  values
-    ? values.slice(1).map((vault) => ({ ...feature(name, 1), ...(vaults && { vault }) }))
-    : [feature(name, RANGE_PARTS)];
-
-/** The time and any group. The list is empty if the columns don't fit a survival curve. */
-const survivalFeatures = ([time, group, ...more]: readonly FitColumn[]): PlanFeature[] => {
-  const steps = stepsOf(time!);
-  const curves = group?.values?.length ?? Infinity;
-  if (!(steps >= 1 && steps <= MAX_TIME_STEPS) || more.length > 0 || (group && curves > MAX_CURVES)) return [];
-  return [feature(time!.name, 1 + steps * STEP_PARTS), ...(group ? [feature(group.name, curves - 1)] : [])];
+const columnFeatures = ({ name, values, vaults: valuesAreVaults }: FitColumn): PlanFeature[] => {
+  if (!values) return [feature(name, RANGE_PARTS)];
+  return values.slice(1).map((value) => (valuesAreVaults ? { ...feature(name, 1), vault: value } : feature(name, 1)));
 };
 
+/** Returns undefined if the column is no time, or has too many steps. */
+const timeFeature = (column: FitColumn): PlanFeature | undefined => {
+  const steps = stepsOf(column);
+  return steps >= 1 && steps <= MAX_TIME_STEPS ? feature(column.name, 1 + steps * STEP_PARTS) : undefined;
+};
+
+const survivalFeatures = ([timeColumn, group, ...more]: readonly FitColumn[]): PlanFeature[] => {
+  const time = timeFeature(timeColumn!);
+  if (!time || more.length > 0) return [];
+  if (!group) return [time];
+  if (!group.values || group.values.length > MAX_CURVES) return [];
+  return [time, feature(group.name, group.values.length - 1)];
+};
+
+const coxFeatures = (inputs: readonly FitColumn[]): PlanFeature[] => {
+  const time = timeFeature(inputs.at(-1)!);
+  const covariates = inputs.slice(0, -1);
+  if (!time || covariates.length === 0) return [];
+  return [...covariates.flatMap(columnFeatures), time];
+};
+
+/** `inputs` are all columns but the label. The list is empty if they don't fit this kind. */
 const featuresOf = (kind: FitSpec['kind'], inputs: readonly FitColumn[]): PlanFeature[] => {
-  if (kind !== 'cox') return kind === 'survival' ? survivalFeatures(inputs) : inputs.flatMap(termsOf);
-  const [time] = survivalFeatures(inputs.slice(-1));
-  return time && inputs.length > 1 ? [...inputs.slice(0, -1).flatMap(termsOf), time] : [];
+  if (kind === 'survival') return survivalFeatures(inputs);
+  if (kind === 'cox') return coxFeatures(inputs);
+  return inputs.flatMap(columnFeatures);
 };
 
 /**
@@ -103,13 +119,41 @@ const featuresOf = (kind: FitSpec['kind'], inputs: readonly FitColumn[]): PlanFe
  * count as it is, so that the rounds know the size of one event.
  */
 const labelOf = ({ kind }: FitSpec, column: FitColumn): PlanFeature | undefined => {
-  const [label, ...more] = termsOf(column);
+  const [label, ...more] = columnFeatures(column);
   if (!label || more.length > 0 || column.vaults) return undefined;
-  if (label.most === 1 || kind === 'linear') return label;
+  const isBinary = label.most === 1;
+  if (isBinary || kind === 'linear') return label;
   if (kind !== 'poisson' || Number(column.low) !== 0) return undefined;
   if (!column.whole) return label;
   const most = Number(column.high);
   return Number.isInteger(most) && most <= RANGE_PARTS ? feature(column.name, most) : undefined;
+};
+
+const isNumberFromZero = ({ values, low }: FitColumn): boolean => !values && Number(low) === 0;
+
+const hasValuesOrRange = ({ values, low, high }: FitColumn): boolean =>
+  values !== undefined || Number(low) < Number(high);
+
+const interactOnlyWithEarlier = (covariates: readonly FitColumn[]): boolean => {
+  const earlier = new Set<string>();
+  for (const { name, interacts = [] } of covariates) {
+    if (!interacts.every((other) => earlier.has(other))) return false;
+    earlier.add(name);
+  }
+  return true;
+};
+
+const featureIndexes = (features: readonly PlanFeature[], column: string): number[] =>
+  [...features.keys()].filter((i) => features[i]!.name === column);
+
+/** Pairs each feature of a column with each feature of the columns that it interacts with. */
+const interactionPairs = (covariates: readonly FitColumn[], features: readonly PlanFeature[]): number[][] => {
+  const pairs: number[][] = [];
+  for (const { name, interacts = [] } of covariates) {
+    const partners = interacts.flatMap((other) => featureIndexes(features, other));
+    for (const partner of partners) for (const own of featureIndexes(features, name)) pairs.push([partner, own]);
+  }
+  return pairs;
 };
 
 /**
@@ -120,47 +164,48 @@ const weightedTerms = (
   features: readonly PlanFeature[],
 ): PlanTraining['weighted'] => {
   const hasTime = time !== undefined;
-  const inputs = columns.slice(0, hasTime ? -2 : -1);
-  const names = columns.map(({ name }) => name);
-  if (inputs.length === 0 || new Set(names).size < names.length || features.length > MAX_FEATURES) return undefined;
-  if (hasTime && (columns.at(-2)!.values || Number(columns.at(-2)!.low) !== 0)) return undefined;
-  if (inputs.some(({ interacts = [] }, i) => interacts.some((name) => !names.slice(0, i).includes(name))))
-    return undefined;
-  const placesOf = (name: string): number[] => [...features.keys()].filter((i) => features[i]!.name === name);
-  const products = inputs.flatMap(({ name, interacts = [] }) =>
-    interacts.flatMap(placesOf).flatMap((first) => placesOf(name).map((second) => [first, second])),
-  );
+  // The columns end with any time, and then the label.
+  const covariates = columns.slice(0, hasTime ? -2 : -1);
+  const hasDuplicateNames = new Set(columns.map(({ name }) => name)).size < columns.length;
+  if (covariates.length === 0 || hasDuplicateNames || features.length > MAX_FEATURES) return undefined;
+  if (hasTime && !isNumberFromZero(columns.at(-2)!)) return undefined;
+  if (!interactOnlyWithEarlier(covariates)) return undefined;
+
+  const products = interactionPairs(covariates, features);
   if (features.length + products.length > MAX_FEATURES) return undefined;
   if (risks === undefined) return { hasTime, products };
-  const isBinary = inputs.some(({ name, values }) => name === risks && values?.length === 2);
-  return isBinary ? { hasTime, products, risksOf: placesOf(risks)[0]! } : undefined;
+  const isBinary = covariates.some(({ name, values }) => name === risks && values?.length === 2);
+  return isBinary ? { hasTime, products, risksOf: featureIndexes(features, risks)[0]! } : undefined;
 };
 
-const revisionOf = ({ revision }: FitSpec, { low, high }: FitColumn) => {
+/** Revision 2 also names the row's value for a label of 0, if the label can be negative. */
+const revisionFields = ({ revision }: FitSpec, { low, high }: FitColumn): { revision?: 2; labelZero?: number } => {
   if (revision === undefined) return {};
   const labelZero = Math.round((-Number(low) * RANGE_PARTS) / (Number(high) - Number(low)));
-  return { revision: 2 as const, ...(labelZero > 0 && labelZero <= RANGE_PARTS && { labelZero }) };
+  return labelZero > 0 && labelZero <= RANGE_PARTS ? { revision: 2, labelZero } : { revision: 2 };
+};
+
+/** Returns undefined if the columns don't fit the kind and the options. */
+const trainingOver = (fit: FitSpec, columns: readonly FitColumn[]): PlanTraining | undefined => {
+  const labelColumn = columns.at(-1)!;
+  const features = featuresOf(fit.kind, columns.slice(0, -1));
+  const label = labelOf(fit, labelColumn);
+  if (!label || !columns.every(hasValuesOrRange)) return undefined;
+  if (features.length === 0 || features.length > MAX_FEATURES) return undefined;
+
+  const { trains, usualRounds } = rulesOf(fit);
+  const training = { kind: trains, features, label, known: feature('complete', 1), rounds: fit.rounds ?? usualRounds };
+  const weighted = fit.method && weightedTerms(fit, features);
+  if (!weighted) return needsWeightedFits(fit) ? undefined : training;
+  return { ...training, weighted: { ...weighted, ...revisionFields(fit, labelColumn) } };
 };
 
 export const fitTraining = (fit: FitSpec): Resolved<PlanTraining> => {
   const problem = fitOptionsProblem(fit, 'spec.fit.');
   if (problem) return invalid(problem);
-  const { trains, usualRounds } = rulesOf(fit);
-  const { kind, columns, rounds = usualRounds } = fit;
+  const { kind, columns } = fit;
   if (!columns) return invalid('spec.fit.columns is missing; kubectl symphony submit and sign fill it in');
-  const features = featuresOf(kind, columns.slice(0, -1));
-  const label = labelOf(fit, columns.at(-1)!);
-  const weighted = fit.method && weightedTerms(fit, features);
-  const areDescribed = columns.every(({ values, low, high }) => values ?? Number(low) < Number(high));
-  const hasTerms = features.length > 0 && features.length <= MAX_FEATURES && (weighted || !needsWeightedFits(fit));
-  if (!label || !areDescribed || !hasTerms)
-    return invalid(`spec.fit.columns are not those of a fit of kind ${kind}; leave them to kubectl symphony submit`);
-  return resolved({
-    kind: trains,
-    features,
-    label,
-    known: feature('complete', 1),
-    rounds,
-    ...(weighted && { weighted: { ...weighted, ...revisionOf(fit, columns.at(-1)!) } }),
-  });
+  const training = trainingOver(fit, columns);
+  if (training) return resolved(training);
+  return invalid(`spec.fit.columns are not those of a fit of kind ${kind}; leave them to kubectl symphony submit`);
 };

@@ -28,31 +28,49 @@ const canonicalHex = (value: unknown): string => hex(encodeCanonical(value));
 const daysOf = (where: PlanWhere): Extract<PlanPredicate, { op: 'days' }>[] =>
   where.flat().filter((p) => p.op === 'days');
 
+/** Completes a feature of kind `sum` with the column that it adds up. */
+const withSummedColumn = (
+  { value: feature, used }: Using<PlanFeature>,
+  attribute: string,
+  resolver: FeatureResolver,
+): ResolvedUsing<PlanFeature> => {
+  const derived = resolver.derive(attribute);
+  if (!derived.ok) return derived;
+  const measure = measureOf(derived.value, { kind: 'sum', attribute });
+  if (!measure.ok) return measure;
+  const { name, most } = feature;
+  const { high } = derived.value.attribute!.measure!;
+  if (most > high)
+    return invalid(`feature ${name} has most ${most}, above the bound ${high} that the catalogue gives ${attribute}`);
+  return resolved({ value: { ...feature, column: measure.value.column }, used: [...used, derived.value] });
+};
+
+/** Completes a feature of kind `days` or `recency` from the range of days in its condition. */
+const withDateColumn = ({ value: feature, used }: Using<PlanFeature>): ResolvedUsing<PlanFeature> => {
+  const { name, kind } = feature;
+  const [days, ...more] = daysOf(feature.where);
+  if (!days || more.length > 0)
+    return invalid(`feature ${name} is of kind ${kind}, which needs one range of days in its "where"`);
+  const dated = { ...feature, column: days.column };
+  return resolved({ value: kind === 'recency' ? { ...dated, until: days.until } : dated, used });
+};
+
 const resolveFeature = (
   { name, kind, attribute, where = [], most, scale = 'log' }: Feature,
   resolver: FeatureResolver,
 ): ResolvedUsing<PlanFeature> => {
-  if ((kind === 'sum') !== (attribute !== undefined))
-    return invalid(`feature ${name} is of kind ${kind}, which ${kind === 'sum' ? 'needs an' : 'takes no'} attribute`);
+  if (kind === 'sum' && attribute === undefined)
+    return invalid(`feature ${name} is of kind ${kind}, which needs an attribute`);
+  if (kind !== 'sum' && attribute !== undefined)
+    return invalid(`feature ${name} is of kind ${kind}, which takes no attribute`);
   const conditions = resolver.where(where);
   if (!conditions.ok) return conditions;
-  const { used } = conditions.value;
-  const value = { name, kind, where: conditions.value.where, most, scale };
-  if (kind === 'count') return resolved({ value, used });
-  if (attribute !== undefined) {
-    const derived = resolver.derive(attribute);
-    if (!derived.ok) return derived;
-    const measure = measureOf(derived.value, { kind: 'sum', attribute });
-    if (!measure.ok) return measure;
-    const { high } = derived.value.attribute!.measure!;
-    if (most > high)
-      return invalid(`feature ${name} has most ${most}, above the bound ${high} that the catalogue gives ${attribute}`);
-    return resolved({ value: { ...value, column: measure.value.column }, used: [...used, derived.value] });
-  }
-  const [days, ...more] = daysOf(value.where);
-  if (!days || more.length > 0)
-    return invalid(`feature ${name} is of kind ${kind}, which needs one range of days in its "where"`);
-  return resolved({ value: { ...value, column: days.column, ...(kind === 'recency' && { until: days.until }) }, used });
+  const feature: Using<PlanFeature> = {
+    value: { name, kind, where: conditions.value.where, most, scale },
+    used: conditions.value.used,
+  };
+  if (kind === 'count') return resolved(feature);
+  return attribute === undefined ? withDateColumn(feature) : withSummedColumn(feature, attribute, resolver);
 };
 
 export const resolveFeatures = (
@@ -83,6 +101,8 @@ export const itemFeature = (attribute: string, item: string): Feature =>
   indicatorFeature(item, [{ attribute, in: [item] }]);
 
 type Columns = Pick<PlanTraining, 'features' | 'label' | 'known'>;
+
+/** A model of kind `items` has no label, and one indicator for each bucket of its attribute. */
 const resolveItems = (spec: ModelSpec, resolver: FeatureResolver): ResolvedUsing<Columns> => {
   const { items } = spec;
   const stray = (['features', 'label', 'targetAuc'] as const).find((field) => spec[field] !== undefined);
@@ -95,18 +115,32 @@ const resolveItems = (spec: ModelSpec, resolver: FeatureResolver): ResolvedUsing
     return invalid(`"items" needs an attribute with at least three buckets; ${items} is none`);
   const asked = rule.buckets.map(({ name }) => itemFeature(items, name));
   const itemFeatures = resolveFeatures(asked, resolver);
-  return itemFeatures.ok
-    ? resolved({ ...itemFeatures.value, value: { features: itemFeatures.value.value } })
-    : itemFeatures;
+  if (!itemFeatures.ok) return itemFeatures;
+  const { value: features, used } = itemFeatures.value;
+  return resolved({ value: { features }, used });
 };
+
+const withoutDays = (where: PlanWhere): PlanWhere => where.filter(([first]) => first!.op !== 'days');
 
 /** A feature leaks the label if it has the label's conditions and their days overlap. */
 const leaksLabel = (feature: PlanWhere, label: PlanWhere): boolean => {
-  const others = (where: PlanWhere) => canonicalHex(where.filter(([first]) => first!.op !== 'days'));
-  const apart = daysOf(feature).some((a) =>
+  const areDaysDisjoint = daysOf(feature).some((a) =>
     daysOf(label).some((b) => a.column === b.column && (a.until <= b.from || b.until <= a.from)),
   );
-  return !apart && others(feature) === others(label);
+  return !areDaysDisjoint && canonicalHex(withoutDays(feature)) === canonicalHex(withoutDays(label));
+};
+
+/** Says why a model could learn nothing from this label. `known` marks those who have a label. */
+const labelProblem = (
+  features: readonly PlanFeature[],
+  label: PlanFeature,
+  known: PlanFeature | undefined,
+): string | undefined => {
+  if (known && canonicalHex(known.where) === canonicalHex(label.where))
+    return 'label.known equals label.where, so every label would be yes';
+  const leaking = features.find(({ where }) => leaksLabel(where, label.where));
+  if (!leaking) return undefined;
+  return `feature ${leaking.name} reads the records that make the label; end its days before the label's begin, or remove it`;
 };
 
 const resolveLabelled = (
@@ -117,25 +151,23 @@ const resolveLabelled = (
   if (!features || !label) return invalid(`a model of kind ${kind} needs "${features ? 'label' : 'features'}"`);
   const inputs = resolveFeatures(features, resolver);
   if (!inputs.ok) return inputs;
-  const labels = resolveFeatures(
-    [indicatorFeature('label', label.where), ...(label.known ? [indicatorFeature('known', label.known)] : [])],
-    resolver,
-  );
+  const indicators = [indicatorFeature('label', label.where)];
+  if (label.known) indicators.push(indicatorFeature('known', label.known));
+  const labels = resolveFeatures(indicators, resolver);
   if (!labels.ok) return labels;
-  const target = labels.value.value[0]!;
-  const known = labels.value.value[1];
-  if (known && canonicalHex(known.where) === canonicalHex(target.where))
-    return invalid('label.known equals label.where, so every label would be yes');
-  const leaking = inputs.value.value.find(({ where }) => leaksLabel(where, target.where));
-  if (leaking)
-    return invalid(
-      `feature ${leaking.name} reads the records that make the label; end its days before the label's begin, or remove it`,
-    );
+
+  const planFeatures = inputs.value.value;
+  const [planLabel, known] = labels.value.value;
+  const problem = labelProblem(planFeatures, planLabel!, known);
+  if (problem !== undefined) return invalid(problem);
   return resolved({
-    value: { features: inputs.value.value, label: target, ...(known && { known }) },
+    value: { features: planFeatures, label: planLabel!, ...(known && { known }) },
     used: [...inputs.value.used, ...labels.value.used],
   });
 };
+
+/** "0.85" becomes 850. */
+const thousandthsOf = (fraction: string): number => Number(fraction.slice('0.'.length).padEnd(3, '0'));
 
 export const resolveTraining = (spec: ModelSpec, resolver: FeatureResolver): ResolvedUsing<PlanTraining> => {
   const { least, usual, most } = learners[spec.kind].rounds;
@@ -144,11 +176,11 @@ export const resolveTraining = (spec: ModelSpec, resolver: FeatureResolver): Res
     return invalid(`a model of kind ${kind} takes ${least} to ${most} rounds, not ${rounds}`);
   const columns = kind === 'items' ? resolveItems(spec, resolver) : resolveLabelled(spec, resolver);
   if (!columns.ok) return columns;
-  if (targetAuc !== undefined && rounds < 3)
-    return invalid(`targetAuc can save no round of ${rounds}; allow at least 3, or remove it`);
-  // "0.85" becomes 850 thousandths.
-  const target = targetAuc !== undefined && { targetAuc: Number(targetAuc.slice(2).padEnd(3, '0')) };
-  return resolved({ value: { kind, ...columns.value.value, rounds, ...target }, used: columns.value.used });
+  const { value: planColumns, used } = columns.value;
+  const training: PlanTraining = { kind, ...planColumns, rounds };
+  if (targetAuc === undefined) return resolved({ value: training, used });
+  if (rounds < 3) return invalid(`targetAuc can save no round of ${rounds}; allow at least 3, or remove it`);
+  return resolved({ value: { ...training, targetAuc: thousandthsOf(targetAuc) }, used });
 };
 
 export const resolveModel = (
@@ -157,8 +189,8 @@ export const resolveModel = (
 ): ResolvedUsing<PlanModel> => {
   const problem = learners[kind].problem(features.length, parameters);
   if (problem) return invalid(`the model does not fit its kind ${kind}: ${problem}`);
-  const planFeatures = resolveFeatures(features, resolver);
-  return planFeatures.ok
-    ? resolved({ value: { kind, features: planFeatures.value.value, parameters }, used: planFeatures.value.used })
-    : planFeatures;
+  const inputs = resolveFeatures(features, resolver);
+  if (!inputs.ok) return inputs;
+  const { value: planFeatures, used } = inputs.value;
+  return resolved({ value: { kind, features: planFeatures, parameters }, used });
 };

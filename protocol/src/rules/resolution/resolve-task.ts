@@ -15,6 +15,8 @@ import { costRejection, loadRejection, withPriceFactor } from './compute-load.ts
 import { fault, policyInForce, policyOf, type Fault, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { endTask } from '../execution/ending.ts';
+import { refused, resolved, type Resolved } from './outcome.ts';
+import type { Resolution } from './semantics.ts';
 import { roundPlans } from './train-plan.ts';
 import { isWide, widthRejection } from './width.ts';
 import { transitioned, saveTask } from '../common/lifecycle.ts';
@@ -27,6 +29,8 @@ import { laterWordsRejection } from '../legacy/plan-words.ts';
 import { heldTask } from '../permissions/hold.ts';
 import { selectVaults, type VaultSelectionResult } from './vault-selection.ts';
 import { has } from '../common/versions.ts';
+
+type Selection = Extract<VaultSelectionResult, { ok: true }>;
 
 const askedPart = ({ vault, enterprise, publicKey, sizeBand }: VaultRecord): VaultPart => ({
   vault,
@@ -64,17 +68,12 @@ const withAffiliation = (draft: Draft, task: TaskRecord): TaskRecord => {
 };
 
 /** Reserves the budget on each selected Vault's odometer, and returns the task with its parts. */
-const askVaults = (
-  draft: Draft,
-  task: TaskRecord,
-  plan: Plan,
-  { vaults, part }: Extract<VaultSelectionResult, { ok: true }>,
-): ResolvedTask => {
-  const resolved = { ...task, plan, ...(has(draft, 'limitAcrossDomains') && { vaultPart: part }) };
-  for (const { vault } of vaults) reserveOdometers(draft, useOf(resolved, vault), task.spec.submitter);
+const askVaults = (draft: Draft, task: TaskRecord, plan: Plan, { vaults, part }: Selection): ResolvedTask => {
+  const planned = { ...task, plan, ...(has(draft, 'limitAcrossDomains') && { vaultPart: part }) };
+  for (const { vault } of vaults) reserveOdometers(draft, useOf(planned, vault), task.spec.submitter);
   const replenished = replenishments(draft, plan.usage);
   return {
-    ...resolved,
+    ...planned,
     parts: vaults.map(askedPart),
     ...(isWide(draft, vaults) && { wide: true }),
     reservedEpoch: draft.must('meta').epoch,
@@ -82,14 +81,10 @@ const askVaults = (
   };
 };
 
-export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault | undefined => {
-  const stored = draft.get('task', uid);
-  if (!stored) return fault('TaskUnknown', `there is no task ${uid}`);
-  if (stored.state !== 'accepted' || stored.hold) return fault('AlreadyDecided', `task ${uid} is ${stored.state}`);
-  const task = withAffiliation(draft, stored);
-  const policy = policyOf(ctx, task.policyVersion);
+/** Builds the plan, with the checks and fields that the protocol version in force adds. */
+const buildPlan = (draft: Draft, task: TaskRecord, policy: Policy): Resolved<Resolution> => {
   const tooNew = has(draft, 'widerPlans') ? undefined : laterWordsRejection(task.spec.sqlPlan);
-  if (tooNew) return reject(draft, task, tooNew, ctx);
+  if (tooNew) return refused(tooNew);
   // A task keeps the catalogue under which it was admitted (rules S6, S7).
   const resolution = resolveTerms(
     task.spec,
@@ -99,50 +94,95 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
     (vault) => draft.get('own', vault),
     draft.must('meta').protocolVersion,
   );
-  if (!resolution.ok) return reject(draft, task, resolution.rejection, ctx);
-  const { warnings } = resolution.value;
-  const pricesCost = has(draft, 'expensivePlans');
-  const tooExpensive = pricesCost ? costRejection(resolution.value.plan) : undefined;
-  if (tooExpensive) return reject(draft, task, tooExpensive, ctx);
-  const priced = pricesCost ? withPriceFactor(resolution.value.plan) : resolution.value.plan;
-  const plan = has(draft, 'recordCap') ? withRecordCap(priced) : priced;
+  if (!resolution.ok) return resolution;
+  let { plan } = resolution.value;
+  if (has(draft, 'expensivePlans')) {
+    const tooExpensive = costRejection(plan);
+    if (tooExpensive) return refused(tooExpensive);
+    plan = withPriceFactor(plan);
+  }
+  if (has(draft, 'recordCap')) plan = withRecordCap(plan);
+  return resolved({ ...resolution.value, plan });
+};
 
-  // Select the Vaults, and check that the work and its price are within the limits.
+/** Selects the Vaults, and checks that the work and its price are within the limits. */
+const selectWithinLimits = (draft: Draft, task: TaskRecord, plan: Plan, ctx: RuleContext): VaultSelectionResult => {
+  const policy = policyOf(ctx, task.policyVersion);
   const selection = plan.join
     ? selectJoinedVaults(draft, task, { ...plan, join: plan.join }, policy)
     : selectVaults(draft, task, plan, policy);
-  if (!selection.ok) return reject(draft, task, selection.rejection, ctx);
+  if (!selection.ok) return selection;
   const bands = selection.vaults.map(({ sizeBand }) => sizeBand);
-  const tooMuch =
+  const rejection =
     widthRejection(selection.vaults, ctx) ??
     loadRejection(plan, bands, task.spec.deadlineSeconds, policy) ??
     feeRejection(priceOf(policy, selection.vaults, plan), task.maxFee);
-  if (tooMuch) return reject(draft, task, tooMuch, ctx);
+  return rejection ? { ok: false, rejection } : selection;
+};
 
-  // Hold the task for owners, begin its training, or ask its Vaults. Only a training has quotes.
-  const quotes = roundPlans(plan, policy).map((round) => priceOf(policy, selection.vaults, round));
-  const price = quotes.length > 0 ? quotes.reduce((sum, one) => sum + one) : priceOf(policy, selection.vaults, plan);
-  const held = heldTask(draft, stored, selection.vaults.map(askedPart), { price, vaultPart: selection.part });
+/** The task with its plan and its Vaults, before anything is reserved. */
+interface PreparedTask extends Resolution {
+  readonly task: TaskRecord;
+  readonly selection: Selection;
+  /** The price of each round. Only a training has any. */
+  readonly roundQuotes: bigint[];
+  readonly price: bigint;
+}
+
+const prepare = (draft: Draft, task: TaskRecord, ctx: RuleContext): Resolved<PreparedTask> => {
+  const policy = policyOf(ctx, task.policyVersion);
+  const resolution = buildPlan(draft, task, policy);
+  if (!resolution.ok) return resolution;
+  const { plan } = resolution.value;
+  const selection = selectWithinLimits(draft, task, plan, ctx);
+  if (!selection.ok) return selection;
+  const roundQuotes = roundPlans(plan, policy).map((round) => priceOf(policy, selection.vaults, round));
+  const isTraining = roundQuotes.length > 0;
+  const price = isTraining ? roundQuotes.reduce((sum, quote) => sum + quote) : priceOf(policy, selection.vaults, plan);
+  return resolved({ ...resolution.value, task, selection, roundQuotes, price });
+};
+
+/** Returns the task's record with the findings of its resolution. */
+const annotatedTask = (draft: Draft, { task, plan, warnings, selection, roundQuotes }: PreparedTask): TaskRecord => {
   const { leftOut, joinHosts } = selection;
-  const annotated: TaskRecord = {
+  // A training keeps an empty list too, because its rounds add to it.
+  const listsLeftOut = has(draft, 'leftOutVaults') && (leftOut.length > 0 || roundQuotes.length > 0);
+  const hasQuantileRanges = has(draft, 'quantileRanges') && plan.measures?.some(({ kind }) => kind === 'quantile');
+  return {
     ...task,
     ...(warnings.length > 0 && { warnings }),
     ...(joinHosts && { joinHosts }),
-    // A training keeps an empty list too, because its rounds add to it.
-    ...(has(draft, 'leftOutVaults') && (leftOut.length > 0 || quotes.length > 0) && { leftOut }),
-    ...(has(draft, 'quantileRanges') &&
-      plan.measures?.some(({ kind }) => kind === 'quantile') && { quantileRanges: true }),
+    ...(listsLeftOut && { leftOut }),
+    ...(hasQuantileRanges && { quantileRanges: true }),
   };
-  if (held) saveTask(draft, held);
-  else if (quotes.length > 0)
-    beginTraining(draft, annotated, { quotes, vaults: selection.vaults.map(({ vault }) => vault) }, ctx);
-  else {
-    const asked = askVaults(draft, annotated, planForVaults(plan, task, selection.vaults, ctx), selection);
-    saveTask(draft, transitioned(asked, 'resolving', ctx));
-  }
-  return undefined;
 };
 
-const reject = (draft: Draft, task: TaskRecord, rejection: Rejection, ctx: RuleContext): undefined => {
-  endTask(draft, task, 'rejected', rejection, ctx);
+/** Begins a training, or asks the Vaults of any other task. */
+const start = (draft: Draft, prepared: PreparedTask, ctx: RuleContext): void => {
+  const { plan, selection, roundQuotes } = prepared;
+  const task = annotatedTask(draft, prepared);
+  if (roundQuotes.length > 0) {
+    beginTraining(draft, task, { quotes: roundQuotes, vaults: selection.vaults.map(({ vault }) => vault) }, ctx);
+    return;
+  }
+  const asked = askVaults(draft, task, planForVaults(plan, task, selection.vaults, ctx), selection);
+  saveTask(draft, transitioned(asked, 'resolving', ctx));
+};
+
+export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault | undefined => {
+  const stored = draft.get('task', uid);
+  if (!stored) return fault('TaskUnknown', `there is no task ${uid}`);
+  if (stored.state !== 'accepted' || stored.hold) return fault('AlreadyDecided', `task ${uid} is ${stored.state}`);
+  const task = withAffiliation(draft, stored);
+  const prepared = prepare(draft, task, ctx);
+  if (!prepared.ok) {
+    endTask(draft, task, 'rejected', prepared.rejection, ctx);
+    return undefined;
+  }
+  // A task that is held for its Vaults' owners is resolved again later.
+  const { selection, price } = prepared.value;
+  const held = heldTask(draft, stored, selection.vaults.map(askedPart), { price, vaultPart: selection.part });
+  if (held) saveTask(draft, held);
+  else start(draft, prepared.value, ctx);
+  return undefined;
 };

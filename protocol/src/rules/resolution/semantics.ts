@@ -2,6 +2,9 @@
  * Resolves attributes and conditions into canonical terms, for tasks of every class (rules S1 to
  * S7). The result is a pure function of terms, catalogue, policy and epoch. A plan's digest depends
  * neither on the catalogue's order nor on the order of predicates.
+ *
+ * A canonical attribute is a column as Vaults store it, such as an age. A query attribute is a view
+ * of it that tasks may name, such as an age band. The canonical attribute is that view's source.
  */
 import {
   lineageOf,
@@ -46,6 +49,8 @@ export interface Resolution {
   readonly reads: readonly ColumnRead[];
 }
 
+const nameOf = ({ attribute, canonical }: Derived): string => attribute?.name ?? canonical.name;
+
 const stateRejection = (
   named: string,
   { state, successor }: QueryAttribute | CanonicalAttribute,
@@ -54,7 +59,7 @@ const stateRejection = (
   if (state !== 'retired' && state !== 'superseded') return undefined;
   return { code: 'AttributeRetired', attribute: named, ...(successor === undefined ? {} : { successor }) };
 };
-const hint = (wanted: string, known: readonly { readonly name: string }[]): { readonly nearest?: string } => {
+const spellingHint = (wanted: string, known: readonly { readonly name: string }[]): { readonly nearest?: string } => {
   const names = known.map(({ name }) => name);
   const nearest = nearestName(wanted, names);
   return nearest === undefined ? {} : { nearest };
@@ -65,65 +70,27 @@ const unknownAttribute = (catalogue: Catalogue, attribute: string): Rejection =>
   const direct = catalogue.canonicalAttributes.filter(
     ({ state, directlyQueryable }) => directlyQueryable && state === 'active',
   );
-  return { code: 'UnknownAttribute', attribute, ...hint(attribute, [...served, ...direct]) };
+  return { code: 'UnknownAttribute', attribute, ...spellingHint(attribute, [...served, ...direct]) };
 };
 
-/**
- * Looks up an attribute. It must be in service, and both it and its source must belong to the
- * query's domain or a parent domain (rules S1, S4, S7).
- */
-export const derive = (semantics: Semantics, wanted: string, name: string): Resolved<Derived> => {
-  const scoped = parseOwnName(name);
-  if (scoped) return deriveOwn(semantics, wanted, name, scoped);
-  const { catalogue } = semantics;
-  const attribute = queryAttributeOf(catalogue, wanted, name);
-  const source = attribute ? attribute.derivation.from : name;
-  const canonical = catalogue.canonicalAttributes.find(
-    (a) => a.name === source && (attribute !== undefined || a.directlyQueryable),
-  );
-  if (!canonical)
-    return refused(attribute ? { code: 'UnknownAttribute', attribute: source } : unknownAttribute(catalogue, name));
-  const retired = (attribute && stateRejection(name, attribute)) ?? stateRejection(name, canonical);
-  if (retired) return refused(retired);
-  const lineage = lineageOf(catalogue, wanted);
-  const foreign = [attribute?.domain ?? canonical.domain, canonical.domain].find((domain) => !lineage.includes(domain));
-  const crosses = foreign !== undefined && isApproved(attribute, lineage, canonical);
-  if (foreign !== undefined && !crosses)
-    return refused({ code: 'CrossDomainNotApproved', attribute: name, domain: foreign, wanted });
-  return resolved({ table: wanted, attribute, canonical, crosses });
-};
-/** Looks up a Vault's own attribute as it was in the epoch of admission (rules S3, S6). */
-const deriveOwn = (
-  { own, epoch }: Semantics,
-  wanted: string,
+/** Finds a query attribute and its source, or else a canonical one that may be queried directly. */
+const findInCatalogue = (
+  catalogue: Catalogue,
+  table: string,
   name: string,
-  { vault, own: ofVault }: { readonly vault: string; readonly own: string },
-): Resolved<Derived> => {
-  const { attributes = [] } = own(vault) ?? {};
-  const record = attributes.find(({ definition }) => definition.name === ofVault);
-  const state = record && stateIn(record, epoch);
-  const derived = record && state && deriveOwnAttribute(vault, record.definition, state);
-  if (derived === undefined || typeof derived === 'string') {
-    const known = attributes.map(({ definition }) => ({ name: ownName(vault, definition.name) }));
-    const others = known.filter((other) => other.name !== name);
-    return refused({ code: 'UnknownAttribute', attribute: name, ...hint(name, others) });
+): Resolved<Pick<Derived, 'attribute' | 'canonical'>> => {
+  const attribute = queryAttributeOf(catalogue, table, name);
+  if (!attribute) {
+    const canonical = catalogue.canonicalAttributes.find((one) => one.name === name && one.directlyQueryable);
+    return canonical ? resolved({ attribute, canonical }) : refused(unknownAttribute(catalogue, name));
   }
-  const { attribute, canonical } = derived;
-  const retired = stateRejection(name, attribute);
-  if (retired) return refused(retired);
-  if (attribute.domain !== wanted)
-    return refused({ code: 'CrossDomainNotApproved', attribute: name, domain: attribute.domain, wanted });
-  return resolved({ table: wanted, attribute, canonical, crosses: false, vault });
+  const source = attribute.derivation.from;
+  const canonical = catalogue.canonicalAttributes.find((one) => one.name === source);
+  return canonical ? resolved({ attribute, canonical }) : refused({ code: 'UnknownAttribute', attribute: source });
 };
-/** Returns the Vault whose own attributes are used, if any. Only one is allowed (rule S3). */
-const scopeOf = (used: readonly Derived[]): Resolved<string | undefined> => {
-  const [first, ...rest] = used.filter(({ vault }) => vault !== undefined);
-  const other = rest.find(({ vault }) => vault !== first!.vault);
-  if (!other) return resolved(first?.vault);
-  return refused({ code: 'VaultScopeMixed', attribute: nameOf(other), vault: other.vault!, other: first!.vault! });
-};
+
 /** Only the source may be in another domain, and only in the approved one (rule S4). */
-const isApproved = (
+const mayCrossDomains = (
   attribute: QueryAttribute | undefined,
   lineage: readonly string[],
   { domain }: CanonicalAttribute,
@@ -132,7 +99,63 @@ const isApproved = (
   attribute.crossDomain.from === domain &&
   lineage.includes(attribute.domain);
 
-const nameOf = ({ attribute, canonical }: Derived): string => attribute?.name ?? canonical.name;
+const deriveFromCatalogue = (catalogue: Catalogue, table: string, name: string): Resolved<Derived> => {
+  const found = findInCatalogue(catalogue, table, name);
+  if (!found.ok) return found;
+  const { attribute, canonical } = found.value;
+  const outOfService = (attribute && stateRejection(name, attribute)) ?? stateRejection(name, canonical);
+  if (outOfService) return refused(outOfService);
+
+  const lineage = lineageOf(catalogue, table);
+  const domains = attribute ? [attribute.domain, canonical.domain] : [canonical.domain];
+  const foreign = domains.find((domain) => !lineage.includes(domain));
+  if (foreign === undefined) return resolved({ table, attribute, canonical, crosses: false });
+  if (mayCrossDomains(attribute, lineage, canonical)) return resolved({ table, attribute, canonical, crosses: true });
+  return refused({ code: 'CrossDomainNotApproved', attribute: name, domain: foreign, wanted: table });
+};
+
+const unknownOwnAttribute = (own: OwnAttributesOf, vault: string, name: string): Rejection => {
+  const known = (own(vault)?.attributes ?? []).map(({ definition }) => ({ name: ownName(vault, definition.name) }));
+  const others = known.filter((other) => other.name !== name);
+  return { code: 'UnknownAttribute', attribute: name, ...spellingHint(name, others) };
+};
+
+/** Looks up a Vault's own attribute as it was in the epoch of admission (rules S3, S6). */
+const deriveOwn = (
+  { own, epoch }: Semantics,
+  table: string,
+  name: string,
+  { vault, own: localName }: { readonly vault: string; readonly own: string },
+): Resolved<Derived> => {
+  const record = own(vault)?.attributes.find(({ definition }) => definition.name === localName);
+  const state = record && stateIn(record, epoch);
+  if (!record || !state) return refused(unknownOwnAttribute(own, vault, name));
+  const derived = deriveOwnAttribute(vault, record.definition, state);
+  if (typeof derived === 'string') return refused(unknownOwnAttribute(own, vault, name));
+  const { attribute, canonical } = derived;
+  const outOfService = stateRejection(name, attribute);
+  if (outOfService) return refused(outOfService);
+  if (attribute.domain !== table)
+    return refused({ code: 'CrossDomainNotApproved', attribute: name, domain: attribute.domain, wanted: table });
+  return resolved({ table, attribute, canonical, crosses: false, vault });
+};
+
+/**
+ * Looks up an attribute. It must be in service, and both it and its source must belong to the
+ * query's domain or a parent domain (rules S1, S4, S7).
+ */
+export const derive = (semantics: Semantics, table: string, name: string): Resolved<Derived> => {
+  const scoped = parseOwnName(name);
+  return scoped ? deriveOwn(semantics, table, name, scoped) : deriveFromCatalogue(semantics.catalogue, table, name);
+};
+
+/** Returns the Vault whose own attributes are used, if any. Only one is allowed (rule S3). */
+const scopeOf = (used: readonly Derived[]): Resolved<string | undefined> => {
+  const [first, ...rest] = used.filter(({ vault }) => vault !== undefined);
+  const other = rest.find(({ vault }) => vault !== first!.vault);
+  if (!other) return resolved(first?.vault);
+  return refused({ code: 'VaultScopeMixed', attribute: nameOf(other), vault: other.vault!, other: first!.vault! });
+};
 
 /** A list of alternatives, of which at least one must hold. */
 type Condition = readonly Predicate[];
@@ -142,14 +165,16 @@ type Condition = readonly Predicate[];
  * Alternatives within one condition only widen it.
  */
 export const combinedRejection = (conditions: readonly (readonly Derived[])[]): Rejection | undefined => {
-  const twice = conditions.flatMap((derived, i) =>
-    derived.filter(({ canonical }) =>
-      conditions.slice(0, i).some((before) => before.some((d) => d.canonical.name === canonical.name)),
-    ),
-  )[0];
-  if (!twice) return undefined;
-  const problem = `${twice.canonical.name} is constrained twice, and their overlap could be finer than allowed; use one predicate`;
-  return { code: 'PredicateInvalid', attribute: nameOf(twice), problem };
+  const constrained = new Set<string>();
+  for (const alternatives of conditions) {
+    const twice = alternatives.find(({ canonical }) => constrained.has(canonical.name));
+    if (twice) {
+      const problem = `${twice.canonical.name} is constrained twice, and their overlap could be finer than allowed; use one predicate`;
+      return { code: 'PredicateInvalid', attribute: nameOf(twice), problem };
+    }
+    for (const { canonical } of alternatives) constrained.add(canonical.name);
+  }
+  return undefined;
 };
 
 /**
@@ -201,12 +226,12 @@ export const resolveWhere = (
   const { catalogue } = semantics;
   const domain = domainNamed(catalogue, query.domain);
   if (!domain)
-    return refused({ code: 'UnknownDomain', domain: query.domain, ...hint(query.domain, catalogue.domains) });
+    return refused({ code: 'UnknownDomain', domain: query.domain, ...spellingHint(query.domain, catalogue.domains) });
   if (isWithoutPeople(domain)) return invalid(`${domain.name} has no people; join it to a table that links to it`);
   const conditions = [...query.where.map((predicate) => [predicate]), ...(query.anyOf ?? [])];
-  const used = all(
-    conditions.map((condition) => all(condition.map(({ attribute }) => derive(semantics, query.domain, attribute)))),
-  );
+  const attributesOf = (condition: Condition): Resolved<readonly Derived[]> =>
+    all(condition.map(({ attribute }) => derive(semantics, query.domain, attribute)));
+  const used = all(conditions.map(attributesOf));
   if (!used.ok) return used;
   const combined = combinedRejection(used.value);
   if (combined) return refused(combined);
@@ -214,6 +239,7 @@ export const resolveWhere = (
   return where.ok ? resolved({ where: where.value.toSorted(byColumn), used: used.value.flat() }) : where;
 };
 
+/** The grouping that puts everybody into one cell. */
 export const ALL: Plan['group'] = { cells: [{ label: 'all' }] };
 
 /** Lists the columns that the Vault must fetch from other domains' records (rule S4). */
@@ -229,25 +255,37 @@ const crossedBy = (used: readonly Derived[]): NonNullable<Plan['crossed']> => {
 const largestBound = ({ domains }: Catalogue, read: readonly string[]): number =>
   Math.max(...domains.filter(({ name }) => read.includes(name)).map(({ overlapBound }) => overlapBound));
 
-const warningsOf = (used: readonly Derived[]): readonly string[] =>
-  [...new Set(used.flatMap(({ attribute, canonical }) => [...(attribute ? [attribute] : []), canonical]))]
-    .filter(({ state }) => state === 'deprecated')
-    .map(({ name, successor }) => `Attribute ${name} is deprecated.${successor ? ` Use ${successor}.` : ''}`)
-    .toSorted();
+const deprecationWarning = ({ name, successor }: QueryAttribute | CanonicalAttribute): string => {
+  const advice = successor ? ` Use ${successor}.` : '';
+  return `Attribute ${name} is deprecated.${advice}`;
+};
+
+const warningsOf = (used: readonly Derived[]): readonly string[] => {
+  const deprecated = new Set<QueryAttribute | CanonicalAttribute>();
+  for (const { attribute, canonical } of used) {
+    if (attribute?.state === 'deprecated') deprecated.add(attribute);
+    if (canonical.state === 'deprecated') deprecated.add(canonical);
+  }
+  return [...deprecated].map(deprecationWarning).toSorted();
+};
 
 const readsOf = (used: readonly Derived[]): readonly ColumnRead[] => {
-  const reads = used.map((derived) => ({
-    table: derived.table,
-    column: nameOf(derived),
-    ...(derived.crosses && { from: derived.canonical.domain }),
-  }));
-  return [...new Map(reads.map((read) => [`${read.table} ${read.column}`, read])).values()];
+  const distinctReads = new Map<string, ColumnRead>();
+  for (const derived of used) {
+    const { table, canonical, crosses } = derived;
+    const column = nameOf(derived);
+    distinctReads.set(`${table} ${column}`, crosses ? { table, column, from: canonical.domain } : { table, column });
+  }
+  return [...distinctReads.values()];
 };
 
 export const semanticsOf = (catalogue: Catalogue, epoch: number, own: OwnAttributesOf): Semantics => {
   // Computed once, because it hashes the whole catalogue and a program can need 1,600 keys.
   let version: string | undefined;
-  const keyOf: HashKeyOf = (attribute) => semanticHashKey((version ??= semanticVersion(catalogue)), epoch, attribute);
+  const keyOf: HashKeyOf = (attribute) => {
+    version ??= semanticVersion(catalogue);
+    return semanticHashKey(version, epoch, attribute);
+  };
   return { catalogue, keyOf, own, epoch };
 };
 

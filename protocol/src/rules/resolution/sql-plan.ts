@@ -35,7 +35,8 @@ const MAX_LINKED_COLUMNS = 64;
 const ONE_CELL = { where: [], group: ALL, cellsPerSubject: 1 };
 
 const checkProofSize = (terms: object, plan: object, numbers: number): void => {
-  const bytes = 2 * encodeCanonical([terms, plan]).length + BYTES_PER_NUMBER * numbers;
+  const hexBytes = 2 * encodeCanonical([terms, plan]).length;
+  const bytes = hexBytes + BYTES_PER_NUMBER * numbers;
   if (bytes <= MAX_RESULT_BYTES) return;
   const problem = `the result and its proof could take ${bytes} bytes, above ${MAX_RESULT_BYTES}; split the report`;
   throw tooLarge(problem);
@@ -70,6 +71,43 @@ const checkedJoin = (
   return resolveJoin(plan, tables, keyOf, version);
 };
 
+interface ScannedTable {
+  readonly table: Columns;
+  /** The attributes behind its columns, including those that its links read. */
+  readonly used: readonly Derived[];
+}
+
+/**
+ * Looks up the named columns of one table. A column is the table's own, or is reached by a link to
+ * another table. Throws PlanError.
+ */
+const resolveTable = (domain: string, names: readonly string[], semantics: Semantics): Resolved<ScannedTable> => {
+  // Without conditions, this checks only that the table exists and has people.
+  const domainCheck = resolveWhere(semantics, { domain, where: [] });
+  if (!domainCheck.ok) return domainCheck;
+
+  const linkedCount = names.filter(isLinkedName).length;
+  if (linkedCount > MAX_LINKED_COLUMNS && domainNamed(semantics.catalogue, domain)?.links)
+    throw tooLarge(`it joins more than ${MAX_LINKED_COLUMNS} columns to ${domain}; split the report`);
+  const linkable = linkedCount > 0 ? tablesOf(semantics.catalogue) : [];
+  const linked = names.flatMap((name) => linkedColumn(linkable, domain, name) ?? []);
+
+  const directNames = names.filter((name) => !linked.some((column) => column.name === name));
+  const direct = all(directNames.map((name) => derive(semantics, domain, name)));
+  if (!direct.ok) return direct;
+  const linkReads = linked.flatMap(({ reads }) => reads);
+  const readByLinks = all(linkReads.map(({ table, column }) => derive(semantics, table, column)));
+  if (!readByLinks.ok) return readByLinks;
+
+  const directColumns = direct.value
+    .map(({ attribute, crosses }) => attribute && columnOf(attribute, crosses))
+    .filter((column) => column !== undefined);
+  return resolved({
+    table: { name: domain, columns: [...directColumns, ...linked] },
+    used: [...direct.value, ...readByLinks.value],
+  });
+};
+
 /** Looks up the columns that the parts scan. Each part lies in one Vault. Throws PlanError. */
 const resolveScans = (
   parts: readonly Scanning[],
@@ -77,33 +115,22 @@ const resolveScans = (
 ): Resolved<{ readonly used: readonly Derived[]; readonly tables: readonly Columns[] }> => {
   const used: Derived[] = [];
   const tables: Columns[] = [];
-  for (const { part, domain } of parts.flatMap((part) => tablesIn(part).map((domain) => ({ part, domain })))) {
-    const domainCheck = resolveWhere(semantics, { domain, where: [] });
-    if (!domainCheck.ok) return domainCheck;
-    const names = scannedColumns(part, domain);
-    if (names.filter(isLinkedName).length > MAX_LINKED_COLUMNS && domainNamed(semantics.catalogue, domain)?.links)
-      throw tooLarge(`it joins more than ${MAX_LINKED_COLUMNS} columns to ${domain}; split the report`);
-    const linkable = names.some(isLinkedName) ? tablesOf(semantics.catalogue) : [];
-    const linked = names.flatMap((name) => linkedColumn(linkable, domain, name) ?? []);
-    const directNames = names.filter((name) => !linked.some((column) => column.name === name));
-    const derived = all(directNames.map((name) => derive(semantics, domain, name)));
-    if (!derived.ok) return derived;
-    const readByLinks = all(
-      linked.flatMap(({ reads }) => reads.map(({ table, column }) => derive(semantics, table, column))),
-    );
-    if (!readByLinks.ok) return readByLinks;
-    used.push(...derived.value, ...readByLinks.value);
-    const columns = derived.value.flatMap(
-      ({ attribute, crosses }) => (attribute && columnOf(attribute, crosses)) ?? [],
-    );
-    tables.push({ name: domain, columns: [...columns, ...linked] });
+  for (const part of parts) {
+    for (const domain of tablesIn(part)) {
+      const scanned = resolveTable(domain, scannedColumns(part, domain), semantics);
+      if (!scanned.ok) return scanned;
+      used.push(...scanned.value.used);
+      tables.push(scanned.value.table);
+    }
   }
-  const unapproved = parts.map((part) => unapprovedTables(semantics.catalogue, tablesIn(part))).find(Boolean);
-  if (unapproved) throw malformed(`governance has not let ${unapproved.join(' and ')} go together`);
+  for (const part of parts) {
+    const unapproved = unapprovedTables(semantics.catalogue, tablesIn(part));
+    if (unapproved) throw malformed(`governance has not let ${unapproved.join(' and ')} go together`);
+  }
   return resolved({ used, tables });
 };
 
-const resolveChecked = (terms: TaskTerms, text: string, semantics: Checking, policy: Policy): Resolved<Resolution> => {
+const resolveReport = (terms: TaskTerms, text: string, semantics: Checking, policy: Policy): Resolved<Resolution> => {
   const plan = decodeReportPlan(text);
   checkFunctionVersions(plan, semantics.version);
   const parts = isJoin(plan) ? plan.sides : [plan];
@@ -111,10 +138,12 @@ const resolveChecked = (terms: TaskTerms, text: string, semantics: Checking, pol
   if (!scans.ok) return scans;
   const { used, tables } = scans.value;
   const sql = isJoin(plan) ? checkedJoin(plan, tables, semantics) : checkedReport(plan, tables, semantics);
+
   const epsilon = parseEpsilon(terms.privacy.epsilon);
   const microRho = rhoOfEpsilon(epsilon);
   checkBudget(plan, microRho);
   checkResultSize(terms, sql);
+
   const asked = { domain: tables[0]!.name, ...ONE_CELL, sql, epsilon, microRho };
   const resolution = resolutionOf(terms, semantics, policy, used, asked);
   const sides = isJoin(sql) ? { identifier: sql.identifier, tables: parts.map(tablesIn) } : undefined;
@@ -124,7 +153,7 @@ const resolveChecked = (terms: TaskTerms, text: string, semantics: Checking, pol
   return joined;
 };
 
-const orRefused = (resolve: () => Resolved<Resolution>): Resolved<Resolution> => {
+const rejectingPlanErrors = (resolve: () => Resolved<Resolution>): Resolved<Resolution> => {
   try {
     return resolve();
   } catch (error) {
@@ -135,24 +164,24 @@ const orRefused = (resolve: () => Resolved<Resolution>): Resolved<Resolution> =>
 
 /** Resolves a report. `text` is `spec.sqlPlan`. */
 export const resolveSql = (terms: TaskTerms, text: string, semantics: Checking, policy: Policy): Resolved<Resolution> =>
-  orRefused(() => resolveChecked(terms, text, semantics, policy));
+  rejectingPlanErrors(() => resolveReport(terms, text, semantics, policy));
 
 /**
  * Builds the plan that runs `compute` over the rows of `spec.sqlPlan`. The program's features are
- * the rows' columns, by position. `rest` holds the privacy cost.
+ * the rows' columns, by position. `cost` holds the privacy cost.
  */
 export const resolveRows = (
   terms: TaskTerms,
   semantics: Checking,
   policy: Policy,
   compute: PlanCompute,
-  rest: Pick<Plan, 'epsilon' | 'microRho' | 'audience'>,
+  cost: Pick<Plan, 'epsilon' | 'microRho' | 'audience'>,
 ): Resolved<Resolution> =>
-  orRefused(() => {
+  rejectingPlanErrors(() => {
     const plan = decodeSignedPlan(terms.sqlPlan ?? '');
     checkFunctionVersions(plan, semantics.version);
     if (!givesRows(plan)) throw malformed('it is a report, and this task takes a row for each person');
-    const { length: given } = plan.rows.columns;
+    const given = plan.rows.columns.length;
     const taken = compute.program.kind === 'module' ? 0 : featuresOf(compute.program).length;
     if (given !== taken) throw malformed(`its rows have ${given} columns, and the task takes ${taken}`);
     const scans = resolveScans([plan], semantics);
@@ -162,6 +191,8 @@ export const resolveRows = (
     const sql = withSources(plan, tables, semantics.keyOf);
     // The rounds of a training differ in length, and all of them must fit.
     checkProofSize(terms, { sql, compute }, compute.output.kind === 'vector' ? MAX_SQL_OUTPUT_VALUES : 1);
-    const asked = { domain: plan.domain, ...ONE_CELL, sql, compute, ...rest };
-    return withJoin(resolutionOf(terms, semantics, policy, used, asked), terms, undefined, semantics.catalogue, policy);
+    const asked = { domain: plan.domain, ...ONE_CELL, sql, compute, ...cost };
+    const resolution = resolutionOf(terms, semantics, policy, used, asked);
+    // Rows come from no join, so this only refuses a task that has `spec.join`.
+    return withJoin(resolution, terms, undefined, semantics.catalogue, policy);
   });

@@ -3,16 +3,17 @@
  * `spec.round` alone, so each Vault and `verify` can derive it independently.
  */
 import { parseEpsilon, rhoOfEpsilon } from '../../core/amounts.ts';
-import { trainingOf, type PlanCompute, type PlanVector } from '../../plan/compute-plan.ts';
+import { trainingOf, type PlanCompute, type PlanProgram, type PlanVector } from '../../plan/compute-plan.ts';
 import type { PlanTraining } from '../../plan/models/plan.ts';
 import { roundOf, roundRho } from '../../plan/models/training.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { resolveTraining } from './model-plan.ts';
+import { resolveTraining, type Using } from './model-plan.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { FitSpec } from '../../plan/fits/spec.ts';
 import type { TaskTerms } from '../../resources/task.ts';
 import type { TrainingRound, Train } from '../../resources/train.ts';
-import { computePlan, resolveModule, resolveRecords, featureResolverOf } from './compute-plan.ts';
+import { computePlan } from './compute-plan.ts';
+import { featureResolverOf, resolveModule, resolveRecords } from './compute-program.ts';
 import { fitTraining } from './fit-plan.ts';
 import { invalid, resolved, type Resolved } from './outcome.ts';
 import type { Resolution, Semantics } from './semantics.ts';
@@ -21,7 +22,23 @@ import { resolveRows, type Checking } from './sql-plan.ts';
 const tooManyRounds = (rounds: number): Resolved<Resolution> =>
   invalid(`privacy.epsilon is too small to be shared among ${rounds} rounds`);
 
-const resolveWhole = (terms: TaskTerms, asked: Train, semantics: Semantics, policy: Policy): Resolved<Resolution> => {
+/** A round's sums are computed by the submitter's module, if any, or by the built-in program. */
+const trainingCompute = (
+  { value: training, used }: Using<PlanTraining>,
+  module: Using<PlanProgram> | undefined,
+  output: PlanVector,
+): Using<PlanCompute> => {
+  if (!module) return { value: { program: { kind: 'training', training }, output }, used };
+  return { value: { program: module.value, training, output }, used: [...used, ...module.used] };
+};
+
+/** Resolves `spec.train`. The plan has the first round's output, which `roundPlans` replaces. */
+const resolveTrainSection = (
+  terms: TaskTerms,
+  asked: Train,
+  semantics: Semantics,
+  policy: Policy,
+): Resolved<Resolution> => {
   const records = resolveRecords(semantics, asked);
   if (!records.ok) return records;
   const model = resolveTraining(asked.model, featureResolverOf(records.value));
@@ -32,17 +49,17 @@ const resolveWhole = (terms: TaskTerms, asked: Train, semantics: Semantics, poli
   const epsilon = parseEpsilon(terms.privacy.epsilon);
   const outputs = roundOutputs(training, epsilon);
   if (outputs.some(({ microRho }) => microRho < 1n)) return tooManyRounds(training.rounds);
-  const programFields = module
-    ? { program: module.value.value, training }
-    : { program: { kind: 'training', training } as const };
-  const compute = {
-    value: { ...programFields, output: outputs[0]! },
-    used: [...model.value.used, ...(module?.value.used ?? [])],
-  };
+  const compute = trainingCompute(model.value, module?.value, outputs[0]!);
   return computePlan(terms, policy, records.value, compute, { epsilon, microRho: rhoOfEpsilon(epsilon) });
 };
 
-const resolveFit = (terms: TaskTerms, fit: FitSpec, semantics: Checking, policy: Policy): Resolved<Resolution> => {
+/** Resolves `spec.fit`, a training over the rows of a SQL statement, in the same way. */
+const resolveFitSection = (
+  terms: TaskTerms,
+  fit: FitSpec,
+  semantics: Checking,
+  policy: Policy,
+): Resolved<Resolution> => {
   const training = fitTraining(fit);
   if (!training.ok) return training;
   const epsilon = parseEpsilon(terms.privacy.epsilon);
@@ -63,20 +80,21 @@ export const resolveTrain = (
   round?: TrainingRound,
 ): Resolved<Resolution> => {
   const whole = terms.fit
-    ? resolveFit(terms, terms.fit, semantics, policy)
-    : resolveWhole(terms, terms.train!, semantics, policy);
+    ? resolveFitSection(terms, terms.fit, semantics, policy)
+    : resolveTrainSection(terms, terms.train!, semantics, policy);
   if (!whole.ok) return whole;
   const plans = roundPlans(whole.value.plan, policy);
-  if (!round)
-    return resolved({
-      ...whole.value,
-      plan: { ...whole.value.plan, microRho: plans.reduce((sum, plan) => sum + plan.microRho, 0n) },
-    });
+  if (!round) {
+    const microRho = plans.reduce((sum, plan) => sum + plan.microRho, 0n);
+    return resolved({ ...whole.value, plan: { ...whole.value.plan, microRho } });
+  }
   const { number, from, repeat } = round;
   const plan = plans[number - 1];
   if (!plan) return invalid(`the training has ${plans.length} rounds, and no round ${number}`);
-  if ((from === undefined) !== (number === 1)) return invalid('every round but the first starts from a model');
-  if (repeat !== undefined && number === 1) return invalid('the first round is never repeated');
+  const isFirst = number === 1;
+  const startsFromScratch = from === undefined;
+  if (startsFromScratch !== isFirst) return invalid('every round but the first starts from a model');
+  if (repeat !== undefined && isFirst) return invalid('the first round is never repeated');
   const compute = { ...plan.compute, round: { index: number - 1, ...(from !== undefined && { parameters: from }) } };
   return resolved({ ...whole.value, plan: { ...plan, compute } });
 };

@@ -17,6 +17,7 @@ import type { ReadableState } from '../common/draft.ts';
 import { minHeadroom, type BudgetHeadroom } from '../budget/odometer.ts';
 import { parentOf } from '../execution/training.ts';
 import { budgetShareOfVault } from '../budget/vault-share.ts';
+import { refused, resolved, type Resolved } from './outcome.ts';
 
 export type VaultSelectionResult =
   | {
@@ -88,13 +89,23 @@ const notOffered = (vaults: readonly VaultRecord[], wanted: SelectionCriteria): 
 /** Explains that a query on a Vault's own attributes can't reach a quorum above one (rule S3). */
 export const singleVaultMessage = (vault: string): string =>
   `the query uses attributes of Vault ${vault} alone; set spec.coordination.quorum to 1`;
-const tooFewVaultsMessage = ({ plan, task: { spec } }: SelectionCriteria): string =>
-  `no more Vaults offer ${spec.class === 'query' ? '' : `class ${spec.class} for `}${plan.usage} on ${domainsNeeded(plan).join(' and ')}`;
 
-const no = (rejection: Rejection): VaultSelectionResult => ({ ok: false, rejection });
+const tooFewVaultsMessage = ({ plan, task: { spec } }: SelectionCriteria): string => {
+  const purpose = spec.class === 'query' ? plan.usage : `class ${spec.class} for ${plan.usage}`;
+  return `no more Vaults offer ${purpose} on ${domainsNeeded(plan).join(' and ')}`;
+};
+
+const rejected = (rejection: Rejection): VaultSelectionResult => ({ ok: false, rejection });
 
 export const budgetExhausted = (vault: string, { limit, left }: BudgetHeadroom, plan: Plan): VaultSelectionResult =>
-  no({ code: 'BudgetExhausted', vault, usage: plan.usage, limit, asked: plan.microRho, left: left > 0n ? left : 0n });
+  rejected({
+    code: 'BudgetExhausted',
+    vault,
+    usage: plan.usage,
+    limit,
+    asked: plan.microRho,
+    left: left > 0n ? left : 0n,
+  });
 
 /** The Vaults that a filter removed, each with its reason. */
 const dropped = (
@@ -131,6 +142,74 @@ const chosenAmong = (
   return largestVaults(coordination.vaults, able.length < coordination.quorum ? matching : able);
 };
 
+interface OfferingVaults {
+  readonly offering: readonly VaultRecord[];
+  readonly leftOut: readonly MissingVault[];
+}
+
+/** The Vaults that the submitter chose by name, and that are not among those `serving`. */
+const namedInVain = ({ spec }: TaskRecord, serving: readonly VaultRecord[]): MissingVault[] => {
+  const named = new Set(spec.coordination.vaults?.names);
+  for (const { vault } of serving) named.delete(vault);
+  return [...named].map((vault): MissingVault => ({ vault, reason: 'NotOffered' }));
+};
+
+/** Returns the chosen Vaults whose offer covers the task, if they reach the quorum. */
+const offeringVaults = (state: ReadableState, wanted: SelectionCriteria): Resolved<OfferingVaults> => {
+  const { task, plan, quorum } = wanted;
+  const tooFew = (possible: number, why: string): Resolved<OfferingVaults> =>
+    refused({ code: 'QuorumUnreachable', quorum, possible, why });
+
+  // A query on a Vault's own attributes goes to that Vault alone (rule S3).
+  if (plan.vault !== undefined && quorum > 1) return tooFew(1, singleVaultMessage(plan.vault));
+  const serving = vaultsOf(state, tablesRead(plan)).filter(
+    ({ vault }) => plan.vault === undefined || vault === plan.vault,
+  );
+
+  // Only Vaults that delivered in the previous round can decrypt its model (rule I2).
+  const inTraining = parentOf(state, task)?.training.vaults;
+  const chosen = chosenAmong(state, serving, wanted, inTraining);
+  const choice = task.spec.coordination.vaults;
+  if (choice && !inTraining && chosen.length < quorum) {
+    const why = `no more Vaults of ${plan.domain} fit the choice "${vaultChoiceText(choice).slice(0, MAX_QUOTED)}"`;
+    return tooFew(chosen.length, why);
+  }
+
+  const offering = chosen.filter(
+    (record) => offers(record, wanted) && (!inTraining || inTraining.includes(record.vault)),
+  );
+  if (inTraining && offering.length < quorum) {
+    const left = inTraining.filter((name) => !offering.some(({ vault }) => vault === name));
+    return tooFew(offering.length, `${left.join(', ')} left the training`);
+  }
+  if (offering.length === 0) return refused(notOffered(chosen, wanted));
+  if (offering.length < quorum) return tooFew(offering.length, tooFewVaultsMessage(wanted));
+  const notOffering = dropped(chosen, offering, (vault) => (offers(vault, wanted) ? 'NotInTraining' : 'NotOffered'));
+  return resolved({ offering, leftOut: [...namedInVain(task, serving), ...notOffering] });
+};
+
+/** Keeps the Vaults that have budget left. A rejection names the one that lacks the least. */
+const selectByBudget = (
+  state: ReadableState,
+  candidates: readonly VaultRecord[],
+  { task, plan, policy, quorum }: SelectionCriteria,
+  budgetShare: bigint,
+): VaultSelectionResult => {
+  const vaults: VaultRecord[] = [];
+  const exhausted: { vault: string; headroom: BudgetHeadroom }[] = [];
+  for (const candidate of candidates) {
+    const { vault } = candidate;
+    const headroom = minHeadroom(state, { vault, plan }, task.spec.submitter, budgetShare, policy);
+    if (headroom.left >= plan.microRho) vaults.push(candidate);
+    else exhausted.push({ vault, headroom });
+  }
+  if (vaults.length < quorum) {
+    const closest = exhausted.reduce((best, next) => (next.headroom.left > best.headroom.left ? next : best));
+    return budgetExhausted(closest.vault, closest.headroom, plan);
+  }
+  return { ok: true, vaults, leftOut: dropped(candidates, vaults, () => 'BudgetExhausted'), part: budgetShare };
+};
+
 /** Returns all Vaults that can serve the task, sorted by name, if they reach the quorum. */
 export const selectVaults = (
   state: ReadableState,
@@ -138,56 +217,29 @@ export const selectVaults = (
   plan: Plan,
   policy: Policy,
 ): VaultSelectionResult => {
-  const { quorum, vaults: choice } = task.spec.coordination;
-  const part = budgetShareFor(state, plan, policy);
+  const { quorum } = task.spec.coordination;
+  const budgetShare = budgetShareFor(state, plan, policy);
   const wanted: SelectionCriteria = { task, plan, policy, quorum };
-  const tooFew = (possible: number, why: string) => no({ code: 'QuorumUnreachable', quorum, possible, why });
-  // A query on a Vault's own attributes goes to that Vault alone (rule S3).
-  if (plan.vault !== undefined && quorum > 1) return tooFew(1, singleVaultMessage(plan.vault));
-  const serving = vaultsOf(state, tablesRead(plan)).filter(
-    ({ vault }) => plan.vault === undefined || vault === plan.vault,
-  );
-  // Only Vaults that delivered in the previous round can decrypt its model (rule I2).
-  const before = parentOf(state, task)?.training.vaults;
-  const inDomain = chosenAmong(state, serving, wanted, before);
-  if (choice && !before && inDomain.length < quorum) {
-    const why = `no more Vaults of ${plan.domain} fit the choice "${vaultChoiceText(choice).slice(0, MAX_QUOTED)}"`;
-    return tooFew(inDomain.length, why);
-  }
-  const offering = inDomain.filter((vault) => offers(vault, wanted) && (before?.includes(vault.vault) ?? true));
-  if (before && offering.length < quorum) {
-    const left = before.filter((name) => !offering.some(({ vault }) => vault === name));
-    return tooFew(offering.length, `${left.join(', ')} left the training`);
-  }
-  if (offering.length === 0) return no(notOffered(inDomain, wanted));
-  if (offering.length < quorum) return tooFew(offering.length, tooFewVaultsMessage(wanted));
+
+  const byOffer = offeringVaults(state, wanted);
+  if (!byOffer.ok) return byOffer;
+  const { offering } = byOffer.value;
 
   const permitting = offering.filter(({ actors }) => actors.includes(task.spec.submitter));
   const denying = offering.filter((vault) => !permitting.includes(vault)).map(({ vault }) => vault);
-  if (permitting.length < quorum) return no(notPermitted(state, task.spec.submitter, denying));
+  if (permitting.length < quorum) return rejected(notPermitted(state, task.spec.submitter, denying));
 
   const active = permitting.filter(({ enterprise }) => isActiveEnterprise(state, enterprise, policy));
   if (active.length < quorum)
-    return no({ code: 'EnterpriseNotActive', vault: permitting.find((v) => !active.includes(v))!.vault });
+    return rejected({ code: 'EnterpriseNotActive', vault: permitting.find((v) => !active.includes(v))!.vault });
 
-  const roomIn = ({ vault }: VaultRecord) => minHeadroom(state, { vault, plan }, task.spec.submitter, part, policy);
-  const rooms = active.map((vault) => ({ vault, room: roomIn(vault) }));
-  const withBudget = rooms.filter((v) => v.room.left >= plan.microRho);
-  if (withBudget.length < quorum) {
-    const exhausted = rooms.filter((v) => !withBudget.includes(v));
-    const leastExhausted = exhausted.reduce((best, next) => (next.room.left > best.room.left ? next : best));
-    return budgetExhausted(leastExhausted.vault.vault, leastExhausted.room, plan);
-  }
-  const vaults = withBudget.map(({ vault }) => vault);
-  const known = new Set(serving.map(({ vault }) => vault));
+  const byBudget = selectByBudget(state, active, wanted, budgetShare);
+  if (!byBudget.ok) return byBudget;
   const leftOut = [
-    ...[...new Set(choice?.names)]
-      .filter((vault) => !known.has(vault))
-      .map((vault): MissingVault => ({ vault, reason: 'NotOffered' })),
-    ...dropped(inDomain, offering, (vault) => (offers(vault, wanted) ? 'NotInTraining' : 'NotOffered')),
+    ...byOffer.value.leftOut,
     ...dropped(offering, permitting, () => 'ActorNotPermitted'),
     ...dropped(permitting, active, () => 'EnterpriseNotActive'),
-    ...dropped(active, vaults, () => 'BudgetExhausted'),
+    ...byBudget.leftOut,
   ];
-  return { ok: true, vaults, leftOut, part };
+  return { ...byBudget, leftOut };
 };

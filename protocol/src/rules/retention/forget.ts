@@ -2,6 +2,7 @@
  * Applies `records.forget`, which takes finished items out of the state (rule T9, ADR 0085). Each
  * command makes one archive batch. The state keeps only the root of the last one, which covers
  * its entries and the root before it. The masters keep the entries in their archives.
+ * Stored records and messages call an archive batch a fold.
  */
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { digest } from '../../core/encoding/hash.ts';
@@ -31,7 +32,7 @@ export const archiveBatchRoot = (previous: string, entries: readonly EntryDigest
  */
 const dropItems = (draft: Draft, items: Iterable<string>, ctx: Omit<RetentionContext, 'state'>): string[] => {
   const before = forgottenIn(draft);
-  const taken: string[] = [];
+  const dropped: string[] = [];
   const entries: EntryDigest[] = [];
   let { tasks, admittedUntil } = before;
   let bytes = 0;
@@ -39,15 +40,18 @@ const dropItems = (draft: Draft, items: Iterable<string>, ctx: Omit<RetentionCon
     const { state } = draft;
     if (!isForgettable(item, { ...ctx, state })) continue;
     if (item.startsWith('task/')) {
+      const task = state.must('task', item.slice('task/'.length));
+      const admittedAt = task.history[0]!.time;
       tasks += 1;
-      admittedUntil = Math.max(admittedUntil, state.must('task', item.slice('task/'.length)).history[0]!.time);
+      admittedUntil = Math.max(admittedUntil, admittedAt);
     }
     for (const key of entriesOfItem(state, item)) {
       entries.push([key, state.map.digestOf(key)!]);
       bytes += state.map.get(key)!.length;
       draft.dropRaw(key);
     }
-    if (taken.push(item) === MAX_ARCHIVE_BATCH_ITEMS || bytes >= FULL_BYTES) break;
+    dropped.push(item);
+    if (dropped.length === MAX_ARCHIVE_BATCH_ITEMS || bytes >= FULL_BYTES) break;
   }
   draft.put('forgotten', '', {
     folds: before.folds + 1,
@@ -55,7 +59,7 @@ const dropItems = (draft: Draft, items: Iterable<string>, ctx: Omit<RetentionCon
     tasks,
     admittedUntil,
   });
-  return taken;
+  return dropped;
 };
 
 /**
@@ -69,7 +73,7 @@ export const nextArchiveBatch = (candidates: Iterable<string>, ctx: RetentionCon
 
 export const forget: Rule<'records.forget'> = (draft, { items }, ctx) => {
   if (!has(draft, 'forgetting')) return featureInactiveFault('records.forget', 'forgetting');
-  const taken = dropItems(draft, items, ctx);
-  const kept = items.find((item, i) => item !== taken[i]);
-  return kept === undefined ? undefined : fault('NotDue', `${kept} can't be forgotten with this fold`);
+  const dropped = dropItems(draft, items, ctx);
+  const firstKept = items.find((item, i) => item !== dropped[i]);
+  return firstKept === undefined ? undefined : fault('NotDue', `${firstKept} can't be forgotten with this fold`);
 };

@@ -3,6 +3,9 @@
  * the epoch. When the epoch closes, the pot is fixed and the Vault may publish a Merkle root over
  * it. All amounts follow from charges, never from who or how many were in a result. Amounts that
  * roots don't pay out flow into later pots.
+ *
+ * The chain has one pot for all Vaults. Its part under no root is `unpromised`, and the amount that
+ * is owed to Vaults is `earmarked`. Anything unpromised beyond that is the surplus.
  */
 import type { CommandOf } from '../../log/commands.ts';
 import { encodeDividendRoot } from '../../economy/dividends.ts';
@@ -11,7 +14,7 @@ import { verifyStatement } from '../../core/statements.ts';
 import { qualityFunds } from '../../economy/quality.ts';
 import { distribute } from '../../economy/settlement.ts';
 import type { PotRecord } from '../../log/state.ts';
-import { fault, policyOf, type Fault, type Rule } from '../common/context.ts';
+import { fault, policyOf, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { has } from '../common/versions.ts';
 import { decideLeaf, economyIn } from './chain-leaves.ts';
@@ -66,8 +69,8 @@ export const addPoints = (draft: Draft, vault: string, points: bigint, { pot, ca
   });
 };
 
-/** Divides an amount among the pots by weight. */
-const partsOf = (
+/** Divides an amount among the pots by weight, and returns a lookup of each pot's part. */
+const divideAmong = (
   amount: bigint,
   pots: readonly PotRecord[],
   weightOf: (pot: PotRecord) => bigint,
@@ -75,6 +78,38 @@ const partsOf = (
   const weights = pots.map((pot) => ({ account: pot.vault, weight: weightOf(pot) }));
   const parts = new Map(distribute(amount, weights).map((part) => [part.account, part.amount]));
   return ({ vault }) => parts.get(vault) ?? 0n;
+};
+
+/** The amounts that are divided among an epoch's pots when it closes. */
+interface ClosingFunds {
+  readonly qualityFromSurplus: bigint;
+  readonly qualityFromFees: bigint;
+  /** The rest of the surplus. It is divided by the pots' fees, so it is 0 if they have none. */
+  readonly sharedSurplus: bigint;
+}
+
+const closingFunds = (pots: readonly PotRecord[], surplus: bigint): ClosingFunds => {
+  const fees = pots.reduce((sum, { amount }) => sum + amount, 0n);
+  const qualityBudget = pots.find((pot) => pot.quality)?.quality?.pot ?? 0n;
+  const { fromSurplus, fromFees } = qualityFunds(qualityBudget, surplus, fees);
+  return {
+    qualityFromSurplus: fromSurplus,
+    qualityFromFees: fromFees,
+    sharedSurplus: fees === 0n ? 0n : surplus - fromSurplus,
+  };
+};
+
+/** A pot pays for the quality rewards by its fees, and earns them by its points. */
+const withTotals = (pots: readonly PotRecord[], funds: ClosingFunds): PotRecord[] => {
+  const { qualityFromSurplus, qualityFromFees, sharedSurplus } = funds;
+  const surplusOf = divideAmong(sharedSurplus, pots, ({ amount }) => amount);
+  const levyOf = divideAmong(qualityFromFees, pots, ({ amount }) => amount);
+  const rewardOf = divideAmong(qualityFromSurplus + qualityFromFees, pots, ({ quality }) => quality?.points ?? 0n);
+  return pots.map((pot) => {
+    const earned = rewardOf(pot);
+    const total = pot.amount + surplusOf(pot) - levyOf(pot) + earned;
+    return pot.quality ? { ...pot, total, quality: { ...pot.quality, earned } } : { ...pot, total };
+  });
 };
 
 /**
@@ -88,19 +123,12 @@ export const closePots = (draft: Draft, epoch: number): readonly string[] => {
   const economy = economyIn(draft);
   const pots = vaults.map((vault) => draft.must('pot', potName(epoch, vault)));
   const surplus = economy.unpromised > economy.earmarked ? economy.unpromised - economy.earmarked : 0n;
-  const fees = pots.reduce((sum, { amount }) => sum + amount, 0n);
-  const { fromSurplus, fromFees } = qualityFunds(pots.find((pot) => pot.quality)?.quality?.pot ?? 0n, surplus, fees);
-  const surplusLeft = fees === 0n ? 0n : surplus - fromSurplus;
-  const surplusShare = partsOf(surplusLeft, pots, ({ amount }) => amount);
-  const qualityLevy = partsOf(fromFees, pots, ({ amount }) => amount);
-  const earned = partsOf(fromSurplus + fromFees, pots, ({ quality }) => quality?.points ?? 0n);
-  for (const pot of pots)
-    draft.put('pot', potName(epoch, pot.vault), {
-      ...pot,
-      total: pot.amount + surplusShare(pot) - qualityLevy(pot) + earned(pot),
-      ...(pot.quality && { quality: { ...pot.quality, earned: earned(pot) } }),
-    });
-  if (surplus > 0n) draft.put('economy', '', { ...economy, earmarked: economy.earmarked + fromSurplus + surplusLeft });
+  const funds = closingFunds(pots, surplus);
+  for (const pot of withTotals(pots, funds)) draft.put('pot', potName(epoch, pot.vault), pot);
+  if (surplus > 0n) {
+    const earmarked = economy.earmarked + funds.qualityFromSurplus + funds.sharedSurplus;
+    draft.put('economy', '', { ...economy, earmarked });
+  }
   return vaults;
 };
 
@@ -108,6 +136,42 @@ const publishedBefore = (pot: PotRecord, { vault, epoch, root }: Publish['statem
   pot.root === root
     ? fault('AlreadyDecided', `the dividends of ${vault} for epoch ${epoch} are decided`)
     : fault('Conflicts', `other dividends of ${vault} for epoch ${epoch} are decided`);
+
+/** Returns the amount that the root pays out, or why this pot can't have the root now. */
+const payableTotal = (pot: PotRecord, statement: Publish['statement']): bigint | Fault => {
+  const { vault, epoch } = statement;
+  if (pot.root !== undefined) return publishedBefore(pot, statement);
+  if (pot.paidWith !== undefined)
+    return fault('NotDue', `the pot of ${vault} for epoch ${epoch} is paid with that of epoch ${pot.paidWith}`);
+  if (pot.period && pot.period.closedAt === undefined)
+    return fault('NotDue', `the payout period of ${vault} from epoch ${epoch} is still open`);
+  const { total } = pot.period ?? pot;
+  if (total === undefined || total === 0n)
+    return fault('NotDue', `the pot of ${vault} for epoch ${epoch} is not fixed, or empty`);
+  return total;
+};
+
+const toSeconds = (timeMs: number): bigint => BigInt(Math.floor(timeMs / 1000));
+
+/** Creates the leaf `dividends/<n>` under the policy of the pot's epoch, and returns its number. */
+const decideRootLeaf = (
+  draft: Draft,
+  { epoch, root }: Publish['statement'],
+  total: bigint,
+  ctx: RuleContext,
+): bigint => {
+  const { policyVersion, start } = draft.must('epoch', String(epoch));
+  const economy = economyOf(policyOf(ctx, policyVersion));
+  const claimTerms = {
+    least: economy.stakes.producer,
+    since: toSeconds(start),
+    expiresAt: toSeconds(ctx.time) + economy.dividends.claimSeconds,
+  };
+  const count = leavesUnderRoot(economy);
+  return decideLeaf(draft, 'dividends', epoch, (number) =>
+    encodeDividendRoot({ number, root, count, total, ...claimTerms }),
+  );
+};
 
 /**
  * Applies `vault.dividends`. The root that a Vault signs for a closed epoch becomes the next leaf
@@ -121,26 +185,15 @@ export const publishDividends: Rule<'vault.dividends'> = (draft, { statement, si
     return fault('SignatureInvalid', `the dividends are not signed by ${vault}`);
   const pot = draft.get('pot', potName(epoch, vault));
   if (!pot) return fault('NotDue', `${vault} has no pot of epoch ${epoch}`);
-  if (pot.root !== undefined) return publishedBefore(pot, statement);
-  if (pot.paidWith !== undefined)
-    return fault('NotDue', `the pot of ${vault} for epoch ${epoch} is paid with that of epoch ${pot.paidWith}`);
-  if (pot.period && pot.period.closedAt === undefined)
-    return fault('NotDue', `the payout period of ${vault} from epoch ${epoch} is still open`);
-  const { total } = pot.period ?? pot;
-  if (total === undefined || total === 0n)
-    return fault('NotDue', `the pot of ${vault} for epoch ${epoch} is not fixed, or empty`);
-  const economy = economyOf(policyOf(ctx, draft.must('epoch', String(epoch)).policyVersion));
-  const terms = {
-    least: economy.stakes.producer,
-    since: BigInt(Math.floor(draft.must('epoch', String(epoch)).start / 1000)),
-    expiresAt: BigInt(Math.floor(ctx.time / 1000)) + economy.dividends.claimSeconds,
-  };
-  const count = leavesUnderRoot(economy);
-  const number = decideLeaf(draft, 'dividends', epoch, (n) =>
-    encodeDividendRoot({ number: n, root, count, total, ...terms }),
-  );
-  for (const paid of pot.period?.epochs ?? [epoch])
-    draft.put('pot', potName(paid, vault), { ...draft.must('pot', potName(paid, vault)), root, number });
+  const total = payableTotal(pot, statement);
+  if (typeof total !== 'bigint') return total;
+
+  const number = decideRootLeaf(draft, statement, total, ctx);
+  for (const paidEpoch of pot.period?.epochs ?? [epoch]) {
+    const name = potName(paidEpoch, vault);
+    draft.put('pot', name, { ...draft.must('pot', name), root, number });
+  }
+  // The range of roots that have rolled over starts, empty, at the first root with that feature.
   if (has(draft, 'rollOvers') && !economyIn(draft).rolledOver)
     draft.put('economy', '', { ...economyIn(draft), rolledOver: { from: number, to: number } });
   return undefined;

@@ -1,4 +1,7 @@
-/** Splits a task's fee among its contributors (rules K3, H5). Amounts are in base units of SYM. */
+/**
+ * Splits a task's fee among its contributors (rules K3, H5). Amounts are in base units of SYM. The
+ * `credits` of a split are its transfers to accounts, not the contribution credits of `credits.ts`.
+ */
 import type { Genesis } from '../../governance/genesis.ts';
 import type { Transfer } from '../../economy/settlement-layout.ts';
 import {
@@ -52,31 +55,37 @@ export const sharesOfEnterprises = (
   return (enterprise) => amounts.get(enterprise) ?? 0n;
 };
 
+const withoutForfeited = (split: FeeSplit, forfeited: readonly Transfer[]): FeeSplit => {
+  const deductions = forfeited.map(({ account, amount }) => ({ account, amount: -amount }));
+  return { ...split, credits: mergeTransfers([...split.credits, ...deductions]) };
+};
+
+/** Scales all amounts of a split in proportion, so that they add up to `total`. */
+const scaledTo = (total: bigint, { credits, dividends, treasury }: FeeSplit): FeeSplit => {
+  const scaled = distribute(total, [
+    ...credits.map(({ account, amount }) => ({ account, weight: amount })),
+    { account: 'dividends', weight: dividends },
+    { account: 'treasury', weight: treasury },
+  ]);
+  const amountOf = (name: string): bigint => scaled.find(({ account }) => account === name)?.amount ?? 0n;
+  return {
+    credits: scaled.filter(({ account }) => account !== 'dividends' && account !== 'treasury'),
+    dividends: amountOf('dividends'),
+    treasury: amountOf('treasury'),
+  };
+};
+
 /** Splits the submitter's payment. A forfeited share changes nobody else's amount. */
 export const feeSplitOf = (task: TaskRecord, shares: FeeShares, genesis: Genesis): FeeSplit => {
   const contributors = contributorsOf(task, genesis);
   const forfeited = forfeitedShares(task);
+  if (forfeited.length > 0) {
+    const owed = withoutForfeited(splitFee(fullPriceOf(task), shares, contributors), forfeited);
+    // `owed` adds up to the charge, of which contribution credits may cover a part (rule N3).
+    return scaledTo(paidOf(task), owed);
+  }
+  if (contributors.operators.length > 0) return splitFee(paidOf(task), shares, contributors);
   // Without output there is no pot for dividends, so the treasury gets their share.
-  if (contributors.operators.length === 0 && forfeited.length === 0)
-    return splitFee(
-      paidOf(task),
-      { ...shares, dividends: 0, treasury: shares.treasury + shares.dividends },
-      contributors,
-    );
-  if (forfeited.length === 0) return splitFee(paidOf(task), shares, contributors);
-  const { credits, dividends, treasury } = splitFee(fullPriceOf(task), shares, contributors);
-  const kept = mergeTransfers([...credits, ...forfeited.map(({ account, amount }) => ({ account, amount: -amount }))]);
-  // These add up to the charge. If credits covered a part of it, all shrink in proportion (rule
-  // N3).
-  const owed = [...kept, { account: 'dividends', amount: dividends }, { account: 'treasury', amount: treasury }];
-  const paid = distribute(
-    paidOf(task),
-    owed.map(({ account, amount }) => ({ account, weight: amount })),
-  );
-  const paidTo = (name: string): bigint => paid.find(({ account }) => account === name)?.amount ?? 0n;
-  return {
-    credits: paid.filter(({ account }) => account !== 'dividends' && account !== 'treasury'),
-    dividends: paidTo('dividends'),
-    treasury: paidTo('treasury'),
-  };
+  const withoutDividends = { ...shares, dividends: 0, treasury: shares.treasury + shares.dividends };
+  return splitFee(paidOf(task), withoutDividends, contributors);
 };

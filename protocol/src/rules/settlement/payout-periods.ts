@@ -25,18 +25,21 @@ export const closePeriods = (draft: Draft, closedAt: number, isDue: (first: PotR
   draft.put('index', OPEN_PERIODS, open.map(nameOf));
 };
 
+/** Adds each Vault's pot of this epoch to its open period, or opens a period with it. */
 const addToPeriods = (draft: Draft, epoch: number, vaults: readonly string[]): void => {
-  const firsts = new Map(openPeriods(draft).map((first) => [first.vault, first]));
+  const firstPotByVault = new Map(openPeriods(draft).map((first) => [first.vault, first]));
   for (const vault of vaults) {
     const pot = draft.must('pot', potName(epoch, vault));
     if (!pot.total) continue;
-    const first = firsts.get(vault) ?? pot;
-    const { epochs, total } = first.period ?? { epochs: [], total: 0n };
-    draft.put('pot', nameOf(first), { ...first, period: { epochs: [...epochs, epoch], total: total + pot.total } });
-    if (first === pot) firsts.set(vault, pot);
-    else draft.put('pot', nameOf(pot), { ...pot, paidWith: first.epoch });
+    const firstPot = firstPotByVault.get(vault) ?? pot;
+    const { epochs, total } = firstPot.period ?? { epochs: [], total: 0n };
+    const period = { epochs: [...epochs, epoch], total: total + pot.total };
+    draft.put('pot', nameOf(firstPot), { ...firstPot, period });
+    const opensPeriod = firstPot === pot;
+    if (opensPeriod) firstPotByVault.set(vault, pot);
+    else draft.put('pot', nameOf(pot), { ...pot, paidWith: firstPot.epoch });
   }
-  draft.put('index', OPEN_PERIODS, [...firsts.values()].map(nameOf));
+  draft.put('index', OPEN_PERIODS, [...firstPotByVault.values()].map(nameOf));
 };
 
 /**
@@ -44,15 +47,18 @@ const addToPeriods = (draft: Draft, epoch: number, vaults: readonly string[]): v
  */
 export const advancePeriods = (draft: Draft, epoch: number, vaults: readonly string[], ctx: RuleContext): void => {
   const economy = economyOf(policyOf(ctx, draft.must('epoch', String(epoch)).policyVersion));
-  const endOf = (first: number) => payoutPeriodEnd(economy, ctx.genesis.time, draft.must('epoch', String(first)).start);
-  if (endOf(epoch) === undefined) return closePeriods(draft, ctx.time, () => true);
+  const periodEndOf = (firstEpoch: number): number | undefined =>
+    payoutPeriodEnd(economy, ctx.genesis.time, draft.must('epoch', String(firstEpoch)).start);
+  const paysEachEpochAlone = periodEndOf(epoch) === undefined;
+  if (paysEachEpochAlone) {
+    // An earlier policy may have left periods open.
+    closePeriods(draft, ctx.time, () => true);
+    return;
+  }
   addToPeriods(draft, epoch, vaults);
-  closePeriods(
-    draft,
-    ctx.time,
-    (first) =>
-      ctx.time >= endOf(first.epoch)! ||
-      first.period!.epochs.length >= MAX_POTS_PER_PERIOD ||
-      draft.must('vault', first.vault).removedAt !== undefined,
-  );
+  closePeriods(draft, ctx.time, (firstPot) => {
+    const isOver = ctx.time >= periodEndOf(firstPot.epoch)!;
+    const isFull = firstPot.period!.epochs.length >= MAX_POTS_PER_PERIOD;
+    return isOver || isFull || draft.must('vault', firstPot.vault).removedAt !== undefined;
+  });
 };

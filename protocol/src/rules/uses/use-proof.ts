@@ -1,5 +1,5 @@
 /** Checks a line of a Vault's log against the masters' certificate, offline (ADR 0120). */
-import { committeeIn, leafFault, type CertifiedLeaf } from '../../core/certificate.ts';
+import { committeeIn, leafFault, type CertifiedLeaf, type Committee } from '../../core/certificate.ts';
 import { fromHex, fromUtf8, hex, utf8 } from '../../core/encoding/bytes.ts';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.ts';
 import { genesisDigest, type Genesis } from '../../governance/genesis.ts';
@@ -8,7 +8,7 @@ import { committeeOf } from '../../log/succession.ts';
 import { provenPieces, taskOfLeaf } from '../../log/task-leaf.ts';
 import { certifiedUse, VaultUse } from './vault-use.ts';
 
-type Envelope = Omit<CertifiedLeaf, 'value' | 'pieces'> & {
+type ProofHeader = Omit<CertifiedLeaf, 'value' | 'pieces'> & {
   readonly pieces: readonly { readonly name: string; readonly value: string; readonly siblings: readonly string[] }[];
 };
 
@@ -17,16 +17,16 @@ type Envelope = Omit<CertifiedLeaf, 'value' | 'pieces'> & {
  * text, so that it compresses together with the line that quotes it.
  */
 export const encodeTaskProof = ({ value, pieces = [], ...leaf }: CertifiedLeaf): string => {
-  const envelope: Envelope = {
+  const header: ProofHeader = {
     ...leaf,
     pieces: pieces.map((piece) => ({ ...piece, value: fromUtf8(piece.value), siblings: piece.siblings.map(hex) })),
   };
-  return `${fromUtf8(encodeCanonical(envelope))}\n${fromUtf8(fromHex(value))}`;
+  return `${fromUtf8(encodeCanonical(header))}\n${fromUtf8(fromHex(value))}`;
 };
 
 const decodeTaskProof = (proof: string): CertifiedLeaf => {
   const end = proof.indexOf('\n');
-  const { pieces, ...leaf } = decodeCanonical(utf8(proof.slice(0, end))) as Envelope;
+  const { pieces, ...leaf } = decodeCanonical(utf8(proof.slice(0, end))) as ProofHeader;
   return {
     ...leaf,
     value: hex(utf8(proof.slice(end + 1))),
@@ -37,37 +37,60 @@ const decodeTaskProof = (proof: string): CertifiedLeaf => {
 /** The masters' record does not have these. The Vault's journal vouches for them. */
 const OWN_FIELDS: readonly string[] = ['reads', 'limit', 'computation', 'certified', 'difference'];
 
+/** The trusted values against which all lines of one Vault's log are checked. */
+interface Trust {
+  readonly vault: string;
+  readonly genesis: Genesis;
+  readonly genesisDigest: string;
+  readonly committee: Committee;
+  readonly policies: readonly Policy[];
+}
+
+/** Returns undefined if the masters certified what the line says. The proof is untrusted. */
+type UseCheck = (use: VaultUse, proof: string) => string | undefined;
+
+const signersOf = ({ certificate }: CertifiedLeaf, { genesis, committee }: Trust): Committee => {
+  if (genesis.chain) return committee;
+  // A use has happened, even if a recovery from an old backup has since given up its block.
+  return committeeIn(committee, certificate.head.generation) ?? committee;
+};
+
+const differingFields = (use: VaultUse, certified: VaultUse, checksEarnings: boolean): string[] => {
+  const fields = VaultUse.keyof().options;
+  const unchecked = checksEarnings ? OWN_FIELDS : [...OWN_FIELDS, 'earnings'];
+  return fields
+    .filter((field) => !unchecked.includes(field))
+    .filter((field) => JSON.stringify(use[field]) !== JSON.stringify(certified[field]));
+};
+
+/** Verifies the leaf, derives the line again from its task, and compares the two lines. */
+const useProblem = (use: VaultUse, leaf: CertifiedLeaf, trust: Trust): string | undefined => {
+  const { vault, genesis, policies } = trust;
+  if (leaf.key !== `task/${use.uid}`) return 'the certificate is of another task';
+  const fault = leafFault(leaf, trust.genesisDigest, signersOf(leaf, trust));
+  if (fault) return `the masters' certificate does not hold (${fault.code})`;
+  const pieces = provenPieces(leaf, { vaults: [vault] }, leaf.pieces ?? []);
+  if (!pieces) return "the certificate does not cover this Vault's part";
+
+  const record = taskOfLeaf({ value: leaf.value, pieces });
+  const shares = policies.find(({ version }) => version === record.policyVersion)?.fees.shares;
+  const certified = certifiedUse(record, vault, genesis, shares);
+  if (!certified) return 'the certified task did not ask this Vault';
+  const differing = differingFields(use, certified, shares !== undefined);
+  return differing.length === 0 ? undefined : `the masters certified another ${differing.join(', ')}`;
+};
+
 /**
  * Returns a function that checks lines of this Vault's log. `genesis` has the current masters.
  * Earnings are checked if `policies` has the task's policy.
  */
-export const useChecker = (vault: string, genesis: Genesis, policies: readonly Policy[]) => {
-  const group = genesisDigest(genesis);
-  const committee = committeeOf(genesis);
-
-  const problemOf = (use: VaultUse, leaf: CertifiedLeaf): string | undefined => {
-    if (leaf.key !== `task/${use.uid}`) return 'the certificate is of another task';
-    // A use has happened, even if a recovery from an old backup has since given up its block.
-    const signers = genesis.chain ? committee : (committeeIn(committee, leaf.certificate.head.generation) ?? committee);
-    const fault = leafFault(leaf, group, signers);
-    if (fault) return `the masters' certificate does not hold (${fault.code})`;
-    const pieces = provenPieces(leaf, { vaults: [vault] }, leaf.pieces ?? []);
-    if (!pieces) return "the certificate does not cover this Vault's part";
-    const record = taskOfLeaf({ value: leaf.value, pieces });
-    const shares = policies.find(({ version }) => version === record.policyVersion)?.fees.shares;
-    const certified = certifiedUse(record, vault, genesis, shares);
-    if (!certified) return 'the certified task did not ask this Vault';
-    const differing = VaultUse.keyof()
-      .options.filter((field) => !OWN_FIELDS.includes(field) && (field !== 'earnings' || shares))
-      .filter((field) => JSON.stringify(use[field]) !== JSON.stringify(certified[field]));
-    return differing.length === 0 ? undefined : `the masters certified another ${differing.join(', ')}`;
-  };
-
-  /** Returns undefined if the masters certified what the line says. The proof is untrusted. */
-  return (use: VaultUse, proof: string): string | undefined => {
+export const useChecker = (vault: string, genesis: Genesis, policies: readonly Policy[]): UseCheck => {
+  const trust = { vault, genesis, genesisDigest: genesisDigest(genesis), committee: committeeOf(genesis), policies };
+  return (use, proof) => {
     if (use.difference) return `the masters certified another ${Object.keys(use.difference.certified).join(', ')}`;
     try {
-      return problemOf({ ...use, ...use.certified }, decodeTaskProof(proof));
+      // `certified` has the masters' time and budget, which may honestly differ from the Vault's.
+      return useProblem({ ...use, ...use.certified }, decodeTaskProof(proof), trust);
     } catch {
       return 'the proof is damaged';
     }

@@ -93,15 +93,18 @@ const outcomeOf = (record: TaskRecord, part: VaultPart): Pick<VaultUse, 'outcome
   if (state === 'timed_out') return { outcome: 'failed', code: 'TimedOut' };
   if (state === 'rejected') return { outcome: 'failed', code: rejection?.code ?? 'Rejected' };
   if (record.evidence === undefined) return { outcome: 'running' };
-  return { outcome: (survivors?.includes(part.vault) ?? isReleased(part)) ? 'answered' : 'missed' };
+  const isInResult = survivors?.includes(part.vault) ?? isReleased(part);
+  return { outcome: isInResult ? 'answered' : 'missed' };
 };
 
 /**
  * The budget that the part spent or holds. A slice that had an enclave is charged even without a
  * release (B2).
  */
-const microRhoOf = ({ release, enclave, reservedMicroRho = 0n }: VaultPart, outcome: UseOutcome): bigint =>
-  release?.microRho ?? (enclave || outcome === 'running' ? reservedMicroRho : 0n);
+const microRhoOf = ({ release, enclave, reservedMicroRho = 0n }: VaultPart, outcome: UseOutcome): bigint => {
+  const withoutRelease = enclave || outcome === 'running' ? reservedMicroRho : 0n;
+  return release?.microRho ?? withoutRelease;
+};
 
 /**
  * The Vault's earnings from a task. An enterprise is paid once for a task, so its Vaults that
@@ -112,7 +115,8 @@ const earningsOf = (record: TaskRecord, part: VaultPart, shares: FeeShares, gene
   // The enterprise may also run a master, whose share is not the Vault's.
   const { credits } = feeSplitOf(record, shares, { ...genesis, masters: [] });
   const paid = credits.find(({ account }) => account === part.enterprise)?.amount ?? 0n;
-  return paid / BigInt(record.parts.filter((one) => isReleased(one) && one.enterprise === part.enterprise).length);
+  const delivered = record.parts.filter((one) => isReleased(one) && one.enterprise === part.enterprise);
+  return paid / BigInt(delivered.length);
 };
 
 const termsOf = ({ spec: { query, compute, train }, plan }: TaskRecord): string => {
@@ -120,6 +124,16 @@ const termsOf = ({ spec: { query, compute, train }, plan }: TaskRecord): string 
   const withDigest = (key: string, value: unknown) =>
     key === 'code' && program?.kind === 'module' ? program.digest : value;
   return JSON.stringify({ query, compute, train }, withDigest);
+};
+
+/** The fields that say what the task asked. `rowsTerms` is the section that takes SQL's rows. */
+const statementFields = (
+  record: TaskRecord,
+  rowsTerms: string | undefined,
+): Pick<VaultUse, 'sql' | 'sqlPlan' | 'terms'> => {
+  const { sql, sqlPlan } = record.spec;
+  if (sqlPlan === undefined) return { terms: termsOf(record) };
+  return rowsTerms ? { sql, sqlPlan, terms: rowsTerms } : { sql, sqlPlan };
 };
 
 /**
@@ -152,9 +166,7 @@ export const certifiedUse = (
     task: `${record.namespace}/${record.name}`,
     class: spec.class,
     round: spec.round?.number,
-    ...(spec.sqlPlan === undefined
-      ? { terms: termsOf(record) }
-      : { sql: spec.sql, sqlPlan: spec.sqlPlan, ...(terms && { terms }) }),
+    ...statementFields(record, terms),
     partners,
     earnings: isFinal && shares ? String(earningsOf(record, part, shares, genesis)) : undefined,
   };
