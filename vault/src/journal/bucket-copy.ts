@@ -50,7 +50,7 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
     return this.#withJournalErrors(async () => {
       const known = this.#tail;
       // The listing includes the last known object, to detect a copy that was deleted or replaced.
-      const listed = await this.#objects(known && known.first - 1n);
+      const listed = await this.#listFirstSequences(known && known.first - 1n);
       const last = listed.at(-1);
       if (known && listed[0] !== known.first)
         throw new JournalError('JournalUnavailable', "the journal's copy has vanished");
@@ -65,8 +65,8 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
 
   async append(after: JournalHead, entries: readonly JournalEntry[]): Promise<void> {
     if (entries.length === 0) return;
-    const now = await this.head();
-    if (now.sequence !== after.sequence || now.head !== after.head) throw moved(now, after);
+    const copyHead = await this.head();
+    if (copyHead.sequence !== after.sequence || copyHead.head !== after.head) throw movedError(copyHead, after);
     const first = entries[0]!.sequence;
     const last = entries.at(-1)!;
     // Clear the cached tail, so that the next call lists the bucket if this write fails.
@@ -74,17 +74,18 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
     await this.#withJournalErrors(async () => {
       const body = Uint8Array.from(concat(...entries.map((entry) => encodeJournalRecord(entry, this.#seal))));
       await this.#bucket.putNew(FOLDER + segmentName(first), body).catch((error: unknown) => {
-        throw error instanceof CloudError && error.code === 'CloudConflict' ? moved(now, after) : error;
+        throw error instanceof CloudError && error.code === 'CloudConflict' ? movedError(copyHead, after) : error;
       });
     });
     this.#tail = { head: { sequence: last.sequence, head: last.head }, first };
   }
 
   async *read(sequence: bigint): AsyncGenerator<JournalEntry, void> {
-    const objects = await this.#withJournalErrors(() => this.#objects());
+    const objects = await this.#withJournalErrors(() => this.#listFirstSequences());
     for (const [i, first] of objects.entries()) {
       const next = objects[i + 1];
-      if (next !== undefined && next <= sequence + 1n) continue;
+      const hasLaterEntries = next === undefined || next > sequence + 1n;
+      if (!hasLaterEntries) continue;
       const records = await this.#withJournalErrors(() => this.#records(first));
       for (const { sealed, ...at } of records) if (at.sequence > sequence) yield this.#seal.open(at, sealed);
     }
@@ -105,7 +106,7 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
   }
 
   /** Lists the first sequences of the objects, optionally only those after `after`. */
-  async #objects(after?: bigint): Promise<readonly bigint[]> {
+  async #listFirstSequences(after?: bigint): Promise<readonly bigint[]> {
     const sequences: bigint[] = [];
     const from = after === undefined ? '' : FOLDER + segmentName(after);
     for await (const { name } of this.#bucket.list(ENTRIES, from)) {
@@ -117,8 +118,8 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
   /** Returns an object's records, of which there is at least one. */
   async #records(first: bigint): Promise<readonly RawRecord[]> {
     const bytes = Buffer.from(await this.#bucket.get(FOLDER + segmentName(first), MAX_OBJECT_BYTES));
-    const { records, whole } = parseJournalRecords(bytes);
-    if (records[0]?.sequence !== first || whole !== bytes.length)
+    const { records, completeBytes } = parseJournalRecords(bytes);
+    if (records[0]?.sequence !== first || completeBytes !== bytes.length)
       throw new JournalError(
         'JournalDamaged',
         `object ${segmentName(first)} of the journal's copy is not what was stored`,
@@ -136,7 +137,7 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
   }
 }
 
-const moved = (copyHead: JournalHead, vaultHead: JournalHead): JournalError =>
+const movedError = (copyHead: JournalHead, vaultHead: JournalHead): JournalError =>
   new JournalError(
     'JournalMoved',
     `the journal's copy stands at ${copyHead.sequence} or further, the Vault at ${vaultHead.sequence}`,

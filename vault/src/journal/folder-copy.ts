@@ -26,6 +26,7 @@ interface Segment {
   readonly name: string;
   readonly first: bigint;
 }
+/** The end of the copy: its head, and the name and size of its last segment. */
 interface FolderTail {
   readonly head: JournalHead;
   /** Undefined while the copy is empty. */
@@ -37,6 +38,11 @@ const flush = async (path: string, bytes?: Uint8Array): Promise<void> => {
   await using file = await open(path, bytes ? 'a' : 'r', 0o600);
   if (bytes) await file.appendFile(bytes);
   await file.sync();
+};
+
+const lastHeadOf = (records: readonly JournalHead[]): JournalHead | undefined => {
+  const last = records.at(-1);
+  return last && { sequence: last.sequence, head: last.head };
 };
 
 export class FolderCopy implements JournalCopy, SpareKeyFile {
@@ -79,14 +85,15 @@ export class FolderCopy implements JournalCopy, SpareKeyFile {
     const segments = await this.#withJournalErrors(() => this.#segments());
     for (const [i, { name }] of segments.entries()) {
       const next = segments[i + 1];
-      if (next && next.first <= sequence + 1n) continue;
-      const { records, whole } = parseJournalRecords(
+      const hasLaterEntries = !next || next.first > sequence + 1n;
+      if (!hasLaterEntries) continue;
+      const { records, completeBytes } = parseJournalRecords(
         await this.#withJournalErrors(() => readFile(join(this.#folder, name))),
       );
       if (next && records.at(-1)?.sequence !== next.first - 1n)
         throw new JournalError(
           'JournalDamaged',
-          `segment ${name} of the journal's copy ends too early, after ${whole} bytes`,
+          `segment ${name} of the journal's copy ends too early, after ${completeBytes} bytes`,
         );
       for (const { sealed, ...at } of records) if (at.sequence > sequence) yield this.#seal.open(at, sealed);
     }
@@ -119,27 +126,29 @@ export class FolderCopy implements JournalCopy, SpareKeyFile {
       if (!last) {
         if (this.#tail?.segment !== undefined)
           throw new JournalError('JournalUnavailable', "the journal's copy has vanished");
-        return (this.#tail = { head: EMPTY_JOURNAL_HEAD, segment: undefined, bytes: 0 });
+        this.#tail = { head: EMPTY_JOURNAL_HEAD, segment: undefined, bytes: 0 };
+        return this.#tail;
       }
       const path = join(this.#folder, last.name);
       const { size } = await stat(path);
       if (this.#tail?.segment === last.name && this.#tail.bytes === size) return this.#tail;
-      const { records, whole } = parseJournalRecords(await readFile(path));
-      if (whole < size) await truncate(path, whole);
+      const { records, completeBytes } = parseJournalRecords(await readFile(path));
+      if (completeBytes < size) await truncate(path, completeBytes);
       // Another process may have died before its flush.
       await flush(path);
-      const end = records.at(-1);
-      const head = end ? { sequence: end.sequence, head: end.head } : await this.#headBefore(last);
-      return (this.#tail = { head, segment: last.name, bytes: whole });
+      const head = lastHeadOf(records) ?? (await this.#headBefore(last));
+      this.#tail = { head, segment: last.name, bytes: completeBytes };
+      return this.#tail;
     });
   }
-  async #headBefore({ first }: Segment): Promise<JournalHead> {
-    let head: JournalHead = EMPTY_JOURNAL_HEAD;
-    for (const { name, first: begins } of await this.#segments())
-      if (begins < first) {
-        const end = parseJournalRecords(await readFile(join(this.#folder, name))).records.at(-1);
-        if (end) head = { sequence: end.sequence, head: end.head };
-      }
+  /** Finds the head in the earlier segments, when a crash has left the last without a record. */
+  async #headBefore(last: Segment): Promise<JournalHead> {
+    const earlier = (await this.#segments()).filter(({ first }) => first < last.first);
+    let head = EMPTY_JOURNAL_HEAD;
+    for (const { name } of earlier) {
+      const { records } = parseJournalRecords(await readFile(join(this.#folder, name)));
+      head = lastHeadOf(records) ?? head;
+    }
     return head;
   }
   async #segments(): Promise<readonly Segment[]> {

@@ -7,7 +7,11 @@ import { concat, fromHex, hex } from '@scs/protocol/core';
 import type { JournalEntry, JournalHead } from './chain.ts';
 import type { EntrySeal } from './copy.ts';
 
-const PREFIX_BYTES = 4 + 8 + 32;
+const LENGTH_BYTES = 4;
+const SEQUENCE_BYTES = 8;
+const HEAD_BYTES = 32;
+const HEAD_OFFSET = LENGTH_BYTES + SEQUENCE_BYTES;
+const PREFIX_BYTES = HEAD_OFFSET + HEAD_BYTES;
 
 export interface RawRecord extends JournalHead {
   readonly sealed: Uint8Array;
@@ -22,27 +26,27 @@ export const segmentFirstSequence = (name: string): bigint | undefined => {
 
 export const encodeJournalRecord = (entry: JournalEntry, seal: EntrySeal): Uint8Array => {
   const sealed = seal.seal(entry);
-  const prefix = Buffer.alloc(12);
-  prefix.writeUInt32BE(8 + 32 + sealed.length, 0);
-  prefix.writeBigUInt64BE(entry.sequence, 4);
-  return concat(prefix, fromHex(entry.head), sealed);
+  const lengthAndSequence = Buffer.alloc(HEAD_OFFSET);
+  lengthAndSequence.writeUInt32BE(SEQUENCE_BYTES + HEAD_BYTES + sealed.length, 0);
+  lengthAndSequence.writeBigUInt64BE(entry.sequence, LENGTH_BYTES);
+  return concat(lengthAndSequence, fromHex(entry.head), sealed);
 };
 
 /** Returns the complete records and the number of bytes that they occupy. */
 export const parseJournalRecords = (
   bytes: Buffer,
-): { readonly records: readonly RawRecord[]; readonly whole: number } => {
+): { readonly records: readonly RawRecord[]; readonly completeBytes: number } => {
   const records: RawRecord[] = [];
   let at = 0;
   while (at + PREFIX_BYTES <= bytes.length) {
-    const end = at + 4 + bytes.readUInt32BE(at);
+    const end = at + LENGTH_BYTES + bytes.readUInt32BE(at);
     if (end > bytes.length || end < at + PREFIX_BYTES) break;
     records.push({
-      sequence: bytes.readBigUInt64BE(at + 4),
-      head: hex(bytes.subarray(at + 12, at + PREFIX_BYTES)),
+      sequence: bytes.readBigUInt64BE(at + LENGTH_BYTES),
+      head: hex(bytes.subarray(at + HEAD_OFFSET, at + PREFIX_BYTES)),
       sealed: bytes.subarray(at + PREFIX_BYTES, end),
     });
     at = end;
   }
-  return { records, whole: at };
+  return { records, completeBytes: at };
 };

@@ -7,47 +7,62 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 
 const MAX_BYTES = 1024 ** 3;
 /** Above this size, speed matters more than compression. */
-const LARGE = 65_536;
+const LARGE_BYTES = 65_536;
+const FASTEST_LEVEL = 1;
+const DEFAULT_LEVEL = 6;
 
-const encodeDeltas = (numbers: Uint32Array): Uint8Array => {
-  // A varint has 7 bits in each byte, so 32 bits take at most 5. The high bit means "more follows".
-  const bytes = new Uint8Array(5 * numbers.length);
+/** A varint has 7 bits of its value in each byte, the lowest first. So 32 bits take 5 bytes. */
+const VALUE_BITS = 7;
+const VALUE_MASK = 0x7f;
+const MORE_FOLLOWS = 0x80;
+const MAX_VARINT_BYTES = 5;
+
+const encodeDeltas = (ids: Uint32Array): Uint8Array => {
+  const bytes = new Uint8Array(MAX_VARINT_BYTES * ids.length);
   let at = 0;
   let previous = 0;
-  for (const number of numbers) {
-    let delta = number - previous;
-    previous = number;
-    for (; delta > 127; delta >>>= 7) bytes[at++] = (delta & 127) | 128;
+  for (const id of ids) {
+    let delta = id - previous;
+    previous = id;
+    while (delta > VALUE_MASK) {
+      bytes[at++] = (delta & VALUE_MASK) | MORE_FOLLOWS;
+      delta >>>= VALUE_BITS;
+    }
     bytes[at++] = delta;
   }
   return bytes.subarray(0, at);
 };
-/** `numbers` must be sorted. An empty set becomes the empty string. */
-export const packSubjectIds = (numbers: Uint32Array): string => {
-  if (numbers.length === 0) return '';
-  const deltas = encodeDeltas(numbers);
-  return `:${deflateRawSync(deltas, { level: deltas.length > LARGE ? 1 : 6 }).toString('base64')}`;
+/** `ids` must be sorted. An empty set becomes the empty string. */
+export const packSubjectIds = (ids: Uint32Array): string => {
+  if (ids.length === 0) return '';
+  const deltas = encodeDeltas(ids);
+  const level = deltas.length > LARGE_BYTES ? FASTEST_LEVEL : DEFAULT_LEVEL;
+  return `:${deflateRawSync(deltas, { level }).toString('base64')}`;
 };
 
 const decodeDeltas = (bytes: Uint8Array): Uint32Array => {
-  const numbers = new Uint32Array(bytes.length);
+  const ids = new Uint32Array(bytes.length);
   let count = 0;
-  let number = 0;
+  let id = 0;
   let delta = 0;
   let factor = 1;
   for (const byte of bytes) {
-    delta += (byte & 127) * factor;
-    factor *= 128;
-    if (byte > 127) continue;
-    number += delta;
-    numbers[count++] = number;
-    [delta, factor] = [0, 1];
+    delta += (byte & VALUE_MASK) * factor;
+    factor *= 1 << VALUE_BITS;
+    if (byte & MORE_FOLLOWS) continue;
+    id += delta;
+    ids[count++] = id;
+    delta = 0;
+    factor = 1;
   }
-  return numbers.slice(0, count);
+  return ids.slice(0, count);
 };
 const unpackDecimal = (text: string): Uint32Array => {
-  let number = 0;
-  return Uint32Array.from(text.split(','), (delta) => (number += Number(delta)));
+  let id = 0;
+  return Uint32Array.from(text.split(','), (delta) => {
+    id += Number(delta);
+    return id;
+  });
 };
 /** Decodes either format. Throws if the data does not inflate. */
 export const unpackSubjectIds = (packed: string): Uint32Array => {

@@ -34,9 +34,12 @@ export class Catalogues {
   readonly #known = new Map<string, Catalogue>();
   readonly #masters: Pick<MastersPort, 'getLeaf'>;
   readonly #onLearnt: (catalogue: Catalogue, isInForce: boolean) => Promise<void>;
+  /** The version that the owner has pinned, if any (`acceptedVersion`). */
   readonly #accepted: string | undefined;
-  #inForce: string | undefined;
+  /** The group's version, as the masters last showed it. */
   #voted: string | undefined;
+  /** The version that the store was last told to use: the accepted one, or else the voted one. */
+  #inForce: string | undefined;
 
   /** `onLearnt` lets the store add the new catalogue's columns (`VaultStore.learn`). */
   constructor(
@@ -64,7 +67,7 @@ export class Catalogues {
     return this.#accepted === undefined;
   }
 
-  /** The version in force, if the owner has accepted another. */
+  /** The voted version, if the owner has accepted another. */
   get waiting(): string | undefined {
     return this.#accepted && this.#accepted !== this.#voted ? this.#voted : undefined;
   }
@@ -102,9 +105,8 @@ export class Catalogues {
    * maximum over all known versions.
    */
   overlapBoundOf(domain: string): number | undefined {
-    const bounds = [...this.#known.values()].flatMap(({ domains }) =>
-      domains.flatMap((d) => (d.name === domain ? [d.overlapBound] : [])),
-    );
+    const allDomains = [...this.#known.values()].flatMap(({ domains }) => domains);
+    const bounds = allDomains.filter(({ name }) => name === domain).map(({ overlapBound }) => overlapBound);
     return bounds.length === 0 ? undefined : Math.max(...bounds);
   }
 

@@ -31,25 +31,32 @@ const isPastRelease = ({ state, cancelRequested, survivors }: TaskRecord): boole
   cancelRequested === true ||
   survivors !== undefined;
 
+/** Checks whether the task goes on without this Vault's part. */
+const isLeftOut = (record: TaskRecord, { state }: VaultPart): boolean => {
+  if (state === 'asked') return record.state === 'dispatched';
+  return state === 'late' || state === 'absent' || state === 'refused';
+};
+
 export const dutyOf = (
   record: TaskRecord,
   vault: string,
   reservation: Reservation | undefined,
-  stored: boolean,
+  hasOutput: boolean,
 ): Duty => {
   const part = partOf(record, vault);
   if (!part) return { kind: 'nothing' };
-  const open = reservation?.state === 'reserved';
-  if (part.release)
-    return open ? { kind: 'commit', used: reservation.ask, height: part.release.height } : { kind: 'nothing' };
-  if (record.state === 'resolving' && part.state === 'asked' && reservation?.state !== 'released')
-    return { kind: 'answer' };
-  const isExcluded = part.state === 'late' || part.state === 'absent' || part.state === 'refused';
-  if (open && (isPastRelease(record) || isExcluded || (record.state === 'dispatched' && part.state === 'asked')))
+  const awaitsAnswer = !part.release && record.state === 'resolving' && part.state === 'asked';
+  // The state `released` of a reservation means that its budget was given back.
+  if (awaitsAnswer && reservation?.state !== 'released') return { kind: 'answer' };
+
+  if (reservation?.state !== 'reserved') return { kind: 'nothing' };
+  if (part.release) return { kind: 'commit', used: reservation.ask, height: part.release.height };
+  if (isPastRelease(record) || isLeftOut(record, part)) {
     // Whether and when a slice fails can leak its records, so a slice with an enclave is charged
     // (B2, B4). The store also charges any task that it has opened.
     return part.enclave ? { kind: 'commit', used: reservation.ask } : { kind: 'give back' };
-  if (open && stored && record.state === 'dispatched') return { kind: 'send receipt' };
+  }
+  if (hasOutput && record.state === 'dispatched') return { kind: 'send receipt' };
   return { kind: 'nothing' };
 };
 

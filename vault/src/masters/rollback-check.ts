@@ -13,7 +13,6 @@ import { decodeRecord } from '@scs/protocol/log';
 import type { CertifiedLeafReader } from './certified.ts';
 import { isJournalLost } from '../store/journaling/replay.ts';
 import { refusal, type Refusal } from '../refusal.ts';
-import type { Sql } from '../store/database/database.ts';
 import { EMPTY_JOURNAL_HEAD, blindedHead, type JournalHead } from '../journal/chain.ts';
 import { journalContainsHead } from '../store/journaling/table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -40,6 +39,12 @@ const reportedHeads = new WeakMap<VaultStore, JournalHead>();
 /** Returns the last head that the Vault is known to have reported since it started. */
 export const lastReportedHead = (store: VaultStore): JournalHead => reportedHeads.get(store) ?? EMPTY_JOURNAL_HEAD;
 
+const isRolledBack = (store: VaultStore, certified: JournalHead): Promise<boolean> =>
+  store.database.read(async (sql) => {
+    if (await journalContainsHead(sql, certified, store.keys.journalKey)) return false;
+    return !(await isJournalLost(sql));
+  });
+
 /**
  * Fetches the masters' last head, which another copy may have reported, and refuses if this Vault's
  * journal lacks it. It does not refuse if another Vault is registered under the name, or if the
@@ -53,9 +58,8 @@ export const rollbackRefusal = async (
   const registered = await masters.getLeaf(`vault/${store.vault}`, { timeoutMs });
   const leaf = await masters.getLeaf(`journal/${store.vault}`, { timeoutMs });
   const certified = leaf ? decodeRecord('journal', leaf.value) : EMPTY_JOURNAL_HEAD;
-  const isKnown = registered && decodeRecord('vault', registered.value).publicKey === store.keys.publicKey;
-  const has = (sql: Sql): Promise<boolean> => journalContainsHead(sql, certified, store.keys.journalKey);
-  if (isKnown && !(await store.database.read(async (sql) => (await has(sql)) || isJournalLost(sql))))
+  const isThisVault = registered && decodeRecord('vault', registered.value).publicKey === store.keys.publicKey;
+  if (isThisVault && (await isRolledBack(store, certified)))
     return refusal(ROLLED_BACK_HEALTH.reason, ROLLED_BACK_HEALTH.message);
   if (certified.sequence >= lastReportedHead(store).sequence) reportedHeads.set(store, certified);
   return undefined;

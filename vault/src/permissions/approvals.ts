@@ -4,6 +4,12 @@
  *
  *   waiting ──> approved <──> declined
  *      └──> expired, at its deadline. An approval expires when its rule or its entry is removed.
+ *
+ * - A rule is an item of the manifest's `spec.rules`. It can limit a submitter to approved
+ *   statements.
+ * - An entry is an item of `spec.approvals`. It approves a statement or a study without a command.
+ * - A study is a list of statements that are approved together, and share one total of budget.
+ * - A pattern is the normal form of a request's statement. A task's question is compared with it.
  */
 import { DAY_MS } from '@scs/protocol/core';
 import {
@@ -32,7 +38,7 @@ import { takenByStudy, type StudyTotal } from '../store/budget/study-totals.ts';
 import { readRequests } from '../store/statement-requests.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { refusal, type Refusal } from '../refusal.ts';
-import { requestAfter, type Deciding } from './decisions.ts';
+import { requestAfter, type DecisionContext } from './decisions.ts';
 import { declinedWith, isSameStudy, isUnchanged, versionOf } from './entries.ts';
 
 export type NewRequest = Omit<StatementRequest, 'number' | 'state' | 'time' | 'deadline' | 'parameters'>;
@@ -50,6 +56,25 @@ const waitingUntil = (deadline: number): Refusal =>
     'ApprovalPending',
     `the statement waits for the owners of this Vault until ${new Date(deadline).toISOString().slice(0, 16)}Z`,
   );
+
+const withoutPatterns = ({ patterns: _patterns, ...request }: KnownRequest): StatementRequest => request;
+
+/** `expired` is no stored state. It is a waiting request whose deadline has come. */
+const expiredAt = (request: StatementRequest, now: number): StatementRequest => ({
+  ...request,
+  state: 'waiting',
+  deadline: now,
+});
+
+const lastChangedFirst = (a: StatementRequest, b: StatementRequest): number =>
+  (b.decidedAt ?? b.time) - (a.decidedAt ?? a.time) || b.number - a.number;
+
+/** Puts the studies first whose name begins the task's name, the longest name foremost. */
+const sortedByNameMatch = (requests: readonly KnownRequest[], task: string): KnownRequest[] => {
+  const matchedLength = ({ study }: KnownRequest): number =>
+    study && task.startsWith(`${study.name}-`) ? study.name.length : 0;
+  return requests.toSorted((a, b) => matchedLength(b) - matchedLength(a));
+};
 
 export class Approvals {
   readonly #store: VaultStore;
@@ -74,7 +99,7 @@ export class Approvals {
 
   /** All requests, the oldest first. */
   get requests(): StatementRequest[] {
-    return [...this.#requests.values()].map(({ patterns: _patterns, ...request }) => request);
+    return [...this.#requests.values()].map(withoutPatterns);
   }
 
   /** Like `requests`, with the budget that each study has taken. Throws StoreError. */
@@ -83,8 +108,7 @@ export class Approvals {
       const listed: StatementRequest[] = [];
       for (const request of this.requests) {
         const taken = String(await takenByStudy(sql, ...this.#numbersOfStudy(request)));
-        const study = request.study && { ...request.study, taken };
-        listed.push(study ? { ...request, study } : request);
+        listed.push(request.study ? { ...request, study: { ...request.study, taken } } : request);
       }
       return listed;
     });
@@ -107,7 +131,11 @@ export class Approvals {
     return [...this.#requests.values()]
       .filter((request) => request.submitter === submitter && stateAt(request, this.#now()) !== 'expired')
       .filter((request) => !this.#hasLapsed(request))
-      .toSorted((a, b) => (b.decidedAt ?? b.time) - (a.decidedAt ?? a.time) || b.number - a.number);
+      .toSorted(lastChangedFirst);
+  }
+
+  #needsApproval(submitter: string): boolean {
+    return ruleFor(this.#manifest, submitter)?.statements === 'approved';
   }
 
   #standingOf(submitter: string, question: Question): Standing {
@@ -121,24 +149,20 @@ export class Approvals {
    */
   totalFor(submitter: string, question: Question, task: string): StudyTotal | Refusal | undefined {
     const known = this.of(submitter);
-    if (ruleFor(this.#manifest, submitter)?.statements !== 'approved' || !known.some(({ study }) => study))
-      return undefined;
+    if (!this.#needsApproval(submitter) || !known.some(({ study }) => study)) return undefined;
+
     const approved = known.filter(({ state }) => state === 'approved');
     const nonStudyPatterns = approved.flatMap(({ study, patterns }) => (study ? [] : patterns));
     const tables = tablesOf(this.#store.catalogue);
     if (isCovered(question, nonStudyPatterns, tables)) return undefined;
-    const matchedNameLength = ({ study }: KnownRequest): number =>
-      study && task.startsWith(`${study.name}-`) ? study.name.length : 0;
-    const covering = approved
-      .toSorted((a, b) => matchedNameLength(b) - matchedNameLength(a))
-      .find(({ study, patterns }) => study && isCovered(question, [...nonStudyPatterns, ...patterns], tables));
+
+    const covering = sortedByNameMatch(approved, task).find(
+      ({ study, patterns }) => study && isCovered(question, [...nonStudyPatterns, ...patterns], tables),
+    );
     if (!covering?.study) return NOT_APPROVED;
     const others = this.#numbersOfStudy(covering).filter((number) => number !== covering.number);
-    return {
-      request: covering.number,
-      microRho: BigInt(covering.study.microRho),
-      ...(others.length > 0 && { others }),
-    };
+    const total = { request: covering.number, microRho: BigInt(covering.study.microRho) };
+    return others.length > 0 ? { ...total, others } : total;
   }
 
   /** Returns undefined if the question is approved. */
@@ -158,7 +182,7 @@ export class Approvals {
 
   /** The approved and waiting requests of submitters whose rule was removed. */
   get unruled(): StatementRequest[] {
-    const ruled = new Set(this.#manifest.rules?.map(({ actor }) => this.#currentOf(actor)));
+    const ruled = new Set(this.#manifest.rules?.map(({ actor }) => this.#currentAddress(actor)));
     return this.requests.filter(
       (request) => !ruled.has(request.submitter) && ['approved', 'waiting'].includes(stateAt(request, this.#now())),
     );
@@ -167,19 +191,20 @@ export class Approvals {
   /** Expires the `unruled` requests, so that no later rule brings them back. Throws StoreError. */
   endUnruled(): Promise<void> {
     return this.#changes.run(async () => {
-      for (const request of this.unruled) await this.#save({ ...request, state: 'waiting', deadline: this.#now() });
+      for (const request of this.unruled) await this.#save(expiredAt(request, this.#now()));
     });
   }
 
   /** Puts a new statement before the owners. Returns as `refusalOf` does. Throws StoreError. */
   ask(asked: NewRequest, { waitDays = DEFAULT_WAIT_DAYS }: SubmitterRule): Promise<Refusal | undefined> {
     return this.#changes.run(async () => {
-      const known = this.refusalOf(asked.submitter, asked);
-      if (known !== NOT_APPROVED || waitDays === 0) return known;
-      if (this.of(asked.submitter).filter(({ state }) => state === 'waiting').length >= MAX_WAITING)
+      const refused = this.refusalOf(asked.submitter, asked);
+      if (refused !== NOT_APPROVED || waitDays === 0) return refused;
+      const waiting = this.of(asked.submitter).filter(({ state }) => state === 'waiting');
+      if (waiting.length >= MAX_WAITING)
         return refusal(NOT_APPROVED.code, `${MAX_WAITING} statements of this submitter wait here already: ask later`);
       const deadline = this.#now() + waitDays * DAY_MS;
-      await this.#save({ ...asked, ...this.#next(), state: 'waiting', deadline, parameters: [] });
+      await this.#save({ ...asked, ...this.#nextNumberAndTime(), state: 'waiting', deadline, parameters: [] });
       return waitingUntil(deadline);
     });
   }
@@ -190,26 +215,26 @@ export class Approvals {
    */
   decide(decision: Decision, { needsPin = true } = {}): Promise<StatementRequest> {
     return this.#changes.run(async () => {
-      const request = requestAfter(decision, this.#deciding, needsPin);
+      const request = requestAfter(decision, this.#decisionContext, needsPin);
       await this.#save(request);
       const { state, reason, decidedAt } = request;
       if (state === 'declined')
         for (const other of declinedWith(request, this.requests))
           await this.#save({ ...other, state, reason, decidedAt });
-      await this.#endNeedless(request.submitter);
+      await this.#expireCovered(request.submitter);
       this.onDecision?.();
       return request;
     });
   }
 
   #isFrom(entry: ApprovalEntry, request: StatementRequest): boolean {
-    return request.entry?.version === versionOf(entry) && request.submitter === this.#currentOf(entry.actor);
+    return request.entry?.version === versionOf(entry) && request.submitter === this.#currentAddress(entry.actor);
   }
 
   #hasLapsed(request: StatementRequest): boolean {
     if (!request.entry || request.state !== 'approved') return false;
     const entry = this.#manifest.approvals?.find((one) => this.#isFrom(one, request));
-    return !entry || ruleFor(this.#manifest, entry.actor)?.statements !== 'approved';
+    return !entry || !this.#needsApproval(entry.actor);
   }
 
   /** The approvals whose entries have left the manifest. They allow nothing from that moment. */
@@ -220,8 +245,9 @@ export class Approvals {
   /** Journals the expiry of the `lapsed` approvals. Throws StoreError. */
   endLapsed(): Promise<void> {
     return this.#changes.run(async () => {
-      const ended = { state: 'waiting', deadline: this.#now(), reason: 'The manifest withdrew it.' } as const;
-      for (const request of this.lapsed) await this.#save({ ...request, ...ended });
+      const now = this.#now();
+      for (const request of this.lapsed)
+        await this.#save({ ...expiredAt(request, now), reason: 'The manifest withdrew it.' });
     });
   }
 
@@ -234,28 +260,37 @@ export class Approvals {
   grant(entry: ApprovalEntry): Promise<void> {
     return this.#changes.run(async () => {
       if (this.requestOf(entry)) return;
-      const { requests } = this;
-      const { number, time } = requests.find((request) => this.#isFrom(entry, request)) ?? this.#next();
-      const granted = {
-        ...requestAfter(decisionOfEntry(entry), this.#deciding),
-        number,
-        time,
-        submitter: this.#currentOf(entry.actor),
-        entry: { name: entry.name, version: versionOf(entry) },
-      };
-      const declined = requests.find((request) => request.state === 'declined' && isUnchanged(request, granted));
-      const { state, reason, decidedAt } = declined ?? granted;
-      await this.#save({ ...granted, state, reason, decidedAt });
-      await this.#endNeedless(granted.submitter);
+      const request = this.#requestForEntry(entry);
+      await this.#save(request);
+      await this.#expireCovered(request.submitter);
       this.onDecision?.();
     });
   }
 
+  /**
+   * Builds an entry's request. An entry that returns to the manifest keeps its number. The request
+   * is declined if the owners have declined a version of the entry that allows the same.
+   */
+  #requestForEntry(entry: ApprovalEntry): StatementRequest {
+    const { requests } = this;
+    const { number, time } = requests.find((request) => this.#isFrom(entry, request)) ?? this.#nextNumberAndTime();
+    const granted = {
+      ...requestAfter(decisionOfEntry(entry), this.#decisionContext),
+      number,
+      time,
+      submitter: this.#currentAddress(entry.actor),
+      entry: { name: entry.name, version: versionOf(entry) },
+    };
+    const declined = requests.find((request) => request.state === 'declined' && isUnchanged(request, granted));
+    const { state, reason, decidedAt } = declined ?? granted;
+    return { ...granted, state, reason, decidedAt };
+  }
+
   /** A request that other approvals cover expires, so that it lapses with them. */
-  async #endNeedless(submitter: string): Promise<void> {
-    for (const { patterns: _patterns, ...request } of this.of(submitter))
+  async #expireCovered(submitter: string): Promise<void> {
+    for (const request of this.of(submitter).map(withoutPatterns))
       if (request.state === 'waiting' && !this.refusalOf(submitter, request))
-        await this.#save({ ...request, deadline: this.#now() });
+        await this.#save(expiredAt(request, this.#now()));
   }
 
   /** Whether the owners have ever accepted another key in place of this one. */
@@ -263,15 +298,20 @@ export class Approvals {
     return this.#store.acceptedKeys.replacementOf(submitter, this.#manifest.keyChanges) !== undefined;
   }
 
-  #currentOf(submitter: string): string {
+  #currentAddress(submitter: string): string {
     return currentAddress(submitter, this.#store.acceptedKeys.changes(this.#manifest.keyChanges));
   }
 
-  get #deciding(): Deciding {
-    return { manifest: this.#manifest, catalogue: this.#store.catalogue, requests: this.requests, next: this.#next() };
+  get #decisionContext(): DecisionContext {
+    return {
+      manifest: this.#manifest,
+      catalogue: this.#store.catalogue,
+      requests: this.requests,
+      next: this.#nextNumberAndTime(),
+    };
   }
 
-  #next(): Pick<StatementRequest, 'number' | 'time'> {
+  #nextNumberAndTime(): Pick<StatementRequest, 'number' | 'time'> {
     return { number: this.#requests.size + 1, time: this.#now() };
   }
 
@@ -286,7 +326,7 @@ export class Approvals {
    * plans in its own normal form.
    */
   #remember(request: StatementRequest, patterns = patternsOf(request)): void {
-    const submitter = this.#currentOf(request.submitter);
+    const submitter = this.#currentAddress(request.submitter);
     this.#requests.set(request.number, { ...request, submitter, patterns });
   }
 }

@@ -9,7 +9,7 @@ import { catalogueProblem } from './catalogue-check.ts';
 /** Its message quotes nothing but the owner's own decision. */
 export class DecisionError extends CodedError<'RequestUnknown' | 'DecisionInvalid' | 'CatalogueMismatch'> {}
 
-export interface Deciding {
+export interface DecisionContext {
   readonly manifest: VaultSpec;
   readonly catalogue: Catalogue;
   readonly requests: readonly StatementRequest[];
@@ -17,7 +17,7 @@ export interface Deciding {
   readonly next: Pick<StatementRequest, 'number' | 'time'>;
 }
 
-type Of<Kind> = Extract<Decision, { kind: Kind }>;
+type DecisionOf<Kind> = Extract<Decision, { kind: Kind }>;
 type Scanned = Pick<StatementRequest, 'tables' | 'reads'>;
 
 /** Returns the tables and columns of this Vault that a plan reads. */
@@ -33,13 +33,21 @@ const scannedHere = (sqlPlan: string, { domains }: VaultSpec): Scanned => {
   };
 };
 
-const scannedBy = (sqlPlan: string, manifest: VaultSpec): Scanned => {
+const requireScannedHere = (sqlPlan: string, manifest: VaultSpec): Scanned => {
   const scanned = scannedHere(sqlPlan, manifest);
   if (scanned.tables.length > 0) return scanned;
   throw new DecisionError('DecisionInvalid', 'the statement reads no table of this Vault');
 };
 
-const checkRule = (submitter: string, manifest: VaultSpec): void => {
+/** Lists each table and each column once. */
+const mergeScans = (scans: readonly Scanned[]): Scanned => {
+  const tables = new Set(scans.flatMap((scan) => scan.tables));
+  const allReads = scans.flatMap((scan) => scan.reads);
+  const distinctReads = new Map(allReads.map((read) => [JSON.stringify(read), read]));
+  return { tables: [...tables], reads: [...distinctReads.values()] };
+};
+
+const assertNeedsApproval = (submitter: string, manifest: VaultSpec): void => {
   if (ruleFor(manifest, submitter)?.statements !== 'approved')
     throw new DecisionError(
       'DecisionInvalid',
@@ -47,16 +55,17 @@ const checkRule = (submitter: string, manifest: VaultSpec): void => {
     );
 };
 
+/** Builds the request for a statement that an owner approves before any task asks it. */
 const addedRequest = (
-  { submitter, usage, parameters, planned }: Of<'add'>,
-  { manifest, next }: Deciding,
+  { submitter, usage, parameters, planned }: DecisionOf<'add'>,
+  { manifest, next }: DecisionContext,
 ): StatementRequest => {
-  checkRule(submitter, manifest);
+  assertNeedsApproval(submitter, manifest);
   return {
     ...next,
     sql: planned.sql,
     sqlPlan: planned.sqlPlan,
-    ...scannedBy(planned.sqlPlan, manifest),
+    ...requireScannedHere(planned.sqlPlan, manifest),
     submitter,
     state: 'approved',
     class: 'query',
@@ -71,14 +80,15 @@ const addedRequest = (
  * Builds the request for an approved study. An edited study replaces the one that a command
  * approved before.
  */
-const approvedStudy = (decision: Of<'study'>, { manifest, requests, next }: Deciding): StatementRequest => {
+const approvedStudy = (
+  decision: DecisionOf<'study'>,
+  { manifest, requests, next }: DecisionContext,
+): StatementRequest => {
   const { submitter, usage } = decision;
   const { catalogue: _pin, ...study } = decision.study;
-  checkRule(submitter, manifest);
-  const scanned = study.steps.map(({ sqlPlan }) => scannedHere(sqlPlan, manifest));
-  const tables = [...new Set(scanned.flatMap((one) => one.tables))];
+  assertNeedsApproval(submitter, manifest);
+  const { tables, reads } = mergeScans(study.steps.map(({ sqlPlan }) => scannedHere(sqlPlan, manifest)));
   if (tables.length === 0) throw new DecisionError('DecisionInvalid', 'the study reads no table of this Vault');
-  const reads = new Map(scanned.flatMap((one) => one.reads).map((read) => [JSON.stringify(read), read]));
   const earlier = requests.find((one) => !one.entry && one.submitter === submitter && one.study?.name === study.name);
   const { number, time } = earlier ?? next;
   return {
@@ -90,31 +100,29 @@ const approvedStudy = (decision: Of<'study'>, { manifest, requests, next }: Deci
     usage,
     study,
     tables,
-    reads: [...reads.values()],
+    reads,
     parameters: [],
     partners: [],
   };
 };
 
-const applyDecision = (decision: Decision, deciding: Deciding): StatementRequest => {
-  if (decision.kind === 'add') return addedRequest(decision, deciding);
-  if (decision.kind === 'study') return approvedStudy(decision, deciding);
-  const { manifest, requests } = deciding;
-  const known = requests.find(({ number }) => number === decision.number);
-  if (!known) throw new DecisionError('RequestUnknown', `there is no request ${decision.number}`);
-  const { reason: _reason, ...request } = known;
-  if (decision.kind === 'decline') return { ...request, state: 'declined', reason: decision.reason };
-  if (request.entry)
-    throw new DecisionError(
-      'DecisionInvalid',
-      `request ${request.number} comes from the entry ${request.entry.name} of spec.approvals, so change it there. After a decline, give that entry a new name`,
-    );
-  if (decision.kind === 'renew') {
-    if (request.state !== 'approved' || !request.isTextChecked)
-      throw new DecisionError('DecisionInvalid', `request ${request.number} has no approved text`);
-    return { ...request, sqlPlan: decision.sqlPlan, ...scannedBy(decision.sqlPlan, manifest) };
-  }
-  checkRule(request.submitter, manifest);
+/** Gives an approved text a new plan. */
+const renewedRequest = (
+  request: StatementRequest,
+  { sqlPlan }: DecisionOf<'renew'>,
+  manifest: VaultSpec,
+): StatementRequest => {
+  if (request.state !== 'approved' || !request.isTextChecked)
+    throw new DecisionError('DecisionInvalid', `request ${request.number} has no approved text`);
+  return { ...request, sqlPlan, ...requireScannedHere(sqlPlan, manifest) };
+};
+
+const approvedRequest = (
+  request: StatementRequest,
+  decision: DecisionOf<'approve'>,
+  manifest: VaultSpec,
+): StatementRequest => {
+  assertNeedsApproval(request.submitter, manifest);
   const { planned, parameters } = decision;
   const approved: StatementRequest = { ...request, state: 'approved', parameters };
   if (!planned) return approved;
@@ -122,19 +130,37 @@ const applyDecision = (decision: Decision, deciding: Deciding): StatementRequest
   if (!hasSumsOf({ ...request, ...planned }, request))
     throw new DecisionError('DecisionInvalid', `request ${request.number} asks for more than that text does`);
   const { sql, sqlPlan } = planned;
-  return { ...approved, sql, sqlPlan, isTextChecked: true, ...scannedBy(sqlPlan, manifest) };
+  return { ...approved, sql, sqlPlan, isTextChecked: true, ...requireScannedHere(sqlPlan, manifest) };
+};
+
+const applyDecision = (decision: Decision, context: DecisionContext): StatementRequest => {
+  if (decision.kind === 'add') return addedRequest(decision, context);
+  if (decision.kind === 'study') return approvedStudy(decision, context);
+
+  const { manifest, requests } = context;
+  const known = requests.find(({ number }) => number === decision.number);
+  if (!known) throw new DecisionError('RequestUnknown', `there is no request ${decision.number}`);
+  const { reason: _earlierReason, ...request } = known;
+  if (decision.kind === 'decline') return { ...request, state: 'declined', reason: decision.reason };
+  if (request.entry)
+    throw new DecisionError(
+      'DecisionInvalid',
+      `request ${request.number} comes from the entry ${request.entry.name} of spec.approvals, so change it there. After a decline, give that entry a new name`,
+    );
+  if (decision.kind === 'renew') return renewedRequest(request, decision, manifest);
+  return approvedRequest(request, decision, manifest);
 };
 
 /**
  * Returns the request as the decision leaves it. Without `needsPin`, a decision may omit its
  * catalogue. Throws DecisionError.
  */
-export const requestAfter = (decision: Decision, deciding: Deciding, needsPin = true): StatementRequest => {
+export const requestAfter = (decision: Decision, context: DecisionContext, needsPin = true): StatementRequest => {
   try {
-    const request = { ...applyDecision(decision, deciding), decidedAt: deciding.next.time };
+    const request = { ...applyDecision(decision, context), decidedAt: context.next.time };
     const unfit = parameterProblem(request);
     if (unfit !== undefined) throw new DecisionError('DecisionInvalid', unfit);
-    const problem = catalogueProblem(decision, deciding.catalogue, needsPin);
+    const problem = catalogueProblem(decision, context.catalogue, needsPin);
     if (problem !== undefined) throw new DecisionError('CatalogueMismatch', problem);
     // A plan without a normal form could never be compared with a Task's.
     patternsOf(request);

@@ -30,15 +30,17 @@ export const isSameStudy: Relation = (a, b) =>
 const isSameEntry: Relation = (a, b) =>
   a.submitter === b.submitter && a.entry !== undefined && a.entry.name === b.entry?.name;
 
-export const isSameQuestion: Relation = (a, b) =>
-  isSameStudy(a, b) ||
-  (a.submitter === b.submitter &&
-    a.usage === b.usage &&
-    a.terms === b.terms &&
-    a.sqlPlan !== undefined &&
-    a.sqlPlan === b.sqlPlan);
+const isSameStatement: Relation = (a, b) =>
+  a.submitter === b.submitter &&
+  a.usage === b.usage &&
+  a.terms === b.terms &&
+  a.sqlPlan !== undefined &&
+  a.sqlPlan === b.sqlPlan;
 
-const allowedBy = ({ usage, parameters, sqlPlan, study }: StatementRequest) => ({
+export const isSameQuestion: Relation = (a, b) => isSameStudy(a, b) || isSameStatement(a, b);
+
+/** Picks the fields that decide which tasks a request allows. */
+const allowedBy = ({ usage, parameters, sqlPlan, study }: StatementRequest): object => ({
   usage,
   parameters,
   sqlPlan,
@@ -51,10 +53,12 @@ export const isUnchanged: Relation = (a, b) => isSameEntry(a, b) && isDeepStrict
 
 /** Lists the other requests that a decline must end, so that no older manifest undoes it. */
 export const declinedWith = (declined: StatementRequest, requests: readonly StatementRequest[]): StatementRequest[] => {
-  const isAlike = (one: StatementRequest): boolean =>
-    one.entry ? isSameQuestion(one, declined) : isSameStudy(one, declined);
-  const ended = [declined, ...requests.filter((one) => one.state === 'approved' && isAlike(one))];
+  const asksTheSame = (request: StatementRequest): boolean =>
+    request.entry ? isSameQuestion(request, declined) : isSameStudy(request, declined);
+  const withdrawn = [declined, ...requests.filter((request) => request.state === 'approved' && asksTheSame(request))];
+  const isVersionOfWithdrawn = (request: StatementRequest): boolean =>
+    withdrawn.some((other) => isSameEntry(other, request));
   return requests
     .filter(({ state }) => state !== 'declined')
-    .filter((one) => isAlike(one) || ended.some((other) => isSameEntry(other, one)));
+    .filter((request) => asksTheSame(request) || isVersionOfWithdrawn(request));
 };

@@ -1,6 +1,8 @@
 /**
  * Answers the tasks that the masters hold for this Vault (rule C5, ADR 0123). It stores nothing but
  * the request, because each new stream brings all held tasks again.
+ *
+ * The answer is `willing`, `refused`, or `waiting` while the owners decide on the task's statement.
  */
 import { ruleFor } from '@scs/protocol/resources';
 import { APPROVAL_EXPIRED, questionOf } from '@scs/protocol/rules';
@@ -32,7 +34,7 @@ export class HeldTasks {
 
   /** Takes a task's latest record. Throws MastersUnavailable and StoreError. */
   async follow(record: TaskRecord): Promise<void> {
-    const { store, log } = this.#context;
+    const { store } = this.#context;
     const part = partOf(record, store.vault);
     if (!isHeld(record) || part?.state !== 'asked') {
       this.#waiting.delete(record.uid);
@@ -41,15 +43,26 @@ export class HeldTasks {
     this.#waiting.set(record.uid, record);
     // A later review answers it, under the manifest that the owner means.
     if (this.#context.enforcement?.refusal) return;
-    const answer = await this.#answerTo(record, awaitsOwners(part));
+
+    const hasWaited = awaitsOwners(part);
+    const answer = await this.#answerTo(record, hasWaited);
+    // The masters know already that the task waits.
+    if (answer.kind === 'waiting' && hasWaited) return;
     if (answer.kind !== 'waiting') this.#waiting.delete(record.uid);
-    else if (awaitsOwners(part)) return;
-    // The task may have gone on out of this Vault's sight, so only the stream causes another try.
-    const reply = await sendAnswer(this.#context, record.uid, answer).catch((error: unknown) => ({
+    await this.#send(record.uid, answer);
+  }
+
+  /**
+   * Only logs a failure. The task may have gone on out of this Vault's sight, so only the stream
+   * causes another try.
+   */
+  async #send(task: string, answer: UnsignedAnswer): Promise<void> {
+    const reply = await sendAnswer(this.#context, task, answer).catch((error: unknown) => ({
       ok: false as const,
       code: errorCode(error),
     }));
-    log.info({ task: record.uid, answer: answer.kind, ...(!reply.ok && { code: reply.code }) }, 'answered a held task');
+    const failure = reply.ok ? {} : { code: reply.code };
+    this.#context.log.info({ task, answer: answer.kind, ...failure }, 'answered a held task');
   }
 
   /** Acts on decisions, on requests that have expired, and on removed rules. Throws as `follow`. */
@@ -60,17 +73,20 @@ export class HeldTasks {
   async #answerTo(record: TaskRecord, hasWaited: boolean): Promise<UnsignedAnswer> {
     const { approvals, store } = this.#context;
     const { submitter } = record.spec;
-    const refused = (await cachedRollbackRefusal(this.#context)) ?? (await this.#refusalOrRequest(record, hasWaited));
+    const refused = (await cachedRollbackRefusal(this.#context)) ?? (await this.#checkAndAskOwners(record, hasWaited));
     if (!refused) return { kind: 'willing' };
-    const queuePosition = [...this.#waiting.values()]
-      .filter(({ spec }) => spec.submitter === submitter)
-      .indexOf(record);
-    const mayWait = refused.code === 'ApprovalPending' && (hasWaited || queuePosition < MAX_WAITING_TASKS);
+    const mayWait = refused.code === 'ApprovalPending' && (hasWaited || this.#hasRoomToWait(record));
     const until = mayWait ? approvals?.deadlineOf(submitter, questionOf(record.spec, store.vault)) : undefined;
     return until === undefined ? { kind: 'refused', ...refused } : { kind: 'waiting', until };
   }
 
-  async #refusalOrRequest(record: TaskRecord, hasWaited: boolean): Promise<Refusal | undefined> {
+  #hasRoomToWait(record: TaskRecord): boolean {
+    const submitterQueue = [...this.#waiting.values()].filter(({ spec }) => spec.submitter === record.spec.submitter);
+    return submitterQueue.indexOf(record) < MAX_WAITING_TASKS;
+  }
+
+  /** Checks the task. If it lacks only an approval and has not waited yet, the owners are asked. */
+  async #checkAndAskOwners(record: TaskRecord, hasWaited: boolean): Promise<Refusal | undefined> {
     const { approvals, manifest } = this.#context;
     const resolution = ownResolution(record, this.#context);
     const policy = taskPolicy(record, this.#context);

@@ -1,4 +1,8 @@
-/** Takes the reports for which a Vault suspends a submitter (rule B4, ADR 0132). */
+/**
+ * A task that fails or overruns while it reads records can leak something about them. The Vault
+ * takes reports of such incidents, and refuses the submitters and tasks that it has suspended for
+ * them (rule B4, ADR 0132).
+ */
 import { Incident } from '@scs/protocol/rules';
 import type { Logger } from '@scs/runtime';
 import type { Reservation } from '../store/budget/reservations.ts';
@@ -29,10 +33,11 @@ export const stoppedRefusal = ({ suspensions }: VaultStore, asked: SignedTask): 
 export const incidentRefusal = (store: VaultStore, asked: SignedTask): Refusal | undefined =>
   store.suspensions.isSuspended(asked.submitter) ? SUSPENDED : stoppedRefusal(store, asked);
 
-/** `lead` is the seal key of the certified enclave. A sidecar of release 6 leaves it empty. */
+/** A pod that reads records for a task. */
 interface Work {
   readonly task: string;
   readonly pod: string;
+  /** The seal key of the certified enclave. A sidecar of release 6 leaves it empty. */
   readonly lead: string;
 }
 
@@ -49,9 +54,13 @@ export class IncidentReports {
   }
 
   beginWork(work: Work): void {
+    // Deleting first moves the pod to the map's end, so the first key is the least recent.
     this.#workOfPod.delete(work.pod);
     this.#workOfPod.set(work.pod, work);
-    if (this.#workOfPod.size > MAX_PODS) this.#workOfPod.delete(this.#workOfPod.keys().next().value!);
+    if (this.#workOfPod.size > MAX_PODS) {
+      const [leastRecent] = this.#workOfPod.keys();
+      this.#workOfPod.delete(leastRecent!);
+    }
   }
 
   /**
@@ -67,6 +76,7 @@ export class IncidentReports {
    */
   async take(report: Work & { readonly code: string }): Promise<void> {
     const { store, log } = this.#context;
+    // A report that names no task is about the pod's latest one.
     const work = report.task ? report : this.#workOfPod.get(report.pod);
     const reservation = work && (await store.reservation(work.task));
     // An older copy of the volume serves nobody, and must not add to its journal.

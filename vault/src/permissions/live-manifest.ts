@@ -39,12 +39,12 @@ const notApplied = (why: string): Refusal =>
   refusal('ManifestNotApplied', `this Vault takes no Task for now, because ${why}`);
 
 /** Returns undefined if this release would ignore a part of the spec. */
-const wholeSpec = (json: string): VaultSpec | undefined => {
+const parseLosslessly = (json: string): VaultSpec | undefined => {
   const spec = parseJsonAs(VaultSpec, json);
   return spec && isDeepStrictEqual(spec, JSON.parse(json)) ? spec : undefined;
 };
 
-const consentSources = ({ sources }: VaultSpec) => sources.filter(({ consents }) => consents);
+const consentSources = ({ sources }: VaultSpec): VaultSpec['sources'] => sources.filter(({ consents }) => consents);
 
 export class LiveManifest {
   readonly #options: LiveManifestOptions;
@@ -53,10 +53,11 @@ export class LiveManifest {
   #declaredSpec: VaultSpec | undefined;
   #confirmedAt: number;
   /** The digest of the manifest, once that is confirmed. */
-  #wanted: string | undefined;
+  #wantedDigest: string | undefined;
   /** The digest for which `apply` has last succeeded. */
-  #applied: string | undefined;
+  #appliedDigest: string | undefined;
   #applying: Promise<void> | undefined;
+  /** Set while the declared spec can't be enforced. */
   #obstacle: { readonly why: string; readonly since: number } | undefined;
   #consentsDifferSince: number | undefined;
 
@@ -71,16 +72,17 @@ export class LiveManifest {
     const now = this.#options.now();
     if (this.#hasAgent && now - this.#confirmedAt > LEASE_MS)
       return notApplied('its agent has not confirmed its manifest for five minutes');
-    if (now - (this.#consentsDifferSince ?? now) > LEASE_MS)
+    if (this.#consentsDifferSince !== undefined && now - this.#consentsDifferSince > LEASE_MS)
       return notApplied('a changed source of consents has not reached it');
     if (this.#obstacle)
       return now - this.#obstacle.since < RESTART_GRACE_MS ? MANIFEST_PENDING : notApplied(this.#obstacle.why);
-    return this.#applied !== undefined && this.#applied === this.#wanted ? undefined : MANIFEST_PENDING;
+    const isApplied = this.#appliedDigest !== undefined && this.#appliedDigest === this.#wantedDigest;
+    return isApplied ? undefined : MANIFEST_PENDING;
   }
 
   /** The digest of the spec under which it answers tasks. It is empty while it answers none. */
   get digest(): string {
-    return this.refusal ? '' : (this.#applied ?? '');
+    return this.refusal ? '' : (this.#appliedDigest ?? '');
   }
 
   /**
@@ -93,24 +95,30 @@ export class LiveManifest {
 
   /** Enforces the mounted file, unless the Vault has an agent. Never rejects. */
   async followFile(): Promise<void> {
-    if (!this.#hasAgent) await this.#blockOnFailure(() => this.#take(this.#options.mountedSpec()));
+    if (!this.#hasAgent) await this.#blockOnFailure(() => this.#enforce(this.#options.mountedSpec()));
   }
 
   /** Takes the spec that came with a health check. Never rejects. */
   declare(request: { readonly declaration: string; readonly signature: string }): Promise<void> {
     if (!this.#hasAgent) return this.followFile();
     return this.#blockOnFailure(async () => {
-      const { now, mountedSpec } = this.#options;
       const declaration = parseJsonAs(SpecDeclaration, request.declaration);
       if (!declaration || !this.#isFromAgent(declaration, request.signature) || this.#isOvertaken(declaration)) return;
       this.#declaration = declaration;
-      this.#confirmedAt = now();
-      const spec = wholeSpec(declaration.spec);
+      this.#confirmedAt = this.#options.now();
+      const spec = parseLosslessly(declaration.spec);
       if (!spec) return this.#block('its release does not know all of its manifest');
-      const hasConsentSources = isDeepStrictEqual(consentSources(spec), consentSources(mountedSpec()));
-      this.#consentsDifferSince = hasConsentSources ? undefined : (this.#consentsDifferSince ?? now());
-      await this.#take(spec);
+      this.#compareConsentSources(spec);
+      await this.#enforce(spec);
     });
+  }
+
+  /** Notes since when the mounted file has other sources of consents than the declared spec. */
+  #compareConsentSources(declared: VaultSpec): void {
+    const { now, mountedSpec } = this.#options;
+    if (isDeepStrictEqual(consentSources(declared), consentSources(mountedSpec())))
+      this.#consentsDifferSince = undefined;
+    else this.#consentsDifferSince ??= now();
   }
 
   /** Slices have the agent's TLS certificate too, so only its signature tells them apart. */
@@ -130,15 +138,15 @@ export class LiveManifest {
     return last?.uid === uid && last.generation > generation && this.#options.now() - this.#confirmedAt <= LEASE_MS;
   }
 
-  async #take(spec: VaultSpec): Promise<void> {
+  async #enforce(spec: VaultSpec): Promise<void> {
     const { manifest } = this.#options;
     this.#declaredSpec = spec;
     const stuck = accessNeedingRestart(manifest, spec);
     // New rules beside old tables or keys could permit what neither manifest does.
     if (stuck.length > 0) return this.#block(`it has not restarted for the change of spec.${stuck.join(', spec.')}`);
     Object.assign(manifest, Object.fromEntries(RELOADED_FIELDS.map((field) => [field, spec[field]])));
-    this.#wanted = specDigest(manifest);
-    if (this.#applied === this.#wanted) return;
+    this.#wantedDigest = specDigest(manifest);
+    if (this.#appliedDigest === this.#wantedDigest) return;
     this.#applying ??= this.#applyWanted().finally(() => (this.#applying = undefined));
     await this.#applying;
   }
@@ -148,14 +156,14 @@ export class LiveManifest {
    */
   async #applyWanted(): Promise<void> {
     const { apply, onEnforced, log } = this.#options;
-    this.#applied = undefined;
+    this.#appliedDigest = undefined;
     let digest: string | undefined;
     do {
-      digest = this.#wanted;
+      digest = this.#wantedDigest;
       if (digest === undefined) return;
       await apply();
-    } while (digest !== this.#wanted);
-    this.#applied = digest;
+    } while (digest !== this.#wantedDigest);
+    this.#appliedDigest = digest;
     this.#obstacle = undefined;
     log.info({ digest, generation: this.#declaration?.generation }, 'the manifest is enforced');
     onEnforced();
@@ -173,7 +181,7 @@ export class LiveManifest {
     const { log, now } = this.#options;
     if (why !== this.#obstacle?.why) log.warn({ why }, 'no task is taken');
     this.#obstacle = { why, since: this.#obstacle?.since ?? now() };
-    this.#wanted = undefined;
-    this.#applied = undefined;
+    this.#wantedDigest = undefined;
+    this.#appliedDigest = undefined;
   }
 }

@@ -60,10 +60,10 @@ export const NOT_IN_PILOT = refusal(
 export const pilotRefusal = (record: TaskRecord, policy: Policy): Refusal | undefined => {
   const { spec, plan } = record;
   if (!PilotPlan.safeParse(plan).success) return NOT_IN_PILOT;
-  const { round: _, ...submitted } = spec;
-  const problem = Certified.safeParse({ ...record, policy }).success
-    ? specProblem(submitted, policy, { isFree: true })
-    : 'the task or its policy is malformed';
+  const isWellFormed = Certified.safeParse({ ...record, policy }).success;
+  if (!isWellFormed) return refusal('SpecInvalid', 'the task or its policy is malformed');
+  const { round: _round, ...submitted } = spec;
+  const problem = specProblem(submitted, policy, { isFree: true });
   return problem === undefined ? undefined : refusal('SpecInvalid', problem);
 };
 
@@ -73,13 +73,25 @@ export const ownersLimit = ({ limits }: VaultSpec, usage: Usage): bigint | undef
   return ownerLimit === undefined ? undefined : wholeMicroRho(ownerLimit);
 };
 
-const periodsOf = ({ privacy: { yearlyLimit } }: Policy): number => (yearlyLimit ? periodsAYear(yearlyLimit) : 0);
+const periodCountOf = ({ privacy: { yearlyLimit } }: Policy): number => (yearlyLimit ? periodsAYear(yearlyLimit) : 0);
+
+const MONTHS_PER_QUARTER = 3;
+
+/** Returns the start of the calendar quarter, or of the year if the policy has no quarters. */
+const periodStartAt = (now: Date, policy: Policy): number => {
+  const isQuarterly = periodCountOf(policy) > 1;
+  const month = now.getUTCMonth();
+  const firstMonth = isQuarterly ? month - (month % MONTHS_PER_QUARTER) : 0;
+  return Date.UTC(now.getUTCFullYear(), firstMonth);
+};
 
 /** Returns what all tasks of a calendar year may take together, in micro-rho. */
 export const pilotYearLimit = ({ policy }: Genesis, manifest: VaultSpec): bigint => {
   const { vaultsPerPerson = 1 } = policy.privacy;
-  const ofUsages = usages.map((usage) => subjectLimit(policy, usage, vaultsPerPerson, ownersLimit(manifest, usage)));
-  return BigInt(periodsOf(policy)) * ofUsages.reduce((sum, limit) => sum + limit);
+  const periodLimits = usages.map((usage) =>
+    subjectLimit(policy, usage, vaultsPerPerson, ownersLimit(manifest, usage)),
+  );
+  return BigInt(periodCountOf(policy)) * periodLimits.reduce((sum, limit) => sum + limit);
 };
 
 /**
@@ -93,16 +105,15 @@ export const pilotTerms = (
   { submitter, usage }: Pick<ReserveRequest, 'submitter' | 'usage'>,
 ): Pick<ReserveRequest, 'time' | 'periodStart' | 'yearLimits'> => {
   const now = new Date();
-  const month = now.getUTCMonth();
   const yearLimit = pilotYearLimit(genesis, manifest);
   const ownerLimit = ownersLimit(manifest, usage);
   const percent = ruleFor(manifest, submitter)?.budgetPercent;
   return {
     time: now.getTime(),
-    periodStart: Date.UTC(now.getUTCFullYear(), periodsOf(policy) > 1 ? month - (month % 3) : 0),
+    periodStart: periodStartAt(now, policy),
     yearLimits: {
       all: yearLimit,
-      ...(ownerLimit !== undefined && { usage: BigInt(periodsOf(genesis.policy)) * ownerLimit }),
+      ...(ownerLimit !== undefined && { usage: BigInt(periodCountOf(genesis.policy)) * ownerLimit }),
       ...(percent !== undefined && { submitter: (yearLimit * BigInt(percent)) / 100n }),
     },
   };

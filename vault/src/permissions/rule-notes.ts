@@ -1,7 +1,10 @@
-/** Tells each submitter its own rule and requests, through the Vault's offer (ADR 0119). */
+/**
+ * Tells each submitter its own rule and requests (ADR 0119). Each note is sealed to its submitter's
+ * key, and is published in the Vault's offer.
+ */
 import { ruleFor, SubmitterRule, type RulesReport, type VaultSpec } from '@scs/protocol/resources';
 import { usages, type Genesis } from '@scs/protocol/governance';
-import type { RuleNote, StatementRequest } from '@scs/protocol/rules';
+import type { Pattern, RuleNote, StatementRequest } from '@scs/protocol/rules';
 import { sealRuleNote } from '@scs/proto';
 import { quotasFor } from '../store/budget/quotas.ts';
 import { certifiedActor, type CertifiedLeafReader } from '../masters/certified.ts';
@@ -17,7 +20,7 @@ interface NoteContext {
   readonly access?: Pick<DeclaredAccess, 'report'>;
 }
 
-/** A note only foretells the Vault's answer, so the first digits of a part are enough. */
+/** A note only foretells the Vault's answer, so the first digits of each part's ID are enough. */
 const PART_DIGITS = 10;
 const TITLE_LENGTH = 400;
 
@@ -33,22 +36,24 @@ const ownQuotas = ({ quotas }: VaultSpec, actor: string): RuleNote['quotas'] => 
   return applicable.length > 0 ? applicable.map(({ actor: _actor, ...limits }) => limits) : undefined;
 };
 
+/** Describes each statement of a request. A study has several, and only the first gets a title. */
+const statementsOf = (request: StatementRequest & { readonly patterns: readonly Pattern[] }): RuleNote['statements'] =>
+  request.patterns.map(({ state, deadline, reason, usage, partners, parameters, parts, study }, i) => ({
+    state,
+    deadline,
+    reason,
+    usage,
+    partners,
+    parameters,
+    parts: parts.map((part) => part.slice(0, PART_DIGITS)),
+    title: i === 0 ? titleOf(request) : undefined,
+    study: study && { name: study.name, microRho: study.microRho },
+  }));
+
 const noteOf = ({ actor, ...rule }: SubmitterRule, manifest: VaultSpec, approvals: Approvals): RuleNote => ({
   rule,
   quotas: ownQuotas(manifest, actor),
-  statements: approvals.of(actor).flatMap((request) =>
-    request.patterns.map(({ state, deadline, reason, usage, partners, parameters, parts, study }, i) => ({
-      state,
-      deadline,
-      reason,
-      usage,
-      partners,
-      parameters,
-      parts: parts.map((part) => part.slice(0, PART_DIGITS)),
-      title: i === 0 ? titleOf(request) : undefined,
-      study: study && { name: study.name, microRho: study.microRho },
-    })),
-  ),
+  statements: approvals.of(actor).flatMap(statementsOf),
 });
 
 export class RuleNotes {
@@ -62,23 +67,30 @@ export class RuleNotes {
 
   get report(): RulesReport | undefined {
     const { manifest, approvals, access } = this.#context;
+    if (!manifest.rules && !manifest.approvals) return undefined;
     const rules = [...this.#byActor].flatMap(([actor, { sealed }]) =>
       sealed === undefined ? [] : [{ actor, sealed }],
     );
-    return (manifest.rules ?? manifest.approvals) && { waiting: approvals.waiting, rules, approvals: access?.report };
+    return { waiting: approvals.waiting, rules, approvals: access?.report };
   }
 
   /** Seals the notes that have changed. Throws MastersUnavailable. */
   async refresh(): Promise<void> {
     const { genesis, manifest, masters, store, approvals } = this.#context;
-    for (const [actor, [first]] of Map.groupBy(manifest.rules ?? [], (one) => one.actor)) {
-      // A note can't hold an empty list, so only the refusals tell of rules with nothing in common.
-      const rule = SubmitterRule.safeParse(ruleFor(manifest, actor)).data ?? first;
-      const note = rule && noteOf(rule, manifest, approvals);
+    const rulesByActor = Map.groupBy(manifest.rules ?? [], ({ actor }) => actor);
+    for (const [actor, rules] of rulesByActor) {
+      // Rules with nothing in common combine into an empty list, which a note can't hold. The note
+      // then shows the first rule, and only the refusals tell of the others.
+      const combined = SubmitterRule.safeParse(ruleFor(manifest, actor));
+      const note = noteOf(combined.success ? combined.data : rules[0]!, manifest, approvals);
       const text = JSON.stringify(note);
-      if (!note || this.#byActor.get(actor)?.text === text) continue;
-      const known = genesis.actors.find(({ address }) => address === actor) ?? (await certifiedActor(masters, actor));
-      if (known) this.#byActor.set(actor, { text, sealed: await sealRuleNote(known.publicKey, store.vault, note) });
+      if (this.#byActor.get(actor)?.text === text) continue;
+
+      const recipient =
+        genesis.actors.find(({ address }) => address === actor) ?? (await certifiedActor(masters, actor));
+      if (!recipient) continue;
+      const sealed = await sealRuleNote(recipient.publicKey, store.vault, note);
+      this.#byActor.set(actor, { text, sealed });
     }
   }
 }

@@ -2,8 +2,10 @@
  * The Vault's own checks of a certified task (rules C1, C5, N5). The Vault trusts that the masters
  * decided the task, but still applies its own rules. No check depends on a subject (B4). They read
  * the record, the genesis, the manifest and the owners' approvals.
+ *
+ * `taskRefusal` lists the checks in order. Each returns a refusal, or undefined if the task passes.
  */
-import { identifiersOf, ownOfManifest, parseOwnName } from '@scs/protocol/catalogue';
+import { identifiersOf, ownOfManifest, parseOwnName, type Catalogue } from '@scs/protocol/catalogue';
 import {
   addressOf,
   equalBytes,
@@ -36,7 +38,6 @@ import {
   sharedNoiseProblem,
   subjectLimit,
   useRefusal,
-  wholeMicroRho,
   type ColumnRead,
 } from '@scs/protocol/rules';
 import { authorizationMessage, type TaskRecord } from '@scs/protocol/task';
@@ -46,7 +47,7 @@ import type { LiveManifest } from './live-manifest.ts';
 import { acceptedVersion, NOT_ACCEPTED, type Catalogues } from '../masters/catalogues.ts';
 import { certifiedProtocolVersion, type CertifiedLeafReader } from '../masters/certified.ts';
 import { refusal, type Refusal } from '../refusal.ts';
-import { pilotRefusal } from './pilot.ts';
+import { ownersLimit, pilotRefusal } from './pilot.ts';
 
 export interface TaskCheckContext {
   readonly genesis: Genesis;
@@ -105,24 +106,23 @@ export const authorizationRefusal = (
     nonce,
     expiryMs: BigInt(expiryMs),
   });
-  return addressOf(publicKey) === spec.submitter && verifySignature(publicKey, message, signature)
-    ? undefined
-    : refusal(
-        'SignatureInvalid',
-        'the signature does not fit the task and its submitter: sign the task as it is, by the key of spec.submitter',
-      );
+  if (addressOf(publicKey) === spec.submitter && verifySignature(publicKey, message, signature)) return undefined;
+  return refusal(
+    'SignatureInvalid',
+    'the signature does not fit the task and its submitter: sign the task as it is, by the key of spec.submitter',
+  );
 };
 
 /** A submitter's own program runs only if the manifest allows it (C5). */
 const programRefusal = ({ compute }: Plan, { programs }: VaultSpec): Refusal | undefined => {
   if (compute?.program.kind !== 'module') return undefined;
   const { digest } = compute.program;
-  return programs?.allow === 'all' || (programs?.allow === 'listed' && programs.digests?.includes(digest))
-    ? undefined
-    : refusal(
-        'ProgramNotAllowed',
-        `this Vault does not allow the program ${digest}; its operator may, in spec.programs`,
-      );
+  if (programs?.allow === 'all' || (programs?.allow === 'listed' && programs.digests?.includes(digest)))
+    return undefined;
+  return refusal(
+    'ProgramNotAllowed',
+    `this Vault does not allow the program ${digest}; its operator may, in spec.programs`,
+  );
 };
 
 /** Returns the tables that this Vault reads for a plan, and what it fetches from other domains. */
@@ -160,10 +160,13 @@ export const nonceOf = ({ spec: { authorization, round }, uid }: TaskRecord): st
   if (!round) return nonce;
   return round.repeat === undefined ? `${nonce}/${round.number}` : `${nonce}/repeat-${round.repeat}`;
 };
-const roundRefusal = ({ spec }: TaskRecord): Refusal | undefined =>
-  (spec.class === 'train' ? TrainingRound.safeParse(spec.round).success : spec.round === undefined)
-    ? undefined
-    : refusal('PlanMismatch', 'a training is asked round by round, and no other task has rounds');
+
+const roundRefusal = ({ spec }: TaskRecord): Refusal | undefined => {
+  const roundFitsClass =
+    spec.class === 'train' ? TrainingRound.safeParse(spec.round).success : spec.round === undefined;
+  if (roundFitsClass) return undefined;
+  return refusal('PlanMismatch', 'a training is asked round by round, and no other task has rounds');
+};
 
 /** The Vault adds less than its whole noise only as its manifest and the policy allow (B9, C5). */
 const noiseRefusal = (
@@ -174,25 +177,29 @@ const noiseRefusal = (
   const shared = record.plan?.sharedNoise;
   const problem = sharedNoiseProblem(record, policy, genesis);
   if (problem !== undefined) return refusal('PlanMismatch', problem);
-  return !shared || shared.whole?.includes(store.vault) || sharesNoise(manifest, policy)
-    ? undefined
-    : refusal(
-        'NoiseNotShared',
-        'this Vault no longer adds a share of the noise: submit the task again once the masters have its new offer',
-      );
+  const addsWholeNoise = !shared || shared.whole?.includes(store.vault);
+  if (addsWholeNoise || sharesNoise(manifest, policy)) return undefined;
+  return refusal(
+    'NoiseNotShared',
+    'this Vault no longer adds a share of the noise: submit the task again once the masters have its new offer',
+  );
 };
+
+const taskCatalogue = (record: TaskRecord, { genesis, catalogues }: TaskCheckContext): Catalogue | undefined =>
+  catalogues ? catalogues.of(record.semanticVersion) : genesis.catalogue;
 
 /** Resolves the task's plan here. Returns undefined if the Vault lacks its catalogue or policy. */
 export const ownResolution = (
   record: TaskRecord,
   context: TaskCheckContext,
 ): ReturnType<typeof resolveTerms> | undefined => {
-  const { genesis, catalogues, manifest, store } = context;
+  const { manifest, store } = context;
   const policy = taskPolicy(record, context);
-  const catalogue = catalogues ? catalogues.of(record.semanticVersion) : genesis.catalogue;
+  const catalogue = taskCatalogue(record, context);
   const attributes = ownOfManifest(manifest.attributes);
   const ownOf = (vault: string) => (vault === store.vault ? attributes : undefined);
-  return policy && catalogue && resolveTerms(record.spec, catalogue, policy, record.epoch, ownOf);
+  if (!policy || !catalogue) return undefined;
+  return resolveTerms(record.spec, catalogue, policy, record.epoch, ownOf);
 };
 
 /** Returns the columns that the task reads in this Vault, or undefined if it does not resolve. */
@@ -222,74 +229,97 @@ const submitterRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckCont
   if (!rule) return undefined;
   const reads = readsOf(record, context);
   if (!reads) return refusal('PlanMismatch', 'this Vault can’t tell which columns the task reads');
+  const certifiedTime = Math.min(history[0]?.time ?? 0, LATEST_TIME);
   const refused = ruleRefusal(rule, {
     usage: plan.usage,
     tables: tablesUsed(plan, store.vault),
     reads,
     readsKeptFeatures: plan.compute?.kept !== undefined,
-    time: Math.max(Math.min(history[0]?.time ?? 0, LATEST_TIME), Date.now()),
+    time: Math.max(certifiedTime, Date.now()),
   });
   if (refused) return { ...refused, message: `${refused.message}; its operator may change it, in spec.rules` };
   if (rule.statements !== 'approved') return undefined;
   return approvals ? approvals.refusalOf(spec.submitter, questionOf(spec, store.vault)) : NOT_APPROVED;
 };
 
+/** A join's identifier must be in this Vault's table, and in `spec.matching.identifiersIn`. */
+const identifierRefusal = (
+  plan: Plan,
+  catalogue: Catalogue,
+  { manifest, store }: TaskCheckContext,
+): Refusal | undefined => {
+  if (!plan.join) return undefined;
+  const { identifier } = plan.join;
+  const tables = [planOfVault(plan, store.vault).domain];
+  const source = manifest.matching?.identifiersIn;
+  if (source !== undefined) tables.push(source);
+  const lacking = tables.find((table) => !identifiersOf(catalogue, table).some(({ column }) => column === identifier));
+  if (lacking === undefined) return undefined;
+  return refusal(
+    'MatchingNotOffered',
+    `the records of ${lacking} have no such identifier; see spec.matching.identifiersIn`,
+  );
+};
+
+/** Explains why the Vault does not arrive at the certified plan. */
+const mismatchRefusal = ({ semanticVersion }: TaskRecord, { genesis, manifest }: TaskCheckContext): Refusal => {
+  const accepted = acceptedVersion(genesis, manifest);
+  if (accepted !== undefined && accepted !== semanticVersion) return NOT_ACCEPTED;
+  return refusal(
+    'PlanMismatch',
+    'the certified plan does not follow from the task’s terms by this Vault’s own resolution: do masters and Vault run the same version?',
+  );
+};
+
 /**
  * The Vault resolves the plan itself from the terms, the catalogue and the policy, and compares it
  * with the certified one (S6).
  */
+const resolutionRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
+  const resolution = ownResolution(record, context);
+  if (resolution?.ok) {
+    const ownPlan = asCertified(resolution.value.plan, plan);
+    return equalBytes(encodePlan(ownPlan), encodePlan(plan)) ? undefined : mismatchRefusal(record, context);
+  }
+  const rejection = resolution?.rejection;
+  // The Vault serves one of its own attributes only while the manifest lists it (S3, C5).
+  if (rejection?.code === 'UnknownAttribute' && parseOwnName(rejection.attribute))
+    return refusal(
+      'AttributeNotOffered',
+      `this Vault serves no attribute ${rejection.attribute}; its operator may, in spec.attributes`,
+    );
+  return mismatchRefusal(record, context);
+};
+
+/** Runs the checks that need the task's policy or catalogue. */
 const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
-  const { genesis, catalogues, manifest, store } = context;
   const policy = taskPolicy(record, context);
   if (!policy) return policyUnknown(record);
-  const outsidePilot = isPilot(genesis) && pilotRefusal(record, policy);
-  if (outsidePilot) return outsidePilot;
-  const version = record.semanticVersion;
-  const catalogue = catalogues ? catalogues.of(version) : genesis.catalogue;
+  const refusedInPilot = isPilot(context.genesis) ? pilotRefusal(record, policy) : undefined;
+  if (refusedInPilot) return refusedInPilot;
+  const catalogue = taskCatalogue(record, context);
   if (!catalogue)
     return refusal(
       'CatalogueUnknown',
-      `semantic version ${version} is not known here: submit the task again once this Vault has heard of it`,
+      `semantic version ${record.semanticVersion} is not known here: submit the task again once this Vault has heard of it`,
     );
-  const tableWithoutIdentifier =
-    plan.join &&
-    [planOfVault(plan, store.vault).domain, manifest.matching?.identifiersIn ?? []]
-      .flat()
-      .find((domain) => !identifiersOf(catalogue, domain).some(({ column }) => column === plan.join?.identifier));
-  if (tableWithoutIdentifier !== undefined)
-    return refusal(
-      'MatchingNotOffered',
-      `the records of ${tableWithoutIdentifier} have no such identifier; see spec.matching.identifiersIn`,
-    );
-  const resolution = ownResolution(record, context);
-  // The Vault serves one of its own attributes only while the manifest lists it (S3, C5).
-  if (
-    resolution?.ok === false &&
-    resolution.rejection.code === 'UnknownAttribute' &&
-    parseOwnName(resolution.rejection.attribute)
-  )
-    return refusal(
-      'AttributeNotOffered',
-      `this Vault serves no attribute ${resolution.rejection.attribute}; its operator may, in spec.attributes`,
-    );
-  if (resolution?.ok && equalBytes(encodePlan(asCertified(resolution.value.plan, plan)), encodePlan(plan)))
-    return noiseRefusal(record, policy, context);
-  return version !== (acceptedVersion(genesis, manifest) ?? version)
-    ? NOT_ACCEPTED
-    : refusal(
-        'PlanMismatch',
-        'the certified plan does not follow from the task’s terms by this Vault’s own resolution: do masters and Vault run the same version?',
-      );
+  return (
+    identifierRefusal(plan, catalogue, context) ??
+    resolutionRefusal(record, plan, context) ??
+    noiseRefusal(record, policy, context)
+  );
 };
 
 const offerRefusal = ({ spec }: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
   const use = { submitter: spec.submitter, class: spec.class, usage: plan.usage };
   const offer = { domains: context.manifest.domains, actors: permittedActors(context.manifest) };
+  const reading = readingOf(plan, context);
   // The manifest must allow the use of every record (C1), and so of every domain that is read (S4).
-  const refusals = domainsRead(readingOf(plan, context)).map((domain) => useRefusal(offer, { ...use, domain }));
-  const disclosing = { ...offer, domains: offer.domains.filter(({ disclosed }) => disclosed) };
-  const linked = tablesLinked(readingOf(plan, context)).map((domain) => useRefusal(disclosing, { ...use, domain }));
-  return [...refusals, ...linked].find((refused) => refused !== undefined);
+  const domainRefusals = domainsRead(reading).map((domain) => useRefusal(offer, { ...use, domain }));
+  // A linked table has no people and is never charged, so the manifest must mark it `disclosed`.
+  const disclosedOffer = { ...offer, domains: offer.domains.filter(({ disclosed }) => disclosed) };
+  const linkRefusals = tablesLinked(reading).map((domain) => useRefusal(disclosedOffer, { ...use, domain }));
+  return [...domainRefusals, ...linkRefusals].find((refused) => refused !== undefined);
 };
 
 /** A held task has no certified plan yet, so `plan` is the Vault's own. */
@@ -328,12 +358,11 @@ export const taskRefusal = (record: TaskRecord, context: TaskCheckContext): Refu
 export const versionRefusal = async (plan: Plan, masters: CertifiedLeafReader): Promise<Refusal | undefined> => {
   if (!featuresToKeep(plan)) return undefined;
   const version = await certifiedProtocolVersion(masters);
-  return version !== undefined && versionHas(version, 'keptFeatureEvidence')
-    ? undefined
-    : refusal(
-        'ProtocolVersionOld',
-        `keeping features needs version ${INTRODUCED_IN.keptFeatureEvidence} of the protocol: two masters activate it first`,
-      );
+  if (version !== undefined && versionHas(version, 'keptFeatureEvidence')) return undefined;
+  return refusal(
+    'ProtocolVersionOld',
+    `keeping features needs version ${INTRODUCED_IN.keptFeatureEvidence} of the protocol: two masters activate it first`,
+  );
 };
 
 /**
@@ -345,13 +374,7 @@ export const vaultBudgetLimit = (
   { policy, manifest }: { readonly policy: Policy; readonly manifest: VaultSpec },
   part?: bigint,
 ): bigint => {
-  const ownerLimit = manifest.limits.find(({ usage }) => usage === plan.usage)?.microRho;
-  const limit = subjectLimit(
-    policy,
-    plan.usage,
-    plan.overlapBound,
-    ownerLimit === undefined ? undefined : wholeMicroRho(ownerLimit),
-  );
+  const limit = subjectLimit(policy, plan.usage, plan.overlapBound, ownersLimit(manifest, plan.usage));
   return part !== undefined && part < limit ? part : limit;
 };
 /**

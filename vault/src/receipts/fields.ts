@@ -10,20 +10,21 @@ import { lastValueIn, longestValueIn } from './words.ts';
 /** A city's name may be part of a street's or a dish's name, so a person should check it. */
 const CITY_CONFIDENCE = RELIABLE_CONFIDENCE - 10;
 
-export const fieldsOf = (
-  { merchant, date, time, currency, total, items, text }: ReadReceipt,
-  catalogue: Catalogue,
-): Fields => {
-  const city = longestValueIn(text, 'receipt.city', catalogue);
+/** Prefers a name that the catalogue lists, because the list confirms it. */
+const merchantOf = ({ merchant, text }: ReadReceipt, catalogue: Catalogue): Fields['merchant'] => {
+  if (merchant && longestValueIn(merchant.value, 'receipt.merchant', catalogue) !== undefined)
+    return { value: merchant.value, confidence: Math.max(RELIABLE_CONFIDENCE, merchant.confidence) };
   // The brand in the first row outranks the company that runs the shop.
-  const [named, brand] = [merchant?.value ?? '', text.split('\n', 1)[0]!].map((name) =>
-    longestValueIn(name, 'receipt.merchant', catalogue),
-  );
-  // The catalogue's list confirms a name.
-  const listed = named === undefined ? brand : merchant?.value;
-  const confidence = Math.max(RELIABLE_CONFIDENCE, named === undefined ? 0 : merchant!.confidence);
+  const firstRow = text.split('\n', 1)[0]!;
+  const brand = longestValueIn(firstRow, 'receipt.merchant', catalogue);
+  return brand === undefined ? merchant : { value: brand, confidence: RELIABLE_CONFIDENCE };
+};
+
+export const fieldsOf = (receipt: ReadReceipt, catalogue: Catalogue): Fields => {
+  const { date, time, currency, total, items, text } = receipt;
+  const city = longestValueIn(text, 'receipt.city', catalogue);
   return {
-    merchant: listed === undefined ? merchant : { value: listed, confidence },
+    merchant: merchantOf(receipt, catalogue),
     date,
     time,
     currency,
@@ -37,7 +38,8 @@ export const fieldsOf = (
 export const isConfident = ({ date, total }: Fields): boolean =>
   [date, total].every((field) => (field?.confidence ?? 0) >= RELIABLE_CONFIDENCE);
 
-const confirmed = <T>(value: T | undefined) => (value === undefined ? undefined : { value, confidence: 100 });
+const confirmed = <T>(value: T | undefined): { value: T; confidence: number } | undefined =>
+  value === undefined ? undefined : { value, confidence: 100 };
 export const corrected = (read: Fields, { merchant, date, city, total, items }: ReceiptCorrection): Fields => ({
   ...read,
   merchant: confirmed(merchant),
@@ -66,15 +68,17 @@ const paidLines = ({ items, total }: Fields): readonly Line[] => {
   const isTrusted = items.some(({ confidence }) => confidence >= RELIABLE_CONFIDENCE);
   if (!isTrusted || paid > listed * (1 + MAX_SURCHARGE)) return [{ cents: total?.value }];
   // Rounding the running sum loses no cent.
-  const paidUpTo = (part: number): number => (part === listed ? paid : Math.round(paid * (part / listed)));
-  let part = 0;
-  let spread = 0;
-  return items.map((item) => {
-    part += item.cents;
-    const cents = paidUpTo(part) - spread;
-    spread += cents;
-    return { ...item, cents };
-  });
+  const lines: Line[] = [];
+  let listedSoFar = 0;
+  let paidSoFar = 0;
+  for (const item of items) {
+    listedSoFar += item.cents;
+    const paidWithItem = listedSoFar === listed ? paid : Math.round(paid * (listedSoFar / listed));
+    const cents = paidWithItem - paidSoFar;
+    paidSoFar += cents;
+    lines.push({ ...item, cents });
+  }
+  return lines;
 };
 
 /** Drops a doubtful field: nobody has confirmed it, and a wrong value is worse than none. */
@@ -86,18 +90,20 @@ export const recordsOf = (
   fields: Fields,
   catalogue: Catalogue,
 ): Readonly<Record<string, string | number | undefined>>[] => {
-  const word = (attribute: string, text: string | undefined, valueIn = longestValueIn) => ({
-    [attribute]: text && (valueIn(text, attribute, catalogue) ?? text),
-  });
+  /** Returns the catalogue's value that occurs in the text, or else the text as it is. */
+  const normalize = (text: string | undefined, attribute: string, findValue = longestValueIn): string | undefined => {
+    if (!text) return text;
+    return findValue(text, attribute, catalogue) ?? text;
+  };
   const shared = {
     'receipt.day': fields.date?.value,
     'receipt.currency': unlessDoubtful(fields.currency),
-    ...word('receipt.merchant', unlessDoubtful(fields.merchant)),
-    ...word('receipt.city', fields.city?.value),
+    'receipt.merchant': normalize(unlessDoubtful(fields.merchant), 'receipt.merchant'),
+    'receipt.city': normalize(fields.city?.value, 'receipt.city'),
   };
   return paidLines(fields).map(({ name, quantity, cents }) => ({
     ...shared,
-    ...word('receipt.item', name, lastValueIn),
+    'receipt.item': normalize(name, 'receipt.item', lastValueIn),
     'receipt.quantity': quantity,
     'receipt.cents': cents,
   }));

@@ -32,11 +32,12 @@ export interface ReceiptFoldersOptions {
   readonly places: SourceLocations;
   readonly log: Logger;
 }
-const EVERY_MS = 600_000;
+const SCAN_INTERVAL_MS = 600_000;
 const RETRY_MS = 15_000;
 const PROGRESS_MS = 2_000;
 /** The limit on skipped files per folder that are reported by name, with the reason. */
 const MAX_NAMED = 20;
+/** Matches dot files, dot folders, Windows' own files, and a folder's name (a final slash). */
 const HIDDEN = /(^|\/)(\.|Thumbs\.db$|desktop\.ini$|$)/;
 const OUTCOMES = {
   kept: 'kept',
@@ -44,40 +45,85 @@ const OUTCOMES = {
   document: 'kept as documents',
   left: 'left out',
 } as const;
+type Outcome = keyof typeof OUTCOMES;
 
-const filesOf = async ({ path, s3 }: Folder, locations: SourceLocations): Promise<readonly File[]> => {
+interface FileResult {
+  readonly outcome: Outcome;
+  /** The reason why the file was left out. */
+  readonly why?: string;
+}
+const leftOut = (why: string): FileResult => ({ outcome: 'left', why });
+
+const filesInBucket = async (bucket: ReturnType<SourceLocations['bucket']>, path: string): Promise<File[]> => {
   const files: File[] = [];
-  if (s3) {
-    const bucket = locations.bucket(s3);
-    const prefix = path.replace(/\/?$/, '/');
-    for await (const { name, bytes } of bucket.list(prefix)) {
-      const read = async () =>
-        bytes === 0 ? new Uint8Array() : bucket.range(name, 0, bytes - 1, (await bucket.stat(name)).etag);
-      files.push({ name: name.slice(prefix.length), bytes, read });
-    }
-    return files;
-  }
-  const { folder } = locations;
-  if (folder === undefined) throw new ImportError('FileMissing', 'spec.receipts.folders needs spec.importVolumeClaim');
-  const root = await resolveWithin(folder, path);
-  for (const name of await listFilesRecursively(root)) {
-    const stats = await stat(join(root, name)).catch(() => undefined);
-    if (stats?.isFile())
-      files.push({
-        name,
-        bytes: stats.size,
-        read: async () => readFile(await resolveWithin(folder, join(path, name))),
-      });
+  const prefix = path.endsWith('/') ? path : `${path}/`;
+  for await (const { name, bytes } of bucket.list(prefix)) {
+    const read = async (): Promise<Uint8Array> => {
+      if (bytes === 0) return new Uint8Array();
+      const { etag } = await bucket.stat(name);
+      return bucket.range(name, 0, bytes - 1, etag);
+    };
+    files.push({ name: name.slice(prefix.length), bytes, read });
   }
   return files;
 };
+
+const filesOnVolume = async (volume: string | undefined, path: string): Promise<File[]> => {
+  if (volume === undefined) throw new ImportError('FileMissing', 'spec.receipts.folders needs spec.importVolumeClaim');
+  const files: File[] = [];
+  const root = await resolveWithin(volume, path);
+  for (const name of await listFilesRecursively(root)) {
+    const stats = await stat(join(root, name)).catch(() => undefined);
+    if (!stats?.isFile()) continue;
+    const read = async (): Promise<Uint8Array> => readFile(await resolveWithin(volume, join(path, name)));
+    files.push({ name, bytes: stats.size, read });
+  }
+  return files;
+};
+
+const filesOf = ({ path, s3 }: Folder, locations: SourceLocations): Promise<readonly File[]> =>
+  s3 ? filesInBucket(locations.bucket(s3), path) : filesOnVolume(locations.folder, path);
+
+/** Counts the outcomes of one folder's files, for the progress lines. */
+class ScanTally {
+  readonly #total: number;
+  readonly #beganMs = performance.now();
+  readonly #counts = new Map<Outcome, number>();
+  #done = 0;
+
+  constructor(total: number) {
+    this.#total = total;
+  }
+
+  add(outcome: Outcome): void {
+    this.#counts.set(outcome, this.countOf(outcome) + 1);
+    this.#done++;
+  }
+
+  countOf(outcome: Outcome): number {
+    return this.#counts.get(outcome) ?? 0;
+  }
+
+  /** For example: "12 of 40, 10 kept, 2 left out". */
+  summary(): string {
+    const outcomes = [...this.#counts].map(([outcome, count]) => `${count} ${OUTCOMES[outcome]}`);
+    return [`${this.#done} of ${this.#total}`, ...outcomes].join(', ');
+  }
+
+  summaryWithTimeLeft(): string {
+    if (this.#done === 0) return this.summary();
+    const elapsedMs = performance.now() - this.#beganMs;
+    const leftMs = (elapsedMs * (this.#total - this.#done)) / this.#done;
+    return `${this.summary()}; about ${Math.ceil(leftMs / 60_000)} min to go`;
+  }
+}
 
 export class ReceiptFolders {
   readonly #options: ReceiptFoldersOptions;
   readonly #watchers = new Set<Progress>();
   /** The reasons why files could not be parsed. Each is tried once per start. */
   readonly #unreadable = new Map<string, string>();
-  #pass: Promise<void> | undefined;
+  #scan: Promise<void> | undefined;
   #signal: AbortSignal | undefined;
 
   constructor(options: ReceiptFoldersOptions) {
@@ -89,7 +135,7 @@ export class ReceiptFolders {
     while (!signal.aborted)
       try {
         await this.read(() => undefined);
-        await sleep(EVERY_MS, signal);
+        await sleep(SCAN_INTERVAL_MS, signal);
       } catch (error) {
         this.#options.log.warn({ code: errorCode(error) }, 'the folders of receipts are not read; trying again');
         await sleep(RETRY_MS, signal);
@@ -102,8 +148,8 @@ export class ReceiptFolders {
    */
   async read(progress: Progress): Promise<void> {
     this.#watchers.add(progress);
-    this.#pass ??= this.#readAll().finally(() => (this.#pass = undefined));
-    await this.#pass.finally(() => this.#watchers.delete(progress));
+    this.#scan ??= this.#readAll().finally(() => (this.#scan = undefined));
+    await this.#scan.finally(() => this.#watchers.delete(progress));
   }
 
   /** A failing folder does not block the others. */
@@ -115,42 +161,35 @@ export class ReceiptFolders {
   }
 
   async #readFolder(folder: Folder): Promise<void> {
-    const { store, places: locations, spec } = this.#options;
+    const { store, places: locations } = this.#options;
     const say: Progress = (line) => this.#watchers.forEach((watcher) => watcher(`${folder.path}: ${line}`));
     say('looking for files');
     const visible = (await filesOf(folder, locations)).filter(({ name }) => !HIDDEN.test(name));
-    const known = new Set((await store.database.read((sql) => sql.rows('FROM receipt_files'))).map(({ file }) => file));
+    const knownRows = await store.database.read((sql) => sql.rows('FROM receipt_files'));
+    const known = new Set(knownRows.map(({ file }) => file));
     const files = visible.filter((file) => !known.has(this.#keyOf(folder, file)));
     say(`${visible.length} files, ${visible.length - files.length} of them read before`);
+    await this.#importFiles(folder, files, say);
+  }
 
-    const counts = new Map<keyof typeof OUTCOMES, number>();
-    const began = performance.now();
-    let done = 0;
-    const summary = (): string =>
-      [
-        `${done} of ${files.length}`,
-        ...[...counts].map(([outcomeName, count]) => `${count} ${OUTCOMES[outcomeName]}`),
-      ].join(', ');
-    const minutesLeft = (): number => Math.ceil(((performance.now() - began) * (files.length - done)) / done / 60_000);
-    using _progress = setInterval(
-      () => say(done === 0 ? summary() : `${summary()}; about ${minutesLeft()} min to go`),
-      PROGRESS_MS,
-    );
+  async #importFiles(folder: Folder, files: readonly File[], say: Progress): Promise<void> {
+    const tally = new ScanTally(files.length);
+    using _progress = setInterval(() => say(tally.summaryWithTimeLeft()), PROGRESS_MS);
+    // The workers share one iterator, so each file goes to one of them.
     const queue = files.values();
     const work = async (): Promise<void> => {
       for (const file of queue) {
         this.#signal?.throwIfAborted();
         const { outcome, why } = await this.#importFile(folder, file);
-        const count = (counts.get(outcome) ?? 0) + 1;
-        counts.set(outcome, count);
-        done++;
-        if (why !== undefined && count <= MAX_NAMED) say(`left out: ${JSON.stringify(file.name)}: ${why}`);
+        tally.add(outcome);
+        if (why !== undefined && tally.countOf(outcome) <= MAX_NAMED)
+          say(`left out: ${JSON.stringify(file.name)}: ${why}`);
       }
     };
     // One extra worker keeps the readers busy while a receipt is stored.
-    const ends = await Promise.allSettled(Array.from({ length: spec.readers + 1 }, work));
-    const failed = ends.find((end) => end.status === 'rejected');
-    say(`${failed ? 'stopped' : 'done'}: ${summary()}`);
+    const workers = Array.from({ length: this.#options.spec.readers + 1 }, work);
+    const failed = (await Promise.allSettled(workers)).find((worker) => worker.status === 'rejected');
+    say(`${failed ? 'stopped' : 'done'}: ${tally.summary()}`);
     if (failed) throw failed.reason;
   }
 
@@ -163,12 +202,8 @@ export class ReceiptFolders {
     return createHmac('sha256', this.#options.store.keys.subjectKey).update(file).digest('hex').slice(0, 32);
   }
 
-  async #importFile(
-    folder: Folder,
-    file: File,
-  ): Promise<{ readonly outcome: keyof typeof OUTCOMES; readonly why?: string }> {
+  async #importFile(folder: Folder, file: File): Promise<FileResult> {
     const { store, receipts, enterprise } = this.#options;
-    const leftOut = (why: string) => ({ outcome: 'left', why }) as const;
     const [subject = '', ...pathBelow] = file.name.split('/');
     const key = this.#keyOf(folder, file);
     const name = pathBelow.at(-1)?.slice(-MAX_NAME_LENGTH);
@@ -183,13 +218,20 @@ export class ReceiptFolders {
       await store.database.write((sql) => sql.append('receipt_files', [[key]]));
       return receipt ? { outcome: receipt.state } : leftOut('It was removed or erased here before.');
     } catch (error) {
-      const code = errorCode(error);
-      if (['EACCES', 'FileMissing', 'CloudMissing'].includes(code))
-        return leftOut(`The Vault can't open it (${code}).`);
-      if (!(error instanceof RequestRefused)) throw error;
-      if (code === 'PictureUnreadable' || code === 'ReaderFailed') this.#unreadable.set(key, error.detail);
-      else if (code !== 'ConsentMissing' && code !== 'TooManyDocuments') throw error;
+      return this.#leaveOutOrThrow(key, error);
+    }
+  }
+
+  /** Leaves a file out for an error of that file or its person. Any other error is thrown again. */
+  #leaveOutOrThrow(key: string, error: unknown): FileResult {
+    const code = errorCode(error);
+    if (['EACCES', 'FileMissing', 'CloudMissing'].includes(code)) return leftOut(`The Vault can't open it (${code}).`);
+    if (!(error instanceof RequestRefused)) throw error;
+    if (code === 'PictureUnreadable' || code === 'ReaderFailed') {
+      this.#unreadable.set(key, error.detail);
       return leftOut(error.detail);
     }
+    if (code === 'ConsentMissing' || code === 'TooManyDocuments') return leftOut(error.detail);
+    throw error;
   }
 }

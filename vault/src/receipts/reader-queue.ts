@@ -22,6 +22,7 @@ interface Job {
   /** True if a person is waiting for the result. */
   readonly isUrgent: boolean;
   readonly done: PromiseWithResolvers<Uint8Array>;
+  /** Set once a reader has taken the job. */
   reader?: ReaderEnclave;
 }
 const POLL_MS = 5_000;
@@ -29,11 +30,19 @@ const POLL_MS = 5_000;
 const PICKUP_TIMEOUT_MS = 60_000;
 export const ANSWER_TIMEOUT_MS = 300_000;
 
+const sealJob = async (job: Job, reader: ReaderEnclave): Promise<SealedPicture> => {
+  const context = await sealContext(reader.sealKey, 'parse-order');
+  const order = await context.seal(encodeCanonical(job.order));
+  const picture = await context.seal(job.picture);
+  return create(SealedPictureSchema, { job: job.id, enc: context.enc, order, picture });
+};
+
 export class ReaderQueue {
   readonly #genesisDigest: string;
   readonly #problemOf: (enclave: ReaderEnclave) => Promise<string | undefined>;
   readonly #jobs = new Map<string, Job>();
-  readonly #idle = new Set<AbortController>();
+  /** The polls that wait for a job. Aborting one wakes it. */
+  readonly #idlePolls = new Set<AbortController>();
   #lastSeenAt = -Infinity;
 
   constructor(genesisDigest: string, problemOf: (enclave: ReaderEnclave) => Promise<string | undefined>) {
@@ -42,7 +51,8 @@ export class ReaderQueue {
   }
 
   get hasReader(): boolean {
-    return performance.now() - this.#lastSeenAt < 2 * POLL_MS || this.#jobs.values().some(({ reader }) => reader);
+    const wasSeenLately = performance.now() - this.#lastSeenAt < 2 * POLL_MS;
+    return wasSeenLately || this.#jobs.values().some(({ reader }) => reader !== undefined);
   }
 
   /**
@@ -59,12 +69,14 @@ export class ReaderQueue {
     const order = { ...terms, nonce: randomBytes(32).toString('hex'), replyKey: reply.publicKey };
     const job: Job = { id: randomUUID(), picture, order, isUrgent, done: Promise.withResolvers() };
     const giveUp = (): void => job.done.reject(new RequestRefused('ReaderAway'));
-    using _taken = setTimeout(() => job.reader ?? giveUp(), PICKUP_TIMEOUT_MS).unref();
-    using _answered = setTimeout(giveUp, ANSWER_TIMEOUT_MS).unref();
+    using _pickupTimer = setTimeout(() => {
+      if (!job.reader) giveUp();
+    }, PICKUP_TIMEOUT_MS).unref();
+    using _answerTimer = setTimeout(giveUp, ANSWER_TIMEOUT_MS).unref();
     this.#jobs.set(job.id, job);
-    for (const idle of this.#idle) idle.abort();
+    for (const idle of this.#idlePolls) idle.abort();
     const sealed = await job.done.promise.finally(() => this.#jobs.delete(job.id));
-    const parsed = await this.#opened(job, reply.privateKey, sealed).catch(() => undefined);
+    const parsed = await this.#verifiedAnswer(job, reply.privateKey, sealed).catch(() => undefined);
     if (!parsed) throw new RequestRefused('ReaderFailed');
     return parsed;
   }
@@ -72,7 +84,7 @@ export class ReaderQueue {
   /**
    * Decrypts a reader's answer. Returns undefined unless its evidence is signed and for this job.
    */
-  async #opened(
+  async #verifiedAnswer(
     { order: { nonce }, picture, reader }: Job,
     key: string,
     sealed: Uint8Array,
@@ -80,7 +92,9 @@ export class ReaderQueue {
     if (!reader) return undefined;
     const answer = ParseAnswer.parse(decodeCanonical(await open(key, 'parse-answer', unpackSealed(sealed))));
     const task = parseCommitment(nonce, picture, answer.reading);
-    const isVerified = [answer.bare, answer.claimed ?? answer.bare].every(
+    // A receipt that can earn a reward has a second piece of evidence, which claims it.
+    const evidence = [answer.bare, answer.claimed ?? answer.bare];
+    const isVerified = evidence.every(
       ({ signature, ...statement }) =>
         statement.task === task &&
         verifyStatement(reader.signKey, 'parse.evidence', this.#genesisDigest, statement, signature),
@@ -92,35 +106,28 @@ export class ReaderQueue {
    * Long-polls for the reader's next job, and returns an empty message after a few seconds. Throws
    * RequestRefused for an untrusted enclave.
    */
-  async next(enclave: Uint8Array, gone: AbortSignal): Promise<SealedPicture> {
+  async next(enclave: Uint8Array, disconnected: AbortSignal): Promise<SealedPicture> {
     const reader = ReaderEnclave.parse(decodeCanonical(enclave));
     const problem = await this.#problemOf(reader);
     if (problem !== undefined) throw new RequestRefused('NotPermitted', `AttestationInvalid: ${problem}`);
     this.#lastSeenAt = performance.now();
-    if (!this.#firstFor(reader)) {
+    if (!this.#nextJobFor(reader)) {
       const idle = new AbortController();
-      this.#idle.add(idle);
-      await sleep(POLL_MS, AbortSignal.any([idle.signal, gone]));
-      this.#idle.delete(idle);
+      this.#idlePolls.add(idle);
+      await sleep(POLL_MS, AbortSignal.any([idle.signal, disconnected]));
+      this.#idlePolls.delete(idle);
     }
-    const job = gone.aborted ? undefined : this.#firstFor(reader);
+    const job = disconnected.aborted ? undefined : this.#nextJobFor(reader);
     if (!job) return create(SealedPictureSchema);
     job.reader = reader;
-    const context = await sealContext(reader.sealKey, 'parse-order');
-    const order = await context.seal(encodeCanonical(job.order));
-    return create(SealedPictureSchema, {
-      job: job.id,
-      enc: context.enc,
-      order,
-      picture: await context.seal(job.picture),
-    });
+    return sealJob(job, reader);
   }
 
   /**
    * Picks a reader's next job, urgent ones first. A reader that polls while it has a job has lost
    * that job, and gets it again.
    */
-  #firstFor({ signKey }: ReaderEnclave): Job | undefined {
+  #nextJobFor({ signKey }: ReaderEnclave): Job | undefined {
     const free = [...this.#jobs.values()].filter(({ reader }) => !reader || reader.signKey === signKey);
     return free.find(({ isUrgent }) => isUrgent) ?? free[0];
   }

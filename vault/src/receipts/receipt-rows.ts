@@ -33,6 +33,11 @@ const NO_REWARD_MESSAGES: Readonly<Record<string, string>> = {
   Lapsed: 'It reached the masters too late for a reward.',
   Rejected: 'The masters no longer accept the reader that read it, so it earns no reward.',
 };
+
+/**
+ * Tells a person how a receipt's reward stands. `claims` says that the reader found it eligible,
+ * `account` that somebody has claimed it, and `verdict` that the masters have judged it.
+ */
 const rewardOf = ({
   claims,
   account,
@@ -40,7 +45,7 @@ const rewardOf = ({
   score,
   earned,
   by_person: byPerson,
-  over_limit: isOver,
+  over_limit: isOverLimit,
 }: Row): Receipt['reward'] => {
   if (byPerson === false && account !== null)
     return { state: 'none', message: 'The enterprise handed it in, so its reward and its dividends are not yours.' };
@@ -51,7 +56,7 @@ const rewardOf = ({
       message: `It earns no reward. Where a Vault pays rewards, a receipt earns one if ${needs}.`,
     };
   }
-  if (isOver === true)
+  if (isOverLimit === true)
     return { state: 'none', message: 'You had reached the weekly limit of rewarded receipts, so it earns no reward.' };
   if (typeof verdict !== 'string')
     return {
@@ -131,18 +136,50 @@ export const isKeptAlready = async (
   return fields.time !== undefined && sql.hasRows(other, { id, subject, purchase: purchaseOf(fields) });
 };
 
+const addProducerIfNew = (sql: Sql, producer: string): Promise<void> =>
+  sql.run(
+    'INSERT INTO producers SELECT coalesce(max(id), 0) + 1, $producer FROM producers HAVING count(*) FILTER (address = $producer) = 0',
+    { producer },
+  );
+
+/** Inserts one record per line. The lines travel as one JSON array, each in column order. */
+const insertReceiptRecords = async (
+  sql: Sql,
+  { id, subject, fields, producer }: ReceiptToKeep,
+  catalogue: Catalogue,
+  columns: readonly RecordColumn[],
+): Promise<void> => {
+  const lines = recordsOf(fields, catalogue).map((record) =>
+    columns.map(({ name }) => record[name]?.toString().toWellFormed() ?? null),
+  );
+  const targets = [
+    { name: 'subject', value: '$subject::BIGINT' },
+    { name: 'producer', value: 'p.id' },
+    { name: IMPORT_ID_COLUMN, value: '-$id::BIGINT' },
+    ...columns.map(({ name }, i) => ({ name, value: `line ->> ${i}` })),
+  ];
+  const selectList = targets.map(({ value }) => value).join(', ');
+  await insertRecords(
+    sql,
+    RECEIPT_DOMAIN,
+    targets.map(({ name }) => quoteIdentifier(name)),
+    `SELECT ${selectList} FROM (SELECT unnest($lines::JSON::JSON[]) AS line), producers p WHERE p.address = $producer`,
+    { id, subject, producer, lines: JSON.stringify(lines) },
+  );
+};
+
 /**
  * Replaces the receipt's records, omitting attributes that the catalogue lacks. Throws
  * RequestRefused ReceiptKnown.
  */
 export const keepReceipt = async (
   sql: Sql,
-  keeping: ReceiptToKeep,
+  receipt: ReceiptToKeep,
   catalogue: Catalogue,
   columns: readonly RecordColumn[],
 ): Promise<void> => {
-  const { id, subject, fields, producer } = keeping;
-  if (await isKeptAlready(sql, keeping)) throw new RequestRefused('ReceiptKnown');
+  const { id, fields, producer } = receipt;
+  if (await isKeptAlready(sql, receipt)) throw new RequestRefused('ReceiptKnown');
   await sql.run(
     "UPDATE receipts SET state = 'kept', message = NULL, fields = $fields, purchase = $purchase WHERE id = $id::BIGINT",
     {
@@ -151,21 +188,7 @@ export const keepReceipt = async (
       purchase: purchaseOf(fields),
     },
   );
-  await sql.run(
-    'INSERT INTO producers SELECT coalesce(max(id), 0) + 1, $producer FROM producers HAVING count(*) FILTER (address = $producer) = 0',
-    { producer },
-  );
+  await addProducerIfNew(sql, producer);
   await dropReceiptRecords(sql, id);
-  const names = ['subject', 'producer', IMPORT_ID_COLUMN, ...columns.map(({ name }) => name)].map(quoteIdentifier);
-  const values = ['$subject::BIGINT', 'p.id', '-$id::BIGINT', ...columns.map((_, i) => `line ->> ${i}`)];
-  const lines = recordsOf(fields, catalogue).map((record) =>
-    columns.map(({ name }) => record[name]?.toString().toWellFormed() ?? null),
-  );
-  await insertRecords(
-    sql,
-    RECEIPT_DOMAIN,
-    names,
-    `SELECT ${values.join(', ')} FROM (SELECT unnest($lines::JSON::JSON[]) AS line), producers p WHERE p.address = $producer`,
-    { id, subject, producer, lines: JSON.stringify(lines) },
-  );
+  await insertReceiptRecords(sql, receipt, catalogue, columns);
 };

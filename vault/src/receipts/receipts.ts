@@ -12,7 +12,7 @@ import type { VaultSpec } from '@scs/protocol/resources';
 import { dayOf, parseQuota, readerIdentity, RECEIPT_DOMAIN, type ReaderEnclave } from '@scs/protocol/task';
 import { policyAt } from '@scs/proto';
 import type { Logger } from '@scs/runtime';
-import { RequestRefused } from '../rights-api/problem.ts';
+import { problems, RequestRefused } from '../rights-api/problem.ts';
 import type { ReceiptCorrection, Fields, Receipt, ReceiptList } from '../rights-api/receipts-api.ts';
 import { hasConsented } from '../store/subjects/consents.ts';
 import type { Sql } from '../store/database/database.ts';
@@ -53,20 +53,42 @@ interface ParseTerms {
    * before any master sees them.
    */
   readonly member: Records['actor'];
+  /** Whether the protocol version in force has the class `parse`. */
   readonly isServed: boolean;
-  /** The number of tasks that the log still accepts in this epoch, and the next batch's number. */
+  /** The number of tasks that the log still accepts in this epoch. */
   readonly room: number;
-  readonly number: number;
+  readonly nextBatch: number;
 }
-const MAX_RECEIPTS_OF_ONE = 5_000;
+const MAX_RECEIPTS_PER_PERSON = 5_000;
 /** The default number of receipts in a Vault: the most that the benchmark `people` has measured. */
 const DEFAULT_LIMIT = 1_000_000;
+/** An ID without consents or receipts, which stands for a name that the Vault does not know. */
+const UNKNOWN_SUBJECT = -1n;
 
 /** Returns the subject's ID. Throws RequestRefused unless they consent to the usage `personal`. */
 const requirePersonalConsent = async (sql: Sql, subject: string): Promise<bigint> => {
-  const id = (await subjectId(sql, subject)) ?? -1n;
+  const id = (await subjectId(sql, subject)) ?? UNKNOWN_SUBJECT;
   if (!(await hasConsented(sql, id, 'personal'))) throw new RequestRefused('ConsentMissing');
   return id;
+};
+
+const quotaExceeded = (detail: string): RequestRefused => new RequestRefused('QuotaExceeded', detail);
+
+/** Adds a parsed picture as a receipt to be checked (`read`), or else as a mere `document`. */
+const insertReceipt = (
+  sql: Sql,
+  { id, subject, fields }: Omit<ReceiptToKeep, 'producer'>,
+  { reading, nonce }: VerifiedParse,
+  isDuplicate: boolean,
+): Promise<void> => {
+  const duplicateMessage = isDuplicate ? problems.ReceiptKnown.detail : null;
+  const state = reading.kind === 'receipt' ? 'read' : 'document';
+  const message = reading.kind === 'receipt' ? duplicateMessage : reading.message;
+  // Only a kept receipt names its purchase.
+  const purchase = null;
+  return sql.append('receipts', [
+    [id, subject, state, message, JSON.stringify(fields), purchase, JSON.stringify(reading), nonce],
+  ]);
 };
 
 export class Receipts {
@@ -82,8 +104,8 @@ export class Receipts {
   /** Submits the due tasks to the log. Throws MastersUnavailable and StoreError. */
   async sendDueBatches(): Promise<void> {
     for (;;) {
-      const { number, room } = await this.#refreshTerms();
-      const code = await sendBatch(this.#options, number, room, this.#options.now());
+      const { nextBatch, room } = await this.#refreshTerms();
+      const code = await sendBatch(this.#options, nextBatch, room, this.#options.now());
       if (code === 'Idle') return;
       if (code !== 'Sent') return this.#options.log.warn({ code }, 'the masters did not take a batch of parse tasks');
     }
@@ -105,13 +127,14 @@ export class Receipts {
     const record = await saveVerdicts(this.#options);
     const room = parseQuota(policy) - (record?.epoch === epoch ? record.tasksInEpoch : 0);
     const member = await this.#member();
-    return (this.#terms = {
+    this.#terms = {
       policy,
       member,
       isServed: versionHas(protocolVersion, 'allTaskClasses'),
       room,
-      number: (record?.batches ?? 0) + 1,
-    });
+      nextBatch: (record?.batches ?? 0) + 1,
+    };
+    return this.#terms;
   }
 
   async #member(): Promise<Records['actor']> {
@@ -156,24 +179,26 @@ export class Receipts {
    */
   async add(upload: Upload): Promise<Receipt> {
     const { store, now } = this.#options;
-    const { content, producer } = upload;
+    const { content } = upload;
+    const byPerson = upload.producer === undefined;
     if (content.length === 0) throw new RequestRefused('PictureUnreadable', 'The file is empty.');
     const terms = this.#terms ?? (await this.#refreshTerms());
     if (!terms.isServed) throw new RequestRefused('ClassNotSupported');
+
     const document = documentHash(store, content);
     const known = await store.database.read(async (sql) => {
       const subject = await requirePersonalConsent(sql, upload.subject);
-      return (await receiptOf(sql, subject, document)) ?? this.#admit(sql, subject, terms, producer === undefined);
+      const existing = await receiptOf(sql, subject, document);
+      if (!existing) await this.#assertWithinLimits(sql, subject, terms, byPerson);
+      return existing;
     });
     if (known) return known.receipt;
-    const parsed = await this.desk.read(
-      content,
-      { day: dayOf(now()), ...(await this.#digestKey(terms.policy)) },
-      producer === undefined,
-    );
+
+    const order = { day: dayOf(now()), ...(await this.#digestKey(terms.policy)) };
+    const parsed = await this.desk.read(content, order, byPerson);
     const stored = await store.write(
       'import receipt',
-      (sql) => this.#store(sql, upload, document, parsed),
+      (sql) => this.#storeParsed(sql, upload, document, parsed),
       content.length,
     );
     if (stored instanceof RequestRefused) throw stored;
@@ -181,7 +206,7 @@ export class Receipts {
   }
 
   /** Throws RequestRefused if a limit is reached. */
-  async #admit(sql: Sql, subject: bigint, { room, policy }: ParseTerms, byPerson: boolean): Promise<undefined> {
+  async #assertWithinLimits(sql: Sql, subject: bigint, { room, policy }: ParseTerms, byPerson: boolean): Promise<void> {
     const [counts] = await sql.rows(
       `FROM (SELECT count(*) AS waiting FROM parse_tasks WHERE verdict IS NULL),
         (SELECT count(*) AS today FROM parse_tasks WHERE time > $since::BIGINT AND subject = $subject::BIGINT AND by_person),
@@ -190,20 +215,16 @@ export class Receipts {
       { subject, since: this.#options.now() - DAY_MS },
     );
     const { perPersonPerDay, limit = DEFAULT_LIMIT } = this.#options.manifest.receipts!;
-    const daily = byPerson ? perPersonPerDay : Infinity;
-    const limits = [
-      ['today', daily, `A person may upload ${daily} pictures in 24 hours here. Come again tomorrow.`],
-      [
-        'waiting',
-        room,
+    const { today: uploadsToday, waiting: undecidedTasks, everybody: allReceipts, one: ownReceipts } = counts!;
+    if (byPerson && Number(uploadsToday) >= perPersonPerDay)
+      throw quotaExceeded(`A person may upload ${perPersonPerDay} pictures in 24 hours here. Come again tomorrow.`);
+    if (Number(undecidedTasks) >= room)
+      throw quotaExceeded(
         `This Vault may read ${parseQuota(policy)} pictures in an epoch. More can be read in the next one.`,
-      ],
-      ['everybody', limit, `This Vault has reached its limit of receipts, which is ${limit}. Its owner can raise it.`],
-    ] as const;
-    for (const [count, max, detail] of limits)
-      if (Number(counts![count]) >= max) throw new RequestRefused('QuotaExceeded', detail);
-    if (Number(counts!['one']) >= MAX_RECEIPTS_OF_ONE) throw new RequestRefused('TooManyDocuments');
-    return undefined;
+      );
+    if (Number(allReceipts) >= limit)
+      throw quotaExceeded(`This Vault has reached its limit of receipts, which is ${limit}. Its owner can raise it.`);
+    if (Number(ownReceipts) >= MAX_RECEIPTS_PER_PERSON) throw new RequestRefused('TooManyDocuments');
   }
 
   async #digestKey({ parse }: Policy): Promise<{ readonly digestKey?: string }> {
@@ -222,37 +243,40 @@ export class Receipts {
    * Stores a parsed upload. A refusal is returned rather than thrown, so that the task is still
    * stored and counted.
    */
-  async #store(sql: Sql, upload: Upload, document: string, parsed: VerifiedParse): Promise<Receipt | RequestRefused> {
+  async #storeParsed(
+    sql: Sql,
+    upload: Upload,
+    document: string,
+    parsed: VerifiedParse,
+  ): Promise<Receipt | RequestRefused> {
     const { store, now } = this.#options;
-    const { reading, nonce } = parsed;
+    const { reading } = parsed;
     const { producer } = upload;
     // The person may have revoked, or sent the file again, while it was parsed.
     const subject = await requirePersonalConsent(sql, upload.subject);
     const origin = { subject, time: now(), byPerson: producer === undefined };
-    const saveTaskOnly = async <T>(answer: T): Promise<T> => {
-      await saveParseTask(sql, parsed, { ...origin, id: null });
-      return answer;
-    };
     const known = await receiptOf(sql, subject, document);
-    if (known) return saveTaskOnly(known.receipt);
-    if (reading.kind === 'unreadable') return saveTaskOnly(new RequestRefused('PictureUnreadable', reading.message));
+    if (known) {
+      await saveParseTask(sql, parsed, { ...origin, id: null });
+      return known.receipt;
+    }
+    if (reading.kind === 'unreadable') {
+      await saveParseTask(sql, parsed, { ...origin, id: null });
+      return new RequestRefused('PictureUnreadable', reading.message);
+    }
 
     const id = await sealDocument(sql, store, subject, { ...upload, time: origin.time });
     await saveParseTask(sql, parsed, { ...origin, id });
     const fields: Fields = reading.kind === 'receipt' ? fieldsOf(reading, store.catalogue) : { items: [] };
-    const duplicateMessage = (await isKeptAlready(sql, { id, subject, fields }))
-      ? new RequestRefused('ReceiptKnown').detail
-      : null;
-    const [state, message] = reading.kind === 'receipt' ? ['read', duplicateMessage] : ['document', reading.message];
-    await sql.append('receipts', [
-      [id, subject, state, message, JSON.stringify(fields), null, JSON.stringify(reading), nonce],
-    ]);
-    if (producer !== undefined && duplicateMessage === null && isConfident(fields))
-      await this.#keep(sql, { id, subject, fields }, { account: producer, byPerson: false });
+    const receipt = { id, subject, fields };
+    const isDuplicate = await isKeptAlready(sql, receipt);
+    await insertReceipt(sql, receipt, parsed, isDuplicate);
+    if (producer !== undefined && !isDuplicate && isConfident(fields))
+      await this.#claimAndKeep(sql, receipt, { account: producer, byPerson: false });
     return receiptById(sql, id);
   }
 
-  async #keep(sql: Sql, receipt: Omit<ReceiptToKeep, 'producer'>, claimant: Claimant): Promise<void> {
+  async #claimAndKeep(sql: Sql, receipt: Omit<ReceiptToKeep, 'producer'>, claimant: Claimant): Promise<void> {
     const { store } = this.#options;
     const producer = await claimReward(sql, receipt, claimant);
     await keepReceipt(sql, { ...receipt, producer }, store.catalogue, store.columnsOf(RECEIPT_DOMAIN));
@@ -265,8 +289,8 @@ export class Receipts {
    * RequestRefused and StoreError.
    */
   async keep(name: string, document: string, correction: ReceiptCorrection): Promise<Receipt> {
-    const latest = new Date(this.#options.now() + DAY_MS).toISOString().slice(0, 10);
-    if (correction.date < '1970' || correction.date > latest)
+    const tomorrow = new Date(this.#options.now() + DAY_MS).toISOString().slice(0, 10);
+    if (correction.date < '1970' || correction.date > tomorrow)
       throw new RequestRefused('RequestInvalid', 'date: must be between 1970 and today.');
     const { store } = this.#options;
     const { policy } = this.#terms ?? (await this.#refreshTerms());
@@ -279,20 +303,23 @@ export class Receipts {
         correction.account === undefined
           ? undefined
           : await takeTypedAccount(sql, { id: subject, name }, correction.account, store.keys.subjectKey);
-      await this.#keep(sql, { id: found.id, subject, fields: corrected(found.receipt.fields, correction) }, claimant);
+      const fields = corrected(found.receipt.fields, correction);
+      await this.#claimAndKeep(sql, { id: found.id, subject, fields }, claimant);
       return { ...(await receiptById(sql, found.id)), ...(warning && { warning }) };
     });
   }
 
   list(name: string): Promise<ReceiptList> {
-    return this.#options.store.database.read(async (sql) => receiptsOf(sql, (await subjectId(sql, name)) ?? -1n));
+    return this.#options.store.database.read(async (sql) =>
+      receiptsOf(sql, (await subjectId(sql, name)) ?? UNKNOWN_SUBJECT),
+    );
   }
 
   /** Removes the picture, its parsed fields and its records. Throws RequestRefused NotFound. */
   async remove(name: string, document: string): Promise<ReceiptList> {
     const { store } = this.#options;
     const found = await store.database.read(async (sql) =>
-      receiptOf(sql, (await subjectId(sql, name)) ?? -1n, document),
+      receiptOf(sql, (await subjectId(sql, name)) ?? UNKNOWN_SUBJECT, document),
     );
     if (!found || !(await removeDocument(store, name, document))) throw new RequestRefused('NotFound');
     return this.list(name);

@@ -19,6 +19,18 @@ const REWARDED_SINCE = `SELECT count(*) FROM parse_tasks
   WHERE subject = $subject::BIGINT AND by_person AND time > $since::BIGINT
     AND (score > 0 OR (verdict IS NULL AND account IS NOT NULL AND claimed IS NOT NULL))`;
 
+const hasReachedWeeklyLimit = async (sql: Sql, claimant: Claimant, subject: bigint, time: number): Promise<boolean> => {
+  if (!claimant.byPerson || claimant.receiptsPerWeek === undefined) return false;
+  const rewarded = await sql.bigint(REWARDED_SINCE, { subject, since: time - WEEK_MS });
+  return rewarded >= claimant.receiptsPerWeek;
+};
+
+const accountOf = async (sql: Sql, claimant: Claimant, subject: bigint): Promise<string> => {
+  if (!claimant.byPerson) return claimant.account;
+  const payoutAccount = await payoutAccountOf(sql, subject);
+  return payoutAccount?.address ?? SELF;
+};
+
 /**
  * Claims the reward of a receipt that is being kept, and returns the producer of its records. A
  * claim by the enterprise cannot be taken over.
@@ -28,24 +40,30 @@ export const claimReward = async (
   { id, subject }: { readonly id: bigint; readonly subject: bigint },
   claimant: Claimant,
 ): Promise<string> => {
-  const which = 'subject = $subject::BIGINT AND id = $id::BIGINT';
-  const [task] = await sql.rows(`SELECT account, by_person, time FROM parse_tasks WHERE ${which}`, { id, subject });
-  const { account: before, by_person: wasByPerson, time } = task!;
-  if (typeof before === 'string' && wasByPerson === false) return before;
+  const isThisTask = 'subject = $subject::BIGINT AND id = $id::BIGINT';
+  const [task] = await sql.rows(`SELECT account, by_person, time FROM parse_tasks WHERE ${isThisTask}`, {
+    id,
+    subject,
+  });
+  const { account: claimedBy, by_person: wasByPerson, time } = task!;
+  if (typeof claimedBy === 'string' && wasByPerson === false) return claimedBy;
 
   const { byPerson } = claimant;
-  const account = byPerson ? ((await payoutAccountOf(sql, subject))?.address ?? SELF) : claimant.account;
-  const limit = byPerson && before === null ? claimant.receiptsPerWeek : undefined;
-  const isOver =
-    limit !== undefined && (await sql.bigint(REWARDED_SINCE, { subject, since: Number(time) - WEEK_MS })) >= limit;
+  const account = await accountOf(sql, claimant, subject);
+  const isNewClaim = claimedBy === null;
+  const isOver = isNewClaim && (await hasReachedWeeklyLimit(sql, claimant, subject, Number(time)));
+  // With `due = 0` the task stops waiting for a claim, and can go to the masters.
   await sql.run(
-    `UPDATE parse_tasks SET account = $account, by_person = $byPerson, over_limit = $isOver, due = 0 WHERE ${which} AND verdict IS NULL`,
+    `UPDATE parse_tasks SET account = $account, by_person = $byPerson, over_limit = $isOver, due = 0 WHERE ${isThisTask} AND verdict IS NULL`,
     { id, subject, account: isOver ? null : account, byPerson, isOver },
   );
   return account;
 };
 
+/** A payee as text: a person's subject ID, or the address that the enterprise has named. */
 const PAYEE = 'if(by_person, subject::VARCHAR, account)';
+const parsePayee = (text: string): Payee => (text.startsWith('0x') ? text : BigInt(text));
+
 const IS_SCORED = 'epoch = $epoch::BIGINT AND score > 0 AND account IS NOT NULL';
 const SCORES = `SELECT ${PAYEE} AS payee, sum(score)::BIGINT AS points FROM parse_tasks WHERE ${IS_SCORED} GROUP BY 1`;
 
@@ -65,15 +83,17 @@ export const rewardsOf = async (sql: Sql, { epoch, quality }: PotRecord): Promis
     amount: row['points'] as bigint,
   }));
   const rewards = qualityRewards(scores, { ...quality, points: await pointsToShare(sql, epoch, quality.points) });
-  return new Map(rewards.map(({ account, amount }) => [account.startsWith('0x') ? account : BigInt(account), amount]));
+  return new Map(rewards.map(({ account, amount }) => [parsePayee(account), amount]));
 };
 
 /** Stores each receipt's part of the quality reward, for display. */
 export const saveReceiptRewards = async (sql: Sql, { epoch, quality }: PotRecord): Promise<void> => {
   if (!quality) return;
   const points = await pointsToShare(sql, epoch, quality.points);
+  // The payee's capped reward is divided among their receipts by score. `//` rounds down.
+  const payeeReward = `least(${quality.earned}::HUGEINT * s.points // ${points}, ${quality.cap})`;
   await sql.run(
-    `UPDATE parse_tasks SET earned = least(${quality.earned}::HUGEINT * s.points // ${points}, ${quality.cap}) * score // s.points
+    `UPDATE parse_tasks SET earned = ${payeeReward} * score // s.points
        FROM (${SCORES}) s WHERE ${PAYEE} = s.payee AND ${IS_SCORED} AND earned IS NULL`,
     { epoch },
   );

@@ -28,6 +28,7 @@ export const saveParseTask = (
 ): Promise<void> => {
   const due = claimed && id !== null ? time + DAY_MS : 0;
   const evidence = [enclave, bare, claimed].map((part) => (part ? JSON.stringify(part) : null));
+  // The columns account, verdict, epoch, height, score, earned and over_limit are filled later.
   const undecided = [null, null, null, null, null, null, null];
   return sql.append('parse_tasks', [
     [bare.task, subject, id, BigInt(time), byPerson, BigInt(due), ...evidence, ...undecided],
@@ -46,6 +47,15 @@ export const saveVerdicts = async ({ store, masters }: StatementSender): Promise
 };
 
 /**
+ * Selects the oldest due task, and the next ones of its enclave. A task has `bare` evidence, and
+ * also `claimed` evidence if it can earn a reward. The latter is sent once an account claims it.
+ */
+const dueTasksSql = (limit: number): string =>
+  `WITH ready AS (FROM parse_tasks WHERE verdict IS NULL AND due <= $now::BIGINT)
+       SELECT enclave, if(account IS NULL, bare, coalesce(claimed, bare)) AS evidence FROM ready
+         WHERE enclave = (SELECT arg_min(enclave, time) FROM ready) ORDER BY time LIMIT ${limit}`;
+
+/**
  * Sends up to `room` due tasks, all from one enclave. Returns `Sent`, `Idle` or the masters'
  * rejection code.
  */
@@ -55,15 +65,10 @@ export const sendBatch = async (
   room: number,
   now: number,
 ): Promise<string> => {
-  const rows = await store.database.read((sql) =>
-    sql.rows(
-      `WITH ready AS (FROM parse_tasks WHERE verdict IS NULL AND due <= $now::BIGINT)
-       SELECT enclave, if(account IS NULL, bare, coalesce(claimed, bare)) AS evidence FROM ready
-         WHERE enclave = (SELECT arg_min(enclave, time) FROM ready) ORDER BY time LIMIT ${Math.max(0, Math.min(room, MAX_PARSE_BATCH_TASKS))}`,
-      { now },
-    ),
-  );
+  const limit = Math.max(0, Math.min(room, MAX_PARSE_BATCH_TASKS));
+  const rows = await store.database.read((sql) => sql.rows(dueTasksSql(limit), { now }));
   if (!rows[0]) return 'Idle';
+
   const enclave = String(rows[0]['enclave']);
   const tasks = rows.map(({ evidence }) => ParseEvidence.parse(JSON.parse(String(evidence))));
   const statement = { vault: store.vault, number, enclave: ReaderEnclave.parse(JSON.parse(enclave)), tasks };

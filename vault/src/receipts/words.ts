@@ -2,13 +2,12 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 
 const HAN = /\p{sc=Han}/u;
-/** Han has no spaces between words, so each of its characters counts as a word. */
+const ACCENTS = /\p{M}/gu;
+/** A word is a run of digits, a run of letters, or one character of Han, which has no spaces. */
+const WORD = /\p{sc=Han}|\p{N}+|(?:(?!\p{sc=Han})\p{L})+/gu;
+
 const wordsOf = (text: string): readonly string[] =>
-  text
-    .normalize('NFD')
-    .replaceAll(/\p{M}/gu, '')
-    .toLowerCase()
-    .match(/\p{sc=Han}|\p{N}+|(?:(?!\p{sc=Han})\p{L})+/gu) ?? [];
+  text.normalize('NFD').replaceAll(ACCENTS, '').toLowerCase().match(WORD) ?? [];
 
 /**
  * Returns the index of the word at which a value last ends, or -1. Logos and OCR both lose spaces,
@@ -16,10 +15,13 @@ const wordsOf = (text: string): readonly string[] =>
  */
 const endOf = (value: string, words: readonly string[]): number => {
   const wanted = wordsOf(value).join('');
+  if (wanted === '') return -1;
   return words.findLastIndex((_, last) => {
+    // Join the words backwards from `last`, until they are as long as the value.
     let joined = '';
     for (let i = last; i >= 0 && joined.length < wanted.length; i--) joined = words[i]! + joined;
-    return wanted !== '' && (joined === wanted || (joined === `${wanted}s` && !HAN.test(wanted)));
+    if (joined === wanted) return true;
+    return joined === `${wanted}s` && !HAN.test(wanted);
   });
 };
 
@@ -28,15 +30,18 @@ interface Occurrence {
   readonly end: number;
 }
 
-/** The values of the attribute that some query attribute tells apart, the longest first. */
-const occurrences = (text: string, attribute: string, { queryAttributes }: Catalogue): readonly Occurrence[] => {
+/** Lists the values of the attribute that some query attribute tells apart. */
+const knownValues = (attribute: string, { queryAttributes }: Catalogue): readonly string[] =>
+  queryAttributes.flatMap(({ derivation }) => {
+    if (derivation.from !== attribute) return [];
+    if (derivation.kind === 'bucket') return derivation.buckets.flatMap(({ values }) => values);
+    return derivation.kind === 'boolean' || derivation.kind === 'values' ? derivation.values : [];
+  });
+
+/** Finds the attribute's known values in the text, the longest first. */
+const occurrences = (text: string, attribute: string, catalogue: Catalogue): readonly Occurrence[] => {
   const words = wordsOf(text);
-  return queryAttributes
-    .flatMap(({ derivation }) => {
-      if (derivation.from !== attribute) return [];
-      if (derivation.kind === 'bucket') return derivation.buckets.flatMap(({ values }) => values);
-      return derivation.kind === 'boolean' || derivation.kind === 'values' ? derivation.values : [];
-    })
+  return knownValues(attribute, catalogue)
     .map((value) => ({ value, end: endOf(value, words) }))
     .filter(({ end }) => end >= 0)
     .toSorted((a, b) => b.value.length - a.value.length);

@@ -55,14 +55,18 @@ export class Connections {
   }
 
   #evictOldestIdle(address: string): void {
-    const [name, connection] =
-      [...this.#open].find(([, { address: other, busy }]) => other === address && busy === 0) ?? [];
-    if (name === undefined) return;
-    this.#open.delete(name);
-    connection?.socket.destroy();
+    for (const [name, connection] of this.#open) {
+      if (connection.address !== address || connection.busy !== 0) continue;
+      this.#open.delete(name);
+      connection.socket.destroy();
+      return;
+    }
   }
   #busiestAddress(): string {
     const byAddress = Map.groupBy(this.#open.values(), ({ address }) => address);
-    return [...byAddress].reduce((most, group) => (group[1].length > most[1].length ? group : most))[0];
+    let busiest = { address: '', count: 0 };
+    for (const [address, connections] of byAddress)
+      if (connections.length > busiest.count) busiest = { address, count: connections.length };
+    return busiest.address;
   }
 }

@@ -12,14 +12,21 @@ const ALL = new Intl.ListFormat('en-GB');
 const EITHER = new Intl.ListFormat('en-GB', { type: 'disjunction' });
 const IDENTIFIERS: Readonly<Record<string, string>> = { email: 'e-mail address', phone: 'phone number' };
 
+/** Names the company after the Vault's namespace: `acme/shop` gives `Acme`. */
 const companyOf = (vault: string): string => vault.charAt(0).toUpperCase() + vault.slice(1, vault.indexOf('/'));
+/** Names an attribute in plain words: `customer.loyalty_card` gives `loyalty card`. */
 const identifierOf = (attribute: string): string => {
   const name = attribute.split('.').at(-1)!;
   return IDENTIFIERS[name] ?? name.replaceAll('_', ' ');
 };
 
+const personalNotice = (company: string, readsReceipts: boolean): string => {
+  const services = 'Your records may be used for services to you.';
+  return readsReceipts ? `${company} may read and keep the receipts that you add. ${services}` : services;
+};
+
 const usageNotices = (company: string, readsReceipts: boolean): Record<Usage, string> => ({
-  personal: `${readsReceipts ? `${company} may read and keep the receipts that you add. ` : ''}Your records may be used for services to you.`,
+  personal: personalNotice(company, readsReceipts),
   marketing: `Companies may use your records to plan campaigns, and to choose who gets an offer. ${company} may then show or send it to you.`,
   analytics: 'Companies may count your records in statistics about many people. They get totals, and not your records.',
   training:
@@ -36,8 +43,8 @@ export const noticesOf = (
   vault: string,
   { receipts, matching }: VaultSpec,
   odds: string,
-): z.infer<typeof Words>['notices'] =>
-  Object.entries({
-    ...usageNotices(companyOf(vault), receipts !== undefined),
-    ...(matching && { matching: `${matchingNotice(matching)} ${odds}` }),
-  }).map(([usage, text]) => ({ usage, text, digest: hash('sha256', text) }));
+): z.infer<typeof Words>['notices'] => {
+  const texts: Record<string, string> = usageNotices(companyOf(vault), receipts !== undefined);
+  if (matching) texts['matching'] = `${matchingNotice(matching)} ${odds}`;
+  return Object.entries(texts).map(([usage, text]) => ({ usage, text, digest: hash('sha256', text) }));
+};

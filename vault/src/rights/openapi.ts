@@ -23,18 +23,22 @@ const contentOf = (schema: z.ZodType): Json => {
   return { 'application/json': { schema: { $ref: `#/components/schemas/${name}` } } };
 };
 
-const parametersOf = ({ path, parameter, query }: Operation): readonly Json[] => {
+/** A path may end in one `{parameter}`. */
+const pathParameters = ({ path, parameter }: Operation): readonly Json[] => {
   const name = /\{(\w+)\}$/.exec(path)?.[1];
-  return [
-    ...(name && parameter ? [{ name, in: 'path', required: true, schema: parameterSchema(parameter) }] : []),
-    ...Object.entries(query?.shape ?? {}).map(([key, value]) => ({
-      name: key,
-      in: 'query',
-      required: false,
-      schema: parameterSchema(value as z.ZodType),
-    })),
-  ];
+  if (!name || !parameter) return [];
+  return [{ name, in: 'path', required: true, schema: parameterSchema(parameter) }];
 };
+
+const queryParameters = ({ query }: Operation): readonly Json[] =>
+  Object.entries(query?.shape ?? {}).map(([name, schema]) => ({
+    name,
+    in: 'query',
+    required: false,
+    schema: parameterSchema(schema as z.ZodType),
+  }));
+
+/** The alternative ways in which each role can authenticate. */
 const security: Readonly<Record<CallerRole, readonly Json[]>> = {
   anyone: [],
   subject: [{ token: [] }, { signature: [] }],
@@ -46,7 +50,7 @@ const operationOf = (id: string, operation: Operation): Json => ({
   operationId: id,
   summary: operation.summary,
   security: security[operation.audience].map((way) => (operation.addsKey ? { ...way, newKey: [] } : way)),
-  parameters: parametersOf(operation),
+  parameters: [...pathParameters(operation), ...queryParameters(operation)],
   ...(operation.body && { requestBody: { required: true, content: contentOf(operation.body) } }),
   responses: {
     200: {
@@ -65,8 +69,11 @@ const operationOf = (id: string, operation: Operation): Json => ({
 
 export const openApi = (version: string): Json => {
   const paths: Record<string, Record<string, Json>> = {};
-  for (const [id, operation] of Object.entries(operations) as [string, Operation][])
-    (paths[operation.path] ??= {})[operation.method.toLowerCase()] = operationOf(id, operation);
+  for (const [id, operation] of Object.entries(operations) as [string, Operation][]) {
+    const methods = paths[operation.path] ?? {};
+    methods[operation.method.toLowerCase()] = operationOf(id, operation);
+    paths[operation.path] = methods;
+  }
   return {
     openapi: '3.1.1',
     info: {

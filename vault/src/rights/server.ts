@@ -7,26 +7,34 @@ import type http from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import * as z from 'zod';
-import { close, errorCode, listen, readAtMost, type Logger } from '@scs/runtime';
+import { close, errorCode, listen, type Logger } from '@scs/runtime';
 import { ANSWER_TIMEOUT_MS } from '../receipts/reader-queue.ts';
-import { Busy, Mutex } from '../store/database/mutex.ts';
+import { Busy } from '../store/database/mutex.ts';
 import { ConcurrencyLimit } from '../stream-reply.ts';
-import { answer } from './answers.ts';
+import { answer, type ParsedRequest } from './answers.ts';
 import { AuthorizationCode, NewKey } from '../rights-api/api.ts';
-import { operations, type Operation, type OperationName } from '../rights-api/operations.ts';
+import { operations, type Operation } from '../rights-api/operations.ts';
 import { readCertificate, type Certificate } from './certificate.ts';
 import { Connections } from './connections.ts';
 import { Download } from './export.ts';
+import { Lanes } from './lanes.ts';
 import { openApi } from './openapi.ts';
 import { pageFiles, securityHeaders, type StaticFile } from './page-files.ts';
 import { problemOf, problems, RequestRefused, type ProblemCode } from '../rights-api/problem.ts';
 import { RateLimit } from './rate-limit.ts';
-import { Picture } from '../rights-api/receipts-api.ts';
+import {
+  assertValidTarget,
+  parseRequest,
+  readBody,
+  readLargeBody,
+  routeOf,
+  splitTarget,
+  type Route,
+} from './requests.ts';
 import type { RightsContext } from './shapes.ts';
+import { UploadSlots } from './upload-slots.ts';
 import { relayToSponsor } from './wallet.ts';
 import { redeemCode } from './authentication/sign-in.ts';
-import { digestOf } from './authentication/signed-request.ts';
 import { Authenticator, type Caller, type ReceivedRequest } from './authentication/authenticate.ts';
 
 export interface RightsOptions extends RightsContext {
@@ -51,89 +59,18 @@ export interface RightsServer {
   renew(): Promise<void>;
   close(): Promise<void>;
 }
-const MAX_BODY = 4_096;
 /** The time allowed for a small body to arrive, and for a picture from a phone. */
 const BODY_MS = 10_000;
 const UPLOAD_MS = 120_000;
-/** The limits on concurrent uploads, per caller and in total. Each is held in memory. */
-const MAX_UPLOADS = { ofOne: 2, ofAll: 64, bytes: 128 * 1024 ** 2 };
 /** A signed-in caller's connection stays open this long while the request waits for its turn. */
 const QUEUE_MS = 120_000;
-const MAX_TARGET = 2_048;
 /** The limit on codes that are being redeemed at the issuer. */
 const MAX_SIGN_INS = 32;
 const RELOAD_MS = 60_000;
 const VERSION = '1.0.0';
-/** A visit takes about ten requests, so each queue has room for 32 visitors who come at once. */
-const MAX_WAITING = 320;
-/**
- * Queues to the store that each run one request at a time, leaving its remaining capacity to tasks.
- * Flooding one kind of queue does not block the others. A stranger is a caller whose key has not
- * been looked up yet.
- */
-const lanes = () => ({
-  strangers: new Mutex(MAX_WAITING),
-  strangersWhoRevoke: new Mutex(MAX_WAITING),
-  revoking: new Mutex(MAX_WAITING),
-  erasing: new Mutex(MAX_WAITING),
-  writing: new Mutex(MAX_WAITING),
-  asking: [new Mutex(MAX_WAITING), new Mutex(MAX_WAITING)] as const,
-});
 /** The limits on concurrent exports and on their duration. */
 const MAX_EXPORTS = 4;
 const EXPORT_MS = 600_000;
-
-const routes = (Object.entries(operations) as [OperationName, Operation][]).map(([name, operation]) => ({
-  name,
-  operation,
-  pattern: new RegExp(`^${operation.path.replace(/\{\w+\}$/, '([A-Za-z0-9]{1,64})')}$`),
-}));
-interface Route {
-  readonly name: OperationName;
-  readonly operation: Operation;
-  readonly parameter: string | undefined;
-}
-/** Finds the operation for a method and a path. Throws RequestRefused. */
-const routeOf = (method: string, path: string): Route => {
-  const atPath = routes.flatMap(({ pattern, ...route }) => {
-    const match = pattern.exec(path);
-    return match ? [{ ...route, parameter: match[1] }] : [];
-  });
-  const found = atPath.find(({ operation }) => operation.method === method);
-  if (!found) throw new RequestRefused(atPath.length > 0 ? 'MethodNotAllowed' : 'NotFound');
-  return found;
-};
-
-const bodyOf = async (request: http.IncomingMessage, max = MAX_BODY): Promise<Uint8Array> =>
-  Uint8Array.from(await readAtMost(request, max, () => new RequestRefused('BodyTooLarge')));
-/** Reads the body of a caller who was authenticated by the headers. Throws RequestRefused. */
-const largeBodyOf = async (request: http.IncomingMessage, max: number): Promise<Uint8Array> => {
-  const { socket, headers } = request;
-  if (Number(headers['content-length']) > max)
-    throw new RequestRefused('BodyTooLarge', `It has more than ${max / 1024 ** 2} MiB.`);
-  const body = await bodyOf(request, max);
-  if (headers['signature'] !== undefined && headers['content-digest'] !== digestOf(body))
-    throw new RequestRefused('Unauthenticated');
-  socket.setTimeout(ANSWER_TIMEOUT_MS + BODY_MS);
-  return body;
-};
-/** Parses a body by the operation's schema. Throws RequestRefused, SyntaxError and ZodError. */
-const readBody = (schema: z.ZodType | undefined, type: string | undefined, bytes: Uint8Array): unknown => {
-  if (!schema) {
-    if (bytes.length > 0) throw new RequestRefused('RequestInvalid');
-    return undefined;
-  }
-  if (schema === Picture) return bytes;
-  if (!/^application\/json(;|$)/i.test(type ?? '')) throw new RequestRefused('MediaTypeUnsupported');
-  return schema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
-};
-const NO_QUERY = z.strictObject({});
-/** A parameter given twice is a mistake, not a list. */
-const readQuery = (search: URLSearchParams): Record<string, string> => {
-  const query = Object.fromEntries(search);
-  if (Object.keys(query).length !== search.size) throw new RequestRefused('RequestInvalid');
-  return query;
-};
 
 const codeOf = (error: unknown): ProblemCode => {
   if (error instanceof RequestRefused) return error.code;
@@ -146,17 +83,32 @@ const jsonFile = (value: unknown, type = 'application/json'): StaticFile => ({
   bytes: Buffer.from(JSON.stringify(value)),
 });
 
+const rateLimitKey = (caller: Caller): string => {
+  if (caller.kind === 'subject') return `subject ${caller.subject}`;
+  if (caller.kind === 'auditor') return `auditor ${caller.publicKey}`;
+  return `producer ${caller.account}`;
+};
+
+/** A request that has passed authentication and validation. */
+interface AdmittedRequest {
+  readonly route: Route;
+  readonly socket: Socket;
+  readonly received: ReceivedRequest;
+  /** Undefined for an operation that anyone may call. */
+  readonly caller: Caller | undefined;
+  readonly parsed: ParsedRequest;
+}
+
 class RightsService {
   readonly #options: RightsOptions;
-  readonly #gatekeeper: Authenticator;
+  readonly #authenticator: Authenticator;
   readonly #files: ReadonlyMap<string, StaticFile>;
   readonly #headers: Readonly<Record<string, string>>;
   readonly connections = new Connections();
-  readonly #lanes = lanes();
-  #nextLane = 0;
+  readonly #lanes = new Lanes();
   readonly #exports = new ConcurrencyLimit(MAX_EXPORTS);
   readonly #signIns = new ConcurrencyLimit(MAX_SIGN_INS);
-  readonly #uploading = new Set<{ readonly caller: string; readonly bytes: number }>();
+  readonly #uploads = new UploadSlots();
   /**
    * This limit applies only to strangers, whose lookups load the store, because many subjects may
    * share one address.
@@ -170,13 +122,15 @@ class RightsService {
   constructor(options: RightsOptions) {
     this.#options = options;
     const rights = options.manifest.rights!;
-    this.#gatekeeper = new Authenticator(rights, options.store, options.now, options.dividends);
+    this.#authenticator = new Authenticator(rights, options.store, options.now, options.dividends);
     this.#headers = securityHeaders(rights);
     this.#files = new Map([...pageFiles(options.page), ['/openapi.json', jsonFile(openApi(VERSION))]]);
   }
 
   async serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
-    const bodyTimer = setTimeout(() => request.complete || request.socket.destroy(), BODY_MS).unref();
+    const bodyTimer = setTimeout(() => {
+      if (!request.complete) request.socket.destroy();
+    }, BODY_MS).unref();
     request.once('close', () => clearTimeout(bodyTimer));
     try {
       await this.#serve(request, response, bodyTimer);
@@ -190,42 +144,58 @@ class RightsService {
 
   async #serve(request: http.IncomingMessage, response: http.ServerResponse, bodyTimer: NodeJS.Timeout): Promise<void> {
     const { method = '', url: target = '' } = request;
-    const [path = '/', search = ''] = target.split(/\?(.*)/s, 2);
+    const { path, search } = splitTarget(target);
     // The page's address may be long, because an issuer sends its code there.
     const file = this.#files.get(path);
     if (file && method === 'GET') return this.#send(response, 200, file);
-    if (target.length > MAX_TARGET || !/^\/[!-~]*$/.test(target)) throw new RequestRefused('RequestInvalid');
+    assertValidTarget(target);
     const route = routeOf(method, path);
-    const { large, relays } = route.operation;
-    const received: ReceivedRequest = {
-      method,
-      target,
-      headers: request.headers,
-      body: large ? 'unread' : await bodyOf(request),
-    };
-    const caller = await this.#admit(route.operation, received, request.socket.remoteAddress ?? '');
-    if (caller) response.once('close', this.connections.hold(request.socket));
-    using _slot = large ? this.#acquireUploadSlot(JSON.stringify(caller), request, large) : undefined;
+
+    // A small body is read at once. A large one is read only for an authenticated caller.
+    const { headers, socket } = request;
+    const { large: maxUploadBytes, addsKey } = route.operation;
+    let body: ReceivedRequest['body'] = maxUploadBytes ? 'unread' : await readBody(request);
+    const received: ReceivedRequest = { method, target, headers, body };
+    const caller = await this.#admit(route.operation, received, socket.remoteAddress ?? '');
+    if (caller) response.once('close', this.connections.hold(socket));
+    using _slot = maxUploadBytes ? this.#uploads.acquire(JSON.stringify(caller), headers, maxUploadBytes) : undefined;
     clearTimeout(bodyTimer);
-    const body = received.body === 'unread' ? await largeBodyOf(request, large!) : received.body;
-    const asked = this.#read(route, new URLSearchParams(search), request.headers['content-type'], body);
-    if (route.operation.addsKey) this.#gatekeeper.checkNewKey(received, NewKey.parse(asked.body).publicKey);
-    const { name } = route;
-    if (name === 'signIn') return this.#signIn(response, asked.body, request.socket.remoteAddress ?? '');
+    if (body === 'unread') {
+      body = await readLargeBody(request, maxUploadBytes!);
+      socket.setTimeout(ANSWER_TIMEOUT_MS + BODY_MS);
+    }
+
+    const parsed = parseRequest(route, search, headers['content-type'], body);
+    if (addsKey) this.#authenticator.checkNewKey(received, NewKey.parse(parsed.body).publicKey);
+    await this.#respond(response, { route, socket, received, caller, parsed });
+  }
+
+  async #respond(response: http.ServerResponse, admitted: AdmittedRequest): Promise<void> {
+    const { socket, received, caller, parsed } = admitted;
+    const { name, operation } = admitted.route;
+    if (name === 'signIn') return this.#signIn(response, parsed.body, socket.remoteAddress ?? '');
     // A revocation finds an account without a name by itself, and must not wait.
     if (caller?.kind === 'subject' && name !== 'consent') await this.#options.store.recall(caller.subject);
-    const work = () => answer(name, this.#options, caller, asked);
-    if (name === 'session')
-      return this.#send(response, 200, jsonFile({ token: this.#gatekeeper.openSession(received), role: caller!.kind }));
-    if (relays) {
-      const relayed = await relayToSponsor(relays, this.#options, caller!, asked.body, this.#laneOf(operations.wallet));
+    if (name === 'session') {
+      const token = this.#authenticator.openSession(received);
+      return this.#send(response, 200, jsonFile({ token, role: caller!.kind }));
+    }
+    if (operation.relays) {
+      const lane = this.#lanes.choose(operations.wallet);
+      const relayed = await relayToSponsor(operation.relays, this.#options, caller!, parsed.body, lane);
       return this.#send(response, 200, jsonFile(relayed));
     }
+    if (name === 'export' || name === 'document') return this.#export(response, admitted);
+    if (caller && !operation.large) socket.setTimeout(QUEUE_MS);
+    const reply = await this.#runHandler(admitted);
+    this.#send(response, 200, jsonFile(operation.reply.parse(reply)));
+  }
+
+  #runHandler({ route, caller, parsed }: AdmittedRequest): Promise<unknown> {
+    const handle = (): Promise<unknown> => answer(route.name, this.#options, caller, parsed);
     // A picture waits for a reader, and must hold no lane meanwhile.
-    const answered = route.name === 'addReceipt' ? work : () => this.#laneOf(route.operation).run(work);
-    if (route.name === 'export' || route.name === 'document') return this.#export(response, answered);
-    if (caller && !large) request.socket.setTimeout(QUEUE_MS);
-    this.#send(response, 200, jsonFile(route.operation.reply.parse(await answered())));
+    if (route.name === 'addReceipt') return handle();
+    return this.#lanes.choose(route.operation).run(handle);
   }
 
   /**
@@ -241,34 +211,11 @@ class RightsService {
     this.#send(response, 200, jsonFile(token));
   }
 
-  /** Reserves memory for an upload until the result is disposed. Throws RequestRefused. */
-  #acquireUploadSlot(caller: string, { headers }: http.IncomingMessage, maxBytes: number): Disposable {
-    const upload = { caller, bytes: Math.min(Number(headers['content-length'] ?? maxBytes), maxBytes) };
-    const others = [...this.#uploading];
-    if (others.filter((other) => other.caller === caller).length >= MAX_UPLOADS.ofOne)
-      throw new RequestRefused('TooManyRequests');
-    const bytes = others.reduce((sum, other) => sum + other.bytes, upload.bytes);
-    if (others.length >= MAX_UPLOADS.ofAll || bytes > MAX_UPLOADS.bytes) throw new RequestRefused('Busy');
-    this.#uploading.add(upload);
-    return { [Symbol.dispose]: () => void this.#uploading.delete(upload) };
-  }
-
-  /**
-   * Chooses an operation's queue. Erasures and other writes wait for an import, and must hold up no
-   * revocation or read.
-   */
-  #laneOf(operation: Operation): Mutex {
-    const { erasing, revoking, writing, asking } = this.#lanes;
-    if (operation === operations.erase) return erasing;
-    if (operation.revokes) return revoking;
-    return operation.method === 'GET' ? asking[this.#nextLane++ % 2]! : writing;
-  }
-
   /** Authenticates the caller, and checks their rate and role. Throws RequestRefused and Busy. */
   async #admit(operation: Operation, request: ReceivedRequest, address: string): Promise<Caller | undefined> {
     const { audience, admitsProducers, revokes, writes } = operation;
     if (audience === 'anyone') return undefined;
-    return this.#gatekeeper.authenticate(request, {
+    return this.#authenticator.authenticate(request, {
       audience,
       look: async (work) => {
         if (revokes) return this.#lanes.strangersWhoRevoke.run(work);
@@ -276,42 +223,22 @@ class RightsService {
         return this.#lanes.strangers.run(work);
       },
       admit: (caller) => {
-        const name = `${caller.kind} ${caller.kind === 'subject' ? caller.subject : caller.kind === 'auditor' ? caller.publicKey : caller.account}`;
         const rate = writes ? this.#writes : this.#reads;
-        if (!rate.take(name, this.#options.now())) throw new RequestRefused('TooManyRequests');
+        if (!rate.take(rateLimitKey(caller), this.#options.now())) throw new RequestRefused('TooManyRequests');
         const isAdmitted = caller.kind === audience || (admitsProducers && caller.kind === 'producer');
         if (!isAdmitted) throw new RequestRefused('NotPermitted');
       },
     });
   }
 
-  /** Validates the path's parameter, the query and the body. Throws RequestRefused. */
-  #read({ operation, parameter }: Route, search: URLSearchParams, type: string | undefined, body: Uint8Array) {
-    try {
-      return {
-        parameter: operation.parameter?.parse(parameter),
-        query: (operation.query ?? NO_QUERY).parse(readQuery(search)),
-        body: readBody(operation.body, type, body),
-      };
-    } catch (error) {
-      const [issue] = operation.large && error instanceof z.ZodError ? error.issues : [];
-      if (issue)
-        throw new RequestRefused(
-          'RequestInvalid',
-          `${issue.path.join('.') || 'The request'}: ${issue.message.slice(0, 200)}.`,
-        );
-      throw error instanceof z.ZodError || error instanceof SyntaxError ? new RequestRefused('RequestInvalid') : error;
-    }
-  }
-
   /**
    * Streams a download with backpressure, and limits how many run at once. Throws RequestRefused,
-   * or whatever `answered` throws.
+   * or whatever the handler throws.
    */
-  async #export(response: http.ServerResponse, answered: () => Promise<unknown>): Promise<void> {
+  async #export(response: http.ServerResponse, admitted: AdmittedRequest): Promise<void> {
     using slot = this.#exports.enter();
     if (!slot) throw new RequestRefused('Busy');
-    const download = await answered();
+    const download = await this.#runHandler(admitted);
     if (!(download instanceof Download)) throw new Error('what is exported is a file');
     try {
       const disposition = `attachment; filename="${download.name.replaceAll(/[^A-Za-z0-9._-]/g, '_')}"`;
@@ -331,22 +258,21 @@ class RightsService {
   #refuse(response: http.ServerResponse, code: ProblemCode, detail?: string): void {
     if (response.headersSent) return void response.destroy();
     const { status } = problems[code];
-    const more = {
-      ...(status === 401 && { 'www-authenticate': 'Bearer' }),
-      ...((status === 429 || status === 503) && { 'retry-after': '10' }),
-      // The rest of the body is not read.
-      ...(code === 'BodyTooLarge' && { connection: 'close' }),
-    };
-    this.#send(response, status, jsonFile(problemOf(code, detail), 'application/problem+json'), more);
+    const extraHeaders: http.OutgoingHttpHeaders = {};
+    if (status === 401) extraHeaders['www-authenticate'] = 'Bearer';
+    if (status === 429 || status === 503) extraHeaders['retry-after'] = '10';
+    // The rest of the body is not read.
+    if (code === 'BodyTooLarge') extraHeaders['connection'] = 'close';
+    this.#send(response, status, jsonFile(problemOf(code, detail), 'application/problem+json'), extraHeaders);
   }
   #send(
     response: http.ServerResponse,
     status: number,
     { type, bytes }: StaticFile,
-    more?: http.OutgoingHttpHeaders,
+    extraHeaders?: http.OutgoingHttpHeaders,
   ): void {
     response
-      .writeHead(status, { ...this.#headers, ...more, 'content-type': type, 'content-length': bytes.length })
+      .writeHead(status, { ...this.#headers, ...extraHeaders, 'content-type': type, 'content-length': bytes.length })
       .end(bytes);
   }
 }

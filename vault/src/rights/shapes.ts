@@ -27,7 +27,6 @@ export interface RightsContext extends Pick<TaskCheckContext, 'genesis' | 'manif
   /** Returns Unix time in milliseconds. */
   readonly now: () => number;
 }
-type Of<Schema extends z.ZodType, Name extends keyof z.infer<Schema>> = z.infer<Schema>[Name];
 
 export const submitterOf = (address: string, { genesis }: RightsContext): { address: string; name?: string } => {
   const name = genesis.actors.find((actor) => actor.address === address)?.name;
@@ -36,21 +35,25 @@ export const submitterOf = (address: string, { genesis }: RightsContext): { addr
 /** Returns each domain and usage that the manifest offers, with a subject's budget limit. */
 export const scopesOf = ({ genesis, manifest, catalogues, policies }: RightsContext): readonly BudgetScope[] =>
   manifest.domains.flatMap(({ name, usages: offered }) => {
-    const first = genesis.catalogue.domains.find((domain) => domain.name === name)?.overlapBound;
-    const overlapBound = catalogues?.overlapBoundOf(name) ?? first ?? 1;
+    const genesisBound = genesis.catalogue.domains.find((domain) => domain.name === name)?.overlapBound;
+    const overlapBound = catalogues?.overlapBoundOf(name) ?? genesisBound ?? 1;
+    const { policy } = policies?.newest ?? genesis;
     return offered.map((usage) => ({
       domain: name,
       usage,
-      limit: vaultBudgetLimit({ usage, overlapBound }, { policy: (policies?.newest ?? genesis).policy, manifest }),
+      limit: vaultBudgetLimit({ usage, overlapBound }, { policy, manifest }),
     }));
   });
 
-export const useShape = (use: SubjectUse, context: RightsContext): Of<typeof Uses, 'uses'>[number] => ({
+export const useShape = (use: SubjectUse, context: RightsContext): z.infer<typeof Uses>['uses'][number] => ({
   ...use,
   state: use.state === 'committed' ? 'committed' : 'reserved',
   submitter: submitterOf(use.submitter, context),
 });
-export const budgetsShape = (spendings: SubjectUses['spendings'], context: RightsContext): Of<typeof Uses, 'budgets'> =>
+export const budgetsShape = (
+  spendings: SubjectUses['spendings'],
+  context: RightsContext,
+): z.infer<typeof Uses>['budgets'] =>
   scopesOf(context).map(({ domain, usage, limit }) => {
     const charged = spendings.find((spending) => spending.usage === usage)!;
     return { domain, usage, limit: String(limit), reserved: String(charged.reserved), spent: String(charged.spent) };
@@ -60,10 +63,10 @@ export const budgetsShape = (spendings: SubjectUses['spendings'], context: Right
 export const consentsShape = (
   consents: SubjectConsents['consents'],
   { manifest }: RightsContext,
-): Of<typeof Consents, 'consents'> => {
+): z.infer<typeof Consents>['consents'] => {
   const isUndecided = manifest.matching && !consents.some(({ usage }) => usage === 'matching');
   const listed = isUndecided ? [...consents, { usage: 'matching', granted: false } as const] : consents;
   return listed.map(({ usage, granted }) => ({ usage, state: granted ? 'granted' : 'revoked' }));
 };
-export const keysShape = (keys: readonly SubjectKey[]): Of<typeof Keys, 'keys'> =>
+export const keysShape = (keys: readonly SubjectKey[]): z.infer<typeof Keys>['keys'] =>
   keys.map(({ publicKey, since }) => ({ publicKey, since: new Date(since).toISOString() }));

@@ -18,7 +18,13 @@ import { subjectId } from '../store/subjects/subjects.ts';
 import type { Caller } from './authentication/authenticate.ts';
 import type { RightsContext } from './shapes.ts';
 
-const holderOf = async ({ store, dividends }: RightsContext, caller: Caller) => {
+interface AccountHolder {
+  /** The sponsor's quota is counted by this: a subject's ID, or else the account's address. */
+  readonly id: string;
+  readonly account: string;
+}
+
+const holderOf = async ({ store, dividends }: RightsContext, caller: Caller): Promise<AccountHolder> => {
   if (caller.kind === 'producer') {
     // Each account that a person names can sign in, and must not bring her another quota.
     const subject = await store.database.readOne((sql) => subjectPaidTo(sql, caller.account));
@@ -32,7 +38,7 @@ const holderOf = async ({ store, dividends }: RightsContext, caller: Caller) => 
   return { id: String(id), account: account.address };
 };
 
-const ownerOf = async (context: RightsContext, caller: Caller): Promise<SponsorRequest<'wallet'>> => {
+const walletRequestOf = async (context: RightsContext, caller: Caller): Promise<SponsorRequest<'wallet'>> => {
   const { store, dividends, policies, genesis } = context;
   const { id, account } = await holderOf(context, caller);
   const { claims } = await dividends!.earnedBy(account);
@@ -53,8 +59,8 @@ export const relayToSponsor = async (
 ): Promise<object> => {
   const { sponsor, dividends } = context;
   if (!sponsor || !dividends) throw new RequestRefused('NotFound', 'This Vault has no sponsor.');
-  const owner = await lane.run(() => ownerOf(context, caller));
-  if (call === 'wallet') return sponsor(call, owner);
-  if (call === 'prepare') return sponsor(call, { ...owner, asked: WalletAction.parse(body) });
-  return sponsor(call, { person: owner.person, ...TransactionSignature.parse(body) });
+  const request = await lane.run(() => walletRequestOf(context, caller));
+  if (call === 'wallet') return sponsor(call, request);
+  if (call === 'prepare') return sponsor(call, { ...request, asked: WalletAction.parse(body) });
+  return sponsor(call, { person: request.person, ...TransactionSignature.parse(body) });
 };

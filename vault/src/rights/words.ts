@@ -7,8 +7,10 @@ import type { Words } from '../rights-api/api.ts';
 import { noticesOf } from './notices.ts';
 import type { RightsContext } from './shapes.ts';
 
+type WordsAnswer = z.infer<typeof Words>;
+
 /** The policy lets each Vault choose, so a subject is told what this one does (rules B9, C5). */
-const ownNoise = (manifest: RightsContext['manifest'], policy: Policy) => {
+const noiseSections = (manifest: RightsContext['manifest'], policy: Policy): WordsAnswer['policy'] => {
   if (policy.privacy.colludingEnterprises === undefined) return [];
   const sentence = sharesNoise(manifest, policy)
     ? 'This Vault adds only a share of the noise where enough Vaults answer together.'
@@ -16,24 +18,24 @@ const ownNoise = (manifest: RightsContext['manifest'], policy: Policy) => {
   return [{ heading: 'The noise of this Vault', sentences: [sentence] }];
 };
 
-export const wordsAnswer = ({
-  genesis,
-  manifest,
-  store,
-  catalogues,
-  policies,
-  now,
-}: RightsContext): z.infer<typeof Words> => {
-  const held = new Set([...store.storedColumns.values()].flat().map(({ name }) => name));
-  const record = policies?.newest ?? firstPolicy(genesis);
+/** Labels the attributes that this Vault stores. */
+const storedAttributes = ({ genesis, store, catalogues }: RightsContext): WordsAnswer['attributes'] => {
+  const storedNames = new Set([...store.storedColumns.values()].flat().map(({ name }) => name));
+  const attributes = catalogues?.attributes() ?? genesis.catalogue.canonicalAttributes;
+  return attributes
+    .filter(({ name }) => storedNames.has(name))
+    .map((attribute) => ({ name: attribute.name, type: attribute.type, ...attributeLabelOf(attribute) }));
+};
+
+export const wordsAnswer = (context: RightsContext): WordsAnswer => {
+  const { genesis, manifest, store, policies, now } = context;
+  const newest = policies?.newest ?? firstPolicy(genesis);
   // A pilot's masters could show a lower limit than the one that the Vault enforces.
-  const enforced = isPilot(genesis) ? firstPolicy(genesis) : record;
+  const enforced = isPilot(genesis) ? firstPolicy(genesis) : newest;
   const odds = oddsSentence(enforced.policy);
-  const sections = [...explainPolicy(record, genesis, now()), ...ownNoise(manifest, record.policy)];
+  const sections = [...explainPolicy(newest, genesis, now()), ...noiseSections(manifest, newest.policy)];
   return {
-    attributes: (catalogues?.attributes() ?? genesis.catalogue.canonicalAttributes)
-      .filter(({ name }) => held.has(name))
-      .map((attribute) => ({ name: attribute.name, type: attribute.type, ...attributeLabelOf(attribute) })),
+    attributes: storedAttributes(context),
     limit: [...explainLimit(enforced, now())],
     notices: noticesOf(store.vault, manifest, odds),
     odds,

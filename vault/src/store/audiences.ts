@@ -2,6 +2,14 @@
  * A kept audience (rule T1) is the set of subjects that a released task selected in this Vault.
  * Only the Vault's operator can activate it, and only until it expires. Each subject is activated
  * at most once, and never after an erasure or without consent to marketing.
+ *
+ * Activating sends the members out in batches. Two columns of `audience_members` track that:
+ *
+ *   batch   sent
+ *   NULL    0        not selected
+ *   NULL    NULL     due
+ *   a key   NULL     in a batch whose delivery is unconfirmed
+ *   any     a time   activated
  */
 import type { Sql } from './database/database.ts';
 import { CONSENTING } from './subjects/consents.ts';
@@ -32,9 +40,13 @@ export interface MemberBatch {
 }
 
 /** Checks that the bitmap has the right size for this many subjects. */
-export const isBitmapOfSize = (bitmap: Uint8Array, subjects: number): boolean =>
+export const isBitmapOfSize = (bitmap: Uint8Array, subjects: number): boolean => {
+  if (bitmap.length !== Math.ceil(subjects / 8)) return false;
   // The bits after the last subject must be zero.
-  bitmap.length === Math.ceil(subjects / 8) && (bitmap.at(-1) ?? 0) >> ((subjects + 7) % 8) <= 1;
+  const lastByte = bitmap.at(-1) ?? 0;
+  const usedBits = subjects % 8;
+  return usedBits === 0 || lastByte >> usedBits === 0;
+};
 export const isSelected = (bitmap: Uint8Array, i: number): boolean => ((bitmap[i >> 3]! >> (i & 7)) & 1) === 1;
 
 /**
@@ -74,7 +86,7 @@ export const readyAudiences = async (sql: Sql, now: number): Promise<readonly Au
     expires: row['expires'] as bigint,
   }));
 
-const MEMBERS = `audience_members m JOIN subjects s USING (id) SEMI JOIN ${CONSENTING} c USING (id)`;
+const CONSENTING_MEMBERS = `audience_members m JOIN subjects s USING (id) SEMI JOIN ${CONSENTING} c USING (id)`;
 /**
  * Returns the IDs of up to `limit` members who consent to marketing and are not in a batch yet.
  * `among` narrows the search to the span of these ascending IDs.
@@ -82,7 +94,7 @@ const MEMBERS = `audience_members m JOIN subjects s USING (id) SEMI JOIN ${CONSE
 export const dueMembers = async (sql: Sql, task: string, limit: number, among?: Uint32Array): Promise<Uint32Array> => {
   const span = among ? `AND m.id BETWEEN ${among[0]} AND ${among.at(-1)}` : '';
   const rows = await sql.rows(
-    `SELECT m.id FROM ${MEMBERS} WHERE m.task = $task AND m.batch IS NULL AND m.sent IS NULL ${span} ORDER BY m.id LIMIT ${Math.trunc(limit)}`,
+    `SELECT m.id FROM ${CONSENTING_MEMBERS} WHERE m.task = $task AND m.batch IS NULL AND m.sent IS NULL ${span} ORDER BY m.id LIMIT ${Math.trunc(limit)}`,
     { task, usage: 'marketing' },
   );
   return Uint32Array.from(rows, (row) => Number(row['id']));
@@ -93,7 +105,7 @@ export const dueMembers = async (sql: Sql, task: string, limit: number, among?: 
  */
 export const unconfirmedBatch = async (sql: Sql, task: string): Promise<MemberBatch | undefined> => {
   const rows = await sql.rows(
-    `SELECT m.batch, s.subject FROM ${MEMBERS} WHERE m.task = $task AND m.batch IS NOT NULL AND m.sent IS NULL ORDER BY m.batch, m.id`,
+    `SELECT m.batch, s.subject FROM ${CONSENTING_MEMBERS} WHERE m.task = $task AND m.batch IS NOT NULL AND m.sent IS NULL ORDER BY m.batch, m.id`,
     { task, usage: 'marketing' },
   );
   const [first] = rows;

@@ -3,7 +3,7 @@
  * the journal's copy alone, and is acknowledged from there (rules B8, C2; ADR 0129). The
  * writer stores it before any other step, and a start after a crash replays it.
  */
-import { entryAfter, type JournalEntry } from '../journal/chain.ts';
+import { entryAfter, type JournalEntry, type JournalHead } from '../journal/chain.ts';
 import type { JournalCopy } from '../journal/copy.ts';
 import { AppendBuffer } from './database/append-buffer.ts';
 import { StoreError, type Database, type Sql } from './database/database.ts';
@@ -11,11 +11,22 @@ import { Mutex } from './database/mutex.ts';
 import { journalHead, journalRow } from './journaling/table.ts';
 import { addDecision, journaledDecision, type Decision } from './subjects/decision-rows.ts';
 
+const entriesAfter = (head: JournalHead, decisions: readonly Decision[]): JournalEntry[] => {
+  const entries: JournalEntry[] = [];
+  for (const decision of decisions) {
+    const previous = entries.at(-1) ?? head;
+    entries.push(entryAfter(previous, 'consent', journaledDecision(decision)));
+  }
+  return entries;
+};
+
 export class Bypass {
   readonly #database: Database;
   readonly #copy: JournalCopy;
+  /** Runs the revocations one by one after `open`, and then the write of `close`. */
   readonly #turns = new Mutex();
   readonly #opened = Promise.withResolvers<void>();
+  /** Settles when `close` has written the revocations to the database, or has failed to. */
   readonly #stored = Promise.withResolvers<void>();
   readonly #entries: JournalEntry[] = [];
   #revocations: readonly Decision[] = [];
@@ -25,6 +36,7 @@ export class Bypass {
     this.#database = database;
     this.#copy = copy;
     void this.#turns.holdUntil(this.#opened.promise);
+    // This only prevents an unhandled rejection. `close` reports the failure.
     this.#stored.promise.catch(() => undefined);
   }
 
@@ -43,25 +55,29 @@ export class Bypass {
    * through the writer, which also reports any fault.
    */
   revoke(find: (sql: Sql) => Promise<readonly Decision[]>): Promise<boolean> {
-    return this.#turns.run(async () => !this.#isClosed && this.#append(find).catch(() => false));
+    return this.#turns.run(async () => {
+      if (this.#isClosed) return false;
+      return this.#append(find).catch(() => false);
+    });
   }
   async #append(find: (sql: Sql) => Promise<readonly Decision[]>): Promise<boolean> {
-    const { found: decisions, before } = await this.#database.readAtOnce(async (sql) => ({
-      found: await find(sql),
+    const { decisions, before } = await this.#database.readAtOnce(async (sql) => ({
+      decisions: await find(sql),
       before: this.#entries.at(-1) ?? (await journalHead(sql)),
     }));
     // A decision depends on the one before it, which the database does not show yet.
-    const isRepeated = decisions.some(({ id, usage }) =>
-      this.#revocations.some((r) => r.id === id && r.usage === usage),
-    );
+    const isRepeated = decisions.some((decision) => this.#hasRevoked(decision));
     if (decisions.length === 0 || isRepeated) return false;
-    const entries: JournalEntry[] = [];
-    for (const one of decisions) entries.push(entryAfter(entries.at(-1) ?? before, 'consent', journaledDecision(one)));
+
+    const entries = entriesAfter(before, decisions);
     await this.#copy.append(before, entries);
     this.#entries.push(...entries);
     this.#revocations = [...this.#revocations, ...decisions];
     this.#database.holdReads(this.#stored.promise);
     return true;
+  }
+  #hasRevoked({ id, usage }: Decision): boolean {
+    return this.#revocations.some((earlier) => earlier.id === id && earlier.usage === usage);
   }
 
   /**

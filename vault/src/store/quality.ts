@@ -10,25 +10,30 @@
  */
 import type { RecordColumn } from '@scs/ingest/staging';
 import { quoteIdentifier } from '@scs/protocol/core';
-import { type Sql } from './database/database.ts';
+import { type Row, type Sql } from './database/database.ts';
 import { IMPORT_ID_COLUMN, recordsTable } from './database/schema.ts';
 import type { VaultStore } from './vault-store.ts';
 
+const IMPORT_ID = quoteIdentifier(IMPORT_ID_COLUMN);
+
 /**
  * Joins each record `r` with its origin `i`: an import or a receipt's picture. Records that predate
- * import IDs have none.
+ * import IDs have none. A receipt's records hold its negated document ID as their import ID.
  */
-export const ORIGINS_JOIN = `LEFT JOIN (SELECT id AS ${quoteIdentifier(IMPORT_ID_COLUMN)}, time AS "import/time", file AS "import/file" FROM import_reports
+export const ORIGINS_JOIN = `LEFT JOIN (SELECT id AS ${IMPORT_ID}, time AS "import/time", file AS "import/file" FROM import_reports
   UNION ALL SELECT -id, time, name FROM documents) i
-  ON i.${quoteIdentifier(IMPORT_ID_COLUMN)} = r.${quoteIdentifier(IMPORT_ID_COLUMN)}`;
+  ON i.${IMPORT_ID} = r.${IMPORT_ID}`;
 
 /** A record is no worse for lacking an identifier, which only joins need. */
-const rated = (columns: readonly RecordColumn[]): readonly RecordColumn[] =>
+const ratedColumns = (columns: readonly RecordColumn[]): readonly RecordColumn[] =>
   columns.filter(({ type }) => type !== 'identifier');
 /** Builds the SQL that counts a record's attributes with a value. */
-const filled = (columns: readonly RecordColumn[]): string =>
-  `(${['0', ...rated(columns).map(({ name }) => `(r.${quoteIdentifier(name)} IS NOT NULL)::BIGINT`)].join(' + ')})`;
-const daysOld = (columns: readonly RecordColumn[]): string => {
+const filledCountSql = (columns: readonly RecordColumn[]): string => {
+  const terms = ratedColumns(columns).map(({ name }) => `(r.${quoteIdentifier(name)} IS NOT NULL)::BIGINT`);
+  return `(${['0', ...terms].join(' + ')})`;
+};
+/** Builds the SQL for the days from a record's latest date to its import. */
+const daysOldSql = (columns: readonly RecordColumn[]): string => {
   const dates = columns.flatMap(({ name, type }) => {
     if (type === 'timestamp') return `make_timestamp(r.${quoteIdentifier(name)})::DATE`;
     return type === 'date' ? `r.${quoteIdentifier(name)}` : [];
@@ -45,8 +50,8 @@ const daysOld = (columns: readonly RecordColumn[]): string => {
 export const originColumns = (columns: readonly RecordColumn[]): Readonly<Record<string, string>> => ({
   importedAt: `strftime(epoch_ms(i."import/time"), '%Y-%m-%dT%H:%M:%S.%gZ') AS "importedAt"`,
   importedFrom: `nullif(i."import/file", '') AS "importedFrom"`,
-  attributesFilled: `${filled(columns)} || '/${rated(columns).length}' AS "attributesFilled"`,
-  daysOld: `${daysOld(columns)} AS "daysOld"`,
+  attributesFilled: `${filledCountSql(columns)} || '/${ratedColumns(columns).length}' AS "attributesFilled"`,
+  daysOld: `${daysOldSql(columns)} AS "daysOld"`,
 });
 
 export interface ProducerQuality {
@@ -61,6 +66,20 @@ export interface ProducerQuality {
 /** Each import lists only the producers with the most records. */
 const MAX_LISTED = 100;
 
+/** Selects one row for each import and producer of a domain. Receipts are left out. */
+const producerQualitySql = (domain: string, columns: readonly RecordColumn[]): string =>
+  `SELECT r.${IMPORT_ID} AS import, p.address, count(*) AS records, avg(${daysOldSql(columns)})::DOUBLE AS days,
+          (sum(${filledCountSql(columns)}) * 10000 // greatest(1, count(*) * ${ratedColumns(columns).length}))::INTEGER AS completeness
+         FROM ${recordsTable(domain)} r JOIN producers p ON p.id = r.producer ${ORIGINS_JOIN} WHERE r.${IMPORT_ID} > 0 GROUP BY 1, 2
+         QUALIFY row_number() OVER (PARTITION BY import ORDER BY records DESC, address) <= ${MAX_LISTED} ORDER BY records DESC, address`;
+
+const qualityOfRow = ({ address, records, completeness, days }: Row): ProducerQuality => ({
+  producer: String(address),
+  records: String(records),
+  completeness: Number(completeness),
+  daysOld: days === null ? null : Math.round(days as number),
+});
+
 /** Returns the quality of all stored records by import ID. */
 export const qualityByImport = async (
   sql: Sql,
@@ -68,22 +87,12 @@ export const qualityByImport = async (
 ): Promise<ReadonlyMap<bigint | null, readonly ProducerQuality[]>> => {
   const byImport = new Map<bigint | null, ProducerQuality[]>();
   for (const [domain, columns] of store.storedColumns) {
-    const rows = await sql.rows(
-      `SELECT r.${quoteIdentifier(IMPORT_ID_COLUMN)} AS import, p.address, count(*) AS records, avg(${daysOld(columns)})::DOUBLE AS days,
-          (sum(${filled(columns)}) * 10000 // greatest(1, count(*) * ${rated(columns).length}))::INTEGER AS completeness
-         FROM ${recordsTable(domain)} r JOIN producers p ON p.id = r.producer ${ORIGINS_JOIN} WHERE r.${quoteIdentifier(IMPORT_ID_COLUMN)} > 0 GROUP BY 1, 2
-         QUALIFY row_number() OVER (PARTITION BY import ORDER BY records DESC, address) <= ${MAX_LISTED} ORDER BY records DESC, address`,
-    );
+    const rows = await sql.rows(producerQualitySql(domain, columns));
     for (const row of rows) {
       const importId = row['import'] as bigint;
-      const days = row['days'] as number | null;
-      const producers = byImport.get(importId) ?? byImport.set(importId, []).get(importId)!;
-      producers.push({
-        producer: String(row['address']),
-        records: String(row['records']),
-        completeness: Number(row['completeness']),
-        daysOld: days === null ? null : Math.round(days),
-      });
+      const producers = byImport.get(importId) ?? [];
+      producers.push(qualityOfRow(row));
+      byImport.set(importId, producers);
     }
   }
   return byImport;

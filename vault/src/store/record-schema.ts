@@ -27,14 +27,15 @@ export class RecordSchema {
   async load(catalogue = this.catalogue): Promise<void> {
     // The database knows decimals, booleans and timestamps only as integers.
     const known = new Map(catalogue.canonicalAttributes.map((attribute) => [attribute.name, attribute]));
-    const typed = (column: RecordColumn): RecordColumn => {
+    const withCatalogueType = (column: RecordColumn): RecordColumn => {
       const { type = column.type, places } = known.get(column.name) ?? {};
       return { ...column, type, ...(places && { places }) };
     };
     const stored = await this.#database.read(storedDomains);
-    this.storedColumns = new Map(Array.from(stored, ([domain, columns]) => [domain, columns.map(typed)]));
+    this.storedColumns = new Map(Array.from(stored, ([domain, columns]) => [domain, columns.map(withCatalogueType)]));
   }
 
+  /** Lists the tables, other than the records' own, from which an erasure deletes a subject. */
   recordTables(): readonly string[] {
     return [
       'documents',
@@ -50,14 +51,9 @@ export class RecordSchema {
    */
   learn(catalogue: Catalogue, isInForce: boolean): Promise<void> {
     return this.#learning.run(async () => {
-      const gain = (domain: string): number =>
-        columnsOf(catalogue, domain).length - columnsOf(this.catalogue, domain).length;
-      const grown = this.#domains.filter((domain) => gain(domain) > 0);
-      const isCorrected =
-        isInForce &&
-        [...this.storedColumns.keys()].every((domain) => gain(domain) >= 0) &&
-        semanticVersion(catalogue) !== semanticVersion(this.catalogue);
-      if (grown.length === 0 && !isCorrected) return;
+      const grown = this.#domains.filter((domain) => this.#columnsGained(catalogue, domain) > 0);
+      const isCorrection = isInForce && this.#differsWithoutLoss(catalogue);
+      if (grown.length === 0 && !isCorrection) return;
       await this.#write(async (sql) => {
         for (const domain of grown) await addDomain(sql, domain, columnsOf(catalogue, domain));
         await saveCatalogue(sql, catalogue);
@@ -65,5 +61,15 @@ export class RecordSchema {
       await this.load(catalogue);
       this.catalogue = catalogue;
     });
+  }
+
+  /** The result is negative if `catalogue` has fewer columns than the present one. */
+  #columnsGained(catalogue: Catalogue, domain: string): number {
+    return columnsOf(catalogue, domain).length - columnsOf(this.catalogue, domain).length;
+  }
+
+  #differsWithoutLoss(catalogue: Catalogue): boolean {
+    const losesColumns = [...this.storedColumns.keys()].some((domain) => this.#columnsGained(catalogue, domain) < 0);
+    return !losesColumns && semanticVersion(catalogue) !== semanticVersion(this.catalogue);
   }
 }

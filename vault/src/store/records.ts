@@ -7,7 +7,8 @@ import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { type Sql, type Values } from './database/database.ts';
 import { recordsTable, VERSION_COLUMN } from './database/schema.ts';
 
-const versionName = (domain: string): string => quoteLiteral(`records/${domain}`);
+const VERSION_PREFIX = 'records/';
+const versionName = (domain: string): string => quoteLiteral(VERSION_PREFIX + domain);
 const nextVersionSql = (domain: string): string =>
   `(SELECT coalesce(max(version), 0) + 1 FROM versions WHERE name = ${versionName(domain)})`;
 const raiseVersion = (sql: Sql, domain: string): Promise<void> =>
@@ -15,7 +16,9 @@ const raiseVersion = (sql: Sql, domain: string): Promise<void> =>
 
 /** Returns the version of each domain that ever had records. */
 export const allRecordVersions = async (sql: Sql): Promise<ReadonlyMap<string, bigint>> => {
-  const rows = await sql.rows("SELECT name[9:] AS domain, version FROM versions WHERE starts_with(name, 'records/')");
+  const rows = await sql.rows(
+    `SELECT name[${VERSION_PREFIX.length + 1}:] AS domain, version FROM versions WHERE starts_with(name, '${VERSION_PREFIX}')`,
+  );
   return new Map(rows.map((row) => [String(row['domain']), row['version'] as bigint]));
 };
 
@@ -44,7 +47,7 @@ export const insertRecords = async (
  * Deletes records, notes their subjects, and returns their number. After a full delete the subject
  * has no record left, so the segments need only a tombstone.
  */
-const remove = async (
+const deleteAndNote = async (
   sql: Sql,
   domain: string,
   condition: string,
@@ -52,15 +55,16 @@ const remove = async (
   kind: 'partial' | 'full',
 ): Promise<bigint> => {
   const rows = `FROM ${recordsTable(domain)} r WHERE ${condition}`;
-  const noted = `INSERT INTO record_removals
+  const noteSubjects = `INSERT INTO record_removals
     SELECT ${quoteLiteral(domain)}, ${nextVersionSql(domain)}, subject, ${kind === 'full'} FROM (SELECT DISTINCT r.subject ${rows})`;
-  if ((await sql.bigint(noted, values)) === 0n) return 0n;
+  const subjectCount = await sql.bigint(noteSubjects, values);
+  if (subjectCount === 0n) return 0n;
   await raiseVersion(sql, domain);
   return sql.bigint(`DELETE ${rows}`, values);
 };
 /** Deletes the records `r` for which the SQL condition holds, and returns their number. */
 export const deleteRecords = (sql: Sql, domain: string, condition: string, values: Values = {}): Promise<bigint> =>
-  remove(sql, domain, condition, values, 'partial');
+  deleteAndNote(sql, domain, condition, values, 'partial');
 
 /**
  * Every table with people gets a tombstone and a new version, whether it held the subject or not.
@@ -74,17 +78,26 @@ const eraseFrom = async (sql: Sql, domain: string, id: bigint): Promise<void> =>
 };
 
 /**
- * Deletes a subject's records from every domain, offered or not, and their rows of `others` (C4).
- * Lines whose order was deleted wait under its key, and go too.
+ * Deletes a subject's orphaned rows, such as the lines of an order that was deleted. They wait
+ * under the order's key, a negative number in the column `subject`. `key_owners` says whose it was.
  */
-export const eraseRecords = async (sql: Sql, id: bigint, others: readonly string[] = []): Promise<void> => {
+const eraseOrphans = async (
+  sql: Sql,
+  id: bigint,
+  domains: readonly string[],
+  otherTables: readonly string[],
+): Promise<void> => {
+  const ownKeys = `key_owners WHERE subject = ${id}`;
+  if (!(await sql.hasRows(ownKeys))) return;
+  const isOwnOrphan = `r.subject < 0 AND r.subject IN (SELECT key FROM ${ownKeys})`;
+  for (const domain of domains) await deleteAndNote(sql, domain, isOwnOrphan, {}, 'full');
+  for (const table of otherTables) await sql.run(`DELETE FROM ${table} r WHERE ${isOwnOrphan}`);
+};
+
+/** Deletes a subject's rows from every domain, offered or not, and from `otherTables` (C4). */
+export const eraseRecords = async (sql: Sql, id: bigint, otherTables: readonly string[] = []): Promise<void> => {
   const domains = [...(await allRecordVersions(sql)).keys()];
   for (const domain of domains) await eraseFrom(sql, domain, id);
-  for (const table of others) await sql.run(`DELETE FROM ${table} WHERE subject = ${id}`);
-
-  const keys = `key_owners WHERE subject = ${id}`;
-  if (!(await sql.hasRows(keys))) return;
-  const waiting = `r.subject < 0 AND r.subject IN (SELECT key FROM ${keys})`;
-  for (const domain of domains) await remove(sql, domain, waiting, {}, 'full');
-  for (const table of others) await sql.run(`DELETE FROM ${table} r WHERE ${waiting}`);
+  for (const table of otherTables) await sql.run(`DELETE FROM ${table} WHERE subject = ${id}`);
+  await eraseOrphans(sql, id, domains, otherTables);
 };

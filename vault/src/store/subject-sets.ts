@@ -18,11 +18,14 @@ type Attempt = Pick<Reservation, 'id' | 'attempt'>;
 const cohortName = (usage: string, domain: string | null): string => `${usage} ${domain}`;
 
 export class SubjectSets {
+  /** By usage: the subjects who consent, as of a journal entry. */
   readonly #rolls = new Map<string, ConsentRoll>();
+  /** Each cohort's last step (`budget/cohorts.ts`). Its members are loaded on first use. */
   readonly #cohorts = new Map<string, { readonly at: CohortStep; members: SubjectSet | undefined }>();
+  /** By reservation ID, the oldest first: the subjects whom one of its attempts charges. */
   readonly #charged = new Map<bigint, { readonly attempt: bigint; readonly subjects: SubjectSet }>();
   #chargedBytes = 0;
-  readonly #reads = new Map<string, Promise<void>>();
+  readonly #runningReads = new Map<string, Promise<void>>();
 
   constructor(latest: readonly CohortStep[]) {
     for (const at of latest) this.#cohorts.set(cohortName(at.usage, at.domain), { at, members: undefined });
@@ -32,16 +35,19 @@ export class SubjectSets {
   async consenting(sql: Sql, usage: string, sequence: bigint): Promise<SubjectSet> {
     const roll = this.#rolls.get(usage);
     if (roll && roll.sequence >= sequence) return roll.subjects;
-    const subjects = roll && (await followDecisions(sql, usage, roll));
-    if (!subjects)
-      throw this.#unprepared(`consents ${usage}`, async (reader) =>
-        this.#keepRoll(usage, await readRoll(reader, usage, this.#rolls.get(usage))),
-      );
-    this.#keepRoll(usage, { sequence, subjects });
-    return subjects;
+    const updated = roll && (await followDecisions(sql, usage, roll));
+    if (updated) {
+      this.#keepRollIfNewer(usage, { sequence, subjects: updated });
+      return updated;
+    }
+    throw this.#unprepared(`consents ${usage}`, async (reader) => {
+      const loaded = await readRoll(reader, usage, this.#rolls.get(usage));
+      this.#keepRollIfNewer(usage, loaded);
+    });
   }
-  #keepRoll(usage: string, roll: ConsentRoll): void {
-    if (roll.sequence > (this.#rolls.get(usage)?.sequence ?? -1n)) this.#rolls.set(usage, roll);
+  #keepRollIfNewer(usage: string, roll: ConsentRoll): void {
+    const known = this.#rolls.get(usage);
+    if (!known || roll.sequence > known.sequence) this.#rolls.set(usage, roll);
   }
 
   /** Returns a cohort's last step and members, or undefined if it has none. Throws Unprepared. */
@@ -88,11 +94,16 @@ export class SubjectSets {
     return this.#charged.size;
   }
 
-  /** Steps that miss the same set share one read. */
-  #unprepared(what: string, load: (sql: Sql) => Promise<void>): Unprepared {
+  /**
+   * Builds the error that makes the writer run `load` and then repeat the step. Steps that miss the
+   * same set share one read.
+   */
+  #unprepared(setName: string, load: (sql: Sql) => Promise<void>): Unprepared {
     return new Unprepared((database: Database) => {
-      const read = this.#reads.get(what) ?? database.read(load, 'subjects').finally(() => this.#reads.delete(what));
-      this.#reads.set(what, read);
+      const running = this.#runningReads.get(setName);
+      if (running) return running;
+      const read = database.read(load, 'subjects').finally(() => this.#runningReads.delete(setName));
+      this.#runningReads.set(setName, read);
       return read;
     });
   }

@@ -1,4 +1,8 @@
-/** Keeps the incidents of tasks, and so who is suspended (rule B4, ADR 0132). */
+/**
+ * Keeps the incidents of tasks, and so who is suspended (rule B4, ADR 0132). An incident is a run
+ * of a task that failed or overran while it read records. It is either `tolerated`, or it has
+ * `suspended` its submitter until an owner of the Vault marks it `resumed`.
+ */
 import { randomUUID } from 'node:crypto';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
 import { CPU_OVERRUN, Incident, incidentState } from '@scs/protocol/rules';
@@ -37,12 +41,12 @@ export class Suspensions {
     }
   }
 
-  #inherited<One extends { readonly submitter: string }>(incident: One): One {
+  #underCurrentAddress<T extends { readonly submitter: string }>(incident: T): T {
     return { ...incident, submitter: this.#currentOf(incident.submitter) };
   }
 
   get #all(): Incident[] {
-    return [...this.#byRun.values()].map((incident) => this.#inherited(incident));
+    return [...this.#byRun.values()].map((incident) => this.#underCurrentAddress(incident));
   }
 
   isSuspended(submitter: string): boolean {
@@ -83,12 +87,20 @@ export class Suspensions {
    */
   add(report: Omit<Incident, 'state'>): Promise<Incident> {
     const reported = { ...report, run: report.run ?? randomUUID() };
-    const known = this.#byRun.get(keyOf(reported));
-    const isNew = !known || (known.code === CPU_OVERRUN && reported.code !== CPU_OVERRUN);
-    const incident = isNew ? { ...reported, state: incidentState(this.#inherited(reported), this.#all) } : known;
+    const key = keyOf(reported);
+    const incident = this.#incidentAfter(reported);
     // It takes effect at once, and a repeated report saves it if this one can't.
-    this.#byRun.set(keyOf(incident), incident);
-    return this.#changing.run(() => this.#save([this.#byRun.get(keyOf(incident))!])).then(() => incident);
+    this.#byRun.set(key, incident);
+    // The incident may change while the save waits for its turn.
+    const saveLatest = (): Promise<void> => this.#save([this.#byRun.get(key)!]);
+    return this.#changing.run(saveLatest).then(() => incident);
+  }
+
+  #incidentAfter(report: Omit<Incident, 'state'>): Incident {
+    const known = this.#byRun.get(keyOf(report));
+    const failsAfterOverrun = known?.code === CPU_OVERRUN && report.code !== CPU_OVERRUN;
+    if (known && !failsAfterOverrun) return known;
+    return { ...report, state: incidentState(this.#underCurrentAddress(report), this.#all) };
   }
 
   /**
@@ -96,6 +108,7 @@ export class Suspensions {
    */
   resume(submitter: string): Promise<Incident[]> {
     return this.#changing.run(async () => {
+      // `waiting` shows current addresses, but an incident is saved with its original one.
       const closed = this.waiting
         .filter((incident) => incident.submitter === this.#currentOf(submitter))
         .map((incident): Incident => ({ ...this.#byRun.get(keyOf(incident))!, state: 'resumed' }));

@@ -18,12 +18,10 @@ import { RECEIPT_DOMAIN, type SubjectSet } from '@scs/protocol/task';
 import type { RecordColumn } from '@scs/ingest/staging';
 import { JournalError, type AttachmentFiles, type JournalCopy } from '../journal/copy.ts';
 import { attach, NAME_ONLY, type AttachmentPlaces } from './attachments/attach.ts';
-import { ColumnsMissing } from './attachments/copied-receipt.ts';
 import { deleteDiscarded } from './personal-files.ts';
 import { isAnyUnnamed } from './subjects/aliases.ts';
 import { recordRequest, type RequestEntry } from './statement-requests.ts';
 import { bindOnce, type JoinBinding } from './tasks/join-bindings.ts';
-import { syncAtStartup, moveCopy, assertNoCopyNeeded } from './journaling/sync.ts';
 import { appendAccessLog, type AccessKind } from './subjects/access-log.ts';
 import { WORDS_PER_STEP, type TaskStepContext } from './tasks/attempts.ts';
 import { snapshotOfAttempt } from './tasks/commitments.ts';
@@ -32,62 +30,37 @@ import { eraseSubject } from './subjects/consents.ts';
 import type { Decision } from './subjects/decision-rows.ts';
 import { Decisions } from './subjects/decisions.ts';
 import { Database, StoreError, type Sql } from './database/database.ts';
-import { removeOrphanedDocuments } from './subjects/document-rows.ts';
 import { keptColumns } from './snapshots/features.ts';
 import { leftoverDeletions, pruneExpired } from './retention.ts';
 import type { JournalHead } from '../journal/chain.ts';
 import { journalHead } from './journaling/table.ts';
 import type { ReplayedRecords } from './journaling/replay.ts';
 import { RecordSchema } from './record-schema.ts';
-import { joinGroup } from './group.ts';
-import { adoptIdentity } from './identity.ts';
 import { membersAt } from './budget/cohorts.ts';
-import { loadOrCreateVaultKeys, type VaultKeys } from './keys.ts';
+import type { VaultKeys } from './keys.ts';
 import { isReplenished, replenish } from './budget/replenish.ts';
-import {
-  outputOfTask,
-  reservationOfTask,
-  unfinishedReservations,
-  type Reservation,
-  type StoredOutput,
-} from './budget/reservations.ts';
+import { outputOfTask, reservationOfTask, unfinishedReservations } from './budget/reservations.ts';
+import type { Reservation, StoredOutput } from './budget/reservations.ts';
 import { RevocationHolds } from './subjects/revocations.ts';
-import { removeIncoming, removeUploads } from './database/files.ts';
+import { removeUploads } from './database/files.ts';
 import { Mutex } from './database/mutex.ts';
-import {
-  addDomain,
-  columnsOf,
-  loadSavedCatalogue,
-  localColumnsOf,
-  migrate,
-  type LocalColumn,
-} from './database/schema.ts';
+import { columnsOf, localColumnsOf, type LocalColumn } from './database/schema.ts';
 import { namesToErase } from './subjects/awaited-erasures.ts';
 import { recordDueReads, type DueReads } from './subjects/due-reads.ts';
-import { journalMissingAliases, useNaming } from './subjects/naming.ts';
 import { recordSignInChanges } from './subjects/sign-in.ts';
 import { sealedPath } from './snapshots/sealed-file.ts';
 import { snapshotById, type DataSnapshot, type StoredSegment } from './snapshots/segment-rows.ts';
 import { RANGE_LIMITS } from './snapshots/segment-writer.ts';
 import { Snapshots } from './snapshots/snapshots.ts';
+import { prepareDatabase, recoverStore } from './startup.ts';
 import { prepareFolders, type StoreFolders, type StoreOptions } from './store-options.ts';
 import { StoreVolume } from './store-volume.ts';
 import { addKey, removeKey, type KeyChange, type KeyChangeOutcome } from './subjects/subject-keys.ts';
 import { isUnnamed, recallName, subjectId } from './subjects/subjects.ts';
 import { AcceptedKeys, recordKeyChanges } from './accepted-keys.ts';
 import { recordIncidents, Suspensions } from './suspensions.ts';
-import {
-  commitTask,
-  endTask,
-  refreshTask,
-  releaseTask,
-  reserveTask,
-  storeTaskOutput,
-  type OutputToStore,
-  type ReserveOutcome,
-  type ReserveRequest,
-  type StoreOutputOutcome,
-} from './tasks/task-steps.ts';
+import { commitTask, endTask, refreshTask, releaseTask, reserveTask, storeTaskOutput } from './tasks/task-steps.ts';
+import type { OutputToStore, ReserveOutcome, ReserveRequest, StoreOutputOutcome } from './tasks/task-steps.ts';
 import { openTask, type OpenRefusalCode, type OpenRequest } from './tasks/openings.ts';
 import { noteDifference, noteUse, saveUse, type CertifiedUse } from './uses/save-use.ts';
 import { Writer } from './writer.ts';
@@ -145,7 +118,7 @@ export class VaultStore {
     this.keys = keys;
     this.folders = folders;
     this.#copy = options.journalCopy?.(keys);
-    this.#writer = new Writer({ ...options, database, copy: this.#copy, records: () => this.#records() });
+    this.#writer = new Writer({ ...options, database, copy: this.#copy, records: () => this.#replayContext() });
     this.#decisions = new Decisions(this.#writer, keys.subjectKey, this.#now);
     this.#snapshots = new Snapshots({
       database,
@@ -176,55 +149,17 @@ export class VaultStore {
     }
   }
   static async #initialize(options: StoreOptions, database: Database, folders: StoreFolders): Promise<VaultStore> {
-    await migrate(database, (options.now ?? Date.now)());
-    const { identity } = options;
-    if (identity) await database.write((sql) => adoptIdentity(sql, identity));
-    if (options.genesisDigest !== undefined) await joinGroup(database, options.genesisDigest);
-    const catalogue = (await database.read(loadSavedCatalogue)) ?? options.catalogue;
-    const keys = await loadOrCreateVaultKeys(database, options.key);
+    const { catalogue, keys } = await prepareDatabase(database, options);
     const store = new VaultStore({ ...options, catalogue }, database, keys, folders);
-    for (const domain of store.domains) await database.write((sql) => addDomain(sql, domain, store.columnsOf(domain)));
-    await store.#schema.load();
-    await store.#syncWithJournalCopy();
-    await database.read((sql) => store.acceptedKeys.load(sql));
-    await database.read((sql) => store.suspensions.load(sql));
-    await store.resumeImport();
-    await useNaming(store, options.subjects);
-    await journalMissingAliases(store);
-    await store.finishErasures();
-    await store.#volume.removeOtherFiles();
-    await removeIncoming(folders.incoming);
-    await database.read((sql) => removeOrphanedDocuments(sql, folders.documents));
-    await store.deleteDiscardedFiles();
+    const records = (): ReplayedRecords => store.#replayContext();
+    await recoverStore({ store, options, schema: store.#schema, volume: store.#volume, copy: store.#copy, records });
     store.#hasUnnamed = await database.read(isAnyUnnamed);
     await store.cleanUp();
     return store;
   }
 
-  async #syncWithJournalCopy(): Promise<void> {
-    const copy = this.#copy;
-    if (!copy) return this.database.read(assertNoCopyNeeded);
-    const former = this.#options.formerJournalCopy?.(this.keys);
-    if (former) await moveCopy(former, copy);
-    await this.#catchUp(copy);
-    // A leftover copy could later confirm an old volume as the latest.
-    await former?.clear();
-  }
-  async #catchUp(copy: JournalCopy): Promise<void> {
-    const { journalLost: lost, journalRebuildAt: rebuildAt, onStep } = this.#options;
-    try {
-      await this.database.write(async (sql) => {
-        await syncAtStartup(sql, copy, { lost, rebuildAt }, this.#records());
-        onStep?.('adopt:uncommitted');
-      });
-    } catch (error) {
-      if (!(error instanceof ColumnsMissing)) throw error;
-      await this.database.write((sql) => addDomain(sql, RECEIPT_DOMAIN, error.columns));
-      await this.#schema.load();
-      await this.#catchUp(copy);
-    }
-  }
-  #records(): ReplayedRecords {
+  /** Describes this store's tables, key and files to a replay of the journal. */
+  #replayContext(): ReplayedRecords {
     return {
       tables: this.#schema.recordTables(),
       catalogue: this.catalogue,
@@ -289,8 +224,8 @@ export class VaultStore {
     return known ? known.reservation : this.database.readOne((sql) => reservationOfTask(sql, task));
   }
   async output(task: string): Promise<StoredOutput | undefined> {
-    const none = this.#writer.readable?.committed(task)?.hasOutput === false;
-    return none ? undefined : this.database.readOne((sql) => outputOfTask(sql, task));
+    const isKnownAbsent = this.#writer.readable?.committed(task)?.hasOutput === false;
+    return isKnownAbsent ? undefined : this.database.readOne((sql) => outputOfTask(sql, task));
   }
   unfinished(): Promise<readonly Reservation[]> {
     return this.database.read(unfinishedReservations);
@@ -460,10 +395,7 @@ export class VaultStore {
   removeKey(change: Omit<KeyChange, 'time'>): Promise<boolean> {
     return this.write('key', (sql) => removeKey(sql, { ...change, time: this.#now() }));
   }
-  /**
-   * Logs an access to a subject's data, for the subject to see (C4). Does nothing for an unknown
-   * subject.
-   */
+  /** Logs an access to a subject's data, for them to see (C4). An unknown subject is ignored. */
   logSubjectAccess(subject: string, what: AccessKind, by: 'subject' | 'operator'): Promise<void> {
     return this.database.write(async (sql) => {
       const account = await subjectId(sql, subject);
@@ -471,9 +403,7 @@ export class VaultStore {
     });
   }
 
-  /**
-   * Shows all subjects that the operator changed who can sign in as a subject or an auditor (C4).
-   */
+  /** Shows all subjects that the operator changed who can sign in as subject or auditor (C4). */
   logSignInChanges(rights: RightsSpec): Promise<void> {
     return this.database.write((sql) => recordSignInChanges(sql, rights, this.#now()));
   }
@@ -503,6 +433,7 @@ export class VaultStore {
     return this.#volume.hasFreeSpace();
   }
 
+  /** Runs a batched step. If it takes the ledger's turn, it holds that through all its retries. */
   async #runStep<T>(name: string, work: (step: TaskStepContext) => Promise<T>): Promise<T> {
     const ended = Promise.withResolvers<void>();
     let turn: Promise<void> | undefined;

@@ -46,6 +46,7 @@ export class WriterCache {
   #lastReservations = new Map<string, bigint>();
   readonly uses: QuotaUses;
   readonly sets: SubjectSets;
+  /** The operator has declared the journal lost, which leaves no budget to spend (B8). */
   readonly lost: boolean;
   /** The unfinished reservations, by task. */
   readonly #reservations = new Map<string, Reservation>();
@@ -54,10 +55,11 @@ export class WriterCache {
   /** The tasks and nonces of finished reservations. */
   readonly #endedFilter = new BloomFilter();
   readonly #odometers = new Map<string, bigint>();
-  readonly #outputs = new Set<string>();
+  readonly #tasksWithOutput = new Set<string>();
   /** The last committed state of the tasks that the current transaction changes. */
-  readonly #before = new Map<string, CachedTask>();
-  #numbers: bigint[] = [];
+  readonly #committedStates = new Map<string, CachedTask>();
+  /** Numbers taken from the database's sequence and not used yet, the highest first. */
+  #spareNumbers: bigint[] = [];
 
   private constructor(sets: SubjectSets, uses: QuotaUses, lost: boolean) {
     this.sets = sets;
@@ -71,20 +73,24 @@ export class WriterCache {
     await cache.catchUp(sql);
     cache.#highestCharges = await highestCharges(sql);
     cache.#lastReservations = await lastReservations(sql);
+    await cache.#loadOdometers(sql);
+    for (const row of await sql.rows('SELECT * FROM reservations WHERE NOT ended ORDER BY id'))
+      cache.#add(reservationOf(row));
+    for (const row of await sql.rows('SELECT task FROM outputs')) cache.#tasksWithOutput.add(String(row['task']));
+    await cache.#loadEnded(sql);
+    return cache;
+  }
+  async #loadOdometers(sql: Sql): Promise<void> {
     const sums = await sql.rows(
       `SELECT usage, domain, sum(CASE state WHEN 'reserved' THEN ask ELSE used END)::BIGINT AS sum FROM reservations r
          WHERE state <> 'released' AND NOT EXISTS (SELECT 1 FROM former_reservations f WHERE f.id = r.id) GROUP BY usage, domain`,
     );
     for (const row of sums)
-      cache.#advanceOdometer({ usage: String(row['usage']), domain: String(row['domain']) }, row['sum'] as bigint);
-    for (const row of await sql.rows('SELECT * FROM reservations WHERE NOT ended ORDER BY id'))
-      cache.#add(reservationOf(row));
-    for (const row of await sql.rows('SELECT task FROM outputs')) cache.#outputs.add(String(row['task']));
-    await cache.#loadEnded(sql);
-    return cache;
+      this.#advanceOdometer({ usage: String(row['usage']), domain: String(row['domain']) }, row['sum'] as bigint);
   }
   async #loadEnded(sql: Sql): Promise<void> {
-    for (let after = -1n; ;) {
+    let after = -1n;
+    for (;;) {
       const rows = await sql.rows(
         `SELECT id, task, submitter, nonce FROM reservations WHERE ended AND id > $after::BIGINT ORDER BY id LIMIT ${PAGE_ROWS}`,
         { after },
@@ -113,7 +119,9 @@ export class WriterCache {
   /** Returns the reservation of any task, finished or not. */
   async findReservation(flushed: FlushedSql, task: string): Promise<Reservation | undefined> {
     const known = this.#reservations.get(task);
-    return known || !this.#endedFilter.mightContain(taskKey(task)) ? known : reservationOfTask(await flushed(), task);
+    if (known) return known;
+    if (!this.#mayHaveEnded(task)) return undefined;
+    return reservationOfTask(await flushed(), task);
   }
   /** Checks whether another task of the submitter used the nonce (N5). */
   async isNonceUsed(flushed: FlushedSql, submitter: string, nonce: string): Promise<boolean> {
@@ -126,7 +134,8 @@ export class WriterCache {
   /**
    * Returns this Vault's public odometer for a usage and domain (B4): the total that its tasks
    * reserved or used since the last replenishment, whoever was eligible. It bounds every subject's
-   * privacy loss there, and anyone can compute it from the tasks.
+   * privacy loss there, and anyone can compute it from the tasks. If `domain` is a read set of
+   * several domains, the highest odometer counts.
    */
   odometer(usage: string, domain: string): bigint {
     return domainsOfReadSet(domain)
@@ -134,11 +143,11 @@ export class WriterCache {
       .reduce((max, next) => (next > max ? next : max));
   }
   hasOutput(task: string): boolean {
-    return this.#outputs.has(task);
+    return this.#tasksWithOutput.has(task);
   }
   addOutput(task: string): void {
     this.#saveCommittedState(task);
-    this.#outputs.add(task);
+    this.#tasksWithOutput.add(task);
   }
   /** Returns the version of each domain that a read set reads. */
   versions(readSet: string): readonly bigint[] {
@@ -161,11 +170,11 @@ export class WriterCache {
   }
 
   async nextNumber(sql: Sql): Promise<bigint> {
-    if (this.#numbers.length === 0) {
+    if (this.#spareNumbers.length === 0) {
       const rows = await sql.rows(`SELECT nextval('numbers') AS id FROM range(${ID_BATCH_SIZE})`);
-      this.#numbers = rows.map((row) => row['id'] as bigint).toSorted((a, b) => Number(b - a));
+      this.#spareNumbers = rows.map((row) => row['id'] as bigint).toSorted((a, b) => Number(b - a));
     }
-    return this.#numbers.pop()!;
+    return this.#spareNumbers.pop()!;
   }
 
   reserve(reservation: Reservation, time: number): void {
@@ -193,11 +202,11 @@ export class WriterCache {
     this.#reservations.delete(task);
     this.#nonces.delete(nonceOf(known));
     this.#addEnded(known);
-    this.#outputs.delete(task);
+    this.#tasksWithOutput.delete(task);
   }
   /** For tests: the number of cached entries that belong to tasks. */
   get size(): number {
-    return this.#reservations.size + this.#nonces.size + this.#outputs.size + this.sets.size + this.uses.size;
+    return this.#reservations.size + this.#nonces.size + this.#tasksWithOutput.size + this.sets.size + this.uses.size;
   }
 
   /**
@@ -205,24 +214,28 @@ export class WriterCache {
    * must query the database.
    */
   committed(task: string): CachedTask | undefined {
-    const cached = this.#before.get(task) ?? this.#cachedTask(task);
-    return cached.reservation || !this.#endedFilter.mightContain(taskKey(task)) ? cached : undefined;
+    const cached = this.#committedStates.get(task) ?? this.#cachedTask(task);
+    if (!cached.reservation && this.#mayHaveEnded(task)) return undefined;
+    return cached;
   }
   /** Marks the current transaction as committed. */
   commit(): void {
-    this.#before.clear();
+    this.#committedStates.clear();
   }
   #cachedTask(task: string): CachedTask {
-    return { reservation: this.#reservations.get(task), hasOutput: this.#outputs.has(task) };
+    return { reservation: this.#reservations.get(task), hasOutput: this.#tasksWithOutput.has(task) };
   }
   #saveCommittedState(task: string): void {
-    if (!this.#before.has(task)) this.#before.set(task, this.#cachedTask(task));
+    if (!this.#committedStates.has(task)) this.#committedStates.set(task, this.#cachedTask(task));
   }
 
   #add(reservation: Reservation): void {
     this.#saveCommittedState(reservation.task);
     this.#reservations.set(reservation.task, reservation);
     this.#nonces.add(nonceOf(reservation));
+  }
+  #mayHaveEnded(task: string): boolean {
+    return this.#endedFilter.mightContain(taskKey(task));
   }
   #addEnded(ended: Ended): void {
     this.#endedFilter.add(taskKey(ended.task));

@@ -49,6 +49,10 @@ interface QueuedStep {
   readonly done: () => void;
   readonly fail: (error: unknown) => void;
 }
+interface BatchProgress {
+  /** The step that is to blame if the transaction fails now. */
+  running: QueuedStep | undefined;
+}
 /** The result of a step that did not run, because it must wait for the running import. */
 const HELD_BACK = Symbol('held back');
 
@@ -77,6 +81,25 @@ const PASSING_STEPS: ReadonlySet<string> = new Set([
 const MAX_BATCH_STEPS = 256;
 const MAX_WAITING = 10_000;
 
+interface BatchWrites extends Pick<WriterTransaction, 'buffer' | 'flushed' | 'journal'> {
+  /** The entries that `journal` has added so far. */
+  readonly entries: readonly JournalEntry[];
+}
+
+/** Collects the rows and journal entries of a batch's steps, to be written together. */
+const batchWrites = (sql: Sql, cache: WriterCache): BatchWrites => {
+  const entries: JournalEntry[] = [];
+  const buffer = new AppendBuffer(sql);
+  const flushed: FlushedSql = () => buffer.flush().then(() => sql);
+  const journal = (kind: JournalKind, content: object): void => {
+    const entry = entryAfter(cache.head, kind, content);
+    cache.head = { sequence: entry.sequence, head: entry.head };
+    entries.push(entry);
+    buffer.add('journal', journalRow(entry, kind));
+  };
+  return { buffer, flushed, journal, entries };
+};
+
 export class Writer {
   readonly #options: WriterOptions;
   /** Covers both the transaction and the cache update that follows it. */
@@ -88,13 +111,13 @@ export class Writer {
   #head: JournalHead | undefined;
   /** The batch that is waiting for its turn and still accepts steps. */
   #openBatch: QueuedStep[] | undefined;
-  #waiting = 0;
+  #pendingSteps = 0;
   /** An import holds this lock, and the writes that must wait for it queue here. */
-  readonly #imports = new Mutex();
+  readonly #importLock = new Mutex();
   /** Set from the start of an import until the journal has its entries. */
   #import: { readonly lastAccount: bigint } | undefined;
   /** Allows one pause at a time. */
-  readonly #pauses = new Mutex();
+  readonly #pauseLock = new Mutex();
   #bypass: Bypass | undefined;
   constructor(options: WriterOptions) {
     this.#options = options;
@@ -120,7 +143,10 @@ export class Writer {
   runAlone<T>(step: string, work: (sql: Sql) => Promise<T>): Promise<T> {
     const { onStep } = this.#options;
     const attempt = (): Promise<T | typeof HELD_BACK> =>
-      this.#journaled(step, async (sql) => (!this.#import || PASSING_STEPS.has(step) ? work(sql) : HELD_BACK));
+      this.#journaled(step, async (sql) => {
+        const mustWaitForImport = this.#import !== undefined && !PASSING_STEPS.has(step);
+        return mustWaitForImport ? HELD_BACK : work(sql);
+      });
     return this.#timed(step, async () => {
       onStep?.(`${step}:before`);
       let result = await attempt();
@@ -133,19 +159,24 @@ export class Writer {
    * Runs `work` between catching up with the journal's copy and appending the new entries to it.
    */
   #journaled<T>(step: string, work: (sql: Sql) => Promise<T>, { writesCopy = false } = {}): Promise<T> {
-    const { copy, records, onStep } = this.#options;
+    const { copy, onStep } = this.#options;
     // Close the open batch, so that later steps run after this one.
     this.#openBatch = undefined;
-    return this.#inTransaction(async (sql) => {
-      const localHead = copy && (await journalHead(sql));
-      const before = copy && localHead && (await catchUpWithCopy(sql, copy, records(), localHead));
+    return this.#inTransaction({ usesCache: false }, async (sql) => {
+      const caughtUp = copy && (await this.#catchUp(sql, copy));
       const value = await work(sql);
-      if (copy && before && !writesCopy) await appendMissingEntries(sql, copy, before);
-      if (before?.sequence !== localHead?.sequence || !preservesCache(step)) this.#cache = undefined;
+      if (copy && caughtUp && !writesCopy) await appendMissingEntries(sql, copy, caughtUp.head);
+      if (caughtUp?.hasReplayed || !preservesCache(step)) this.#cache = undefined;
       this.#isCacheStale = true;
       if (value !== HELD_BACK) onStep?.(`${step}:uncommitted`);
       return value;
-    }, false);
+    });
+  }
+  /** Replays the entries that only the copy has, and returns the head that both then share. */
+  async #catchUp(sql: Sql, copy: JournalCopy): Promise<{ readonly head: JournalHead; readonly hasReplayed: boolean }> {
+    const localHead = await journalHead(sql);
+    const head = await catchUpWithCopy(sql, copy, this.#options.records(), localHead);
+    return { head, hasReplayed: head.sequence !== localHead.sequence };
   }
 
   /**
@@ -154,6 +185,25 @@ export class Writer {
    * write that waits for imports finishes it.
    */
   runAside<T>(step: string, work: (sql: Sql) => Promise<T>): Promise<T> {
+    const { onStep } = this.#options;
+    return this.#timed(step, () =>
+      this.betweenImports(async () => {
+        onStep?.(`${step}:before`);
+        await this.#beginImport();
+        const result = await this.#writeImport(step, work);
+        await this.#finishImport();
+        onStep?.(`${step}:after`);
+        return result;
+      }),
+    );
+  }
+  #beginImport(): Promise<void> {
+    return this.#journaled('look', async (sql) => {
+      this.#import = { lastAccount: await lastAccount(sql) };
+    });
+  }
+  /** Runs the import on its own connection, and pauses the writer for its commit. */
+  #writeImport<T>(step: string, work: (sql: Sql) => Promise<T>): Promise<T> {
     const { database, onStep } = this.#options;
     const importing = async (sql: Sql): Promise<T> => {
       const value = await work(sql);
@@ -167,23 +217,16 @@ export class Writer {
         isCommitted = true;
         await database.checkpointIfDue();
       });
-    return this.#timed(step, () =>
-      this.betweenImports(async () => {
-        onStep?.(`${step}:before`);
-        await this.#journaled('look', async (sql) => void (this.#import = { lastAccount: await lastAccount(sql) }));
-        const result = await database.writeAside(importing, committing).catch((error: unknown) => {
-          if (!isCommitted) this.#import = undefined;
-          throw error;
-        });
-        await this.#finishImport();
-        onStep?.(`${step}:after`);
-        return result;
-      }),
-    );
+    return database.writeAside(importing, committing).catch((error: unknown) => {
+      // A committed import stays open until the journal has its entries.
+      if (!isCommitted) this.#import = undefined;
+      throw error;
+    });
   }
+
   /** Runs `work` while no import does, and once the journal has the entries of all earlier ones. */
   betweenImports<T>(work: () => Promise<T>): Promise<T> {
-    return this.#imports.run(async () => {
+    return this.#importLock.run(async () => {
       await this.#finishImport();
       return work();
     });
@@ -193,28 +236,36 @@ export class Writer {
    * a running import only if that has committed, because its file then counts as imported.
    */
   async resumeImport(): Promise<void> {
-    if (this.#imports.waiting > 0 && (await this.#options.database.read(firstWaiting)) === undefined) return;
-    await this.#imports.run(async () => {
-      if ((await this.#options.database.read(firstWaiting)) !== undefined) this.#import ??= { lastAccount: 0n };
+    const { database } = this.#options;
+    const isImportRunning = this.#importLock.waiting > 0;
+    if (isImportRunning && (await database.read(firstWaiting)) === undefined) return;
+    await this.#importLock.run(async () => {
+      const hasWaitingEntries = (await database.read(firstWaiting)) !== undefined;
+      if (hasWaitingEntries) this.#import ??= { lastAccount: 0n };
       await this.#finishImport();
     });
   }
+  /** Links a committed import's entries into the journal, a part in each transaction. */
   async #finishImport(): Promise<void> {
     const chain = (sql: Sql): Promise<boolean> => chainWaitingEntries(sql, this.#options.copy);
-    while (this.#import) if (await this.#journaled('journal', chain, { writesCopy: true })) this.#import = undefined;
+    while (this.#import) {
+      const isAllLinked = await this.#journaled('journal', chain, { writesCopy: true });
+      if (isAllLinked) this.#import = undefined;
+    }
   }
   /** Resolves when the running import and the writes behind it have ended. */
   idle(): Promise<void> {
-    return this.#imports.run(() => this.#pauses.run(() => Promise.resolve()));
+    return this.#importLock.run(() => this.#pauseLock.run(() => Promise.resolve()));
   }
 
   /** Keeps the writer idle during `work`, which would block it inside DuckDB. */
   #pause(work: () => Promise<void>): Promise<void> {
     const { database, copy } = this.#options;
-    return this.#pauses.run(async () => {
+    return this.#pauseLock.run(async () => {
       // Nothing would open the bypass if the queue refused the pause.
       if (this.#mutex.waiting >= MAX_WAITING) throw new Busy(this.#mutex.waiting);
-      const bypass = (this.#bypass = copy && new Bypass(database, copy));
+      const bypass = copy && new Bypass(database, copy);
+      this.#bypass = bypass;
       this.#openBatch = undefined;
       await this.#mutex.run(async () => {
         bypass?.open();
@@ -241,7 +292,7 @@ export class Writer {
    */
   #scheduleCheckpoint(): void {
     const { database } = this.#options;
-    if (this.#import || this.#pauses.waiting > 0 || !database.isCheckpointDue) return;
+    if (this.#import || this.#pauseLock.waiting > 0 || !database.isCheckpointDue) return;
     const checkpoint = async (): Promise<void> => (this.#import ? undefined : database.checkpointIfDue());
     this.#timed('checkpoint', () => this.#pause(checkpoint)).catch(() => undefined);
   }
@@ -251,9 +302,9 @@ export class Writer {
    */
   runBatched<T>(step: string, work: (transaction: WriterTransaction) => Promise<T>): Promise<T> {
     return this.#timed(step, async () => {
-      if (this.#waiting >= MAX_WAITING) throw new Busy(this.#waiting);
+      if (this.#pendingSteps >= MAX_WAITING) throw new Busy(this.#pendingSteps);
       this.#options.onStep?.(`${step}:before`);
-      this.#waiting++;
+      this.#pendingSteps++;
       try {
         for (;;) {
           const outcome = await this.#attempt(step, work);
@@ -261,7 +312,7 @@ export class Writer {
           await outcome.prepare(this.#options.database);
         }
       } finally {
-        this.#waiting--;
+        this.#pendingSteps--;
       }
     });
   }
@@ -286,34 +337,39 @@ export class Writer {
   runUnjournaled(step: string, work: (sql: Sql) => Promise<boolean | void>): Promise<void> {
     this.#openBatch = undefined;
     return this.#timed(step, () =>
-      this.#inTransaction(async (sql) => {
-        if (await work(sql)) this.#cache = undefined;
-      }, false),
+      this.#inTransaction({ usesCache: false }, async (sql) => {
+        const mustReload = await work(sql);
+        if (mustReload) this.#cache = undefined;
+      }),
     );
   }
 
-  #enqueue(waiting: QueuedStep): void {
-    if (this.#openBatch && this.#openBatch.length < MAX_BATCH_STEPS) return void this.#openBatch.push(waiting);
-    this.#openBatch = [waiting];
-    void this.#commit(this.#openBatch);
+  #enqueue(step: QueuedStep): void {
+    if (this.#openBatch && this.#openBatch.length < MAX_BATCH_STEPS) {
+      this.#openBatch.push(step);
+      return;
+    }
+    this.#openBatch = [step];
+    void this.#commitBatch(this.#openBatch);
   }
   /**
    * Commits a batch. If one step fails, the others run again without it. Never rejects, because it
    * reports the outcome to each step of the batch.
    */
-  async #commit(batch: readonly QueuedStep[]): Promise<void> {
-    let faulty: QueuedStep | undefined;
+  async #commitBatch(batch: readonly QueuedStep[]): Promise<void> {
+    const progress: BatchProgress = { running: undefined };
     try {
-      await this.#inTransaction(async (sql) => {
+      await this.#inTransaction({ usesCache: true }, async (sql) => {
         if (this.#openBatch === batch) this.#openBatch = undefined;
-        await this.#transact(sql, batch, (waiting) => (faulty = waiting));
+        await this.#runBatchSteps(sql, batch, progress);
       });
     } catch (error) {
       if (this.#openBatch === batch) this.#openBatch = undefined;
+      const faulty = progress.running;
       if (!faulty) return batch.forEach(({ fail }) => fail(error));
       faulty.fail(error);
-      const others = batch.filter((waiting) => waiting !== faulty);
-      if (others.length > 0) await this.#commit(others);
+      const others = batch.filter((step) => step !== faulty);
+      if (others.length > 0) await this.#commitBatch(others);
       return;
     }
     for (const { name, isComplete, done, fail } of batch)
@@ -325,35 +381,28 @@ export class Writer {
       }
   }
 
-  async #transact(
-    sql: Sql,
-    batch: readonly QueuedStep[],
-    blame: (waiting: QueuedStep | undefined) => void,
-  ): Promise<void> {
+  async #runBatchSteps(sql: Sql, batch: readonly QueuedStep[], progress: BatchProgress): Promise<void> {
     const { copy, records, onStep } = this.#options;
     let cache = await this.#loadCache(sql);
-    const before = copy && (await catchUpWithCopy(sql, copy, records(), cache.head));
-    if (before && before.sequence !== cache.head.sequence) cache = this.#cache = await WriterCache.read(sql);
-    const entries: JournalEntry[] = [];
-    const buffer = new AppendBuffer(sql);
-    const flushed: FlushedSql = () => buffer.flush().then(() => sql);
-    const journal = (kind: JournalKind, content: object): void => {
-      const entry = entryAfter(cache.head, kind, content);
-      cache.head = { sequence: entry.sequence, head: entry.head };
-      entries.push(entry);
-      buffer.add('journal', journalRow(entry, kind));
-    };
-    for (const waiting of batch) {
-      blame(waiting);
-      await waiting.run({ sql, cache, buffer, flushed, journal, lastAccount: this.#import?.lastAccount });
+    const copyHead = copy && (await catchUpWithCopy(sql, copy, records(), cache.head));
+    if (copyHead && copyHead.sequence !== cache.head.sequence) {
+      cache = await WriterCache.read(sql);
+      this.#cache = cache;
     }
-    blame(undefined);
+
+    const { buffer, flushed, journal, entries } = batchWrites(sql, cache);
+    for (const step of batch) {
+      progress.running = step;
+      await step.run({ sql, cache, buffer, flushed, journal, lastAccount: this.#import?.lastAccount });
+    }
+    progress.running = undefined;
+
     await buffer.flush();
-    if (copy && before) await copy.append(before, entries);
+    if (copy && copyHead) await copy.append(copyHead, entries);
     for (const { name, isComplete } of batch) if (isComplete()) onStep?.(`${name}:uncommitted`);
   }
   /** Runs one transaction. If it fails, the cache is discarded unless `work` left it alone. */
-  #inTransaction<T>(work: (sql: Sql) => Promise<T>, usesCache = true): Promise<T> {
+  #inTransaction<T>({ usesCache }: { readonly usesCache: boolean }, work: (sql: Sql) => Promise<T>): Promise<T> {
     return this.#mutex.run(async () => {
       try {
         const result = await this.#options.database.write(work);
@@ -364,7 +413,8 @@ export class Writer {
         return result;
       } catch (error) {
         if (usesCache) this.#cache = undefined;
-        [this.#head, this.#readable] = [undefined, this.#cache];
+        this.#head = undefined;
+        this.#readable = this.#cache;
         throw error;
       }
     });

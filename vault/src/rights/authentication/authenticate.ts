@@ -39,25 +39,28 @@ export interface AuthenticationHooks {
    */
   readonly admit: (caller: Caller) => void;
 }
-const text = (value: string | string[] | undefined): string => (typeof value === 'string' ? value : '');
+const headerText = (value: string | string[] | undefined): string => (typeof value === 'string' ? value : '');
 
-interface Signatures {
+interface SignatureHeaders {
   readonly signatureInput: string;
   readonly signature: string;
 }
-/**
- * Splits the caller's signature (`sig`) from that of a key to add (`new-key`). Either may be
- * missing.
- */
-const signaturesOf = (headers: IncomingHttpHeaders): { readonly own: Signatures; readonly newKey: Signatures } => {
-  const split = (name: string) => text(headers[name]).split(/(?:^|, ?)new-key=/, 2);
-  const [input = '', newInput = ''] = split('signature-input');
-  const [signature = '', newSignature = ''] = split('signature');
-  return {
-    own: { signatureInput: input, signature },
-    newKey: { signatureInput: `sig=${newInput}`, signature: `sig=${newSignature}` },
-  };
+
+const BEARER_TOKEN = /^Bearer ([A-Za-z0-9._~+/=-]+)$/i;
+const NEW_KEY_LABEL = /(?:^|, ?)new-key=/;
+const CALLER_KINDS = ['auditor', 'subject', 'producer'] as const;
+
+/** Splits `sig=A, new-key=B` into `sig=A` and `sig=B`, since `signerOf` knows only that label. */
+const splitHeader = (header: string): { readonly own: string; readonly newKey: string } => {
+  const [own = '', newKey = ''] = header.split(NEW_KEY_LABEL, 2);
+  return { own, newKey: `sig=${newKey}` };
 };
+
+/** Returns the caller's own signature, or that of a key to add. Either may be missing. */
+const signatureOf = (headers: IncomingHttpHeaders, signer: 'own' | 'newKey'): SignatureHeaders => ({
+  signatureInput: splitHeader(headerText(headers['signature-input']))[signer],
+  signature: splitHeader(headerText(headers['signature']))[signer],
+});
 
 export class Authenticator {
   readonly #rights: RightsSpec;
@@ -81,13 +84,16 @@ export class Authenticator {
   /** Rejects with RequestRefused, IssuerUnavailable, Busy and StoreError. */
   async authenticate(request: ReceivedRequest, hooks: AuthenticationHooks): Promise<Caller> {
     const { headers } = request;
-    const { own: callerSignature } = signaturesOf(headers);
+    const callerSignature = signatureOf(headers, 'own');
     if (callerSignature.signatureInput !== '' || callerSignature.signature !== '')
-      return this.#signed(request, callerSignature, hooks);
-    const token = /^Bearer ([A-Za-z0-9._~+/=-]+)$/i.exec(text(headers.authorization))?.[1];
-    const sessionKey = token && this.#sessions.publicKeyOf(token, this.#now());
+      return this.#authenticateSigned(request, callerSignature, hooks);
+
+    const token = BEARER_TOKEN.exec(headerText(headers.authorization))?.[1];
+    if (token === undefined) throw new RequestRefused('Unauthenticated');
+    // The token is either a session of this Vault, which stands for a key, or the OIDC issuer's.
+    const sessionKey = this.#sessions.publicKeyOf(token, this.#now());
     if (sessionKey) return this.#admitHolder(sessionKey, hooks);
-    const subject = token === undefined ? undefined : await this.#readToken?.(token);
+    const subject = await this.#readToken?.(token);
     if (subject === undefined) throw new RequestRefused('Unauthenticated');
     const caller = { kind: 'subject', subject } as const;
     hooks.admit(caller);
@@ -100,7 +106,7 @@ export class Authenticator {
    * about its owner.
    */
   checkNewKey(request: ReceivedRequest, publicKey: string): void {
-    const signer = this.#signerOf(request, signaturesOf(request.headers).newKey);
+    const signer = this.#signerOf(request, signatureOf(request.headers, 'newKey'));
     if (signer?.publicKey !== publicKey) throw new RequestRefused('KeyNotProved');
     this.#takeNonce(signer);
   }
@@ -110,12 +116,16 @@ export class Authenticator {
    * RequestRefused for a token, so that none renews itself.
    */
   openSession(request: ReceivedRequest): string {
-    const signer = this.#signerOf(request, signaturesOf(request.headers).own);
+    const signer = this.#signerOf(request, signatureOf(request.headers, 'own'));
     if (!signer) throw new RequestRefused('NotPermitted', 'Only a request that a key has signed opens a session.');
     return this.#sessions.open(signer.publicKey, this.#now());
   }
 
-  async #signed(request: ReceivedRequest, callerSignature: Signatures, hooks: AuthenticationHooks): Promise<Caller> {
+  async #authenticateSigned(
+    request: ReceivedRequest,
+    callerSignature: SignatureHeaders,
+    hooks: AuthenticationHooks,
+  ): Promise<Caller> {
     const signer = this.#signerOf(request, callerSignature);
     if (!signer) throw new RequestRefused('Unauthenticated');
     const caller = await this.#admitHolder(signer.publicKey, hooks);
@@ -128,8 +138,8 @@ export class Authenticator {
     admit(caller);
     return caller;
   }
-  #signerOf({ method, target, headers, body }: ReceivedRequest, signatures: Signatures): SignedBy | undefined {
-    const contentDigest = text(headers['content-digest']);
+  #signerOf({ method, target, headers, body }: ReceivedRequest, signatures: SignatureHeaders): SignedBy | undefined {
+    const contentDigest = headerText(headers['content-digest']);
     return signerOf({ method, target, body, contentDigest, ...signatures }, this.#store.keys.publicKey, this.#now());
   }
   #takeNonce(signer: SignedBy): void {
@@ -143,21 +153,15 @@ export class Authenticator {
    */
   async #holderOf(publicKey: string, audience: CallerRole): Promise<Caller | undefined> {
     const account = addressOf(publicKey);
-    const holders: Readonly<Record<Caller['kind'], () => Promise<Caller | undefined>>> = {
-      auditor: () =>
-        Promise.resolve(this.#rights.auditorKeys.includes(publicKey) ? { kind: 'auditor', publicKey } : undefined),
-      subject: async () => {
-        const subject = this.#rights.subjectKeys
-          ? await this.#store.database.readAtOnce((sql) => subjectOfKey(sql, publicKey))
-          : undefined;
-        return subject === undefined ? undefined : { kind: 'subject', subject };
-      },
-      producer: async () => ((await this.#dividends?.hasEarnings(account)) ? { kind: 'producer', account } : undefined),
-    };
-    const kinds = ['auditor', 'subject', 'producer'] as const;
-    for (const kind of kinds.toSorted((a, b) => Number(b === audience) - Number(a === audience))) {
-      const holder = await holders[kind]();
-      if (holder) return holder;
+    const needed = CALLER_KINDS.filter((kind) => kind === audience);
+    const others = CALLER_KINDS.filter((kind) => kind !== audience);
+    for (const kind of [...needed, ...others]) {
+      if (kind === 'auditor' && this.#rights.auditorKeys.includes(publicKey)) return { kind, publicKey };
+      if (kind === 'subject' && this.#rights.subjectKeys) {
+        const subject = await this.#store.database.readAtOnce((sql) => subjectOfKey(sql, publicKey));
+        if (subject !== undefined) return { kind, subject };
+      }
+      if (kind === 'producer' && (await this.#dividends?.hasEarnings(account))) return { kind, account };
     }
     return undefined;
   }

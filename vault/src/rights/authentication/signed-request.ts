@@ -34,6 +34,7 @@ export const CLOCK_AHEAD_SECONDS = 5;
  */
 const INPUT =
   /^sig=(\("@method" "@path" "@query" "content-digest"\);created=(\d{1,12});expires=(\d{1,12});nonce="([A-Za-z0-9_-]{16,64})";keyid="([0-9a-f]{64})";alg="ed25519";tag="scs-vault:([0-9a-f]{64})")$/;
+/** Matches the Signature header, and captures the Base64 of its 64 bytes. */
 const SIGNATURE = /^sig=:([A-Za-z0-9+/]{86}==):$/;
 
 export const digestOf = (body: Uint8Array): string => `sha-256=:${createHash('sha256').update(body).digest('base64')}:`;
@@ -44,7 +45,8 @@ export const signatureBase = (
   parameters: string,
 ): string => {
   const at = request.target.indexOf('?');
-  const [path, query] = at < 0 ? [request.target, '?'] : [request.target.slice(0, at), request.target.slice(at)];
+  const path = at < 0 ? request.target : request.target.slice(0, at);
+  const query = at < 0 ? '?' : request.target.slice(at);
   return [
     `"@method": ${request.method}`,
     `"@path": ${path}`,
@@ -54,29 +56,39 @@ export const signatureBase = (
   ].join('\n');
 };
 
+interface SignatureInput {
+  /** The header without its label, as the signature covers it. */
+  readonly parameters: string;
+  readonly signer: SignedBy;
+  readonly vaultKey: string;
+}
+
+const parseSignatureInput = (header: string): SignatureInput | undefined => {
+  const match = INPUT.exec(header);
+  if (!match) return undefined;
+  const [, parameters, created, expires, nonce, publicKey, vaultKey] = match;
+  const signer = { created: Number(created), expires: Number(expires), nonce: nonce!, publicKey: publicKey! };
+  return { parameters: parameters!, signer, vaultKey: vaultKey! };
+};
+
+const isValidAt = ({ created, expires }: SignedBy, nowSeconds: number): boolean => {
+  const lifeSeconds = expires - created;
+  if (lifeSeconds < 0 || lifeSeconds > MAX_LIFE_SECONDS) return false;
+  return created <= nowSeconds + CLOCK_AHEAD_SECONDS && expires > nowSeconds;
+};
+
 /**
  * Returns the signer if the form, digest, Vault, time and signature are all valid. The caller must
  * check the nonce.
  */
 export const signerOf = (request: RequestToVerify, vaultKey: string, nowMs: number): SignedBy | undefined => {
-  const input = INPUT.exec(request.signatureInput);
+  const input = parseSignatureInput(request.signatureInput);
   const signature = SIGNATURE.exec(request.signature)?.[1];
-  if (!input || signature === undefined || input[6] !== vaultKey) return undefined;
+  if (!input || signature === undefined || input.vaultKey !== vaultKey) return undefined;
   if (request.body !== 'unread' && request.contentDigest !== digestOf(request.body)) return undefined;
-  const signer: SignedBy = {
-    created: Number(input[2]),
-    expires: Number(input[3]),
-    nonce: input[4]!,
-    publicKey: input[5]!,
-  };
-  const now = nowMs / 1000;
-  const inTime =
-    signer.created <= now + CLOCK_AHEAD_SECONDS &&
-    signer.expires > now &&
-    signer.expires - signer.created <= MAX_LIFE_SECONDS;
-  if (!inTime || signer.expires < signer.created) return undefined;
-  const message = utf8(signatureBase(request, input[1]!));
-  return verifySignature(signer.publicKey, message, Buffer.from(signature, 'base64').toString('hex'))
-    ? signer
-    : undefined;
+  const { signer, parameters } = input;
+  if (!isValidAt(signer, nowMs / 1000)) return undefined;
+  const message = utf8(signatureBase(request, parameters));
+  const signatureHex = Buffer.from(signature, 'base64').toString('hex');
+  return verifySignature(signer.publicKey, message, signatureHex) ? signer : undefined;
 };

@@ -8,8 +8,12 @@ import { NAME_ONLY } from './attach.ts';
 
 /** This bounds the memory of one pass. */
 const MAX_WRITTEN = 50_000;
+/** Each kept receipt needs an attachment, and so does the name of each subject with a key. */
 const NEEDED = `(SELECT subject AS account, id AS receipt FROM receipts WHERE state = 'kept'
   UNION ALL SELECT DISTINCT id, ${NAME_ONLY} FROM subject_keys SEMI JOIN subjects USING (id))`;
+/** The attachments whose files are among `$ids`. */
+const PRESENT = `(FROM attachments SEMI JOIN ${LISTED_IDS} USING (id))`;
+/** The files among `$ids` that the database does not know. */
 const STRAY = `${LISTED_IDS} ANTI JOIN attachments USING (id)`;
 
 export interface Repair {
@@ -18,24 +22,34 @@ export interface Repair {
   readonly lost: number;
 }
 
+interface Differences {
+  /** The `account` and `receipt` of each attachment to write. */
+  readonly lacking: readonly Record<string, unknown>[];
+  /** The IDs of the files to discard. */
+  readonly stray: readonly string[];
+  readonly lost: number;
+}
+
+const compareWithFiles = ({ database }: VaultStore, fileIds: readonly string[]): Promise<Differences> =>
+  database.read(async (sql) => {
+    const ids = fileIds.join();
+    const lackingSql = `FROM ${NEEDED} ANTI JOIN ${PRESENT} USING (account, receipt) LIMIT ${MAX_WRITTEN}`;
+    const lacking = await sql.rows(lackingSql, { ids });
+    const stray = await sql.texts(`FROM ${STRAY}`, { ids });
+    const lost = await sql.countRows(
+      `attachments ANTI JOIN parse_tasks t ON t.id = receipt WHERE receipt <> ${NAME_ONLY}`,
+    );
+    return { lacking, stray, lost: Number(lost) };
+  }, 'attachments');
+
 /**
  * Writes missing attachments, and discards stray ones. Call it again until it writes nothing.
  * Throws JournalError and StoreError.
  */
 export const repairAttachments = async (store: VaultStore): Promise<Repair> => {
   if (!store.attachmentFiles) return { written: 0, lost: 0 };
-  const listed = { ids: (await store.attachmentFiles.list()).join() };
-  const { lacking, stray, lost } = await store.database.read(
-    async (sql) => ({
-      lacking: await sql.rows(
-        `FROM ${NEEDED} ANTI JOIN (FROM attachments SEMI JOIN ${LISTED_IDS} USING (id)) USING (account, receipt) LIMIT ${MAX_WRITTEN}`,
-        listed,
-      ),
-      stray: await sql.texts(`FROM ${STRAY}`, listed),
-      lost: await sql.countRows(`attachments ANTI JOIN parse_tasks t ON t.id = receipt WHERE receipt <> ${NAME_ONLY}`),
-    }),
-    'attachments',
-  );
+  const fileIds = await store.attachmentFiles.list();
+  const { lacking, stray, lost } = await compareWithFiles(store, fileIds);
 
   // The writer checks again, because a file's step may have been under way.
   if (stray.length > 0)
@@ -44,5 +58,5 @@ export const repairAttachments = async (store: VaultStore): Promise<Repair> => {
     await store.ensureRoomToAttach();
     await store.write('document', (sql) => store.attach(sql, account as bigint, receipt as bigint));
   }
-  return { written: lacking.length, lost: Number(lost) };
+  return { written: lacking.length, lost };
 };

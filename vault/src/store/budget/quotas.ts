@@ -18,6 +18,7 @@ export interface QuotaRequest {
 export interface Counted {
   readonly addresses: readonly string[];
 }
+/** An SQL condition on a reservation `r`. `$addresses` has commas between the addresses. */
 export const IS_AMONG_ADDRESSES = "list_contains(string_split($addresses, ','), r.submitter)";
 
 /** Returns the quotas that name the actor or, if there are none, those that name no actor. */
@@ -32,20 +33,30 @@ export interface QuotaUse extends QuotaRequest {
   readonly state: 'reserved' | 'committed' | 'released';
 }
 
-const singleQuotaProblem = (quota: Quota, before: readonly QuotaUse[], request: QuotaRequest): string | undefined => {
-  const uses = before.filter(({ usage }) => quota.usage === undefined || usage === quota.usage);
-  const recent = uses.filter(({ time }) => time > request.time - DAY_MS);
-  const taken = recent.reduce((sum, { state, ask }) => (state === 'released' ? sum : sum + ask), 0n);
-  const { openTasks, tasksPerDay, microRhoPerDay } = quota;
+const dailyBudgetProblem = (
+  microRhoPerDay: string,
+  usesOfDay: readonly QuotaUse[],
+  ask: bigint,
+): string | undefined => {
   // Limits round down (B5).
-  const microRho = microRhoPerDay === undefined ? undefined : BigInt(microRhoPerDay.split('.')[0]!);
+  const limit = BigInt(microRhoPerDay.split('.')[0]!);
+  const charged = usesOfDay.filter(({ state }) => state !== 'released');
+  const taken = charged.reduce((sum, use) => sum + use.ask, 0n);
+  if (taken + ask <= limit) return undefined;
+  const left = limit > taken ? limit - taken : 0n;
+  return `the task takes ${percentText(ask, limit)} of the budget that this actor may reserve in 24 hours here, and ${percentText(left, limit)} is left: try later, or ask for a smaller epsilon`;
+};
+
+const singleQuotaProblem = (quota: Quota, before: readonly QuotaUse[], request: QuotaRequest): string | undefined => {
+  const { openTasks, tasksPerDay, microRhoPerDay } = quota;
+  const uses = before.filter(({ usage }) => quota.usage === undefined || usage === quota.usage);
   if (openTasks !== undefined && uses.filter(({ state }) => state === 'reserved').length >= openTasks)
     return `this actor may hold ${openTasks} reservations at a time here: wait until a task has ended`;
-  if (tasksPerDay !== undefined && recent.length >= tasksPerDay)
+
+  const usesOfDay = uses.filter(({ time }) => time > request.time - DAY_MS);
+  if (tasksPerDay !== undefined && usesOfDay.length >= tasksPerDay)
     return `this actor may reserve for ${tasksPerDay} tasks in 24 hours here: try later`;
-  if (microRho === undefined || taken + request.ask <= microRho) return undefined;
-  const left = microRho > taken ? microRho - taken : 0n;
-  return `the task takes ${percentText(request.ask, microRho)} of the budget that this actor may reserve in 24 hours here, and ${percentText(left, microRho)} is left: try later, or ask for a smaller epsilon`;
+  return microRhoPerDay === undefined ? undefined : dailyBudgetProblem(microRhoPerDay, usesOfDay, request.ask);
 };
 
 /**

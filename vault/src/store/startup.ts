@@ -1,0 +1,97 @@
+/** The steps by which `VaultStore.open` brings a database up to date, also after a crash. */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { RECEIPT_DOMAIN } from '@scs/protocol/task';
+import type { JournalCopy } from '../journal/copy.ts';
+import { ColumnsMissing } from './attachments/copied-receipt.ts';
+import type { Database } from './database/database.ts';
+import { removeIncoming } from './database/files.ts';
+import { addDomain, loadSavedCatalogue, migrate } from './database/schema.ts';
+import { joinGroup } from './group.ts';
+import { adoptIdentity } from './identity.ts';
+import type { ReplayedRecords } from './journaling/replay.ts';
+import { assertNoCopyNeeded, moveCopy, syncAtStartup } from './journaling/sync.ts';
+import { loadOrCreateVaultKeys, type VaultKeys } from './keys.ts';
+import type { RecordSchema } from './record-schema.ts';
+import type { StoreOptions } from './store-options.ts';
+import type { StoreVolume } from './store-volume.ts';
+import { removeOrphanedDocuments } from './subjects/document-rows.ts';
+import { journalMissingAliases, useNaming } from './subjects/naming.ts';
+import type { VaultStore } from './vault-store.ts';
+
+/** Migrates the database, binds it to its Vault and group, and returns its catalogue and keys. */
+export const prepareDatabase = async (
+  database: Database,
+  options: StoreOptions,
+): Promise<{ readonly catalogue: Catalogue; readonly keys: VaultKeys }> => {
+  const { identity, genesisDigest, now = Date.now } = options;
+  await migrate(database, now());
+  if (identity) await database.write((sql) => adoptIdentity(sql, identity));
+  if (genesisDigest !== undefined) await joinGroup(database, genesisDigest);
+  const catalogue = (await database.read(loadSavedCatalogue)) ?? options.catalogue;
+  const keys = await loadOrCreateVaultKeys(database, options.key);
+  return { catalogue, keys };
+};
+
+/** A store that serves nobody yet, with the private parts that its start needs. */
+interface Startup {
+  readonly store: VaultStore;
+  readonly options: StoreOptions;
+  readonly schema: RecordSchema;
+  readonly volume: StoreVolume;
+  /** The journal's copy outside the volume, if there is one. */
+  readonly copy: JournalCopy | undefined;
+  /** Describes the store, with its present columns, to a replay of the journal. */
+  readonly records: () => ReplayedRecords;
+}
+
+/** Replays the copy. If a receipt in it has newer columns, it adds them and begins again. */
+const catchUp = async (startup: Startup, copy: JournalCopy): Promise<void> => {
+  const { store, options, schema, records } = startup;
+  const { journalLost: lost, journalRebuildAt: rebuildAt, onStep } = options;
+  try {
+    await store.database.write(async (sql) => {
+      await syncAtStartup(sql, copy, { lost, rebuildAt }, records());
+      onStep?.('adopt:uncommitted');
+    });
+  } catch (error) {
+    if (!(error instanceof ColumnsMissing)) throw error;
+    await store.database.write((sql) => addDomain(sql, RECEIPT_DOMAIN, error.columns));
+    await schema.load();
+    await catchUp(startup, copy);
+  }
+};
+
+const syncWithJournalCopy = async (startup: Startup): Promise<void> => {
+  const { store, options, copy } = startup;
+  if (!copy) return store.database.read(assertNoCopyNeeded);
+  const former = options.formerJournalCopy?.(store.keys);
+  if (former) await moveCopy(former, copy);
+  await catchUp(startup, copy);
+  // A leftover copy could later confirm an old volume as the latest.
+  await former?.clear();
+};
+
+const removeLeftoverFiles = async ({ store, volume }: Startup): Promise<void> => {
+  await volume.removeOtherFiles();
+  await removeIncoming(store.folders.incoming);
+  await store.database.read((sql) => removeOrphanedDocuments(sql, store.folders.documents));
+  await store.deleteDiscardedFiles();
+};
+
+/** Adds missing tables, catches up with the journal's copy (B8), and finishes interrupted work. */
+export const recoverStore = async (startup: Startup): Promise<void> => {
+  const { store, options, schema } = startup;
+  const { database } = store;
+  for (const domain of store.domains) await database.write((sql) => addDomain(sql, domain, store.columnsOf(domain)));
+  await schema.load();
+
+  await syncWithJournalCopy(startup);
+  await database.read((sql) => store.acceptedKeys.load(sql));
+  await database.read((sql) => store.suspensions.load(sql));
+
+  await store.resumeImport();
+  await useNaming(store, options.subjects);
+  await journalMissingAliases(store);
+  await store.finishErasures();
+  await removeLeftoverFiles(startup);
+};
