@@ -30,9 +30,10 @@ const enterpriseAt = async (address: string, { genesis, masters }: ReleaseContex
   const founder = founders.find((actor) => actor.address === address);
   if (founder) return founder;
   const member = await certifiedActor(masters, address);
-  return founders.some(({ enterprise }) => enterprise?.namespace === member?.enterprise?.namespace)
-    ? undefined
-    : member;
+  const claimsFoundersNamespace = founders.some(
+    ({ enterprise }) => enterprise?.namespace === member?.enterprise?.namespace,
+  );
+  return claimsFoundersNamespace ? undefined : member;
 };
 
 const hostRefusal = async (
@@ -48,9 +49,12 @@ const hostRefusal = async (
     return refusal('HostNotPermitted', "the joiner runs at the submitter's enterprise, which is not neutral");
   const host = await enterpriseAt(subject, context);
   const namespace = host?.enterprise?.namespace;
-  return host && namespace !== undefined && hosts.includes(namespace)
-    ? joinerRefusal(record, set, host, context)
-    : refusal('HostNotPermitted', `the joiner runs at ${namespace ?? subject}, which spec.matching does not permit`);
+  if (!host || namespace === undefined || !hosts.includes(namespace))
+    return refusal(
+      'HostNotPermitted',
+      `the joiner runs at ${namespace ?? subject}, which spec.matching does not permit`,
+    );
+  return joinerRefusal(record, set, host, context);
 };
 
 /**
@@ -74,9 +78,11 @@ export const bindJoin = async (
   const hosts = permittedHosts(manifest.matching, store.vault, vaults);
   // A Vault that has dropped a partner or a host since still answers a challenge (H5).
   const replayed = set.isReplay ? await store.database.read((sql) => bindingOfTask(sql, task)) : undefined;
-  const refused =
-    (replayed ? undefined : joinRefusal(record, context)) ??
-    (await hostRefusal(record, set, [...hosts, ...(replayed?.hosts ?? [])], context));
-  if (refused) return refused;
-  return (await store.bindJoin({ task, binding, hosts })).binding === binding ? undefined : JOIN_CHANGED;
+  const refusedJoin = replayed ? undefined : joinRefusal(record, context);
+  if (refusedJoin) return refusedJoin;
+  const formerHosts = replayed?.hosts ?? [];
+  const refusedHost = await hostRefusal(record, set, [...hosts, ...formerHosts], context);
+  if (refusedHost) return refusedHost;
+  const firstBound = await store.bindJoin({ task, binding, hosts });
+  return firstBound.binding === binding ? undefined : JOIN_CHANGED;
 };

@@ -40,6 +40,29 @@ const textBytes = async (sql: Sql, store: VaultStore, { table, field }: LinkedFi
   return Number(await sql.bigint(`SELECT ${bytes} FROM ${recordsTable(table)}`));
 };
 
+/** Estimates each file's size. `lastRows` has the highest row number of each table. */
+const fileSizes = async (
+  sql: Sql,
+  store: VaultStore,
+  files: readonly LinkedFile[],
+  lastRows: ReadonlyMap<string, number>,
+): Promise<Map<string, LinkedSize>> => {
+  const sizes = new Map<string, LinkedSize>();
+  for (const file of files) {
+    const rows = lastRows.get(file.table)! + 1;
+    sizes.set(file.name, { rows, bytes: ROW_BYTES * rows + (await textBytes(sql, store, file)) });
+  }
+  return sizes;
+};
+
+/** Lists the declared links from the plan's tables to disclosed ones, used by the plan or not. */
+const disclosedSteps = (store: VaultStore, plan: Pick<Plan, 'domain' | 'sql'>): LinkStep[] => {
+  const columnNames = (table: string): string[] => store.columnsOf(table).map(({ name }) => name);
+  return tablesRead(plan)
+    .flatMap((home) => declaredSteps(store.catalogue, home, columnNames))
+    .filter(({ table }) => store.disclosed.includes(table));
+};
+
 /** Plans the links as row numbers. Returns undefined if the columns must be joined in. */
 export const numberedLinks = async (
   store: VaultStore,
@@ -50,9 +73,7 @@ export const numberedLinks = async (
   // The padding follows the number of hashed values, which would be that of the rows in use.
   const isHashed = sourcesRead(plan).some(({ linked, derivation }) => linked && derivation.kind === 'hash');
   if (paths.length === 0 || isHashed) return undefined;
-  const declared = tablesRead(plan)
-    .flatMap((home) => declaredSteps(store.catalogue, home, (table) => store.columnsOf(table).map(({ name }) => name)))
-    .filter(({ table }) => store.disclosed.includes(table));
+  const declared = disclosedSteps(store, plan);
   const needed = paths.flatMap(({ steps }) => steps);
 
   return store.database.read(async (sql) => {
@@ -62,17 +83,15 @@ export const numberedLinks = async (
     const rowsOf = ({ table }: LinkStep): number => rows.get(table)!;
     if (needed.some((step) => rowsOf(step) > limits.rows)) return undefined;
 
-    const sizes = new Map<string, LinkedSize>();
-    for (const file of linkedFiles(paths)) {
-      const count = rows.get(file.table)! + 1;
-      sizes.set(file.name, { rows: count, bytes: ROW_BYTES * count + (await textBytes(sql, store, file)) });
-    }
-    if (sizes.values().reduce((sum, { bytes }) => sum + bytes, 0) > limits.bytes) return undefined;
+    const sizes = await fileSizes(sql, store, linkedFiles(paths), rows);
+    const totalBytes = sizes.values().reduce((sum, { bytes }) => sum + bytes, 0);
+    if (totalBytes > limits.bytes) return undefined;
 
     // A question about a hundred shops should not wait for a link to a million products.
-    const first = paths.map(({ steps }) => steps[0]!);
-    const mostRows = Math.max(SMALL_ROWS, ...first.map(rowsOf));
-    return { steps: distinctSteps([...first, ...declared.filter((step) => rowsOf(step) <= mostRows)]), sizes };
+    const firstSteps = paths.map(({ steps }) => steps[0]!);
+    const mostRows = Math.max(SMALL_ROWS, ...firstSteps.map(rowsOf));
+    const cheapSteps = declared.filter((step) => rowsOf(step) <= mostRows);
+    return { steps: distinctSteps([...firstSteps, ...cheapSteps]), sizes };
   });
 };
 
@@ -88,6 +107,7 @@ export const linkFormOf = async (
 ): Promise<NumberedLinks | undefined> => {
   if (linkedSources(plan).length === 0) return undefined;
   const inForce = await certifiedVersions(masters);
-  const isRead = inForce?.policyVersion === policyVersion && versionHas(inForce.protocolVersion, 'numberedLinks');
-  return isRead ? numberedLinks(store, plan) : undefined;
+  const readsRowNumbers =
+    inForce?.policyVersion === policyVersion && versionHas(inForce.protocolVersion, 'numberedLinks');
+  return readsRowNumbers ? numberedLinks(store, plan) : undefined;
 };

@@ -32,7 +32,7 @@ import { decideRelease, type ReleaseContext } from './release.ts';
 import { missingRecordsRefusal } from './checks/records-check.ts';
 import { cachedRollbackRefusal } from '../masters/rollback-check.ts';
 import { decodeReadSet, encodeReadSet, withoutKept, withoutSteps } from '../store/snapshots/read-set.ts';
-import type { Contents } from '../store/snapshots/segment-rows.ts';
+import type { Contents, DataSnapshot } from '../store/snapshots/segment-rows.ts';
 import type { Reservation, StoredOutput } from '../store/budget/reservations.ts';
 import { mustBind } from '../store/tasks/join-bindings.ts';
 import { NOT_IN_PILOT } from '../permissions/pilot.ts';
@@ -44,12 +44,20 @@ export type OpenedSlice =
   | { readonly ok: false; readonly refusal: Refusal };
 export const refusedSlice = (refused: Refusal): OpenedSlice => ({ ok: false, refusal: refused });
 
-/** `OpenSliceRequest` in vault.proto explains each of these. */
+/** The options of `OpenSliceRequest` in vault.proto. */
 export interface OpenOptions {
+  /** The commitment of a snapshot whose ranges the caller has. They are not sent again. */
   readonly held?: string;
+  /** Asks the Vault to hold revocations back until the release, for a second at most (C2). */
   readonly hold?: boolean;
+  /** False for a sidecar of release 3 or earlier, which takes the snapshot as one file. */
   readonly readsRanges?: boolean;
+  /** Set if a helper of the certified enclave asks. The reply is then sealed to the helper. */
   readonly helper?: HelperEnclave | undefined;
+}
+interface SliceRequest extends OpenOptions {
+  readonly task: string;
+  readonly sealKey: string;
 }
 
 export const INPUTS_GONE = refusal('InputsGone', "this Vault has lost the task's snapshot");
@@ -147,10 +155,10 @@ export const admitEnclave = async (
   const stored = await store.output(task);
   // The manifest may have been narrowed since the answer (C5). An output that is already released
   // stays released (B3), but a join's rows leave only while the Vault agrees (J2).
-  const refused = stored
-    ? joinRefusal(record, context)
-    : (taskRefusal(record, context) ?? runRefusal(reservation, context) ?? (await cachedRollbackRefusal(context)));
-  const missing = stored ? undefined : await missingRecordsRefusal(record.plan!, context);
+  if (stored) return joinRefusal(record, context) ?? unbound ?? { record, reservation, stored };
+  const refused =
+    taskRefusal(record, context) ?? runRefusal(reservation, context) ?? (await cachedRollbackRefusal(context));
+  const missing = await missingRecordsRefusal(record.plan!, context);
   // The task was reserved before a restore. On this code its sidecar waits, and asks again.
   const notYet = missing && refusal('NotReady', missing.message);
   return refused ?? unbound ?? notYet ?? { record, reservation, stored };
@@ -166,42 +174,66 @@ export const openSlice = async (
   context: ReleaseContext,
   options: OpenOptions = {},
 ): Promise<OpenedSlice> => {
-  const { store } = context;
-  const { held, hold, helper } = options;
-  const admitted = await admitEnclave(task, sealKey, context, helper);
+  const admitted = await admitEnclave(task, sealKey, context, options.helper);
   if ('code' in admitted) return refusedSlice(admitted);
-  const { record, stored } = admitted;
-  const serve = async (reservation: Reservation, eligible: SubjectSet): Promise<OpenedSlice> => ({
-    ok: true,
-    parts: await sealSnapshot({ record, reservation, stored }, eligible, sealKey, context, options),
-  });
-  const opening = { what: helper ? 'helper' : 'slice', run: sealKey, isRecount: Boolean(held) } as const;
-  const serveAgain = async (what: OpeningKind): Promise<OpenedSlice> => {
-    const denied = await journalOpening(record, { ...opening, what }, context);
-    return denied ? refusedSlice(denied) : serve(admitted.reservation, await store.eligible(admitted.reservation));
-  };
-  if (record.state === 'challenged') return serveAgain('review');
-  if (stored && helper) return refusedSlice(refusal('TooLate', 'the output of this slice is stored'));
-  if (stored) {
-    const { reservation } = admitted;
-    const released = await decideRelease(record, stored, reservation, context);
-    if (!released.ok) return refusedSlice(released.refusal);
-    if (!reservation.join) return openStored(record, stored, sealKey, context);
-    const denied = reservation.snapshot === 0n ? INPUTS_GONE : stoppedRefusal(store, reservation);
-    return denied ? refusedSlice(denied) : serveAgain('slice');
-  }
-  const refused = await journalOpening(record, opening, context);
+  const request: SliceRequest = { ...options, task, sealKey };
+  if (admitted.record.state === 'challenged') return openSameInputs('review', admitted, request, context);
+  if (admitted.stored) return openAfterOutput(admitted.stored, admitted, request, context);
+  return openCurrentInputs(admitted, request, context);
+};
+
+/** Serves a slice that has no output yet: the snapshot, and the subjects who still consent (C2). */
+const openCurrentInputs = async (
+  admitted: Admitted,
+  request: SliceRequest,
+  context: ReleaseContext,
+): Promise<OpenedSlice> => {
+  const { store } = context;
+  const { task, sealKey, held, hold, helper } = request;
+  const what = helper ? 'helper' : 'slice';
+  const refused = await journalOpening(admitted.record, { what, run: sealKey, isRecount: Boolean(held) }, context);
   if (refused) return refusedSlice(refused);
   if (hold && !helper) store.holds.begin(task);
   for (let reads = 0; reads < LIST_READS; reads++) {
     const reservation = await store.refresh(task);
     if (!reservation) return refusedSlice(NOT_RESERVED);
     const eligible = await store.eligible(reservation);
-    if ((listOfReceipt(hex(reservation.receipt)) ?? eligible.digest()) !== eligible.digest()) continue;
+    const listInReceipt = listOfReceipt(hex(reservation.receipt));
+    if (listInReceipt !== undefined && listInReceipt !== eligible.digest()) continue;
     if (!held && !helper) context.pace?.begin(`release/${task}`);
-    return serve(reservation, eligible);
+    return { ok: true, parts: await sealSnapshot({ ...admitted, reservation }, eligible, request, context) };
   }
   return refusedSlice(refusal('Busy', 'the list of eligible subjects keeps changing'));
+};
+
+/** Serves the inputs of the stored output again, whoever has revoked since. */
+const openSameInputs = async (
+  what: OpeningKind,
+  admitted: Admitted,
+  request: SliceRequest,
+  context: ReleaseContext,
+): Promise<OpenedSlice> => {
+  const { sealKey, held } = request;
+  const refused = await journalOpening(admitted.record, { what, run: sealKey, isRecount: Boolean(held) }, context);
+  if (refused) return refusedSlice(refused);
+  const eligible = await context.store.eligible(admitted.reservation);
+  return { ok: true, parts: await sealSnapshot(admitted, eligible, request, context) };
+};
+
+/** Has the release decided, then serves the stored output or, for a join, its inputs (J4). */
+const openAfterOutput = async (
+  stored: StoredOutput,
+  admitted: Admitted,
+  request: SliceRequest,
+  context: ReleaseContext,
+): Promise<OpenedSlice> => {
+  const { record, reservation } = admitted;
+  if (request.helper) return refusedSlice(refusal('TooLate', 'the output of this slice is stored'));
+  const released = await decideRelease(record, stored, reservation, context);
+  if (!released.ok) return refusedSlice(released.refusal);
+  if (!reservation.join) return openStored(record, stored, request.sealKey, context);
+  const denied = reservation.snapshot === 0n ? INPUTS_GONE : stoppedRefusal(context.store, reservation);
+  return denied ? refusedSlice(denied) : openSameInputs('slice', admitted, request, context);
 };
 
 /** Resends the stored output once its release is decided. An output is never recomputed (B6). */
@@ -252,45 +284,58 @@ const bindsJoin = async (
   (await store.database.read((sql) => mustBind(sql, reservation))) ||
   versionHas((await certifiedEnvelope(masters, record))?.protocolVersion ?? Infinity, 'boundJoins');
 
+/** Describes a snapshot, without its contents if the enclave holds them already. */
+const snapshotToSend = (snapshot: DataSnapshot, held: string | undefined): SnapshotInput['snapshot'] => {
+  const { commitment, nonce } = snapshot;
+  return held === commitment ? { commitment, nonce } : { commitment, nonce, ...contentsToSend(snapshot) };
+};
+
+const consentToSend = (reservation: Reservation): SnapshotInput['consent'] => {
+  const nonce = reservation.consentNonce;
+  const receipt = hex(reservation.receipt);
+  return { commitment: consentCommitment(nonce, receipt), nonce, receipt };
+};
+
+/** Seals a slice's input. A helper only counts, so it gets no noise seed. */
 const sealSnapshot = async (
   { record, reservation, stored }: Admitted,
   eligible: SubjectSet,
-  sealKey: string,
+  { sealKey, held, helper, readsRanges = true }: SliceRequest,
   context: ReleaseContext,
-  { held, helper, readsRanges = true }: OpenOptions,
 ): Promise<AsyncGenerator<SealedPart, void>> => {
   const { store } = context;
   const { measurements } = context.manifest;
   const snapshot = await store.snapshotOf(reservation);
   const { commitment } = snapshot;
-  const consent = consentCommitment(reservation.consentNonce, hex(reservation.receipt));
+  const consent = consentToSend(reservation);
   const envelope = record.envelope!;
   const vault = store.vault;
-  const receipt = hex(reservation.receipt);
   const released = stored && SignedSliceEvidence.parse(decodeCanonical(stored.evidence));
+  // An old sidecar got the snapshot merged into one file, which has a commitment of its own.
   const wasMerged = released !== undefined && released.evidence.snapshotCommitment !== commitment;
   const countable = {
     envelope,
     vault,
     plan: record.plan!,
-    snapshot: wasMerged
-      ? await wholeFileSnapshot(store, snapshot)
-      : { commitment, nonce: snapshot.nonce, ...(held !== commitment && contentsToSend(snapshot)) },
-    consent: { commitment: consent, nonce: reservation.consentNonce, receipt },
+    snapshot: wasMerged ? await wholeFileSnapshot(store, snapshot) : snapshotToSend(snapshot, held),
+    consent,
     fileBytes: eligible.bytes.length,
     ...modelKeyOf(store.keys.noiseKey, record.spec),
   };
   if (helper) return sealInput(helper.sealKey, { kind: 'helper', ...countable }, eligible.bytes);
-  const list = listOfReceipt(receipt);
+
+  const list = listOfReceipt(consent.receipt);
   const input: SnapshotInput = {
     kind: 'snapshot',
     ...countable,
     noiseSeed: noiseSeed(store.keys.noiseKey, { envelope, snapshotCommitment: commitment, list, vault }),
     vaultSealKey: store.keys.sealKey,
-    ...(record.plan!.join && measurements.length > 0 && { joinerMeasurements: measurements }),
-    ...(record.plan!.join && (await bindsJoin(record, reservation, context)) && { bindsJoin: true }),
-    ...(released && { released }),
   };
+  if (record.plan!.join) {
+    if (measurements.length > 0) input.joinerMeasurements = measurements;
+    if (await bindsJoin(record, reservation, context)) input.bindsJoin = true;
+  }
+  if (released) input.released = released;
   return readsRanges
     ? sealInput(sealKey, input, eligible.bytes)
     : sealForOldSidecar(store, snapshot, sealKey, input, eligible);

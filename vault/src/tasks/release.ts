@@ -49,8 +49,11 @@ const refusedRelease = (code: string, message: string): ReleaseOutcome => ({
   refusal: refusal(code, message),
 });
 
+const MAX_EVIDENCE_BYTES = 128 * 1024;
 const parseEvidence = (bytes: Uint8Array): SignedSliceEvidence | undefined =>
-  bytes.length > 128 * 1024 ? undefined : unlessMalformed(() => SignedSliceEvidence.parse(decodeCanonical(bytes)));
+  bytes.length > MAX_EVIDENCE_BYTES
+    ? undefined
+    : unlessMalformed(() => SignedSliceEvidence.parse(decodeCanonical(bytes)));
 /** A wrong key, altered bytes and malformed content all give undefined. */
 const openSealedOutput = (
   { store }: ReleaseContext,
@@ -82,10 +85,9 @@ const evidenceRefusal = (
     return refusal('EvidenceInvalid', 'the evidence is not signed by its enclave');
   if (outputCommitment(output) !== evidence.outputCommitment)
     return refusal('EvidenceInvalid', 'the output does not open its commitment');
-  if (
-    (audience && audienceCommitment(audience)) !== evidence.audienceCommitment ||
-    (audience !== undefined) !== keepsInVault(record.plan!)
-  )
+  const hasAudience = audience !== undefined;
+  const commitment = hasAudience ? audienceCommitment(audience) : undefined;
+  if (commitment !== evidence.audienceCommitment || hasAudience !== keepsInVault(record.plan!))
     return refusal('EvidenceInvalid', 'the audience is not the one that the plan and the evidence speak of');
   if ((output.rows !== undefined) !== (record.plan!.join !== undefined))
     return refusal('EvidenceInvalid', 'the output of a join commits to its rows, and no other output does');
@@ -97,11 +99,10 @@ const evidenceRefusal = (
 const reservationRefusal = async (record: TaskRecord, context: ReleaseContext): Promise<Refusal | undefined> => {
   const reservation = await context.store.reservation(record.uid);
   if (!reservation) return NOT_RESERVED;
+  const unbound = await bindingRefusal(record, reservation, context);
+  if (unbound) return unbound;
   // A concurrent call may have stored and committed this output, so the store judges that case.
-  const isOpen = reservation.state === 'reserved';
-  return (
-    (await bindingRefusal(record, reservation, context)) ?? (isOpen ? runRefusal(reservation, context) : undefined)
-  );
+  return reservation.state === 'reserved' ? runRefusal(reservation, context) : undefined;
 };
 
 const toKeep = (kept: KeptAudience, plan: Plan, name: string): Pick<OutputToStore, 'audience' | 'features'> => {
@@ -141,17 +142,33 @@ export const storeAndRelease = async (
       (await cachedRollbackRefusal(context));
     if (denied) return { ok: false, refusal: denied };
   }
+  return releaseSealedOutput(request, record, before !== undefined, context);
+};
+
+/**
+ * Opens the output, checks its evidence, stores it and has its release decided. If an output is
+ * stored already (`isRepeat`), the store compares the two pieces of evidence instead.
+ */
+const releaseSealedOutput = async (
+  request: SliceReleaseRequest,
+  record: TaskRecord,
+  isRepeat: boolean,
+  context: ReleaseContext,
+): Promise<ReleaseOutcome> => {
+  const { store } = context;
   if (!record.envelope) return refusedRelease('TooLate', `the task is ${record.state}`);
   const signed = parseEvidence(request.evidence);
   const opened = await openSealedOutput(context, request, record.envelope);
   if (!opened) return refusedRelease('SealInvalid', "the output does not open with this Vault's key");
   const { audience, ...output } = opened;
   if (!signed) return refusedRelease('EvidenceInvalid', 'the evidence is not canonical evidence of a slice');
-  const denied = before
-    ? undefined
-    : (evidenceRefusal(signed, output, audience, record, context) ?? (await reservationRefusal(record, context)));
-  if (denied) return { ok: false, refusal: denied };
-  const stored = await store.storeOutput({
+  if (!isRepeat) {
+    const denied =
+      evidenceRefusal(signed, output, audience, record, context) ?? (await reservationRefusal(record, context));
+    if (denied) return { ok: false, refusal: denied };
+  }
+
+  const outcome = await store.storeOutput({
     task: request.task,
     envelope: record.envelope,
     snapshotCommitment: storedCommitmentOf(store, signed.evidence.snapshotCommitment),
@@ -161,9 +178,9 @@ export const storeAndRelease = async (
     ...(audience && toKeep(audience, record.plan!, `${record.namespace}/${record.name}`)),
   });
   store.holds.end(request.task);
-  if (!stored.ok) return refusedRelease(stored.code, STORE_REFUSAL_MESSAGES[stored.code]);
+  if (!outcome.ok) return refusedRelease(outcome.code, STORE_REFUSAL_MESSAGES[outcome.code]);
   await context.pace?.waitUntilDue(`release/${request.task}`);
-  return decideRelease(record, stored.stored, stored.reservation, context);
+  return decideRelease(record, outcome.stored, outcome.reservation, context);
 };
 
 /**
@@ -191,21 +208,32 @@ export const decideRelease = async (
   const decided = record && partOf(record, store.vault)?.release;
   // Only the certified record decides whether the output may leave. One master's reply is not
   // enough.
-  if (decided?.evidence === evidence && decided.outputCommitment === commitment) {
-    // The Vault charges the amount in its own statement, whatever charge was certified (B5).
-    await store.commit(task, reservation.ask, decided.height);
-    // Lying masters may have had the budget given back meanwhile, and then nothing was charged.
-    return (await store.reservation(task))?.state === 'committed'
-      ? { ok: true, height: decided.height }
-      : refusedRelease('NotReserved', STORE_REFUSAL_MESSAGES.NotReserved);
-  }
+  if (decided?.evidence === evidence && decided.outputCommitment === commitment)
+    return commitCharge(store, task, reservation.ask, decided.height);
+
+  // Without this release, the record may still oblige the Vault to settle the reservation.
   const duty = record && dutyOf(record, store.vault, reservation, true);
   if (duty?.kind === 'commit' || duty?.kind === 'give back') {
-    await (duty.kind === 'commit' ? store.commit(task, duty.used, duty.height) : store.release(task));
+    if (duty.kind === 'commit') await store.commit(task, duty.used, duty.height);
+    else await store.release(task);
     if (isTerminal(record!.state)) await store.end(task);
     return refusedRelease('TooLate', 'the task ended, or goes on, without this release');
   }
   if (reply.ok || reply.code === 'AlreadyDecided')
     return refusedRelease('NotReady', 'the release is decided, but no master shows it yet');
   return refusedRelease(reply.code, reply.message);
+};
+
+/** The Vault charges the amount in its own statement, whatever charge was certified (B5). */
+const commitCharge = async (
+  store: VaultStore,
+  task: string,
+  microRho: bigint,
+  height: bigint,
+): Promise<ReleaseOutcome> => {
+  await store.commit(task, microRho, height);
+  // Lying masters may have had the budget given back meanwhile, and then nothing was charged.
+  const settled = await store.reservation(task);
+  if (settled?.state !== 'committed') return refusedRelease('NotReserved', STORE_REFUSAL_MESSAGES.NotReserved);
+  return { ok: true, height };
 };

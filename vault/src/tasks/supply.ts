@@ -1,6 +1,8 @@
 /**
  * Decides which columns the Vault supplies (rule S1). It supplies a field that its owner declares,
- * or that each standing import had. Nothing here reads a record.
+ * or that each standing import had. An import stands until it is undone or replaced in full.
+ * A field is what the Vault stores, and a column is a name by which a task reads a field. Nothing
+ * here reads a record.
  */
 import { isServed, lineageOf, recordAttributesOf, type Catalogue } from '@scs/protocol/catalogue';
 import { versionHas } from '@scs/protocol/core';
@@ -10,7 +12,7 @@ import type { ColumnRead } from '@scs/protocol/rules';
 import { MAX_UNSUPPLIED, RECEIPT_DOMAIN, wholeTable, type TaskRecord } from '@scs/protocol/task';
 import { missingSummary } from '../import/missing.ts';
 import type { Sql } from '../store/database/database.ts';
-import { laterFields, standingImports } from '../store/imports/shapes.ts';
+import { laterFields, standingImports, type StandingImport } from '../store/imports/shapes.ts';
 import { eventsOf } from '../store/tasks/task-events.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { Catalogues } from '../masters/catalogues.ts';
@@ -23,11 +25,35 @@ export interface SupplyContext {
   readonly catalogues?: Pick<Catalogues, 'waiting'> | undefined;
 }
 
-interface Lack {
+interface LackingField {
   readonly field: string;
   /** A vote added it, or only some files had it, and the owner has declared nothing. */
   readonly isAwaited: boolean;
 }
+interface LackingColumn extends Pick<LackingField, 'isAwaited'> {
+  /** As TABLE.COLUMN. */
+  readonly column: string;
+}
+interface ReadableColumn {
+  readonly name: string;
+  /** The stored field from which it derives, and that field's table. */
+  readonly field: string;
+  readonly home: string;
+}
+
+/**
+ * Says whether all, some or none of the imports had a field. An import of release 6 or earlier
+ * noted no fields, and counts as `ifUnnoted`.
+ */
+const importsWith = (
+  field: string,
+  imports: readonly StandingImport[],
+  ifUnnoted: boolean,
+): 'all' | 'some' | 'none' => {
+  const count = imports.filter(({ fields }) => fields?.includes(field) ?? ifUnnoted).length;
+  if (count === 0) return 'none';
+  return count === imports.length ? 'all' : 'some';
+};
 
 /**
  * Lists the fields that the Vault does not supply. Returns undefined if the table has neither an
@@ -38,7 +64,7 @@ const lackingFields = async (
   { store, manifest }: SupplyContext,
   table: string,
   until?: number,
-): Promise<Lack[] | undefined> => {
+): Promise<LackingField[] | undefined> => {
   const declared = manifest.domains.find(({ name }) => name === table)?.fields;
   const standing = await standingImports(sql, table, until);
   // Receipts become records without an import.
@@ -46,19 +72,26 @@ const lackingFields = async (
   const stored = recordAttributesOf(store.catalogue, table).filter(({ identifier }) => !identifier);
   // A file of identifiers alone only says who a person is.
   const imports = standing.filter(({ fields }) => !fields?.length || stored.some(({ name }) => fields.includes(name)));
-  const doubted = stored
-    .filter(({ name, field }) => !declared?.some((one) => one === name || one === field || name.endsWith(`.${one}`)))
-    .filter(({ name }) => imports.length === 0 || !imports.every(({ fields }) => fields?.includes(name)));
-  const later = doubted.length > 0 && !declared ? await laterFields(sql, table) : [];
-  return doubted.flatMap(({ name }) => {
-    const had = imports.map(({ fields }) => fields?.includes(name) ?? (!declared && !later.includes(name)));
-    if (had.length > 0 && had.every(Boolean)) return [];
-    return { field: name, isAwaited: !declared && (later.includes(name) || had.includes(true)) };
-  });
+  const undeclared = stored.filter(
+    ({ name, field }) => !declared?.some((one) => one === name || one === field || name.endsWith(`.${one}`)),
+  );
+  const unproven = undeclared.map(({ name }) => name).filter((field) => importsWith(field, imports, false) !== 'all');
+  if (unproven.length === 0) return [];
+  if (declared) return unproven.map((field) => ({ field, isAwaited: false }));
+
+  // Without a declaration, an import that noted no fields counts for the table's original ones.
+  const addedByVotes = await laterFields(sql, table);
+  const lacking: LackingField[] = [];
+  for (const field of unproven) {
+    const isOriginal = !addedByVotes.includes(field);
+    const coverage = importsWith(field, imports, isOriginal);
+    if (coverage !== 'all') lacking.push({ field, isAwaited: !isOriginal || coverage === 'some' });
+  }
+  return lacking;
 };
 
 /** Lists the names that a task may read in the table, with their fields and the fields' tables. */
-const columnsOf = (catalogue: Catalogue, table: string) => {
+const readableColumns = (catalogue: Catalogue, table: string): ReadableColumn[] => {
   const lineage = lineageOf(catalogue, table);
   const derived = catalogue.queryAttributes
     .filter((column) => isServed(column) && lineage.includes(column.domain))
@@ -68,11 +101,16 @@ const columnsOf = (catalogue: Catalogue, table: string) => {
 };
 
 /** Lists the unsupplied columns as TABLE.COLUMN. Returns undefined as `lackingFields` does. */
-const lackingColumns = async (sql: Sql, context: SupplyContext, table: string, until?: number) => {
+const lackingColumns = async (
+  sql: Sql,
+  context: SupplyContext,
+  table: string,
+  until?: number,
+): Promise<LackingColumn[] | undefined> => {
   const ofTable = await lackingFields(sql, context, table, until);
   if (!ofTable) return undefined;
-  const columns: { readonly column: string; readonly isAwaited: boolean }[] = [];
-  for (const { name, field, home } of columnsOf(context.store.catalogue, table)) {
+  const columns: LackingColumn[] = [];
+  for (const { name, field, home } of readableColumns(context.store.catalogue, table)) {
     const lacks = home === table ? ofTable : await lackingFields(sql, context, home, until);
     const lack = lacks?.find((one) => one.field === field);
     if (lack) columns.push({ column: `${table}.${name}`, isAwaited: lack.isAwaited });
@@ -109,6 +147,7 @@ export const unsuppliedFor = async (
   const earlier = await store.reservation(record.uid);
   const byTable = new Map<string, string[]>();
   await store.database.read(async (sql) => {
+    // A repeated answer counts only the imports up to the time of the reservation.
     const until = earlier && (await eventsOf(sql, earlier))[0]?.time;
     for (const table of tablesUsed(record.plan!, store.vault)) {
       const lacking = (await lackingColumns(sql, context, table, until))?.map(({ column }) => column);
@@ -116,7 +155,9 @@ export const unsuppliedFor = async (
       if (named.length > 0) byTable.set(table, named);
     }
   });
-  if (byTable.size === 0 || !versionHas((await certifiedProtocolVersion(masters)) ?? 0, 'unsuppliedColumns')) return {};
+  if (byTable.size === 0) return {};
+  const version = (await certifiedProtocolVersion(masters)) ?? 0;
+  if (!versionHas(version, 'unsuppliedColumns')) return {};
   const columns = [...byTable.values()].flat();
   return { unsupplied: columns.length <= MAX_UNSUPPLIED ? columns : [...byTable.keys()].map(wholeTable) };
 };

@@ -18,10 +18,13 @@ import {
 export const computationDigest = ({ namespace, name, spec, plan }: TaskRecord): string =>
   digest('computation', encodeCanonical({ namespace, name, spec, plan: plan ?? null }));
 
+const PRINTABLE_UID = /^[\w-]{1,64}$/;
+/** Any number of this many digits fits a BIGINT. */
+const MAX_EARNINGS_DIGITS = 18;
 /** One line that can't be stored, listed or printed would make the whole log unreadable. */
 const StorableUse = VaultUse.refine(
   ({ uid, time, earnings = '0' }) =>
-    /^[\w-]{1,64}$/.test(uid) && time >= 0 && time <= LATEST_TIME && earnings.length <= 18,
+    PRINTABLE_UID.test(uid) && time >= 0 && time <= LATEST_TIME && earnings.length <= MAX_EARNINGS_DIGITS,
 );
 
 /** Returns undefined if the record is malformed, is held, or does not ask this Vault. */
@@ -30,10 +33,12 @@ export const certifiedLine = (record: TaskRecord, context: TaskCheckContext): Va
   try {
     const policy = taskPolicy(record, context);
     const use = certifiedUse(record, store.vault, genesis, policy?.fees.shares);
-    const limit = policy && record.plan && vaultBudgetLimit(record.plan, { policy, manifest }, record.vaultPart);
+    const { plan, vaultPart } = record;
+    const limit = policy && plan ? vaultBudgetLimit(plan, { policy, manifest }, vaultPart) : undefined;
     const reads = readsOf(record, context)?.map(({ table, column }) => ({ table, column }));
     // Masters must not put a statement under the name of a submitter who never signed it.
-    const difference = authorizationRefusal(record, context) && { time: Date.now(), certified: { signature: null } };
+    const isUnauthorized = authorizationRefusal(record, context) !== undefined;
+    const difference = isUnauthorized ? { time: Date.now(), certified: { signature: null } } : undefined;
     return StorableUse.safeParse({ ...use, reads, limit: limit?.toString(), difference }).data;
   } catch {
     // A certificate does not vouch for a record's shape.

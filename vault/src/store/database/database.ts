@@ -12,6 +12,7 @@ import { sqlOn, StoreError, type Row, type Sql, type Values } from '@scs/ingest/
 import { quoteLiteral } from '@scs/protocol/core';
 import type { WriteProgress } from '../../liveness.ts';
 import { Mutex } from './mutex.ts';
+import { codeOf, kindOf, rethrow, transaction, type Committing } from './transaction.ts';
 
 export { StoreError, type Row, type Sql, type Values };
 
@@ -35,21 +36,6 @@ export interface DatabaseOptions {
   readonly onRead?: ((what: string, ms: number) => void) | undefined;
 }
 
-/**
- * DuckDB's messages may quote values, so only their kind ("Constraint Error") is logged. The rest
- * stays in `cause`.
- */
-const kindOf = (error: unknown): string =>
-  /^[A-Z][A-Za-z ]{2,40}(?=:)/.exec(error instanceof Error ? error.message : '')?.[0] ?? 'Error';
-
-const codeOf = (error: unknown): 'StorageFull' | 'StoreBroken' | 'StoreFailed' => {
-  const message = error instanceof Error ? error.message : '';
-  if (/No space left on device|out of disk space/i.test(message)) return 'StorageFull';
-  return /FATAL Error|has been invalidated/.test(message) ? 'StoreBroken' : 'StoreFailed';
-};
-const wrapStoreError = (what: string, error: unknown): StoreError =>
-  new StoreError(codeOf(error), `the store ${what} (${kindOf(error)})`, error);
-
 export interface TemporaryCopy<T> {
   readonly taken: T;
   /** Queries the temporary tables. */
@@ -63,8 +49,6 @@ interface RunningWrite {
   readonly startedAt: number;
   statements: number;
 }
-/** Runs a transaction's commit, at a time of its choice. */
-type Committing = (commit: () => Promise<void>) => Promise<void>;
 /** Changes a copy of the database before it is closed. */
 type Marking = (sql: Sql) => Promise<void>;
 /**
@@ -73,12 +57,13 @@ type Marking = (sql: Sql) => Promise<void>;
  */
 const CHECKPOINT_BYTES = 14 * 1024 ** 2;
 const MAX_READERS = 8;
+const MAX_WAITING_PER_READER = 1000;
 /** A pooled connection that serves one read at a time. */
 interface PooledReader {
   readonly turns: Mutex;
   connection: DuckDBConnection | undefined;
 }
-const newReader = (): PooledReader => ({ turns: new Mutex(1000), connection: undefined });
+const newReader = (): PooledReader => ({ turns: new Mutex(MAX_WAITING_PER_READER), connection: undefined });
 const closeReader = (reader: PooledReader): void => {
   reader.connection?.closeSync();
   reader.connection = undefined;
@@ -87,7 +72,7 @@ const closeReader = (reader: PooledReader): void => {
 /** Returns the folder of the files that DuckDB may attach while it runs. */
 export const storeFolder = (folder: string): string => join(folder, 'store');
 const KEY = /^[0-9a-f]{64}$/;
-const attach = (path: string, name: string, key: string, more = ''): string => {
+const attachSql = (path: string, name: string, key: string, more = ''): string => {
   if (!KEY.test(key)) throw new RangeError('the key is not hex of 32 bytes');
   return `ATTACH ${quoteLiteral(path)} AS ${name} (ENCRYPTION_KEY '${key}', ENCRYPTION_CIPHER 'GCM'${more})`;
 };
@@ -98,9 +83,52 @@ const attach = (path: string, name: string, key: string, more = ''): string => {
  */
 const loadedExtensions = new Set<string>();
 
+const instanceSettings = (options: DatabaseOptions, spillFolder: string): Record<string, string> => {
+  const { threads, memoryLimitBytes } = options;
+  const settings: Record<string, string> = {
+    temp_directory: spillFolder,
+    autoinstall_known_extensions: 'false',
+    autoload_known_extensions: 'false',
+    allow_unsigned_extensions: String(loadedExtensions.has(options.httpfs)),
+    // In DuckDB 1.5.5 this optimizer gives wrong rows when the arms of a UNION ALL share a join.
+    disabled_optimizers: 'common_subplan',
+    // Row groups that are still buffered are compressed at the commit, while no other can commit.
+    write_buffer_row_group_count: '1',
+    // DuckDB would try zstd on every column of text, and it pays only for long values.
+    disabled_compression_methods: 'zstd',
+  };
+  if (threads !== undefined) settings['threads'] = String(threads);
+  if (memoryLimitBytes !== undefined) settings['memory_limit'] = `${Math.floor(memoryLimitBytes / 1024 ** 2)}MiB`;
+  return settings;
+};
+
+/** Loads the cipher, attaches the file, confines DuckDB to its folders and locks its settings. */
+const attachAndRestrict = async (
+  writer: DuckDBConnection,
+  aside: DuckDBConnection,
+  path: string,
+  options: DatabaseOptions,
+): Promise<void> => {
+  await writer.run(`LOAD ${quoteLiteral(options.httpfs)}`);
+  loadedExtensions.add(options.httpfs);
+  await writer.run('SET allow_unsigned_extensions = false');
+  await writer.run('SET temp_file_encryption = true');
+  // DuckDB reports a running statement's progress only with this setting, which belongs to a
+  // connection and cannot be made once the configuration is locked.
+  for (const connection of [writer, aside])
+    await connection.run('SET enable_progress_bar = true; SET enable_progress_bar_print = false');
+  await writer.run(attachSql(path, 'vault', options.key));
+  const allowedFolders = [...options.folders, storeFolder(options.folder)];
+  await writer.run(`SET allowed_directories = [${allowedFolders.map(quoteLiteral).join(', ')}]`);
+  await writer.run('SET enable_external_access = false');
+  await writer.run('SET lock_configuration = true');
+  await writer.run('USE vault');
+};
+
 export class Database {
   readonly #instance: DuckDBInstance;
   readonly #writer: DuckDBConnection;
+  /** The connection of `writeAside`. */
   readonly #aside: DuckDBConnection;
   /** The name under which the file is attached. */
   #name = 'vault';
@@ -110,9 +138,10 @@ export class Database {
   /** The writes under way, oldest first: at most the writer's and one beside it. */
   readonly #writes = new Set<RunningWrite>();
   readonly #readers = Array.from({ length: MAX_READERS }, newReader);
+  /** Reserved for `readAtOnce`, which must not queue behind long reads. */
   readonly #promptReader = newReader();
   /** The reads and transactions under way. */
-  readonly #open = new Set<Promise<unknown>>();
+  readonly #inFlight = new Set<Promise<unknown>>();
   #readsHeld: Promise<void> | undefined;
 
   readonly #onRead: DatabaseOptions['onRead'];
@@ -142,38 +171,11 @@ export class Database {
     for (const folder of [spill, store]) await mkdir(folder, { recursive: true, mode: 0o700 });
     // DuckDB can't encrypt in a folder where a killed process has left its files.
     const ownSpill = await mkdtemp(join(spill, 'run-'));
-    const instance = await DuckDBInstance.create(':memory:', {
-      temp_directory: ownSpill,
-      autoinstall_known_extensions: 'false',
-      autoload_known_extensions: 'false',
-      allow_unsigned_extensions: String(loadedExtensions.has(options.httpfs)),
-      // In DuckDB 1.5.5 this optimizer gives wrong rows when the arms of a UNION ALL share a join.
-      disabled_optimizers: 'common_subplan',
-      // Row groups that are still buffered are compressed at the commit, while no other can commit.
-      write_buffer_row_group_count: '1',
-      // DuckDB would try zstd on every column of text, and it pays only for long values.
-      disabled_compression_methods: 'zstd',
-      ...(options.threads !== undefined && { threads: String(options.threads) }),
-      ...(options.memoryLimitBytes !== undefined && {
-        memory_limit: `${Math.floor(options.memoryLimitBytes / 1_048_576)}MiB`,
-      }),
-    });
+    const instance = await DuckDBInstance.create(':memory:', instanceSettings(options, ownSpill));
     const writer = await instance.connect();
     const aside = await instance.connect();
     try {
-      await writer.run(`LOAD ${quoteLiteral(options.httpfs)}`);
-      loadedExtensions.add(options.httpfs);
-      await writer.run('SET allow_unsigned_extensions = false');
-      await writer.run('SET temp_file_encryption = true');
-      // DuckDB reports a running statement's progress only with this setting, which belongs to a
-      // connection and cannot be made once the configuration is locked.
-      for (const connection of [writer, aside])
-        await connection.run('SET enable_progress_bar = true; SET enable_progress_bar_print = false');
-      await writer.run(attach(path, 'vault', options.key));
-      await writer.run(`SET allowed_directories = [${[...options.folders, store].map(quoteLiteral).join(', ')}]`);
-      await writer.run('SET enable_external_access = false');
-      await writer.run('SET lock_configuration = true');
-      await writer.run('USE vault');
+      await attachAndRestrict(writer, aside, path, options);
     } catch (error) {
       instance.closeSync();
       await rm(ownSpill, { recursive: true, force: true });
@@ -203,7 +205,7 @@ export class Database {
   async writeAside<T>(work: (sql: Sql) => Promise<T>, committing: Committing): Promise<T> {
     await this.#aside.run(`USE ${this.#name}`);
     try {
-      return await this.#watched(this.#aside, (running) =>
+      return await this.#withProgress(this.#aside, (running) =>
         this.#transact(running, (sql) => work({ ...sql, isAside: true }), committing),
       );
     } finally {
@@ -212,11 +214,11 @@ export class Database {
   }
   #transact<T>(running: RunningWrite, work: (sql: Sql) => Promise<T>, committing?: Committing): Promise<T> {
     const sql = sqlOn(running.connection, this.#name, () => void running.statements++);
-    return this.#tracked(transaction(running.connection, 'BEGIN TRANSACTION', () => work(sql), committing));
+    return this.#trackUntilSettled(transaction(running.connection, 'BEGIN TRANSACTION', () => work(sql), committing));
   }
-  #tracked<T>(running: Promise<T>): Promise<T> {
-    this.#open.add(running);
-    return running.finally(() => this.#open.delete(running));
+  #trackUntilSettled<T>(running: Promise<T>): Promise<T> {
+    this.#inFlight.add(running);
+    return running.finally(() => this.#inFlight.delete(running));
   }
   /**
    * Runs a statement on a copy, with one retry. A transaction that lists tables holds every
@@ -226,7 +228,7 @@ export class Database {
   async #runOnCopy(connection: DuckDBConnection, statement: string): Promise<void> {
     await connection.run(statement).catch(async (error: unknown) => {
       if (!/Cannot CHECKPOINT|Unique file handle conflict/.test(String(error))) throw error;
-      await Promise.allSettled(this.#open);
+      await Promise.allSettled(this.#inFlight);
       await connection.run(statement);
     });
   }
@@ -242,9 +244,9 @@ export class Database {
     });
   }
   #withWriteLock<T>(work: (running: RunningWrite) => Promise<T>): Promise<T> {
-    return this.#writing.run(() => this.#watched(this.#writer, work));
+    return this.#writing.run(() => this.#withProgress(this.#writer, work));
   }
-  async #watched<T>(connection: DuckDBConnection, work: (running: RunningWrite) => Promise<T>): Promise<T> {
+  async #withProgress<T>(connection: DuckDBConnection, work: (running: RunningWrite) => Promise<T>): Promise<T> {
     const running = { connection, startedAt: performance.now(), statements: 0 };
     this.#writes.add(running);
     try {
@@ -279,15 +281,18 @@ export class Database {
   }
   /** Like `read`, for a single statement, which needs no explicit transaction. */
   readOne<T>(statement: (sql: Sql) => Promise<T>, what = 'other'): Promise<T> {
-    return this.#withReader(what, (reader) => this.#connected(reader, (sql) => statement(sql).catch(rethrow)));
+    return this.#withReader(what, (reader) => this.#withConnection(reader, (sql) => statement(sql).catch(rethrow)));
   }
   #readOn<T>(reader: PooledReader, work: (sql: Sql) => Promise<T>): Promise<T> {
-    return this.#connected(reader, (sql, on) => transaction(on, 'BEGIN TRANSACTION READ ONLY', () => work(sql)));
+    return this.#withConnection(reader, (sql, on) => transaction(on, 'BEGIN TRANSACTION READ ONLY', () => work(sql)));
   }
-  async #connected<T>(reader: PooledReader, work: (sql: Sql, connection: DuckDBConnection) => Promise<T>): Promise<T> {
+  async #withConnection<T>(
+    reader: PooledReader,
+    work: (sql: Sql, connection: DuckDBConnection) => Promise<T>,
+  ): Promise<T> {
     try {
       reader.connection ??= await this.#connect();
-      return await this.#tracked(work(sqlOn(reader.connection, this.#name), reader.connection));
+      return await this.#trackUntilSettled(work(sqlOn(reader.connection, this.#name), reader.connection));
     } catch (error) {
       closeReader(reader);
       throw error;
@@ -301,7 +306,7 @@ export class Database {
     return this.#withReader(what, async () => {
       const connection = await this.#connect();
       try {
-        const taken = await this.#tracked(
+        const taken = await this.#trackUntilSettled(
           transaction(connection, 'BEGIN TRANSACTION', () => take(sqlOn(connection, this.#name))),
         );
         await connection.run('USE memory');
@@ -347,7 +352,7 @@ export class Database {
   async copyTo(path: string, key: string, mark?: Marking): Promise<void> {
     const connection = await this.#instance.connect();
     try {
-      const name = await this.#copy(connection, path, key, mark);
+      const name = await this.#attachCopy(connection, path, key, mark);
       await connection.run(`DETACH ${name}`);
       await this.#tryToOpen(connection, path, key);
     } finally {
@@ -357,7 +362,7 @@ export class Database {
   async #tryToOpen(connection: DuckDBConnection, path: string, key: string): Promise<void> {
     const name = `vault_${++this.#copies}`;
     try {
-      await this.#runOnCopy(connection, attach(path, name, key, ', READ_ONLY'));
+      await this.#runOnCopy(connection, attachSql(path, name, key, ', READ_ONLY'));
       await connection.run(`SELECT count(*) FROM ${name}.meta`);
       await connection.run(`DETACH ${name}`);
     } catch (error) {
@@ -365,10 +370,11 @@ export class Database {
       throw new StoreError(codeOf(error), `the store's copy does not open (${kindOf(error)})`);
     }
   }
-  async #copy(connection: DuckDBConnection, path: string, key: string, mark?: Marking): Promise<string> {
+  /** Copies the database into a new file, and returns the name under which that stays attached. */
+  async #attachCopy(connection: DuckDBConnection, path: string, key: string, mark?: Marking): Promise<string> {
     const name = `vault_${++this.#copies}`;
     try {
-      await connection.run(attach(path, name, key));
+      await connection.run(attachSql(path, name, key));
       await connection.run(`COPY FROM DATABASE ${this.#name} TO ${name}`);
       if (mark) {
         await connection.run(`USE ${name}`);
@@ -387,15 +393,15 @@ export class Database {
 
   /**
    * Switches to a new file at `path`, encrypted under `key`, and closes the old one. Writers wait
-   * during the copy, but readers do not. `taken` makes the new file the one that the next start
+   * during the copy, but readers do not. `adopt` makes the new file the one that the next start
    * opens. If it throws, nothing changes.
    */
-  rekey(path: string, key: string, taken: () => Promise<void>): Promise<void> {
+  rekey(path: string, key: string, adopt: () => Promise<void>): Promise<void> {
     return this.#withWriteLock(async () => {
       const before = this.#name;
-      const next = await this.#copy(this.#writer, path, key);
+      const next = await this.#attachCopy(this.#writer, path, key);
       try {
-        await taken();
+        await adopt();
       } catch (error) {
         await this.#writer.run(`DETACH ${next}`);
         throw error;
@@ -420,34 +426,3 @@ export class Database {
     });
   }
 }
-
-const transaction = async <T>(
-  connection: DuckDBConnection,
-  begin: string,
-  work: () => Promise<T>,
-  committing: Committing = (commit) => commit(),
-): Promise<T> => {
-  await connection.run(begin);
-  let isOpen = true;
-  try {
-    const result = await work();
-    await committing(async () => {
-      isOpen = false;
-      await connection.run('COMMIT').catch((error: unknown) => {
-        throw wrapStoreError('could not commit', error);
-      });
-    });
-    return result;
-  } catch (error) {
-    if (isOpen)
-      await connection.run('ROLLBACK').catch((rollbackError: unknown) => {
-        throw new StoreError('StoreBroken', `the store could not roll back (${kindOf(rollbackError)})`, rollbackError);
-      });
-    return rethrow(error);
-  }
-};
-const rethrow = (error: unknown): never => {
-  throw isCodedError(error) ? error : wrapStoreError('failed', error);
-};
-/** Errors with their own code pass through unwrapped, except those of the operating system. */
-const isCodedError = (error: unknown): boolean => error instanceof Error && 'code' in error && !('syscall' in error);

@@ -8,15 +8,22 @@ import { basename, join } from 'node:path';
 import { storeFolder } from './database.ts';
 
 export const FIRST_FILE = 'vault.db';
-export const nextFile = (file: string): string => `store/vault-${Number(/-(\d+)\.db$/.exec(file)?.[1] ?? 1) + 1}.db`;
+const GENERATION_IN_NAME = /-(\d+)\.db$/;
+export const nextFile = (file: string): string => {
+  const generation = Number(GENERATION_IN_NAME.exec(file)?.[1] ?? 1);
+  return `store/vault-${generation + 1}.db`;
+};
 
 /**
  * Removes the leftovers of rotations and backups, finished or not. `file` is the database in use.
  */
 export const removeOtherFiles = async (folder: string, file: string): Promise<void> => {
   const store = storeFolder(folder);
-  for (const name of await readdir(store))
-    if (!file.startsWith('store/') || !name.startsWith(basename(file))) await rm(join(store, name), { force: true });
+  for (const name of await readdir(store)) {
+    // The prefix also matches the file's write-ahead log.
+    const isInUse = file.startsWith('store/') && name.startsWith(basename(file));
+    if (!isInUse) await rm(join(store, name), { force: true });
+  }
   if (file !== FIRST_FILE)
     for (const name of [FIRST_FILE, `${FIRST_FILE}.wal`]) await rm(join(folder, name), { force: true });
 };

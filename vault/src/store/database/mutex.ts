@@ -23,7 +23,13 @@ export class Mutex {
 
   /** Resolves once the lock is taken, and frees it when `end` resolves. Throws Busy. */
   holdUntil(end: Promise<void>): Promise<void> {
-    return new Promise((resolve, reject) => void this.run(() => (resolve(), end)).catch(reject));
+    return new Promise((resolve, reject) => {
+      const holding = this.run(() => {
+        resolve();
+        return end;
+      });
+      holding.catch(reject);
+    });
   }
   /** Runs `work` under the lock. Throws Busy if the queue is full. */
   async run<T>(work: () => Promise<T>): Promise<T> {

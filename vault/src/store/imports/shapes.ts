@@ -3,7 +3,7 @@
  * Other parties learn what follows from this, so it comes from headings and options alone.
  */
 import * as z from 'zod';
-import type { Sql } from '../database/database.ts';
+import type { Row, Sql } from '../database/database.ts';
 import { recordsTable, VERSION_COLUMN } from '../database/schema.ts';
 
 const ImportShape = z.object({
@@ -17,6 +17,14 @@ export type ImportShape = z.infer<typeof ImportShape>;
 /** Release 6 and earlier noted no fields. */
 export type StandingImport = Partial<ImportShape>;
 
+const standingImportOf = ({ shape, source }: Row): StandingImport => {
+  if (typeof shape === 'string') return ImportShape.parse(JSON.parse(shape));
+  return { source: (source as string | null) ?? '' };
+};
+
+const replacesInFull = (later: StandingImport, earlier: StandingImport): boolean =>
+  later.replaces === 'table' || (later.replaces === 'source' && later.source === earlier.source);
+
 /** Returns the table's imports up to that time, except those that were undone or replaced. */
 export const standingImports = async (sql: Sql, domain: string, until?: number): Promise<StandingImport[]> => {
   const rows = await sql.rows(
@@ -25,15 +33,13 @@ export const standingImports = async (sql: Sql, domain: string, until?: number):
        GROUP BY ALL ORDER BY max(id) NULLS FIRST`,
     { domain, until: until ?? null },
   );
-  // The first release wrote no reports.
-  const unreported = 'imports ANTI JOIN import_reports USING (domain) WHERE domain = $domain';
-  if (rows.length === 0) return (await sql.hasRows(unreported, { domain })) ? [{}] : [];
-  const imports = rows.map(({ shape, source }): StandingImport =>
-    typeof shape === 'string' ? ImportShape.parse(JSON.parse(shape)) : { source: (source as string | null) ?? '' },
-  );
-  return imports.filter(({ source }, i) =>
-    imports.slice(i + 1).every((later) => !later.replaces || (later.replaces === 'source' && later.source !== source)),
-  );
+  if (rows.length === 0) {
+    // The first release wrote no reports. Its imports count as one of which nothing is known.
+    const unreported = 'imports ANTI JOIN import_reports USING (domain) WHERE domain = $domain';
+    return (await sql.hasRows(unreported, { domain })) ? [{}] : [];
+  }
+  const imports = rows.map(standingImportOf);
+  return imports.filter((earlier, i) => !imports.slice(i + 1).some((later) => replacesInFull(later, earlier)));
 };
 
 /** Returns the fields that votes added after the Vault had created the table. They stand last. */

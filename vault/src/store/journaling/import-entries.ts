@@ -7,10 +7,15 @@
  */
 import { utf8 } from '@scs/protocol/core';
 import type { Sql } from '../database/database.ts';
-import { accountHashes } from '../subjects/accounts.ts';
+import { accountHashes, type AccountRange } from '../subjects/accounts.ts';
 
+/** Matches up to 128 characters of any kind. */
 const PIECE = /.{1,128}/gsu;
-/** Matches a part of `accountReferences`. Canonical JSON sorts its keys, so it comes first. */
+/**
+ * Matches the reference that `accountReferences` writes in place of hashes. Canonical JSON sorts
+ * its keys, so an entry with the accounts 7 to 9 begins `{"accounts":{"first":"#7","hashes":"..9`.
+ * The groups are the text before the dots, the first account and the last account.
+ */
 const REFERENCE = /^(\{"accounts":\{"first":"#(\d+)","hashes":")\.\.(\d+)/;
 const HASH_DIGITS = 64;
 
@@ -19,6 +24,8 @@ export interface ImportEntry {
   readonly kind: string;
   readonly entry: Uint8Array;
 }
+
+const piecesAsLines = (entry: Uint8Array): string => Buffer.from(entry).toString().match(PIECE)!.join('\n');
 
 /**
  * Stores entries in pieces, by one statement. Tabs separate the entries and line breaks the pieces,
@@ -30,14 +37,21 @@ export const storeImportEntries = (sql: Sql, kind: string, entries: readonly Uin
        SELECT (SELECT coalesce(max(place), 0) FROM import_entries) + nth, $kind, generate_subscripts(pieces, 1), unnest(pieces)
        FROM (SELECT generate_subscripts(texts, 1) AS nth, string_split(unnest(texts), chr(10)) AS pieces
          FROM (SELECT string_split($texts, chr(9)) AS texts))`,
-    { kind, texts: entries.map((entry) => Buffer.from(entry).toString().match(PIECE)!.join('\n')).join('\t') },
+    { kind, texts: entries.map(piecesAsLines).join('\t') },
   );
+
+const referencedAccounts = (text: string): AccountRange | undefined => {
+  const match = REFERENCE.exec(text);
+  if (!match) return undefined;
+  const [, , first, last] = match;
+  return { first: BigInt(first!), last: BigInt(last!) };
+};
 
 /** Puts the hashes of accounts in the place of their references. */
 const withHashes = async (sql: Sql, texts: readonly string[]): Promise<readonly string[]> => {
-  const references = texts.map((text) => REFERENCE.exec(text)).filter((match) => match !== null);
+  const references = texts.map(referencedAccounts).filter((accounts) => accounts !== undefined);
   if (references.length === 0) return texts;
-  const range = { first: BigInt(references[0]![2]!), last: BigInt(references.at(-1)![3]!) };
+  const range = { first: references[0]!.first, last: references.at(-1)!.last };
   const hashes = await accountHashes(sql, range);
   const startOf = (account: string): number => Number(BigInt(account) - range.first) * HASH_DIGITS;
   const resolve = (_: string, before: string, first: string, last: string): string =>

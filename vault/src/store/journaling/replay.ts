@@ -4,21 +4,17 @@
  * the journal, and must be imported again. A replayed reservation finds its snapshot if the
  * database has it, and otherwise gets one when it is needed.
  */
-import { decodeCanonical, fromHex, Hex32 } from '@scs/protocol/core';
-import * as z from 'zod';
+import { decodeCanonical, fromHex } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { usages } from '@scs/protocol/governance';
-import { consentKinds, KeyChange } from '@scs/protocol/resources';
-import { Incident } from '@scs/protocol/rules';
-import { AccrualsEntry, saveAccruals } from '../dividends/accruals.ts';
-import { PayoutAccountEntry, savePayoutAccount } from '../dividends/payout-accounts.ts';
+import { saveAccruals } from '../dividends/accruals.ts';
+import { savePayoutAccount } from '../dividends/payout-accounts.ts';
 import { savePart } from '../dividends/leaves.ts';
-import { AttachmentEntry, replayAttachment, type AttachmentPlaces } from '../attachments/attach.ts';
-import { OfferEntry, recordOffer } from '../offers.ts';
-import { recordVerdicts, VerdictsEntry } from '../receipts/verdicts.ts';
-import { AliasEntry, forgetLostRecords, replayAliases } from '../subjects/aliases.ts';
-import { AwaitedErasure, recordAwaitedErasure } from '../subjects/awaited-erasures.ts';
-import { DueReadsEntry, recordDueReads } from '../subjects/due-reads.ts';
+import { replayAttachment, type AttachmentPlaces } from '../attachments/attach.ts';
+import { recordOffer } from '../offers.ts';
+import { recordVerdicts } from '../receipts/verdicts.ts';
+import { forgetLostRecords, replayAliases } from '../subjects/aliases.ts';
+import { recordAwaitedErasure } from '../subjects/awaited-erasures.ts';
+import { recordDueReads } from '../subjects/due-reads.ts';
 import { eraseAccount } from '../subjects/consents.ts';
 import { forgetOwnRevocation } from '../subjects/decision-rows.ts';
 import { forgetImportedObjects, recordErasure, recordSeen } from '../subjects/erasures.ts';
@@ -26,29 +22,28 @@ import type { Sql } from '../database/database.ts';
 import { dropDocument } from '../subjects/document-rows.ts';
 import { recordFeatureSet } from '../snapshots/features.ts';
 import { beginLinking, followLinks } from '../links/follow-links.ts';
-import { OwnedKey } from '../links/key-owners.ts';
 import { forgetOwnersFrom, restoreKeysOf } from '../links/revise-owners.ts';
-import { applyWaiver, forgetLostImport, JournaledDelivery, noteLostImport, Waiver } from '../imports/lost-imports.ts';
-import { NameExpressions, saveNameExpressions } from '../imports/name-expressions.ts';
-import { applyTakeBack, forgetTakeBack, TakeBack } from '../imports/take-back.ts';
+import { applyWaiver, forgetLostImport, noteLostImport } from '../imports/lost-imports.ts';
+import { saveNameExpressions } from '../imports/name-expressions.ts';
+import { applyTakeBack, forgetTakeBack } from '../imports/take-back.ts';
 import { nextHead, type JournalEntry, type JournalHead } from '../../journal/chain.ts';
+import { Entry, type EntryOf } from './entry-schema.ts';
 import { journalRow } from './table.ts';
 import { cohortDomainOf, addDropped, addStep, membersAt } from '../budget/cohorts.ts';
 import { AppendBuffer } from '../database/append-buffer.ts';
 import { idOfCommitment } from '../snapshots/segment-rows.ts';
 import { addMembers, markActivated, markBatch, recordAudience } from '../audiences.ts';
-import { JoinBinding, recordBinding } from '../tasks/join-bindings.ts';
+import { recordBinding } from '../tasks/join-bindings.ts';
 import { recordStudyTask } from '../budget/study-totals.ts';
 import { recordKeyChanges } from '../accepted-keys.ts';
 import { recordRequest } from '../statement-requests.ts';
 import { recordIncidents } from '../suspensions.ts';
-import { replayUse, UseEntry } from '../uses/use-table.ts';
+import { replayUse } from '../uses/use-table.ts';
 import { listAllKeptParts } from '../tasks/kept-parts.ts';
-import { addEvent, TaskEvent } from '../tasks/task-events.ts';
+import { addEvent } from '../tasks/task-events.ts';
 import { applyReplenishment } from '../budget/replenish.ts';
 import { quotaUseRow } from '../budget/quota-uses.ts';
 import {
-  JoinTerms,
   outputRow,
   reservationOfTask,
   reservationRow,
@@ -59,152 +54,11 @@ import {
 } from '../budget/reservations.ts';
 import { JournalError } from '../../journal/copy.ts';
 import { firstWaiting, waitsAt } from './outbox.ts';
-import { consentRowsOf, JournaledConsents } from '../../journal/packed-consents.ts';
+import { consentRowsOf } from '../../journal/packed-consents.ts';
 import { unpackSubjectIds } from '../../journal/subject-ids.ts';
 
-const usage = z.enum(usages);
-const task = z.string();
-const amount = z.bigint().min(0n);
-const accounts = z.object({ first: amount, hashes: z.string() });
-/** Opens an attempt's commitments. Entries of release 3 and earlier lack it. */
-const opening = z.object({ snapshot: z.string(), consentNonce: z.string(), receipt: z.string() }).optional();
-const Entry = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('lost') }),
-  z.object({
-    kind: z.literal('records'),
-    accounts,
-    domain: z.string(),
-    digest: z.string(),
-    computed: NameExpressions.default([]),
-    delivery: JournaledDelivery.optional(),
-    more: z.literal(true).exactOptional(),
-  }),
-  TakeBack.extend({ kind: z.literal('undo') }),
-  Waiver.extend({ kind: z.literal('waive') }),
-  /**
-   * `more` means that further entries of the same file follow. If the copy ends before them, the
-   * file must be imported again.
-   */
-  JournaledConsents.extend({
-    kind: z.literal('consents'),
-    accounts,
-    digest: z.string(),
-    ground: z.object({ basis: z.string(), time: amount }).exactOptional(),
-    more: z.literal(true).exactOptional(),
-  }),
-  z.object({
-    kind: z.literal('consent'),
-    accounts,
-    account: amount,
-    usage: z.enum(consentKinds),
-    granted: z.boolean(),
-    time: amount,
-    notice: z.string().exactOptional(),
-  }),
-  z.object({
-    kind: z.literal('subject-key'),
-    accounts,
-    account: amount,
-    publicKey: Hex32,
-    added: z.boolean(),
-    time: amount,
-  }),
-  /**
-   * A document's content is not in the journal, so documents added since a backup must be added
-   * again.
-   */
-  z.object({ kind: z.literal('document'), account: amount, document: z.string(), added: z.boolean() }),
-  /** Older entries have no time, and no hashes of the name's normal forms. */
-  z.object({
-    kind: z.literal('erase'),
-    account: amount,
-    time: amount.optional(),
-    hashes: z.array(z.string()).optional(),
-    keys: z.array(OwnedKey).default([]),
-  }),
-  AttachmentEntry.extend({ kind: z.literal('attachment') }),
-  VerdictsEntry.extend({ kind: z.literal('verdicts') }),
-  OfferEntry.extend({ kind: z.literal('offer') }),
-  AwaitedErasure.extend({ kind: z.literal('awaited-erasure') }),
-  AliasEntry.extend({ kind: z.literal('aliases') }),
-  DueReadsEntry.extend({ kind: z.literal('due-reads') }),
-  z.object({
-    kind: z.literal('reserve'),
-    task,
-    id: amount,
-    domain: z.string(),
-    usage,
-    submitter: z.string(),
-    nonce: z.string(),
-    ask: amount,
-    firstSnapshot: z.string(),
-    firstConsent: z.string(),
-    /** Entries that predate quotas have no time. */
-    time: amount.optional(),
-    /** Release 3 and earlier list the `subjects` instead. */
-    cohort: amount.optional(),
-    subjects: z.string().default(''),
-    join: JoinTerms.exactOptional(),
-    /** The number of the study's request, if the task counts towards its total. */
-    study: z.int().exactOptional(),
-    opening,
-    /** Entries of release 6 and earlier have no event. */
-    event: TaskEvent.exactOptional(),
-  }),
-  z.object({
-    kind: z.literal('cohort'),
-    cohort: amount,
-    step: amount,
-    usage,
-    domain: z.string(),
-    joined: z.string(),
-    gone: z.string(),
-  }),
-  z.object({ kind: z.literal('open'), task, event: TaskEvent }),
-  z.object({ kind: z.literal('refresh'), task, attempt: amount, dropped: z.string(), opening }),
-  z.object({
-    kind: z.literal('output'),
-    task,
-    envelope: z.string(),
-    output: z.string(),
-    evidence: z.string(),
-    event: TaskEvent.exactOptional(),
-    features: z.object({ name: z.string(), expires: amount }).exactOptional(),
-    /** `selected` has a bit for each charged subject. Earlier versions listed only the members. */
-    audience: z
-      .union([
-        z.object({ expires: amount, name: z.string().exactOptional(), selected: z.string() }),
-        z.object({ expires: amount, members: z.string() }),
-      ])
-      .exactOptional(),
-  }),
-  JoinBinding.extend({ kind: z.literal('join') }),
-  z.object({ kind: z.literal('request'), number: z.int(), json: z.string() }),
-  z.object({ kind: z.literal('key-changes'), changes: z.array(KeyChange) }),
-  z.object({ kind: z.literal('incidents'), incidents: z.array(Incident) }),
-  UseEntry.extend({ kind: z.literal('use') }),
-  z.object({ kind: z.literal('batch'), task, key: z.string(), members: z.string() }),
-  z.object({ kind: z.literal('activate'), task, time: amount, members: z.string() }),
-  /** `height` is the release's height. It is absent if the task was charged without a release. */
-  z.object({ kind: z.literal('commit'), task, used: amount, height: amount.exactOptional() }),
-  z.object({ kind: z.literal('release'), task }),
-  z.object({ kind: z.literal('replenish'), usage, count: amount }),
-  PayoutAccountEntry.extend({ kind: z.literal('payout-account'), accounts }),
-  AccrualsEntry.extend({ kind: z.literal('accruals') }),
-  z.object({
-    kind: z.literal('dividends'),
-    epoch: amount,
-    from: amount.exactOptional(),
-    root: Hex32.exactOptional(),
-    bits: amount.exactOptional(),
-    leaves: z.string(),
-  }),
-]);
-type Entry = z.infer<typeof Entry>;
-type Of<K extends Entry['kind']> = Extract<Entry, { kind: K }>;
-
 const HASH_DIGITS = 64;
-const replayAccounts = async (sql: Sql, { first, hashes }: z.infer<typeof accounts>): Promise<void> => {
+const replayAccounts = async (sql: Sql, { first, hashes }: EntryOf<'records'>['accounts']): Promise<void> => {
   if (!/^[0-9a-f]*$/.test(hashes) || hashes.length % HASH_DIGITS !== 0) throw new RangeError('malformed hashes');
   const rows = Array.from({ length: hashes.length / HASH_DIGITS }, (_, i) => [
     first + BigInt(i),
@@ -212,70 +66,87 @@ const replayAccounts = async (sql: Sql, { first, hashes }: z.infer<typeof accoun
   ]);
   for (const table of ['accounts', 'nameless']) await sql.append(table, rows);
 };
-const replayConsents = async (sql: Sql, { ground, ...entry }: Of<'consents'>): Promise<void> => {
+const replayConsents = async (sql: Sql, { ground, ...entry }: EntryOf<'consents'>): Promise<void> => {
   const rows = consentRowsOf(entry);
   await sql.append('consents', rows);
   if (!ground) return;
   const grants = rows.filter(([, , granted]) => granted);
   await sql.append(
     'grounds',
-    grants.map((row) => [...row.slice(0, 2), ground.basis, ground.time]),
+    grants.map(([id, usage]) => [id, usage, ground.basis, ground.time]),
   );
 };
-const attemptOf = async (sql: Sql, given: z.infer<typeof opening>) => ({
-  snapshot: given ? await idOfCommitment(sql, given.snapshot) : 0n,
+
+/** Rebuilds an attempt. Snapshot 0 means none, and version -1 forces a new check of consents. */
+const attemptOf = async (
+  sql: Sql,
+  opening: EntryOf<'reserve'>['opening'],
+): Promise<Pick<Reservation, 'snapshot' | 'consentVersion' | 'consentNonce' | 'receipt'>> => ({
+  snapshot: opening ? await idOfCommitment(sql, opening.snapshot) : 0n,
   consentVersion: -1n,
-  consentNonce: given?.consentNonce ?? '',
-  receipt: fromHex(given?.receipt ?? ''),
+  consentNonce: opening?.consentNonce ?? '',
+  receipt: fromHex(opening?.receipt ?? ''),
 });
-const requireReservation = async (sql: Sql, name: string): Promise<Reservation> => {
-  const reservation = await reservationOfTask(sql, name);
+const requireReservation = async (sql: Sql, task: string): Promise<Reservation> => {
+  const reservation = await reservationOfTask(sql, task);
   if (!reservation) throw new RangeError('an entry names a reservation that was never made');
   return reservation;
 };
 
 const replayAudience = async (
   sql: Sql,
-  name: string,
-  audience: NonNullable<Of<'output'>['audience']>,
+  task: string,
+  audience: NonNullable<EntryOf<'output'>['audience']>,
 ): Promise<void> => {
-  const ofMembers = 'members' in audience;
-  const { id, attempt } = await requireReservation(sql, name);
-  const numbers = ofMembers ? unpackSubjectIds(audience.members) : (await membersAt(sql, id, attempt)).ids();
-  const bitmap = ofMembers ? new Uint8Array(Math.ceil(numbers.length / 8)).fill(255) : fromHex(audience.selected);
-  await recordAudience(sql, { ...audience, task: name });
-  await addMembers(sql, name, numbers, bitmap);
-};
-
-const replayEvent = async (sql: Sql, e: Of<'open' | 'output'>): Promise<void> => {
-  if (!e.event) return;
-  const out = new AppendBuffer(sql);
-  addEvent(out, await requireReservation(sql, e.task), e.event);
-  await out.flush();
-};
-
-const replayCharge = async (sql: Sql, e: Of<'reserve' | 'cohort' | 'refresh'>): Promise<void> => {
-  const out = new AppendBuffer(sql);
-  if (e.kind === 'cohort') addStep(out, e, { joined: unpackSubjectIds(e.joined), gone: unpackSubjectIds(e.gone) });
-  else if (e.kind === 'reserve') {
-    const first = { attempt: 1n, ...(await attemptOf(sql, e.opening)) };
-    out.add('reservations', reservationRow({ ...e, ...first, used: 0n, state: 'reserved', ended: false }));
-    out.add('quota_uses', quotaUseRow({ ...e, time: Number(e.time ?? 0n) }));
-    if (e.study !== undefined) await recordStudyTask(sql, e.task, e.study);
-    if (e.event) addEvent(out, e, e.event);
-    const domain = e.cohort === undefined ? null : cohortDomainOf(e);
-    const change = { joined: unpackSubjectIds(e.subjects), gone: new Uint32Array() };
-    addStep(out, { cohort: e.cohort ?? e.id, step: e.id, usage: e.usage, domain }, change);
+  const { id, attempt } = await requireReservation(sql, task);
+  let subjects: Uint32Array;
+  let bitmap: Uint8Array;
+  if ('members' in audience) {
+    // The entry lists only the members, so every bit is set.
+    subjects = unpackSubjectIds(audience.members);
+    bitmap = new Uint8Array(Math.ceil(subjects.length / 8)).fill(0xff);
   } else {
-    const next = {
-      ...(await requireReservation(sql, e.task)),
-      attempt: e.attempt,
-      ...(await attemptOf(sql, e.opening)),
-    };
-    addDropped(out, next, unpackSubjectIds(e.dropped));
-    await updateAttempt(sql, next);
+    subjects = (await membersAt(sql, id, attempt)).ids();
+    bitmap = fromHex(audience.selected);
   }
-  await out.flush();
+  await recordAudience(sql, { ...audience, task });
+  await addMembers(sql, task, subjects, bitmap);
+};
+
+const replayEvent = async (sql: Sql, entry: EntryOf<'open' | 'output'>): Promise<void> => {
+  if (!entry.event) return;
+  const buffer = new AppendBuffer(sql);
+  addEvent(buffer, await requireReservation(sql, entry.task), entry.event);
+  await buffer.flush();
+};
+
+const replayCohort = async (sql: Sql, entry: EntryOf<'cohort'>): Promise<void> => {
+  const buffer = new AppendBuffer(sql);
+  addStep(buffer, entry, { joined: unpackSubjectIds(entry.joined), gone: unpackSubjectIds(entry.gone) });
+  await buffer.flush();
+};
+
+const replayReserve = async (sql: Sql, entry: EntryOf<'reserve'>): Promise<void> => {
+  const buffer = new AppendBuffer(sql);
+  const first = { attempt: 1n, ...(await attemptOf(sql, entry.opening)) };
+  buffer.add('reservations', reservationRow({ ...entry, ...first, used: 0n, state: 'reserved', ended: false }));
+  buffer.add('quota_uses', quotaUseRow({ ...entry, time: Number(entry.time ?? 0n) }));
+  if (entry.study !== undefined) await recordStudyTask(sql, entry.task, entry.study);
+  if (entry.event) addEvent(buffer, entry, entry.event);
+  // An entry of release 3 or earlier names no cohort, so its subjects form one of their own.
+  const domain = entry.cohort === undefined ? null : cohortDomainOf(entry);
+  const change = { joined: unpackSubjectIds(entry.subjects), gone: new Uint32Array() };
+  addStep(buffer, { cohort: entry.cohort ?? entry.id, step: entry.id, usage: entry.usage, domain }, change);
+  await buffer.flush();
+};
+
+const replayRefresh = async (sql: Sql, entry: EntryOf<'refresh'>): Promise<void> => {
+  const buffer = new AppendBuffer(sql);
+  const reservation = await requireReservation(sql, entry.task);
+  const next = { ...reservation, attempt: entry.attempt, ...(await attemptOf(sql, entry.opening)) };
+  addDropped(buffer, next, unpackSubjectIds(entry.dropped));
+  await updateAttempt(sql, next);
+  await buffer.flush();
 };
 
 /**
@@ -297,105 +168,136 @@ export interface ReplayedRecords {
   readonly attachments?: AttachmentPlaces | undefined;
 }
 
-const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedRecords): Promise<void> => {
-  switch (e.kind) {
+const apply = async (sql: Sql, entry: Entry, sequence: bigint, records: ReplayedRecords): Promise<void> => {
+  switch (entry.kind) {
     case 'lost':
       return markJournalLost(sql);
     case 'records':
-      await recordSeen(sql, e.digest, sequence);
-      if (!e.more) await noteLostImport(sql, e, sequence, e.delivery);
-      await saveNameExpressions(sql, e.domain, e.computed);
-      await forgetTakeBack(sql, e.domain, e.digest);
-      return replayAccounts(sql, e.accounts);
+      await recordSeen(sql, entry.digest, sequence);
+      if (!entry.more) await noteLostImport(sql, entry, sequence, entry.delivery);
+      await saveNameExpressions(sql, entry.domain, entry.computed);
+      await forgetTakeBack(sql, entry.domain, entry.digest);
+      return replayAccounts(sql, entry.accounts);
     case 'undo': {
       const linking = await beginLinking(sql, records.catalogue, records.subjectKey);
       await forgetLostRecords(sql);
-      await forgetOwnersFrom(linking, e);
-      await forgetLostImport(sql, e);
-      await applyTakeBack(sql, e);
-      return void (await followLinks(linking, e.domain, { refuses: false }));
+      await forgetOwnersFrom(linking, entry);
+      await forgetLostImport(sql, entry);
+      await applyTakeBack(sql, entry);
+      await followLinks(linking, entry.domain, { refuses: false });
+      return;
     }
     case 'waive':
-      return applyWaiver(sql, e);
+      return applyWaiver(sql, entry);
     case 'consents':
-      await replayAccounts(sql, e.accounts);
-      await replayConsents(sql, e);
-      if (e.more) return;
+      await replayAccounts(sql, entry.accounts);
+      await replayConsents(sql, entry);
+      if (entry.more) return;
       // The journal does not say which revocations this export had, so the next ones count again.
       await sql.run('DELETE FROM undated_revocations');
-      return sql.append('imports', [['consents', '', e.digest, sequence]]);
+      return sql.append('imports', [['consents', '', entry.digest, sequence]]);
     case 'consent':
-      await replayAccounts(sql, e.accounts);
-      await forgetOwnRevocation(sql, e.account, e.usage);
-      if (!e.granted) await sql.append('own_revocations', [[e.account, e.usage]]);
-      if (e.notice !== undefined) await sql.append('notices', [[e.account, e.usage, e.time, e.notice]]);
-      return sql.append('consents', [[e.account, e.usage, e.granted, e.time]]);
+      await replayAccounts(sql, entry.accounts);
+      await forgetOwnRevocation(sql, entry.account, entry.usage);
+      if (!entry.granted) await sql.append('own_revocations', [[entry.account, entry.usage]]);
+      if (entry.notice !== undefined)
+        await sql.append('notices', [[entry.account, entry.usage, entry.time, entry.notice]]);
+      return sql.append('consents', [[entry.account, entry.usage, entry.granted, entry.time]]);
     case 'subject-key':
-      await replayAccounts(sql, e.accounts);
-      return e.added
-        ? sql.append('subject_keys', [[e.account, e.publicKey, e.time]])
-        : sql.run('DELETE FROM subject_keys WHERE public_key = $publicKey', { publicKey: e.publicKey });
+      await replayAccounts(sql, entry.accounts);
+      return entry.added
+        ? sql.append('subject_keys', [[entry.account, entry.publicKey, entry.time]])
+        : sql.run('DELETE FROM subject_keys WHERE public_key = $publicKey', { publicKey: entry.publicKey });
     case 'document':
-      return e.added ? undefined : void (await dropDocument(sql, e.account, e.document));
+      if (entry.added) return;
+      await dropDocument(sql, entry.account, entry.document);
+      return;
     case 'attachment':
-      return replayAttachment(sql, e, records.attachments);
+      return replayAttachment(sql, entry, records.attachments);
     case 'verdicts':
-      return recordVerdicts(sql, e);
+      return recordVerdicts(sql, entry);
     case 'offer':
-      return void (await recordOffer(sql, e));
+      await recordOffer(sql, entry);
+      return;
     case 'erase':
-      await restoreKeysOf(await beginLinking(sql, records.catalogue, records.subjectKey), e.account, e.keys);
-      await eraseAccount(sql, e.account, records.tables, e.hashes);
-      return recordErasure(sql, e.account, sequence, e.time ?? 0n);
+      await restoreKeysOf(await beginLinking(sql, records.catalogue, records.subjectKey), entry.account, entry.keys);
+      await eraseAccount(sql, entry.account, records.tables, entry.hashes);
+      return recordErasure(sql, entry.account, sequence, entry.time ?? 0n);
     case 'awaited-erasure':
-      return recordAwaitedErasure(sql, e, sequence);
+      return recordAwaitedErasure(sql, entry, sequence);
     case 'aliases':
-      return replayAliases(sql, e);
+      return replayAliases(sql, entry);
     case 'due-reads':
-      return recordDueReads(sql, e.reads);
+      return recordDueReads(sql, entry.reads);
     case 'reserve':
+      return replayReserve(sql, entry);
     case 'cohort':
+      return replayCohort(sql, entry);
     case 'refresh':
-      return replayCharge(sql, e);
+      return replayRefresh(sql, entry);
     case 'batch':
-      return markBatch(sql, e.task, e.key, unpackSubjectIds(e.members));
+      return markBatch(sql, entry.task, entry.key, unpackSubjectIds(entry.members));
     case 'activate':
-      return markActivated(sql, e.task, e.time, unpackSubjectIds(e.members));
+      return markActivated(sql, entry.task, entry.time, unpackSubjectIds(entry.members));
     case 'open':
-      return replayEvent(sql, e);
+      return replayEvent(sql, entry);
     case 'output':
-      await replayEvent(sql, e);
-      if (e.features) await recordFeatureSet(sql, { task: e.task, ...e.features });
-      if (e.audience) await replayAudience(sql, e.task, e.audience);
+      await replayEvent(sql, entry);
+      if (entry.features) await recordFeatureSet(sql, { task: entry.task, ...entry.features });
+      if (entry.audience) await replayAudience(sql, entry.task, entry.audience);
       return sql.append('outputs', [
-        outputRow({ ...e, output: fromHex(e.output), evidence: fromHex(e.evidence), height: undefined }),
+        outputRow({ ...entry, output: fromHex(entry.output), evidence: fromHex(entry.evidence), height: undefined }),
       ]);
     case 'join':
-      return recordBinding(sql, e);
+      return recordBinding(sql, entry);
     case 'use':
-      return replayUse(sql, e, sequence);
+      return replayUse(sql, entry, sequence);
     case 'incidents':
-      return recordIncidents(sql, e.incidents);
+      return recordIncidents(sql, entry.incidents);
     case 'key-changes':
-      return recordKeyChanges(sql, e.changes);
+      return recordKeyChanges(sql, entry.changes);
     case 'request':
-      return recordRequest(sql, e);
+      return recordRequest(sql, entry);
     case 'commit':
-      if (e.height !== undefined) await listAllKeptParts(sql, await requireReservation(sql, e.task));
-      await settleReservation(sql, e.task, 'committed', e.used);
-      return settleOutput(sql, e.task, e.height);
+      if (entry.height !== undefined) await listAllKeptParts(sql, await requireReservation(sql, entry.task));
+      await settleReservation(sql, entry.task, 'committed', entry.used);
+      return settleOutput(sql, entry.task, entry.height);
     case 'release':
-      return settleReservation(sql, e.task, 'released', 0n);
+      return settleReservation(sql, entry.task, 'released', 0n);
     case 'replenish':
-      return applyReplenishment(sql, e.usage, e.count);
+      return applyReplenishment(sql, entry.usage, entry.count);
     case 'payout-account':
-      await replayAccounts(sql, e.accounts);
-      return savePayoutAccount(sql, e);
+      await replayAccounts(sql, entry.accounts);
+      return savePayoutAccount(sql, entry);
     case 'accruals':
-      return saveAccruals(sql, e);
+      return saveAccruals(sql, entry);
     case 'dividends':
-      return savePart(sql, e);
+      return savePart(sql, entry);
   }
+};
+
+/** Checks that an entry continues the chain at `head`, and parses it. Throws JournalError. */
+const verifiedContent = ({ sequence, head: next, nonce, entry }: JournalEntry, head: JournalHead): Entry => {
+  if (sequence !== head.sequence + 1n || nextHead(head.head, nonce, entry) !== next)
+    throw new JournalError(
+      'JournalForked',
+      `entry ${sequence} of the journal's copy does not follow what this Vault has at ${head.sequence}`,
+    );
+  const parsed = Entry.safeParse(decodeCanonical(entry));
+  if (!parsed.success)
+    throw new JournalError('JournalDamaged', `entry ${sequence} of the journal's copy is none that this program knows`);
+  return parsed.data;
+};
+
+const createsAccounts = (entry: Entry): boolean => 'accounts' in entry && entry.accounts.hashes !== '';
+
+/** Continues the SQL sequence `numbers` after the highest number that is in use. */
+const restartNumbering = async (sql: Sql): Promise<void> => {
+  const last = await sql.bigint(
+    `SELECT greatest(0, (SELECT max(id) FROM reservations), (SELECT max(step) FROM cohort_steps), (SELECT max(id) FROM snapshots),
+       (SELECT max(died) FROM segments))::BIGINT AS last`,
+  );
+  await sql.run(`CREATE OR REPLACE SEQUENCE numbers START WITH ${last + 1n}`);
 };
 
 /**
@@ -409,38 +311,28 @@ export const replay = async (
   records: ReplayedRecords,
 ): Promise<JournalHead> => {
   let head = from;
+  /** The place of the next import's entry that waits in the outbox, if any does. */
   let waiting = await firstWaiting(sql);
-  for await (const { sequence, head: next, nonce, entry } of entries) {
-    if (sequence !== head.sequence + 1n || nextHead(head.head, nonce, entry) !== next)
-      throw new JournalError(
-        'JournalForked',
-        `entry ${sequence} of the journal's copy does not follow what this Vault has at ${head.sequence}`,
-      );
-    const parsed = Entry.safeParse(decodeCanonical(entry));
-    if (!parsed.success)
-      throw new JournalError(
-        'JournalDamaged',
-        `entry ${sequence} of the journal's copy is none that this program knows`,
-      );
-    // The database already has the effect of an import's entry that waits in the outbox.
-    const place = waiting !== undefined && (await waitsAt(sql, waiting, entry)) ? waiting : undefined;
-    if (place === undefined && waiting !== undefined && 'accounts' in parsed.data && parsed.data.accounts.hashes !== '')
-      throw new JournalError(
-        'JournalForked',
-        `entry ${sequence} of the journal's copy has other accounts than this Vault`,
-      );
-    if (place === undefined) await apply(sql, parsed.data, sequence, records);
-    await sql.append('journal', [journalRow({ sequence, head: next, nonce, entry }, parsed.data.kind, place)]);
-    if (place !== undefined) waiting = await firstWaiting(sql);
-    head = { sequence, head: next };
+  for await (const next of entries) {
+    const { sequence } = next;
+    const content = verifiedContent(next, head);
+    if (waiting !== undefined && (await waitsAt(sql, waiting, next.entry))) {
+      // The database already has the effect of an import's entry that waits in the outbox.
+      await sql.append('journal', [journalRow(next, content.kind, waiting)]);
+      waiting = await firstWaiting(sql);
+    } else {
+      if (waiting !== undefined && createsAccounts(content))
+        throw new JournalError(
+          'JournalForked',
+          `entry ${sequence} of the journal's copy has other accounts than this Vault`,
+        );
+      await apply(sql, content, sequence, records);
+      await sql.append('journal', [journalRow(next, content.kind)]);
+    }
+    head = { sequence, head: next.head };
   }
   if (head.sequence === from.sequence) return head;
   await forgetImportedObjects(sql);
-  // Continue the sequence after the highest number that is now in use.
-  const last = await sql.bigint(
-    `SELECT greatest(0, (SELECT max(id) FROM reservations), (SELECT max(step) FROM cohort_steps), (SELECT max(id) FROM snapshots),
-       (SELECT max(died) FROM segments))::BIGINT AS last`,
-  );
-  await sql.run(`CREATE OR REPLACE SEQUENCE numbers START WITH ${last + 1n}`);
+  await restartNumbering(sql);
   return head;
 };

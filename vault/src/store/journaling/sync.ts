@@ -9,6 +9,7 @@ import { appendJournal, journalAfter, journalHead, MAX_ENTRIES_PER_READ } from '
 import { JournalError, type JournalCopy } from '../../journal/copy.ts';
 import { markJournalLost, replay, type ReplayedRecords } from './replay.ts';
 
+/** Marks a Vault that has used a copy of its journal. */
 const ADOPTED = 'journal/adopted';
 /** Marks a Vault that was restored from a backup, until it has caught up. */
 export const RESTORED = 'journal/restored';
@@ -39,15 +40,17 @@ export const catchUpWithCopy = async (
   local: JournalHead,
 ): Promise<JournalHead> => {
   const remote = await copy.head();
-  if (remote.sequence < local.sequence)
+  if (remote.sequence < local.sequence) {
+    const rebuildAdvice = (await isMarked(sql, RESTORED))
+      ? ''
+      : `If the Vault's volume is surely the latest, set spec.journal.rebuildAt to ${local.sequence}. `;
     throw new JournalError(
       'JournalLost',
       `the journal's copy ends at ${remote.sequence}, this Vault stands at ${local.sequence}: mount the right copy. ` +
-        ((await isMarked(sql, RESTORED))
-          ? ''
-          : `If the Vault's volume is surely the latest, set spec.journal.rebuildAt to ${local.sequence}. `) +
+        rebuildAdvice +
         'The last resort is spec.journal.lost, which revokes every consent and spends every budget',
     );
+  }
   if (remote.sequence === local.sequence && remote.head !== local.head)
     throw new JournalError('JournalForked', `the journal's copy has another entry ${local.sequence} than this Vault`);
   if (remote.sequence === local.sequence) return local;
@@ -84,21 +87,21 @@ export const moveCopy = async (from: JournalCopy, to: JournalCopy): Promise<void
     const sealed = await from.attachments.get(id);
     if (sealed) await to.attachments.put(id, sealed);
   }
-  let entries: JournalEntry[] = [];
-  const flush = async (): Promise<void> => {
-    await to.append(head, entries);
-    head = entries.at(-1) ?? head;
-    entries = [];
-  };
+  let page: JournalEntry[] = [];
   for await (const entry of from.read(head.sequence)) {
-    if (entries.length === 0 && nextHead(head.head, entry.nonce, entry.entry) !== entry.head)
+    if (page.length === 0 && nextHead(head.head, entry.nonce, entry.entry) !== entry.head)
       throw new JournalError(
         'JournalForked',
         `spec.journal names the copy of another Vault, or of another past, at ${head.sequence}`,
       );
-    if (entries.push(entry) === MAX_ENTRIES_PER_READ) await flush();
+    page.push(entry);
+    if (page.length === MAX_ENTRIES_PER_READ) {
+      await to.append(head, page);
+      head = entry;
+      page = [];
+    }
   }
-  await flush();
+  await to.append(head, page);
 };
 
 /** The operator's decision about a copy that lacks entries. */
@@ -126,14 +129,19 @@ export const syncAtStartup = async (
   const remote = await copy.head();
   const adopted = await isMarked(sql, ADOPTED);
   const restored = await isMarked(sql, RESTORED);
-  const mustBeComplete = restored || (adopted && rebuildAt !== Number(local.sequence));
-  if (remote.sequence < local.sequence && (!mustBeComplete || lost)) {
-    if (mustBeComplete) {
-      await markJournalLost(sql);
-      await appendJournal(sql, 'lost', {});
-    }
+  const isVolumeVouchedFor = rebuildAt === Number(local.sequence);
+  const mustBeComplete = restored || (adopted && !isVolumeVouchedFor);
+  const isCopyBehind = remote.sequence < local.sequence;
+  if (isCopyBehind && !mustBeComplete) {
     await appendMissingEntries(sql, copy, remote);
-  } else await catchUpWithCopy(sql, copy, records, local);
+  } else if (isCopyBehind && lost) {
+    await markJournalLost(sql);
+    await appendJournal(sql, 'lost', {});
+    await appendMissingEntries(sql, copy, remote);
+  } else {
+    // This throws if the copy is behind.
+    await catchUpWithCopy(sql, copy, records, local);
+  }
   await sql.run('DELETE FROM meta WHERE key = $key', { key: RESTORED });
   if (!adopted) await sql.run('INSERT INTO meta VALUES ($key, $value)', { key: ADOPTED, value: new Uint8Array([1]) });
 };

@@ -44,6 +44,8 @@ export interface EncodedEntry {
   /** The place of an import's entry, which is stored already. */
   readonly place?: bigint;
 }
+
+/** The row of an import's entry has no text, only its `place` in the table `import_entries`. */
 export const journalRow = (
   { sequence, entry, nonce, head }: JournalEntry,
   kind: string,
@@ -67,6 +69,19 @@ export const chainAfter = async (
 export const appendJournal = (sql: Sql, kind: JournalKind, content: object): Promise<Pick<JournalHead, 'sequence'>> =>
   appendEntries(sql, kind, [content]);
 
+/** Appends one batch of `appendEntries`, and returns a sequence as that does. */
+const appendBatch = async (sql: Sql, kind: JournalKind, entries: readonly EncodedEntry[]): Promise<bigint> => {
+  const head = await journalHead(sql);
+  if (sql.isAside) {
+    // An import leaves its entries for the writer (`outbox.ts`).
+    const texts = entries.map(({ entry }) => entry);
+    if (texts.length > 0) await storeImportEntries(sql, kind, texts);
+    return head.sequence + 1n;
+  }
+  const chain = await chainAfter(sql, head, entries);
+  return (chain.at(-1) ?? head).sequence;
+};
+
 /** The number of entries appended at once. */
 const APPEND_BATCH_ENTRIES = 64;
 /**
@@ -79,20 +94,12 @@ export const appendEntries = async (
   kind: JournalKind,
   contents: AsyncIterable<object> | readonly object[],
 ): Promise<Pick<JournalHead, 'sequence'>> => {
-  const append = async (entries: readonly EncodedEntry[]): Promise<bigint> => {
-    const head = await journalHead(sql);
-    if (!sql.isAside) return ((await chainAfter(sql, head, entries)).at(-1) ?? head).sequence;
-    // An import leaves its entries for the writer (`outbox.ts`).
-    const texts = entries.map(({ entry }) => entry);
-    if (texts.length > 0) await storeImportEntries(sql, kind, texts);
-    return head.sequence + 1n;
-  };
   const batch: EncodedEntry[] = [];
   for await (const content of contents) {
-    if (batch.length === APPEND_BATCH_ENTRIES) await append(batch.splice(0));
+    if (batch.length === APPEND_BATCH_ENTRIES) await appendBatch(sql, kind, batch.splice(0));
     batch.push({ kind, entry: encodeCanonical({ kind, ...content }) });
   }
-  return { sequence: await append(batch) };
+  return { sequence: await appendBatch(sql, kind, batch) };
 };
 
 /**
@@ -106,16 +113,20 @@ export const MAX_ENTRIES_PER_READ = 256;
  */
 export const journalAfter = (sql: Sql, sequence: bigint): Promise<readonly JournalEntry[]> =>
   journalWhere(sql, `sequence > ${sequence} AND sequence <= ${sequence + BigInt(MAX_ENTRIES_PER_READ)}`);
+
+/** Splits 3, 4, 9 into [3, 4] and [9]. Within a run, a place minus its index is constant. */
+const consecutiveRuns = (places: readonly bigint[]): Iterable<bigint[]> =>
+  Map.groupBy(places, (place, i) => place - BigInt(i)).values();
+
 /** Returns the entries for which the SQL condition holds, in order. */
 export const journalWhere = async (sql: Sql, condition: string): Promise<readonly JournalEntry[]> => {
   const rows = await sql.rows(
     `SELECT sequence, head, nonce, entry, place FROM journal WHERE ${condition} ORDER BY sequence`,
   );
-  const places = rows.flatMap(({ place }) => (place === null ? [] : [place as bigint]));
+  const places = rows.map(({ place }) => place as bigint | null).filter((place) => place !== null);
   const texts = new Map<unknown, Uint8Array>();
-  // Read each run of consecutive places on its own, because a large import may lie between two
-  // runs. Within a run, a place minus its index is constant.
-  for (const run of Map.groupBy(places, (place, i) => place - BigInt(i)).values())
+  // Each run is read on its own, because a large import may lie between two runs.
+  for (const run of consecutiveRuns(places))
     for (const { place, entry } of await importEntries(sql, run[0]!, run.at(-1)!)) texts.set(place, entry);
   return rows.map((row) => ({
     sequence: row['sequence'] as bigint,

@@ -1,7 +1,8 @@
 /**
- * Keeps one rule true within every transaction that changes records: a line belongs to the person
- * of its order, and waits unused while there is no such order (ADR 0133). So owners follow from
- * what the tables hold, and not from the order of imports.
+ * Some tables find their person through a link to a parent table: a line belongs to the person of
+ * its order. While there is no such order, the line waits unused under a negative `subject`
+ * (ADR 0133, `key-owners.ts`). Every transaction that changes records keeps this true. So owners
+ * follow from what the tables hold, and not from the order of imports.
  */
 import { storedTables, type Catalogue, type StoredLink, type StoredTable } from '@scs/protocol/catalogue';
 import { ImportError, importNote, type ImportNote } from '@scs/ingest';
@@ -30,15 +31,22 @@ export interface Linking {
   readonly before: ReadonlyMap<string, bigint>;
 }
 
+const hasLinkFields = ({ key, owner }: StoredTable, columns: readonly { readonly name: string }[]): boolean => {
+  const present = ['subject', ...columns.map(({ name }) => name)];
+  const needed = [...(key?.fields ?? []), ...(owner?.fields ?? [])];
+  return needed.every((field) => present.includes(field));
+};
+
 /** Notes the linked tables and their versions. Call it before the records change. */
 export const beginLinking = async (sql: Sql, catalogue: Catalogue, subjectKey: string): Promise<Linking> => {
   const declared = storedTables(catalogue);
-  if (!declared.some(({ key, links }) => key ?? links[0])) return { sql, subjectKey, tables: [], before: new Map() };
+  const hasKeysOrLinks = declared.some(({ key, links }) => key !== undefined || links.length > 0);
+  if (!hasKeysOrLinks) return { sql, subjectKey, tables: [], before: new Map() };
   const stored = await storedDomains(sql);
   // A table that the manifest no longer offers gains no columns.
-  const tables = declared.filter(({ name, key, owner }) => {
-    const fields = ['subject', ...(stored.get(name) ?? []).map((column) => column.name)];
-    return stored.has(name) && [key, owner].flatMap((one) => one?.fields ?? []).every((one) => fields.includes(one));
+  const tables = declared.filter((table) => {
+    const columns = stored.get(table.name);
+    return columns !== undefined && hasLinkFields(table, columns);
   });
   return { sql, subjectKey, tables, before: await allRecordVersions(sql) };
 };
@@ -54,14 +62,14 @@ export const isNewSql = ({ before }: Linking, table: string): string =>
  */
 const moveToOwners = async (linking: Linking, table: string, link: StoredLink): Promise<void> => {
   const { sql, subjectKey, before } = linking;
-  const losers = `SELECT subject FROM record_removals WHERE domain = ${quoteLiteral(link.table)} AND version > ${before.get(link.table) ?? 0n}`;
-  const doubted = `(SELECT rowid AS place, subject AS former, ${fieldsSql(link.fields).join(', ')} FROM ${recordsTable(table)}
-    WHERE subject < 0 OR ${isNewSql(linking, table)} OR subject IN (${losers}))`;
-  const parents = `(FROM ${recordsTable(link.table)} p SEMI JOIN ${doubted} d ON ${linksToSql(link, 'd', 'p')} WHERE subject > 0)`;
+  const lostParentRow = `SELECT subject FROM record_removals WHERE domain = ${quoteLiteral(link.table)} AND version > ${before.get(link.table) ?? 0n}`;
+  const candidates = `(SELECT rowid AS place, subject AS former, ${fieldsSql(link.fields).join(', ')} FROM ${recordsTable(table)}
+    WHERE subject < 0 OR ${isNewSql(linking, table)} OR subject IN (${lostParentRow}))`;
+  const parents = `(FROM ${recordsTable(link.table)} p SEMI JOIN ${candidates} d ON ${linksToSql(link, 'd', 'p')} WHERE subject > 0)`;
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE moves AS
        SELECT place AS "move/place", coalesce(subject, ${keyNumberSql(link.table, keyTextSql(link.fields))}) AS "move/to"
-       FROM (${withOwnersSql(link, doubted, parents)}) WHERE coalesce(subject <> former, former > 0)`,
+       FROM (${withOwnersSql(link, candidates, parents)}) WHERE coalesce(subject <> former, former > 0)`,
     { subjectKey },
   );
   const columns = await columnsToKeep(sql, table);
@@ -112,14 +120,15 @@ const checkUnique = async (sql: Sql, table: StoredTable, fields: readonly string
   const version = quoteIdentifier(VERSION_COLUMN);
   const mark = quoteLiteral(`key/${table.name}/${fields.join()}`);
   const [checked] = await sql.rows(`SELECT version FROM versions WHERE name = ${mark}`);
-  const rivals = checked
+  const rowsToCheck = checked
     ? `(FROM ${records} SEMI JOIN (FROM ${records} WHERE ${version} > ${String(checked['version'])}) USING (${fieldsSql(fields).join(', ')}))`
     : records;
-  await assertUniqueKey(sql, table, rivals, table.withoutPeople ? undefined : ADVICE);
+  await assertUniqueKey(sql, table, rowsToCheck, table.withoutPeople ? undefined : ADVICE);
   await sql.run(`INSERT OR REPLACE INTO versions SELECT ${mark}, coalesce(max(${version}), 0) FROM ${records}`);
 };
 
-const checkKeys = async (linking: Linking, table: StoredTable, refuses: boolean): Promise<void> => {
+/** Notes who owns a parent table's new keys. If it `refuses`, a bad key throws ImportError. */
+const checkAndSaveKeys = async (linking: Linking, table: StoredTable, refuses: boolean): Promise<void> => {
   const { sql, subjectKey, before } = linking;
   const { name, key } = table;
   if (!key) return;
@@ -127,10 +136,18 @@ const checkKeys = async (linking: Linking, table: StoredTable, refuses: boolean)
   // Records may be older than the first link to their table.
   const isFirst = !before.has(name) || (isParent(linking, table) && !(await hasKeyOwners(sql, name)));
   const fresh = isFirst ? records : `(FROM ${records} WHERE ${isNewSql(linking, name)})`;
-  if (refuses) await checkUnique(sql, table, key.fields);
-  if (refuses) await assertMatchLimits(sql, table, records);
-  if (isParent(linking, table) && (await saveKeyOwners(sql, table, fresh, subjectKey)) && refuses)
-    throw sharedWithErased(table);
+  if (refuses) {
+    await checkUnique(sql, table, key.fields);
+    await assertMatchLimits(sql, table, records);
+  }
+  if (!isParent(linking, table)) return;
+  const tookKeyOfErased = await saveKeyOwners(sql, table, fresh, subjectKey);
+  if (tookKeyOfErased && refuses) throw sharedWithErased(table);
+};
+
+const waitingNote = (count: bigint, table: string, owner: StoredLink): ImportNote => {
+  const note = importNote('rows-without-person');
+  return note`${count} rows of ${table} have no person, and are not used until their ${owner.columns.join(', ')} leads to one in ${owner.table}`;
 };
 
 /**
@@ -143,6 +160,7 @@ export const followLinks = async (
   { refuses = true } = {},
 ): Promise<ImportNote[]> => {
   const { sql, tables } = linking;
+  // The change reaches its table and all descendants. Parents come first, so one pass finds them.
   const reached = new Set([changed]);
   const notes: ImportNote[] = [];
   for (const table of tables) {
@@ -151,18 +169,13 @@ export const followLinks = async (
     if (parent && reached.has(parent.name)) reached.add(name);
     if (!reached.has(name)) continue;
     if (owner && parent) {
-      if (!(await hasKeyOwners(sql, parent.name))) await checkKeys(linking, parent, refuses);
+      if (!(await hasKeyOwners(sql, parent.name))) await checkAndSaveKeys(linking, parent, refuses);
       await moveToOwners(linking, name, owner);
       if (await isAnyErased(sql)) await dropWaitingOfErased(linking, table);
       const waiting = await sql.countRows(`${recordsTable(name)} WHERE subject < 0`);
-      if (waiting > 0n)
-        notes.push(
-          importNote(
-            'rows-without-person',
-          )`${waiting} rows of ${name} have no person, and are not used until their ${owner.columns.join(', ')} leads to one in ${owner.table}`,
-        );
+      if (waiting > 0n) notes.push(waitingNote(waiting, name, owner));
     }
-    await checkKeys(linking, table, refuses);
+    await checkAndSaveKeys(linking, table, refuses);
   }
   return notes;
 };

@@ -15,9 +15,14 @@ import { subjectHashSql } from '../subjects/accounts.ts';
 import { STILL_ERASED } from '../subjects/erasures.ts';
 
 /** Builds the SQL of a key's hash as a negative number. Needs the parameter `$subjectKey`. */
-export const keyNumberSql = (table: string, text: string): string =>
-  `(-1 - (${shortHashSql(subjectHashSql(`${quoteLiteral(`${table}>`)} || ${text}`))} >> 1)::BIGINT)`;
+export const keyNumberSql = (table: string, text: string): string => {
+  const tablePrefix = quoteLiteral(`${table}>`);
+  const hash = shortHashSql(subjectHashSql(`${tablePrefix} || ${text}`));
+  // The shift leaves 63 bits, which fit a BIGINT.
+  return `(-1 - (${hash} >> 1)::BIGINT)`;
+};
 
+/** Selects (key, id): the keys of the people who were erased and have not consented again. */
 export const ERASED_KEYS = `(SELECT key, subject AS id FROM key_owners WHERE subject IN (SELECT id FROM ${STILL_ERASED}))`;
 
 export const OwnedKey = z.object({ domain: z.string(), key: z.bigint() });

@@ -1,4 +1,9 @@
-/** Corrects `key_owners` where the stored rows mislead: at an undoing, and after a restore. */
+/**
+ * Corrects `key_owners`, the last person to whom each key led, where the stored rows mislead:
+ * - An import is undone. If it gave an order to Bob, the order's key returns to its earlier owner.
+ * - An erasure is replayed after a restore. The backup may give the person other keys than they had
+ *   at the erasure.
+ */
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
 import { fieldsSql, keyTextSql, linksToSql } from '@scs/ingest/staging';
 import { quoteIdentifier } from '@scs/protocol/core';
@@ -9,16 +14,27 @@ import { deleteRecords, insertRecords } from '../records.ts';
 import type { Linking } from './follow-links.ts';
 import { ERASED_KEYS, hasKeyOwners, keyNumberSql, saveKeyOwners, type OwnedKey } from './key-owners.ts';
 
-const waitsAsSql = ({ table, fields }: StoredLink): string => keyNumberSql(table, keyTextSql(fields));
+/** Builds the negative `subject` under which a row waits for its parent: the link's key number. */
+const waitingSubjectSql = ({ table, fields }: StoredLink): string => keyNumberSql(table, keyTextSql(fields));
 
-/** Gives the keys of the doubted rows `r` to their last person outside the import, or to nobody. */
-const revise = async (linking: Linking, table: StoredTable, isDoubted: string, isOfImport: string): Promise<void> => {
+/**
+ * Gives the keys of the doubted rows to their last person outside the import, or to nobody.
+ * `isDoubted` and `isOfImport` are SQL conditions on a row `r`.
+ */
+const reviseOwners = async (
+  linking: Linking,
+  table: StoredTable,
+  isDoubted: string,
+  isOfImport: string,
+): Promise<void> => {
   const { sql, subjectKey, tables } = linking;
   const { name, key, owner } = table;
   if (!key || !(await hasKeyOwners(sql, name))) return;
   const fields = fieldsSql(key.fields).join(', ');
   const versions = `(FROM ${recordsTable(name)} UNION ALL BY NAME FROM ${removedTable(name)}) r`;
   const doubted = quoteIdentifier(`doubted/${name}`);
+
+  // 1. Forget the owners of the doubted keys, unless they are erased people.
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE ${doubted} AS
        FROM (SELECT ${fields}, ${keyNumberSql(name, keyTextSql(key.fields))} AS "key/number" FROM ${versions} WHERE ${isDoubted})
@@ -26,10 +42,15 @@ const revise = async (linking: Linking, table: StoredTable, isDoubted: string, i
     { subjectKey },
   );
   await sql.run(`DELETE FROM key_owners WHERE key IN (SELECT "key/number" FROM ${doubted})`);
-  const latest = `(SELECT r.* REPLACE (${owner ? waitsAsSql(owner) : 'r.subject'} AS subject)
+
+  // 2. Take each key's owner from the newest version of its row that another import brought.
+  const subject = owner ? waitingSubjectSql(owner) : 'r.subject';
+  const latest = `(SELECT r.* REPLACE (${subject} AS subject)
     FROM ${versions} SEMI JOIN ${doubted} USING (${fields}) WHERE (${isOfImport}) IS NOT TRUE
     QUALIFY row_number() OVER (PARTITION BY ${fields} ORDER BY "import/remover" DESC NULLS FIRST) = 1)`;
   await saveKeyOwners(sql, table, latest, subjectKey);
+
+  // 3. Pass the owners on to the child tables' removed rows, and revise those tables' keys too.
   for (const child of tables) {
     if (child.owner?.table !== name) continue;
     const isLinked = linksToSql(child.owner, 'r', 'd');
@@ -37,7 +58,7 @@ const revise = async (linking: Linking, table: StoredTable, isDoubted: string, i
       `UPDATE ${removedTable(child.name)} r SET subject = coalesce(o.subject, "key/number")
          FROM ${doubted} d LEFT JOIN key_owners o ON o.key = "key/number" WHERE ${isLinked}`,
     );
-    await revise(linking, child, `EXISTS (FROM ${doubted} d WHERE ${isLinked})`, isOfImport);
+    await reviseOwners(linking, child, `EXISTS (FROM ${doubted} d WHERE ${isLinked})`, isOfImport);
   }
   await sql.dropTables(doubted);
 };
@@ -47,8 +68,17 @@ export const forgetOwnersFrom = async (linking: Linking, entry: TakeBack): Promi
   const table = linking.tables.find(({ name }) => name === entry.domain);
   const ids = await importsBehind(linking.sql, entry);
   const isOfImport = `r."import/id" IN (${ids.join()})`;
-  if (table && ids.length > 0) await revise(linking, table, isOfImport, isOfImport);
+  if (table && ids.length > 0) await reviseOwners(linking, table, isOfImport, isOfImport);
 };
+
+/**
+ * Builds a condition for the rows that belong to account `id` although they link to none of `keys`,
+ * or that link to one of `keys` and belong to another owner of those keys.
+ */
+const isMisassignedSql = (table: string, link: StoredLink, id: bigint, keys: string): string =>
+  `rowid IN (WITH near AS MATERIALIZED (SELECT rowid AS "move/place", * FROM ${table}
+        WHERE subject IN (SELECT ${id} UNION SELECT subject FROM key_owners WHERE key IN ${keys}))
+      SELECT "move/place" FROM near WHERE (subject = ${id}) <> (${waitingSubjectSql(link)} IN ${keys}))`;
 
 /**
  * Gives an account exactly the keys that it had at its erasure. Rows whose key came or went since
@@ -59,21 +89,19 @@ export const restoreKeysOf = async (linking: Linking, id: bigint, owned: readonl
   const keys = `(SELECT unnest([${owned.map(({ key }) => key).join()}]::BIGINT[]))`;
   for (const { name, owner } of tables) {
     if (!owner) continue;
-    const waitsAs = waitsAsSql(owner);
-    const moved = (
-      rows: string,
-    ): string => `rowid IN (WITH near AS MATERIALIZED (SELECT rowid AS "move/place", * FROM ${rows}
-        WHERE subject IN (SELECT ${id} UNION SELECT subject FROM key_owners WHERE key IN ${keys}))
-      SELECT "move/place" FROM near WHERE (subject = ${id}) <> (${waitsAs} IN ${keys}))`;
+    const waitingSubject = waitingSubjectSql(owner);
+    const isMisassignedIn = (table: string): string => isMisassignedSql(table, owner, id, keys);
     const records = recordsTable(name);
     const removed = removedTable(name);
     const columns = await columnsToKeep(sql, name);
-    const waiting = columns.map((column) => (column === '"subject"' ? waitsAs : column)).join(', ');
-    await insertRecords(sql, name, columns, `SELECT ${waiting} FROM ${records} WHERE ${moved(records)}`, {
+    const waiting = columns.map((column) => (column === '"subject"' ? waitingSubject : column)).join(', ');
+    await insertRecords(sql, name, columns, `SELECT ${waiting} FROM ${records} WHERE ${isMisassignedIn(records)}`, {
       subjectKey,
     });
-    await deleteRecords(sql, name, moved(records), { subjectKey });
-    await sql.run(`UPDATE ${removed} SET subject = ${waitsAs} WHERE ${moved(removed)}`, { subjectKey });
+    await deleteRecords(sql, name, isMisassignedIn(records), { subjectKey });
+    await sql.run(`UPDATE ${removed} SET subject = ${waitingSubject} WHERE ${isMisassignedIn(removed)}`, {
+      subjectKey,
+    });
   }
   await sql.run(`DELETE FROM key_owners WHERE subject = ${id} OR key IN ${keys}`);
   await sql.append(

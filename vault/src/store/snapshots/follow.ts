@@ -1,5 +1,10 @@
-/** Decides how much of a snapshot is still valid, and writes the rest (rule A2). */
-import { linkedFiles, rowField, type LinkStep } from '@scs/protocol/sql';
+/**
+ * Decides how much of a snapshot is still valid, and writes the rest (rule A2). A cut has:
+ * - ranges: the sealed records, by ranges of subjects;
+ * - linked files: columns of tables without people, to which records refer by row number;
+ * - a basis: the columns, table versions and row numberings that both reflect.
+ */
+import { linkedFiles, rowField, type LinkedFile, type LinkStep } from '@scs/protocol/sql';
 import { distinctSteps } from '@scs/ingest/staging';
 import { journalHead } from '../journaling/table.ts';
 import { numberingsOf } from '../links/numberings.ts';
@@ -16,15 +21,16 @@ export interface Cut extends Contents {
 const numberingOf = ({ numberings }: Basis, step: LinkStep): Numbering | undefined =>
   numberings?.find((one) => rowField(one.step) === rowField(step));
 
-const missingFiles = (readSet: string, present: readonly StoredLinkedFile[] = []) =>
+const missingFiles = (readSet: string, present: readonly StoredLinkedFile[] = []): LinkedFile[] =>
   linkedFiles(numberedPaths(readSet)).filter(({ name }) => !present.some((file) => file.name === name));
 
 /** The version of each of `sourcesOfReadSet` in a cut, or undefined if that lacks a linked file. */
 export const versionsIn = (readSet: string, { basis, linked }: Cut): readonly bigint[] | undefined => {
   if (missingFiles(readSet, linked).length > 0) return undefined;
-  return sourcesOfReadSet(readSet).map(
-    (table, i) => basis.versions[i] ?? basis.numberings!.find(({ step }) => step.table === table)!.version,
-  );
+  // A table that is reached by row numbers has its version in its numbering.
+  const numberedVersion = (table: string): bigint =>
+    basis.numberings!.find(({ step }) => step.table === table)!.version;
+  return sourcesOfReadSet(readSet).map((table, i) => basis.versions[i] ?? numberedVersion(table));
 };
 
 /**
@@ -32,10 +38,10 @@ export const versionsIn = (readSet: string, { basis, linked }: Cut): readonly bi
  * product, may concern anybody, so no range can be kept then.
  */
 const keepsRanges = (readSet: string, before: Basis, now: Basis): boolean => {
-  const ofJoinedIn = ({ versions }: Basis): string => versions.slice(domainsOfReadSet(readSet).length).join();
+  const joinedVersions = ({ versions }: Basis): string => versions.slice(domainsOfReadSet(readSet).length).join();
   return (
     before.columns.join() === now.columns.join() &&
-    ofJoinedIn(before) === ofJoinedIn(now) &&
+    joinedVersions(before) === joinedVersions(now) &&
     stepsOfReadSet(readSet).every((step) => numberingOf(before, step)?.checksum === numberingOf(now, step)?.checksum)
   );
 };
@@ -45,6 +51,16 @@ const keepsLinkedFiles = ({ numberings = [] }: Basis, now: Basis): boolean =>
     const present = numberingOf(now, step);
     return present?.version === version && present.checksum === checksum;
   });
+
+/** Lists the links that this read set follows by row numbers, and those that `before` noted. */
+const stepsToNumber = (readSet: string, before: Cut | undefined): readonly LinkStep[] => {
+  const noted = before?.basis.numberings ?? [];
+  return distinctSteps([
+    ...stepsOfReadSet(readSet),
+    ...numberedPaths(readSet).flatMap((path) => path.steps),
+    ...noted.map(({ step }) => step),
+  ]);
+};
 
 /** Returns a cut that serves the read set, or undefined if `before` does. */
 export const followRecords = async (
@@ -58,25 +74,20 @@ export const followRecords = async (
   const known = await allRecordVersions(sql);
   const versionOf = (table: string): bigint => known.get(table) ?? 0n;
   const versions = sourcesOfReadSet(shared).map(versionOf);
-  const noted = before?.basis.numberings ?? [];
-  const isCurrent =
-    before?.basis.columns.join() === columns.join() &&
-    before.basis.versions.join() === versions.join() &&
-    noted.every(({ step, version }) => version === versionOf(step.table));
-  if (isCurrent && missingFiles(readSet, before.linked).length === 0) return undefined;
+  if (before) {
+    const { numberings = [] } = before.basis;
+    const isCurrent =
+      before.basis.columns.join() === columns.join() &&
+      before.basis.versions.join() === versions.join() &&
+      numberings.every(({ step, version }) => version === versionOf(step.table));
+    if (isCurrent && missingFiles(readSet, before.linked).length === 0) return undefined;
+  }
 
-  const steps = distinctSteps([
-    ...stepsOfReadSet(readSet),
-    ...numberedPaths(readSet).flatMap((path) => path.steps),
-    ...noted.map(({ step }) => step),
-  ]);
+  const steps = stepsToNumber(readSet, before);
   const { sequence } = await journalHead(sql);
-  const basis = {
-    columns,
-    versions,
-    sequence,
-    ...(steps.length > 0 && { numberings: await numberingsOf(sql, steps) }),
-  };
+  const basis: Basis = { columns, versions, sequence };
+  if (steps.length > 0) basis.numberings = await numberingsOf(sql, steps);
+
   const ranges =
     before && keepsRanges(shared, before.basis, basis)
       ? await addChanges(context, shared, before.basis, before.ranges)

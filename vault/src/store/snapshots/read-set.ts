@@ -26,9 +26,9 @@ export interface KeptColumn {
   readonly name: string;
 }
 export const KEPT_SEPARATOR = '+@';
-export const withoutKept = (name: string): string => name.split(KEPT_SEPARATOR)[0]!;
-export const keptColumnsOfReadSet = (reading: string): readonly KeptColumn[] =>
-  reading
+export const withoutKept = (readSet: string): string => readSet.split(KEPT_SEPARATOR)[0]!;
+export const keptColumnsOfReadSet = (readSet: string): readonly KeptColumn[] =>
+  readSet
     .split(KEPT_SEPARATOR)
     .slice(1)
     .map((text) => {
@@ -42,32 +42,36 @@ export interface ReadSet {
   readonly crossed: NonNullable<Plan['crossed']>;
 }
 
+/** A kept feature is stored as an int32. */
+const FEATURE_BYTES = 4;
 const ALL_COLUMNS = '*';
+/** These match the parts `+:` and `+>`, and capture their base64url. */
 const PATHS = /\+:([\w-]*)/;
 const STEPS = /\+>([\w-]*)/;
 
 const encodePart = (separator: string, items: readonly object[]): string =>
   items.length > 0 ? separator + Buffer.from(encodeCanonical(items)).toString('base64url') : '';
-const decodePart = <Item>(name: string, part: RegExp, schema: z.ZodType<Item[]>): Item[] => {
-  const text = part.exec(name)?.[1];
+const decodePart = <Item>(readSet: string, part: RegExp, schema: z.ZodType<Item[]>): Item[] => {
+  const text = part.exec(readSet)?.[1];
   return text ? schema.parse(decodeCanonical(Buffer.from(text, 'base64url'))) : [];
 };
 const Paths = LinkPath.array();
 const Steps = LinkStep.array();
 
-export const withoutSteps = (name: string): string => name.replace(STEPS, '');
+export const withoutSteps = (readSet: string): string => readSet.replace(STEPS, '');
 /**
  * Returns the name under which a snapshot is stored. Read sets with the same row numbers share a
  * snapshot, whichever linked columns they name.
  */
-export const sharedReadSet = (name: string): string => (STEPS.test(name) ? name.replace(PATHS, '') : name);
+export const sharedReadSet = (readSet: string): string => (STEPS.test(readSet) ? readSet.replace(PATHS, '') : readSet);
 
 /** The part of a read set that names people's records. */
-export const recordsOfReadSet = (name: string): string => withoutSteps(withoutKept(name)).replace(PATHS, '');
-const pathsOfReadSet = (name: string): readonly LinkPath[] => decodePart(name, PATHS, Paths);
-export const stepsOfReadSet = (name: string): readonly LinkStep[] => decodePart(name, STEPS, Steps);
+export const recordsOfReadSet = (readSet: string): string => withoutSteps(withoutKept(readSet)).replace(PATHS, '');
+const pathsOfReadSet = (readSet: string): readonly LinkPath[] => decodePart(readSet, PATHS, Paths);
+export const stepsOfReadSet = (readSet: string): readonly LinkStep[] => decodePart(readSet, STEPS, Steps);
 /** The paths that a slice follows by row numbers. */
-export const numberedPaths = (name: string): readonly LinkPath[] => (STEPS.test(name) ? pathsOfReadSet(name) : []);
+export const numberedPaths = (readSet: string): readonly LinkPath[] =>
+  STEPS.test(readSet) ? pathsOfReadSet(readSet) : [];
 
 export const encodeReadSet = (
   plan: Pick<Plan, 'domain' | 'crossed' | 'sql'>,
@@ -83,8 +87,8 @@ export const encodeReadSet = (
     kept.map(({ task, place, name }) => `${KEPT_SEPARATOR}${task}:${place}:${name}`).join('')
   );
 };
-export const decodeReadSet = (name: string): ReadSet => {
-  const [home = '', ...parts] = recordsOfReadSet(name).split('+');
+export const decodeReadSet = (readSet: string): ReadSet => {
+  const [home = '', ...parts] = recordsOfReadSet(readSet).split('+');
   const others = parts.map((other) => ({
     domain: other.slice(0, other.indexOf(':')),
     column: other.slice(other.indexOf(':') + 1),
@@ -93,20 +97,23 @@ export const decodeReadSet = (name: string): ReadSet => {
   return { tables: [home, ...tables], crossed: others.filter(({ column }) => column !== ALL_COLUMNS) };
 };
 /** Returns the distinct domains of a read set, with its tables first. */
-export const domainsOfReadSet = (name: string): readonly string[] => {
-  const { tables, crossed } = decodeReadSet(name);
+export const domainsOfReadSet = (readSet: string): readonly string[] => {
+  const { tables, crossed } = decodeReadSet(readSet);
   return [...new Set([...tables, ...crossed.map(({ domain }) => domain)])];
 };
 /**
  * Returns the domains whose changes outdate a snapshot: `domainsOfReadSet`, then the linked ones.
  */
-export const sourcesOfReadSet = (name: string): readonly string[] => [
-  ...domainsOfReadSet(name),
-  ...new Set(pathsOfReadSet(name).flatMap(({ steps }) => steps.map(({ table }) => table))),
+export const sourcesOfReadSet = (readSet: string): readonly string[] => [
+  ...domainsOfReadSet(readSet),
+  ...new Set(pathsOfReadSet(readSet).flatMap(({ steps }) => steps.map(({ table }) => table))),
 ];
 /** Returns the columns of a read set's tables. With several tables, each is `table:column`. */
-export const columnsOfReadSet = (name: string, columnsOf: (table: string) => readonly string[]): readonly string[] => {
-  const { tables } = decodeReadSet(name);
+export const columnsOfReadSet = (
+  readSet: string,
+  columnsOf: (table: string) => readonly string[],
+): readonly string[] => {
+  const { tables } = decodeReadSet(readSet);
   return tables.flatMap((table) =>
     columnsOf(table).map((column) => (tables.length > 1 ? `${table}:${column}` : column)),
   );
@@ -122,15 +129,50 @@ export const readsDomainSql = (column: string, parameter: string): string =>
  * a statement that selects no feature does the same work whoever took part (B4).
  */
 export const keptValuesSql = (kept: readonly KeptColumn[], from: string): string => {
-  const values = kept.map(
-    ({ place, name }) =>
-      `if(took_part, numbers[${4 * place + 1}:${4 * place + 4}]::BIT::INTEGER::BIGINT, NULL) AS ${quoteIdentifier(keptColumn(name))}`,
-  );
+  const values = kept.map(({ place, name }) => {
+    // A slice in SQL counts from 1, and includes its end.
+    const bytes = `numbers[${FEATURE_BYTES * place + 1}:${FEATURE_BYTES * (place + 1)}]`;
+    return `if(took_part, ${bytes}::BIT::INTEGER::BIGINT, NULL) AS ${quoteIdentifier(keptColumn(name))}`;
+  });
   return `SELECT id, ${values.join(', ')} FROM ${from}`;
 };
 
+/** The subjects whose IDs are at least `from` and less than `below`. */
+interface SubjectRange {
+  readonly from: number;
+  readonly below: number;
+}
+const inRangeSql = (id: string, { from, below }: SubjectRange): string => `${id} >= ${from} AND ${id} < ${below}`;
+
+/** A join that adds columns to the records `r`, and the SELECT item for those columns. */
+interface Lookup {
+  readonly select: string;
+  readonly join: string;
+}
+
+/** Fetches from another domain the value on which all of a subject's records agree. */
+const crossedLookup = ({ domain, column }: ReadSet['crossed'][number], alias: string, range: SubjectRange): Lookup => {
+  const value = quoteIdentifier(column);
+  const agreed = `CASE WHEN count(DISTINCT ${value}) = 1 AND count(${value}) = count(*) THEN min(${value}) END`;
+  const bySubject = `SELECT subject, ${agreed} AS value FROM ${recordsTable(domain)} WHERE ${inRangeSql('subject', range)} GROUP BY subject`;
+  return {
+    select: `${alias}.value AS ${value}`,
+    join: `LEFT JOIN (${bySubject}) ${alias} ON ${alias}.subject = r.subject`,
+  };
+};
+
+/** Fetches one or more kept features, which all come from one task. */
+const keptLookup = (kept: readonly KeptColumn[], range: SubjectRange): Lookup => {
+  const stored = `feature_values WHERE task = ${quoteLiteral(kept[0]!.task)} AND ${inRangeSql('id', range)}`;
+  return { select: 'k.* EXCLUDE (id)', join: `LEFT JOIN (${keptValuesSql(kept, stored)}) k ON k.id = r.subject` };
+};
+
 /** Builds the rows of all tables. A row is NULL in the columns that only other tables have. */
-const allTablesSql = (tables: readonly string[], columns: readonly string[], recordsOf: (table: string) => string) => {
+const allTablesSql = (
+  tables: readonly string[],
+  columns: readonly string[],
+  recordsOf: (table: string) => string,
+): { readonly records: string; readonly columns: readonly string[] } => {
   const ofTable = (table: string): string[] =>
     columns.filter((column) => column.startsWith(`${table}:`)).map((column) => column.slice(table.length + 1));
   const selects = tables.map((table) => {
@@ -154,34 +196,28 @@ const allTablesSql = (tables: readonly string[], columns: readonly string[], rec
  * depend on row order, and a subject contributes to no more cells than allowed (S8).
  */
 export const readSetRowsSql = (
-  name: string,
+  readSet: string,
   tableColumns: readonly string[],
-  { from, below }: { readonly from: number; readonly below: number },
+  range: SubjectRange,
   recordsOf = recordsTable,
 ): string => {
-  const { tables, crossed } = decodeReadSet(name);
+  const { tables, crossed } = decodeReadSet(readSet);
   const { records, columns } =
     tables.length > 1
       ? allTablesSql(tables, tableColumns, recordsOf)
       : { records: recordsOf(tables[0]), columns: tableColumns };
-  const within = (id: string): string => `${id} >= ${from} AND ${id} < ${below}`;
   const unfetched = columns.filter((own) => !crossed.some(({ column }) => column === own));
   const own = ['r.subject', ...unfetched.map((column) => `r.${quoteIdentifier(column)}`)];
-  const fetched = crossed.map(({ column }, i) => `c${i}.value AS ${quoteIdentifier(column)}`);
-  const joined = crossed.map(({ domain, column }, i) => {
-    const value = quoteIdentifier(column);
-    const agreed = `CASE WHEN count(DISTINCT ${value}) = 1 AND count(${value}) = count(*) THEN min(${value}) END`;
-    return `LEFT JOIN (SELECT subject, ${agreed} AS value FROM ${recordsTable(domain)} WHERE ${within('subject')} GROUP BY subject) c${i} ON c${i}.subject = r.subject`;
-  });
-  const kept = keptColumnsOfReadSet(name);
-  if (kept[0]) {
-    const stored = `feature_values WHERE task = ${quoteLiteral(kept[0].task)} AND ${within('id')}`;
-    fetched.push('k.* EXCLUDE (id)');
-    joined.push(`LEFT JOIN (${keptValuesSql(kept, stored)}) k ON k.id = r.subject`);
-  }
-  const paths = pathsOfReadSet(name);
-  const rows = `SELECT ${[...own, ...fetched].join(', ')} FROM ${records} r ${joined.join(' ')} WHERE ${within('r.subject')}`;
-  const steps = stepsOfReadSet(name);
+
+  const lookups = crossed.map((source, i) => crossedLookup(source, `c${i}`, range));
+  const kept = keptColumnsOfReadSet(readSet);
+  if (kept.length > 0) lookups.push(keptLookup(kept, range));
+  const selected = [...own, ...lookups.map(({ select }) => select)].join(', ');
+  const joins = lookups.map(({ join }) => join).join(' ');
+  const rows = `SELECT ${selected} FROM ${records} r ${joins} WHERE ${inRangeSql('r.subject', range)}`;
+
+  const paths = pathsOfReadSet(readSet);
+  const steps = stepsOfReadSet(readSet);
   if (steps.length > 0) return withRowNumbersSql(`(${rows})`, steps, numberedRecords);
   return paths.length > 0 ? withLinkedSql(`(${rows})`, paths, recordsTable) : rows;
 };

@@ -10,6 +10,21 @@ import { allSegments, type StoredSegment } from './segment-rows.ts';
 
 /** One call of `scrub` reads about this much. */
 const SCRUB_BYTES = 32 * 1024 ** 2;
+const BEFORE_ALL_IDS = -1n;
+
+/** Takes the segments after an ID until they reach `SCRUB_BYTES`. The last one may exceed that. */
+const nextToScrub = (segments: readonly StoredSegment[], afterId: bigint): StoredSegment[] => {
+  const due: StoredSegment[] = [];
+  let bytes = 0;
+  for (const segment of segments) {
+    if (bytes >= SCRUB_BYTES) break;
+    if (segment.id <= afterId) continue;
+    due.push(segment);
+    bytes += segment.bytes;
+  }
+  return due;
+};
+
 /** Whether a system error is one that says nothing about the file's own state. */
 const isTransient = (error: unknown): boolean =>
   error instanceof Error && 'syscall' in error && 'code' in error && error.code !== 'ENOENT' && error.code !== 'EIO';
@@ -20,8 +35,9 @@ export class SegmentFiles {
   /** The files that are being written, and have no entry yet. */
   readonly #unsaved = new Set<string>();
   readonly #turns = new Mutex();
+  /** The number of `keeping` calls under way. */
   #keepers = 0;
-  #scrubbedUpTo = -1n;
+  #scrubbedUpTo = BEFORE_ALL_IDS;
   constructor(database: Database, folder: string) {
     this.#database = database;
     this.#folder = folder;
@@ -66,18 +82,17 @@ export class SegmentFiles {
   scrub(): Promise<readonly bigint[]> {
     return this.#turns.run(async () => {
       const segments = await this.#database.read(allSegments, 'segments');
-      let bytes = 0;
-      // Take segments while the bytes before each stay below the limit, so always at least one.
-      const due = segments.filter(
-        (segment) => segment.id > this.#scrubbedUpTo && (bytes += segment.bytes) - segment.bytes < SCRUB_BYTES,
-      );
-      this.#scrubbedUpTo = due.at(-1) === segments.at(-1) ? -1n : (due.at(-1)?.id ?? -1n);
+      const due = nextToScrub(segments, this.#scrubbedUpTo);
+      const last = due.at(-1);
+      const isRoundOver = last === undefined || last === segments.at(-1);
+      this.#scrubbedUpTo = isRoundOver ? BEFORE_ALL_IDS : last.id;
       return this.damagedAmong(due);
     });
   }
   damagedAmong(segments: readonly StoredSegment[]): Promise<readonly bigint[]> {
     return this.#failing(segments, async (segment) => {
       await this.#checkSize(segment);
+      // Decrypting to the end verifies the file's authentication tag.
       for await (const _ of openSealed({ ...segment, key: fromHex(segment.key) }, this.#folder));
     });
   }

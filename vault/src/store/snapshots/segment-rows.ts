@@ -103,29 +103,59 @@ export const subjectsOfSegments = async (
 /** Returns the snapshot that new tasks get, by read set. Only those have a basis. */
 export const currentBases = async (
   sql: Sql,
-): Promise<ReadonlyMap<string, { readonly id: bigint; readonly basis: Basis }>> =>
-  new Map(
-    (await sql.rows('SELECT id, read_set, basis FROM snapshots WHERE basis NOT NULL')).map((row) => [
-      String(row['read_set']),
-      { id: row['id'] as bigint, basis: Basis.parse(decodeCanonical(Uint8Array.from(row['basis'] as Uint8Array))) },
-    ]),
-  );
+): Promise<ReadonlyMap<string, { readonly id: bigint; readonly basis: Basis }>> => {
+  const bases = new Map<string, { id: bigint; basis: Basis }>();
+  for (const row of await sql.rows('SELECT id, read_set, basis FROM snapshots WHERE basis NOT NULL')) {
+    const basis = Basis.parse(decodeCanonical(Uint8Array.from(row['basis'] as Uint8Array)));
+    bases.set(String(row['read_set']), { id: row['id'] as bigint, basis });
+  }
+  return bases;
+};
 
 const nextSnapshotId = (sql: Sql): Promise<bigint> => sql.bigint("SELECT nextval('numbers')");
 /**
- * Ends a read set's current snapshot. Its segments that meet the SQL `which` die at the ID `at`.
+ * Ends a read set's current snapshot. The segments in `dying`, or without it all segments, die at
+ * the snapshot ID `at`.
  */
-const endCurrent = async (sql: Sql, readSet: string, at: bigint, which = 'true'): Promise<void> => {
+const endCurrent = async (sql: Sql, readSet: string, at: bigint, dying?: readonly bigint[]): Promise<void> => {
   await sql.run('UPDATE snapshots SET basis = NULL WHERE read_set = $readSet AND basis NOT NULL', { readSet });
-  if (which !== 'false')
-    await sql.run(`UPDATE segments SET died = ${at} WHERE read_set = $readSet AND died IS NULL AND ${which}`, {
-      readSet,
-    });
+  if (dying?.length === 0) return;
+  const which = dying ? `id IN (${dying.join(', ')})` : 'true';
+  await sql.run(`UPDATE segments SET died = ${at} WHERE read_set = $readSet AND died IS NULL AND ${which}`, {
+    readSet,
+  });
 };
 const segmentIds = ({ ranges, linked }: Contents): Set<bigint> =>
   new Set([...ranges.flatMap(({ segments }) => segments), ...linked].map(({ id }) => id));
 
-const NO_RANGE = { from: 0, below: 0 };
+interface PlacedSegment {
+  readonly segment: NewSegment;
+  /** Its index among the new segments of its range, or among the new linked files. */
+  readonly place: number;
+  readonly from: number;
+  readonly below: number;
+  readonly linkedName: string | null;
+}
+
+const newSegmentsOf = ({ ranges, linked }: Contents): PlacedSegment[] => {
+  const placed: PlacedSegment[] = [];
+  for (const { from, below, segments } of ranges)
+    for (const [place, segment] of segments.filter(isNew).entries())
+      placed.push({ segment, place, from, below, linkedName: null });
+  for (const [place, segment] of linked.filter(isNew).entries())
+    placed.push({ segment, place, from: 0, below: 0, linkedName: segment.name });
+  return placed;
+};
+
+const appendNewSegments = (sql: Sql, readSet: string, born: bigint, contents: Contents): Promise<void> => {
+  const died = null;
+  const tableRows = newSegmentsOf(contents).map(({ segment, place, from, below, linkedName }) => {
+    const { id, bytes, rows, time, removes = false, key, digest = null, subjects } = segment;
+    const numbers = [from, below, place, bytes, rows, time].map(BigInt);
+    return [id, readSet, born, died, ...numbers, removes, key, digest, subjects, linkedName];
+  });
+  return sql.append('segments', tableRows);
+};
 
 /** Stores the read set's current snapshot. Its contents were derived from `before`, if any. */
 export const saveSnapshot = async (
@@ -138,28 +168,8 @@ export const saveSnapshot = async (
   const { ranges, linked } = contents;
   const id = await nextSnapshotId(sql);
   const replaced = before && [...segmentIds(before).difference(segmentIds(contents))];
-  await endCurrent(sql, readSet, id, replaced && (replaced.length === 0 ? 'false' : `id IN (${replaced.join(', ')})`));
-  const rowOf = (segment: NewSegment, place: number, { from, below }: typeof NO_RANGE, name: string | null) => {
-    const numbers = [from, below, place, segment.bytes, segment.rows, segment.time].map(BigInt);
-    return [
-      segment.id,
-      readSet,
-      id,
-      null,
-      ...numbers,
-      segment.removes ?? false,
-      segment.key,
-      segment.digest ?? null,
-      segment.subjects,
-      name,
-    ];
-  };
-  await sql.append('segments', [
-    ...ranges.flatMap((range) =>
-      range.segments.filter(isNew).map((segment, place) => rowOf(segment, place, range, null)),
-    ),
-    ...linked.filter(isNew).map((segment, place) => rowOf(segment, place, NO_RANGE, segment.name)),
-  ]);
+  await endCurrent(sql, readSet, id, replaced);
+  await appendNewSegments(sql, readSet, id, contents);
   const nonce = randomBytes(32).toString('hex');
   const commitment = snapshotCommitment(nonce, ranges, linked);
   await sql.append('snapshots', [[id, readSet, nonce, commitment, encodeCanonical(basis)]]);
@@ -219,10 +229,10 @@ export const dropLostSegments = async (sql: Sql, lost: readonly bigint[]): Promi
 };
 
 export type DomainVersion = readonly [domain: string, version: bigint];
-const isAfterSql = (followed: readonly DomainVersion[]): string =>
-  ['false', ...followed.map(([domain, version]) => `(domain = ${quoteLiteral(domain)} AND version > ${version})`)].join(
-    ' OR ',
-  );
+const isAfterSql = (followed: readonly DomainVersion[]): string => {
+  const conditions = followed.map(([domain, version]) => `(domain = ${quoteLiteral(domain)} AND version > ${version})`);
+  return ['false', ...conditions].join(' OR ');
+};
 export const hasRemovalsAfter = (sql: Sql, followed: readonly DomainVersion[]): Promise<boolean> =>
   sql.hasRows(`record_removals WHERE ${isAfterSql(followed)}`);
 /** Deletes the removals that every current snapshot has followed. */

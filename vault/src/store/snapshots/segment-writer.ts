@@ -66,8 +66,13 @@ const isFullAt = (path: string, error: unknown): boolean =>
   (error.message.includes(path) || 'syscall' in error) &&
   /No space left on device/i.test(error.message);
 
+interface Written {
+  readonly rows: number;
+  readonly subjects: Uint32Array;
+}
+
 /** Writes plain Parquet, and returns its number of rows and its subjects. Throws ScratchFull. */
-const writeParquet = async ({ sql, kept, hasTables }: CutContext, rows: string, path: string) => {
+const writeParquet = async ({ sql, kept, hasTables }: CutContext, rows: string, path: string): Promise<Written> => {
   const bySubject = hasTables ? `${quoteIdentifier(TABLE_COLUMN)}, subject` : 'subject';
   // With kept features, sorting puts a subject's equal values side by side and fixes how the
   // records compress. Delta encoding would let those values take more than their padding.
@@ -85,8 +90,16 @@ const writeParquet = async ({ sql, kept, hasTables }: CutContext, rows: string, 
   }
 };
 
-/** Like `writeParquet`, in a time that no kept value decides. Returns undefined if too large. */
-const writeHeld = async (context: CutContext, rows: string, path: string, mostBytes: number) => {
+/**
+ * Like `writeParquet`, in a time that no kept value decides: a trial with made-up values sets the
+ * timing padding of the real write. Returns undefined if the file is too large.
+ */
+const writeWithTimingPadding = async (
+  context: CutContext,
+  rows: string,
+  path: string,
+  mostBytes: number,
+): Promise<Written | undefined> => {
   const { clock, kept } = context;
   const began = clock.now();
   await writeParquet(context, withMadeUpValuesSql(rows, kept), path);
@@ -97,15 +110,17 @@ const writeHeld = async (context: CutContext, rows: string, path: string, mostBy
   return held(clock, madeUpMs, () => writeParquet(context, rows, path));
 };
 
-type Written = Awaited<ReturnType<typeof writeParquet>>;
+/** Seven random bytes always fit a BIGINT that is not negative. */
+const ID_BYTES = 7;
 
+/** Lets `write` fill a file in scratch, and seals it. Returns undefined if it is too large. */
 const writeSealed = async (
   context: CutContext,
   write: (path: string) => Promise<Written | undefined>,
   mostBytes = Infinity,
-) => {
+): Promise<(NewSegment & { readonly digest: string }) | undefined> => {
   const { folders, time } = context;
-  const id = BigInt(`0x${randomBytes(7).toString('hex')}`);
+  const id = BigInt(`0x${randomBytes(ID_BYTES).toString('hex')}`);
   const plain = join(folders.scratch, `${id}.parquet`);
   try {
     const written = await write(plain);
@@ -128,7 +143,10 @@ export const writeSegment = (
 ): Promise<NewSegment | undefined> =>
   writeSealed(
     context,
-    (path) => (context.kept.length > 0 ? writeHeld(context, rows, path, mostBytes) : writeParquet(context, rows, path)),
+    (path) =>
+      context.kept.length > 0
+        ? writeWithTimingPadding(context, rows, path, mostBytes)
+        : writeParquet(context, rows, path),
     mostBytes,
   );
 
@@ -155,9 +173,14 @@ export const writeTombstones = async (context: CutContext, subjects: string): Pr
 
 /** Ranges are cut between groups of subjects, of which a Vault has at most this many. */
 const MAX_GROUPS = 65_536;
-const countGroups = async (sql: Sql, rows: string): Promise<{ readonly from: number; readonly rows: number }[]> => {
+/** Subjects with adjacent IDs, beginning at `from`, and the number of their rows. */
+interface Group {
+  readonly from: number;
+  readonly rows: number;
+}
+const countGroups = async (sql: Sql, rows: string): Promise<Group[]> => {
   const width = Math.floor(Number(await lastAccount(sql)) / MAX_GROUPS) + 1;
-  const groups: { from: number; rows: number }[] = [];
+  const groups: Group[] = [];
   await sql.sums(
     `SELECT (subject // ${width} * ${width})::UINTEGER, count(*) FROM (${rows}) GROUP BY 1 ORDER BY 1`,
     {},
@@ -166,7 +189,21 @@ const countGroups = async (sql: Sql, rows: string): Promise<{ readonly from: num
   return groups;
 };
 
-/** Writes all rows within the bounds, as ranges of about equal size with one segment each. */
+/** Takes groups from `first` on, at least one, until they have `wantedRows`. `end` is exclusive. */
+const takeGroups = (groups: readonly Group[], first: number, wantedRows: number): { end: number; rows: number } => {
+  let end = first + 1;
+  let rows = groups[first]?.rows ?? 0;
+  while (end < groups.length && rows < wantedRows) {
+    rows += groups[end]!.rows;
+    end++;
+  }
+  return { end, rows };
+};
+
+/**
+ * Writes all rows within the bounds, as ranges of about equal size with one segment each. `counted`
+ * may be a cheaper query that has as many rows for each subject.
+ */
 export const writeRanges = async (
   context: CutContext,
   source: RowSource,
@@ -180,20 +217,21 @@ export const writeRanges = async (
   let first = 0;
   let from = bounds.from;
   while (from < bounds.below) {
-    // Take groups up to an even share of the rows. If the file is too large, try again with half.
-    const share = rowsLeft / Math.ceil(rowsLeft / mostRows);
-    let next = first + 1;
-    let rows = groups[first]?.rows ?? 0;
-    for (; next < groups.length && rows < share; next++) rows += groups[next]!.rows;
-    const below = groups[next]?.from ?? bounds.below;
-    const isSmallest = next === first + 1;
-    const segment = await writeSegment(context, source({ from, below }), isSmallest ? Infinity : context.limits.bytes);
-    if (segment) {
-      ranges.push({ from, below, segments: [segment] });
-      first = next;
-      from = below;
-      rowsLeft -= rows;
-    } else mostRows = Math.min(mostRows, rows) / 2;
+    const rangesLeft = Math.ceil(rowsLeft / mostRows);
+    const { end, rows } = takeGroups(groups, first, rowsLeft / rangesLeft);
+    const below = groups[end]?.from ?? bounds.below;
+    // A single group can't be split, so it may have any size.
+    const mostBytes = end === first + 1 ? Infinity : context.limits.bytes;
+    const segment = await writeSegment(context, source({ from, below }), mostBytes);
+    if (!segment) {
+      // The file was too large, so try again with half the rows.
+      mostRows = Math.min(mostRows, rows) / 2;
+      continue;
+    }
+    ranges.push({ from, below, segments: [segment] });
+    first = end;
+    from = below;
+    rowsLeft -= rows;
   }
   return ranges;
 };

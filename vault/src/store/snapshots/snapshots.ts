@@ -19,7 +19,7 @@ import { columnsOfReadSet, decodeReadSet, domainsOfReadSet, keptColumnsOfReadSet
 import { SegmentFiles } from './segment-files.ts';
 import * as rows from './segment-rows.ts';
 import type { Basis, DataSnapshot, StoredRange } from './segment-rows.ts';
-import { ScratchFull, type CutContext } from './segment-writer.ts';
+import { ScratchFull, type CutContext, type RangeLimits } from './segment-writer.ts';
 
 export interface CurrentSnapshot {
   readonly snapshot: DataSnapshot;
@@ -47,15 +47,23 @@ const isCrowded = ({ segments }: StoredRange): boolean => segments.length > MAX_
 
 const cutOf = ({ snapshot: { ranges, linked }, basis }: CurrentSnapshot): Cut => ({ basis, ranges, linked });
 
-const withSegments = (bits: SubjectBits, segments: readonly { subjects: string; removes?: boolean }[]): SubjectBits => {
-  for (const { subjects, removes } of segments) bits[removes ? 'remove' : 'add'](unpackSubjectIds(subjects));
+const applySegments = (
+  bits: SubjectBits,
+  segments: readonly { subjects: string; removes?: boolean }[],
+): SubjectBits => {
+  for (const { subjects, removes } of segments) {
+    const ids = unpackSubjectIds(subjects);
+    if (removes) bits.remove(ids);
+    else bits.add(ids);
+  }
   return bits;
 };
 const subjectsAfter = (before: SubjectSet | undefined, ranges: readonly StoredRange[]): SubjectSet => {
   const bits = new SubjectBits(before);
   for (const { from, below, segments } of ranges) {
+    // A new first segment means that the whole range was rewritten.
     if (rows.isNew(segments[0]!)) bits.removeRange(from, below);
-    withSegments(bits, segments.filter(rows.isNew));
+    applySegments(bits, segments.filter(rows.isNew));
   }
   return bits.toSet();
 };
@@ -109,21 +117,24 @@ export class Snapshots {
    */
   async compact(offered: readonly string[]): Promise<void> {
     const { database, now } = this.#options;
-    await this.#drop(await this.files.scrub());
+    await this.#dropLost(await this.files.scrub());
     const stored = await database.read(rows.currentBases, 'segments');
     const failures: unknown[] = [];
-    for (const readSet of new Set([...offered, ...stored.keys()]))
-      if (offered.includes(readSet) || now() - (this.#askedAt.get(readSet) ?? -Infinity) < IDLE_MS)
-        await this.#compact(readSet).catch((error: unknown) => failures.push(error));
+    for (const readSet of new Set([...offered, ...stored.keys()])) {
+      const isWanted = offered.includes(readSet) || now() - (this.#askedAt.get(readSet) ?? -Infinity) < IDLE_MS;
+      if (isWanted) await this.#compactReadSet(readSet).catch((error: unknown) => failures.push(error));
       else await this.#retire(readSet);
+    }
     await this.sweep();
     if (failures.length > 0) throw failures[0];
   }
-  async #compact(readSet: string): Promise<void> {
+  async #compactReadSet(readSet: string): Promise<void> {
     try {
       await this.#inTurn(readSet, () => this.#follow(readSet));
-      for (const { from } of this.#rangesOf(readSet))
-        if (await this.#inTurn(readSet, () => this.#merge(readSet, from))) await this.sweep();
+      for (const { from } of this.#rangesOf(readSet)) {
+        const wasRewritten = await this.#inTurn(readSet, () => this.#merge(readSet, from));
+        if (wasRewritten) await this.sweep();
+      }
     } catch (error) {
       // Deleted records must not outstay their time for lack of room, and segments can be cut
       // again.
@@ -136,24 +147,21 @@ export class Snapshots {
     const { database, now } = this.#options;
     if (this.#rangesOf(readSet).some((range) => isPurgeDue(range, now()))) return true;
     const basis = this.#current.get(readSet)?.basis;
-    return basis !== undefined && database.read((sql) => rows.hasRemovalsAfter(sql, followedBy(readSet, basis)));
+    return basis !== undefined && database.read((sql) => rows.hasRemovalsAfter(sql, domainVersionsOf(readSet, basis)));
   }
 
   /** Deletes what no task needs any more, and the snapshots whose files are lost. */
   async sweep(): Promise<void> {
     await this.#options.writer.runUnjournaled('sweep', async (sql) => {
-      await rows.pruneSnapshots(
-        sql,
-        Array.from(this.#current.values(), ({ snapshot }) => snapshot.id),
-      );
+      const inUse = Array.from(this.#current.values(), ({ snapshot }) => snapshot.id);
+      await rows.pruneSnapshots(sql, inUse);
       // A read set that is being cut for the first time will need the removals since its start.
-      if (this.#turns.size === 0)
-        await rows.pruneRemovals(
-          sql,
-          [...(await rows.currentBases(sql))].flatMap(([name, { basis }]) => followedBy(name, basis)),
-        );
+      if (this.#turns.size > 0) return;
+      const bases = await rows.currentBases(sql);
+      const followed = [...bases].flatMap(([readSet, { basis }]) => domainVersionsOf(readSet, basis));
+      await rows.pruneRemovals(sql, followed);
     });
-    await this.#drop(await this.files.sweep());
+    await this.#dropLost(await this.files.sweep());
   }
 
   /** Stops the work under way at its next segment, and waits for that. */
@@ -188,7 +196,7 @@ export class Snapshots {
         return { ...cutOf(before), ranges: ranges.toSpliced(ranges.indexOf(range), 1, ...merged) };
       });
     } catch (error) {
-      await this.#drop(await this.files.damagedAmong(range.segments));
+      await this.#dropLost(await this.files.damagedAmong(range.segments));
       throw error;
     }
     return start === 0;
@@ -196,47 +204,18 @@ export class Snapshots {
 
   /**
    * Lets `cut` write segments in a reading transaction, and stores the snapshot that it returns.
+   * If a segment does not fit into scratch, it tries again with ranges of a quarter of the rows.
    */
   async #change(
     readSet: string,
     cut: (context: CutContext, before: CurrentSnapshot | undefined) => Promise<Cut | undefined>,
     limits = this.#options.limits,
   ): Promise<void> {
-    const { database, writer, folders, ensureRoom, now, onStep } = this.#options;
     const before = this.#current.get(readSet) ?? (await this.#load(readSet));
     const work = async (announce: (id: bigint) => void): Promise<void> => {
-      const beforeSealing = async (id: bigint, bytes: number): Promise<void> => {
-        this.#assertOpen();
-        await ensureRoom(bytes);
-        announce(id);
-      };
-      const context = {
-        folders,
-        limits,
-        kept: keptColumnsOfReadSet(readSet),
-        hasTables: decodeReadSet(readSet).tables.length > 1,
-        time: now(),
-        clock,
-        beforeSealing,
-        onStep,
-      };
-      const changed = await database.read((sql) => cut({ ...context, sql }, before), 'segments');
-      if (!changed) return;
-      await flushFolder(folders.sealed);
-      let snapshot: DataSnapshot | undefined;
-      await writer.runUnjournaled('segments', async (sql) => {
-        // A lost file may have taken `before` away in the meantime.
-        if ((await rows.currentBases(sql)).get(readSet)?.id === before?.snapshot.id)
-          snapshot = await rows.saveSnapshot(sql, readSet, changed.basis, changed, before?.snapshot);
-        onStep?.('segments:uncommitted');
-      });
-      if (!snapshot) return void this.#current.delete(readSet);
-      this.#current.set(readSet, {
-        snapshot,
-        basis: changed.basis,
-        subjects: subjectsAfter(before?.subjects, changed.ranges),
-      });
-      onStep?.('segments:after');
+      const context = this.#cutContext(readSet, limits, announce);
+      const changed = await this.#options.database.read((sql) => cut({ ...context, sql }, before), 'segments');
+      if (changed) await this.#makeCurrent(readSet, changed, before);
     };
     await this.files.writing(work).catch(async (error: unknown) => {
       // The files of the failed attempt may be what fills the volume.
@@ -245,13 +224,57 @@ export class Snapshots {
       await this.#change(readSet, cut, { ...limits, rows: limits.rows / 4 });
     });
   }
+
+  /** `announce` protects a new file from sweeps. */
+  #cutContext(readSet: string, limits: RangeLimits, announce: (id: bigint) => void): Omit<CutContext, 'sql'> {
+    const { folders, ensureRoom, now, onStep } = this.#options;
+    const beforeSealing = async (id: bigint, bytes: number): Promise<void> => {
+      this.#assertOpen();
+      await ensureRoom(bytes);
+      announce(id);
+    };
+    return {
+      folders,
+      limits,
+      kept: keptColumnsOfReadSet(readSet),
+      hasTables: decodeReadSet(readSet).tables.length > 1,
+      time: now(),
+      clock,
+      beforeSealing,
+      onStep,
+    };
+  }
+
+  /** Stores a cut as the snapshot that succeeds `before`, unless that is no longer current. */
+  async #makeCurrent(readSet: string, changed: Cut, before: CurrentSnapshot | undefined): Promise<void> {
+    const { writer, folders, onStep } = this.#options;
+    await flushFolder(folders.sealed);
+    let snapshot: DataSnapshot | undefined;
+    await writer.runUnjournaled('segments', async (sql) => {
+      // A lost file may have taken `before` away in the meantime.
+      if ((await rows.currentBases(sql)).get(readSet)?.id === before?.snapshot.id)
+        snapshot = await rows.saveSnapshot(sql, readSet, changed.basis, changed, before?.snapshot);
+      onStep?.('segments:uncommitted');
+    });
+    if (!snapshot) {
+      this.#current.delete(readSet);
+      return;
+    }
+    this.#current.set(readSet, {
+      snapshot,
+      basis: changed.basis,
+      subjects: subjectsAfter(before?.subjects, changed.ranges),
+    });
+    onStep?.('segments:after');
+  }
+
   /** Reads the current snapshot after a start. The writer's turn keeps a sweep from interfering. */
   async #load(readSet: string): Promise<CurrentSnapshot | undefined> {
     const { database, writer } = this.#options;
     const loaded = await database.read(async (sql: Sql) => {
       const stored = (await rows.currentBases(sql)).get(readSet);
       if (!stored) return undefined;
-      const subjects = withSegments(new SubjectBits(), await rows.subjectsOfSegments(sql, stored.id)).toSet();
+      const subjects = applySegments(new SubjectBits(), await rows.subjectsOfSegments(sql, stored.id)).toSet();
       return { snapshot: await rows.snapshotById(sql, stored.id), basis: stored.basis, subjects };
     }, 'segments');
     if (loaded)
@@ -270,7 +293,7 @@ export class Snapshots {
       }),
     );
   }
-  async #drop(lost: readonly bigint[]): Promise<void> {
+  async #dropLost(lost: readonly bigint[]): Promise<void> {
     if (lost.length === 0) return;
     await this.#options.writer.runUnjournaled('segments', async (sql) => {
       for (const readSet of await rows.dropLostSegments(sql, lost)) this.#current.delete(readSet);
@@ -299,5 +322,5 @@ export class Snapshots {
   }
 }
 
-const followedBy = (readSet: string, { versions }: Basis): readonly rows.DomainVersion[] =>
+const domainVersionsOf = (readSet: string, { versions }: Basis): readonly rows.DomainVersion[] =>
   domainsOfReadSet(readSet).map((domain, i) => [domain, versions[i]!]);

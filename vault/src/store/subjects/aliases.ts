@@ -6,6 +6,8 @@
  * - `folded` is that of the normal form in lower case, or as it is if the names are not codes.
  * - `idle` is as in `spellings`.
  * - `records` says whether a code that has a twin has records. A replay turns `held` into `lost`.
+ *
+ * A code is a name such as a customer number. Its twins differ in letter case alone: `ab1`, `AB1`.
  */
 import * as z from 'zod';
 import type { SubjectNaming } from '@scs/protocol/resources';
@@ -27,7 +29,8 @@ export const isAnyUnnamed = async (sql: Sql): Promise<boolean> =>
  */
 export const unnamedMatchesSql = (source: string, kind: SubjectNaming['kind']): string => {
   const isCode = kind === 'code';
-  const forms = `SELECT DISTINCT name, unnest(${isCode ? '[name, lower(name), upper(lower(name))]' : '[name]'}) AS form FROM ${source}`;
+  const caseVariants = isCode ? '[name, lower(name), upper(lower(name))]' : '[name]';
+  const forms = `SELECT DISTINCT name, unnest(${caseVariants}) AS form FROM ${source}`;
   const hashed = `SELECT name, form = name AS is_as_given, ${subjectHashSql('form')} AS hash FROM (${forms}) WHERE lower(form) = lower(name)`;
   const known = `SELECT id, hash, true AS is_exact FROM ${UNNAMED}
     UNION ALL SELECT id, normal, true FROM aliases SEMI JOIN ${UNNAMED} USING (id)
@@ -48,6 +51,7 @@ export const withRecordsSql = async (sql: Sql, ids: string): Promise<string> => 
 export const AliasEntry = z.object({ aliases: z.string() });
 export type AliasEntry = z.infer<typeof AliasEntry>;
 const ALIAS_SQL = "concat_ws(' ', id, coalesce(normal, ''), folded, idle, records)";
+/** Parses one alias as `ALIAS_SQL` writes it. */
 const ALIAS = /^(\d{1,18}) ([0-9a-f]{64})? ([0-9a-f]{64}) (true|false) (none|held|lost)$/;
 
 export const replayAliases = async (sql: Sql, { aliases }: AliasEntry): Promise<void> => {
@@ -62,8 +66,8 @@ export const replayAliases = async (sql: Sql, { aliases }: AliasEntry): Promise<
   await sql.append('aliases', rows);
 };
 /**
- * Clears the mark that an alias had records before a restore. The journal does not say whose
- * records an undone import had. In doubt a revocation reaches.
+ * Clears the mark that an alias had records before a restore, because the journal does not say
+ * whose records an undone import had. Without the mark, its revocation also reaches its twins.
  */
 export const forgetLostRecords = (sql: Sql): Promise<void> =>
   sql.run("UPDATE aliases SET records = 'none' WHERE records = 'lost'");
@@ -88,21 +92,12 @@ export const caseTwinsSql = async (sql: Sql): Promise<string> => {
 /** An entry then has less than 64 KB. */
 const ALIASES_PER_ENTRY = 400;
 const ACCOUNTS_PER_READ = 50_000;
-/**
- * Brings the aliases of the named accounts in the selections `ids` and `twins` up to date, and
- * yields the changes. The caller must journal them after their accounts.
- */
-export const updateAliases = async function* (
-  sql: Sql,
-  subjectKey: string,
-  ids: string,
-  twins = NOBODY,
-): AsyncGenerator<AliasEntry, void> {
-  await sql.run(
-    `CREATE OR REPLACE TEMP TABLE aliased AS SELECT id, false AS is_twin FROM (${ids}) UNION ALL SELECT id, true FROM (${twins})`,
-  );
-  if (!(await sql.hasRows('aliased'))) return sql.dropTables('aliased');
 
+/**
+ * Computes the aliases of the accounts in the temporary table `aliased`. Those that differ from the
+ * stored ones replace them, and remain in the temporary table `changed_aliases`.
+ */
+const storeChangedAliases = async (sql: Sql, subjectKey: string): Promise<void> => {
   const name = 'coalesce(p.name, s.subject)';
   const folded = (await namingOf(sql)).kind === 'code' ? `lower(${name})` : name;
   const withRecords = await withRecordsSql(sql, 'SELECT id FROM aliased WHERE is_twin');
@@ -119,7 +114,10 @@ export const updateAliases = async function* (
   );
   await sql.run('DELETE FROM aliases WHERE id IN (SELECT id FROM changed_aliases)');
   await sql.run('INSERT INTO aliases FROM changed_aliases');
+};
 
+/** Yields `changed_aliases` as journal entries, each in the order of its accounts. */
+const changedAliasEntries = async function* (sql: Sql): AsyncGenerator<AliasEntry, void> {
   const pages = await sql.texts(`SELECT DISTINCT (id - id % ${ACCOUNTS_PER_READ})::VARCHAR FROM changed_aliases`);
   for (const first of pages) {
     const entries = await sql.texts(
@@ -130,5 +128,24 @@ export const updateAliases = async function* (
     );
     for (const aliases of entries) yield { aliases };
   }
+};
+
+/**
+ * Brings the aliases of the named accounts in the selections `ids` and `twins` up to date, and
+ * yields the changes. The caller must journal them after their accounts.
+ */
+export const updateAliases = async function* (
+  sql: Sql,
+  subjectKey: string,
+  ids: string,
+  twins = NOBODY,
+): AsyncGenerator<AliasEntry, void> {
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE aliased AS SELECT id, false AS is_twin FROM (${ids}) UNION ALL SELECT id, true FROM (${twins})`,
+  );
+  if (!(await sql.hasRows('aliased'))) return sql.dropTables('aliased');
+
+  await storeChangedAliases(sql, subjectKey);
+  yield* changedAliasEntries(sql);
   await sql.dropTables('aliased', 'changed_aliases');
 };

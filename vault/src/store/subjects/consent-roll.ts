@@ -54,10 +54,12 @@ const MAX_IMPORTED_ENTRIES = 16;
 /** This many accounts are read at a time, which bounds the memory. */
 const ACCOUNTS_PER_READ = 4_194_304;
 
+/** A `consent` or an `erase` entry. An erasure names no usage, and revokes all of them. */
 const Decision = z.object({ account: z.bigint(), usage: z.string().optional(), granted: z.boolean().default(false) });
 const contentOf = (row: Row): unknown => decodeCanonical(Uint8Array.from(row['entry'] as Uint8Array));
 const isDecision = (row: Row): boolean => row['kind'] === 'consent' || row['kind'] === 'erase';
 
+/** Reads the entries that may change the roll: up to `most`, and one more if there are more. */
 const changesAfter = (sql: Sql, { sequence }: ConsentRoll, most: number): Promise<readonly Row[]> =>
   sql.rows(
     `SELECT kind, CASE WHEN kind IN ('consent', 'erase') THEN entry END AS entry FROM journal
@@ -66,8 +68,10 @@ const changesAfter = (sql: Sql, { sequence }: ConsentRoll, most: number): Promis
 const withDecisions = (subjects: SubjectSet, usage: string, rows: readonly Row[]): SubjectBits => {
   const bits = new SubjectBits(subjects);
   for (const row of rows) {
-    const { account, usage: decided = usage, granted } = Decision.parse(contentOf(row));
-    if (decided === usage) bits[granted ? 'add' : 'remove']([Number(account)]);
+    const decision = Decision.parse(contentOf(row));
+    if (decision.usage !== undefined && decision.usage !== usage) continue;
+    if (decision.granted) bits.add([Number(decision.account)]);
+    else bits.remove([Number(decision.account)]);
   }
   return bits;
 };
@@ -91,15 +95,18 @@ const followChanges = async (sql: Sql, usage: string, roll: ConsentRoll): Promis
   if (rows.length > MAX_DECISIONS || others.length > MAX_IMPORTED_ENTRIES) return undefined;
   if (others.some(({ kind }) => kind !== 'consents')) return undefined;
   const bits = withDecisions(roll.subjects, usage, rows.filter(isDecision));
-  const imported =
-    others.length === 0 ? [] : await journalWhere(sql, `sequence > ${roll.sequence} AND kind = 'consents'`);
+  if (others.length === 0) return bits.toSet();
+
+  const imported = await journalWhere(sql, `sequence > ${roll.sequence} AND kind = 'consents'`);
   // An imported consent may be older than a stored one, so only the table can tell what holds.
   const ids = imported
     .flatMap(({ entry }) => consentRowsOf(JournaledConsents.parse(decodeCanonical(entry))))
     .map(([id]) => id);
   if (ids.length === 0) return bits.toSet();
   const listed = consentingSql("id IN (SELECT unnest(string_split($ids, ','))::BIGINT)");
-  return (await readWords(sql, listed, { usage, ids: ids.join(',') }, bits.remove(ids.map(Number)))).toSet();
+  bits.remove(ids.map(Number));
+  await readWords(sql, listed, { usage, ids: ids.join(',') }, bits);
+  return bits.toSet();
 };
 const readAll = async (sql: Sql, usage: string): Promise<SubjectSet> => {
   const bits = new SubjectBits();
@@ -110,7 +117,8 @@ const readAll = async (sql: Sql, usage: string): Promise<SubjectSet> => {
 };
 
 /** Brings a roll up to date, or reads it for the first time. This may take long. */
-export const readRoll = async (sql: Sql, usage: string, known: ConsentRoll | undefined): Promise<ConsentRoll> => ({
-  sequence: (await journalHead(sql)).sequence,
-  subjects: (known && (await followChanges(sql, usage, known))) ?? (await readAll(sql, usage)),
-});
+export const readRoll = async (sql: Sql, usage: string, known: ConsentRoll | undefined): Promise<ConsentRoll> => {
+  const { sequence } = await journalHead(sql);
+  const followed = known ? await followChanges(sql, usage, known) : undefined;
+  return { sequence, subjects: followed ?? (await readAll(sql, usage)) };
+};

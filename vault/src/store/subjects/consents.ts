@@ -54,28 +54,32 @@ const ACCOUNTS_PER_READ = 1_048_576;
  */
 const packConsents = async function* (sql: Sql, source: string): AsyncGenerator<readonly PackedConsents[], void> {
   const packer = new ConsentPacker();
-  const entries: PackedConsents[][] = [[]];
+  const fullEntries: PackedConsents[][] = [];
+  let openEntry: PackedConsents[] = [];
   let count = 0;
-  for (const group of await sql.rows(
+  // The packer takes one usage and state at a time. An entry may hold several such groups.
+  const groups = await sql.rows(
     `SELECT DISTINCT usage, granted, id - id % ${ACCOUNTS_PER_READ} AS first FROM ${source} ORDER BY granted, usage, first`,
-  )) {
+  );
+  for (const group of groups) {
     const { usage, granted, first } = group as { usage: string; granted: boolean; first: bigint };
-    const flush = (): void => void entries.at(-1)!.push(...packer.take(usage, granted));
     await sql.sums(
       `SELECT id::UINTEGER AS account, time::BIGINT FROM ${source}
          WHERE usage = $usage AND granted = $granted AND id >= ${first} AND id < ${first} + ${ACCOUNTS_PER_READ} ORDER BY account`,
       { usage, granted },
       (id, time) => {
         packer.add(id, time);
-        if (++count % CONSENTS_PER_ENTRY > 0) return;
-        flush();
-        entries.push([]);
+        count++;
+        if (count % CONSENTS_PER_ENTRY > 0) return;
+        openEntry.push(...packer.take(usage, granted));
+        fullEntries.push(openEntry);
+        openEntry = [];
       },
     );
-    flush();
-    yield* entries.splice(0, entries.length - 1);
+    openEntry.push(...packer.take(usage, granted));
+    yield* fullEntries.splice(0);
   }
-  yield* entries.filter((entry) => entry.length > 0);
+  if (openEntry.length > 0) yield openEntry;
 };
 /** Yields at least one journal entry for the added consents, with the new accounts first. */
 export const addedConsents = async function* (
@@ -83,6 +87,7 @@ export const addedConsents = async function* (
   source: string,
   range: AccountRange,
 ): AsyncGenerator<AddedConsents, void> {
+  // The last piece of accounts is held back, and shares an entry with the first consents.
   let accounts: NewAccounts = NO_ACCOUNTS;
   for (const piece of accountReferences(range)) {
     if (accounts !== NO_ACCOUNTS) yield { accounts, packed: [] };
@@ -91,7 +96,8 @@ export const addedConsents = async function* (
   let yielded = false;
   for await (const packed of packConsents(sql, source)) {
     yield { accounts, packed };
-    [accounts, yielded] = [NO_ACCOUNTS, true];
+    accounts = NO_ACCOUNTS;
+    yielded = true;
   }
   if (!yielded) yield { accounts, packed: [] };
 };
@@ -118,7 +124,8 @@ export const eraseSubject = async (
     await eraseAccount(sql, id, recordTables, hashes);
     const keys = await keysOwnedBy(sql, id);
     const entry = { account: id, time, hashes, ...(keys.length > 0 && { keys }) };
-    await recordErasure(sql, id, (await appendJournal(sql, 'erase', entry)).sequence, time);
+    const { sequence } = await appendJournal(sql, 'erase', entry);
+    await recordErasure(sql, id, sequence, time);
   }
   return reached.length > 0;
 };

@@ -1,9 +1,12 @@
 /**
  * A subject's own grant or revocation (rule C4). The subject waits for it, so it is a step of the
  * writer's group commit, and takes few statements.
+ *
+ * While the writer pauses, a revocation may take its bypass (`bypass.ts`). The writer sets
+ * `lastAccount` only while an import runs. It is then the last account that the journal knows.
  */
 import type { ConsentEntry } from '@scs/protocol/rules';
-import type { Sql } from '../database/database.ts';
+import type { Row, Sql } from '../database/database.ts';
 import type { Writer, WriterTransaction, WriterView } from '../writer.ts';
 import type { NewAccounts } from './accounts.ts';
 import { updateAliases, WITHOUT_ALIAS } from './aliases.ts';
@@ -12,6 +15,15 @@ import { forgetImportedObjects } from './erasures.ts';
 import { namesakesOf } from './spellings.ts';
 import { enrolOne, recallName, subjectId } from './subjects.ts';
 import { accountsReachedBy } from './twins.ts';
+
+const latestTime = (rows: readonly Row[], kind: 'consent' | 'erasure'): bigint | undefined => {
+  let latest: bigint | undefined;
+  for (const row of rows) {
+    const time = row['time'] as bigint;
+    if (row['kind'] === kind && (latest === undefined || time > latest)) latest = time;
+  }
+  return latest;
+};
 
 /**
  * Builds one account's decision. The stored time is always after the latest consent or erasure, so
@@ -24,23 +36,23 @@ const decisionOf = async (sql: Sql, id: bigint, { usage, state, time, notice }: 
      UNION ALL SELECT 'revocation', 0 FROM own_revocations WHERE id = ${id} AND usage = $usage`,
     { usage },
   );
-  const last = (kind: string): bigint | undefined =>
-    rows
-      .filter((row) => row['kind'] === kind)
-      .map((row) => row['time'] as bigint)
-      .reduce<bigint | undefined>((most, time) => (most !== undefined && most > time ? most : time), undefined);
-  const latest = last('consent') ?? last('erasure') ?? -1n;
+  const erasedAt = latestTime(rows, 'erasure');
+  const latest = latestTime(rows, 'consent') ?? erasedAt ?? -1n;
   return {
     id,
     usage,
     granted: state === 'granted',
     time: BigInt(time) > latest ? BigInt(time) : latest + 1n,
     notice,
-    wasErased: last('erasure') !== undefined,
-    hasRevoked: last('revocation') !== undefined,
+    wasErased: erasedAt !== undefined,
+    hasRevoked: rows.some((row) => row['kind'] === 'revocation'),
   };
 };
-const write = async (transaction: WriterTransaction, decision: Decision, accounts?: NewAccounts): Promise<void> => {
+const writeDecision = async (
+  transaction: WriterTransaction,
+  decision: Decision,
+  accounts?: NewAccounts,
+): Promise<void> => {
   const { sql, buffer, journal, cache } = transaction;
   if (decision.wasErased) await forgetImportedObjects(sql);
   if (decision.granted && decision.hasRevoked) await forgetOwnRevocation(sql, decision.id, decision.usage);
@@ -72,15 +84,21 @@ const decisionsOf = async (
   return mustWait ? undefined : decisions;
 };
 /** Returns false, and writes nothing, if the decision must wait for the running import. */
-const record = async (transaction: WriterTransaction, entry: ConsentEntry, subjectKey: string): Promise<boolean> => {
+const tryToRecord = async (
+  transaction: WriterTransaction,
+  entry: ConsentEntry,
+  subjectKey: string,
+): Promise<boolean> => {
   const { sql, journal, lastAccount } = transaction;
   if (lastAccount === undefined) await recallName(sql, entry.subject, subjectKey);
   const decisions = await decisionsOf(transaction, entry, subjectKey);
   if (!decisions) return false;
-  for (const decision of decisions) await write(transaction, decision);
+  for (const decision of decisions) await writeDecision(transaction, decision);
   if (decisions.length > 0) return true;
+
+  // The name reached no account, so the subject is enrolled first.
   const { id, accounts } = await enrolOne(sql, entry.subject, subjectKey);
-  await write(transaction, await decisionOf(sql, id, entry), accounts);
+  await writeDecision(transaction, await decisionOf(sql, id, entry), accounts);
   for await (const alias of updateAliases(sql, subjectKey, `FROM ${WITHOUT_ALIAS} WHERE id = ${id}`))
     journal('aliases', alias);
   return true;
@@ -92,7 +110,7 @@ const MAX_PASSED_GRANTS = 4;
  * Returns the revocations that may take the bypass: all of the entry's, or none. A revocation must
  * not pass an earlier grant of its account, which would then undo it.
  */
-const passingDecisions = async (
+const decisionsForBypass = async (
   view: WriterView,
   entry: ConsentEntry,
   grants: readonly ConsentEntry[],
@@ -123,23 +141,29 @@ export class Decisions {
 
   async record(given: ConsentEntry): Promise<void> {
     const entry = { ...given };
-    const dated = ({ lastAccount }: WriterView): ConsentEntry => {
-      // An import cannot see this decision, so the time must beat every consent in its file.
-      if (lastAccount !== undefined) entry.time = Math.max(entry.time, this.#now());
-      return entry;
-    };
     const attempt = (): Promise<boolean> =>
-      this.#writer.runBatched('consent', (transaction) => record(transaction, dated(transaction), this.#subjectKey));
+      this.#writer.runBatched('consent', (transaction) => {
+        this.#postdateDuringImport(entry, transaction);
+        return tryToRecord(transaction, entry, this.#subjectKey);
+      });
     if (entry.state === 'granted') this.#grants.add(entry);
     try {
       const grants = [...this.#grants].filter(({ usage }) => usage === entry.usage);
       // A grant queues at the bypass too, so that it stays behind a revocation that is turned back.
-      const passing = this.#writer.bypass((view) => passingDecisions(view, dated(view), grants, this.#subjectKey));
-      if (passing && (await passing)) return;
+      const bypassing = this.#writer.bypass((view) => {
+        this.#postdateDuringImport(entry, view);
+        return decisionsForBypass(view, entry, grants, this.#subjectKey);
+      });
+      if (bypassing && (await bypassing)) return;
       let isRecorded = await attempt();
       while (!isRecorded) isRecorded = await this.#writer.betweenImports(attempt);
     } finally {
       this.#grants.delete(entry);
     }
+  }
+
+  /** An import cannot see this decision, so the time must beat every consent in its file. */
+  #postdateDuringImport(entry: { time: number }, { lastAccount }: WriterView): void {
+    if (lastAccount !== undefined) entry.time = Math.max(entry.time, this.#now());
   }
 }

@@ -1,6 +1,8 @@
 /**
- * Adopts the manifest's kind of names (ADR 0073). No subject is renamed or merged, so each
- * keeps its records, consents and spent budget (rules B5, C4).
+ * Adopts the manifest's naming, which says whether subjects' names are e-mail addresses, phone
+ * numbers, digests or codes (ADR 0073). Under a new naming, `Pat@example.org` and `pat@example.org`
+ * may turn out to be one person. No subject is renamed or merged, so each keeps its records,
+ * consents and spent budget (rules B5, C4).
  */
 import type { SubjectNaming } from '@scs/protocol/resources';
 import { CODES, meantPhoneNumber, NAMING_RULES, normalizeSubject } from '@scs/ingest';
@@ -34,6 +36,8 @@ const markIdleAccounts = async (sql: Sql): Promise<void> => {
   }
   await sql.dropTables('namesakes', 'unused');
 };
+
+/** Copies revocations to the same person's other accounts, and journals them (`twins.ts`). */
 const carryRevocations = async (sql: Sql, subjectKey: string, changed: string): Promise<void> => {
   await findCarriedRevocations(sql, subjectKey, changed);
   if (await sql.hasRows('carried')) {
@@ -54,14 +58,15 @@ const readStored = (name: string, naming: SubjectNaming): string | undefined =>
   normalizeSubject(name, naming) ?? (naming.kind === 'phone' ? meantPhoneNumber(name, naming.countryCode) : undefined);
 
 /**
- * Brings `spellings` up to date, and applies the revocations that were stored under another
- * spelling. If only the rules have changed, the names that the earlier ones gave stay in use.
+ * Brings `spellings` up to date. If only the rules have changed, the names that the earlier ones
+ * gave stay in use.
  */
 const respellSubjects = async (sql: Sql, naming: SubjectNaming, isSameNaming: boolean): Promise<void> => {
   await respell(sql, '(SELECT subject AS written FROM subjects)', naming, readStored);
   const spelled = `(SELECT id, subject, coalesce(name, former, tidy) AS normal FROM subjects JOIN respelled ON written = subject
     WHERE normal <> subject)`;
-  await sql.run(`DELETE FROM spellings ${isSameNaming ? `WHERE id IN (SELECT id FROM ${spelled})` : ''}`);
+  const outdated = isSameNaming ? `WHERE id IN (SELECT id FROM ${spelled})` : '';
+  await sql.run(`DELETE FROM spellings ${outdated}`);
   await sql.run(`INSERT INTO spellings SELECT *, false FROM ${spelled}`);
   await sql.dropTables('respelled');
   await markIdleAccounts(sql);
@@ -86,14 +91,18 @@ interface Store {
  */
 export const useNaming = async (store: Store, naming = CODES): Promise<void> => {
   const { subjectKey } = store.keys;
-  const [saved, hasSubjects] = await store.database.read(
-    async (sql) => [await savedNaming(sql), await sql.hasRows('subjects')] as const,
-  );
+  const { saved, hasSubjects } = await store.database.read(async (sql) => ({
+    saved: await savedNaming(sql),
+    hasSubjects: await sql.hasRows('subjects'),
+  }));
   const isSameNaming = saved?.kind === naming.kind && saved.countryCode === naming.countryCode;
   if (isSameNaming && saved.rules === NAMING_RULES) return;
-  const save = async (sql: Sql): Promise<void> =>
-    saveNaming(sql, { ...naming, formerAccounts: saved?.formerAccounts ?? Number(await lastAccount(sql)) });
-  if (!hasSubjects || (isSameNaming && naming.kind === 'code')) return store.database.write(save);
+  const save = async (sql: Sql): Promise<void> => {
+    const formerAccounts = saved?.formerAccounts ?? Number(await lastAccount(sql));
+    return saveNaming(sql, { ...naming, formerAccounts });
+  };
+  const keepsSpellings = !hasSubjects || (isSameNaming && naming.kind === 'code');
+  if (keepsSpellings) return store.database.write(save);
   await store.write('naming', async (sql) => {
     await save(sql);
     await respellSubjects(sql, naming, isSameNaming);
@@ -110,8 +119,11 @@ export const journalMissingAliases = async (store: Store): Promise<void> => {
     store.write('naming', async (sql) => {
       await appendEntries(sql, 'aliases', updateAliases(sql, keys.subjectKey, ids, twins));
     });
-  const twins = `FROM (${await database.read(caseTwinsSql)}) ANTI JOIN aliases USING (id)`;
-  if (await database.read((sql) => sql.hasRows(`(${twins})`))) await journal(twins, twins);
+  const allTwins = await database.read(caseTwinsSql);
+  const twinsWithoutAlias = `FROM (${allTwins}) ANTI JOIN aliases USING (id)`;
+  const hasSuchTwins = await database.read((sql) => sql.hasRows(`(${twinsWithoutAlias})`));
+  if (hasSuchTwins) await journal(twinsWithoutAlias, twinsWithoutAlias);
+
   const missing = Number(await database.read((sql) => sql.countRows(WITHOUT_ALIAS)));
   for (let done = 0; done < missing; done += ALIASES_PER_STEP)
     await journal(`FROM ${WITHOUT_ALIAS} ORDER BY id LIMIT ${ALIASES_PER_STEP}`);

@@ -2,6 +2,11 @@
  * Finds and creates the accounts of many names at once (rule C4). The temporary table `people` has
  * a row for each name as it was written, with its normal form `name` and its account's `id`. If
  * that account has no name, `spelling` is the form whose hash led to it.
+ *
+ * `identify` builds `people` from three more temporary tables, and `enrol` adds missing accounts:
+ * - `mentioned` has the distinct names as they were written;
+ * - `respelled` has the other forms of those that are not in their normal form (`spellings.ts`);
+ * - `known` has each name's candidate accounts, with the rank of the form that matched.
  */
 import type { SubjectNaming } from '@scs/protocol/resources';
 import { CODES } from '@scs/ingest';
@@ -17,15 +22,18 @@ export const subjectPartitions = (estimate: number, column: string): readonly st
   return parts <= 1 ? ['true'] : Array.from({ length: parts }, (_, part) => `hash(${column}) % ${parts} = ${part}`);
 };
 
-const FORMER_RANK = 2;
-const OTHER_RANK = 4;
-/** The forms of each name, ranked by preference: as written, tidied, release 4's, and normal. */
-const SPELLED = `(SELECT written, written AS spelling, 0 AS rank FROM mentioned
-  UNION ALL SELECT written, tidy, 1 FROM respelled WHERE tidy <> written
-  UNION ALL SELECT written, former, ${FORMER_RANK} FROM respelled WHERE former <> tidy AND name IS NOT NULL
-  UNION ALL SELECT written, coalesce(name, former) AS normal, 3 FROM respelled WHERE normal <> tidy)`;
+/** The forms of a name by preference, the lowest first. `former` is the form of release 4. */
+const RANK = { written: 0, tidy: 1, former: 2, normal: 3, other: 4 } as const;
+/** Selects each form of each mentioned name, with its rank. */
+const SPELLED = `(SELECT written, written AS spelling, ${RANK.written} AS rank FROM mentioned
+  UNION ALL SELECT written, tidy, ${RANK.tidy} FROM respelled WHERE tidy <> written
+  UNION ALL SELECT written, former, ${RANK.former} FROM respelled WHERE former <> tidy AND name IS NOT NULL
+  UNION ALL SELECT written, coalesce(name, former) AS normal, ${RANK.normal} FROM respelled WHERE normal <> tidy)`;
+/** Selects the normal form of each mentioned name. */
 const NORMALIZED = `(SELECT written, coalesce(name, former, tidy, written) AS name, former, tidy IS NOT NULL AND name IS NULL AS unfit
   FROM mentioned LEFT JOIN respelled USING (written))`;
+/** Selects the names that none of their own forms has led to an account. */
+const UNMATCHED = `(FROM ${NORMALIZED} ANTI JOIN (FROM known WHERE rank < ${RANK.other}) USING (written))`;
 /** Orders matches by rank, and then by ID. */
 const BEST = '(rank::BIGINT << 48) + id';
 
@@ -36,10 +44,12 @@ interface Matching {
   readonly isRespelled: boolean;
   readonly kind: SubjectNaming['kind'];
 }
-/** Collects each name's candidate accounts in `known`, and creates `people` from the best. */
-const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {
-  const { subjectKey, estimate, formerAccounts, isRespelled, kind } = matching;
-  await sql.run('CREATE OR REPLACE TEMP TABLE known (written VARCHAR, spelling VARCHAR, rank INTEGER, id BIGINT)');
+
+/** Adds to `known` the accounts that are stored under a form of the name, or under its hash. */
+const matchOwnForms = async (
+  sql: Sql,
+  { subjectKey, estimate, formerAccounts, isRespelled }: Matching,
+): Promise<void> => {
   for (const part of subjectPartitions(estimate, 'spelling'))
     await sql.run(
       `INSERT INTO known SELECT written, NULL, rank, id FROM (SELECT id, subject AS spelling FROM subjects WHERE ${part})
@@ -53,27 +63,42 @@ const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {
       { subjectKey },
     );
   // Release 4's form of this name may be the true name of somebody who came later.
-  if (isRespelled) await sql.run(`DELETE FROM known WHERE rank = ${FORMER_RANK} AND id > ${formerAccounts}`);
-  const unmatched = `(FROM ${NORMALIZED} ANTI JOIN (FROM known WHERE rank < ${OTHER_RANK}) USING (written))`;
-  if (isRespelled || (await sql.hasRows('spellings')))
-    await sql.run(
-      `INSERT INTO known SELECT written, spelling, ${OTHER_RANK}, id FROM ${unmatched} JOIN (
+  if (isRespelled) await sql.run(`DELETE FROM known WHERE rank = ${RANK.former} AND id > ${formerAccounts}`);
+};
+
+/** Adds to `known` the accounts of other spellings that have an unmatched name's normal form. */
+const matchOtherSpellings = (sql: Sql): Promise<void> =>
+  sql.run(
+    `INSERT INTO known SELECT written, spelling, ${RANK.other}, id FROM ${UNMATCHED} JOIN (
          SELECT name, NULL AS spelling, id FROM spellings WHERE NOT idle
          UNION ALL SELECT name, spelling, id FROM known JOIN respelled USING (written)) USING (name)`,
-    );
+  );
+
+/** Adds to `known` the nameless accounts whose alias is the hash of an unmatched name. */
+const matchAliases = async (sql: Sql, { subjectKey, kind }: Matching): Promise<void> => {
+  const aliasColumn = kind === 'code' ? 'normal' : 'folded';
+  const aliased = `(SELECT id, ${aliasColumn} AS alias FROM aliases SEMI JOIN nameless USING (id) WHERE NOT idle AND alias IS NOT NULL)`;
+  if (!(await sql.hasRows(aliased))) return;
   // An account that this file names in its own spelling gets that one back.
-  const aliased = `(SELECT id, ${kind === 'code' ? 'normal' : 'folded'} AS alias FROM aliases SEMI JOIN nameless USING (id) WHERE NOT idle AND alias IS NOT NULL)`;
-  if (await sql.hasRows(aliased))
-    await sql.run(
-      `INSERT INTO known SELECT written, name, ${OTHER_RANK}, id FROM ${unmatched}
+  await sql.run(
+    `INSERT INTO known SELECT written, name, ${RANK.other}, id FROM ${UNMATCHED}
          JOIN (FROM ${aliased} ANTI JOIN known USING (id)) ON alias = ${subjectHashSql('name')}`,
-      { subjectKey },
-    );
+    { subjectKey },
+  );
+};
+
+/** Collects each name's candidate accounts in `known`, and creates `people` from the best. */
+const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {
+  await sql.run('CREATE OR REPLACE TEMP TABLE known (written VARCHAR, spelling VARCHAR, rank INTEGER, id BIGINT)');
+  await matchOwnForms(sql, matching);
+  if (matching.isRespelled || (await sql.hasRows('spellings'))) await matchOtherSpellings(sql);
+  await matchAliases(sql, matching);
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE people AS SELECT written, name, former, id, spelling, unfit AND id IS NULL AS unfit FROM ${NORMALIZED} LEFT JOIN (
        SELECT written, arg_min(id, ${BEST}) AS id, arg_min(spelling, ${BEST}) AS spelling FROM known GROUP BY written) USING (written)`,
   );
 };
+
 /** One join is enough where every name has one spelling, and every account a name. */
 const matchExactly = async (sql: Sql, estimate: number): Promise<void> => {
   for (const [i, part] of subjectPartitions(estimate, 'written').entries())

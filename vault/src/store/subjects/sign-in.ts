@@ -26,12 +26,9 @@ const settings = {
  * nothing.
  */
 export const recordSignInChanges = async (sql: Sql, rights: RightsSpec, time: number): Promise<void> => {
-  for (const [what, valuesOf] of Object.entries(settings) as [
-    keyof typeof settings,
-    (rights: RightsSpec) => readonly unknown[],
-  ][]) {
+  for (const what of Object.keys(settings) as (keyof typeof settings)[]) {
     const key = `rights: ${what}`;
-    const present = JSON.stringify(valuesOf(rights));
+    const present = JSON.stringify(settings[what](rights));
     const [row] = await sql.rows('SELECT decode(value) AS last FROM meta WHERE key = $key', { key });
     if (row?.['last'] === present) continue;
     await sql.run('INSERT OR REPLACE INTO meta VALUES ($key, $value)', { key, value: utf8(present) });

@@ -51,6 +51,22 @@ const SURELY_NORMAL: Readonly<Record<SubjectNaming['kind'], () => string>> = {
   digest: () => `strlen(written) IN (32, 40, 64) AND regexp_full_match(written, '[0-9a-f]+')`,
   code: () => `NOT ${needsNormalizingSql('written')}`,
 };
+
+type RespelledRow = readonly [written: string, tidy: string, name: string | null, former: string | null];
+const respelledRows = (
+  names: readonly string[],
+  naming: SubjectNaming,
+  read: typeof normalizeSubject,
+): RespelledRow[] => {
+  const rows: RespelledRow[] = [];
+  for (const written of names) {
+    const name = read(written, naming) ?? null;
+    const former = formerSubject(written, naming) ?? null;
+    if (name !== written) rows.push([written, normalizeName(written), name, former === name ? null : former]);
+  }
+  return rows;
+};
+
 const NAMES_PER_PAGE = 50_000;
 /**
  * Creates the temporary table `respelled` (written, tidy, name, former) of the names in `source`
@@ -69,26 +85,19 @@ export const respell = async (
     `CREATE OR REPLACE TEMP TABLE doubtful AS SELECT row_number() OVER () AS number, written FROM ${source} WHERE NOT (${SURELY_NORMAL[naming.kind]()})`,
   );
   let isAnyRespelled = false;
-  for (let from = 1, isFull = true; isFull; from += NAMES_PER_PAGE) {
+  for (let from = 1; ; from += NAMES_PER_PAGE) {
     const page = await sql.texts(
       `SELECT written FROM doubtful WHERE number >= ${from} AND number < ${from + NAMES_PER_PAGE}`,
     );
-    const names = page
-      .map((written) => {
-        const name = read(written, naming) ?? null;
-        const former = formerSubject(written, naming) ?? null;
-        return [written, normalizeName(written), name, former === name ? null : former];
-      })
-      .filter(([written, , name]) => name !== written);
-    if (names.length > 0)
+    const rows = respelledRows(page, naming, read);
+    if (rows.length > 0) {
       await sql.run(
         `INSERT INTO respelled SELECT n[1], n[2], n[3], n[4] FROM unnest(from_json($names, '[["VARCHAR"]]')) t(n)`,
-        {
-          names: JSON.stringify(names),
-        },
+        { names: JSON.stringify(rows) },
       );
-    isAnyRespelled ||= names.length > 0;
-    isFull = page.length === NAMES_PER_PAGE;
+      isAnyRespelled = true;
+    }
+    if (page.length < NAMES_PER_PAGE) break;
   }
   await sql.run('DROP TABLE doubtful');
   return isAnyRespelled;
@@ -106,6 +115,20 @@ export interface Namesakes {
   /** In a Vault of codes: the other accounts whose name differs in letter case alone. */
   readonly caseTwins: readonly NamedAccount[];
 }
+
+/** Takes the first row of each account. The rows must be sorted by ID. */
+const distinctAccounts = (matches: readonly Row[]): readonly NamedAccount[] =>
+  matches
+    .filter(({ id }, i) => id !== matches[i - 1]?.['id'])
+    .map((row) => ({ id: row['id'] as bigint, subject: String(row['subject']), idle: row['idle'] === true }));
+
+/** Ranks the `preferred` spellings in their order, then any other, and an idle account last. */
+const rankOf = ({ subject, idle }: NamedAccount, preferred: readonly string[]): number => {
+  if (idle) return preferred.length + 1;
+  const index = preferred.indexOf(subject);
+  return index < 0 ? preferred.length : index;
+};
+
 /** Finds all accounts that a name may mean, in one pass over the subjects. */
 export const namesakesOf = async (sql: Sql, written: string): Promise<Namesakes> => {
   const naming = (await savedNaming(sql)) ?? { ...CODES, formerAccounts: 0 };
@@ -122,14 +145,9 @@ export const namesakesOf = async (sql: Sql, written: string): Promise<Namesakes>
      WHERE lower(name) = lower($name) ORDER BY id, place`,
     { name, former },
   );
-  const accountsIn = (matches: readonly Row[]): readonly NamedAccount[] =>
-    matches
-      .filter(({ id }, i) => id !== matches[i - 1]?.['id'])
-      .map((row) => ({ id: row['id'] as bigint, subject: String(row['subject']), idle: row['idle'] === true }));
-  // Prefer the closest spelling. Any other ranks 4, and an idle account comes last.
-  const rank = ({ subject, idle }: NamedAccount): number =>
-    idle ? 5 : [written, tidy, former, name, subject].indexOf(subject);
-  const own = accountsIn(rows.filter((row) => row['name'] === name)).toSorted((a, b) => rank(a) - rank(b));
+  const preferred = [written, tidy, former, name];
+  const exactMatches = distinctAccounts(rows.filter((row) => row['name'] === name));
+  const own = exactMatches.toSorted((a, b) => rankOf(a, preferred) - rankOf(b, preferred));
   const others = naming.kind === 'code' ? rows.filter((row) => !own.some(({ id }) => id === row['id'])) : [];
-  return { own, caseTwins: accountsIn(others) };
+  return { own, caseTwins: distinctAccounts(others) };
 };

@@ -4,7 +4,10 @@ import type { Sql, Values } from '../database/database.ts';
 
 export const NOBODY = SubjectSet.of([]);
 
-/** A set under construction. It must not change after `toSet`. */
+/**
+ * A set under construction. It must not change after `toSet`. A subject is bit `id & 7` of byte
+ * `id >>> 3`, so subject 10 is bit 2 of byte 1.
+ */
 export class SubjectBits {
   #bytes: Uint8Array;
   constructor(start: SubjectSet = NOBODY) {
@@ -12,20 +15,28 @@ export class SubjectBits {
   }
 
   add(ids: Iterable<number>): this {
-    for (const id of ids) this.#reach(id >>> 3)[id >>> 3]! |= 1 << (id & 7);
+    for (const id of ids) {
+      const at = id >>> 3;
+      const bytes = this.#growTo(at);
+      bytes[at]! |= 1 << (id & 7);
+    }
     return this;
   }
   /** Bit i of `bits` stands for the ID `32 * word + i`. */
   addWord(word: number, bits: number): void {
-    const bytes = this.#reach(4 * word + 3);
+    const bytes = this.#growTo(4 * word + 3);
     for (let i = 0; i < 4; i++) bytes[4 * word + i]! |= bits >>> (8 * i);
   }
   remove(ids: Iterable<number>): this {
-    for (const id of ids) if (id >>> 3 < this.#bytes.length) this.#bytes[id >>> 3]! &= ~(1 << (id & 7));
+    for (const id of ids) {
+      const at = id >>> 3;
+      if (at < this.#bytes.length) this.#bytes[at]! &= ~(1 << (id & 7));
+    }
     return this;
   }
   removeRange(from: number, below: number): this {
     const end = Math.min(below, 8 * this.#bytes.length);
+    // Clear single bits up to a byte's boundary, then whole bytes, then the bits that remain.
     let id = from;
     for (; id < end && id % 8 !== 0; id++) this.remove([id]);
     if (id < end) this.#bytes.fill(0, id / 8, Math.floor(end / 8));
@@ -37,7 +48,7 @@ export class SubjectBits {
   }
 
   /** Returns the bytes, grown with an eighth to spare if they lack the index `at`. */
-  #reach(at: number): Uint8Array {
+  #growTo(at: number): Uint8Array {
     if (at >= this.#bytes.length) {
       const wider = new Uint8Array(at + 1 + (at >>> 3));
       wider.set(this.#bytes);
@@ -60,7 +71,11 @@ export const wordCount = ({ bytes }: SubjectSet): number => Math.ceil(bytes.leng
 /** Groups ascending IDs into words. */
 export const wordsOfIds = (ids: Uint32Array): ReadonlyMap<number, number> => {
   const words = new Map<number, number>();
-  for (const id of ids) words.set(id >>> 5, ((words.get(id >>> 5) ?? 0) | (1 << (id & 31))) >>> 0);
+  for (const id of ids) {
+    const word = id >>> 5;
+    const bits = (words.get(word) ?? 0) | (1 << (id & 31));
+    words.set(word, bits >>> 0);
+  }
   return words;
 };
 

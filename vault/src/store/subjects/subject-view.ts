@@ -91,7 +91,11 @@ export const subjectViewColumns = (store: VaultStore, domain: string): readonly 
 const displayValueSql = ({ name, type, places = 0 }: RecordColumn): string => {
   const stored = `r.${quoteIdentifier(name)}`;
   if (type === 'identifier') return `replace(${stored}::VARCHAR, '-', '')`;
-  if (type === 'decimal') return `(${stored}::DECIMAL(19, 0) * ${(10 ** -places).toFixed(places)})::VARCHAR`;
+  if (type === 'decimal') {
+    // A decimal is stored as a whole number of units, such as 0.01.
+    const unit = (10 ** -places).toFixed(places);
+    return `(${stored}::DECIMAL(19, 0) * ${unit})::VARCHAR`;
+  }
   if (type === 'boolean') return `(${stored} <> 0)::VARCHAR`;
   return type === 'timestamp' ? `make_timestamp(${stored})::VARCHAR` : stored;
 };
@@ -121,7 +125,7 @@ const recordsOf = async (sql: Sql, store: VaultStore, id: bigint, limit: number)
 };
 
 /** Builds a query for the latest rows of `select`, in ascending order. */
-const latestOf = (select: string, order: string): string =>
+const latestRowsSql = (select: string, order: string): string =>
   `FROM (${select} ORDER BY ${order} DESC LIMIT ${MAX_LISTED}) ORDER BY ${order}`;
 export const HISTORY = `FROM (SELECT c.usage, granted, coalesce(stated, time) AS time, basis, notice FROM (FROM consents WHERE id = $id::BIGINT) c
   LEFT JOIN (FROM grounds WHERE id = $id::BIGINT) g ON g.usage = c.usage AND granted AND time = ${GROUND_TIME}
@@ -140,12 +144,13 @@ export const grantedOf = async (sql: Sql, id: bigint): Promise<SubjectConsents['
   );
   return consentKinds.flatMap((usage) => {
     const decided = latest.find((row) => row['usage'] === usage);
-    return decided || usage !== 'matching' ? [{ usage, granted: decided?.['granted'] === true }] : [];
+    if (usage === 'matching' && !decided) return [];
+    return [{ usage, granted: decided?.['granted'] === true }];
   });
 };
 const consentsOf = async (sql: Sql, id: bigint): Promise<SubjectConsents> => ({
   consents: await grantedOf(sql, id),
-  history: (await sql.rows(latestOf(HISTORY, 'time'), { id })).map(consentHistoryEntryOf),
+  history: (await sql.rows(latestRowsSql(HISTORY, 'time'), { id })).map(consentHistoryEntryOf),
 });
 
 export const useOf = (row: Row): SubjectUse => ({
@@ -160,12 +165,12 @@ export const useOf = (row: Row): SubjectUse => ({
   openedAt: timeOf(row['opened_at']),
   releasedAt: timeOf(row['released_at']),
 });
-const whenOf = (what: string): string =>
+const accessTimeSql = (what: string): string =>
   `(SELECT max(time) FROM access a WHERE a.task = r.task AND a.what = '${what}')`;
 /** The columns that `useOf` reads, for the reservation `r`. */
 export const USE_COLUMNS = `r.id AS number, r.task, r.domain, r.usage, r.submitter, r.state, r.join_terms,
-  CASE r.state WHEN 'committed' THEN r.used ELSE r.ask END AS amount, ${whenOf('reserved')} AS reserved_at,
-  ${whenOf('opened')} AS opened_at, ${whenOf('released')} AS released_at`;
+  CASE r.state WHEN 'committed' THEN r.used ELSE r.ask END AS amount, ${accessTimeSql('reserved')} AS reserved_at,
+  ${accessTimeSql('opened')} AS opened_at, ${accessTimeSql('released')} AS released_at`;
 
 export const USES = `SELECT ${USE_COLUMNS} FROM reservations r JOIN ${CHARGING_RESERVATIONS} s ON s.reservation = r.id
   WHERE r.state <> 'released'`;
@@ -188,23 +193,23 @@ export const spendingsOf = async (sql: Sql, id: bigint): Promise<SubjectUses['sp
   });
 };
 const usesOf = async (sql: Sql, id: bigint): Promise<SubjectUses> => ({
-  uses: (await sql.rows(latestOf(USES, 'number'), { id })).map(useOf),
+  uses: (await sql.rows(latestRowsSql(USES, 'number'), { id })).map(useOf),
   spendings: await spendingsOf(sql, id),
-  accesses: (await sql.rows(latestOf(ACCESSES, 'time'), { id })).map(accessOf),
+  accesses: (await sql.rows(latestRowsSql(ACCESSES, 'time'), { id })).map(accessOf),
 });
 
 /**
- * Runs `read` on a subject's account, or returns `unknown`. `what` names a slow read in the log.
+ * Runs `read` on a subject's account, or returns `fallback`. `what` names a slow read in the log.
  */
 const readForSubject = <T>(
   what: string,
   { store, subject }: { readonly store: VaultStore; readonly subject: string },
-  unknown: T,
+  fallback: T,
   read: (sql: Sql, id: bigint) => Promise<T>,
 ): Promise<T> =>
   store.database.read(async (sql) => {
     const id = await subjectId(sql, subject);
-    return id === undefined ? unknown : read(sql, id);
+    return id === undefined ? fallback : read(sql, id);
   }, what);
 
 /** All lists are empty for an unknown subject. */
@@ -218,6 +223,8 @@ export const readSubjectRecords = (
 };
 export const readSubjectFeatures = (store: VaultStore, subject: string): Promise<readonly SubjectFeatures[]> =>
   readForSubject<readonly SubjectFeatures[]>('features', { store, subject }, [], featuresOf);
+
+/** Adds a revocation, unless the stored history has it already. */
 const withRevocation = ({ consents, history }: SubjectConsents, revocation: Decision): SubjectConsents => {
   const entry = consentHistoryEntryOf({ ...revocation });
   if (history.some((stored) => isDeepStrictEqual(stored, entry))) return { consents, history };
@@ -237,7 +244,10 @@ export const readSubjectConsents = (store: VaultStore, subject: string): Promise
   const read = async (sql: Sql): Promise<SubjectConsents> => {
     const id = await subjectId(sql, subject);
     if (id === undefined) return { consents: usages.map((usage) => ({ usage, granted: false })), history: [] };
-    return bypassed.filter((revocation) => revocation.id === id).reduce(withRevocation, await consentsOf(sql, id));
+    const revocations = bypassed.filter((revocation) => revocation.id === id);
+    let consents = await consentsOf(sql, id);
+    for (const revocation of revocations) consents = withRevocation(consents, revocation);
+    return consents;
   };
   return bypassed.length === 0 ? database.read(read, 'consents') : database.readAtOnce(read);
 };
@@ -251,6 +261,16 @@ export const readSubjectUses = (store: VaultStore, subject: string): Promise<Sub
 export const readSubjectKeys = (store: VaultStore, subject: string): Promise<readonly SubjectKey[]> =>
   readForSubject('keys', { store, subject }, [], keysOf);
 
+/** Names the domains that have more records than were read, and the lists at their limit. */
+const truncatedNames = (
+  domains: readonly DomainRecords[],
+  lists: Readonly<Record<string, readonly unknown[]>>,
+): string[] => {
+  const names = domains.filter(({ total, records }) => total > records.length).map(({ domain }) => domain);
+  for (const [name, list] of Object.entries(lists)) if (list.length === MAX_LISTED) names.push(name);
+  return names;
+};
+
 /** Returns the whole view from one consistent read, or undefined for an unknown subject. */
 export const readSubjectView = (store: VaultStore, subject: string): Promise<SubjectView | undefined> =>
   readForSubject<SubjectView | undefined>('subject', { store, subject }, undefined, async (sql, id) => {
@@ -258,11 +278,7 @@ export const readSubjectView = (store: VaultStore, subject: string): Promise<Sub
     const { uses, accesses } = await usesOf(sql, id);
     const { consents, history } = await consentsOf(sql, id);
     const records = Object.fromEntries(held.map((holding) => [holding.domain, holding.records]));
-    const full = Object.entries({ history, uses, accesses }).filter(([, list]) => list.length === MAX_LISTED);
-    const cut = [
-      ...held.filter((holding) => holding.total > holding.records.length).map((holding) => holding.domain),
-      ...full.map(([name]) => name),
-    ];
+    const cut = truncatedNames(held, { history, uses, accesses });
     const features = await featuresOf(sql, id);
     return { consents, history, uses, accesses, records, features, ...(cut.length > 0 && { cut }) };
   });

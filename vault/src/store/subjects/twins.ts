@@ -51,10 +51,41 @@ export const accountsReachedBy = async (
   return [...own, ...twins];
 };
 
-const NAMES = '(SELECT id, coalesce(p.name, s.subject) AS name FROM subjects s LEFT JOIN spellings p USING (id))';
-const LATEST = `SELECT id, usage, max(time) AS time, arg_max(granted, 2 * time + (NOT granted)::BIGINT) AS granted FROM consents`;
+const NORMAL_NAMES =
+  '(SELECT id, coalesce(p.name, s.subject) AS name FROM subjects s LEFT JOIN spellings p USING (id))';
+/** Grouped by account and usage, this selects the latest consent. A revocation wins a tie. */
+const LATEST_CONSENTS = `SELECT id, usage, max(time) AS time, arg_max(granted, 2 * time + (NOT granted)::BIGINT) AS granted FROM consents`;
 /** Holds for an e-mail address or a hash, in which letter case means nothing. */
 const CASELESS = "(contains(name, '@') OR regexp_full_match(name, '(0x)?([0-9a-fA-F]{8}){4,16}'))";
+
+/**
+ * Creates the temporary table `twins` (origin, id, surely): a revocation by the account `origin`
+ * reaches the account `id`. `surely` is false for two codes that differ in letter case.
+ */
+const pairTwins = async (sql: Sql, subjectKey: string, changed: string): Promise<void> => {
+  const { kind } = await namingOf(sql);
+  const folded = kind === 'code' ? 'lower(name)' : 'name';
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE twins AS
+       SELECT a.id AS origin, b.id, a.name = b.name OR a.caseless AS surely FROM (
+         SELECT *, ${folded} AS folded, ${CASELESS} AS caseless FROM ${NORMAL_NAMES} WHERE id IN (SELECT id FROM consents WHERE NOT granted)) a
+       JOIN (SELECT *, ${folded} AS folded FROM ${NORMAL_NAMES}) b USING (folded) WHERE a.id <> b.id`,
+  );
+  const sought = `(FROM ${NORMAL_NAMES} SEMI JOIN ${changed} USING (id))`;
+  // A named and an unnamed account are paired in both directions.
+  if (await isAnyUnnamed(sql))
+    await sql.run(
+      `INSERT INTO twins SELECT unnest([named.id, unnamed.id]), unnest([unnamed.id, named.id]), is_own OR ${CASELESS}
+         FROM ${sought} named JOIN ${unnamedMatchesSql(sought, kind)} unnamed USING (name)`,
+      { subjectKey },
+    );
+  // A code with records of its own speaks for no other.
+  if (await sql.hasRows('twins WHERE NOT surely'))
+    await sql.run(
+      `DELETE FROM twins WHERE NOT surely AND origin IN (${await hadRecordsSql(sql, 'SELECT origin FROM twins')})`,
+    );
+};
+
 /**
  * Creates the temporary table `carried` (id, usage, granted, time, origin). It has a revocation for
  * each account whose grant is no newer than the revocation of a twin, the `origin`. All stored
@@ -62,30 +93,12 @@ const CASELESS = "(contains(name, '@') OR regexp_full_match(name, '(0x)?([0-9a-f
  * only for the accounts in the table `changed`, since each search takes a hash.
  */
 export const findCarriedRevocations = async (sql: Sql, subjectKey: string, changed: string): Promise<void> => {
-  const { kind } = await namingOf(sql);
-  const folded = kind === 'code' ? 'lower(name)' : 'name';
-  await sql.run(
-    `CREATE OR REPLACE TEMP TABLE twins AS
-       SELECT a.id AS origin, b.id, a.name = b.name OR a.caseless AS surely FROM (
-         SELECT *, ${folded} AS folded, ${CASELESS} AS caseless FROM ${NAMES} WHERE id IN (SELECT id FROM consents WHERE NOT granted)) a
-       JOIN (SELECT *, ${folded} AS folded FROM ${NAMES}) b USING (folded) WHERE a.id <> b.id`,
-  );
-  const sought = `(FROM ${NAMES} SEMI JOIN ${changed} USING (id))`;
-  if (await isAnyUnnamed(sql))
-    await sql.run(
-      `INSERT INTO twins SELECT unnest([named.id, unnamed.id]), unnest([unnamed.id, named.id]), is_own OR ${CASELESS}
-         FROM ${sought} named JOIN ${unnamedMatchesSql(sought, kind)} unnamed USING (name)`,
-      { subjectKey },
-    );
-  if (await sql.hasRows('twins WHERE NOT surely'))
-    await sql.run(
-      `DELETE FROM twins WHERE NOT surely AND origin IN (${await hadRecordsSql(sql, 'SELECT origin FROM twins')})`,
-    );
+  await pairTwins(sql, subjectKey, changed);
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE carried AS
        SELECT t.id, r.usage, false AS granted, max(r.time) AS time, arg_max(t.origin, r.time) AS origin FROM twins t
-       JOIN (${LATEST} WHERE id IN (SELECT origin FROM twins) GROUP BY id, usage) r ON r.id = t.origin
-       JOIN (${LATEST} WHERE id IN (SELECT id FROM twins) GROUP BY id, usage) g ON g.id = t.id AND g.usage = r.usage
+       JOIN (${LATEST_CONSENTS} WHERE id IN (SELECT origin FROM twins) GROUP BY id, usage) r ON r.id = t.origin
+       JOIN (${LATEST_CONSENTS} WHERE id IN (SELECT id FROM twins) GROUP BY id, usage) g ON g.id = t.id AND g.usage = r.usage
        WHERE NOT r.granted AND g.granted AND g.time <= r.time GROUP BY t.id, r.usage`,
   );
   await sql.dropTables('twins');

@@ -2,6 +2,7 @@
  * An attempt of a reservation is a snapshot and a list of eligible subjects, with the consent
  * receipt that binds them (rules B4, C2, C3). These functions run in the writer's transaction, work
  * on bitmaps, and throw `Unprepared` for anything whose cost grows with the records.
+ * The writer then lets that work run outside its transaction, and starts the step again.
  */
 import { fromHex, hex, taggedHash } from '@scs/protocol/core';
 import { SUBJECT_ID_LIMIT, SubjectSet } from '@scs/protocol/task';
@@ -54,8 +55,10 @@ const consentingTo = async ({ sql, cache }: TaskStepContext, { usage, join }: As
   return join ? intersection(toUsage, await cache.sets.consenting(sql, 'matching', cache.consentsAt)) : toUsage;
 };
 
+/** Returns a snapshot that is new enough for the step. Throws Unprepared if one must be cut. */
 export const snapshotFor = ({ cache, snapshots, prepared }: TaskStepContext, readSet: string): CurrentSnapshot => {
-  const versions = (prepared.versions ??= cache.versions(readSet));
+  prepared.versions ??= cache.versions(readSet);
+  const { versions } = prepared;
   const current = snapshots.current(readSet, versions);
   if (current) return current;
   throw new Unprepared(() => snapshots.update(readSet, versions));
@@ -63,14 +66,14 @@ export const snapshotFor = ({ cache, snapshots, prepared }: TaskStepContext, rea
 export const storedSnapshot = async ({ sql, snapshots }: TaskStepContext, id: bigint): Promise<DataSnapshot> =>
   snapshots.known(id) ?? snapshotById(sql, id);
 
-const setOf = async (sql: Sql, ids: string, values: Readonly<Record<string, bigint>>): Promise<SubjectSet> =>
+const selectSubjects = async (sql: Sql, ids: string, values: Readonly<Record<string, bigint>>): Promise<SubjectSet> =>
   SubjectSet.of(await sql.numbers(`SELECT id::UINTEGER FROM ${ids}`, values));
 
 /**
  * Returns the subjects who cannot afford the task. The ledger is read only if the tasks of all
  * domains together could have brought somebody that far, which depends on no subject (B4).
  */
-const overspent = (
+const overspentSubjects = (
   { cache, prepared, takeLedgerTurn }: TaskStepContext,
   { usage, ask }: Asked,
   limit: bigint,
@@ -99,11 +102,15 @@ export const eligibleFor = async (
 ): Promise<SubjectSet> => {
   const { sql, cache, lastAccount } = step;
   const consenting = await consentingTo(step, asked);
-  let eligible = intersection(subjects, consenting).without(overspent(step, asked, limit));
+  let eligible = intersection(subjects, consenting).without(overspentSubjects(step, asked, limit));
   // Somebody who was erased after the cut and is back must not be counted with their old records.
-  if (basis.versions.join() !== cache.versions(asked.domain).join())
-    eligible = eligible.without(await setOf(sql, 'erasures WHERE sequence > $cut::BIGINT', { cut: basis.sequence }));
+  const isSnapshotBehind = basis.versions.join() !== cache.versions(asked.domain).join();
+  if (isSnapshotBehind) {
+    const erased = await selectSubjects(sql, 'erasures WHERE sequence > $cut::BIGINT', { cut: basis.sequence });
+    eligible = eligible.without(erased);
+  }
   if (lastAccount === undefined) return eligible;
+  // The journal lacks the accounts of the running import, so they must not be charged.
   return new SubjectBits(eligible).removeRange(Number(lastAccount) + 1, SUBJECT_ID_LIMIT).toSet();
 };
 
@@ -149,8 +156,11 @@ const consentMark = (consenting: SubjectSet, erased: SubjectSet, below = endOf(c
   return { below, digest: hex(taggedHash('SCS::consent-mark', fromHex(earlier.digest()), fromHex(erased.digest()))) };
 };
 /** Returns one more than the highest ID in the set's last byte, or 0 for an empty set. */
-const endOf = (subjects: SubjectSet): number =>
-  (subjects.ids(Math.max(0, 8 * subjects.bytes.length - 8)).at(-1) ?? -1) + 1;
+const endOf = (subjects: SubjectSet): number => {
+  const firstIdOfLastByte = Math.max(0, 8 * (subjects.bytes.length - 1));
+  const highest = subjects.ids(firstIdOfLastByte).at(-1);
+  return highest === undefined ? 0 : highest + 1;
+};
 
 export const firstConsentMark = async (step: TaskStepContext, asked: Asked): Promise<ConsentMark> =>
   consentMark(await consentingTo(step, asked), NOBODY);
@@ -182,23 +192,31 @@ export const lacksSnapshot = ({ snapshot, state }: Reservation): boolean => snap
  * whether that subject has records in the task's tables (B4). A snapshot that is there stays.
  */
 export const refreshReservation = async (step: TaskStepContext, known: Reservation): Promise<Reservation> => {
-  const { sql, cache, buffer, journal } = step;
+  const { sql, cache } = step;
   if (!lacksSnapshot(known) && known.consentVersion === cache.consentsAt) return known;
-  const fresh = lacksSnapshot(known) ? snapshotFor(step, known.domain).snapshot : undefined;
+  const newSnapshot = lacksSnapshot(known) ? snapshotFor(step, known.domain).snapshot : undefined;
   const charged = cache.sets.charged(known);
   const consenting = await consentingTo(step, known);
-  const erased = await setOf(sql, ERASED_SINCE, { id: known.id });
+  const erased = await selectSubjects(sql, ERASED_SINCE, { id: known.id });
   const remaining = intersection(charged, consenting.without(erased));
   const dropped = charged.without(remaining).ids();
   const before = consentMarkOf(known);
   const mark = consentMark(consenting, erased, before?.below);
   const hasChanged = dropped.length > 0 || (before !== undefined && before.digest !== mark.digest);
-  if (!hasChanged && !fresh) return known;
-  const snapshot = fresh ?? (await storedSnapshot(step, known.snapshot));
-  const next = {
-    ...known,
-    ...createAttempt(step, { ...known, attempt: known.attempt + 1n }, snapshot, remaining, mark),
-  };
+  if (!hasChanged && !newSnapshot) return known;
+
+  const snapshot = newSnapshot ?? (await storedSnapshot(step, known.snapshot));
+  const attempt = createAttempt(step, { ...known, attempt: known.attempt + 1n }, snapshot, remaining, mark);
+  return storeAttempt(step, { ...known, ...attempt }, snapshot, dropped);
+};
+
+/** Puts a reservation's next attempt into the cache, the database and the journal. */
+const storeAttempt = async (
+  { sql, cache, buffer, journal }: TaskStepContext,
+  next: Reservation,
+  snapshot: DataSnapshot,
+  dropped: Uint32Array,
+): Promise<Reservation> => {
   cache.replace(next);
   addDropped(buffer, next, dropped);
   await buffer.flush();

@@ -1,7 +1,8 @@
 /**
- * An audience or features have a row for every charged subject, which is too much for one step of
- * the writer. The output's step therefore stores them in compact parts, and the commit lists one
- * part after the other before it makes them usable (rule T1).
+ * A task may keep an audience or features in the Vault (rule T1). Both need a row for every charged
+ * subject, which is too much for one step of the writer. The output's step therefore stores them in
+ * compact parts. The commit then lists each part, which expands it into one row per subject, before
+ * it makes them usable.
  */
 import type { SubjectSet } from '@scs/protocol/task';
 import { addMembers } from '../audiences.ts';
@@ -26,17 +27,15 @@ export const storeKeptParts = (
   values?: Buffer,
 ): Promise<void> => {
   const ids = charged.ids();
-  const width = (values?.length ?? 0) / ids.length;
+  const bytesPerSubject = (values?.length ?? 0) / ids.length;
   const parts = Array.from({ length: Math.ceil(ids.length / SUBJECTS_PER_PART) }, (_, part) => {
     const first = part * SUBJECTS_PER_PART;
     const end = Math.min((part + 1) * SUBJECTS_PER_PART, ids.length);
-    const bounds = [BigInt(ids[first]!), BigInt(ids[end - 1]! + 1)];
-    return [
-      task,
-      ...bounds,
-      bitmap.subarray(first / 8, Math.ceil(end / 8)),
-      values?.subarray(width * first, width * end) ?? null,
-    ];
+    const from = BigInt(ids[first]!);
+    const below = BigInt(ids[end - 1]! + 1);
+    const partBitmap = bitmap.subarray(first / 8, Math.ceil(end / 8));
+    const partValues = values?.subarray(bytesPerSubject * first, bytesPerSubject * end) ?? null;
+    return [task, from, below, partBitmap, partValues];
   });
   return sql.append('kept_parts', parts);
 };
@@ -56,9 +55,11 @@ export const listKeptPart = async (
   const ids = charged().ids(from, below);
   const bitmap = part['bitmap'] as Uint8Array;
   const values = part['numbers'] instanceof Uint8Array ? Buffer.from(part['numbers']) : undefined;
-  await (values ? addFeatureValues(sql, task, ids, { bitmap, values }) : addMembers(sql, task, ids, bitmap));
+  if (values) await addFeatureValues(sql, task, ids, { bitmap, values });
+  else await addMembers(sql, task, ids, bitmap);
+  const table = values ? 'feature_values' : 'audience_members';
   await sql.run(
-    `DELETE FROM ${values ? 'feature_values' : 'audience_members'}
+    `DELETE FROM ${table}
        WHERE task = $task AND id >= ${from} AND id < ${below} AND id IN ${ERASED_SINCE}`,
     { task, id },
   );
@@ -66,8 +67,9 @@ export const listKeptPart = async (
   return next !== undefined;
 };
 /** Lists all parts at once, to replay a commit in a database that has only the output. */
-export const listAllKeptParts = async (sql: Sql, of: Reservation): Promise<void> => {
-  if (!(await sql.hasRows('kept_parts WHERE task = $task', { task: of.task }))) return;
-  const charged = await membersAt(sql, of.id, of.attempt);
-  while (await listKeptPart(sql, of, () => charged));
+export const listAllKeptParts = async (sql: Sql, reservation: Reservation): Promise<void> => {
+  if (!(await sql.hasRows('kept_parts WHERE task = $task', { task: reservation.task }))) return;
+  const charged = await membersAt(sql, reservation.id, reservation.attempt);
+  let hasMore = true;
+  while (hasMore) hasMore = await listKeptPart(sql, reservation, () => charged);
 };

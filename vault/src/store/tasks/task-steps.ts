@@ -40,6 +40,7 @@ import { recordStudyTask, studyProblem, type StudyTotal } from '../budget/study-
 import { shareProblem } from '../budget/submitter-share.ts';
 import { listKeptPart, storeKeptParts } from './kept-parts.ts';
 import type { DataSnapshot } from '../snapshots/segment-rows.ts';
+import type { CurrentSnapshot } from '../snapshots/snapshots.ts';
 import { Unprepared } from '../unprepared.ts';
 import { storeUse } from '../uses/save-use.ts';
 import { useOfTask } from '../uses/use-table.ts';
@@ -110,46 +111,64 @@ export type StoreOutputOutcome =
 const logAccess = ({ buffer, now }: TaskStepContext, what: AccessKind, { task, submitter }: Reservation): void =>
   buffer.add('access', accessRow({ time: now(), what, task, by: submitter }));
 
-/** Decides from public information only whether to refuse a reservation (B4). */
-const reservationRefusal = async (
-  step: TaskStepContext,
+type ReserveRefusal = Exclude<ReserveOutcome, { ok: true }>;
+
+/** Checks the submitter's quotas and share, the study's total, and a pilot's yearly limits. */
+const allowanceRefusal = async (
+  { cache, flushed }: TaskStepContext,
   request: ReserveRequest,
-): Promise<Exclude<ReserveOutcome, { ok: true }> | undefined> => {
-  const { cache, flushed } = step;
-  if (await cache.isNonceUsed(flushed, request.submitter, request.nonce)) return { ok: false, code: 'NonceReused' };
-  if (cache.lost) return { ok: false, code: 'BudgetExhausted', left: 0n };
-  const quotas = request.quotas ?? [];
-  const time = request.time ?? 0;
+): Promise<ReserveRefusal | undefined> => {
+  const { quotas = [], time = 0, share, study, yearLimits } = request;
   const counted = { ...request, time, addresses: withFormerAddresses(request.submitter, request.keyChanges) };
   const uses: (readonly QuotaUse[])[] = [];
   if (quotas.length > 0)
     for (const address of counted.addresses) uses.push(await cache.uses.before(flushed, address, time));
-  const message = quotaProblem(quotas, counted, uses.flat());
-  if (message !== undefined) return { ok: false, code: 'QuotaExceeded', message };
-  const beyondShare =
-    request.share === undefined
-      ? undefined
-      : await shareProblem(await flushed(), counted, request.share, request.periodStart);
-  if (beyondShare !== undefined) return { ok: false, code: 'ShareExhausted', message: beyondShare };
-  const beyondStudy = request.study && (await studyProblem(await flushed(), request.study, request.ask));
-  if (beyondStudy !== undefined) return { ok: false, code: 'StudyExhausted', message: beyondStudy };
-  const beyondYear = request.yearLimits && (await yearRefusal(await flushed(), counted, request.yearLimits));
-  if (beyondYear) return { ok: false, ...beyondYear };
+  const beyondQuota = quotaProblem(quotas, counted, uses.flat());
+  if (beyondQuota !== undefined) return { ok: false, code: 'QuotaExceeded', message: beyondQuota };
+  if (share !== undefined) {
+    const message = await shareProblem(await flushed(), counted, share, request.periodStart);
+    if (message !== undefined) return { ok: false, code: 'ShareExhausted', message };
+  }
+  if (study) {
+    const message = await studyProblem(await flushed(), study, request.ask);
+    if (message !== undefined) return { ok: false, code: 'StudyExhausted', message };
+  }
+  if (yearLimits) {
+    const beyondYear = await yearRefusal(await flushed(), counted, yearLimits);
+    if (beyondYear) return { ok: false, ...beyondYear };
+  }
+  return undefined;
+};
+
+/** Decides from public information only whether to refuse a reservation (B4). */
+const reservationRefusal = async (
+  step: TaskStepContext,
+  request: ReserveRequest,
+): Promise<ReserveRefusal | undefined> => {
+  const { cache, flushed } = step;
+  if (await cache.isNonceUsed(flushed, request.submitter, request.nonce)) return { ok: false, code: 'NonceReused' };
+  if (cache.lost) return { ok: false, code: 'BudgetExhausted', left: 0n };
+  const beyondAllowance = await allowanceRefusal(step, request);
+  if (beyondAllowance) return beyondAllowance;
   // A pilot's masters choose the limit. If it could leave out the people whom another table's tasks
   // charge, it would be a filter that no rule sees. So the task must fit for everybody (A4).
   const taken = request.yearLimits ? cache.highestCharge(request.usage) : cache.odometer(request.usage, request.domain);
   const left = request.limit - taken;
-  return request.ask > left ? { ok: false, code: 'BudgetExhausted', left: left > 0n ? left : 0n } : undefined;
+  if (request.ask <= left) return undefined;
+  return { ok: false, code: 'BudgetExhausted', left: left > 0n ? left : 0n };
 };
 
 /**
  * Whether the uid's line in the log belongs to another task. The log has one line for each uid.
  * Masters must not hide a task behind another's line.
  */
-const isUidTaken = (logged: VaultUse, use: VaultUse, isReserved: boolean): boolean =>
-  logged.computation === undefined
-    ? !isReserved && logged.isFinal
-    : logged.computation !== use.computation || (!isReserved && logged.microRho !== '0');
+const isUidTaken = (logged: VaultUse, use: VaultUse, isReserved: boolean): boolean => {
+  const isMastersLine = logged.computation === undefined;
+  if (isMastersLine) return !isReserved && logged.isFinal;
+  if (logged.computation !== use.computation) return true;
+  const wasCharged = logged.microRho !== '0';
+  return !isReserved && wasCharged;
+};
 
 /**
  * Returns the records of the largest range, rounded up to a power of two. A refusal is free, so it
@@ -157,7 +176,8 @@ const isUidTaken = (logged: VaultUse, use: VaultUse, isReserved: boolean): boole
  */
 const rangeClass = ({ ranges }: DataSnapshot): number => {
   const sizes = ranges.map(({ segments }) => segments.reduce((sum, { rows }) => sum + rows, 0));
-  return 2 ** Math.ceil(Math.log2(sizes.reduce((most, size) => Math.max(most, size), 1)));
+  const largest = sizes.reduce((most, size) => Math.max(most, size), 1);
+  return 2 ** Math.ceil(Math.log2(largest));
 };
 
 /**
@@ -166,7 +186,7 @@ const rangeClass = ({ ranges }: DataSnapshot): number => {
  * Subjects who lack consent or budget are left out silently.
  */
 export const reserveTask = async (step: TaskStepContext, request: ReserveRequest): Promise<ReserveOutcome> => {
-  const { cache, buffer, journal } = step;
+  const { cache } = step;
   const known = await cache.findReservation(step.flushed, request.task);
   const { use } = request;
   const logged = use && (await useOfTask(step.sql, request.task));
@@ -175,12 +195,29 @@ export const reserveTask = async (step: TaskStepContext, request: ReserveRequest
     const needsSnapshot = lacksSnapshot(known) && !cache.hasOutput(known.task);
     return { ok: true, reservation: needsSnapshot ? await refreshReservation(step, known) : known };
   }
+
   const refused = await reservationRefusal(step, request);
   if (refused) return refused;
-  const { task, domain, usage, submitter, nonce, ask, join, time = 0 } = request;
-  const current = snapshotFor(step, domain);
+  const current = snapshotFor(step, request.domain);
   const message = request.timeProblem?.(rangeClass(current.snapshot));
   if (message !== undefined) return { ok: false, code: 'ReportTooSlow', message };
+
+  const reservation = await createReservation(step, request, current);
+  if (use) {
+    const line = { ...use, microRho: String(request.ask), difference: logged?.difference };
+    await storeUse(step, line, { isNew: !logged, isJournaled: true });
+  }
+  return { ok: true, reservation };
+};
+
+/** Charges the snapshot's eligible subjects, and stores and journals the new reservation. */
+const createReservation = async (
+  step: TaskStepContext,
+  request: ReserveRequest,
+  current: CurrentSnapshot,
+): Promise<Reservation> => {
+  const { cache, buffer, journal } = step;
+  const { task, domain, usage, submitter, nonce, ask, join, time = 0 } = request;
   const eligible = await eligibleFor(step, request, request.limit, current);
   const mark = await firstConsentMark(step, request);
   const { id, cohort } = await joinCohort(step, request, eligible);
@@ -188,13 +225,14 @@ export const reserveTask = async (step: TaskStepContext, request: ReserveRequest
   const { firstSnapshot, firstConsent } = answeredCommitments(attempt, current.snapshot);
   const asked = { id, task, domain, usage, submitter, nonce, ask, firstSnapshot, firstConsent, ...(join && { join }) };
   const reservation: Reservation = { ...asked, ...attempt, used: 0n, state: 'reserved', ended: false };
+
   cache.reserve(reservation, time);
   buffer.add('reservations', reservationRow(reservation));
   buffer.add('quota_uses', quotaUseRow({ task, submitter, usage, ask, time }));
   if (request.study) await recordStudyTask(step.sql, task, request.study.request);
   logAccess(step, 'reserved', reservation);
-  const computation = use?.computation;
-  const event: TaskEvent = { what: 'reserved', time: step.now(), ...(computation !== undefined && { computation }) };
+  const event: TaskEvent = { what: 'reserved', time: step.now() };
+  if (request.use?.computation !== undefined) event.computation = request.use.computation;
   addEvent(buffer, reservation, event);
   journal('reserve', {
     ...asked,
@@ -204,9 +242,7 @@ export const reserveTask = async (step: TaskStepContext, request: ReserveRequest
     ...(request.study && { study: request.study.request }),
     ...journaledAttempt(reservation, current.snapshot.commitment),
   });
-  const line = use && { ...use, microRho: String(ask), difference: logged?.difference };
-  if (line) await storeUse(step, line, { isNew: !logged, isJournaled: true });
-  return { ok: true, reservation };
+  return reservation;
 };
 
 /**
@@ -223,10 +259,10 @@ export const refreshTask = async (step: TaskStepContext, task: string): Promise<
  * consent for the last time (C2).
  */
 export const storeTaskOutput = async (step: TaskStepContext, given: OutputToStore): Promise<StoreOutputOutcome> => {
-  const { cache, buffer, journal } = step;
+  const { cache } = step;
   const known = cache.reservation(given.task);
   if (!known) return { ok: false, code: 'NotReserved' };
-  const before = cache.hasOutput(given.task) && (await outputOfTask(await step.flushed(), given.task));
+  const before = cache.hasOutput(given.task) ? await outputOfTask(await step.flushed(), given.task) : undefined;
   if (before)
     return equalBytes(before.evidence, given.evidence)
       ? { ok: true, stored: before, reservation: known }
@@ -236,6 +272,16 @@ export const storeTaskOutput = async (step: TaskStepContext, given: OutputToStor
   const expected = commitmentsOf(current, await storedSnapshot(step, current.snapshot));
   if (given.snapshotCommitment !== expected.snapshot || given.consentCommitment !== expected.consent)
     return { ok: false, code: 'ConsentChanged' };
+  return writeOutput(step, current, given);
+};
+
+/** Stores and journals a checked output, with the audience or the features that it keeps. */
+const writeOutput = async (
+  step: TaskStepContext,
+  current: Reservation,
+  given: OutputToStore,
+): Promise<StoreOutputOutcome> => {
+  const { cache, buffer, journal } = step;
   const { task, envelope, output, evidence } = given;
   const audience = given.audience && (await storeAudience(step, current, given.audience));
   const features = given.features && (await storeFeatures(step, current, given.features));
@@ -257,7 +303,10 @@ export const storeTaskOutput = async (step: TaskStepContext, given: OutputToStor
   return { ok: true, stored, reservation: current };
 };
 
-/** Stores an output's audience (T1), and returns its part of the journal entry. */
+/**
+ * Stores an output's audience (T1), and returns its part of the journal entry. Returns undefined if
+ * it does not fit the charged subjects.
+ */
 const storeAudience = async (
   { sql, cache, now }: TaskStepContext,
   reservation: Reservation,
@@ -301,7 +350,11 @@ export const commitTask = async (
   if (known?.state !== 'reserved') return;
   if (used > known.ask) throw new Error('more is to be committed than was reserved');
   await buffer.flush();
-  if (height !== undefined && (await listKeptPart(sql, known, () => cache.sets.charged(known)))) throw new Unprepared();
+  if (height !== undefined) {
+    // Each run of this step lists one part of a kept audience or of kept features.
+    const hasMoreParts = await listKeptPart(sql, known, () => cache.sets.charged(known));
+    if (hasMoreParts) throw new Unprepared();
+  }
   cache.settle(known, 'committed', used);
   await settleReservation(sql, task, 'committed', used);
   if (height !== undefined) logAccess(step, 'released', known);

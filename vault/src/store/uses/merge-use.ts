@@ -47,7 +47,10 @@ const endingDifference = (
 ): CertifiedValues => {
   if (outcome === 'running') return {};
   const isImpossible = outcome === 'answered' ? !hasOutput : isSpent && REFUSALS.has(outcome);
-  return { ...(isImpossible && { outcome }), ...(isSpent && BigInt(microRho) !== charge && { microRho }) };
+  const contradictions: CertifiedValues = {};
+  if (isImpossible) contradictions['outcome'] = outcome;
+  if (isSpent && BigInt(microRho) !== charge) contradictions['microRho'] = microRho;
+  return contradictions;
 };
 
 /**
@@ -66,11 +69,20 @@ const ownOutcome = ({ isOpen, hasOutput }: OwnFacts): VaultUse['outcome'] => {
   return hasOutput ? 'answered' : 'failed';
 };
 
+/** Keeps the masters' time and charge where the line shows the Vault's own in their place. */
+const overriddenValues = (theirs: VaultUse, microRho: string, hasOwnLine: boolean): VaultUse['certified'] => {
+  const values: { time?: number; microRho?: string } = {};
+  if (hasOwnLine) values.time = theirs.time;
+  if (microRho !== theirs.microRho) values.microRho = theirs.microRho;
+  return Object.keys(values).length > 0 ? values : undefined;
+};
+
 /**
  * Merges the stored line with the masters' line, `theirs`. `theirs` has a `computation` if the
  * masters' record has a plan.
  */
 export const mergedUse = (known: VaultUse | undefined, theirs: VaultUse, facts: OwnFacts, now: number): VaultUse => {
+  // A stored line is the Vault's own only if it has a computation.
   const own = known?.computation === undefined ? undefined : known;
   // A master that lags has not resolved the task yet.
   if (own && theirs.computation === undefined && theirs.outcome === 'running') return own;
@@ -79,24 +91,23 @@ export const mergedUse = (known: VaultUse | undefined, theirs: VaultUse, facts: 
     ...endingDifference(facts, theirs),
   };
   const { difference } = withDifference(known ?? theirs, contradictions, now);
-  const isFinal = theirs.isFinal && !facts.isOpen;
-  const microRho = String(facts.charge);
-  const certified = {
-    ...(own && { time: theirs.time }),
-    ...(microRho !== theirs.microRho && { microRho: theirs.microRho }),
-  };
+
+  // The masters' line is the base, unless they have contradicted the Vault's own.
+  let line = own && difference ? own : theirs;
+  if (own) line = { ...line, time: own.time, reads: own.reads, limit: own.limit };
   // A forked log could show the end of a task that goes on.
   const isOwnEnding = difference !== undefined || facts.isOpen;
-  const ending = isOwnEnding && { outcome: ownOutcome(facts), code: undefined, reason: undefined };
+  if (isOwnEnding) line = { ...line, outcome: ownOutcome(facts), code: undefined, reason: undefined };
+
+  const isFinal = theirs.isFinal && !facts.isOpen;
+  const microRho = String(facts.charge);
   return {
-    ...(own && difference ? own : theirs),
-    ...(own && { time: own.time, reads: own.reads, limit: own.limit }),
-    ...ending,
+    ...line,
     computation: own?.computation,
     microRho,
     isFinal,
     earnings: isFinal ? theirs.earnings : undefined,
-    certified: Object.keys(certified).length > 0 ? certified : undefined,
+    certified: overriddenValues(theirs, microRho, own !== undefined),
     difference,
   };
 };

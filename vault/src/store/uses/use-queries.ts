@@ -30,6 +30,22 @@ const CONDITIONS: Readonly<Record<keyof UseFilter, string>> = {
   outcome: 'outcome = $outcome',
   task: "$task IN (task, name, split_part(name, '/', 2))",
 };
+const DECLINED_AT_ONCE_OR_LATER =
+  "(outcome = $outcome OR (outcome = 'needs-approval' AND list_contains(string_split($declined, ' '), name)))";
+
+/** Turns a filter into SQL conditions and their parameters. `declined` is as in `readUses`. */
+const filterSql = (filter: UseFilter, declined: readonly string[]): { conditions: string[]; values: Values } => {
+  const conditions: string[] = [];
+  const values: Record<string, string | bigint> = {};
+  for (const [name, value] of Object.entries(filter)) {
+    if (value === undefined) continue;
+    values[name] = typeof value === 'number' ? BigInt(value) : value;
+    const asksForDeclined = name === 'outcome' && value === 'declined';
+    conditions.push(asksForDeclined ? DECLINED_AT_ONCE_OR_LATER : CONDITIONS[name as keyof UseFilter]);
+  }
+  if (filter.outcome === 'declined') values['declined'] = declined.join(' ');
+  return { conditions, values };
+};
 
 /** Returns the keys of the newest lines that come after `after` and meet the conditions. */
 const keysWhere = async (
@@ -70,14 +86,14 @@ export interface StoredUse {
 type Line = Pick<StoredUse, 'use' | 'stored'>;
 
 /** The masters may never show a task's end, so an open line follows the ledger by itself. */
-const ofLine = (row: Row, reservation: Reservation | undefined): Line => {
+const lineFromRow = (row: Row, reservation: Reservation | undefined): Line => {
   const stored = { line: String(row['line']), sequence: row['sequence'] as bigint | null };
   const use = JSON.parse(stored.line) as VaultUse;
   if (use.isFinal || !reservation) return { use, stored };
   const outcome = use.outcome === 'running' && reservation.ended ? 'unknown' : use.outcome;
   return { use: { ...use, outcome, microRho: String(chargeOf(reservation)) }, stored };
 };
-const ofReservation = (reservation: Reservation, key: UseKey): Line => ({
+const lineFromReservation = (reservation: Reservation, key: UseKey): Line => ({
   use: {
     ...key,
     submitter: reservation.submitter,
@@ -101,17 +117,12 @@ export const readUses = async (
   declined: readonly string[],
 ): Promise<StoredUse[]> => {
   const { after, limit, verify: _verify, ...filter } = query;
-  const given = Object.entries(filter).flatMap(([name, value]) =>
-    value === undefined ? [] : [[name as keyof UseFilter, typeof value === 'number' ? BigInt(value) : value] as const],
-  );
-  const isDeclined = filter.outcome === 'declined';
-  const conditions = given.map(([name]) =>
-    name === 'outcome' && isDeclined
-      ? "(outcome = $outcome OR (outcome = 'needs-approval' AND list_contains(string_split($declined, ' '), name)))"
-      : CONDITIONS[name],
-  );
-  const values = { ...Object.fromEntries(given), ...(isDeclined && { declined: declined.join(' ') }) };
-  const keys = await keysWhere(sql, conditions, values, after, limit);
+  const { conditions, values } = filterSql(filter, declined);
+  return usesWithKeys(sql, await keysWhere(sql, conditions, values, after, limit));
+};
+
+/** Reads the line, the reservation and the events of each key. The keys come newest first. */
+const usesWithKeys = async (sql: Sql, keys: readonly UseKey[]): Promise<StoredUse[]> => {
   const tasks = keys.map(({ uid }) => uid).join(' ');
   // The times spare the scan the long texts of other lines.
   const times = `time BETWEEN ${keys.at(-1)?.time ?? 0} AND ${keys[0]?.time ?? 0}`;
@@ -120,12 +131,17 @@ export const readUses = async (
   const lines = await byTask(`SELECT task, line, sequence FROM uses WHERE ${times} AND ${LISTED_TASKS}`);
   const reservations = await byTask(`FROM reservations WHERE ${LISTED_TASKS}`);
   const events = await byTask(`FROM task_events WHERE ${LISTED_TASKS} ORDER BY rowid`);
-  return keys.flatMap((key) => {
+  const uses: StoredUse[] = [];
+  for (const key of keys) {
     const row = lines.get(key.uid)?.[0];
     const reservation = reservations.get(key.uid)?.map(reservationOf)[0];
-    const line = row ? ofLine(row, reservation) : reservation && ofReservation(reservation, key);
-    return line ? [{ ...line, reservation, events: events.get(key.uid)?.map(eventOf) ?? [] }] : [];
-  });
+    let line: Line;
+    if (row) line = lineFromRow(row, reservation);
+    else if (reservation) line = lineFromReservation(reservation, key);
+    else continue;
+    uses.push({ ...line, reservation, events: events.get(key.uid)?.map(eventOf) ?? [] });
+  }
+  return uses;
 };
 
 export const usesByMonth = async (sql: Sql): Promise<VaultSummary['uses']> => {

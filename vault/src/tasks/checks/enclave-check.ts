@@ -18,6 +18,19 @@ import { partOf } from '../../masters/duty.ts';
 import { policyUnknown, taskPolicy, type TaskCheckContext } from '../../permissions/task-checks.ts';
 import { refusal, type Refusal } from '../../refusal.ts';
 
+/** The terms on which an attestation is judged. */
+interface AttestationTerms {
+  /** Its `policyVersion` selects the policy. */
+  readonly record: TaskRecord;
+  readonly period: ReturnType<typeof periodOf>;
+  /** For a joiner: the member on whose machine it must run. */
+  readonly host?: Actor;
+}
+
+/** A master that lags must not make this Vault look as if it withheld its inputs. */
+const notReadyIfPolicyUnknown = (refused: Refusal | undefined): Refusal | undefined =>
+  refused?.code === 'PolicyUnknown' ? refusal('NotReady', refused.message) : refused;
+
 /**
  * Checks that the caller is the slice's certified enclave. With `helper`, the certified enclave
  * must be in order, and the helper must attest like it.
@@ -38,7 +51,7 @@ export const enclaveRefusal = (
   if (enclave.sealKey !== sealKey) return refusal('EnclaveReplaced', 'another enclave of this slice is certified');
   if (enclave.role !== 'slice' || enclave.task !== record.uid || enclave.subject !== vault)
     return refusal('AttestationInvalid', 'the certified enclave is of another slice');
-  return attestationsRefusal(enclave, helper, record, context, periodOf(record));
+  return enclaveOrHelperRefusal(enclave, helper, { record, period: periodOf(record) }, context);
 };
 
 /** Checks the enclave that replays the slice in a review (H3). Throws MastersUnavailable. */
@@ -55,12 +68,8 @@ export const reviewerRefusal = async (
   const { policyVersion, time } = judged;
   await context.policies?.learn(policyVersion);
   const reviewer = { ...enclave, task: record.uid, role: 'review', subject: vault } as const;
-  const refused = attestationsRefusal(reviewer, helper, { ...record, policyVersion }, context, {
-    from: time,
-    until: time,
-  });
-  // A master that lags must not make this Vault look as if it withheld its inputs.
-  return refused?.code === 'PolicyUnknown' ? refusal('NotReady', refused.message) : refused;
+  const terms = { record: { ...record, policyVersion }, period: { from: time, until: time } };
+  return notReadyIfPolicyUnknown(enclaveOrHelperRefusal(reviewer, helper, terms, context));
 };
 
 /**
@@ -72,40 +81,43 @@ export const joinerRefusal = async (
   host: Actor,
   context: TaskCheckContext,
 ): Promise<Refusal | undefined> => {
-  const { policyVersion } = (isReplay ? runningReview(record, JOIN)?.judged : undefined) ?? record;
+  const review = isReplay ? runningReview(record, JOIN) : undefined;
+  const { policyVersion } = review?.judged ?? record;
   await context.policies?.learn(policyVersion);
   const enclave = { ...joiner, task: record.uid, role: isReplay ? 'review' : 'aggregator' } as const;
-  const refused = attestationRefusal(enclave, { ...record, policyVersion }, context, joiner.period, host);
-  return refused?.code === 'PolicyUnknown' ? refusal('NotReady', refused.message) : refused;
+  const terms = { record: { ...record, policyVersion }, period: joiner.period, host };
+  return notReadyIfPolicyUnknown(attestationRefusal(enclave, terms, context));
 };
 
-const attestationsRefusal = (
+/** A helper attests with its own keys, to the task and role of the enclave that it helps. */
+const enclaveOrHelperRefusal = (
   enclave: EnclaveRecord,
   helper: HelperEnclave | undefined,
-  ...terms: readonly [record: TaskRecord, judge: TaskCheckContext, period: ReturnType<typeof periodOf>]
-): Refusal | undefined =>
-  attestationRefusal(enclave, ...terms) ?? (helper && attestationRefusal({ ...enclave, ...helper }, ...terms));
+  terms: AttestationTerms,
+  context: TaskCheckContext,
+): Refusal | undefined => {
+  const refused = attestationRefusal(enclave, terms, context);
+  if (refused || !helper) return refused;
+  return attestationRefusal({ ...enclave, ...helper }, terms, context);
+};
 
 const attestationRefusal = (
   enclave: EnclaveRecord,
-  record: TaskRecord,
+  { record, period, host }: AttestationTerms,
   context: TaskCheckContext,
-  period: ReturnType<typeof periodOf>,
-  member?: Actor,
 ): Refusal | undefined => {
   const { genesis, genesisDigest, manifest } = context;
   const { attestation } = enclave;
   if (!attestation) return refusal('AttestationInvalid', 'the certified enclave has no attestation');
   const policy = taskPolicy(record, context);
   if (!policy) return policyUnknown(record);
-  const fault = attestationFault(attestation, identityOf(enclave, genesisDigest), genesis, policy, period, member);
+  const fault = attestationFault(attestation, identityOf(enclave, genesisDigest), genesis, policy, period, host);
   if (fault) return refusal(fault.code, fault.problem);
   const guest = guestOf(attestation, period);
-  return manifest.measurements.length === 0 ||
-    (typeof guest !== 'string' && manifest.measurements.includes(guest.measurement))
-    ? undefined
-    : refusal(
-        'AttestationInvalid',
-        "the measurement is not in this Vault's spec.measurements: its operator may add it, once it is known to be the right program",
-      );
+  const isListed = typeof guest !== 'string' && manifest.measurements.includes(guest.measurement);
+  if (manifest.measurements.length === 0 || isListed) return undefined;
+  return refusal(
+    'AttestationInvalid',
+    "the measurement is not in this Vault's spec.measurements: its operator may add it, once it is known to be the right program",
+  );
 };

@@ -38,6 +38,21 @@ const MAX_WAIT_MS = 15_000;
 
 const bytesOf = (sums: readonly Uint8Array[]): number => sums.reduce((bytes, sum) => bytes + sum.length, 0);
 
+const takeFreeRange = ({ taken }: Deal, rangeCount: number): number | undefined => {
+  let range = 0;
+  while (taken.has(range)) range++;
+  if (range >= rangeCount) return undefined;
+  taken.add(range);
+  return range;
+};
+
+/** Removes the oldest sums from a deal, as many as one reply takes. */
+const takeSums = (deal: Deal): Uint8Array[] => {
+  const sums = deal.sums.splice(0, 1);
+  while (deal.sums[0] && bytesOf([...sums, deal.sums[0]]) <= REPLY_BYTES) sums.push(deal.sums.shift()!);
+  return sums;
+};
+
 export class RangeDealer {
   /** The deal that was used last comes last. */
   readonly #deals = new Map<string, Deal>();
@@ -54,7 +69,10 @@ export class RangeDealer {
     };
     this.#deals.delete(key);
     this.#deals.set(key, deal);
-    if (this.#deals.size > MAX_DEALS) this.#deals.delete(this.#deals.keys().next().value!);
+    if (this.#deals.size > MAX_DEALS) {
+      const [leastRecent] = this.#deals.keys();
+      this.#deals.delete(leastRecent!);
+    }
     if (deal.formerLeads.has(lead)) return undefined;
     if (deal.lead === lead) return deal;
     // The sums of a replaced enclave are lost with it. Helpers that live on claim theirs again.
@@ -65,23 +83,23 @@ export class RangeDealer {
     return deal;
   }
 
-  /** Gives the caller the first of `ranges` ranges that nobody has. */
-  async claim(request: RangeClaim, ranges: number): Promise<DealtRange> {
+  /**
+   * Gives the caller the first range that nobody has. The lead also gets the sums that were handed
+   * in, and may wait for one if no range is left.
+   */
+  async claim(request: RangeClaim, rangeCount: number): Promise<DealtRange> {
     const deal = this.#dealOf(request);
     if (!deal) return { sums: [] };
-    const { taken } = deal;
-    for (const range of request.counted) if (range < ranges) taken.add(range);
-    let range = 0;
-    while (taken.has(range)) range++;
-    if (range < ranges) taken.add(range);
-    const dealt = range < ranges && { range };
-    if (request.sealKey !== deal.lead) return { ...dealt, sums: [] };
-    if (!dealt && deal.sums.length === 0 && request.waitMs > 0)
+    for (const counted of request.counted) if (counted < rangeCount) deal.taken.add(counted);
+    const range = takeFreeRange(deal, rangeCount);
+    const isLead = request.sealKey === deal.lead;
+    if (range !== undefined) return { range, sums: isLead ? takeSums(deal) : [] };
+    if (!isLead) return { sums: [] };
+
+    if (deal.sums.length === 0 && request.waitMs > 0)
       await sleep(Math.min(request.waitMs, MAX_WAIT_MS), deal.arrival.signal);
-    if (request.sealKey !== deal.lead) return { sums: [] };
-    const sums = deal.sums.splice(0, 1);
-    while (deal.sums[0] && bytesOf([...sums, deal.sums[0]]) <= REPLY_BYTES) sums.push(deal.sums.shift()!);
-    return { ...dealt, sums };
+    const isStillLead = request.sealKey === deal.lead;
+    return { sums: isStillLead ? takeSums(deal) : [] };
   }
 
   /** Forgets a task's deals, so that a review of the task deals all ranges again. */
@@ -95,6 +113,11 @@ export class RangeDealer {
     deal.sums.push(request.sum);
     deal.arrival.abort();
     deal.arrival = new AbortController();
+    this.#dropExcessSums();
+  }
+
+  /** Drops the sums of the least recently used deals until the rest fit `MAX_WAITING_BYTES`. */
+  #dropExcessSums(): void {
     let bytes = bytesOf([...this.#deals.values()].flatMap(({ sums }) => sums));
     for (const oldest of this.#deals.values()) {
       if (bytes <= MAX_WAITING_BYTES) return;

@@ -11,16 +11,18 @@ export interface SealedPart {
 }
 type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
+const zeroedChunk = (bytesLeft: number): Uint8Array => new Uint8Array(Math.min(bytesLeft, SLICE_CHUNK_BYTES));
+
 /**
  * Pads `length` bytes with zeros, and cuts them into full chunks, which hides where a file ends.
  */
 export const paddedChunks = async function* (parts: Bytes, length: number): AsyncGenerator<Uint8Array, void> {
   let left = paddedFileSize(length);
-  const nextChunk = (): Uint8Array => new Uint8Array(Math.min(left, SLICE_CHUNK_BYTES));
-  let chunk = nextChunk();
+  let chunk = zeroedChunk(left);
   let filled = 0;
-  for await (const bytes of parts)
-    for (let at = 0; at < bytes.length;) {
+  for await (const bytes of parts) {
+    let at = 0;
+    while (at < bytes.length) {
       if (left === 0) throw new RangeError('a file is longer than its entry says');
       const part = bytes.subarray(at, at + chunk.length - filled);
       chunk.set(part, filled);
@@ -29,11 +31,15 @@ export const paddedChunks = async function* (parts: Bytes, length: number): Asyn
       if (filled < chunk.length) continue;
       yield chunk;
       left -= filled;
-      [chunk, filled] = [nextChunk(), 0];
+      chunk = zeroedChunk(left);
+      filled = 0;
     }
-  for (; left > 0; chunk = nextChunk()) {
+  }
+  // The padding is the rest of the current chunk, and then chunks of zeros.
+  while (left > 0) {
     yield chunk;
     left -= chunk.length;
+    chunk = zeroedChunk(left);
   }
 };
 

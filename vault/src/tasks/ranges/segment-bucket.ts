@@ -45,10 +45,12 @@ export class SegmentBucket {
    * Names a segment's object by file and key. A restored Vault may reuse a name, but never a key.
    */
   #nameOf(segment: StoredSegment): string {
-    return `${basename(this.#store.segmentPath(segment))}/${digest('segment-object', fromHex(segment.key)).slice(0, 32)}`;
+    const file = basename(this.#store.segmentPath(segment));
+    const keyDigest = digest('segment-object', fromHex(segment.key)).slice(0, 32);
+    return `${file}/${keyDigest}`;
   }
 
-  #later(work: () => Promise<void>): Promise<void> {
+  #enqueue(work: () => Promise<void>): Promise<void> {
     this.#work = this.#work
       .then(work)
       .catch((error: unknown) =>
@@ -72,7 +74,7 @@ export class SegmentBucket {
     const name = this.#nameOf(segment);
     if (this.#present.has(name) || this.#queued.has(name)) return;
     this.#queued.add(name);
-    void this.#later(async () => {
+    void this.#enqueue(async () => {
       try {
         if (this.#present.has(name)) return;
         await this.#bucket.put(
@@ -97,14 +99,18 @@ export class SegmentBucket {
 
   /** Learns what the bucket has, and removes what no segment or task needs. Never rejects. */
   sweep(): Promise<void> {
-    return this.#later(async () => {
+    return this.#enqueue(async () => {
       const files = new Set(await readdir(this.#store.folders.sealed));
       const present = new Set<string>();
       for await (const { name } of this.#bucket.list()) {
+        // An object is named `FILE/KEY_DIGEST` or `rows/TASK/MAILBOX/PART`.
         const [folder = '', task = ''] = name.split('/');
-        if (files.has(folder)) present.add(name);
-        else if (folder !== ROWS || (await this.#store.reservation(task))?.ended !== false)
-          await this.#bucket.remove(name);
+        if (files.has(folder)) {
+          present.add(name);
+          continue;
+        }
+        const reservation = folder === ROWS ? await this.#store.reservation(task) : undefined;
+        if (!reservation || reservation.ended) await this.#bucket.remove(name);
       }
       this.#present = present;
     });

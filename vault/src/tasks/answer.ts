@@ -1,0 +1,185 @@
+/**
+ * Decides the Vault's answer to a task that asks it (rules B2, C5). The Vault checks the task
+ * against its rules and state, works out the task's limits, and reserves budget or refuses.
+ */
+import { percentText } from '@scs/protocol/core';
+import { isPilot, type Policy } from '@scs/protocol/governance';
+import { ruleFor } from '@scs/protocol/resources';
+import type { TaskRecord } from '@scs/protocol/task';
+import { replenishmentText, questionOf } from '@scs/protocol/rules';
+import { CodedError, type Logger } from '@scs/runtime';
+import { partOf } from '../masters/duty.ts';
+import { cachedRollbackRefusal } from '../masters/rollback-check.ts';
+import type { ReservationAnswer } from '../masters/statements.ts';
+import { NOT_APPROVED } from '../permissions/approvals.ts';
+import { incidentRefusal } from '../permissions/incident-reports.ts';
+import { newRequest } from '../permissions/new-request.ts';
+import { pilotTerms } from '../permissions/pilot.ts';
+import {
+  localReplenishments,
+  nonceOf,
+  readingOf,
+  taskPolicy,
+  taskRefusal,
+  vaultBudgetLimit,
+  versionRefusal,
+} from '../permissions/task-checks.ts';
+import { MANIFEST_PENDING, refusal, type Refusal } from '../refusal.ts';
+import { joinTermsOf } from '../store/budget/reservations.ts';
+import { StoreError } from '../store/database/database.ts';
+import { encodeReadSet, type KeptColumn } from '../store/snapshots/read-set.ts';
+import type { ReserveOutcome, ReserveRequest } from '../store/tasks/task-steps.ts';
+import { computationDigest, ownLine } from '../uses/lines.ts';
+import { missingRecordsRefusal } from './checks/records-check.ts';
+import { refuseChanged } from './checks/reservation-check.ts';
+import { signatureAgeRefusal } from './checks/signature-age.ts';
+import { timeProblem } from './checks/time-check.ts';
+import { linkFormOf } from './link-form.ts';
+import { rowsRefusal } from './ranges/join-rows.ts';
+import type { ReleaseContext } from './release.ts';
+import { unsuppliedFor } from './supply.ts';
+
+export interface AnswerContext extends ReleaseContext {
+  readonly log: Logger;
+  readonly sources?: { readonly refusal: () => Promise<Refusal | undefined> };
+  /** The clock by which a pilot's signatures expire. Without it, none does. */
+  readonly signatureClock?: () => number;
+}
+
+/** Thrown to put off an answer. The task is queued again, as after any error. */
+class AnswerPostponed extends CodedError<string> {}
+
+const refusedAnswer = (reason: Refusal): ReservationAnswer => ({ kind: 'refused', ...reason });
+
+/** Reserves budget for a task, or refuses it. Returns undefined if no answer is to be sent. */
+export const decideAnswer = async (
+  record: TaskRecord,
+  context: AnswerContext,
+): Promise<ReservationAnswer | undefined> => {
+  const { store, log } = context;
+  if (partOf(record, store.vault)!.key !== store.keys.publicKey) {
+    log.error(
+      { task: record.uid, vault: store.vault },
+      'the task asks this Vault by another key: was its volume replaced?',
+    );
+    return undefined;
+  }
+  const refused = await firstRefusal(record, context);
+  if (refused) return refusedAnswer(refused);
+  const use = ownLine(record, context);
+  if (!use) return refusedAnswer(refusal('SpecInvalid', 'the record of the task is malformed'));
+  const plan = record.plan!;
+  const kept = await store.keptColumns(plan);
+  if (typeof kept === 'string') return refusedAnswer(refusal('FeaturesUnknown', kept));
+
+  const replenished = localReplenishments(plan.usage, record.replenished ?? 0, context.manifest);
+  if (replenished > 0) await store.replenish(plan.usage, replenished);
+  const policy = taskPolicy(record, context)!;
+  const request = await reserveRequestOf(record, policy, kept, context);
+  if ('code' in request) return refusedAnswer(request);
+  const lacking = await unsuppliedFor(record, use.reads ?? [], context);
+
+  const outcome = await store.reserve({ ...request, use }).catch(refuseIfFull);
+  if (!outcome.ok)
+    return refusedAnswer(await explainFailure(outcome, record, { policy, limit: request.limit }, context));
+  const { reservation } = outcome;
+  if (reservation.state !== 'reserved') return undefined;
+  return {
+    kind: 'reserved',
+    microRho: reservation.ask,
+    snapshotCommitment: reservation.firstSnapshot,
+    consentCommitment: reservation.firstConsent,
+    ...lacking,
+  };
+};
+
+/** Checks the task against the Vault's rules and state. Throws AnswerPostponed. */
+const firstRefusal = async (record: TaskRecord, context: AnswerContext): Promise<Refusal | undefined> => {
+  const { store, manifest } = context;
+  const refused =
+    incidentRefusal(store, { task: record.uid, submitter: record.spec.submitter, nonce: nonceOf(record) }) ??
+    (await refusalOrRequest(record, context)) ??
+    (await context.sources?.refusal()) ??
+    (await versionRefusal(record.plan!, context.masters)) ??
+    rowsRefusal(record, store.vault, taskPolicy(record, context)!, manifest.segments !== undefined) ??
+    (await cachedRollbackRefusal(context));
+  if (refused) return refused;
+  const missing = await missingRecordsRefusal(record.plan!, context);
+  // A refusal would end a training that has begun. Without an answer, it waits for this Vault.
+  if (missing && (record.spec.round?.number ?? 1) > 1) throw new AnswerPostponed(missing.code, missing.message);
+  return missing;
+};
+
+/** A task that lacks nothing but approval leaves a request for the owners (ADR 0119). */
+export const refusalOrRequest = async (record: TaskRecord, context: AnswerContext): Promise<Refusal | undefined> => {
+  const { genesis, manifest, approvals, signatureClock } = context;
+  const expired = signatureClock && signatureAgeRefusal(record, genesis, signatureClock());
+  const refused = expired ?? taskRefusal(record, context);
+  if (refused === MANIFEST_PENDING) throw new AnswerPostponed(refused.code, refused.message);
+  const rule = ruleFor(manifest, record.spec.submitter);
+  const policy = taskPolicy(record, context);
+  if (refused !== NOT_APPROVED || !approvals || !rule || !policy || !record.plan) return refused;
+  return approvals.ask(newRequest(record, record.plan, policy, context), rule);
+};
+
+/** Works out the task's limits and its read set. Only the lookup of its study can refuse it. */
+const reserveRequestOf = async (
+  record: TaskRecord,
+  policy: Policy,
+  kept: readonly KeptColumn[],
+  context: AnswerContext,
+): Promise<ReserveRequest | Refusal> => {
+  const { store, genesis, manifest } = context;
+  const plan = record.plan!;
+  const limit = vaultBudgetLimit(plan, { ...context, policy }, record.vaultPart);
+  const percent = ruleFor(manifest, record.spec.submitter)?.budgetPercent;
+  const study = context.approvals?.totalFor(record.spec.submitter, questionOf(record.spec, store.vault), record.name);
+  if (study && 'code' in study) return study;
+  const reading = readingOf(plan, context);
+  const links = await linkFormOf(record, reading, context);
+  return {
+    task: record.uid,
+    submitter: record.spec.submitter,
+    keyChanges: store.acceptedKeys.changes(manifest.keyChanges),
+    nonce: nonceOf(record),
+    domain: encodeReadSet(reading, kept, links?.steps),
+    usage: plan.usage,
+    ask: plan.microRho,
+    limit,
+    study,
+    time: record.resumedAt ?? record.history[0]?.time ?? 0,
+    ...(isPilot(genesis) && pilotTerms(genesis, manifest, policy, record.spec)),
+    quotas: manifest.quotas,
+    ...(percent !== undefined && { share: (limit * BigInt(percent)) / 100n }),
+    timeProblem: (records) => timeProblem(record, context, policy, records, links?.sizes),
+    ...(plan.join && { join: joinTermsOf(plan.join, store.vault) }),
+  };
+};
+
+/** A full volume becomes a refusal, so the task goes on without this Vault and does not wait. */
+const refuseIfFull = (error: unknown): Refusal & { readonly ok: false } => {
+  if (!(error instanceof StoreError) || error.code !== 'StorageFull') throw error;
+  const message = 'this Vault takes no new work now, its volume is full: try later, or ask without it';
+  return { ok: false, code: error.code, message };
+};
+
+/** Puts the store's reason for not reserving into words for the submitter. */
+const explainFailure = async (
+  failure: Exclude<ReserveOutcome, { ok: true }> | Refusal,
+  record: TaskRecord,
+  { policy, limit }: { readonly policy: Policy; readonly limit: bigint },
+  context: AnswerContext,
+): Promise<Refusal> => {
+  if ('message' in failure) return refusal(failure.code, failure.message);
+  if (failure.code === 'TaskChanged')
+    return refuseChanged(record.uid, { computation: computationDigest(record) }, context);
+  if (failure.code === 'NonceReused')
+    return refusal(failure.code, 'the authorization’s nonce was used for another task: sign this task with a new one');
+  const { microRho, usage } = record.plan!;
+  const asked = percentText(microRho, limit);
+  const left = percentText(failure.left > 0n ? failure.left : 0n, limit);
+  return refusal(
+    failure.code,
+    `the task takes ${asked} of this Vault's budget for ${usage}, and ${left} is left: ask for a smaller epsilon, or wait: budgets ${replenishmentText(record.epoch, policy)}`,
+  );
+};
