@@ -100,17 +100,32 @@ const sealedChunks = (opened: OpenedSlice): Streamed<SealedChunk> =>
 /** Ends a call whose reply has no field for a refusal. */
 class CallRefused extends CodedError<string> {}
 
+const sliceChunks = (
+  { task, sealKey, helper, ...how }: OpenSliceRequest,
+  options: ServerOptions,
+): Promise<Streamed<SealedChunk>> => {
+  if (options.lacksRecords?.()) return Promise.resolve(NO_RECORDS);
+  const enclave = helper.length === 0 ? undefined : HelperEnclave.parse(decodeCanonical(helper));
+  return openSlice(task, sealKey, options, { ...how, helper: enclave }).then(sealedChunks);
+};
+
+/** Answers with the URLs of the range's segments where it can, and otherwise with bytes. */
 const rangeChunks = async (
   request: ReadRangeRequest,
   { store, bucket }: ServerOptions,
 ): Promise<Streamed<RangeChunk>> => {
   const reservation = await store.reservation(request.task);
   // A review reads the ranges of a committed task, and must get them (H5).
-  const suspended = reservation?.state === 'reserved' && incidentRefusal(store, reservation);
-  if (suspended) return suspended;
-  const segments = request.takesUrls && bucket && (await rangesOfTask(store, request))?.[request.range]?.segments;
-  const urls = segments && (await bucket.urlsOf(segments));
-  if (urls) return [create(RangeChunkSchema, { urls })];
+  if (reservation?.state === 'reserved') {
+    const suspension = incidentRefusal(store, reservation);
+    if (suspension) return suspension;
+  }
+  if (request.takesUrls && bucket) {
+    const ranges = await rangesOfTask(store, request);
+    const segments = ranges?.[request.range]?.segments;
+    const urls = segments && (await bucket.urlsOf(segments));
+    if (urls) return [create(RangeChunkSchema, { urls })];
+  }
   const read = await readRange(store, request);
   return 'code' in read ? read : mapped(read, (bytes) => create(RangeChunkSchema, { bytes }));
 };
@@ -205,6 +220,64 @@ const deskAnswers = (desk: ReaderQueue): UnaryAnswers<typeof ReadingDesk> => ({
   },
 });
 
+/** Returns the gRPC status with which a caller is refused, or undefined if it may call. */
+type CallerCheck = (call: Call) => typeof NOT_OURS | undefined;
+
+/** Serves the enclaves that fetch pictures of receipts and hand in what they read. */
+const addDeskService = (server: Server, desk: ReaderQueue, refusalOf: CallerCheck): void => {
+  const handlers = unaryHandlers(ReadingDesk, deskAnswers(desk), {
+    refusalOf,
+    statusOf: (error) => ({
+      code: status.FAILED_PRECONDITION,
+      details: error instanceof RequestRefused ? error.detail : errorCode(error),
+    }),
+  });
+  server.addService(serviceDefinition(ReadingDesk), handlers);
+};
+
+const replyCodeOf = (reply: object): string => (isMessage(reply, ReleaseReplySchema) && reply.code ? reply.code : 'OK');
+
+const addVaultService = (server: Server, options: ServerOptions, refusalOf: CallerCheck): void => {
+  const recordCall = (method: string, code: string): void => {
+    options.onCall?.(method, code);
+    if (code !== 'OK' && method !== 'Health') options.log.info({ vault: options.store.vault, method, code }, 'refused');
+  };
+  const streaming =
+    <Request, Reply>(method: string, limit: ConcurrencyLimit, work: (request: Request) => Promise<Streamed<Reply>>) =>
+    (call: ServerWritableStream<Request, Reply>): void => {
+      if (refusalOf(call)) call.emit('error', NOT_OURS);
+      else void streamReply(call, limit, work).then((code) => recordCall(method, code));
+    };
+  const opening = new ConcurrencyLimit(MAX_OPENING);
+  const reading = new ConcurrencyLimit(MAX_READING);
+  server.addService(serviceDefinition(VaultNode), {
+    openSlice: streaming('OpenSlice', opening, (request: OpenSliceRequest) => sliceChunks(request, options)),
+    readSubjects: streaming('ReadSubjects', opening, (request: ReadSubjectsRequest) =>
+      readSubjects(request, options).then(sealedChunks),
+    ),
+    readRange: streaming('ReadRange', reading, (request: ReadRangeRequest) => rangeChunks(request, options)),
+    ...unaryHandlers(VaultNode, vaultAnswers(options), {
+      refusalOf,
+      onReply: (reply, method) => recordCall(method, replyCodeOf(reply)),
+      statusOf: (error, method) => {
+        recordCall(method, errorCode(error));
+        return error instanceof CallRefused
+          ? { code: status.FAILED_PRECONDITION, details: `${error.code}: ${error.message}` }
+          : { code: status.UNAVAILABLE, details: errorCode(error) };
+      },
+    }),
+  });
+};
+
+const shutDown = (server: Server, drainMs: number): Promise<void> =>
+  new Promise((resolve) => {
+    const forceTimer = setTimeout(() => server.forceShutdown(), drainMs);
+    server.tryShutdown(() => {
+      clearTimeout(forceTimer);
+      resolve();
+    });
+  });
+
 export interface RunningServer {
   readonly port: number;
   /** Rejects new calls, lets running ones drain for a while, and then cancels them. */
@@ -214,61 +287,12 @@ export interface RunningServer {
 /** Rejects when the address is taken. */
 export const startServer = async (options: ServerOptions): Promise<RunningServer> => {
   const server = new Server(channelOptions);
-  const recordCall = (method: string, code: string): void => {
-    options.onCall?.(method, code);
-    if (code !== 'OK' && method !== 'Health') options.log.info({ vault: options.store.vault, method, code }, 'refused');
-  };
   const isOwnCaller = ownCallerCheck(options.tls);
-  const refusalOf = (call: Call) => (isOwnCaller(call) ? undefined : NOT_OURS);
-  if (options.desk) {
-    const handlers = unaryHandlers(ReadingDesk, deskAnswers(options.desk), {
-      refusalOf,
-      statusOf: (error) => ({
-        code: status.FAILED_PRECONDITION,
-        details: error instanceof RequestRefused ? error.detail : errorCode(error),
-      }),
-    });
-    server.addService(serviceDefinition(ReadingDesk), handlers);
-  }
-  const streaming =
-    <Request, Reply>(method: string, limit: ConcurrencyLimit, work: (request: Request) => Promise<Streamed<Reply>>) =>
-    (call: ServerWritableStream<Request, Reply>): void => {
-      if (refusalOf(call)) return void call.emit('error', NOT_OURS);
-      void streamReply(call, limit, work).then((code) => recordCall(method, code));
-    };
-  const opening = new ConcurrencyLimit(MAX_OPENING);
-  server.addService(serviceDefinition(VaultNode), {
-    openSlice: streaming('OpenSlice', opening, ({ task, sealKey, helper, ...how }: OpenSliceRequest) => {
-      if (options.lacksRecords?.()) return Promise.resolve(NO_RECORDS);
-      const enclave = helper.length === 0 ? undefined : HelperEnclave.parse(decodeCanonical(helper));
-      return openSlice(task, sealKey, options, { ...how, helper: enclave }).then(sealedChunks);
-    }),
-    readSubjects: streaming('ReadSubjects', opening, (request: ReadSubjectsRequest) =>
-      readSubjects(request, options).then(sealedChunks),
-    ),
-    readRange: streaming('ReadRange', new ConcurrencyLimit(MAX_READING), (request: ReadRangeRequest) =>
-      rangeChunks(request, options),
-    ),
-    ...unaryHandlers(VaultNode, vaultAnswers(options), {
-      refusalOf,
-      onReply: (reply, method) => recordCall(method, (isMessage(reply, ReleaseReplySchema) && reply.code) || 'OK'),
-      statusOf: (error, method) => {
-        recordCall(method, errorCode(error));
-        return error instanceof CallRefused
-          ? { code: status.FAILED_PRECONDITION, details: `${error.code}: ${error.message}` }
-          : { code: status.UNAVAILABLE, details: errorCode(error) };
-      },
-    }),
-  });
+  const refusalOf: CallerCheck = (call) => (isOwnCaller(call) ? undefined : NOT_OURS);
+  if (options.desk) addDeskService(server, options.desk, refusalOf);
+  addVaultService(server, options, refusalOf);
   return {
     port: await bindServer(server, bindAddress(options.listen), serverCredentials(options.tls, options.authorities)),
-    close: () =>
-      new Promise((resolve) => {
-        const forceTimer = setTimeout(() => server.forceShutdown(), options.drainMs ?? DRAIN_MS);
-        server.tryShutdown(() => {
-          clearTimeout(forceTimer);
-          resolve();
-        });
-      }),
+    close: () => shutDown(server, options.drainMs ?? DRAIN_MS),
   };
 };

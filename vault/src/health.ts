@@ -7,13 +7,14 @@ import type { SourceStatus } from '@scs/protocol/resources';
 import { serveHealth, type HealthOptions as ServerOptions, type HealthServer } from '@scs/runtime';
 import type { VaultHealthStatus } from './grpc-server.ts';
 
-export interface VaultProbes extends HealthServer {
+interface EventRecorders {
   readonly countCall: (method: string, code: string) => void;
   /** Records the duration of a store step, except for steps done for subjects. */
   readonly timeStep: (step: string, ms: number) => void;
   readonly countTask: (what: string) => void;
   readonly countRightsRefusal: (code: string) => void;
 }
+export interface VaultProbes extends HealthServer, EventRecorders {}
 export interface HealthOptions extends ServerOptions {
   readonly health: () => VaultHealthStatus;
   readonly isAlive: () => boolean;
@@ -23,7 +24,9 @@ export interface HealthOptions extends ServerOptions {
   readonly isChangeWaiting?: () => boolean;
   readonly logDifferences?: () => number;
 }
+/** The limits of the histogram's buckets, and the duration that counts for any longer step. */
 const STEP_SECONDS = [0.1, 1, 10, 60];
+const LONG_STEP_SECONDS = 600;
 /**
  * Metrics must not reveal how often subjects act or how many were activated (C4). These steps are
  * timed only in the log, and releases stopped by a revocation are not counted.
@@ -43,26 +46,13 @@ const UNREPORTED: ReadonlySet<string> = new Set([
 /**
  * Rounds up to the bucket's limit, so that the histogram's sum reveals no more than its buckets.
  */
-const roundUpToBucket = (seconds: number): number => STEP_SECONDS.find((limit) => seconds <= limit) ?? 600;
+const roundUpToBucket = (seconds: number): number =>
+  STEP_SECONDS.find((limit) => seconds <= limit) ?? LONG_STEP_SECONDS;
 
-/** Rejects if the address is taken. */
-export const startHealth = async (options: HealthOptions): Promise<VaultProbes> => {
-  const {
-    health,
-    isAlive,
-    sources,
-    waitingRequests,
-    suspendedSubmitters,
-    logDifferences,
-    isChangeWaiting,
-    ...address
-  } = options;
-  const registry = new Registry();
-  collectDefaultMetrics({ register: registry });
-  const counter = (name: string, help: string, ...labelNames: string[]) =>
+/** Registers the metrics that count or time events as they happen. */
+const registerEventMetrics = (registry: Registry): EventRecorders => {
+  const counter = (name: string, help: string, ...labelNames: string[]): Counter =>
     new Counter({ name, help, labelNames, registers: [registry] });
-  const gauge = (name: string, help: string, ...labelNames: string[]) =>
-    new Gauge({ name, help, labelNames, registers: [registry] });
   const calls = counter('scs_vault_calls_total', 'Calls answered.', 'method', 'code');
   const tasks = counter('scs_vault_tasks_total', 'Answers and settled duties.', 'what');
   const refusals = counter(
@@ -77,6 +67,22 @@ export const startHealth = async (options: HealthOptions): Promise<VaultProbes> 
     buckets: STEP_SECONDS,
     registers: [registry],
   });
+  return {
+    countCall: (method, code) => {
+      if (!UNREPORTED.has(code) && !UNREPORTED.has(method)) calls.inc({ method, code });
+    },
+    countTask: (what) => tasks.inc({ what }),
+    timeStep: (step, ms) => {
+      if (!UNREPORTED.has(step)) steps.observe({ step }, roundUpToBucket(ms / 1000));
+    },
+    countRightsRefusal: (code) => refusals.inc({ code }),
+  };
+};
+
+/** Registers the gauges of the Vault's state, and returns the function that refreshes them. */
+const registerStateGauges = (registry: Registry, options: HealthOptions): (() => void) => {
+  const { health, waitingRequests, suspendedSubmitters, isChangeWaiting, logDifferences } = options;
+  const gauge = (name: string, help: string): Gauge => new Gauge({ name, help, registers: [registry] });
   const ready = gauge('scs_vault_ready', '1 when the Vault serves.');
   const waiting = gauge('scs_vault_waiting_requests', 'Statements that wait for approval.');
   const suspended = gauge(
@@ -88,48 +94,60 @@ export const startHealth = async (options: HealthOptions): Promise<VaultProbes> 
     "Tasks whose lines in the Vault's log the masters contradicted in the last seven days.",
   );
   const change = gauge('scs_vault_table_change_waiting', '1 while a change of tables waits for the owner.');
-  const ofSource = (name: string, help: string) => gauge(name, help, 'source');
-  const late = ofSource('scs_vault_source_late', '1 when a read is overdue, or nothing new has come in time.');
-  const differs = ofSource('scs_vault_source_differs', '1 when a comparison found what it could not repair.');
-  const lastRead = ofSource('scs_vault_source_read_timestamp_seconds', 'When the last read began that succeeded.');
-  const overdue = ofSource(
+  return () => {
+    ready.set(health().ready && health().reason !== 'RecordsMissing' ? 1 : 0);
+    waiting.set(waitingRequests?.() ?? 0);
+    suspended.set(suspendedSubmitters?.() ?? 0);
+    change.set(isChangeWaiting?.() ? 1 : 0);
+    differences.set(logDifferences?.() ?? 0);
+  };
+};
+
+/** Registers the gauges with a series per source, and returns the function that refreshes them. */
+const registerSourceGauges = (registry: Registry, { sources }: HealthOptions): (() => void) => {
+  const gauge = (name: string, help: string): Gauge =>
+    new Gauge({ name, help, labelNames: ['source'], registers: [registry] });
+  const late = gauge('scs_vault_source_late', '1 when a read is overdue, or nothing new has come in time.');
+  const differs = gauge('scs_vault_source_differs', '1 when a comparison found what it could not repair.');
+  const lastRead = gauge('scs_vault_source_read_timestamp_seconds', 'When the last read began that succeeded.');
+  const overdue = gauge(
     'scs_vault_consents_overdue_timestamp_seconds',
     'When the Vault stops taking new Tasks, unless a read of these consents succeeds.',
   );
+  return () => {
+    for (const metric of [late, differs, lastRead, overdue]) metric.reset();
+    for (const status of sources?.() ?? []) {
+      const { name: source, lastReadTime, overdueTime } = status;
+      late.set({ source }, status.late === undefined ? 0 : 1);
+      differs.set({ source }, status.differs === undefined ? 0 : 1);
+      if (lastReadTime !== undefined) lastRead.set({ source }, Date.parse(lastReadTime) / 1000);
+      if (overdueTime !== undefined) overdue.set({ source }, Date.parse(overdueTime) / 1000);
+    }
+  };
+};
+
+/** Rejects if the address is taken. */
+export const startHealth = async (options: HealthOptions): Promise<VaultProbes> => {
+  const { health, isAlive, host, port, logger } = options;
+  const registry = new Registry();
+  collectDefaultMetrics({ register: registry });
+  const recorders = registerEventMetrics(registry);
+  const refreshStateGauges = registerStateGauges(registry, options);
+  const refreshSourceGauges = registerSourceGauges(registry, options);
   const server = await serveHealth(
     {
       stuck: () => (isAlive() ? [] : ['the loops are stuck']),
       unready: () => {
-        const { ready: serves, reason, message } = health();
-        return serves ? [] : [`${reason}: ${message}`];
+        const { ready, reason, message } = health();
+        return ready ? [] : [`${reason}: ${message}`];
       },
       metrics: () => {
-        ready.set(health().ready && health().reason !== 'RecordsMissing' ? 1 : 0);
-        waiting.set(waitingRequests?.() ?? 0);
-        suspended.set(suspendedSubmitters?.() ?? 0);
-        change.set(isChangeWaiting?.() ? 1 : 0);
-        differences.set(logDifferences?.() ?? 0);
-        for (const metric of [late, differs, lastRead, overdue]) metric.reset();
-        for (const { name: source, late: why, differs: how, lastReadTime, overdueTime } of sources?.() ?? []) {
-          late.set({ source }, Number(why !== undefined));
-          differs.set({ source }, Number(how !== undefined));
-          if (lastReadTime !== undefined) lastRead.set({ source }, Date.parse(lastReadTime) / 1000);
-          if (overdueTime !== undefined) overdue.set({ source }, Date.parse(overdueTime) / 1000);
-        }
+        refreshStateGauges();
+        refreshSourceGauges();
         return registry.metrics();
       },
     },
-    address,
+    { port, ...(host !== undefined && { host }), ...(logger && { logger }) },
   );
-  return {
-    ...server,
-    countCall: (method, code) => {
-      if (!UNREPORTED.has(code) && !UNREPORTED.has(method)) calls.inc({ method, code });
-    },
-    countTask: (what) => tasks.inc({ what }),
-    timeStep: (step, ms) => {
-      if (!UNREPORTED.has(step)) steps.observe({ step }, roundUpToBucket(ms / 1000));
-    },
-    countRightsRefusal: (code) => refusals.inc({ code }),
-  };
+  return { ...server, ...recorders };
 };

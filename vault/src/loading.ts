@@ -64,19 +64,27 @@ interface Delivered {
 }
 const changedRows = ({ rows, replaced, deleted }: ImportResult): bigint =>
   (rows > replaced ? rows : replaced) + deleted;
+
+type DeliverySummary = NonNullable<SourceHistory['lastDelivery']>;
+const MAX_FILE_NAME_LENGTH = 500;
+
+const magnitudeOf = (rows: bigint): DeliverySummary['rows'] => {
+  if (rows >= 1_000_000n) return 'millions';
+  if (rows >= 1000n) return 'thousands';
+  return rows >= 1n ? 'some' : 'none';
+};
+
 /**
  * Summarizes a read for the status. The status is seen by more people than the Vault's operator, so
  * it has no counts of records.
  */
-const summaryOf = (delivered: readonly Delivered[], now: number): NonNullable<SourceHistory['lastDelivery']> => {
+const summaryOf = (delivered: readonly Delivered[], now: number): DeliverySummary => {
   const rows = delivered.reduce((sum, { result }) => sum + changedRows(result), 0n);
-  const last = delivered.at(-1)!.name.slice(-500);
+  const last = delivered.at(-1)!.name.slice(-MAX_FILE_NAME_LENGTH);
   return {
     time: timeText(now),
     what: delivered.length === 1 ? last : `${delivered.length} files, the last ${last}`,
-    rows: (['none', 'some', 'thousands', 'millions'] as const)[
-      [1n, 1000n, 1_000_000n].filter((n) => rows >= n).length
-    ]!,
+    rows: magnitudeOf(rows),
     hasNotes: delivered.some(({ result }) => result.notes.length + result.unmatched.length > 0),
   };
 };
@@ -103,12 +111,12 @@ const readAndCompare = async (
   state: SourceState,
   options: ReadOptions,
   time: number,
-  isAsked: boolean,
+  mustCompare: boolean,
 ): Promise<void> => {
   const { source, digest } = state;
   let outcome = await readSource(source, options);
   if (outcome.isPartial) {
-    if (!isAsked && !isComparisonDue(state, time)) return;
+    if (!mustCompare && !isComparisonDue(state, time)) return;
     options.progress(`${state.name}: comparing all rows`, LOGGED);
     outcome = await readSource(source, { ...options, isComparing: true }).catch((error: unknown) => {
       if (!(error instanceof ImportError) || RETRIED.has(error.code)) throw error;
@@ -120,11 +128,31 @@ const readAndCompare = async (
   state.history = { ...state.history, compared: { time, digest, differs } };
 };
 
+/** Throws ImportError FileMissing unless a source has this name. */
+const assertSourceExists = (states: readonly SourceState[], name: string): void => {
+  if (states.some(({ source }) => sourceNameOf(source) === name)) return;
+  const names = states.map((state) => state.name).join(', ');
+  throw new ImportError('FileMissing', `there is no source ${name}; the Vault has ${names}`);
+};
+
+const markSucceeded = (state: SourceState, began: number): void => {
+  const { source, digest } = state;
+  state.history = { ...state.history, lastRead: { time: began, digest } };
+  state.failure = undefined;
+  if (source.consents) state.consentsDueAt = source.schedule && nextTime(source.schedule, began);
+};
+
+const markFailed = (state: SourceState, error: unknown, began: number, ended: number): void => {
+  state.failure = { message: sourceFailure(error), retryAt: retryAt(began, ended) };
+  if (state.source.consents) state.consentsDueAt = Math.min(state.consentsDueAt ?? began, began);
+};
+
 export class SourceLoader {
   readonly #options: LoadingOptions;
-  readonly #turns = new Mutex();
-  readonly #following = new Mutex();
+  readonly #readLock = new Mutex();
+  readonly #statesLock = new Mutex();
   readonly #deadlines: ConsentDeadlines;
+  /** Undefined until the manifest's sources have been looked at once. */
   #states: readonly SourceState[] | undefined;
 
   constructor(options: LoadingOptions) {
@@ -134,7 +162,7 @@ export class SourceLoader {
 
   /** Refuses new Tasks while consents are overdue. It waits for no read. */
   async refusal(): Promise<Refusal | undefined> {
-    const states = this.#states ?? (await this.#following.run(async () => this.#states ?? this.#follow()));
+    const states = this.#states ?? (await this.#statesLock.run(async () => this.#states ?? this.#refreshStates()));
     return overdueMessage(states, this.#options.now()) === undefined ? undefined : CONSENTS_OVERDUE;
   }
 
@@ -144,7 +172,8 @@ export class SourceLoader {
     if (overdue !== undefined) return { reason: 'ConsentsOverdue', message: overdue };
     const failure = this.#states?.find((state) => state.failure)?.failure;
     if (failure) return { reason: 'SourceFailed', message: `${failure.message}. It is tried again.` };
-    return (this.#states?.some(isUnread) ?? true) ? IMPORTING : undefined;
+    if (!this.#states || this.#states.some(isUnread)) return IMPORTING;
+    return undefined;
   }
   get report(): SourcesReport | undefined {
     const states = this.#states;
@@ -164,17 +193,12 @@ export class SourceLoader {
   }
 
   #readThose(isWanted: (state: SourceState) => boolean, request?: ReadRequest): Promise<void> {
-    return this.#turns.run(async () => {
+    return this.#readLock.run(async () => {
       const { store, signal } = this.#options;
       const before = this.#states;
-      const states = await this.#following.run(() => this.#follow());
+      const states = await this.#statesLock.run(() => this.#refreshStates());
       await this.#saveDeadlines(states);
-      const { confirm } = request ?? {};
-      if (confirm !== undefined && !states.some(({ source }) => sourceNameOf(source) === confirm))
-        throw new ImportError(
-          'FileMissing',
-          `there is no source ${confirm}; the Vault has ${states.map(({ name }) => name).join(', ')}`,
-        );
+      if (request?.confirm !== undefined) assertSourceExists(states, request.confirm);
       const wanted = states.filter(isWanted);
       for (const state of wanted) if (!signal.aborted) await this.#read(state, request);
       // A download stays while a source may want to resume it.
@@ -185,7 +209,7 @@ export class SourceLoader {
   }
 
   /** Rebuilds the states from the manifest's sources, and keeps those of unchanged sources. */
-  async #follow(): Promise<readonly SourceState[]> {
+  async #refreshStates(): Promise<readonly SourceState[]> {
     const { store, sources, now } = this.#options;
     const states: SourceState[] = [];
     for (const source of sources()) {
@@ -198,7 +222,8 @@ export class SourceLoader {
       states.push(known ?? { name, source, digest, seenAt: now(), history });
     }
     await this.#deadlines.takeUp(states, this.#states);
-    return (this.#states = states);
+    this.#states = states;
+    return states;
   }
   /** A failure holds up no read, and the next poll tries again. */
   #saveDeadlines(states: readonly SourceState[]): Promise<void> {
@@ -207,12 +232,10 @@ export class SourceLoader {
       .catch((error: unknown) => this.#options.log.warn({ code: errorCode(error) }, 'the due reads are not saved'));
   }
 
-  async #read(state: SourceState, request: ReadRequest | undefined): Promise<void> {
-    const { store, catalogues, places, log, now, signal } = this.#options;
+  /** Builds the options of one read. It adds each delivery with news to `delivered`. */
+  #readOptions(state: SourceState, request: ReadRequest | undefined, delivered: Delivered[]): ReadOptions {
+    const { store, places, log, signal } = this.#options;
     const { source, digest } = state;
-    const isConfirmed = request?.confirm === sourceNameOf(source);
-    const began = now();
-    const delivered = [] as Delivered[];
     const progress: Progress = (line, { logged } = {}) => {
       signal.throwIfAborted();
       request?.say(line);
@@ -223,6 +246,17 @@ export class SourceLoader {
       const mayRepeat = kindOfSource(source)?.repeatsRows === true || isRereadDaily(source) || isComparing;
       if (result.fresh && (!mayRepeat || changedRows(result) > 0n)) delivered.push({ name, result });
     };
+    const isConfirmed = request?.confirm === sourceNameOf(source);
+    const wasRead = state.history.lastRead?.digest === digest;
+    return { store, places, progress, signal, onDelivery, isConfirmed, wasRead };
+  }
+
+  /** Reads one source, and records in its state how that went. */
+  async #read(state: SourceState, request: ReadRequest | undefined): Promise<void> {
+    const { store, catalogues, log, now, signal } = this.#options;
+    const { source } = state;
+    const began = now();
+    const delivered: Delivered[] = [];
     state.isReading = true;
     try {
       // This call only checks the schedule: it throws if that is invalid.
@@ -232,16 +266,13 @@ export class SourceLoader {
       // A file is imported only once and its non-canonical columns are skipped, so it must be read
       // with the current catalogue (S1). Consents need none, so no master can hold them up (C2).
       if (!source.consents) await catalogues.learnInForce();
-      const wasRead = state.history.lastRead?.digest === digest;
-      const options = { store, places, progress, signal, onDelivery, isConfirmed, wasRead };
-      await readAndCompare(state, options, began, isConfirmed || request?.compare === true);
-      state.history = { ...state.history, lastRead: { time: began, digest } };
-      state.failure = undefined;
-      if (source.consents) state.consentsDueAt = source.schedule && nextTime(source.schedule, began);
+      const options = this.#readOptions(state, request, delivered);
+      const mustCompare = options.isConfirmed === true || request?.compare === true;
+      await readAndCompare(state, options, began, mustCompare);
+      markSucceeded(state, began);
     } catch (error) {
       if (signal.aborted) return;
-      state.failure = { message: sourceFailure(error), retryAt: retryAt(began, now()) };
-      if (source.consents) state.consentsDueAt = Math.min(state.consentsDueAt ?? began, began);
+      markFailed(state, error, began, now());
       log.error({ source: state.name, code: errorCode(error) }, 'a source could not be loaded');
     } finally {
       state.isReading = false;

@@ -39,8 +39,10 @@ import { fileFormats } from '@scs/protocol/resources';
 import { allowHeapToDouble, errorCode, readAtMost, writeTerminationMessage } from '@scs/runtime';
 import { addDocumentFrom, callAdminSocket, importFrom, printLog, type AdminRequest } from './admin/client.ts';
 import { firstLine } from './admin/first-line.ts';
+import type { ImportKind } from './admin/imports.ts';
 import type { AdminOutcome } from './admin/outcome.ts';
 import { MAX_DECISION_BYTES } from './admin/socket.ts';
+import type { Upload } from './admin/uploads.ts';
 import { wholeInput } from './admin/whole-input.ts';
 import { ConfigError, readConfig, readEnvironment } from './config.ts';
 import { terminationMessageOf } from './termination-message.ts';
@@ -82,6 +84,41 @@ const options = {
   remove: { type: 'boolean', default: false },
 } as const;
 
+type Flags = ReturnType<typeof parseArgs<{ options: typeof options; allowPositionals: true }>>['values'];
+interface Invocation {
+  readonly command: string;
+  /** The file in the pod that is read in place of `input`. */
+  readonly file: string | undefined;
+  readonly flags: Flags;
+  readonly input: Readable;
+  /** Present if `input` may resume a file that arrived in part. */
+  readonly upload: Upload | undefined;
+}
+
+/** The Vault's data folder, which has the admin socket. */
+const data = process.env['SCS_DATA'] ?? '/var/lib/scs';
+const call = (route: string, request?: AdminRequest): Promise<AdminOutcome> =>
+  callAdminSocket(data, route, { ...request, say });
+const post = (route: string, body: object): Promise<AdminOutcome> => call(route, { body: JSON.stringify(body) });
+
+/** Parses the arguments, and applies `--subject -`, `--bytes` and `--digest` to standard input. */
+const parseInvocation = async (args: readonly string[]): Promise<Invocation> => {
+  const { positionals, values: flags } = parseArgs({ args: [...args], options, allowPositionals: true });
+  let input: Readable = process.stdin;
+  if (flags.subject === '-') {
+    const { line, rest } = await firstLine(process.stdin);
+    flags.subject = line;
+    input = rest;
+  }
+  const { bytes, digest } = flags;
+  if (digest !== undefined && (positionals.join() !== 'import' || !/^\d+$/.test(bytes ?? '')))
+    throw new ConfigError('--digest is for an import from standard input, and needs --bytes');
+  const upload = digest === undefined ? undefined : { digest, bytes: Number(bytes) };
+  if (bytes !== undefined && !upload) input = Readable.from(wholeInput(input, bytes), { objectMode: false });
+  const [command = 'serve', file] = positionals;
+  return { command, file: file === '-' ? undefined : file, flags, input, upload };
+};
+
 const fileInPod = async (path: string): Promise<Readable> => {
   const file = await open(path).catch(() => undefined);
   if (!file)
@@ -116,20 +153,53 @@ const runServe = async (): Promise<AdminOutcome> => {
   return { ok: true };
 };
 
+/** Throws ConfigError for an unknown format, or a flag that a file of consents can't take. */
+const checkImportFlags = (flags: Flags): void => {
+  const { format } = flags;
+  if (format !== undefined && !fileFormats.some((known) => known === format))
+    throw new ConfigError(`--format is one of ${fileFormats.join(', ')}`);
+  if (!flags.consents) return;
+  if ((flags.subject ?? flags.grant ?? flags.basis) !== undefined)
+    throw new ConfigError('--subject, --grant and --basis are for records; a file of consents takes a --mapping');
+  if ((flags.changed ?? flags.replace ?? flags['as-source']) !== undefined)
+    throw new ConfigError("--changed, --replace and --as-source are for records: a subject's latest consent counts");
+};
+
+const importKindOf = ({ consents, check }: Flags): ImportKind => {
+  if (consents) return check ? 'check-consents' : 'consents';
+  return check ? 'check' : 'records';
+};
+
+const runImport = async (invocation: Invocation): Promise<AdminOutcome> => {
+  const { file, flags, upload } = invocation;
+  if (flags.undo !== undefined) return call('undo', { query: { id: flags.undo } });
+  if (flags.waive !== undefined) return call('waive', { query: { which: flags.waive } });
+  checkImportFlags(flags);
+  const input = file === undefined ? invocation.input : await fileInPod(file);
+  const { format, domain, encoding, changed, replace, subject, grant, basis, mapping } = flags;
+  const { 'time-zone': timeZone, 'as-source': asSource, name = file } = flags;
+  const query = { format, domain, timeZone, encoding, changed, replace, asSource, subject, grant, basis, name };
+  return importFrom({ data, kind: importKindOf(flags), query, mapping, input, upload, say });
+};
+
+const runActivate = ({ task, message, code, until, withdraw }: Flags): Promise<AdminOutcome> => {
+  if (withdraw) return post('withdraw', { task });
+  if (code !== undefined || until !== undefined) return post('offer', { task, text: message, code, until });
+  return post('activate', { task, message });
+};
+
+/** Adds, fetches, removes or lists a subject's documents. */
+const runDocuments = ({ command, flags, input }: Invocation): Promise<AdminOutcome> => {
+  const { subject, name, domain, record, document, remove } = flags;
+  const query = { subject, name, domain, record, document };
+  if (command === 'document' && document === undefined) return addDocumentFrom(data, query, input);
+  return call(command, { method: remove ? 'DELETE' : 'GET', query });
+};
+
 const run = async (args: readonly string[]): Promise<AdminOutcome> => {
-  const { positionals, values } = parseArgs({ args: [...args], options, allowPositionals: true });
-  let input: Readable = process.stdin;
-  if (values.subject === '-') ({ line: values.subject, rest: input } = await firstLine(process.stdin));
-  const { bytes, digest } = values;
-  if (digest !== undefined && (positionals.join() !== 'import' || !/^\d+$/.test(bytes ?? '')))
-    throw new ConfigError('--digest is for an import from standard input, and needs --bytes');
-  const upload = digest === undefined ? undefined : { digest, bytes: Number(bytes) };
-  if (bytes !== undefined && !upload) input = Readable.from(wholeInput(input, bytes), { objectMode: false });
-  const data = process.env['SCS_DATA'] ?? '/var/lib/scs';
-  const [command = 'serve'] = positionals;
-  const { subject, domain, remove } = values;
-  const call = (request?: AdminRequest) => callAdminSocket(data, command, { ...request, say });
-  const send = (body: object, path = command) => callAdminSocket(data, path, { body: JSON.stringify(body), say });
+  const invocation = await parseInvocation(args);
+  const { command, flags, input } = invocation;
+  const { subject } = flags;
   switch (command) {
     case 'serve':
       return runServe();
@@ -137,27 +207,8 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
       // The serving process starts this one to read a database or a table.
       await import('./import/readers/engine-main.ts');
       return { ok: true };
-    case 'import': {
-      if (values.undo !== undefined) return callAdminSocket(data, 'undo', { query: { id: values.undo }, say });
-      if (values.waive !== undefined) return callAdminSocket(data, 'waive', { query: { which: values.waive }, say });
-      const { format, check, mapping, encoding, changed, replace, 'as-source': asSource } = values;
-      if (format !== undefined && !fileFormats.some((known) => known === format))
-        throw new ConfigError(`--format is one of ${fileFormats.join(', ')}`);
-      const kind = values.consents ? 'consents' : 'records';
-      const { grant, basis, 'time-zone': timeZone } = values;
-      if (kind === 'consents' && (subject ?? grant ?? basis) !== undefined)
-        throw new ConfigError('--subject, --grant and --basis are for records; a file of consents takes a --mapping');
-      if (kind === 'consents' && (changed ?? replace ?? asSource) !== undefined)
-        throw new ConfigError(
-          "--changed, --replace and --as-source are for records: a subject's latest consent counts",
-        );
-      const file = positionals[1] === '-' ? undefined : positionals[1];
-      if (file !== undefined) input = await fileInPod(file);
-      const { name = file } = values;
-      const query = { format, domain, timeZone, encoding, changed, replace, asSource, subject, grant, basis, name };
-      const checking = kind === 'records' ? 'check' : 'check-consents';
-      return importFrom({ data, kind: check ? checking : kind, query, mapping, input, upload, say });
-    }
+    case 'import':
+      return runImport(invocation);
     case 'backup':
     case 'backups':
     case 'rotate-key':
@@ -170,40 +221,31 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
     case 'summary':
     case 'tables':
     case 'catalogue':
-      return call();
+      return call(command);
     case 'log':
-      return printLog(data, JSON.parse(values.query) as object, say);
+      return printLog(data, JSON.parse(flags.query) as object, say);
     case 'decide':
-      return call({ body: await readAtMost(input, MAX_DECISION_BYTES) });
+      return call(command, { body: await readAtMost(input, MAX_DECISION_BYTES) });
     case 'resume':
-      return call({ query: { submitter: values.submitter } });
+      return call(command, { query: { submitter: flags.submitter } });
     case 'sources':
-      return call({ query: { compare: values.compare ? 'true' : undefined, confirm: values.confirm } });
-    case 'activate': {
-      const { task, message, code, until, withdraw } = values;
-      if (withdraw) return send({ task }, 'withdraw');
-      const isOffer = code !== undefined || until !== undefined;
-      return isOffer ? send({ task, text: message, code, until }, 'offer') : send({ task, message });
-    }
+      return call(command, { query: { compare: flags.compare ? 'true' : undefined, confirm: flags.confirm } });
+    case 'activate':
+      return runActivate(flags);
     case 'consent':
-      return send({ subject, usage: values.usage, state: values.state });
+      return post(command, { subject, usage: flags.usage, state: flags.state });
     case 'erase': {
-      const outcome = await send({ subject });
+      const outcome = await post(command, { subject });
       if (outcome.ok) say("The subject's records, documents, consents and keys are erased. Spent budget stays spent.");
       return outcome;
     }
     case 'key':
-      return send({ subject, publicKey: values.key, remove });
+      return post(command, { subject, publicKey: flags.key, remove: flags.remove });
     case 'document':
-    case 'documents': {
-      const { name, record, document } = values;
-      const query = { subject, name, domain, record, document };
-      if (command === 'document' && document === undefined)
-        return printDocuments(await addDocumentFrom(data, query, input));
-      return printDocuments(await call({ method: remove ? 'DELETE' : 'GET', query }));
-    }
+    case 'documents':
+      return printDocuments(await runDocuments(invocation));
     case 'subject': {
-      const outcome = await send({ subject });
+      const outcome = await post(command, { subject });
       if (outcome.ok) say(JSON.stringify(outcome, undefined, 2));
       return outcome;
     }

@@ -8,25 +8,40 @@ import { common, receipts as texts } from '../texts.ts';
 import type { ReceiptProps } from './adding.tsx';
 import { Picture } from './picture.tsx';
 
-const titleOf = ({ name, fields: { merchant, total, date } }: Receipt): string =>
-  [merchant?.value, total && moneyText(total.value), date && dayText(date.value)].filter(Boolean).join(', ') || name;
+/** Lists the merchant, total and date, as far as they were read. Falls back on the file's name. */
+const titleOf = ({ name, fields: { merchant, total, date } }: Receipt): string => {
+  const parts: string[] = [];
+  if (merchant?.value) parts.push(merchant.value);
+  if (total) parts.push(moneyText(total.value));
+  if (date) parts.push(dayText(date.value));
+  return parts.join(', ') || name;
+};
 
+/** A receipt is `read` until its person checks it, and then `kept`. A `document` is no receipt. */
 const noteOf = ({ state, reward }: Receipt): string => {
-  if (state !== 'kept') return state === 'read' ? texts.unchecked : texts.document;
+  if (state === 'read') return texts.unchecked;
+  if (state === 'document') return texts.document;
   return reward.state === 'earned' ? texts.earned(reward.amount!) : reward.message;
 };
 
 /** The picture is fetched when the row opens, because the Vault logs and limits each download. */
 const Row = ({ visit: { session, reload }, show, receipt }: ReceiptProps & { receipt: Receipt }) => {
-  const { document, name, state, fields, picture } = receipt;
+  const { document, name, state, fields, picture: whyPictureIsGone } = receipt;
   const [file, setFile] = useState<Blob | undefined>(undefined);
-  const fetchPicture = async () => {
-    const fetched = picture ? undefined : (file ?? (await session.file(`/v1/documents/${document}`)));
+  const fetchPicture = async (): Promise<Blob | undefined> => {
+    if (whyPictureIsGone) {
+      setFile(undefined);
+      return undefined;
+    }
+    const fetched = file ?? (await session.file(`/v1/documents/${document}`));
     setFile(fetched);
     return fetched;
   };
-  const toggled = (event: Event) => {
-    if ((event.target as HTMLDetailsElement).open) void act(async () => void (await fetchPicture()));
+  const fetchIfOpened = (event: Event): void => {
+    if (!(event.target as HTMLDetailsElement).open) return;
+    void act(async () => {
+      await fetchPicture();
+    });
   };
   const check = async () => show({ name: 'check', receipt, file: await fetchPicture() });
   const remove = async () => {
@@ -36,13 +51,13 @@ const Row = ({ visit: { session, reload }, show, receipt }: ReceiptProps & { rec
     return texts.removed;
   };
   return (
-    <details onToggle={toggled}>
+    <details onToggle={fetchIfOpened}>
       <summary>
         {titleOf(receipt)}
         <small>{noteOf(receipt)}</small>
       </summary>
       {file && <Picture file={file} />}
-      {picture && <Hint>{texts.pictureGone[picture]}</Hint>}
+      {whyPictureIsGone && <Hint>{texts.pictureGone[whyPictureIsGone]}</Hint>}
       <Facts
         facts={fields.items.map((item) => ({ label: `${item.quantity} × ${item.name}`, text: moneyText(item.cents) }))}
       />

@@ -10,18 +10,23 @@ import { proofsFile, readMoney, type Money } from './money.ts';
 import { WalletActions } from './wallet-actions.tsx';
 import { CreateWallet, saveKeyFile, useWalletKey } from './wallet-key.tsx';
 
+const WALLET_AMOUNTS = ['unpublished', 'collectable', 'withheld', 'balance', 'staked', 'lost'] as const;
+
+/** Lists the amounts that are not zero. A wallet's amounts take the place of the published sum. */
 const amountsOf = ({ pending, published, lapsed, terms, wallet }: Money): Fact[] => {
-  const fact = (label: string, amount = '0') => (amount === '0' ? [] : [{ label, text: symText(amount) }]);
-  return [
-    fact(texts.pending(terms?.nextPayoutAt), pending),
-    ...(wallet
-      ? (['unpublished', 'collectable', 'withheld', 'balance', 'staked', 'lost'] as const).map((name) =>
-          fact(texts[name], wallet[name]),
-        )
-      : [fact(texts.published, published)]),
-    wallet?.unstaking ? fact(texts.unstaking(wallet.unstaking.readyAt), wallet.unstaking.amount) : [],
-    fact(texts.lapsed, lapsed),
-  ].flat();
+  const facts: Fact[] = [];
+  const add = (label: string, amount = '0'): void => {
+    if (amount !== '0') facts.push({ label, text: symText(amount) });
+  };
+  add(texts.pending(terms?.nextPayoutAt), pending);
+  if (wallet) {
+    for (const name of WALLET_AMOUNTS) add(texts[name], wallet[name]);
+    if (wallet.unstaking) add(texts.unstaking(wallet.unstaking.readyAt), wallet.unstaking.amount);
+  } else {
+    add(texts.published, published);
+  }
+  add(texts.lapsed, lapsed);
+  return facts;
 };
 
 interface Props {
@@ -30,10 +35,12 @@ interface Props {
   readonly reload: () => Promise<void>;
   readonly createWallet: ComponentChildren;
 }
+/** The actions and details of an account whose key the person has proved to hold. */
 const OwnWallet = ({ session, money, reload, createWallet }: Props) => {
   const { account, wallet, walletProblem, terms, published = '0' } = money;
   const { withKey, dialog } = useWalletKey(session, account!.address);
   const isSubject = session.identity?.role === 'subject';
+  const canCollect = (wallet?.collectable ?? published) !== '0';
   const saveProofs = async () =>
     save(await proofsFile(session, isSubject ? 'earnings' : 'dividends'), 'dividends.json');
   return (
@@ -41,7 +48,7 @@ const OwnWallet = ({ session, money, reload, createWallet }: Props) => {
       {wallet && <WalletActions session={session} wallet={wallet} withKey={withKey} reload={reload} />}
       {walletProblem && <Hint>{walletProblem}</Hint>}
       {!session.service.sponsor && published !== '0' && <Hint>{texts.noSponsor}</Hint>}
-      {terms && (wallet?.collectable ?? published) !== '0' && <Hint>{texts.deadline(terms.claimSeconds)}</Hint>}
+      {terms && canCollect && <Hint>{texts.deadline(terms.claimSeconds)}</Hint>}
       <Details line={common.details}>
         <Hint>{texts.about}</Hint>
         <Hint>

@@ -49,6 +49,36 @@ class VaultStopped extends CodedError<'VaultStopped'> {}
 const STOPPED =
   'it stopped before the command was done. Run the same command again; an import is stored whole or not at all, and never twice';
 
+const stoppedError = (): Error => new VaultStopped('VaultStopped', STOPPED);
+
+const pathOf = (route: string, query: Query): string => {
+  const parameters = new URLSearchParams();
+  for (const [name, value] of Object.entries(query)) if (value !== undefined) parameters.set(name, value);
+  return `/${route}?${parameters.toString()}`;
+};
+
+const connectionError = (cause: Error): Error => {
+  const wasConnected = ['ECONNRESET', 'EPIPE'].includes(errorCode(cause));
+  return wasConnected ? stoppedError() : new Error('no Vault serves here: is the pod up?', { cause });
+};
+
+/** Passes a reply's progress lines to `say`, and returns its outcome. Rejects if it breaks off. */
+const readReply = (response: http.IncomingMessage, say: AdminRequest['say']): Promise<AdminOutcome> =>
+  new Promise((resolve, reject) => {
+    // The last line is the outcome, so a line counts as progress only once another follows it.
+    let last: string | undefined;
+    const lines = createInterface({ input: response });
+    lines.on('line', (line) => {
+      if (last !== undefined) say?.(last);
+      last = line;
+    });
+    lines.on('close', () => {
+      if (response.complete && last?.startsWith('{"ok":')) resolve(JSON.parse(last) as AdminOutcome);
+      else reject(stoppedError());
+    });
+    for (const stream of [response, lines]) stream.on('error', () => reject(stoppedError()));
+  });
+
 /**
  * Calls the serving process, and passes its progress lines to `say`. Rejects if no Vault is
  * serving.
@@ -59,28 +89,10 @@ export const callAdminSocket = (
   { method = 'POST', query = {}, body, say }: AdminRequest = {},
 ): Promise<AdminOutcome> =>
   new Promise((resolve, reject) => {
-    const parameters = new URLSearchParams();
-    for (const [name, value] of Object.entries(query)) if (value !== undefined) parameters.set(name, value);
-    const path = `/${route}?${parameters.toString()}`;
-    const rejectAsStopped = (): void => reject(new VaultStopped('VaultStopped', STOPPED));
-    const request = http.request({ socketPath: socketPath(data), path, method }, (response) => {
-      // The last line is the outcome, so a line counts as progress only once another follows it.
-      let last: string | undefined;
-      const lines = createInterface({ input: response });
-      lines.on('line', (line) => {
-        if (last !== undefined) say?.(last);
-        last = line;
-      });
-      lines.on('close', () =>
-        response.complete && last?.startsWith('{"ok":') ? resolve(JSON.parse(last) as AdminOutcome) : rejectAsStopped(),
-      );
-      for (const stream of [response, lines]) stream.on('error', rejectAsStopped);
+    const request = http.request({ socketPath: socketPath(data), path: pathOf(route, query), method }, (response) => {
+      readReply(response, say).then(resolve, reject);
     });
-    request.on('error', (error) =>
-      /^(ECONNRESET|EPIPE)$/.test(errorCode(error))
-        ? rejectAsStopped()
-        : reject(new Error('no Vault serves here: is the pod up?', { cause: error })),
-    );
+    request.on('error', (error) => reject(connectionError(error)));
     request.end(body);
   });
 
@@ -115,35 +127,35 @@ const awaitStart = async (data: string, say: (line: string) => void): Promise<vo
   }
 };
 
+/** Has the serving process import or check a file of the folder `incoming`. */
+const requestImport = ({ data, kind, query, mapping, say }: ImportArguments, file: string): Promise<AdminOutcome> =>
+  callAdminSocket(data, kind, { query: { file, ...query }, body: mapping, say });
+
+/** Receives `file` by way of a kept part, which the same command finds again, and imports it. */
+const importResumably = async (command: ImportArguments, upload: Upload, file: string): Promise<AdminOutcome> => {
+  const { data, kind, query, mapping, input, say } = command;
+  const name = UPLOAD_PREFIX + hash('sha256', JSON.stringify([upload, kind, query, mapping]));
+  const part = join(data, 'incoming', name);
+  const keyReply = await callAdminSocket(data, 'upload-key');
+  if (!keyReply.ok) return keyReply;
+  await receiveUpload(join(data, 'incoming', file), { ...upload, part, key: String(keyReply['key']) }, input, say);
+  // The call throws if the Vault stops, and then the part stays.
+  const outcome = await requestImport(command, file);
+  await rm(part, { force: true });
+  return outcome;
+};
+
 /** Saves the input to the Vault's volume, has it imported or checked, and removes it. */
-export const importFrom = async ({
-  data,
-  kind,
-  query,
-  mapping,
-  input,
-  upload,
-  say,
-}: ImportArguments): Promise<AdminOutcome> => {
+export const importFrom = async (command: ImportArguments): Promise<AdminOutcome> => {
+  const { data, input, upload, say } = command;
   await awaitStart(data, say);
   const file = randomUUID();
   const path = join(data, 'incoming', file);
-  const call = () => callAdminSocket(data, kind, { query: { file, ...query }, body: mapping, say });
   try {
-    if (upload) {
-      const name = UPLOAD_PREFIX + hash('sha256', JSON.stringify([upload, kind, query, mapping]));
-      const part = join(data, 'incoming', name);
-      const keyed = await callAdminSocket(data, 'upload-key');
-      if (!keyed.ok) return keyed;
-      await receiveUpload(path, { ...upload, part, key: String(keyed['key']) }, input, say);
-      // The call throws if the Vault stops, and then the part stays.
-      const outcome = await call();
-      await rm(part, { force: true });
-      return outcome;
-    }
+    if (upload) return await importResumably(command, upload, file);
     say('receiving the file');
     await pipeline(input, sizeLimiter(MAX_FILE_BYTES), createWriteStream(path, { mode: 0o600 }));
-    return await call();
+    return await requestImport(command, file);
   } finally {
     await rm(path, { force: true });
   }

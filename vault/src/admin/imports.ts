@@ -18,6 +18,7 @@ import {
   type TablesReport,
 } from '@scs/protocol/resources';
 import { formatOfFile, ImportError, parsePeriod, tableOfFile } from '@scs/ingest';
+import type { ImportFile } from '@scs/ingest/staging';
 import { checkConsents, checkRecords } from '../import/check.ts';
 import type { Ground } from '../import/delivery/grants.ts';
 import { IMPORT_STEPS } from '../import/delivery/import-once.ts';
@@ -51,6 +52,7 @@ const FileQuery = z.strictObject({
   grant: text(100),
   basis: z.string().optional(),
 });
+type FileQuery = z.infer<typeof FileQuery>;
 const MAX_MAPPING_BYTES = 128 * 1024;
 
 const mappingOf = async <T>(request: http.IncomingMessage, schema: z.ZodType<T>): Promise<T | undefined> => {
@@ -69,7 +71,7 @@ const mappingOf = async <T>(request: http.IncomingMessage, schema: z.ZodType<T>)
 const recordOptionsOf = (
   mapping: Mapping | undefined,
   hasKey: boolean,
-  { name, changed, replace, asSource, subject, timeZone }: z.infer<typeof FileQuery>,
+  { name, changed, replace, asSource, subject, timeZone }: FileQuery,
 ): RecordOptions => {
   if (changed !== undefined && mapping?.key === undefined && !hasKey)
     throw new ImportError(
@@ -90,8 +92,9 @@ const recordOptionsOf = (
 };
 
 const MAX_BASIS_LENGTH = 200;
+const CONTROL_CHARACTER = /\p{Cc}/u;
 /** Parses `--grant` and `--basis` into a stated ground of consent. Throws ImportError. */
-const groundOf = ({ grant, basis = '' }: z.infer<typeof FileQuery>): Ground | undefined => {
+const groundOf = ({ grant, basis = '' }: FileQuery): Ground | undefined => {
   if (grant === undefined && basis === '') return undefined;
   const usages = z.array(z.enum(consentKinds)).safeParse(grant?.split(',').map((usage) => usage.trim())).data;
   if (!usages)
@@ -99,7 +102,7 @@ const groundOf = ({ grant, basis = '' }: z.infer<typeof FileQuery>): Ground | un
       'MappingInvalid',
       `--grant takes usages with commas between them: ${consentKinds.join(', ')}`,
     );
-  if (basis.trim() === '' || basis.length > MAX_BASIS_LENGTH || /\p{Cc}/u.test(basis))
+  if (basis.trim() === '' || basis.length > MAX_BASIS_LENGTH || CONTROL_CHARACTER.test(basis))
     throw new ImportError(
       'MappingInvalid',
       `--grant needs --basis with the ground that the subjects are shown, in one line of at most ${MAX_BASIS_LENGTH} characters`,
@@ -140,6 +143,73 @@ const awaitTable = async ({ store, catalogues }: ImportServices, domain: string,
   }
 };
 
+/** Finds the format of the file that the client saved. Throws ImportError if it has no content. */
+const receivedFile = async (path: string, { format, encoding }: FileQuery): Promise<ImportFile> => {
+  const stats = await stat(path).catch(() => undefined);
+  if (!stats) throw new ImportError('FileMissing', 'there is no such file');
+  if (stats.size === 0)
+    throw new ImportError(
+      'FormatInvalid',
+      'the input is empty; give the file on standard input, and run kubectl exec with -i',
+    );
+  return { path, format: format ?? (await formatOfFile(path)), encoding };
+};
+
+interface FileCommand {
+  readonly file: ImportFile;
+  readonly query: FileQuery;
+  /** Its body is the mapping, if there is one. */
+  readonly request: http.IncomingMessage;
+  /** The file is only checked, and nothing is stored. */
+  readonly isDryRun: boolean;
+  readonly say: Progress;
+}
+
+const outcomeOf = ({ fresh, rows }: ImportResult): AdminOutcome => ({ ok: true, fresh, rows: rows.toString() });
+
+const answerConsents = async (store: VaultStore, command: FileCommand): Promise<AdminOutcome> => {
+  const { file, query, request, isDryRun, say } = command;
+  const mapping = await mappingOf(request, ConsentMapping.strict());
+  const options = { mapping, name: query.name, timeZone: query.timeZone };
+  if (isDryRun) {
+    await checkConsents(store, file, say, options);
+    return { ok: true };
+  }
+  const imported = await withProgressReports(IMPORT_STEPS, say, (tell) =>
+    importConsents(store, file, Date.now(), tell, options),
+  );
+  return outcomeOf(imported);
+};
+
+const answerRecords = async (services: ImportServices, command: FileCommand): Promise<AdminOutcome> => {
+  const { store } = services;
+  const { file, query, request, isDryRun, say } = command;
+  const domain = query.domain ?? tableOfFile(query.name ?? '', store.domains);
+  const hasKey = store.catalogue.domains.some((table) => table.name === domain && table.key);
+  const options = recordOptionsOf(await mappingOf(request, Mapping.strict()), hasKey, query);
+  const ground = groundOf(query);
+  if (domain === undefined) {
+    const message = `say what is in the file: --consents, or --domain with one of ${store.domains.join(', ')}`;
+    return { ok: false, code: 'DomainMissing', message };
+  }
+  if (query.domain === undefined) say(`the table is ${domain}`);
+  await awaitTable(services, domain, say);
+  if (isDryRun) {
+    await checkRecords(store, domain, file, say, options);
+    return { ok: true };
+  }
+  const imported = await withProgressReports(IMPORT_STEPS, say, async (tell) => {
+    const result = await importRecords(store, domain, file, tell, { ...options, tellOwner: tell });
+    if (ground) {
+      const granted = await grantForFile(store, domain, file, ground, options);
+      for (const note of granted.notes) tell(note);
+    }
+    return result;
+  });
+  for (const notice of await noticesOf(services)) say(`note: ${notice}`);
+  return outcomeOf(imported);
+};
+
 export type ImportKind = 'records' | 'consents' | 'check' | 'check-consents';
 export const importFile = async (
   services: ImportServices,
@@ -150,45 +220,14 @@ export const importFile = async (
 ): Promise<AdminOutcome> => {
   const { store } = services;
   const query = FileQuery.parse(Object.fromEntries(url.searchParams));
-  const { file: id, format, timeZone, encoding, name } = query;
-  const path = join(store.folders.incoming, id);
+  const path = join(store.folders.incoming, query.file);
   // Remove the file however this function ends.
   await using _file = { [Symbol.asyncDispose]: () => rm(path, { force: true }) };
-  const isConsentFile = kind === 'consents' || kind === 'check-consents';
-  const stats = await stat(path).catch(() => undefined);
-  if (!stats) throw new ImportError('FileMissing', 'there is no such file');
-  if (stats.size === 0)
-    throw new ImportError(
-      'FormatInvalid',
-      'the input is empty; give the file on standard input, and run kubectl exec with -i',
-    );
-  const file = { path, format: format ?? (await formatOfFile(path)), encoding };
-  let load: (tell: Progress) => Promise<ImportResult>;
-  if (isConsentFile) {
-    const options = { mapping: await mappingOf(request, ConsentMapping.strict()), name, timeZone };
-    if (kind === 'check-consents') return await checkConsents(store, file, say, options).then(() => ({ ok: true }));
-    load = (tell) => importConsents(store, file, Date.now(), tell, options);
-  } else {
-    const domain = query.domain ?? tableOfFile(name ?? '', store.domains);
-    const hasKey = store.catalogue.domains.some((table) => table.name === domain && table.key);
-    const options = recordOptionsOf(await mappingOf(request, Mapping.strict()), hasKey, query);
-    const ground = groundOf(query);
-    if (domain === undefined) {
-      const message = `say what is in the file: --consents, or --domain with one of ${store.domains.join(', ')}`;
-      return { ok: false, code: 'DomainMissing', message };
-    }
-    if (query.domain === undefined) say(`the table is ${domain}`);
-    await awaitTable(services, domain, say);
-    if (kind === 'check') return await checkRecords(store, domain, file, say, options).then(() => ({ ok: true }));
-    load = async (tell) => {
-      const imported = await importRecords(store, domain, file, tell, { ...options, tellOwner: tell });
-      if (ground) for (const note of (await grantForFile(store, domain, file, ground, options)).notes) tell(note);
-      return imported;
-    };
-  }
-  const imported = await withProgressReports(IMPORT_STEPS, say, load);
-  if (!isConsentFile) for (const notice of await noticesOf(services)) say(`note: ${notice}`);
-  return { ok: true, fresh: imported.fresh, rows: imported.rows.toString() };
+  const file = await receivedFile(path, query);
+  const isDryRun = kind === 'check' || kind === 'check-consents';
+  const command = { file, query, request, isDryRun, say };
+  if (kind === 'consents' || kind === 'check-consents') return await answerConsents(store, command);
+  return await answerRecords(services, command);
 };
 
 export const takeImportBack = async (store: VaultStore, url: URL, say: Progress): Promise<AdminOutcome> => {

@@ -79,6 +79,7 @@ export const MAX_DECISION_BYTES = 1024 * 1024;
 
 type Say = (line: string) => void;
 const failedOutcome = (code: string, message: string): AdminOutcome => ({ ok: false, code, message });
+const SUBJECT_UNKNOWN = failedOutcome('SubjectUnknown', 'nothing is held of this subject');
 const NO_LOG = failedOutcome('UnknownRequest', 'this Vault keeps no log');
 
 const bodyOf = async (request: http.IncomingMessage, limit = MAX_BODY): Promise<unknown> =>
@@ -89,13 +90,13 @@ const bodyOf = async (request: http.IncomingMessage, limit = MAX_BODY): Promise<
  * look like a revocation that has taken effect.
  */
 const recordConsent = async (store: VaultStore, entry: z.infer<typeof Consent>, say: Say): Promise<AdminOutcome> => {
-  const isStranger =
-    entry.state === 'revoked' &&
-    (
-      await store.database.readAtOnce((sql) =>
-        accountsReachedBy(sql, entry.subject, 'revocation', store.keys.subjectKey),
-      )
-    ).length === 0;
+  let isStranger = false;
+  if (entry.state === 'revoked') {
+    const accounts = await store.database.readAtOnce((sql) =>
+      accountsReachedBy(sql, entry.subject, 'revocation', store.keys.subjectKey),
+    );
+    isStranger = accounts.length === 0;
+  }
   await store.consent({ ...entry, time: Date.now() });
   if (isStranger)
     say(
@@ -156,14 +157,19 @@ export interface AdminServices extends ImportServices {
   readonly uses?: UseLog;
   readonly folders?: ReceiptFolders | undefined;
 }
-const answer = async (
-  { store, upkeep, activation, folders, sources, catalogues, tables, approvals, uses }: AdminServices,
-  request: http.IncomingMessage,
-  say: Say,
-): Promise<AdminOutcome> => {
-  const url = new URL(request.url ?? '/', 'http://vault');
-  const subjectUnknown = failedOutcome('SubjectUnknown', 'nothing is held of this subject');
-  switch (`${request.method} ${url.pathname}`) {
+
+interface AdminCall {
+  /** The method and the path, such as `POST /records`. */
+  readonly route: string;
+  readonly request: http.IncomingMessage;
+  readonly url: URL;
+  readonly say: Say;
+}
+/** Answers the routes of one topic. Returns undefined for any other route. */
+type Routes = (services: AdminServices, call: AdminCall) => Promise<AdminOutcome | undefined>;
+
+const importRoutes: Routes = async ({ store, catalogues, tables, sources, folders }, { route, request, url, say }) => {
+  switch (route) {
     case 'POST /records':
       return importFile({ store, catalogues, tables }, 'records', request, url, say);
     case 'POST /check':
@@ -180,12 +186,6 @@ const answer = async (
       await waiveImports(store, url.searchParams.get('which') ?? '', say);
       for (const notice of await noticesOf({ store, tables })) say(`note: ${notice}`);
       return { ok: true };
-    case 'POST /backup':
-      say(await upkeep.backup(() => say('copying the Vault')));
-      return { ok: true };
-    case 'POST /backups':
-      for (const id of await upkeep.backups()) say(id);
-      return { ok: true };
     case 'POST /imports':
       for (const report of await importReports(store)) say(JSON.stringify(report));
       for (const report of await lostReports(store)) say(JSON.stringify(report));
@@ -197,6 +197,19 @@ const answer = async (
         return failedOutcome('FileMissing', "the Vault's manifest names no folder in spec.receipts.folders");
       await folders.read(say);
       return { ok: true };
+    default:
+      return undefined;
+  }
+};
+
+const maintenanceRoutes: Routes = async ({ upkeep }, { route, say }) => {
+  switch (route) {
+    case 'POST /backup':
+      say(await upkeep.backup(() => say('copying the Vault')));
+      return { ok: true };
+    case 'POST /backups':
+      for (const id of await upkeep.backups()) say(id);
+      return { ok: true };
     case 'POST /rotate-key':
       say('encrypting the Vault again');
       await upkeep.rotate();
@@ -204,6 +217,13 @@ const answer = async (
     case 'POST /recover-key':
       say(await upkeep.recoverKey());
       return { ok: true };
+    default:
+      return undefined;
+  }
+};
+
+const subjectRoutes: Routes = async ({ store }, { route, request, url, say }) => {
+  switch (route) {
     case 'POST /consent':
       return recordConsent(store, Consent.parse(await bodyOf(request)), say);
     case 'POST /erase': {
@@ -213,14 +233,26 @@ const answer = async (
         say(
           'note: if the Vault knew this person in another spelling before its restore, it erases them when a file names them.',
         );
-      return subjectUnknown;
+      return SUBJECT_UNKNOWN;
     }
     case 'POST /subject': {
       const asked = Subject.parse(await bodyOf(request));
       await store.logSubjectAccess(asked.subject, 'seen', 'operator');
       const view = await readSubjectView(store, asked.subject);
-      return view ? { ok: true, ...view, documents: await listDocuments(store, asked.subject) } : subjectUnknown;
+      return view ? { ok: true, ...view, documents: await listDocuments(store, asked.subject) } : SUBJECT_UNKNOWN;
     }
+    case 'POST /key':
+      return changeKey(store, Key.parse(await bodyOf(request)));
+    default:
+      return answerDocuments(store, request, url);
+  }
+};
+
+/** Shortens an RFC 3339 time to the form `2026-03-31 23:59`. */
+const minuteText = (time: string): string => time.slice(0, 16).replace('T', ' ');
+
+const activationRoutes: Routes = async ({ activation }, { route, request, say }) => {
+  switch (route) {
     case 'POST /audiences':
       for (const line of await activation.list()) say(line);
       return { ok: true };
@@ -234,9 +266,7 @@ const answer = async (
       const { task, ...offer } = Audience.extend(NewOffer.shape).parse(await bodyOf(request));
       const done = await activation.offer(task, offer);
       if (done.ok)
-        say(
-          `Members who consent to marketing find the offer on their page until ${done.expires.slice(0, 16).replace('T', ' ')} UTC.`,
-        );
+        say(`Members who consent to marketing find the offer on their page until ${minuteText(done.expires)} UTC.`);
       return done;
     }
     case 'POST /withdraw':
@@ -246,6 +276,13 @@ const answer = async (
     case 'POST /offers':
       for (const audience of await activation.audiences()) say(JSON.stringify(audience));
       return { ok: true };
+    default:
+      return undefined;
+  }
+};
+
+const permissionRoutes: Routes = async ({ store, catalogues, approvals }, { route, request, url, say }) => {
+  switch (route) {
     case 'POST /requests':
       for (const known of (await approvals?.listed()) ?? []) say(JSON.stringify(known));
       return { ok: true };
@@ -262,6 +299,13 @@ const answer = async (
       for (const incident of incidents) say(JSON.stringify(incident));
       return { ok: true };
     }
+    default:
+      return undefined;
+  }
+};
+
+const reportRoutes: Routes = async ({ store, catalogues, tables, sources, uses }, { route, request, say }) => {
+  switch (route) {
     case 'POST /log': {
       if (!uses) return NO_LOG;
       const { lines, hasMore } = await uses.read(UseQuery.parse(await bodyOf(request)));
@@ -283,13 +327,21 @@ const answer = async (
       await learnLatestVote(catalogues);
       say(JSON.stringify({ served: store.catalogue }));
       return { ok: true };
-    case 'POST /key':
-      return changeKey(store, Key.parse(await bodyOf(request)));
     default:
-      return (
-        (await answerDocuments(store, request, url)) ?? failedOutcome('UnknownRequest', 'this door has no such request')
-      );
+      return undefined;
   }
+};
+
+const ALL_ROUTES = [importRoutes, maintenanceRoutes, subjectRoutes, activationRoutes, permissionRoutes, reportRoutes];
+
+const answer = async (services: AdminServices, request: http.IncomingMessage, say: Say): Promise<AdminOutcome> => {
+  const url = new URL(request.url ?? '/', 'http://vault');
+  const call: AdminCall = { route: `${request.method} ${url.pathname}`, request, url, say };
+  for (const routes of ALL_ROUTES) {
+    const outcome = await routes(services, call);
+    if (outcome) return outcome;
+  }
+  return failedOutcome('UnknownRequest', 'this door has no such request');
 };
 
 /** The messages of these errors never quote the Vault's data. */

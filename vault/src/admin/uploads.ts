@@ -44,48 +44,47 @@ const cipherAt = (key: string, nonce: Uint8Array, position: number): Cipheriv =>
   return cipher;
 };
 
-/**
- * Says `resume at N`, on which the sender begins its input at that byte. Throws ImportError or
- * StoreError unless the whole file is at `path` afterwards, decrypted for its import.
- */
-export const receiveUpload = async (
-  path: string,
-  { digest, bytes, part, key }: KeptUpload,
+/** Writes a whole chunk. Any failure counts as a full volume, and removes the kept `part`. */
+const writeChunk = async (file: FileHandle, chunk: Uint8Array, position: number, part: string): Promise<void> => {
+  const written = await file.write(chunk, 0, chunk.length, position).catch(() => undefined);
+  if (written?.bytesWritten === chunk.length) return;
+  await rm(part, { force: true });
+  throw storageFullError();
+};
+
+/** Returns the nonce with which the kept part begins. A new part gets one first. */
+const ensureNonce = async (kept: FileHandle, part: string): Promise<Uint8Array> => {
+  if ((await kept.stat()).size < NONCE_BYTES) await writeChunk(kept, randomBytes(NONCE_BYTES), 0, part);
+  const { buffer } = await kept.read(Buffer.alloc(NONCE_BYTES), 0, NONCE_BYTES, 0);
+  return buffer;
+};
+
+interface OpenUpload extends KeptUpload {
+  readonly kept: FileHandle;
+  readonly nonce: Uint8Array;
+}
+
+/** Encrypts the input onto the end of the kept part. Returns how many bytes have arrived in all. */
+const appendInput = async (
+  { bytes, part, key, kept, nonce }: OpenUpload,
   input: AsyncIterable<Uint8Array>,
   say: (line: string) => void,
-): Promise<void> => {
-  if (bytes > MAX_FILE_BYTES)
-    throw new ImportError('FileTooLarge', `the file has more than ${MAX_FILE_BYTES} bytes; split it`);
-  const write = async (file: FileHandle, chunk: Uint8Array, position: number): Promise<void> => {
-    const { bytesWritten } = await file.write(chunk, 0, chunk.length, position).catch(() => ({ bytesWritten: -1 }));
-    if (bytesWritten === chunk.length) return;
-    await rm(part, { force: true });
-    throw storageFullError();
-  };
-  // The part is read through this handle alone, so an erasure does not stop a running command.
-  await using kept = await open(part, constants.O_RDWR | constants.O_CREAT, 0o600);
-  if ((await kept.stat()).size < NONCE_BYTES) await write(kept, randomBytes(NONCE_BYTES), 0);
-  const { buffer: nonce } = await kept.read(Buffer.alloc(NONCE_BYTES), 0, NONCE_BYTES, 0);
+): Promise<number> => {
   let size = (await kept.stat()).size - NONCE_BYTES;
   say(`resume at ${size}`);
   say(size === 0 ? 'receiving the file' : `going on: ${size} of ${bytes} bytes arrived before`);
-  {
-    using _progress = setInterval(() => say(`received ${size} of ${bytes} bytes`), PROGRESS_MS);
-    const cipher = cipherAt(key, nonce, size);
-    for await (const chunk of input) {
-      if (size > bytes) break;
-      await write(kept, cipher.update(chunk), NONCE_BYTES + size);
-      size += chunk.length;
-    }
+  using _progress = setInterval(() => say(`received ${size} of ${bytes} bytes`), PROGRESS_MS);
+  const cipher = cipherAt(key, nonce, size);
+  for await (const chunk of input) {
+    if (size > bytes) break;
+    await writeChunk(kept, cipher.update(chunk), NONCE_BYTES + size, part);
+    size += chunk.length;
   }
-  if (size < bytes)
-    throw new ImportError(
-      'FormatInvalid',
-      `${size} of ${bytes} bytes arrived, so nothing was stored; run the same command again, and it goes on from there`,
-    );
+  return size;
+};
 
-  // Decrypt the complete upload to `path`, and check its digest.
-  await using whole = await open(path, 'w', 0o600);
+/** Decrypts the kept part's `size` bytes to `output`, and returns their SHA-256 in hex. */
+const decryptTo = async (output: FileHandle, { part, key, kept, nonce }: OpenUpload, size: number): Promise<string> => {
   const decipher = cipherAt(key, nonce, 0);
   const hash = createHash('sha256');
   const buffer = Buffer.alloc(CHUNK_BYTES);
@@ -93,9 +92,36 @@ export const receiveUpload = async (
     const { bytesRead } = await kept.read(buffer, 0, CHUNK_BYTES, NONCE_BYTES + position);
     const chunk = decipher.update(buffer.subarray(0, bytesRead));
     hash.update(chunk);
-    await write(whole, chunk, position);
+    await writeChunk(output, chunk, position, part);
   }
-  if (hash.digest('hex') === digest) return;
+  return hash.digest('hex');
+};
+
+/**
+ * Says `resume at N`, on which the sender begins its input at that byte. Throws ImportError or
+ * StoreError unless the whole file is at `path` afterwards, decrypted for its import.
+ */
+export const receiveUpload = async (
+  path: string,
+  upload: KeptUpload,
+  input: AsyncIterable<Uint8Array>,
+  say: (line: string) => void,
+): Promise<void> => {
+  const { digest, bytes, part } = upload;
+  if (bytes > MAX_FILE_BYTES)
+    throw new ImportError('FileTooLarge', `the file has more than ${MAX_FILE_BYTES} bytes; split it`);
+  // The part is read through this handle alone, so an erasure does not stop a running command.
+  await using kept = await open(part, constants.O_RDWR | constants.O_CREAT, 0o600);
+  const opened: OpenUpload = { ...upload, kept, nonce: await ensureNonce(kept, part) };
+  const size = await appendInput(opened, input, say);
+  if (size < bytes)
+    throw new ImportError(
+      'FormatInvalid',
+      `${size} of ${bytes} bytes arrived, so nothing was stored; run the same command again, and it goes on from there`,
+    );
+  await using output = await open(path, 'w', 0o600);
+  const receivedDigest = await decryptTo(output, opened, size);
+  if (receivedDigest === digest) return;
   await rm(part, { force: true });
   throw new ImportError('FileChanged', 'the file was changed or damaged while it was sent; import it again');
 };

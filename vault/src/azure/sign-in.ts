@@ -7,6 +7,7 @@ import {
   BlobServiceClient,
   generateBlobSASQueryParameters,
   StorageSharedKeyCredential,
+  type ContainerClient,
   type UserDelegationKey,
 } from '@azure/storage-blob';
 import type { AzureLocation } from '@scs/protocol/resources';
@@ -20,7 +21,10 @@ const KEY_REUSE_MS = 3_600_000;
  * Returns the Secret's account key, or else the pod's workload identity. The SDK's default chain is
  * not used, because it would fall back on the node's own identity.
  */
-const credentialOf = async (account: string, secretFolder: string | undefined) => {
+const credentialOf = async (
+  account: string,
+  secretFolder: string | undefined,
+): Promise<StorageSharedKeyCredential | WorkloadIdentityCredential> => {
   const key = secretFolder && (await readFile(join(secretFolder, 'azure-account-key'), 'utf8').catch(() => ''));
   if (key) return new StorageSharedKeyCredential(account, key.trim());
   if (['AZURE_CLIENT_ID', 'AZURE_TENANT_ID', 'AZURE_FEDERATED_TOKEN_FILE'].every((name) => process.env[name]))
@@ -31,29 +35,45 @@ const credentialOf = async (account: string, secretFolder: string | undefined) =
   );
 };
 
-export const signIn = async (place: AzureLocation, secretFolder: string | undefined) => {
+/**
+ * A workload identity has no account key, so it signs URLs with a user delegation key that Azure
+ * issues. One key serves all URLs that expire no later than it does.
+ */
+class DelegationKeyCache {
+  readonly #service: BlobServiceClient;
+  #cached: { readonly until: Date; readonly key: Promise<UserDelegationKey> } | undefined;
+  constructor(service: BlobServiceClient) {
+    this.#service = service;
+  }
+
+  keyValidUntil(expiresOn: Date, abortSignal: AbortSignal): Promise<UserDelegationKey> {
+    if (!this.#cached || this.#cached.until < expiresOn) {
+      const until = new Date(expiresOn.getTime() + KEY_REUSE_MS);
+      const key = this.#service.getUserDelegationKey(new Date(Date.now() - CLOCK_SKEW_MS), until, { abortSignal });
+      key.catch(() => {
+        this.#cached = undefined;
+      });
+      this.#cached = { until, key };
+    }
+    return this.#cached.key;
+  }
+}
+
+export interface AzureSession {
+  readonly container: ContainerClient;
+  /** Returns a URL that lets its holder read or write one blob for `seconds`. */
+  readonly signUrl: (blobName: string, permission: 'r' | 'w', seconds: number, signal: AbortSignal) => Promise<string>;
+}
+
+export const signIn = async (place: AzureLocation, secretFolder: string | undefined): Promise<AzureSession> => {
   const { account, endpoint = `https://${account}.blob.core.windows.net` } = place;
   const credential = await credentialOf(account, secretFolder);
   // The SDK would also repeat a write whose answer was lost, so the bucket does the retries.
   const service = new BlobServiceClient(endpoint, credential, { retryOptions: { maxTries: 1 } });
   const container = service.getContainerClient(place.container);
 
-  let delegation: { readonly until: Date; readonly key: Promise<UserDelegationKey> } | undefined;
-  const delegationKey = (expiresOn: Date, abortSignal: AbortSignal): Promise<UserDelegationKey> => {
-    if (!delegation || delegation.until < expiresOn) {
-      const until = new Date(expiresOn.getTime() + KEY_REUSE_MS);
-      const key = service.getUserDelegationKey(new Date(Date.now() - CLOCK_SKEW_MS), until, { abortSignal });
-      key.catch(() => (delegation = undefined));
-      delegation = { until, key };
-    }
-    return delegation.key;
-  };
-  const signUrl = async (
-    blobName: string,
-    permission: 'r' | 'w',
-    seconds: number,
-    signal: AbortSignal,
-  ): Promise<string> => {
+  const delegationKeys = new DelegationKeyCache(service);
+  const signUrl: AzureSession['signUrl'] = async (blobName, permission, seconds, signal) => {
     const expiresOn = new Date(Date.now() + seconds * 1000);
     const grant = {
       containerName: place.container,
@@ -64,9 +84,8 @@ export const signIn = async (place: AzureLocation, secretFolder: string | undefi
     const query =
       credential instanceof StorageSharedKeyCredential
         ? generateBlobSASQueryParameters(grant, credential)
-        : generateBlobSASQueryParameters(grant, await delegationKey(expiresOn, signal), account);
+        : generateBlobSASQueryParameters(grant, await delegationKeys.keyValidUntil(expiresOn, signal), account);
     return `${container.getBlobClient(blobName).url}?${query.toString()}`;
   };
   return { container, signUrl };
 };
-export type AzureSession = Awaited<ReturnType<typeof signIn>>;

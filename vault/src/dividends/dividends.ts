@@ -3,21 +3,23 @@
  * known, each producer's amount accrues. When the payout period closes, the Vault stores one leaf
  * for each account, and sends only the root to the masters. Every step can be repeated after a
  * crash: amounts are computed once, and a root is decided once. Only the Vault has the proofs.
+ *
+ * A pot is the masters' record of what this Vault's producers earned in one epoch. A payout period
+ * spans one or more epochs. The pot of its first epoch lists them, and gets the period's root.
  */
 import { createHmac } from 'node:crypto';
-import { setImmediate } from 'node:timers/promises';
 import { fromHex, signStatement } from '@scs/protocol/core';
-import { dividendRate, economyOf, pointsOf, type DividendProofs } from '@scs/protocol/economy';
+import { economyOf, type DividendProofs } from '@scs/protocol/economy';
 import { isPilot, type Genesis } from '@scs/protocol/governance';
 import { decodeRecord, type PotRecord } from '@scs/protocol/log';
 import type { VaultSpec } from '@scs/protocol/resources';
-import { isTerminal, leavesUnderRoot, subjectsOfBand } from '@scs/protocol/rules';
+import { isTerminal, leavesUnderRoot } from '@scs/protocol/rules';
 import type { Logger } from '@scs/runtime';
 import { certifiedTask } from '../masters/certified.ts';
-import { rewardsOf, saveReceiptRewards } from '../receipts/rewards.ts';
+import { saveReceiptRewards } from '../receipts/rewards.ts';
 import { saveVerdicts } from '../receipts/tasks.ts';
 import type { StatementSender } from '../masters/statements.ts';
-import { contributionsTo } from './contributions.ts';
+import { amountsOwed, type FixedPot } from './amounts-owed.ts';
 import { readPayoutTerms, type PayoutTerms } from './payout-terms.ts';
 import {
   accrue,
@@ -28,7 +30,6 @@ import {
   pendingOfAccount,
   pendingOfSubject,
 } from '../store/dividends/accruals.ts';
-import type { Owed, Payee } from '../store/dividends/amounts.ts';
 import { payoutAccountOf, type PayoutAccount } from '../store/dividends/payout-accounts.ts';
 import { subjectId } from '../store/subjects/subjects.ts';
 import { hasDividendLeaves, leavesOfAccount, promiseLeaves, pruneLeaves } from '../store/dividends/leaves.ts';
@@ -70,7 +71,6 @@ export interface PersonBalance {
   readonly pending: bigint;
   readonly lapsed: bigint;
 }
-type FixedPot = PotRecord & { readonly total: bigint };
 const isFixed = (pot: PotRecord | undefined): pot is FixedPot => pot?.total !== undefined;
 
 const MAX_TASKS = 500;
@@ -126,22 +126,28 @@ export class Dividends {
     if (!isFixed(first)) return;
     if (first.total === 0n) {
       await saveVerdicts(this.#options);
-      return this.#options.store.database.write((sql) =>
-        saveReceiptRewards(sql, first).then(() => markPotEmpty(sql, epoch)),
-      );
+      return this.#options.store.database.write(async (sql) => {
+        await saveReceiptRewards(sql, first);
+        await markPotEmpty(sql, epoch);
+      });
     }
     const isComplete = await this.#accrue(first);
-    if (isComplete && (!first.period || first.period.closedAt !== undefined)) await this.#publish(first);
+    const isClosed = !first.period || first.period.closedAt !== undefined;
+    if (isComplete && isClosed) await this.#publish(first);
   }
 
-  /** Returns false while some tasks of the period's pots are unknown. */
+  /**
+   * Accrues the amounts of each epoch of a period, and then stores its receipts' rewards for
+   * display. Returns false while some tasks of the period's pots are unknown.
+   */
   async #accrue(first: FixedPot): Promise<boolean> {
     const { store } = this.#options;
     const accrued = await store.database.read((sql) => accruedEpochs(sql, first.epoch));
     const root = await store.database.read((sql) => dividendRootFor(sql, first.epoch));
     let isComplete = true;
     for (const epoch of first.period?.epochs ?? [first.epoch]) {
-      if (accrued.get(epoch) === true) continue;
+      const areRewardsShown = accrued.get(epoch) === true;
+      if (areRewardsShown) continue;
       const pot = epoch === first.epoch ? first : await this.#pot(epoch);
       if (!isFixed(pot)) return false;
       if (pot.quality) await saveVerdicts(this.#options);
@@ -150,9 +156,13 @@ export class Dividends {
           isComplete = false;
           continue;
         }
-        await accrue(store, epoch, first.period && first.epoch, await this.#amounts(pot));
+        const amounts = await amountsOwed(this.#options, pot, this.#secret('dividend-rate', pot.epoch));
+        await accrue(store, epoch, first.period ? first.epoch : undefined, amounts);
       }
-      await store.database.write((sql) => saveReceiptRewards(sql, pot).then(() => markShown(sql, epoch)));
+      await store.database.write(async (sql) => {
+        await saveReceiptRewards(sql, pot);
+        await markShown(sql, epoch);
+      });
     }
     return isComplete;
   }
@@ -163,18 +173,19 @@ export class Dividends {
    */
   async #awaitsTasks({ epoch, amount }: FixedPot, closedAt: number | undefined): Promise<boolean> {
     const { store, masters, log } = this.#options;
-    if ((await store.database.read((sql) => sumOfShares(sql, epoch))) === amount) return false;
-    if (
-      closedAt === undefined ||
-      (await store.database.read((sql) => tasksWithoutShare(sql, MAX_TASKS))).length === MAX_TASKS
-    )
-      return true;
+    const knownShares = await store.database.read((sql) => sumOfShares(sql, epoch));
+    if (knownShares === amount) return false;
+    if (closedAt === undefined) return true;
+    // A run fetches a limited number of shares, so the missing ones may be in its backlog.
+    const backlog = await store.database.read((sql) => tasksWithoutShare(sql, MAX_TASKS));
+    if (backlog.length === MAX_TASKS) return true;
     const meta = await masters.getLeaf('meta/', READ_OPTIONS);
     if (!meta || decodeRecord('meta', meta.value).epochStart < closedAt + MISSING_TASK_MS) return true;
     log.warn({ epoch }, 'this Vault lacks tasks of an epoch, so their dividends will roll over');
     return false;
   }
 
+  /** Submits a period's root unless one is decided, and stores the number that it was given. */
   async #publish(pot: FixedPot): Promise<void> {
     const { store, masters, log, genesisDigest } = this.#options;
     const { epoch } = pot;
@@ -217,40 +228,13 @@ export class Dividends {
   async #prune(): Promise<void> {
     const { store, masters } = this.#options;
     const roots = await store.database.read(unprunedRoots);
-    const leaf = roots.length === 0 ? undefined : await masters.getLeaf('economy/', READ_OPTIONS);
+    if (roots.length === 0) return;
+    const leaf = await masters.getLeaf('economy/', READ_OPTIONS);
     const rolledOver = leaf && decodeRecord('economy', leaf.value).rolledOver;
     if (!rolledOver) return;
     for (const { epoch, number } of roots)
       if (number! >= rolledOver.from && number! < rolledOver.to)
         await store.database.write((sql) => pruneLeaves(sql, epoch));
-  }
-
-  /** Adds up each producer's dividend and reward, and then lists those with rewards alone. */
-  async #amounts(pot: FixedPot): Promise<readonly Owed[]> {
-    const { store, genesis, manifest } = this.#options;
-    const { epoch } = pot;
-    const seed = this.#secret('dividend-rate', epoch);
-    const shared = { amount: pot.amount, total: pot.total - (pot.quality?.earned ?? 0n) };
-    const batches: (readonly { readonly payee: Payee; readonly points: bigint }[])[] = [];
-    let allPoints = 0n;
-    for await (const producers of contributionsTo(store.database, epoch)) {
-      const batch = producers.map((one) => ({ payee: one.person ?? one.account, points: pointsOf(one, shared, seed) }));
-      for (const { points } of batch) allPoints += points;
-      batches.push(batch);
-    }
-    const subjects = subjectsOfBand(economyOf(genesis.policy), manifest.sizeBand);
-    const amountOf = dividendRate(allPoints, shared, { subjects, seed });
-    const rewards = await store.database.read((sql) => rewardsOf(sql, pot));
-    const amounts: Owed[] = [];
-    for (const batch of batches) {
-      for (const { payee, points } of batch) {
-        const amount = amountOf(points) + (rewards.get(payee) ?? 0n);
-        rewards.delete(payee);
-        if (amount > 0n) amounts.push({ payee, amount });
-      }
-      await setImmediate();
-    }
-    return amounts.concat(Array.from(rewards, ([payee, amount]) => ({ payee, amount })));
   }
 
   /** Derives an epoch's secret from a key that never leaves the Vault. */
@@ -269,7 +253,8 @@ export class Dividends {
 
   /** Asks the masters at most once between two runs. Returns undefined if none answers. */
   terms(): Promise<PayoutTerms | undefined> {
-    return (this.#terms ??= readPayoutTerms(this.#options.masters, this.#options.genesis).catch(() => undefined));
+    this.#terms ??= readPayoutTerms(this.#options.masters, this.#options.genesis).catch(() => undefined);
+    return this.#terms;
   }
 
   ofPerson(subject: string): Promise<PersonBalance> {

@@ -40,6 +40,17 @@ const isSlightlyLater = (reads: DueReads, before: DueReads): boolean =>
 const dueReadsOf = (states: readonly SourceState[]): DueReads =>
   states.flatMap(({ name, consentsDueAt }) => (consentsDueAt === undefined ? [] : [[name, consentsDueAt]]));
 
+/**
+ * Returns when the read of a source is due that this process has just taken up. `known` is the due
+ * time under the source's own name. `inherited` is the earliest of a removed source, or Infinity.
+ */
+const firstDueTime = (state: SourceState, known: number | undefined, inherited: number): number => {
+  // An unread source is due at once, unless it owes an older read.
+  if (isUnread(state)) return Math.min(known ?? inherited, state.seenAt);
+  if (known !== undefined) return known;
+  return Math.min(inherited, dueAt(state) ?? state.seenAt);
+};
+
 /** Carries each source's `consentsDueAt` over restarts, restores and changes of the manifest. */
 export class ConsentDeadlines {
   readonly #store: VaultStore;
@@ -54,15 +65,13 @@ export class ConsentDeadlines {
   async takeUp(states: readonly SourceState[], before: readonly SourceState[] | undefined): Promise<void> {
     this.#saved ??= await this.#store.database.read(savedDueReads);
     const known = new Map(before ? dueReadsOf(before) : this.#saved);
-    const ofConsents = states.filter(({ source }) => source.consents);
+    const consentSources = states.filter(({ source }) => source.consents);
     // A source under a new name or path owes the read of the one whose place it takes.
-    const ofRemoved = [...known].filter(([name]) => !ofConsents.some((state) => state.name === name));
-    const inherited = Math.min(...ofRemoved.map(([, time]) => time));
-    for (const state of ofConsents.filter((each) => !before?.includes(each))) {
-      const knownDueAt = known.get(state.name);
-      state.consentsDueAt = isUnread(state)
-        ? Math.min(knownDueAt ?? inherited, state.seenAt)
-        : (knownDueAt ?? Math.min(inherited, dueAt(state) ?? state.seenAt));
+    const removedSources = [...known].filter(([name]) => !consentSources.some((state) => state.name === name));
+    const inherited = Math.min(...removedSources.map(([, time]) => time));
+    for (const state of consentSources) {
+      if (before?.includes(state)) continue;
+      state.consentsDueAt = firstDueTime(state, known.get(state.name), inherited);
     }
   }
 
@@ -70,9 +79,9 @@ export class ConsentDeadlines {
   async save(states: readonly SourceState[]): Promise<void> {
     const reads = dueReadsOf(states);
     if (isDeepStrictEqual(reads, this.#saved)) return;
-    const isJournaled = reads.length === 0 || !isSlightlyLater(reads, this.#journaled);
-    await this.#store.saveDueReads(reads, isJournaled);
+    const mustJournal = reads.length === 0 || !isSlightlyLater(reads, this.#journaled);
+    await this.#store.saveDueReads(reads, mustJournal);
     this.#saved = reads;
-    if (isJournaled) this.#journaled = reads;
+    if (mustJournal) this.#journaled = reads;
   }
 }

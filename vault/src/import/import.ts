@@ -27,8 +27,9 @@ import { withSamePeople } from './delivery/same-people.ts';
 import { loadConsents, loadRevocations } from './delivery/consents.ts';
 import { sourceNameOf, type Delivery, type ImportResult, type Origin, type Progress } from './delivery/delivery.ts';
 import { loadGrants, type Ground } from './delivery/grants.ts';
-import { importOnce, NOTHING, type ImportRequest } from './delivery/import-once.ts';
-import { loadRecords } from './delivery/records.ts';
+import { importOnce, NOTHING } from './delivery/import-once.ts';
+import type { ImportRequest } from './delivery/import-request.ts';
+import { loadRecords, type RecordFile } from './delivery/records.ts';
 import type { Supersedes } from '../store/imports/lost-imports.ts';
 import type { ImportShape } from '../store/imports/shapes.ts';
 
@@ -43,16 +44,8 @@ export const knowsTable = ({ catalogue }: VaultStore, domain: string): boolean =
 const withPreset = (mapping: Mapping | undefined, preset: MappingPreset = {}): Mapping | undefined =>
   Object.keys(preset).length === 0 ? mapping : { ...(mapping ?? Mapping.parse({})), ...preset };
 
-/**
- * Derives the staging rules from a mapping. Throws ImportError MappingInvalid if it names an
- * attribute that the domain lacks.
- */
-export const rulesOf = (
-  store: VaultStore,
-  domain: string,
-  mapping: Mapping | undefined,
-  preset?: MappingPreset,
-): StagingRules => {
+/** Throws ImportError DomainNotOffered unless the Vault may store records of the domain. */
+const assertOffered = (store: VaultStore, domain: string): void => {
   const notOffered = (why: string): ImportError => new ImportError('DomainNotOffered', why);
   if (!store.domains.includes(domain))
     throw notOffered(
@@ -70,10 +63,24 @@ export const rulesOf = (
   const parent = table && ownerLinkOf(table)?.table;
   if (parent !== undefined && !store.domains.includes(parent))
     throw notOffered(`the rows of ${domain} find their person in ${parent}; add it to the Vault's spec.domains`);
+};
+
+/**
+ * Derives the staging rules from a mapping. Throws ImportError MappingInvalid if it names an
+ * attribute that the domain lacks.
+ */
+export const rulesOf = (
+  store: VaultStore,
+  domain: string,
+  mapping: Mapping | undefined,
+  preset?: MappingPreset,
+): StagingRules => {
+  assertOffered(store, domain);
   const producer = mapping?.producer ?? store.enterprise;
   const fields = tableFieldsOf(store.catalogue, domain, attributesIn(store, domain), withPreset(mapping, preset));
   return {
     ...withPreset(mapping, preset),
+    // Without a default producer, the file must have a column that names one.
     expected: fields.map((field) =>
       field.optional === 'default' && producer === undefined ? { ...field, optional: undefined } : field,
     ),
@@ -105,16 +112,17 @@ const shapeOf = (
   staged: StagedFile,
   { format }: ImportFile,
   source: string | undefined,
-  isFull: boolean,
+  replacesAll: boolean,
 ): ImportShape => {
   const replaced = source === undefined ? 'table' : 'source';
   return {
     fields: staged.fields.filter(({ of, optional }) => of && !(optional && format === 'jsonl')).map(({ name }) => name),
     source: source ?? '',
-    ...(isFull && { replaces: replaced }),
+    ...(replacesAll && { replaces: replaced }),
   };
 };
 
+/** Says which earlier imports this one stands for, so that a restored Vault need not await them. */
 const supersededBy = (
   { origin, asSource, isComplete, mapping }: RecordOptions,
   replaces: Replaces | undefined,
@@ -123,6 +131,40 @@ const supersededBy = (
   if (replaces?.period !== 'all') return origin && mapping?.cumulative ? 'file' : undefined;
   if (replaces.delivery === 'folder') return 'folders';
   return (origin ?? asSource) === undefined ? 'table' : 'source';
+};
+
+/** Returns the period whose records the file replaces, if any. Throws ImportError. */
+const replacedPeriodOf = (options: RecordOptions, mapping: Mapping | undefined): Replaces | undefined => {
+  const { version, whole } = options;
+  // A table's new rows are not all the rows of their period.
+  const requestedPeriod = version === undefined ? (options.replaces ?? mapping?.replaces) : undefined;
+  const replaces: Replaces | undefined = whole ? { period: 'all' } : requestedPeriod;
+  const problem = replaces && replacesProblem(replaces);
+  if (problem !== undefined) throw new ImportError('MappingInvalid', problem);
+  return replaces;
+};
+
+/** Tells `loadRecords` what the file replaces, and how to guard against a loss of records. */
+const recordFileOf = (file: ImportFile, options: RecordOptions, replaces: Replaces | undefined): RecordFile => {
+  const { name = '', origin, asSource, whole, alongside, isConfirmed, doubt } = options;
+  // The first part of a delivery replaces all parts of the one before.
+  const isGuarded = origin && !isConfirmed && replaces?.delivery !== 'folder';
+  return {
+    ...file,
+    replacement: replaces && { ...replaces, name, origin, asSource, whole, alongside, isConfirmed },
+    isReread: options.version !== undefined,
+    guard: isGuarded ? { source: origin.name, doubt } : undefined,
+    goneFrom: options.countsGone ? origin?.name : undefined,
+  };
+};
+
+/**
+ * Identifies the way in which a file is read. It covers the table's fields, so that a file that
+ * replaces records counts again once its table has gained one.
+ */
+const readingDigest = (rules: StagingRules, mapping: Mapping | undefined, replaces: Replaces | undefined): string => {
+  const fields = rules.expected.flatMap(({ of: attribute }) => (attribute?.field === undefined ? [] : attribute.name));
+  return hash('sha256', JSON.stringify([mapping, replaces, ...fields]));
 };
 
 /**
@@ -136,24 +178,13 @@ export const importRecords = (
   progress: Progress,
   options: RecordOptions = {},
 ): Promise<ImportResult> => {
-  const { preset, name = '', origin, asSource, version, whole, alongside } = options;
-  const { isUnordered, isAppended, countsGone, isConfirmed, doubt } = options;
+  const { preset, name = '', origin, asSource, version, isUnordered, isAppended } = options;
   const rules = rulesOf(store, domain, options.mapping, preset);
   const mapping = withPreset(options.mapping, preset);
   const hasOneRow = hasOneRowPerSubject(store.catalogue, domain);
-  // A table's new rows are not all the rows of their period.
-  const requestedPeriod = version === undefined ? (options.replaces ?? mapping?.replaces) : undefined;
-  const replaces: Replaces | undefined = whole ? { period: 'all' } : requestedPeriod;
-  const problem = replaces && replacesProblem(replaces);
-  if (problem !== undefined) throw new ImportError('MappingInvalid', problem);
-  const replacement = replaces && { ...replaces, name, origin, asSource, whole, alongside, isConfirmed };
-  // The first part of a delivery replaces all parts of the one before.
-  const isGuarded = origin && !isConfirmed && replaces?.delivery !== 'folder';
-  const guard = isGuarded ? { source: origin.name, doubt } : undefined;
-  const goneFrom = countsGone ? origin?.name : undefined;
-  // A file that replaces records counts again once its table has gained a field.
-  const described = rules.expected.flatMap(({ of }) => (of?.field === undefined ? [] : of.name));
-  const isFull = replaces?.period === 'all' || (options.isComplete === true && mapping?.changed === 'replace');
+  const replaces = replacedPeriodOf(options, mapping);
+  const recordFile = recordFileOf(file, options, replaces);
+  const replacesAll = replaces?.period === 'all' || (options.isComplete === true && mapping?.changed === 'replace');
   const request: ImportRequest = {
     ...options,
     kind: 'records',
@@ -162,15 +193,15 @@ export const importRecords = (
     name,
     rules,
     readAs: version,
-    reading: hash('sha256', JSON.stringify([mapping, replaces, ...described])),
+    reading: readingDigest(rules, mapping, replaces),
     corrects: hasOneRow || replaces !== undefined || mapping?.changed === 'replace' || mapping?.deleted !== undefined,
     supersedes: supersededBy(options, replaces),
     stage: async (sql, table) => withSamePeople(sql, store.catalogue, domain, await stage(sql, table, rules)),
-    shapeOf: (staged) => shapeOf(staged, file, origin?.name ?? asSource, isFull),
+    shapeOf: (staged) => shapeOf(staged, file, origin?.name ?? asSource, replacesAll),
     load: (step) =>
       loadRecords(
         { ...step, domain, mapping: mapping ?? {}, hasOneRow, isUnordered, isAppended },
-        { ...file, replacement, isReread: version !== undefined, guard, goneFrom },
+        recordFile,
         store.catalogue,
       ),
   };
@@ -213,7 +244,7 @@ export const grantForFile = (
 export interface ConsentOptions extends Delivery, ConsentReading {
   readonly origin?: Origin | undefined;
 }
-const withAdvice = (error: unknown): never => {
+const rethrowWithAdvice = (error: unknown): never => {
   if (!(error instanceof ImportError) || error.code !== 'ColumnMissing') throw error;
   const problem = error instanceof HeaderError ? error.problem : error.message;
   throw new HeaderError(problem, 'import --consents --check proposes a mapping');
@@ -232,12 +263,11 @@ export const importConsents = async (
   const { mapping, name = '', origin, version, timeZone } = options;
   // Consents that matched nobody may match once the Vault knows the kind of its names.
   const naming = await store.database.read(namingOf);
-  const readAs = [
-    timeZone,
-    version,
-    mapping && JSON.stringify(mapping),
-    naming.kind !== 'code' && JSON.stringify(naming),
-  ];
+  const readAs: string[] = [];
+  if (timeZone) readAs.push(timeZone);
+  if (version) readAs.push(version);
+  if (mapping) readAs.push(JSON.stringify(mapping));
+  if (naming.kind !== 'code') readAs.push(JSON.stringify(naming));
   // Only a mapping admits a revocation without a time.
   const undated = mapping && {
     ...options,
@@ -251,11 +281,11 @@ export const importConsents = async (
     domain: '',
     file,
     name,
-    readAs: readAs.filter(Boolean).join(' '),
+    readAs: readAs.join(' '),
     load: (step) => loadConsents(step, now, undated),
     loadRefused: (step) => loadRevocations(step, now, undated),
   };
-  return importOnce(store, request, progress).catch(withAdvice);
+  return importOnce(store, request, progress).catch(rethrowWithAdvice);
 };
 
 type Delivering = Pick<Source, 'domain' | 'mapping' | 'consents'> & Partial<Pick<Source, 'name' | 'path'>>;

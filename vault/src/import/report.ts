@@ -102,24 +102,49 @@ export const timeOfNewestTable = async (sql: Sql): Promise<number> => {
   return Number(await sql.bigint(`SELECT coalesce(max(time), 0) FROM (${firstImports})`));
 };
 
-/**
- * Returns a report's findings. With `quotes`, it looks up their commonest values in the records.
- */
-const findingsOf = async (sql: Sql, store: VaultStore, report: Row, quotes: boolean): Promise<readonly Finding[]> => {
+/** Returns a report's findings. With `withValues`, it looks up their commonest values. */
+const findingsOf = async (
+  sql: Sql,
+  store: VaultStore,
+  report: Row,
+  withValues: boolean,
+): Promise<readonly Finding[]> => {
   const domain = String(report['domain']);
   const saved = SavedFindings.parse(JSON.parse((report['findings'] as string | null) ?? '[]'));
-  const attributes = quotes && saved.length > 0 ? importAttributesOf(store.catalogue, domain) : [];
+  if (!withValues || saved.length === 0) return saved.map((finding) => ({ ...finding, commonest: [] }));
+  const attributes = importAttributesOf(store.catalogue, domain);
   const limits = attributes.flatMap((attribute) => (attribute.limits ?? []).map((limit) => ({ attribute, limit })));
   const held = `(FROM ${recordsTable(domain)} WHERE "import/id" = ${String(report['id'])})`;
   const findings: Finding[] = [];
   for (const finding of saved) {
-    const limited = limits.find(({ limit }) => limit.column === finding.column && limit.kind === finding.kind);
-    const isStored = limited && store.storedColumns.get(domain)?.some(({ name }) => name === limited.attribute.name);
-    const commonest = isStored ? (await findingOf(sql, held, limited.attribute, limited.limit)).commonest : [];
+    // A finding counts the values that break one limit of one attribute.
+    const broken = limits.find(({ limit }) => limit.column === finding.column && limit.kind === finding.kind);
+    const isStored = broken && store.storedColumns.get(domain)?.some(({ name }) => name === broken.attribute.name);
+    const commonest = isStored ? (await findingOf(sql, held, broken.attribute, broken.limit)).commonest : [];
     findings.push({ ...finding, commonest });
   }
   return findings;
 };
+
+/** Converts a row of `import_reports`. Columns that an earlier release lacked may be NULL. */
+const reportOf = (row: Row, findings: readonly Finding[], producers: readonly ProducerQuality[]): ImportReport => ({
+  id: (row['id'] as bigint | null)?.toString() ?? null,
+  time: new Date(Number(row['time'])).toISOString(),
+  kind: String(row['kind']),
+  domain: String(row['domain']),
+  file: String(row['file']),
+  source: (row['source'] as string | null) ?? '',
+  rows: String(row['rows']),
+  stored: String(row['stored']),
+  duplicates: String(row['duplicates']),
+  replaced: String((row['replaced'] as bigint | null) ?? 0),
+  deleted: String((row['deleted'] as bigint | null) ?? 0),
+  takenBack: row['taken_back'] === null ? null : new Date(Number(row['taken_back'])).toISOString(),
+  unmatched: Unmatched.parse(JSON.parse(String(row['unmatched']))),
+  notes: typeof row['notes'] === 'string' ? z.array(z.string()).parse(JSON.parse(row['notes'])) : [],
+  findings,
+  producers,
+});
 
 /** Returns the latest reports, oldest first. */
 export const importReports = (store: VaultStore): Promise<readonly ImportReport[]> =>
@@ -128,25 +153,12 @@ export const importReports = (store: VaultStore): Promise<readonly ImportReport[
       `FROM (FROM import_reports ORDER BY time DESC, id DESC LIMIT ${MAX_LISTED_REPORTS}) ORDER BY time, id`,
     );
     const quality = await qualityByImport(sql, store);
-    const findings: (readonly Finding[])[] = [];
-    for (const [i, row] of rows.entries())
-      findings.push(await findingsOf(sql, store, row, i >= rows.length - MAX_QUOTING_REPORTS));
-    return rows.map((row, i) => ({
-      id: (row['id'] as bigint | null)?.toString() ?? null,
-      time: new Date(Number(row['time'])).toISOString(),
-      kind: String(row['kind']),
-      domain: String(row['domain']),
-      file: String(row['file']),
-      source: (row['source'] as string | null) ?? '',
-      rows: String(row['rows']),
-      stored: String(row['stored']),
-      duplicates: String(row['duplicates']),
-      replaced: String((row['replaced'] as bigint | null) ?? 0),
-      deleted: String((row['deleted'] as bigint | null) ?? 0),
-      takenBack: row['taken_back'] === null ? null : new Date(Number(row['taken_back'])).toISOString(),
-      unmatched: Unmatched.parse(JSON.parse(String(row['unmatched']))),
-      notes: typeof row['notes'] === 'string' ? z.array(z.string()).parse(JSON.parse(row['notes'])) : [],
-      findings: findings[i] ?? [],
-      producers: quality.get(row['id'] as bigint | null) ?? [],
-    }));
+    const reports: ImportReport[] = [];
+    for (const [i, row] of rows.entries()) {
+      const isRecent = i >= rows.length - MAX_QUOTING_REPORTS;
+      const findings = await findingsOf(sql, store, row, isRecent);
+      const producers = quality.get(row['id'] as bigint | null) ?? [];
+      reports.push(reportOf(row, findings, producers));
+    }
+    return reports;
   });

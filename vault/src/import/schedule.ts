@@ -30,6 +30,12 @@ const SLACK_MS = 300_000;
 /** A read of consents that has been due this long is reported, although it has not failed. */
 const SLOW_READ_MS = HOUR_MS / 2;
 const RETRY_MS = { least: 30_000, most: HOUR_MS / 2 };
+/** The pause after a failed read is this many times as long as the read was. */
+const RETRY_FACTOR = 10;
+const DEFAULT_OVERDUE_HOURS = 24;
+const DEFAULT_COMPARE_HOURS = 24;
+/** The limit that `SourceStatus` sets for a message. */
+const MAX_MESSAGE_LENGTH = 1024;
 
 /** Returns the schedule's next time after `after`. Throws ImportError ScheduleInvalid. */
 export const nextTime = ({ cron, timeZone = 'UTC' }: Schedule, after: number): number => {
@@ -49,16 +55,17 @@ export const isUnread = ({ source, digest, seenAt, history: { lastRead } }: Sour
 /** Returns when the read is due that has not yet succeeded, or undefined if there will be none. */
 export const dueAt = (state: SourceState): number | undefined => {
   const { source, history, seenAt } = state;
-  return isUnread(state) ? seenAt : source.schedule && nextTime(source.schedule, history.lastRead!.time);
+  if (isUnread(state)) return seenAt;
+  return source.schedule ? nextTime(source.schedule, history.lastRead!.time) : undefined;
 };
 export const nextReadAt = (state: SourceState): number | undefined =>
   state.failure?.retryAt ?? state.consentsDueAt ?? dueAt(state);
 /** Returns the time from which the Vault takes no new Task, unless the source is read before. */
 export const overdueAt = ({ source, consentsDueAt = Infinity }: SourceState): number =>
-  consentsDueAt + (source.overdueAfterHours ?? 24) * HOUR_MS;
+  consentsDueAt + (source.overdueAfterHours ?? DEFAULT_OVERDUE_HOURS) * HOUR_MS;
 /** Whether a source that was read in parts is to be compared whole (ADR 0106). */
 export const isComparisonDue = ({ source, digest, history: { compared } }: SourceState, now: number): boolean => {
-  const hours = source.schedule?.compareAfterHours ?? 24;
+  const hours = source.schedule?.compareAfterHours ?? DEFAULT_COMPARE_HOURS;
   if (hours === 0) return false;
   // Scheduled reads begin a little earlier on one day than on another.
   return compared?.digest !== digest || now - compared.time > hours * HOUR_MS - SLACK_MS;
@@ -68,38 +75,43 @@ export const isComparisonDue = ({ source, digest, history: { compared } }: Sourc
  * retries do not burden a database.
  */
 export const retryAt = (began: number, failed: number): number =>
-  failed + Math.min(RETRY_MS.most, Math.max(RETRY_MS.least, 10 * (failed - began)));
+  failed + Math.min(RETRY_MS.most, Math.max(RETRY_MS.least, RETRY_FACTOR * (failed - began)));
 
 /** Says why a source is late, or returns undefined. */
 const lateness = (state: SourceState, now: number): string | undefined => {
   const { source, history, isReading, failure } = state;
-  if (now - (state.consentsDueAt ?? dueAt(state) ?? now) > HOUR_MS && (failure || !isReading))
-    return 'a read has been due for over an hour';
+  const dueTime = state.consentsDueAt ?? dueAt(state) ?? now;
+  const isCatchingUp = isReading && !failure;
+  if (now - dueTime > HOUR_MS && !isCatchingUp) return 'a read has been due for over an hour';
   const hours = source.schedule?.lateAfterHours;
-  const last = history.lastDelivery ? Date.parse(history.lastDelivery.time) : history.since;
-  return hours !== undefined && now - last > hours * HOUR_MS
-    ? `nothing new has come for over ${hours} hours`
-    : undefined;
+  if (hours === undefined) return undefined;
+  const quietSince = history.lastDelivery ? Date.parse(history.lastDelivery.time) : history.since;
+  return now - quietSince > hours * HOUR_MS ? `nothing new has come for over ${hours} hours` : undefined;
 };
+
+const phaseOf = (state: SourceState): SourceStatus['state'] => {
+  if (state.failure) return 'Failed';
+  if (state.isReading) return 'Reading';
+  return isUnread(state) ? 'Waiting' : 'Current';
+};
+
+/** Whether a due read of consents has failed or is slow, so that it may become overdue. */
+const areConsentsAtRisk = ({ consentsDueAt = Infinity, failure }: SourceState, now: number): boolean =>
+  consentsDueAt <= (failure ? now : now - SLOW_READ_MS);
 
 export const timeText = (time: number): string => `${new Date(time).toISOString().slice(0, 19)}Z`;
 export const statusOf = (state: SourceState, now: number): SourceStatus => {
-  const { name, history, isReading, failure } = state;
+  const { name, history, failure } = state;
   const late = lateness(state, now);
   const next = nextReadAt(state);
   const differs = history.compared?.digest === state.digest ? history.compared.differs : undefined;
-  const { consentsDueAt = Infinity } = state;
-  const isAtRisk = consentsDueAt <= (failure ? now : now - SLOW_READ_MS);
-  const resting = isUnread(state) ? 'Waiting' : 'Current';
-  return {
-    name,
-    state: failure ? 'Failed' : isReading ? 'Reading' : resting,
-    ...(late !== undefined && { late }),
-    ...(isAtRisk && { overdueTime: timeText(overdueAt(state)) }),
-    ...(differs !== undefined && { differs: differs.slice(0, 1024) }),
-    ...(failure && { message: failure.message.slice(0, 1024) }),
-    ...(history.lastRead && { lastReadTime: timeText(history.lastRead.time) }),
-    ...(next !== undefined && { nextReadTime: timeText(next) }),
-    ...(history.lastDelivery && { lastDelivery: history.lastDelivery }),
-  };
+  const status: SourceStatus = { name, state: phaseOf(state) };
+  if (late !== undefined) status.late = late;
+  if (areConsentsAtRisk(state, now)) status.overdueTime = timeText(overdueAt(state));
+  if (differs !== undefined) status.differs = differs.slice(0, MAX_MESSAGE_LENGTH);
+  if (failure) status.message = failure.message.slice(0, MAX_MESSAGE_LENGTH);
+  if (history.lastRead) status.lastReadTime = timeText(history.lastRead.time);
+  if (next !== undefined) status.nextReadTime = timeText(next);
+  if (history.lastDelivery) status.lastDelivery = history.lastDelivery;
+  return status;
 };

@@ -39,6 +39,23 @@ export interface ReadOptions {
   /** Called after each delivery, even if a later one fails. */
   readonly onDelivery?: (name: string, result: ImportResult, isComparing: boolean) => void;
 }
+
+/** Returns a fault that can wait for the end of the read, under `name`. Throws any other. */
+const deferrableFault = (error: unknown, name: string, source: Source): ImportError => {
+  if (error instanceof CloudError && error.code === 'CloudMissing' && !name.endsWith('/'))
+    throw new ImportError('FileMissing', `${name} is not in its bucket`);
+  if (!(error instanceof ImportError)) throw error;
+  const fault = new ImportError(error.code, `${name}: ${error.message}`);
+  if (fault.code === 'NothingMapped' || source.consents) return fault;
+  throw fault;
+};
+
+/** The same rows are other consents under another mapping, or another kind of names. */
+const consentScopeOf = async (store: VaultStore, { consents }: Source): Promise<string> => {
+  const naming = await store.database.read(namingOf);
+  return `consents ${digestOf([consents, naming])}`;
+};
+
 /**
  * Reads a source once. Throws CloudError, or an ImportError that names the file. A file or folder
  * without usable rows does not block the others, and is reported at the end. The same holds for any
@@ -47,11 +64,12 @@ export interface ReadOptions {
 export const readSource = async (source: Source, options: ReadOptions): Promise<ReadOutcome> => {
   const { isComparing = false, isConfirmed = false, wasRead = false } = options;
   const { store, places, progress, signal = new AbortController().signal, onDelivery } = options;
-  let firstFault: ImportError | undefined;
-  // The same rows are other consents under another mapping, or another kind of names.
-  const scope = source.domain ?? `consents ${digestOf([source.consents, await store.database.read(namingOf)])}`;
+  const faults: ImportError[] = [];
+  const throwFirstFault = (): void => {
+    if (faults[0]) throw faults[0];
+  };
   const reading: Reading = {
-    scope,
+    scope: source.domain ?? (await consentScopeOf(store, source)),
     store,
     source,
     places,
@@ -63,12 +81,7 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
       try {
         return await work(prefixed(`${name}: `, progress));
       } catch (error) {
-        if (error instanceof CloudError && error.code === 'CloudMissing' && !name.endsWith('/'))
-          throw new ImportError('FileMissing', `${name} is not in its bucket`);
-        if (!(error instanceof ImportError)) throw error;
-        const named = new ImportError(error.code, `${name}: ${error.message}`);
-        if (named.code !== 'NothingMapped' && !source.consents) throw named;
-        firstFault ??= named;
+        faults.push(deferrableFault(error, name, source));
         return undefined;
       }
     },
@@ -83,7 +96,8 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
     checkSource(store, source);
     return takeBackListed(store, source, say);
   });
-  const outcome = firstFault ? undefined : await readerOf(source)(reading);
-  if (firstFault) throw firstFault;
+  throwFirstFault();
+  const outcome = await readerOf(source)(reading);
+  throwFirstFault();
   return outcome!;
 };

@@ -18,39 +18,57 @@ const revocationNote = async (sql: Sql, from: string, code: NoteCode, what: stri
 export const lostRevocationNotes = async (
   sql: Sql,
   { losses, impossible }: StagedFile,
-): Promise<readonly ImportNote[]> =>
-  losses.length === 0 && !impossible
-    ? []
-    : revocationNote(
-        sql,
-        "(FROM checked WHERE state = 'revoked') ANTI JOIN spoken USING (number, usage)",
-        'revocations-unmapped',
-        'are left out, because their rows do not map; those subjects may still consent, so fix the rows',
-      );
+): Promise<readonly ImportNote[]> => {
+  if (losses.length === 0 && !impossible) return [];
+  return revocationNote(
+    sql,
+    "(FROM checked WHERE state = 'revoked') ANTI JOIN spoken USING (number, usage)",
+    'revocations-unmapped',
+    'are left out, because their rows do not map; those subjects may still consent, so fix the rows',
+  );
+};
 
 /** Counts the revocations whose subjects consent all the same. */
 const overruledNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const overruled = `revocations SEMI JOIN (
     SELECT id, usage FROM consents SEMI JOIN revocations USING (id, usage) GROUP BY ALL HAVING ${LATEST_CONSENT_SQL}) USING (id, usage)`;
-  return [
-    ...(await revocationNote(
-      sql,
-      `${overruled} WHERE NOT is_undated`,
-      'revocations-overruled',
-      'have no effect, because their subjects have a grant with a later time; if they should count, check the times and their zone',
-    )),
-    ...(await revocationNote(
-      sql,
-      `${overruled} WHERE is_undated`,
-      'revocations-repeated',
-      'have no effect, because they have no time and came before, and their subjects have consented since; if they are new, give them a time',
-    )),
-  ];
+  const dated = await revocationNote(
+    sql,
+    `${overruled} WHERE NOT is_undated`,
+    'revocations-overruled',
+    'have no effect, because their subjects have a grant with a later time; if they should count, check the times and their zone',
+  );
+  const undated = await revocationNote(
+    sql,
+    `${overruled} WHERE is_undated`,
+    'revocations-repeated',
+    'have no effect, because they have no time and came before, and their subjects have consented since; if they are new, give them a time',
+  );
+  return [...dated, ...undated];
 };
 
 /** Builds the SQL of a name without letter case, punctuation, leading zeros or a final ".0". */
 const bare = (name: string): string => `ltrim(regexp_replace(lower(${name}), '\\.0$|[^\\pL\\pN]', '', 'g'), '0')`;
-/** Says how many of the file's subjects have no records, and the likely cause. */
+
+/** Points out the `strangers` whose names are nearly those of known subjects. */
+const similarNameNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
+  const [similar] = await sql.rows(
+    `SELECT count(*) AS subjects, min(name) AS name FROM strangers
+             SEMI JOIN (SELECT ${bare('subject')} AS bare FROM subjects ANTI JOIN strangers USING (id)) ON bare = ${bare('name')}`,
+  );
+  if (!similar || similar['subjects'] === 0n) return [];
+  const kind = guessSubjectKind(String(similar['name']));
+  const remedy =
+    kind === (await namingOf(sql)).kind
+      ? 'export the names as the records have them'
+      : `set the Vault's spec.subjects to { kind: ${kind} }`;
+  const note = importNote('similar-names');
+  return [
+    note`${Number(similar['subjects'])} subjects without records differ from known ones only in letter case, punctuation or leading zeros; if they are the same people, ${remedy}, and import the consents again`,
+  ];
+};
+
+/** Creates `strangers`, the file's subjects without records. Notes their number, and the cause. */
 const strangerNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const withoutRecords = Array.from(
     (await storedDomains(sql)).keys(),
@@ -62,36 +80,17 @@ const strangerNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const strangers = await sql.countRows('strangers');
   if (strangers === 0n) return [];
   const subjectCount = await sql.countRows('(SELECT DISTINCT id FROM people)');
-  const notes = [
-    importNote(
-      'subjects-without-records',
-    )`${ownerOnly(`${strangers} of `)}${subjectCount} subjects have no records here, so their consents match nobody yet`,
-  ];
-  notes.push(
-    ...(await revocationNote(
-      sql,
-      'revocations SEMI JOIN strangers USING (id)',
-      'revocations-of-strangers',
-      'name subjects without records here; they are kept, but stop nobody whose records have another name',
-    )),
+  const strangersOf = ownerOnly(`${strangers} of `);
+  const note = importNote('subjects-without-records');
+  const summary = note`${strangersOf}${subjectCount} subjects have no records here, so their consents match nobody yet`;
+  const revocations = await revocationNote(
+    sql,
+    'revocations SEMI JOIN strangers USING (id)',
+    'revocations-of-strangers',
+    'name subjects without records here; they are kept, but stop nobody whose records have another name',
   );
-  const [similar] = await sql.rows(
-    `SELECT count(*) AS subjects, min(name) AS name FROM strangers
-             SEMI JOIN (SELECT ${bare('subject')} AS bare FROM subjects ANTI JOIN strangers USING (id)) ON bare = ${bare('name')}`,
-  );
-  if (similar && similar['subjects'] !== 0n) {
-    const kind = guessSubjectKind(String(similar['name']));
-    const remedy =
-      kind === (await namingOf(sql)).kind
-        ? 'export the names as the records have them'
-        : `set the Vault's spec.subjects to { kind: ${kind} }`;
-    notes.push(
-      importNote(
-        'similar-names',
-      )`${Number(similar['subjects'])} subjects without records differ from known ones only in letter case, punctuation or leading zeros; if they are the same people, ${remedy}, and import the consents again`,
-    );
-  }
-  return notes;
+  const similarNames = await similarNameNotes(sql);
+  return [summary, ...revocations, ...similarNames];
 };
 
 /**
@@ -99,10 +98,8 @@ const strangerNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
  * `revocations` (number, id, usage, is_undated).
  */
 export const idleConsentNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
-  const notes = [
-    ...((await sql.hasRows('revocations')) ? await overruledNotes(sql) : []),
-    ...(await strangerNotes(sql)),
-  ];
+  const overruled = (await sql.hasRows('revocations')) ? await overruledNotes(sql) : [];
+  const strangers = await strangerNotes(sql);
   await sql.dropTables('strangers');
-  return notes;
+  return [...overruled, ...strangers];
 };

@@ -1,4 +1,10 @@
-/** Stores the staged rows of a file of consents (rule C4). */
+/**
+ * Stores the staged rows of a file of consents (rule C4). They pass through temporary tables:
+ *
+ * - `people` pairs each name, as it is `written` in the file, with its account's `id`, if any.
+ * - `spoken` has the file's decisions (grants and revocations), by written name.
+ * - `entries` has the same decisions by account. Those that are no repeats are stored.
+ */
 import { importNote, type ImportNote } from '@scs/ingest';
 import { columnOf, stagedRowsSql, type UnmatchedCount } from '@scs/ingest/staging';
 import type { Sql } from '../../store/database/database.ts';
@@ -10,7 +16,7 @@ import { enrol } from '../../store/subjects/people.ts';
 import { namingOf } from '../../store/subjects/spellings.ts';
 import { findCarriedRevocations } from '../../store/subjects/twins.ts';
 import { idleConsentNotes, lostRevocationNotes } from './consent-notes.ts';
-import type { ImportStep, Loaded } from './import-once.ts';
+import type { ImportStep, Loaded } from './import-request.ts';
 import { countLeftOut } from './staged-people.ts';
 import { dropUndatedRepeats, dropUndatedRepeatsOfRefused, type UndatedDelivery } from './undated-revocations.ts';
 
@@ -31,19 +37,17 @@ const applyToOtherCase = async (sql: Sql, subjectKey: string): Promise<readonly 
      WHERE people.written = t.written`,
     { subjectKey },
   );
-  return count === 0n
-    ? []
-    : [
-        importNote(
-          'other-case-revoked',
-        )`${count} subjects differ from known ones in letter case alone, and their revocations are applied to those`,
-      ];
+  if (count === 0n) return [];
+  const note = importNote('other-case-revoked');
+  return [
+    note`${count} subjects differ from known ones in letter case alone, and their revocations are applied to those`,
+  ];
 };
 /**
  * Deletes decisions from `spoken`, and counts them. `condition` is a table with the alias `e` and a
  * WHERE clause, in which `s` is the decision.
  */
-const skip = async (
+const dropDecisions = async (
   sql: Sql,
   condition: string,
   column: string,
@@ -61,18 +65,16 @@ const skip = async (
  * decision revokes already.
  */
 const dropRepeats = async (sql: Sql, now: number): Promise<bigint> => {
-  const stored = await sql.deleteRows(
+  const exactRepeats = await sql.deleteRows(
     'entries e WHERE EXISTS (FROM consents c WHERE c.id = e.id AND c.usage = e.usage AND c.time = e.time AND c.granted = e.granted)',
   );
-  if (!(await sql.hasRows(`entries WHERE time = ${now} AND NOT granted`))) return stored;
+  if (!(await sql.hasRows(`entries WHERE time = ${now} AND NOT granted`))) return exactRepeats;
   const revoked = `SELECT id, usage FROM (FROM consents UNION ALL BY NAME FROM entries WHERE time < ${now})
     GROUP BY id, usage HAVING NOT ${LATEST_CONSENT_SQL}`;
-  return (
-    stored +
-    (await sql.deleteRows(
-      `entries e WHERE time = ${now} AND NOT granted AND EXISTS (FROM (${revoked}) r WHERE r.id = e.id AND r.usage = e.usage)`,
-    ))
+  const undatedRepeats = await sql.deleteRows(
+    `entries e WHERE time = ${now} AND NOT granted AND EXISTS (FROM (${revoked}) r WHERE r.id = e.id AND r.usage = e.usage)`,
   );
+  return exactRepeats + undatedRepeats;
 };
 /** Applies revocations to the accounts that have another spelling of the revoker's name. */
 export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<readonly ImportNote[]> => {
@@ -82,43 +84,33 @@ export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<re
   await addConsents(sql, 'carried');
   await sql.run('INSERT INTO entries BY NAME SELECT id, usage, granted, time FROM carried');
   await sql.dropTables('carried');
-  return count === 0n
-    ? []
-    : [
-        importNote(
-          'revocations-carried',
-        )`${count} subjects are revoked, because they revoked under another spelling of their name`,
-      ];
+  if (count === 0n) return [];
+  const note = importNote('revocations-carried');
+  return [note`${count} subjects are revoked, because they revoked under another spelling of their name`];
 };
 
-/**
- * Creates `spoken`, the file's decisions. Entries from before an erasure are left out, and so are
- * grants that a subject has revoked.
- */
-const selectDecisions = async (
-  { sql, staged, subjectKey }: ImportStep,
-  now: number,
-): Promise<Pick<Loaded, 'notes' | 'unmatched'>> => {
+/** Leaves out the decisions from before an erasure, and the grants that a subject has revoked. */
+const dropOverruled = async ({ sql, staged }: ImportStep, now: number): Promise<readonly UnmatchedCount[]> => {
+  const mayOverrule = (await isAnyErased(sql)) || (await sql.hasRows('own_revocations'));
+  if (!mayOverrule) return [];
+  // An undated revocation would pass for newer than the erasure, and bring the name back.
+  const erased = `${LAST_ERASURES} e WHERE (s.time <= e.time OR (s.time = ${now} AND NOT s.granted AND e.id IN (SELECT id FROM nameless)))`;
+  const erasedCounts = await dropDecisions(sql, erased, columnOf(staged, 'time'), 'Erased');
+  const revoked = 'own_revocations e WHERE s.granted AND s.usage = e.usage';
+  const revokedCounts = await dropDecisions(sql, revoked, columnOf(staged, 'state'), 'RevokedBySubject');
+  return [...erasedCounts, ...revokedCounts];
+};
+
+/** Creates `spoken`, with those of the file's decisions that nothing overrules. */
+const selectDecisions = async (step: ImportStep, now: number): Promise<Pick<Loaded, 'notes' | 'unmatched'>> => {
+  const { sql, staged, subjectKey } = step;
   const isAnyUnfit = staged.losses.length > 0 || staged.impossible !== undefined;
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE spoken AS SELECT number, written, usage, state = 'granted' AS granted, epoch_ms(time) AS time
        FROM ${stagedRowsSql(staged)} ${isAnyUnfit ? 'SEMI JOIN people USING (written)' : ''}`,
   );
   const notes = [...(await lostRevocationNotes(sql, staged)), ...(await applyToOtherCase(sql, subjectKey))];
-  // An undated revocation would pass for newer than the erasure, and bring the name back.
-  const erased = `${LAST_ERASURES} e WHERE (s.time <= e.time OR (s.time = ${now} AND NOT s.granted AND e.id IN (SELECT id FROM nameless)))`;
-  const mayOverrule = (await isAnyErased(sql)) || (await sql.hasRows('own_revocations'));
-  const unmatched = !mayOverrule
-    ? []
-    : [
-        ...(await skip(sql, erased, columnOf(staged, 'time'), 'Erased')),
-        ...(await skip(
-          sql,
-          'own_revocations e WHERE s.granted AND s.usage = e.usage',
-          columnOf(staged, 'state'),
-          'RevokedBySubject',
-        )),
-      ];
+  const unmatched = await dropOverruled(step, now);
   if (unmatched.length > 0) await sql.run('DELETE FROM people WHERE written NOT IN (SELECT written FROM spoken)');
   return { notes, unmatched };
 };
@@ -141,15 +133,16 @@ const enterDecisions = async (
 
 export const loadConsents = async (step: ImportStep, now: number, undated?: UndatedDelivery): Promise<Loaded> => {
   const { sql, subjectKey } = step;
-  const { unmatched, ...selected } = await selectDecisions(step, now);
+  const { unmatched, notes: selectionNotes } = await selectDecisions(step, now);
   const accounts = await enterDecisions(step, undated);
   await sql.run(
     'CREATE OR REPLACE TEMP TABLE revocations AS SELECT number, id, usage, is_undated FROM entries WHERE NOT granted',
   );
-  const duplicates = (undated ? await dropUndatedRepeats(sql, undated) : 0n) + (await dropRepeats(sql, now));
+  const undatedRepeats = undated ? await dropUndatedRepeats(sql, undated) : 0n;
+  const duplicates = undatedRepeats + (await dropRepeats(sql, now));
   const rows = await sql.countRows('entries');
   await addConsents(sql, 'entries');
-  const notes = [...selected.notes, ...(await carryRevocations(sql, subjectKey)), ...(await idleConsentNotes(sql))];
+  const notes = [...selectionNotes, ...(await carryRevocations(sql, subjectKey)), ...(await idleConsentNotes(sql))];
   await sql.dropTables('revocations');
   return {
     rows,

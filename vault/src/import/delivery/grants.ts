@@ -3,11 +3,12 @@
  * older than any decision, so every revocation wins over it, even one that is imported later.
  */
 import type { ConsentKind } from '@scs/protocol/resources';
-import { importNote } from '@scs/ingest';
+import { importNote, type ImportNote } from '@scs/ingest';
+import type { UnmatchedCount } from '@scs/ingest/staging';
 import { addConsents, addedConsents, GROUND_TIME, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { enrol } from '../../store/subjects/people.ts';
 import { carryRevocations } from './consents.ts';
-import type { ImportStep, Loaded } from './import-once.ts';
+import type { ImportStep, Loaded } from './import-request.ts';
 import { leaveOut } from './staged-people.ts';
 
 export interface Ground {
@@ -18,6 +19,15 @@ export interface Ground {
   readonly time: number;
 }
 
+/** Says who got no grant: the subjects who have revoked, and those who were erased. */
+const withheldNotes = (revoked: bigint, erased: readonly UnmatchedCount[]): ImportNote[] => {
+  const note = importNote('grants-withheld');
+  const notes: ImportNote[] = [];
+  if (revoked > 0n) notes.push(note`${revoked} subjects have revoked, and stay so`);
+  for (const { rows } of erased) notes.push(note`${Number(rows)} rows are of erased subjects, who get no grant`);
+  return notes;
+};
+
 /** Grants the usages to the file's known subjects who never decided on them, nor were erased. */
 export const loadGrants = async ({ sql, staged, subjectKey }: ImportStep, ground: Ground): Promise<Loaded> => {
   const { basis } = ground;
@@ -25,6 +35,8 @@ export const loadGrants = async ({ sql, staged, subjectKey }: ImportStep, ground
   await sql.run('DELETE FROM people WHERE id IS NULL');
   const unmatched = await leaveOut(sql, staged, 'id IN (SELECT id FROM erasures)', 'Erased');
   const accounts = await enrol(sql, subjectKey, staged.subjects);
+
+  // `people` has the file's subjects. Each gets a grant for each usage without a decision.
   const asked = `(SELECT DISTINCT id, usage FROM people, unnest(['${ground.usages.join("', '")}']) u(usage))`;
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE entries AS SELECT id, usage, true AS granted, ${GROUND_TIME}::BIGINT AS time
@@ -33,6 +45,8 @@ export const loadGrants = async ({ sql, staged, subjectKey }: ImportStep, ground
   await addConsents(sql, 'entries');
   await sql.run('INSERT INTO grounds SELECT id, usage, $basis, $time::BIGINT FROM entries', { basis, time });
   const rows = await sql.countRows('entries');
+
+  // A subject may have revoked under another spelling of their name.
   const carried = await carryRevocations(sql, subjectKey);
   const revoked = await sql.countRows(
     `(SELECT DISTINCT id FROM consents SEMI JOIN ${asked} USING (id, usage) GROUP BY id, usage HAVING NOT ${LATEST_CONSENT_SQL})`,
@@ -48,10 +62,7 @@ export const loadGrants = async ({ sql, staged, subjectKey }: ImportStep, ground
     unmatched,
     notes: [
       importNote('ground-recorded')`${ground.usages.join(' and ')}: ${rows} grants on the ground "${basis}"`,
-      ...(revoked > 0n ? [importNote('grants-withheld')`${revoked} subjects have revoked, and stay so`] : []),
-      ...unmatched.map(
-        (erased) => importNote('grants-withheld')`${Number(erased.rows)} rows are of erased subjects, who get no grant`,
-      ),
+      ...withheldNotes(revoked, unmatched),
       ...carried,
     ],
     journaled: journaled(),

@@ -8,7 +8,7 @@ import type { Mapping } from '@scs/protocol/resources';
 import type { ImportNote } from '@scs/ingest';
 import { attributesOf, deletedSql, keyPartsOf, stagedRowsSql, wholeKeySql, type StagedFile } from '@scs/ingest/staging';
 import { keyHashSql, keyRangeSql, shortHashSql } from '../../store/imports/record-keys.ts';
-import type { ImportStep } from './import-once.ts';
+import type { ImportStep } from './import-request.ts';
 
 export interface RecordStep extends ImportStep {
   readonly domain: string;
@@ -41,27 +41,33 @@ export const storedColumns = (staged: StagedFile): readonly string[] => [
 ];
 
 /**
+ * Builds `hash` and the `KEY_COLUMNS`. With `mapping.keyWith`, rows share a key as the lines of a
+ * receipt do. "import/key" then identifies the receipt, and "import/line" the line.
+ */
+const keyColumnsSql = (staged: StagedFile): readonly string[] => {
+  const hasLines = keyPartsOf(staged).length > 0;
+  const key = shortHashSql(hasLines ? keyHashSql('key') : 'hash');
+  const line = hasLines ? shortHashSql('hash') : 'NULL::UBIGINT';
+  return ['hash', `${key} AS "import/key"`, `${line} AS "import/line"`, `${keyRangeSql('key')} AS "import/range"`];
+};
+
+/**
  * Selects the rows of `incoming` for the names that meet the condition `part`. It needs the
  * parameters `$domain` and `$subjectKey`.
  */
 export const incomingSql = ({ id, staged, mapping }: RecordStep, part: string): string => {
   const keyed = isKeyed(staged);
-  const hasLines = keyPartsOf(staged).length > 0;
-  const keys = [
-    'hash',
-    `${shortHashSql(hasLines ? keyHashSql('key') : 'hash')} AS "import/key"`,
-    `${hasLines ? shortHashSql('hash') : 'NULL::UBIGINT'} AS "import/line"`,
-    `${keyRangeSql('key')} AS "import/range"`,
-  ];
   const columns = [
     'number',
     `${deletedSql(mapping)} AS deleted`,
     'p.id AS subject',
     'm.id AS producer',
     `${id}::BIGINT AS "import/id"`,
-    ...(keyed ? keys : []),
+    ...(keyed ? keyColumnsSql(staged) : []),
     ...attributesOf(staged),
   ];
-  return `SELECT ${columns.join(', ')} FROM (SELECT * ${keyed ? `, ${keyHashSql(wholeKeySql(staged))} AS hash` : ''} FROM ${stagedRowsSql(staged)} WHERE ${part}) s
+  const hashColumn = keyed ? `, ${keyHashSql(wholeKeySql(staged))} AS hash` : '';
+  const rows = `SELECT * ${hashColumn} FROM ${stagedRowsSql(staged)} WHERE ${part}`;
+  return `SELECT ${columns.join(', ')} FROM (${rows}) s
     JOIN (SELECT written, id FROM people WHERE ${part}) p USING (written) JOIN producers m ON m.address = s.producer`;
 };

@@ -1,4 +1,8 @@
-/** Decides what a row does whose key came before, in the same file or in another. */
+/**
+ * Decides what a row does whose key came before, in the same file or in another. A repeat is
+ * dropped. A row with other values is refused, ignored, added or replaces the record, as
+ * `mapping.changed` says. The table `incoming` has the file's rows that are still to be stored.
+ */
 import {
   changedKeyFault,
   ImportError,
@@ -28,9 +32,11 @@ const changeRuleOf = ({ mapping: { changed = 'refuse' }, again }: RecordStep): C
  * Throws ImportError if the result depends on the order of the rows. It can, because the last row
  * of a key counts, and a deletion voids those before it.
  */
-const assertOrderNeedless = async ({ sql, staged, mapping }: RecordStep, rule: ChangeRule): Promise<void> => {
+const assertOrderIrrelevant = async ({ sql, staged, mapping }: RecordStep, rule: ChangeRule): Promise<void> => {
   if (rule !== 'replace' && !mapping.deleted) return;
-  const content = `if(deleted, 0, ${rule === 'replace' ? `hash(${attributesOf(staged).join(', ')})` : 1})`;
+  // Different values are compared only if they replace each other.
+  const values = rule === 'replace' ? `hash(${attributesOf(staged).join(', ')})` : '1';
+  const content = `if(deleted, 0, ${values})`;
   if (await sql.hasRows(`(SELECT 1 FROM incoming GROUP BY subject, hash HAVING min(${content}) <> max(${content}))`))
     throw new ImportError(
       'KeyNotUnique',
@@ -43,7 +49,7 @@ export const changeLogNote = (key: string): ImportNote =>
   importNote('change-log', {
     column: key,
   })`column ${key}: rows repeat a key; if this is a log of changes, name its deletes in mapping.deleted, or they count as repeats`;
-const logNotes = ({ staged, mapping }: RecordStep, duplicates = 0n): ImportNote[] =>
+const changeLogNotes = ({ staged, mapping }: RecordStep, duplicates = 0n): ImportNote[] =>
   duplicates > 0n && !mapping.deleted ? [changeLogNote(columnOf(staged, 'key'))] : [];
 
 /** The first 64 bits of a whole key's hash, which are quicker to compare than its text. */
@@ -56,7 +62,7 @@ export const dropRepeatsInFile = async (step: RecordStep): Promise<Changes> => {
   const { sql, staged, mapping } = step;
   if (!(await mayRepeatKeys(sql))) return {};
   const rule = changeRuleOf(step);
-  if (step.isUnordered) await assertOrderNeedless(step, rule);
+  if (step.isUnordered) await assertOrderIrrelevant(step, rule);
   const shared = await findRepeats(sql, 'incoming', {
     key: 'subject, hash',
     values: attributesOf(staged).join(', '),
@@ -64,11 +70,13 @@ export const dropRepeatsInFile = async (step: RecordStep): Promise<Changes> => {
   });
   const duplicates = await sql.deleteRows('incoming WHERE number IN (SELECT number FROM repeats)');
   await sql.dropTables('repeats');
-  if (shared === undefined) return { duplicates, notes: step.isUnordered ? logNotes(step, duplicates) : [] };
-  const fault = (rule === 'replace' ? lastRowFault : sharedKeyFault)(columnOf(staged, 'key'), shared);
+  if (shared === undefined) return { duplicates, notes: step.isUnordered ? changeLogNotes(step, duplicates) : [] };
+  const faultOf = rule === 'replace' ? lastRowFault : sharedKeyFault;
+  const fault = faultOf(columnOf(staged, 'key'), shared);
   if (rule === 'refuse' && mapping.unmatched !== 'skip') throw new RowError('KeyNotUnique', fault);
   const { column, row, problem } = fault;
-  const note = importNote('key-shared', { column })`column ${column}${ownerOnly(`, row ${row}`)}: ${problem}`;
+  const position = ownerOnly(`, row ${row}`);
+  const note = importNote('key-shared', { column })`column ${column}${position}: ${problem}`;
   return { duplicates, notes: [note] };
 };
 
@@ -79,16 +87,24 @@ const nearSql = (sql: Sql, from: string): Promise<string> => amongSql(sql, 'r."i
  * Creates `matches`, which pairs rows with the records of their key, and returns whether there are
  * any. The scan reads only the key's numbers, and the values of the few records that it finds.
  * Where the mapping has gained or lost `keyWith`, a row matches all lines of its receipt.
+ *
+ * A match has the row's `number` and the record's rowid as `place`. It is `exact` if both are the
+ * same line, and `equal` if they have the same values.
  */
 const findMatches = async ({ sql, domain, staged }: RecordStep): Promise<boolean> => {
+  const records = recordsTable(domain);
+  const nearIncoming = await nearSql(sql, 'incoming');
   await sql.run(
-    `CREATE OR REPLACE TEMP TABLE found AS SELECT r.rowid AS place, r."import/range" FROM ${recordsTable(domain)} r
-       SEMI JOIN incoming i ON i."import/key" = r."import/key" AND i.subject = r.subject WHERE ${await nearSql(sql, 'incoming')}`,
+    `CREATE OR REPLACE TEMP TABLE found AS SELECT r.rowid AS place, r."import/range" FROM ${records} r
+       SEMI JOIN incoming i ON i."import/key" = r."import/key" AND i.subject = r.subject WHERE ${nearIncoming}`,
   );
+  const isSameLine = equalSql('i', 'r', ['"import/line"']);
+  const hasSameValues = equalSql('i', 'r', attributesOf(staged));
+  const nearFound = await nearSql(sql, 'found');
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE matches AS
-       SELECT number, place, deleted, r."import/range", ${equalSql('i', 'r', ['"import/line"'])} AS exact, ${equalSql('i', 'r', attributesOf(staged))} AS equal
-       FROM incoming i JOIN (SELECT rowid AS place, * FROM ${recordsTable(domain)} r WHERE ${await nearSql(sql, 'found')} AND rowid IN (SELECT place FROM found)) r
+       SELECT number, place, deleted, r."import/range", ${isSameLine} AS exact, ${hasSameValues} AS equal
+       FROM incoming i JOIN (SELECT rowid AS place, * FROM ${records} r WHERE ${nearFound} AND rowid IN (SELECT place FROM found)) r
          ON i.subject = r.subject AND i."import/key" = r."import/key"
        WHERE coalesce(i."import/line" = r."import/line", true)`,
   );
@@ -125,28 +141,32 @@ const applyDeletions = async (step: RecordStep): Promise<Changes> => {
   const deleted = await removeMatches(step, 'deleted');
   await sql.run('DELETE FROM matches WHERE place IN (SELECT place FROM matches WHERE deleted)');
   await sql.run('DELETE FROM incoming WHERE deleted');
+  if (unmatchedDeletions === 0n) return { deleted, notes: [] };
+  const note = importNote('deletes-nothing');
   return {
     deleted,
-    notes:
-      unmatchedDeletions === 0n
-        ? []
-        : [
-            importNote(
-              'deletes-nothing',
-            )`${unmatchedDeletions} rows delete nothing, because their subject has no record with that key`,
-          ],
+    notes: [note`${unmatchedDeletions} rows delete nothing, because their subject has no record with that key`],
   };
 };
+
+/** Drops the rows that have a match which meets `condition`, and counts them. */
+const dropMatchedRows = (sql: Sql, condition: string): Promise<bigint> =>
+  sql.deleteRows(`incoming WHERE number IN (SELECT number FROM matches WHERE ${condition})`);
+
+/** Drops the rows that repeat their record, and removes all other matched records. */
+const replaceChanged = async (step: RecordStep): Promise<Changes> => {
+  const isRepeat = 'exact AND equal';
+  const duplicates = await dropMatchedRows(step.sql, isRepeat);
+  const replaced = await removeMatches(step, `place NOT IN (SELECT place FROM matches WHERE ${isRepeat})`);
+  return { duplicates, replaced };
+};
+
 /** Drops the rows that repeat their record, and applies `mapping.changed` to those that differ. */
 const applyChanges = async (step: RecordStep): Promise<Changes> => {
   const { sql, staged } = step;
   const rule = changeRuleOf(step);
-  const same = rule === 'replace' ? 'exact AND equal' : 'equal OR NOT exact';
-  const duplicates = await sql.deleteRows(`incoming WHERE number IN (SELECT number FROM matches WHERE ${same})`);
-  if (rule === 'replace') {
-    const outdated = `place NOT IN (SELECT place FROM matches WHERE ${same})`;
-    return { duplicates, replaced: await removeMatches(step, outdated) };
-  }
+  if (rule === 'replace') return replaceChanged(step);
+  const duplicates = await dropMatchedRows(sql, 'equal OR NOT exact');
   const changed = 'incoming WHERE number IN (SELECT number FROM matches)';
   const [row] = await sql.rows(`SELECT count(*) AS rows, min(number) AS first FROM ${changed}`);
   const { rows, first } = row as { rows: bigint; first: bigint | null };
@@ -154,11 +174,9 @@ const applyChanges = async (step: RecordStep): Promise<Changes> => {
   const key = columnOf(staged, 'key');
   if (rule === 'refuse') throw new RowError('KeyChanged', changedKeyFault(key, first));
   if (rule === 'ignore') await sql.run(`DELETE FROM ${changed}`);
-  const notes = [
-    importNote('known-keys-changed', {
-      column: key,
-    })`column ${key}: ${rows} rows have a known key and other values, and are ${rule === 'add' ? 'added' : 'left out'}`,
-  ];
+  const outcome = rule === 'add' ? 'added' : 'left out';
+  const note = importNote('known-keys-changed', { column: key });
+  const notes = [note`column ${key}: ${rows} rows have a known key and other values, and are ${outcome}`];
   return { duplicates: rule === 'add' ? duplicates : duplicates + rows, notes };
 };
 
@@ -171,7 +189,7 @@ export const applyKeys = async (step: RecordStep): Promise<readonly Changes[]> =
   if (mapping.deleted) changes.push(await applyDeletions(step));
   if (rule === 'replace') changes.push({ notes: await movedNotes(step) });
   const known = isAnyKnown ? await applyChanges(step) : {};
-  changes.push(known, { notes: step.isAppended ? logNotes(step, known.duplicates) : [] });
+  changes.push(known, { notes: step.isAppended ? changeLogNotes(step, known.duplicates) : [] });
   await sql.dropTables('matches');
   return changes;
 };

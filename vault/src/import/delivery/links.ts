@@ -1,4 +1,8 @@
-/** The steps that an import adds for a table with a key or with links (ADR 0133). */
+/**
+ * The steps that an import adds for a table with a key or with links (ADR 0133). For example, an
+ * order's line names no person. It finds one through its `owner` link to the order, its parent.
+ * Until the order arrives, the line is stored under a negative subject.
+ */
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
 import { importNote, matchRateText, saySentence, sentence, type ImportNote } from '@scs/ingest';
 import { deletedSql, fieldsSql, keyTextSql, linksToSql, stagedRowsSql } from '@scs/ingest/staging';
@@ -59,15 +63,44 @@ export const dropOvertaken = ({ sql, id }: RecordStep, { name, key }: StoredTabl
   );
 };
 
-/** Among the rows that meet `condition`, counts those with a link and those whose link dangles. */
-const matchesOf = async ({ sql }: Linking, from: StoredTable, link: StoredLink, to: StoredTable, condition: string) => {
-  const isWithinPerson = link !== from.owner && !to.withoutPeople;
-  const rows = `(FROM ${recordsTable(from.name)} WHERE ${condition} AND ${keyTextSql(link.fields)} <> '' ${isWithinPerson ? 'AND subject > 0' : ''}) r`;
-  const failing =
-    link === from.owner
-      ? 'WHERE subject < 0'
-      : `ANTI JOIN ${recordsTable(to.name)} t ON ${linksToSql(link, 'r', 't')} ${isWithinPerson ? 'AND r.subject = t.subject' : ''}`;
-  return { filled: Number(await sql.countRows(rows)), dangling: Number(await sql.countRows(`${rows} ${failing}`)) };
+interface TableLink {
+  readonly from: StoredTable;
+  readonly link: StoredLink;
+  readonly to: StoredTable;
+}
+interface LinkCounts {
+  /** The rows that have a value in the link's columns. */
+  readonly filled: number;
+  /** Those of them that find no row in the other table. */
+  readonly dangling: number;
+}
+
+/** Lists the links, including owner links, that lead from one of the tables to another. */
+const linksAmong = (tables: readonly StoredTable[]): TableLink[] => {
+  const found: TableLink[] = [];
+  for (const from of tables) {
+    const links = from.owner ? [from.owner, ...from.links] : from.links;
+    for (const link of links) {
+      const to = tables.find(({ name }) => name === link.table);
+      if (to) found.push({ from, link, to });
+    }
+  }
+  return found;
+};
+
+/** Counts among the rows of `from` that meet `condition`. */
+const countLinks = async ({ sql }: Linking, { from, link, to }: TableLink, condition: string): Promise<LinkCounts> => {
+  const isOwnerLink = link === from.owner;
+  const isWithinPerson = !isOwnerLink && !to.withoutPeople;
+  const andHasPerson = isWithinPerson ? 'AND subject > 0' : '';
+  const andSamePerson = isWithinPerson ? 'AND r.subject = t.subject' : '';
+  const rows = `(FROM ${recordsTable(from.name)} WHERE ${condition} AND ${keyTextSql(link.fields)} <> '' ${andHasPerson}) r`;
+  const withoutMatch = isOwnerLink
+    ? 'WHERE subject < 0'
+    : `ANTI JOIN ${recordsTable(to.name)} t ON ${linksToSql(link, 'r', 't')} ${andSamePerson}`;
+  const filled = Number(await sql.countRows(rows));
+  const dangling = Number(await sql.countRows(`${rows} ${withoutMatch}`));
+  return { filled, dangling };
 };
 
 /**
@@ -83,22 +116,23 @@ export const matchNotes = async (
   const isNew = isNewSql(linking, table.name);
   const isWhole = !(await sql.hasRows(`${recordsTable(table.name)} WHERE NOT ${isNew}`));
   const notes: ImportNote[] = [];
-  for (const from of tables)
-    for (const link of [from.owner ?? [], from.links].flat()) {
-      const to = tables.find(({ name }) => name === link.table);
-      if (!to || !(from === table || (to === table && isWhole))) continue;
-      const { filled, dangling } = await matchesOf(linking, from, link, to, from === table ? isNew : 'true');
-      const columns = `${link.columns.join(', ')}${from === table ? '' : ` of ${from.name}`}`;
-      const rate = sentence`${matchRateText(filled - dangling, filled)} of ${filled} rows match`;
+  for (const tableLink of linksAmong(tables)) {
+    const { from, link, to } = tableLink;
+    const isOutgoing = from === table;
+    const isAffected = isOutgoing || (to === table && isWhole);
+    if (!isAffected) continue;
+    const { filled, dangling } = await countLinks(linking, tableLink, isOutgoing ? isNew : 'true');
+    const names = link.columns.join(', ');
+    const columns = isOutgoing ? names : `${names} of ${from.name}`;
+    const rate = sentence`${matchRateText(filled - dangling, filled)} of ${filled} rows match`;
+    // `followLinks` notes the rows that lack a person.
+    if (dangling > 0 && link !== from.owner) {
       const whose = to.withoutPeople ? '' : ' of their person';
-      // `followLinks` notes the rows that lack a person.
-      if (dangling > 0 && link !== from.owner)
-        notes.push(
-          importNote('link-unmatched', {
-            column: columns,
-          })`column ${columns}: ${dangling} rows find no row${whose} in ${to.name} so far; ${rate}`,
-        );
-      else if (filled > 0) saySentence(progress, sentence`link from ${columns} to ${to.name}: ${rate}`);
+      const note = importNote('link-unmatched', { column: columns });
+      notes.push(note`column ${columns}: ${dangling} rows find no row${whose} in ${to.name} so far; ${rate}`);
+    } else if (filled > 0) {
+      saySentence(progress, sentence`link from ${columns} to ${to.name}: ${rate}`);
     }
+  }
   return notes;
 };

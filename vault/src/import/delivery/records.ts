@@ -1,6 +1,11 @@
-/** Stores the staged rows of a file of records, with the corrections that its mapping asks for. */
+/**
+ * Stores the staged rows of a file of records, with the corrections that its mapping asks for. Only
+ * the rows of those in the temporary table `people` are stored. A subject "returns" by consenting
+ * after an erasure, and the files with their rows are then read `again`.
+ */
 import { distinctNotes } from '@scs/protocol/core';
-import type { Catalogue } from '@scs/protocol/catalogue';
+import type { Catalogue, StoredTable } from '@scs/protocol/catalogue';
+import type { ImportNote } from '@scs/ingest';
 import {
   damaged,
   deletedSql,
@@ -12,15 +17,15 @@ import {
 } from '@scs/ingest/staging';
 import { recordsTable } from '../../store/database/schema.ts';
 import { hasLostImports } from '../../store/imports/lost-imports.ts';
-import { saveNameExpressions } from '../../store/imports/name-expressions.ts';
-import { beginLinking, followLinks } from '../../store/links/follow-links.ts';
+import { saveNameExpressions, type NameExpressions } from '../../store/imports/name-expressions.ts';
+import { beginLinking, followLinks, type Linking } from '../../store/links/follow-links.ts';
 import { insertRecords } from '../../store/records.ts';
 import { accountReferences, NO_ACCOUNTS, type AccountRange } from '../../store/subjects/accounts.ts';
 import { firstSeen, isAnyErased, PENDING, STILL_ERASED } from '../../store/subjects/erasures.ts';
 import { enrol, subjectPartitions } from '../../store/subjects/people.ts';
 import { nameExpressionsOf } from './same-people.ts';
 import { keepFormerDigests } from '../legacy/former-digests.ts';
-import type { Loaded } from './import-once.ts';
+import type { Loaded } from './import-request.ts';
 import { incomingSql, isKeyed, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { applyKeys, dropRepeatsInFile, saveSmallestKeys } from './keys.ts';
 import { checkKeysOfErased, dropOvertaken, findOwners, matchNotes, noteKeysOfErased } from './links.ts';
@@ -30,6 +35,15 @@ import { replacePeriod, type Replacement } from './periods.ts';
 import { checkNewNames, newNamesIn } from './renamed-people.ts';
 import { dropStoredRows, noteRepeats } from './repeats.ts';
 import { leaveOut } from './staged-people.ts';
+
+export interface RecordFile extends Pick<ImportFile, 'format'> {
+  readonly replacement: Replacement | undefined;
+  /** The file is an extract of a table, whose rows an earlier extract may have had. */
+  readonly isReread: boolean;
+  readonly guard: LossGuard | undefined;
+  /** The source whose records are counted if the file lacks their keys. */
+  readonly goneFrom: string | undefined;
+}
 
 /**
  * Leaves out those who were erased and have not consented again (C4): all of them if the file may
@@ -63,17 +77,46 @@ const passOverStrangers = ({ sql, staged, mapping }: RecordStep): Promise<void> 
     `UPDATE people SET id = 0 WHERE (id IS NULL OR id IN (SELECT id FROM nameless))
        AND written NOT IN (SELECT written FROM ${stagedRowsSql(staged)} WHERE NOT ${deletedSql(mapping)})`,
   );
-const addProducers = ({ sql, staged: { producer } }: RecordStep): Promise<void> =>
-  sql.run(
+/** Numbers the file's new producers. A column names them, unless all rows have the same one. */
+const addProducers = ({ sql, staged: { producer } }: RecordStep): Promise<void> => {
+  const addresses = producer === undefined ? 'producer AS address FROM staged' : '$producer AS address';
+  return sql.run(
     `INSERT INTO producers SELECT (SELECT coalesce(max(id), 0) FROM producers) + row_number() OVER (ORDER BY address), address
-       FROM (SELECT DISTINCT ${producer === undefined ? 'producer AS address FROM staged' : '$producer AS address'}) s ANTI JOIN producers USING (address)`,
+       FROM (SELECT DISTINCT ${addresses}) s ANTI JOIN producers USING (address)`,
     { producer: producer ?? null },
   );
-/** Returns at least one journal entry. */
-const newAccounts = (range: AccountRange | undefined): readonly object[] =>
-  Array.from(!range || range.last < range.first ? [NO_ACCOUNTS] : accountReferences(range), (accounts) => ({
-    accounts,
-  }));
+};
+
+/** Whether the file's rows must be compared with the stored records. */
+const needsMerge = ({ hasOneRow, staged, mapping }: RecordStep, { replacement }: RecordFile): boolean =>
+  hasOneRow || isKeyed(staged) || mapping.cumulative === true || replacement !== undefined;
+
+interface Admitted {
+  /** The number of rows of the admitted people. */
+  readonly rows: bigint;
+  readonly unmatched: readonly UnmatchedCount[];
+}
+/** Decides whose rows count, and deletes all others from `people`. */
+const admitPeople = async (step: RecordStep, file: RecordFile, isLinked: boolean): Promise<Admitted> => {
+  if (step.again) return { rows: await keepReturned(step), unmatched: [] };
+  const mayRepeat = needsMerge(step, file) || file.isReread || isLinked;
+  const unmatched = await leaveOutErased(step, mayRepeat, file.replacement !== undefined);
+  return { rows: step.staged.rows - BigInt(unmatched[0]?.rows ?? 0), unmatched };
+};
+
+/** Gives everyone in `people` the ID under which their rows are stored. Returns new accounts. */
+const assignAccounts = async (step: RecordStep, isLinked: boolean): Promise<AccountRange | undefined> => {
+  const { sql, staged, mapping, subjectKey } = step;
+  if (mapping.deleted) await passOverStrangers(step);
+  if (isLinked) await sql.run('UPDATE people SET id = waits_as WHERE waits_as IS NOT NULL');
+  return namesPeople(staged.fields) ? enrol(sql, subjectKey, staged.subjects) : undefined;
+};
+
+/** Returns the journal entries with the new accounts. There is at least one. */
+const journalEntries = (range: AccountRange | undefined, computed: NameExpressions): readonly object[] => {
+  const parts = !range || range.last < range.first ? [NO_ACCOUNTS] : accountReferences(range);
+  return Array.from(parts, (accounts) => (computed.length > 0 ? { accounts, computed } : { accounts }));
+};
 
 interface Stored extends Pick<Loaded, 'rows' | 'source' | 'days' | 'gone'> {
   /** The number of rows that were read from the file. */
@@ -93,14 +136,20 @@ const append = async (step: RecordStep): Promise<Stored> => {
     rows += await insertRecords(sql, domain, columns, `SELECT ${columns.join(', ')} FROM (${part})`);
   return { read: rows, rows, changes };
 };
+
+/** Creates `incoming`, one partition of the subjects at a time. */
+const fillIncoming = async (step: RecordStep): Promise<void> => {
+  const { sql, domain, subjectKey } = step;
+  for (const [i, part] of partsOf(step).entries()) {
+    const statement = i === 0 ? 'CREATE OR REPLACE TEMP TABLE incoming AS' : 'INSERT INTO incoming';
+    await sql.run(`${statement} ${part}`, { domain, subjectKey });
+  }
+};
+
 /** Copies the rows to `incoming`, compares them with the stored records, and stores what is new. */
 const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): Promise<Stored> => {
-  const { sql, domain, staged, mapping, subjectKey } = step;
-  for (const [i, part] of partsOf(step).entries())
-    await sql.run(`${i === 0 ? 'CREATE OR REPLACE TEMP TABLE incoming AS' : 'INSERT INTO incoming'} ${part}`, {
-      domain,
-      subjectKey,
-    });
+  const { sql, domain, staged, mapping } = step;
+  await fillIncoming(step);
   const read = await sql.countRows('incoming');
   const changes: Changes[] = isKeyed(staged) ? [await dropRepeatsInFile(step)] : [];
   if (step.hasOneRow) await assertOneRowEach(step);
@@ -119,61 +168,61 @@ const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): P
   return { read, rows, changes, ...gone, source: period?.source, days: period?.days };
 };
 
-interface RecordFile extends Pick<ImportFile, 'format'> {
-  readonly replacement: Replacement | undefined;
-  /** The file is an extract of a table, whose rows an earlier extract may have had. */
-  readonly isReread: boolean;
-  readonly guard: LossGuard | undefined;
-  /** The source whose records are counted if the file lacks their keys. */
-  readonly goneFrom: string | undefined;
+const totalOf = (changes: readonly Changes[], count: 'duplicates' | 'replaced' | 'deleted'): bigint =>
+  changes.reduce((total, change) => total + (change[count] ?? 0n), 0n);
+
+interface LinkOutcome {
+  /** The number of this import's records that gave way to another import's. */
+  readonly overtaken: bigint;
+  readonly notes: readonly ImportNote[];
 }
+const NO_LINKS: LinkOutcome = { overtaken: 0n, notes: [] };
+
+/** Follows the links from and to the table's new records, and reports how many match. */
+const linkRecords = async (step: RecordStep, linking: Linking, table: StoredTable): Promise<LinkOutcome> => {
+  const overtaken = step.again ? await dropOvertaken(step, table) : 0n;
+  const ownerNotes = await followLinks(linking, table.name);
+  const rateNotes = await matchNotes(step, linking, table);
+  return { overtaken, notes: [...ownerNotes, ...rateNotes] };
+};
+
 /** Stores a staged file's rows as records, and follows their links. Throws ImportError. */
 export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue: Catalogue): Promise<Loaded> => {
-  const linking = await beginLinking(given.sql, catalogue, given.subjectKey);
-  const table = linking.tables.find(({ name }) => name === given.domain);
+  const { sql, domain, staged, again, subjectKey } = given;
+  const linking = await beginLinking(sql, catalogue, subjectKey);
+  const table = linking.tables.find(({ name }) => name === domain);
   const isLinked = table?.owner !== undefined;
   // Lines that had no person at an erasure are still there when their file is read again.
-  const step = isLinked && given.again ? { ...given, mapping: { ...given.mapping, cumulative: true } } : given;
+  const step = isLinked && again ? { ...given, mapping: { ...given.mapping, cumulative: true } } : given;
   if (table?.owner) await findOwners(step, table.owner);
   const hasKeysOfErased = table && (await noteKeysOfErased(step, linking, table));
-  const { format, replacement, isReread, guard } = file;
-  const { sql, staged, mapping, again, subjectKey } = step;
-  const needsMerge = step.hasOneRow || isKeyed(staged) || mapping.cumulative === true || replacement !== undefined;
-  // Decide whose rows count, and give new people their accounts.
+
   const newNames = await newNamesIn(step);
-  const expectedRows = again ? await keepReturned(step) : staged.rows;
-  const unmatched = again
-    ? []
-    : await leaveOutErased(step, needsMerge || isReread || isLinked, replacement !== undefined);
-  if (mapping.deleted) await passOverStrangers(step);
-  if (isLinked) await sql.run('UPDATE people SET id = waits_as WHERE waits_as IS NOT NULL');
-  const accounts = namesPeople(staged.fields) ? await enrol(sql, subjectKey, staged.subjects) : undefined;
+  const admitted = await admitPeople(step, file, isLinked);
+  const accounts = await assignAccounts(step, isLinked);
   await addProducers(step);
-  const { read, changes, ...stored } = await (needsMerge ? merge(step, file) : append(step));
+  const { read, changes, ...stored } = needsMerge(step, file) ? await merge(step, file) : await append(step);
   // A join skips rows if a Parquet file's statistics are wrong.
-  if (read + BigInt(unmatched[0]?.rows ?? 0) !== expectedRows) throw damaged(format);
-  const sum = (count: 'duplicates' | 'replaced' | 'deleted'): bigint =>
-    changes.reduce((total, one) => total + (one[count] ?? 0n), 0n);
+  if (read !== admitted.rows) throw damaged(file.format);
+
   // Check the result. A refusal rolls the whole import back.
-  if (guard && !again) await assertMostStay(step, sum('replaced') + sum('deleted') - stored.rows, guard);
-  const nameNotes = checkNewNames(step, newNames, sum('replaced') + sum('deleted'), guard);
+  const removed = totalOf(changes, 'replaced') + totalOf(changes, 'deleted');
+  if (file.guard && !again) await assertMostStay(step, removed - stored.rows, file.guard);
+  const nameNotes = checkNewNames(step, newNames, removed, file.guard);
   if (table && hasKeysOfErased) await checkKeysOfErased(step, table);
-  const overtaken = table && again ? await dropOvertaken(step, table) : 0n;
-  const linkNotes = table
-    ? [...(await followLinks(linking, table.name)), ...(await matchNotes(step, linking, table))]
-    : [];
-  const owned = `(FROM ${recordsTable(step.domain)} WHERE subject > 0)`;
-  const limitNotes = await rowLimitNotes(sql, catalogue, step.domain, owned);
-  const computed = nameExpressionsOf(catalogue, step.domain, staged);
-  await saveNameExpressions(sql, step.domain, computed);
+
+  const links = table ? await linkRecords(step, linking, table) : NO_LINKS;
+  const limitNotes = await rowLimitNotes(sql, catalogue, domain, `(FROM ${recordsTable(domain)} WHERE subject > 0)`);
+  const computed = nameExpressionsOf(catalogue, domain, staged);
+  await saveNameExpressions(sql, domain, computed);
   return {
     ...stored,
-    rows: stored.rows - overtaken,
-    duplicates: sum('duplicates') + overtaken,
-    replaced: sum('replaced'),
-    deleted: sum('deleted'),
-    unmatched,
-    notes: [...distinctNotes(changes.flatMap(({ notes = [] }) => notes)), ...nameNotes, ...linkNotes, ...limitNotes],
-    journaled: newAccounts(accounts).map((entry) => ({ ...entry, ...(computed.length > 0 && { computed }) })),
+    rows: stored.rows - links.overtaken,
+    duplicates: totalOf(changes, 'duplicates') + links.overtaken,
+    replaced: totalOf(changes, 'replaced'),
+    deleted: totalOf(changes, 'deleted'),
+    unmatched: admitted.unmatched,
+    notes: [...distinctNotes(changes.flatMap(({ notes = [] }) => notes)), ...nameNotes, ...links.notes, ...limitNotes],
+    journaled: journalEntries(accounts, computed),
   };
 };

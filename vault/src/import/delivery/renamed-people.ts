@@ -13,6 +13,9 @@ type NewNames = 'extended' | 'unrelated';
 
 const SAMPLED_NAMES = 1000;
 const SEPARATORS = '-/:_|.#, ';
+/** Regular expressions for a name's first and last part: `2/` and `/17` in `2/17`. */
+const FIRST_PART = `^[^${SEPARATORS}]*[${SEPARATORS}]`;
+const LAST_PART = `[${SEPARATORS}][^${SEPARATORS}]*$`;
 const STAY_BEHIND = 'revocations, erasures and budgets would not follow people to new names';
 
 /**
@@ -21,16 +24,19 @@ const STAY_BEHIND = 'revocations, erasures and budgets would not follow people t
  */
 export const newNamesIn = async ({ sql, staged }: RecordStep): Promise<NewNames | undefined> => {
   if (!namesPeople(staged.fields) || staged.rows < LEAST_GUARDED) return undefined;
-  if ((await sql.hasRows('people WHERE id IS NOT NULL')) || !(await dependsOnNames(sql))) return undefined;
+  const isAnyKnown = await sql.hasRows('people WHERE id IS NOT NULL');
+  if (isAnyKnown || !(await dependsOnNames(sql))) return undefined;
   const isKnownWithout = (part: string): string =>
     `regexp_replace(written, '${part}', '') IN (SELECT subject FROM subjects)`;
   const [row = {}] = await sql.rows(
-    `SELECT count(*) AS names, count(*) FILTER (${isKnownWithout(`^[^${SEPARATORS}]*[${SEPARATORS}]`)}
-         OR ${isKnownWithout(`[${SEPARATORS}][^${SEPARATORS}]*$`)}) AS extended
+    `SELECT count(*) AS names, count(*) FILTER (${isKnownWithout(FIRST_PART)}
+         OR ${isKnownWithout(LAST_PART)}) AS extended
        FROM (FROM people LIMIT ${SAMPLED_NAMES})`,
   );
-  if (Number(row['names']) < LEAST_GUARDED) return undefined;
-  return 2 * Number(row['extended']) > Number(row['names']) ? 'extended' : 'unrelated';
+  const sampled = Number(row['names']);
+  if (sampled < LEAST_GUARDED) return undefined;
+  const areMostExtended = 2 * Number(row['extended']) > sampled;
+  return areMostExtended ? 'extended' : 'unrelated';
 };
 
 /**

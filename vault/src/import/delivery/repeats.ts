@@ -6,23 +6,33 @@ import { recordsTable } from '../../store/database/schema.ts';
 import { withinRangeSql } from '../../store/database/tables.ts';
 import { equalSql, incomingSql, isKeyed, type Changes, type RecordStep } from './incoming.ts';
 
+/** Builds a condition that holds for all records that a row of `table` could repeat. */
+const candidatesSql = async ({ sql, staged }: RecordStep, table: string): Promise<string> => {
+  const conditions = [`subject IN (SELECT subject FROM ${table})`];
+  if (isKeyed(staged)) conditions.push('"import/key" IS NULL');
+  // A night's rows are of the last few days, so the scan passes over all older records.
+  for (const { name, kind } of staged.fields) {
+    if (kind !== 'date') continue;
+    const day = quoteIdentifier(name);
+    const hasUndatedRows = await sql.hasRows(`${table} WHERE ${day} IS NULL`);
+    if (!hasUndatedRows) conditions.push(await withinRangeSql(sql, day, day, table));
+  }
+  return conditions.join(' AND ');
+};
+
 /**
  * Selects the numbers of the rows in `table` that are already stored. Identical records are
  * counted, because one of two identical coffees may be new.
  */
-const alreadyStoredSql = async ({ sql, staged, domain }: RecordStep, table: string): Promise<string> => {
-  const same = ['subject', ...attributesOf(staged)];
-  const conditions = [
-    `subject IN (SELECT subject FROM ${table})`,
-    ...(isKeyed(staged) ? ['"import/key" IS NULL'] : []),
-  ];
-  // A night's rows are of the last few days, so the scan passes over all older records.
-  for (const day of staged.fields.filter(({ kind }) => kind === 'date').map(({ name }) => quoteIdentifier(name)))
-    if (!(await sql.hasRows(`${table} WHERE ${day} IS NULL`)))
-      conditions.push(await withinRangeSql(sql, day, day, table));
-  return `(SELECT number FROM (SELECT *, row_number() OVER (PARTITION BY ${same.join(', ')} ORDER BY number) AS nth FROM ${table}) i
-    JOIN (SELECT ${same.join(', ')}, count(*) AS held FROM ${recordsTable(domain)} WHERE ${conditions.join(' AND ')} GROUP BY ALL) r
-      ON ${equalSql('i', 'r', same)} WHERE nth <= held)`;
+const alreadyStoredSql = async (step: RecordStep, table: string): Promise<string> => {
+  const compared = ['subject', ...attributesOf(step.staged)];
+  const columns = compared.join(', ');
+  const isCandidate = await candidatesSql(step, table);
+  const numberedRows = `SELECT *, row_number() OVER (PARTITION BY ${columns} ORDER BY number) AS nth FROM ${table}`;
+  const recordCounts = `SELECT ${columns}, count(*) AS held FROM ${recordsTable(step.domain)} WHERE ${isCandidate} GROUP BY ALL`;
+  return `(SELECT number FROM (${numberedRows}) i
+    JOIN (${recordCounts}) r
+      ON ${equalSql('i', 'r', compared)} WHERE nth <= held)`;
 };
 
 /** Drops the rows of a cumulative file that are already stored. */
@@ -30,6 +40,7 @@ export const dropStoredRows = async (step: RecordStep): Promise<Changes> => ({
   duplicates: await step.sql.deleteRows(`incoming WHERE number IN ${await alreadyStoredSql(step, 'incoming')}`),
 });
 
+/** So many rows at each end of a file are compared with the records. */
 const PROBED = 100n;
 const REPEATS_NOTE = importNote(
   'records-repeated',
@@ -44,5 +55,7 @@ export const noteRepeats = async (step: RecordStep): Promise<Changes> => {
   );
   const held = await sql.countRows(await alreadyStoredSql(step, 'probed'));
   await sql.dropTables('probed');
-  return held > 0n && (held * 3n >= staged.rows || held * 3n >= 2n * PROBED) ? { notes: [REPEATS_NOTE] } : {};
+  const probedRows = staged.rows < 2n * PROBED ? staged.rows : 2n * PROBED;
+  const isThirdStored = held > 0n && held * 3n >= probedRows;
+  return isThirdStored ? { notes: [REPEATS_NOTE] } : {};
 };

@@ -5,6 +5,9 @@
  *
  * A revocation is a repeat if the source's last delivery had it, or the last file of the same name.
  * In a read of a whole table, it is one if any read had it since the row last said otherwise.
+ *
+ * The temporary table `entries` has the file's decisions, and `brought` counts the undated ones. A
+ * comparison is a read of all rows that follows a read of the new ones.
  */
 import type { Sql } from '../../store/database/database.ts';
 import type { Delivery } from './delivery.ts';
@@ -18,43 +21,65 @@ export interface UndatedDelivery extends Pick<
   readonly file: string;
 }
 
+/** Deletes the revocations in `brought` that came before from `entries`, and counts them. */
+const deleteRepeats = (sql: Sql, delivery: UndatedDelivery): Promise<bigint> => {
+  const { source, file, isAppended = false, isComplete = false, isRepeated: isComparison = false } = delivery;
+  // A comparison may be the first read since release 4, which remembered nothing.
+  const known = isComparison
+    ? 'true'
+    : `EXISTS (FROM undated_revocations u WHERE source = $source AND u.id = b.id AND u.usage = b.usage
+        AND u.rows >= b.rows AND (is_last OR file = $file OR ${isComplete}) AND NOT ${isAppended})`;
+  return sql.deleteRows(
+    `entries e USING (FROM brought b SEMI JOIN (FROM consents WHERE NOT granted) USING (id, usage) WHERE ${known}) r
+       WHERE e.is_undated AND r.id = e.id AND r.usage = e.usage`,
+    isComparison ? undefined : { source, file },
+  );
+};
+
+/** Builds the condition that `table` has the subject and usage of the remembered revocation `u`. */
+const isInSql = (table: string): string => `EXISTS (FROM ${table} t WHERE t.id = u.id AND t.usage = u.usage)`;
+
+/**
+ * Forgets the revocations that the delivery brings again, unless it is a comparison. It also
+ * forgets those that a new version of their file or table lacks, or whose row has become a grant.
+ */
+const forgetOutdated = (sql: Sql, delivery: UndatedDelivery): Promise<void> => {
+  const { source, file, isAppended, isUnordered, isComplete = false, isRepeated: isComparison } = delivery;
+  const isRowChanged = isUnordered && !isAppended ? isInSql('(FROM entries WHERE granted)') : 'false';
+  const isGone = `file = $file OR ${isComplete} OR ${isRowChanged}`;
+  return sql.run(
+    `DELETE FROM undated_revocations u WHERE source = $source
+       AND if(${isInSql('brought')}, ${!isComparison}, ${isGone})`,
+    { source, file },
+  );
+};
+
+const rememberBrought = async (
+  sql: Sql,
+  { source, file, isRepeated: isComparison }: UndatedDelivery,
+): Promise<void> => {
+  // A comparison leaves the last delivery as it is, because the next read overlaps with that one.
+  const isLast = !isComparison;
+  if (isLast)
+    await sql.run('UPDATE undated_revocations SET is_last = false WHERE source = $source AND is_last', { source });
+  await sql.run(
+    `INSERT INTO undated_revocations SELECT $source, $file, id, usage, rows, ${isLast} FROM brought
+       ANTI JOIN (FROM undated_revocations WHERE source = $source) USING (id, usage)`,
+    { source, file },
+  );
+};
+
 /**
  * Deletes the repeats from `entries`, and returns their number. It remembers this delivery for the
  * next.
  */
 export const dropUndatedRepeats = async (sql: Sql, delivery: UndatedDelivery): Promise<bigint> => {
-  const { source, file, isAppended = false, isComplete = false, isRepeated = false, isUnordered = false } = delivery;
-  const names = { source, file };
   await sql.run(
     'CREATE OR REPLACE TEMP TABLE brought AS SELECT id, usage, count(*) AS rows FROM entries WHERE is_undated GROUP BY ALL',
   );
-  // A comparison may be the first read since release 4, which remembered nothing.
-  const known = isRepeated
-    ? 'true'
-    : `EXISTS (FROM undated_revocations u WHERE source = $source AND u.id = b.id AND u.usage = b.usage
-        AND u.rows >= b.rows AND (is_last OR file = $file OR ${isComplete}) AND NOT ${isAppended})`;
-  const repeats = await sql.deleteRows(
-    `entries e USING (FROM brought b SEMI JOIN (FROM consents WHERE NOT granted) USING (id, usage) WHERE ${known}) r
-       WHERE e.is_undated AND r.id = e.id AND r.usage = e.usage`,
-    isRepeated ? undefined : names,
-  );
-
-  // Replace what is remembered of this source by what the delivery brought.
-  const among = (table: string): string => `EXISTS (FROM ${table} t WHERE t.id = u.id AND t.usage = u.usage)`;
-  const isRowChanged = isUnordered && !isAppended ? among('(FROM entries WHERE granted)') : 'false';
-  await sql.run(
-    `DELETE FROM undated_revocations u WHERE source = $source
-       AND if(${among('brought')}, ${!isRepeated}, file = $file OR ${isComplete} OR ${isRowChanged})`,
-    names,
-  );
-  // A comparison leaves the last delivery as it is, because the next read overlaps with that one.
-  if (!isRepeated)
-    await sql.run('UPDATE undated_revocations SET is_last = false WHERE source = $source AND is_last', { source });
-  await sql.run(
-    `INSERT INTO undated_revocations SELECT $source, $file, id, usage, rows, ${!isRepeated} FROM brought
-       ANTI JOIN (FROM undated_revocations WHERE source = $source) USING (id, usage)`,
-    names,
-  );
+  const repeats = await deleteRepeats(sql, delivery);
+  await forgetOutdated(sql, delivery);
+  await rememberBrought(sql, delivery);
   await sql.dropTables('brought');
   return repeats;
 };

@@ -25,32 +25,35 @@ const dependentsSql = (report: Row, ids: string, hasOneRow: boolean): string => 
   const sameDays = `SELECT l.id FROM import_reports l, import_reports n WHERE n.id = $id::BIGINT AND l.source = coalesce(n.source, l.source)
     AND l.first_day <= coalesce(n.last_day, l.first_day) AND l.last_day >= coalesce(n.first_day, l.last_day)`;
   const sameKey = 'x."import/key" = r."import/key" AND x."import/line" IS NOT DISTINCT FROM r."import/line"';
+  // In a table with one row for each subject, the subject alone identifies a record.
+  const isSameRecord = hasOneRow ? 'true' : sameKey;
   const sameRecords = `UNION SELECT "import/remover" FROM ${removedTable(domain)} WHERE "import/id" IN (${ids})
-    UNION SELECT r."import/id" FROM ${recordsTable(domain)} r JOIN ${removedTable(domain)} x ON x.subject = r.subject AND ${hasOneRow || sameKey}
+    UNION SELECT r."import/id" FROM ${recordsTable(domain)} r JOIN ${removedTable(domain)} x ON x.subject = r.subject AND ${isSameRecord}
       WHERE x."import/remover" IN (${ids}) AND r."import/id" > $id::BIGINT`;
   return `SELECT id FROM import_reports WHERE id > $id::BIGINT AND id NOT IN (${ids}) AND domain = $domain AND taken_back IS NULL
     AND (digest = $digest OR id IN (${sameDays} ${hasRemoved(report) ? sameRecords : ''})) ORDER BY id DESC`;
 };
 
-/**
- * Takes an import back. Returns the lines to print. A `listed` file loads again once it leaves the
- * manifest's list.
- */
-const undo = async (
-  store: VaultStore,
-  sql: Sql,
-  id: bigint,
-  listed: boolean,
-  now: number,
-): Promise<readonly Sentence[]> => {
+interface UndoRequest {
+  readonly id: bigint;
+  /** A source's `takenBack` lists the file, which loads again once it leaves that list. */
+  readonly listed: boolean;
+  readonly now: number;
+}
+
+/** Returns the report of an import of records. Throws ImportError UndoRefused for any other ID. */
+const reportOf = async (sql: Sql, id: bigint): Promise<Row> => {
   const [report] = await sql.rows('FROM import_reports WHERE id = $id::BIGINT', { id });
   if (!report) throw refused(`there is no import ${id}; "vault imports" lists them`);
   if (report['kind'] !== 'records')
     throw refused(
       `import ${id} has consents, whose history is never rewritten; to revoke them, import the file with defaultState: revoked and without time`,
     );
-  if (report['taken_back'] !== null)
-    return [sentence`done: import ${String(id)} was taken back before, nothing changed`];
+  return report;
+};
+
+/** Builds the journal's entry. If its `reading` is empty, sources may load the file again. */
+const journalEntryOf = async (sql: Sql, report: Row, { id, listed, now }: UndoRequest): Promise<TakeBack> => {
   const domain = String(report['domain']);
   const digest = (report['digest'] as string | null) ?? '';
   const reading = listed ? '' : ((report['reading'] as string | null) ?? '');
@@ -58,47 +61,76 @@ const undo = async (
     'FROM import_reports WHERE id < $id::BIGINT AND domain = $domain AND digest = $digest AND taken_back IS NULL AND again IS NOT TRUE',
     { id, domain, digest },
   );
-  const entry: TakeBack = { id, domain, digest, reading, earlier: BigInt(earlier.length), time: BigInt(now) };
-  const behind = await importsBehind(sql, { id, domain, digest });
+  return { id, domain, digest, reading, earlier: BigInt(earlier.length), time: BigInt(now) };
+};
+
+/** Throws ImportError UndoRefused if the import is too old, or others must be taken back first. */
+const assertUndoable = async (store: VaultStore, sql: Sql, report: Row, entry: TakeBack): Promise<void> => {
+  const { id, domain, digest } = entry;
+  // The file's latest full import, and those that completed it for returned subjects.
+  const [fullImport, ...completions] = await importsBehind(sql, { id, domain, digest });
   if (report['again'] === true)
-    throw refused(`import ${id} completed import ${behind[0]} for subjects who had returned; take that one back`);
-  if (hasRemoved(report) && !areStillKept(report['time'] as bigint, now))
+    throw refused(`import ${id} completed import ${fullImport} for subjects who had returned; take that one back`);
+  if (hasRemoved(report) && !areStillKept(report['time'] as bigint, Number(entry.time)))
     throw refused(
       `the records that import ${id} replaced or deleted were kept for ${KEPT_DAYS} days; deliver them again`,
     );
-  const ids = [id, ...behind.filter((other) => behind[0] === id && other !== id)].join();
-  const dependents = await sql.rows(dependentsSql(report, ids, hasOneRowPerSubject(store.catalogue, domain)), entry);
+  const ids = fullImport === id ? [id, ...completions] : [id];
+  const hasOneRow = hasOneRowPerSubject(store.catalogue, domain);
+  const dependents = await sql.rows(dependentsSql(report, ids.join(), hasOneRow), entry);
   if (dependents.length > 0)
     throw refused(`later imports build on import ${id}; take them back first, in this order: ${idList(dependents)}`);
-  // Nothing forbids it, so remove the import's records and restore those that it removed.
+};
+
+/** Warns that later imports may have skipped rows because the `removed` records were there. */
+const lostRepeatLines = async (sql: Sql, entry: TakeBack, removed: bigint): Promise<Sentence[]> => {
+  const repeating = await sql.rows(
+    'SELECT id FROM import_reports WHERE id > $id::BIGINT AND domain = $domain AND taken_back IS NULL AND duplicates > 0 ORDER BY id LIMIT 20',
+    entry,
+  );
+  if (repeating.length === 0 || removed === 0n) return [];
+  return [
+    sentence`note: rows that later imports (${idList(repeating)}) left out as repeats of this one are gone with it`,
+  ];
+};
+
+/** Warns if a source may bring the records back. */
+const reloadLines = (report: Row, { digest, reading }: TakeBack, listed: boolean): Sentence[] => {
+  const source = String(report['source']);
+  const lines: Sentence[] = [];
+  if (reading === '' && !listed && digest !== '')
+    lines.push(sentence`note: a source that still has the file loads it again, unless its takenBack lists the file`);
+  if (isTableReadName(String(report['file']), source))
+    lines.push(
+      sentence`note: the next read of ${source} brings all its rows again; fix the rows or the mapping before then, or remove the source`,
+    );
+  return lines;
+};
+
+/** Removes an import's records, and restores those that it removed. Returns the lines to print. */
+const undo = async (store: VaultStore, sql: Sql, request: UndoRequest): Promise<readonly Sentence[]> => {
+  const { id, listed } = request;
+  const report = await reportOf(sql, id);
+  if (report['taken_back'] !== null)
+    return [sentence`done: import ${String(id)} was taken back before, nothing changed`];
+  const entry = await journalEntryOf(sql, report, request);
+  await assertUndoable(store, sql, report, entry);
+
   const linking = await beginLinking(sql, store.catalogue, store.keys.subjectKey);
   await forgetOwnersFrom(linking, entry);
   const { removed, restored } = await applyTakeBack(sql, entry);
-  const waiting = await followLinks(linking, domain).catch((error: unknown) => {
+  const linkNotes = await followLinks(linking, entry.domain).catch((error: unknown) => {
     throw error instanceof ImportError && error.code === 'KeyNotUnique'
       ? refused(`a key that import ${id} removed is in use again; take the later import back first`)
       : error;
   });
   await appendJournal(sql, 'undo', entry);
-  const repeating = await sql.rows(
-    'SELECT id FROM import_reports WHERE id > $id::BIGINT AND domain = $domain AND taken_back IS NULL AND duplicates > 0 ORDER BY id LIMIT 20',
-    entry,
-  );
+
+  const lostRepeats = await lostRepeatLines(sql, entry, removed);
   return [
-    ...waiting.map((note) => sentence`note: ${note}`),
-    ...(repeating.length > 0 && removed > 0n
-      ? [
-          sentence`note: rows that later imports (${idList(repeating)}) left out as repeats of this one are gone with it`,
-        ]
-      : []),
-    ...(reading === '' && !listed && digest !== ''
-      ? [sentence`note: a source that still has the file loads it again, unless its takenBack lists the file`]
-      : []),
-    ...(isTableReadName(String(report['file']), String(report['source']))
-      ? [
-          sentence`note: the next read of ${String(report['source'])} brings all its rows again; fix the rows or the mapping before then, or remove the source`,
-        ]
-      : []),
+    ...linkNotes.map((note) => sentence`note: ${note}`),
+    ...lostRepeats,
+    ...reloadLines(report, entry, listed),
     sentence`done: import ${String(id)} is taken back: ${removed} records are removed, ${restored} records are restored`,
   ];
 };
@@ -110,8 +142,8 @@ export const undoImport = async (
   progress: Progress,
   now = Date.now(),
 ): Promise<void> => {
-  for (const line of await store.write('import undo', (sql) => undo(store, sql, id, false, now)))
-    saySentence(progress, line);
+  const lines = await store.write('import undo', (sql) => undo(store, sql, { id, listed: false, now }));
+  for (const line of lines) saySentence(progress, line);
 };
 
 /** Takes back the imports of the files in the source's `takenBack`. Throws ImportError. */
@@ -130,7 +162,9 @@ export const takeBackListed = async (
       { domain, source: sourceNameOf(source), files: JSON.stringify(takenBack) },
     ),
   );
-  for (const { id } of listed)
-    for (const line of await store.write('import undo', (sql) => undo(store, sql, id as bigint, true, Date.now())))
-      saySentence(progress, line);
+  for (const row of listed) {
+    const id = row['id'] as bigint;
+    const lines = await store.write('import undo', (sql) => undo(store, sql, { id, listed: true, now: Date.now() }));
+    for (const line of lines) saySentence(progress, line);
+  }
 };

@@ -10,7 +10,7 @@ import { quoteLiteral } from '@scs/protocol/core';
 import { deltaSchema, withMappedPartitions } from './delta-partitions.ts';
 import type { Engine } from './engine.ts';
 import { folderOf, type FileStore } from './file-store.ts';
-import { FILE_COLUMN, type AddedFile, type LakeTable, type TableVersion } from './lake.ts';
+import { FILE_COLUMN, type AddedFile, type LakeTable, type OpenTable, type TableVersion } from './lake.ts';
 import type { Reading } from './reader.ts';
 
 const Action = z.looseObject({
@@ -36,6 +36,10 @@ const MAX_COMMITS = 5000;
 const TOTALS = `count(*) AS files, coalesce(sum(cardinality - delete_count) FILTER (cardinality < 2 ** 63), 0) AS rows,
   count(*) FILTER (cardinality >= 2 ** 63) AS uncounted, count(*) FILTER (cardinality(partitions) > 0) AS partitioned`;
 
+const COMMIT_FILE = /^\d{20}\.json$/;
+/** In JSON, void is the column's own type, or follows a nested key such as "elementType". */
+const VOID_TYPE = /(\[|ype":)"void"/;
+
 /** Names the column that a failed read stumbled over, if it is one without a type. */
 const blameVoidColumn = async (
   error: unknown,
@@ -45,8 +49,7 @@ const blameVoidColumn = async (
 ): Promise<never> => {
   if (!(error instanceof ImportError) || error.code !== 'TableUnreadable') throw error;
   const schema = await deltaSchema(engine, url, names).catch(() => undefined);
-  // In JSON, void is the column's own type, or follows a nested key such as "elementType".
-  const column = schema?.fields.find(({ type }) => JSON.stringify([type]).match(/(\[|ype":)"void"/));
+  const column = schema?.fields.find(({ type }) => VOID_TYPE.test(JSON.stringify([type])));
   if (!column) throw error;
   throw new ImportError(
     'TableUnreadable',
@@ -54,60 +57,97 @@ const blameVoidColumn = async (
   );
 };
 
-export const deltaTable = async (files: FileStore, { source }: Reading): Promise<LakeTable> => {
-  const folder = folderOf(source);
-  const log = `${folder}_delta_log/`;
-  const listed = await files.list(log).catch((error: unknown) => {
+interface DeltaLog {
+  readonly files: FileStore;
+  /** The folder `_delta_log/`, and the names in it. */
+  readonly folder: string;
+  readonly names: readonly string[];
+  /** The versions whose commits are there, and the highest of them. */
+  readonly versions: ReadonlySet<number>;
+  readonly current: number;
+}
+
+/** Throws ImportError FileMissing if the folder has no commit. */
+const listLog = async (files: FileStore, folder: string): Promise<DeltaLog> => {
+  const listed = await files.list(folder).catch((error: unknown) => {
     if (error instanceof ImportError) return [];
     throw error;
   });
   const names = listed ?? [];
-  const versions = new Set(names.flatMap((name) => (/^\d{20}\.json$/.test(name) ? [parseInt(name, 10)] : [])));
-  if (versions.size === 0) throw new ImportError('FileMissing', `there is no Delta table: ${log} has no commit`);
-  const commitOf = (number: number): string => `${log}${String(number).padStart(20, '0')}.json`;
-  const idOf = async (number: number): Promise<string> => `${number} ${(await files.stat(commitOf(number))).etag}`;
+  const versions = new Set(names.filter((name) => COMMIT_FILE.test(name)).map((name) => parseInt(name, 10)));
+  if (versions.size === 0) throw new ImportError('FileMissing', `there is no Delta table: ${folder} has no commit`);
   const current = versions.values().reduce((a, b) => Math.max(a, b));
+  return { files, folder, names, versions, current };
+};
 
-  /** Returns the files that a commit added, or undefined if it did more or can't be counted. */
-  const addedBy = async (number: number, url: string): Promise<readonly AddedFile[] | undefined> => {
-    const name = commitOf(number);
-    if (!versions.has(number) || (await files.stat(name)).bytes > MAX_LOG_BYTES) return undefined;
-    const added: AddedFile[] = [];
-    for (const line of (await files.readText(name)).split('\n').filter((text) => text.trim() !== '')) {
-      const { add, ...others } = parseLog(name, line, Action);
-      if (CHANGES.some((action) => others[action]) || add?.deletionVector) return undefined;
-      // Such an action only restates a file, with new statistics or row IDs.
-      if (!add || add.dataChange === false) continue;
-      const rows = parseLog(name, add.stats || '{}', Statistics).numRecords;
-      if (typeof rows !== 'number') return undefined;
-      added.push({ url: `${url}/${unescape(add.path)}`, rows });
-    }
-    return added;
+const commitFile = ({ folder }: DeltaLog, number: number): string =>
+  `${folder}${String(number).padStart(20, '0')}.json`;
+
+/** The commit's ETag tells a version from that of a table made again in the same place. */
+const versionId = async (log: DeltaLog, number: number): Promise<string> => {
+  const { etag } = await log.files.stat(commitFile(log, number));
+  return `${number} ${etag}`;
+};
+
+/** Returns the files that a commit added, or undefined if it did more or can't be counted. */
+const addedBy = async (log: DeltaLog, number: number, url: string): Promise<readonly AddedFile[] | undefined> => {
+  const { files, versions } = log;
+  const name = commitFile(log, number);
+  if (!versions.has(number) || (await files.stat(name)).bytes > MAX_LOG_BYTES) return undefined;
+  const added: AddedFile[] = [];
+  for (const line of (await files.readText(name)).split('\n').filter((text) => text.trim() !== '')) {
+    const { add, ...others } = parseLog(name, line, Action);
+    if (CHANGES.some((action) => others[action]) || add?.deletionVector) return undefined;
+    // Such an action only restates a file, with new statistics or row IDs.
+    if (!add || add.dataChange === false) continue;
+    const rows = parseLog(name, add.stats || '{}', Statistics).numRecords;
+    if (typeof rows !== 'number') return undefined;
+    added.push({ url: `${url}/${unescape(add.path)}`, rows });
+  }
+  return added;
+};
+
+/** Returns the files added after `last`, or undefined if the table must be read whole. */
+const addedSince = async (
+  log: DeltaLog,
+  last: TableVersion,
+  url: string,
+): Promise<readonly AddedFile[] | undefined> => {
+  if (!log.versions.has(last.number) || log.current - last.number > MAX_COMMITS) return undefined;
+  if (last.id !== (await versionId(log, last.number))) return undefined;
+  const byCommit: (readonly AddedFile[])[] = [];
+  for (let number = last.number + 1; number <= log.current; number++) {
+    const added = await addedBy(log, number, url);
+    if (!added) return undefined;
+    byCommit.push(added);
+  }
+  return byCommit.flat();
+};
+
+const openTable = async (log: DeltaLog, engine: Engine, url: string): Promise<OpenTable> => {
+  const { names, current } = log;
+  const table = `${quoteLiteral(url)}, version = ${current}`;
+  await engine
+    .rows(`CREATE TEMP TABLE files AS FROM delta_list_files(${table}, delete_count = true)`)
+    .catch((error: unknown) => blameVoidColumn(error, engine, url, names));
+  const [found] = await engine.rows(`SELECT ${TOTALS} FROM files`);
+  const count = (name: string): number => Number(found![name]);
+  const scan = `delta_scan(${table}, filename = '${FILE_COLUMN}')`;
+  return {
+    scan: count('partitioned') > 0 ? await withMappedPartitions(engine, { url, names, scan, files: 'files' }) : scan,
+    totals: { files: count('files'), rows: count('rows') },
+    isCounted: count('uncounted') === 0,
+    addedSince: (before) => addedSince(log, before, url),
   };
-  const addedSince = async ({ id, number: last }: TableVersion, url: string) => {
-    if (!versions.has(last) || current - last > MAX_COMMITS || id !== (await idOf(last))) return undefined;
-    const byCommit: (readonly AddedFile[])[] = [];
-    for (let number = last + 1; number <= current; number++) {
-      const added = await addedBy(number, url);
-      if (!added) return undefined;
-      byCommit.push(added);
-    }
-    return byCommit.flat();
+};
+
+export const deltaTable = async (files: FileStore, { source }: Reading): Promise<LakeTable> => {
+  const folder = folderOf(source);
+  const log = await listLog(files, `${folder}_delta_log/`);
+  return {
+    folder,
+    version: { id: await versionId(log, log.current), number: log.current },
+    extensions: ['delta'],
+    open: (engine, url) => openTable(log, engine, url),
   };
-  const open: LakeTable['open'] = async (engine, url) => {
-    const table = `${quoteLiteral(url)}, version = ${current}`;
-    await engine
-      .rows(`CREATE TEMP TABLE files AS FROM delta_list_files(${table}, delete_count = true)`)
-      .catch((error: unknown) => blameVoidColumn(error, engine, url, names));
-    const [found] = await engine.rows(`SELECT ${TOTALS} FROM files`);
-    const count = (name: string): number => Number(found![name]);
-    const scan = `delta_scan(${table}, filename = '${FILE_COLUMN}')`;
-    return {
-      scan: count('partitioned') > 0 ? await withMappedPartitions(engine, { url, names, scan, files: 'files' }) : scan,
-      totals: { files: count('files'), rows: count('rows') },
-      isCounted: count('uncounted') === 0,
-      addedSince: (before) => addedSince(before, url),
-    };
-  };
-  return { folder, version: { id: await idOf(current), number: current }, extensions: ['delta'], open };
 };

@@ -3,7 +3,7 @@
  * a Parquet file. The Vault's own database reaches no network and loads none of these extensions. A
  * crash or a hanging connection thus ends one read, and not the Vault (ADR 0075).
  */
-import { fork } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { rm, stat, writeFile } from 'node:fs/promises';
@@ -50,17 +50,29 @@ const [PROGRAM, ...ARGUMENTS] = import.meta.filename.endsWith('.ts')
   ? [join(import.meta.dirname, 'engine-main.ts')]
   : [import.meta.filename, 'engine'];
 
-const scratchOf = (path: string): string => `${path}.d`;
+/** The temporary files of one engine. */
+interface EngineFiles {
+  /** The Parquet file that the engine writes. */
+  readonly copy: string;
+  /** The certificates that this process trusts. */
+  readonly authorities: string;
+  readonly scratch: string;
+}
 
 /** Rejects if the copy outgrows its limits or stands still. Returns once `signal` aborts. */
 const watch = async ({ store }: Reading, path: string, say: Progress, signal: AbortSignal): Promise<void> => {
   let size = 0;
   let grewAt = Date.now();
   let saidAt = Date.now();
-  for (await sleep(WATCH_MS, signal); !signal.aborted; await sleep(WATCH_MS, signal)) {
+  for (;;) {
+    await sleep(WATCH_MS, signal);
+    if (signal.aborted) return;
     const now = Date.now();
     const currentSize = (await stat(path).catch(() => undefined))?.size ?? 0;
-    if (currentSize !== size) [size, grewAt] = [currentSize, now];
+    if (currentSize !== size) {
+      size = currentSize;
+      grewAt = now;
+    }
     if (size > MAX_FILE_BYTES)
       throw new ImportError('FileTooLarge', `its copy has more than ${MAX_FILE_BYTES} bytes; divide it among sources`);
     if (!(await store.hasFreeSpace())) throw storageFullError();
@@ -71,14 +83,8 @@ const watch = async ({ store }: Reading, path: string, say: Progress, signal: Ab
   }
 };
 
-const runEngine = async <T>(
-  reading: Reading,
-  { extensions, setup, folders = [], environment, explain }: EngineOptions,
-  { path, authorities, say }: { readonly path: string; readonly authorities: string; readonly say: Progress },
-  work: (engine: Engine) => Promise<T>,
-): Promise<T> => {
-  const { places, store } = reading;
-  // The engine gets only the proxy of the Vault's environment, and its output goes nowhere.
+/** The engine gets only the proxy of the Vault's environment, and its output goes nowhere. */
+const forkEngine = ({ store }: Reading, { environment }: EngineOptions, { authorities }: EngineFiles): ChildProcess => {
   const proxy = Object.entries(agentProxy().proxyEnv ?? {}).filter(([name]) => /^(https|no)_proxy$/i.test(name));
   const env = {
     HOME: store.folders.incoming,
@@ -87,18 +93,16 @@ const runEngine = async <T>(
     ...Object.fromEntries(proxy),
     ...environment?.(authorities),
   };
-  const child = fork(PROGRAM!, ARGUMENTS, { env, execArgv: [], stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
-  const finished = new AbortController();
-  const exited = once(child, 'exit').catch(() => undefined);
-  // This rejects when the watchdog gives up or the child exits. Each query races against it.
-  const failed = Promise.race([
-    watch(reading, path, say, AbortSignal.any([reading.signal, finished.signal])),
-    exited,
-  ]).then((): never => {
-    reading.signal.throwIfAborted();
-    throw new ImportError('SourceUnavailable', 'the process that copies it has ended; it may lack memory');
-  });
-  failed.catch(() => undefined);
+  return fork(PROGRAM!, ARGUMENTS, { env, execArgv: [], stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
+};
+
+/** Returns the engine whose statements run in `child`. Each of them rejects once `failed` does. */
+const connectTo = (
+  child: ChildProcess,
+  failed: Promise<never>,
+  { explain }: EngineOptions,
+  files: EngineFiles,
+): Engine => {
   const rows: Engine['rows'] = async (sql) => {
     const replied = new Promise<EngineReply>((resolve) => child.once('message', resolve));
     child.send(sql, () => undefined);
@@ -111,32 +115,63 @@ const runEngine = async <T>(
   };
   const copy: Engine['copy'] = async (select) => {
     const options = "FORMAT parquet, ROW_GROUP_SIZE_BYTES '16MB', USE_TMP_FILE false";
-    return Number((await rows(`COPY (${select}) TO ${quoteLiteral(path)} (${options})`))[0]!['Count']);
+    const [result] = await rows(`COPY (${select}) TO ${quoteLiteral(files.copy)} (${options})`);
+    return Number(result!['Count']);
   };
+  const copied = `read_parquet(${quoteLiteral(files.copy)}, hive_partitioning = false)`;
+  return { rows, copy, copied, scratch: files.scratch };
+};
+
+const loadExtensions = async ({ rows }: Engine, { places }: Reading, { extensions }: EngineOptions): Promise<void> => {
+  for (const name of extensions) {
+    const file = join(places.extensions ?? '', `${name}.duckdb_extension`);
+    if (!(await stat(file).catch(() => undefined)))
+      throw new ImportError('SourceUnavailable', `the Vault's image lacks DuckDB's extension ${name}`);
+    await rows(`LOAD ${quoteLiteral(file)}`);
+  }
+};
+
+/** Limits the engine's memory and files, runs the setup, and locks these settings. */
+const lockDown = async (
+  { rows }: Engine,
+  { places }: Reading,
+  { extensions, setup, folders = [] }: EngineOptions,
+  files: EngineFiles,
+): Promise<void> => {
+  const memoryMiB = Math.floor((places.copyMemoryBytes ?? DEFAULT_MEMORY_BYTES) / 1024 ** 2);
+  const readableFolders = [...folders, files.scratch].map((folder) => quoteLiteral(`${folder}/`));
+  const settings = [`memory_limit = '${memoryMiB}MiB'`, 'threads = 2', 'preserve_insertion_order = false'];
+  if (extensions.includes('httpfs')) settings.push(`ca_cert_file = ${quoteLiteral(files.authorities)}`);
+  settings.push(
+    `allowed_paths = [${quoteLiteral(files.copy)}]`,
+    `allowed_directories = [${readableFolders.join(', ')}]`,
+  );
+  await rows([...settings.map((setting) => `SET ${setting}`), ...setup].join(';'));
+  await rows('SET enable_external_access = false; SET lock_configuration = true');
+};
+
+const runEngine = async <T>(
+  reading: Reading,
+  options: EngineOptions,
+  files: EngineFiles,
+  say: Progress,
+  work: (engine: Engine) => Promise<T>,
+): Promise<T> => {
+  const child = forkEngine(reading, options, files);
+  const finished = new AbortController();
+  const exited = once(child, 'exit').catch(() => undefined);
+  const watchdog = watch(reading, files.copy, say, AbortSignal.any([reading.signal, finished.signal]));
+  const failed = Promise.race([watchdog, exited]).then((): never => {
+    reading.signal.throwIfAborted();
+    throw new ImportError('SourceUnavailable', 'the process that copies it has ended; it may lack memory');
+  });
+  // The rejection must not count as unhandled while no statement waits for it.
+  failed.catch(() => undefined);
+  const engine = connectTo(child, failed, options, files);
   try {
-    for (const name of extensions) {
-      const file = join(places.extensions ?? '', `${name}.duckdb_extension`);
-      if (!(await stat(file).catch(() => undefined)))
-        throw new ImportError('SourceUnavailable', `the Vault's image lacks DuckDB's extension ${name}`);
-      await rows(`LOAD ${quoteLiteral(file)}`);
-    }
-    // Limit the engine's memory and files, and lock these settings.
-    const settings = [
-      `memory_limit = '${Math.floor((places.copyMemoryBytes ?? DEFAULT_MEMORY_BYTES) / 1024 ** 2)}MiB'`,
-      'threads = 2',
-      'preserve_insertion_order = false',
-      ...(extensions.includes('httpfs') ? [`ca_cert_file = ${quoteLiteral(authorities)}`] : []),
-      `allowed_paths = [${quoteLiteral(path)}]`,
-      `allowed_directories = [${[...folders, scratchOf(path)].map((folder) => quoteLiteral(`${folder}/`)).join(', ')}]`,
-    ];
-    await rows([...settings.map((setting) => `SET ${setting}`), ...setup].join(';'));
-    await rows('SET enable_external_access = false; SET lock_configuration = true');
-    return await work({
-      rows,
-      copy,
-      copied: `read_parquet(${quoteLiteral(path)}, hive_partitioning = false)`,
-      scratch: scratchOf(path),
-    });
+    await loadExtensions(engine, reading, options);
+    await lockDown(engine, reading, options, files);
+    return await work(engine);
   } finally {
     finished.abort();
     child.kill('SIGKILL');
@@ -156,11 +191,12 @@ export const withCopy = async <T, Result>(
   use: (path: string, outcome: T) => Promise<Result>,
 ): Promise<Result> => {
   const path = join(reading.store.folders.incoming, randomUUID());
-  const authorities = `${path}.crt`;
+  const files: EngineFiles = { copy: path, authorities: `${path}.crt`, scratch: `${path}.d` };
   try {
-    await writeFile(authorities, getCACertificates().join('\n'));
-    return await use(path, await runEngine(reading, options, { path, authorities, say }, work));
+    await writeFile(files.authorities, getCACertificates().join('\n'));
+    const outcome = await runEngine(reading, options, files, say, work);
+    return await use(path, outcome);
   } finally {
-    for (const file of [path, authorities, scratchOf(path)]) await rm(file, { force: true, recursive: true });
+    for (const file of [files.copy, files.authorities, files.scratch]) await rm(file, { force: true, recursive: true });
   }
 };

@@ -23,81 +23,133 @@ const adviceFor = (status: number, code: string | undefined): string => {
     : 'look at url, warehouse, table and headers of catalog';
 };
 
+const refused = (why: string): ImportError => new ImportError('CatalogRefused', why);
+
+interface Reply {
+  readonly status: number;
+  readonly text: string;
+}
 /** Follows no redirect, so the credentials go only where the manifest says. */
-const send = async (url: string, options: https.RequestOptions, body?: string) => {
+const send = async (url: string, options: https.RequestOptions, body?: string): Promise<Reply> => {
   const agent = url.startsWith('https:') && new https.Agent(agentProxy());
   const response = await httpRequest(url, { ...options, agent }, body);
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
+    size += chunk.length;
     // An answer that is cut off here fails to parse.
-    if ((size += chunk.length) > MAX_LOG_BYTES) break;
+    if (size > MAX_LOG_BYTES) break;
     chunks.push(chunk);
   }
   return { status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() };
 };
 
-/** Returns the URL of the table's current metadata file. Throws ImportError. */
-export const currentMetadata = async ({ places, signal }: Reading, catalog: IcebergCatalog): Promise<string> => {
-  const { table, warehouse, secret, scope = 'catalog' } = catalog;
-  const base = `${catalog.url.replace(/\/$/, '')}/v1`;
+interface Connection {
+  readonly catalog: IcebergCatalog;
+  readonly signal: AbortSignal;
+  /** The entries of the catalog's Secret. */
+  readonly token: string | undefined;
+  readonly username: string | undefined;
+  readonly password: string | undefined;
+  readonly ca: string | undefined;
+}
+const connectionTo = async (catalog: IcebergCatalog, { places, signal }: Reading): Promise<Connection> => {
+  const { secret } = catalog;
   const entries = ['token', 'username', 'password', 'ca.crt'].map(async (name) =>
     secret === undefined ? undefined : secretEntry(places, secret, name),
   );
-  const [storedToken, username, password, ca] = await Promise.all(entries);
-  const manifestHeaders = (catalog.headers ?? []).map((line) => line.split(/: (.*)/, 2) as [string, string]);
-  const refused = (why: string): ImportError => new ImportError('CatalogRefused', why);
+  const [token, username, password, ca] = await Promise.all(entries);
+  return { catalog, signal, token, username, password, ca };
+};
 
-  const ask = async <T>(
-    url: string,
-    schema: z.ZodType<T>,
-    what: string,
-    requestHeaders: http.OutgoingHttpHeaders,
-    body?: string,
-  ) => {
-    const server = `the catalog at ${new URL(url).host}`;
-    const abortSignal = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
-    const headers = { ...Object.fromEntries(manifestHeaders), ...requestHeaders };
-    const options = { method: body === undefined ? 'GET' : 'POST', headers, signal: abortSignal, ...(ca && { ca }) };
-    const { status, text } = await send(url, options, body).catch((error: NodeJS.ErrnoException) => {
-      throw /CERT|SIGNATURE/.test(error.code ?? '')
-        ? refused(`the certificate of ${server} is not trusted; put its authority into catalog.secret as ca.crt`)
-        : new ImportError('SourceUnavailable', `${server} does not answer`);
-    });
-    if (status >= 500 || status === 429) throw new ImportError('SourceUnavailable', `${server} answers ${status}`);
-    if (status >= 300) {
-      const code = ERROR_CODE.exec(text)?.[1];
-      throw refused(`${server} answers ${status} for ${what}${code ? ` (${code})` : ''}; ${adviceFor(status, code)}`);
-    }
-    try {
-      return schema.parse(JSON.parse(text));
-    } catch {
-      throw refused(`${server} does not give ${what} (status ${status}); look at the fields of catalog`);
-    }
-  };
-  const signIn = async (): Promise<string> => {
-    if (username === undefined || password === undefined)
-      throw refused(
-        `the Vault has neither a token nor a username and password from Secret ${secret}; make it in the Vault's namespace with the label scp.symphony.foundation/source=true, and allow it two minutes to arrive`,
-      );
-    const form = new URLSearchParams({
-      grant_type: 'client_credentials',
-      client_id: username,
-      client_secret: password,
-      scope,
-    });
-    const type = { 'content-type': 'application/x-www-form-urlencoded' };
-    return (await ask(catalog.tokenUrl ?? `${base}/oauth/tokens`, Token, 'a token', type, form.toString()))
-      .access_token;
-  };
+const apiUrl = (catalog: IcebergCatalog, path: string): string => `${catalog.url.replace(/\/$/, '')}/v1/${path}`;
 
-  const headers = secret === undefined ? {} : { authorization: `Bearer ${storedToken ?? (await signIn())}` };
-  const query = warehouse === undefined ? '' : `?warehouse=${encodeURIComponent(warehouse)}`;
-  const { defaults, overrides } = await ask(`${base}/config${query}`, Config, 'its configuration', headers);
+/** Parses the manifest's headers, which are lines of the form `Name: value`. */
+const manifestHeaders = ({ headers = [] }: IcebergCatalog): Record<string, string> =>
+  Object.fromEntries(headers.map((line) => line.split(/: (.*)/, 2) as [string, string]));
+
+interface CatalogRequest {
+  readonly url: string;
+  /** Names the expected answer in error messages. */
+  readonly what: string;
+  readonly headers: http.OutgoingHttpHeaders;
+  readonly body?: string;
+}
+/** Sends a request, and parses its answer. Throws ImportError. */
+const ask = async <T>(
+  { catalog, signal, ca }: Connection,
+  schema: z.ZodType<T>,
+  request: CatalogRequest,
+): Promise<T> => {
+  const { url, what, body } = request;
+  const server = `the catalog at ${new URL(url).host}`;
+  const abortSignal = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  const headers = { ...manifestHeaders(catalog), ...request.headers };
+  const options = { method: body === undefined ? 'GET' : 'POST', headers, signal: abortSignal, ...(ca && { ca }) };
+  const { status, text } = await send(url, options, body).catch((error: NodeJS.ErrnoException) => {
+    throw /CERT|SIGNATURE/.test(error.code ?? '')
+      ? refused(`the certificate of ${server} is not trusted; put its authority into catalog.secret as ca.crt`)
+      : new ImportError('SourceUnavailable', `${server} does not answer`);
+  });
+  if (status >= 500 || status === 429) throw new ImportError('SourceUnavailable', `${server} answers ${status}`);
+  if (status >= 300) {
+    const code = ERROR_CODE.exec(text)?.[1];
+    const codeText = code ? ` (${code})` : '';
+    throw refused(`${server} answers ${status} for ${what}${codeText}; ${adviceFor(status, code)}`);
+  }
+  try {
+    return schema.parse(JSON.parse(text));
+  } catch {
+    throw refused(`${server} does not give ${what} (status ${status}); look at the fields of catalog`);
+  }
+};
+
+/** Exchanges the Secret's username and password for a token (OAuth's client credentials). */
+const signIn = async (connection: Connection): Promise<string> => {
+  const { catalog, username, password } = connection;
+  const { secret, scope = 'catalog' } = catalog;
+  if (username === undefined || password === undefined)
+    throw refused(
+      `the Vault has neither a token nor a username and password from Secret ${secret}; make it in the Vault's namespace with the label scp.symphony.foundation/source=true, and allow it two minutes to arrive`,
+    );
+  const form = new URLSearchParams({
+    grant_type: 'client_credentials',
+    client_id: username,
+    client_secret: password,
+    scope,
+  });
+  const answer = await ask(connection, Token, {
+    url: catalog.tokenUrl ?? apiUrl(catalog, 'oauth/tokens'),
+    what: 'a token',
+    headers: { 'content-type': 'application/x-www-form-urlencoded' },
+    body: form.toString(),
+  });
+  return answer.access_token;
+};
+
+const authorizationHeaders = async (connection: Connection): Promise<http.OutgoingHttpHeaders> => {
+  if (connection.catalog.secret === undefined) return {};
+  const token = connection.token ?? (await signIn(connection));
+  return { authorization: `Bearer ${token}` };
+};
+
+/** Turns `shop.eu.sales` into `PREFIX/namespaces/shop%1Feu/tables/sales`. */
+const tablePath = (table: string, { defaults, overrides }: z.infer<typeof Config>): string => {
   const { prefix, 'namespace-separator': separator = '%1F' } = { ...defaults, ...overrides };
   const levels = table.split('.').map(encodeURIComponent);
-  const path = [prefix, 'namespaces', levels.slice(0, -1).join(separator), 'tables', levels.at(-1)]
-    .filter(Boolean)
-    .join('/');
-  return (await ask(`${base}/${path}?snapshots=refs`, LoadedTable, `table ${table}`, headers))['metadata-location'];
+  const namespace = levels.slice(0, -1).join(separator);
+  return [prefix, 'namespaces', namespace, 'tables', levels.at(-1)].filter(Boolean).join('/');
+};
+
+/** Returns the URL of the table's current metadata file. Throws ImportError. */
+export const currentMetadata = async (reading: Reading, catalog: IcebergCatalog): Promise<string> => {
+  const { table, warehouse } = catalog;
+  const connection = await connectionTo(catalog, reading);
+  const headers = await authorizationHeaders(connection);
+  const query = warehouse === undefined ? '' : `?warehouse=${encodeURIComponent(warehouse)}`;
+  const configUrl = apiUrl(catalog, `config${query}`);
+  const config = await ask(connection, Config, { url: configUrl, what: 'its configuration', headers });
+  const tableUrl = apiUrl(catalog, `${tablePath(table, config)}?snapshots=refs`);
+  const loaded = await ask(connection, LoadedTable, { url: tableUrl, what: `table ${table}`, headers });
+  return loaded['metadata-location'];
 };

@@ -4,15 +4,15 @@
  * replaces what the source had. Each copy is checked against the table's log (ADR 0106).
  */
 import { randomUUID } from 'node:crypto';
-import { ImportError, LOGGED } from '@scs/ingest';
+import { ImportError, LOGGED, type Progress } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { sourceNameOf, tableReadName } from '../delivery/delivery.ts';
-import { withCopy, type Engine } from './engine.ts';
+import { withCopy, type Engine, type EngineOptions } from './engine.ts';
 import type { FileStore } from './file-store.ts';
 import { positionAt } from './marks.ts';
 import { fileStoreOf } from './open-files.ts';
 import { usesOf } from './read-columns.ts';
-import { digestOf, type Reading, type SourceReader } from './reader.ts';
+import { digestOf, type Reading, type ReadOutcome, type SourceReader } from './reader.ts';
 
 export interface TableVersion {
   /** Identifies the version, also against a table that was made again in the same place. */
@@ -24,7 +24,9 @@ interface Totals {
   readonly files: number;
   readonly rows: number;
 }
+/** The version that was read last. */
 interface Position extends TableVersion {
+  /** The digest of the table's place and mapping at that read. */
   readonly readAs: string;
   /** Release 4 noted neither of these. */
   readonly totals?: Totals;
@@ -56,22 +58,28 @@ export interface LakeTable {
 /** The name of the column in which the engine says from which file a row is. */
 export const FILE_COLUMN = 'source/file';
 
+const NETWORK_FAILURE = /Could not (establish|connect|resolve)|Connection error|timed? ?out|\b50[0-4]\b|error sending/i;
+/** Finds the name in a message such as `features: [Unknown("name")]`. */
+const FEATURE_NAME = /[Ff]eatures?:? \W{0,2}(?:Unknown\(")?([\w-]{1,40})['"]/;
+
+const whyUnreadable = (message: string): string => {
+  if (/Permission Error/.test(message)) return "it refers to files outside of its folder, which a Vault doesn't read";
+  if (/\b40[13]\b|AccessDenied|Forbidden/.test(message))
+    return 'the credentials lack the permission s3:GetObject on its files';
+  if (/\b404\b|No such file|not found|No files found/i.test(message))
+    return 'a file of this version is gone; it may have been cleaned up';
+  if (/unsupported|not implemented|not supported|unknown feature/i.test(message)) {
+    const feature = FEATURE_NAME.exec(message)?.[1];
+    if (feature) return `it uses the feature ${feature}, which DuckDB 1.5.5 can't read`;
+    return "it uses a feature that DuckDB 1.5.5 can't read";
+  }
+  return 'its log or one of its files is damaged';
+};
+
 /** Turns a message of DuckDB, which may quote rows, into a safe error. */
 const explain = (message: string): ImportError => {
-  const feature = /[Ff]eatures?:? \W{0,2}(?:Unknown\(")?([\w-]{1,40})['"]/.exec(message)?.[1];
-  const reasons = [
-    [/Permission Error/, "it refers to files outside of its folder, which a Vault doesn't read"],
-    [/\b40[13]\b|AccessDenied|Forbidden/, 'the credentials lack the permission s3:GetObject on its files'],
-    [/\b404\b|No such file|not found|No files found/i, 'a file of this version is gone; it may have been cleaned up'],
-    [
-      /unsupported|not implemented|not supported|unknown feature/i,
-      `it uses ${feature ? `the feature ${feature}, which` : 'a feature that'} DuckDB 1.5.5 can't read`,
-    ],
-  ] as const;
-  if (/Could not (establish|connect|resolve)|Connection error|timed? ?out|\b50[0-4]\b|error sending/i.test(message))
-    return new ImportError('SourceUnavailable', 'its bucket does not answer');
-  const why = reasons.find(([sign]) => sign.test(message))?.[1] ?? 'its log or one of its files is damaged';
-  return new ImportError('TableUnreadable', `the table can't be read: ${why}`);
+  if (NETWORK_FAILURE.test(message)) return new ImportError('SourceUnavailable', 'its bucket does not answer');
+  return new ImportError('TableUnreadable', `the table can't be read: ${whyUnreadable(message)}`);
 };
 
 /**
@@ -88,22 +96,38 @@ const columnsSql = async (reading: Reading, { rows }: Engine, scan: string): Pro
     .join(', ');
 };
 
+/** Copies the rows of the files added since `before`. Returns false if that is not enough. */
+const copyAddedRows = async (engine: Engine, table: OpenTable, select: string, before: Position): Promise<boolean> => {
+  const { totals } = table;
+  const added = await table.addedSince(before);
+  if (!added) return false;
+  const known = before.totals;
+  const rows = added.reduce((sum, file) => sum + file.rows, 0);
+  const among = ['NULL', ...added.map((file) => quoteLiteral(file.url))].join(', ');
+  // The totals don't add up if a commit did more than it seemed to.
+  const addsUp = !known || (known.files + added.length === totals.files && known.rows + rows === totals.rows);
+  if (!addsUp) return false;
+  // The copy falls short if the engine spells a name otherwise than the log does.
+  const copiedRows = await engine.copy(`${select} WHERE "${FILE_COLUMN}" IN (${among})`);
+  return copiedRows === rows;
+};
+
+interface Copied {
+  readonly totals: Totals;
+  readonly isWhole: boolean;
+}
 /** Copies the rows that are new since `before`, or else all. Throws ImportError. */
-const copyRows = async (reading: Reading, engine: Engine, table: OpenTable, before: Position | undefined) => {
+const copyRows = async (
+  reading: Reading,
+  engine: Engine,
+  table: OpenTable,
+  before: Position | undefined,
+): Promise<Copied> => {
   const { scan, totals, isCounted } = table;
   const select = `SELECT ${await columnsSql(reading, engine, scan)} FROM ${scan}`;
-  const added = before && (await table.addedSince(before));
-  if (added) {
-    const known = before.totals;
-    const rows = added.reduce((sum, file) => sum + file.rows, 0);
-    const among = ['NULL', ...added.map((file) => quoteLiteral(file.url))].join(', ');
-    // The totals don't add up if a commit did more than it seemed to. The copy falls short if the
-    // engine spells a name otherwise than the log does.
-    const addsUp = !known || (known.files + added.length === totals.files && known.rows + rows === totals.rows);
-    if (addsUp && (await engine.copy(`${select} WHERE "${FILE_COLUMN}" IN (${among})`)) === rows)
-      return { totals, isWhole: false };
-  }
-  if ((await engine.copy(select)) !== totals.rows && isCounted)
+  if (before && (await copyAddedRows(engine, table, select, before))) return { totals, isWhole: false };
+  const copiedRows = await engine.copy(select);
+  if (isCounted && copiedRows !== totals.rows)
     throw new ImportError(
       'CopyDiffers',
       "its files have another number of rows than its log states; one of them is damaged, or was changed past the table's log",
@@ -111,41 +135,56 @@ const copyRows = async (reading: Reading, engine: Engine, table: OpenTable, befo
   return { totals, isWhole: true };
 };
 
-export const readLake =
-  (find: (files: FileStore, reading: Reading) => Promise<LakeTable>): SourceReader =>
-  (reading) => {
-    const { store, source, isComparing } = reading;
-    const name = sourceNameOf(source);
-    return reading.named(name, async (say) => {
-      const files = fileStoreOf(reading);
-      const table = await find(files, reading);
-      const { version, folder } = table;
-      // A table is read whole under a new mapping, which corrects what the former one stored.
-      const place = `table ${digestOf([name, reading.scope])}`;
-      const readAs = digestOf([files.place, folder, source.mapping]);
-      const { position, moveTo } = await positionAt<Position>(store, place, source);
-      const before = position?.readAs === readAs && !isComparing ? position : undefined;
-      if (before?.id === version.id) {
-        say(`done: version ${version.number} was read before, nothing changed`, LOGGED);
-        return { isPartial: !before.isWhole };
-      }
-      const { url, setup } = await files.forEngine(folder);
-      const copy = async (engine: Engine) => copyRows(reading, engine, await table.open(engine, url), before);
-      say(`copying version ${version.number}`, LOGGED);
-      const folders = [...new Set(['s3:', 's3a:', 's3n:'].map((scheme) => url.replace(/^s3:/, scheme)))];
-      const engine = { extensions: ['httpfs', ...table.extensions], setup, folders, explain };
-      return withCopy(reading, engine, say, copy, async (path, copied) => {
-        await reading.deliver({ path, format: 'parquet' }, say, {
-          name: tableReadName(name, version.number),
-          version: randomUUID(),
-          whole: copied.isWhole,
-          isUnordered: true,
-          isComplete: copied.isWhole,
-          isAppended: !copied.isWhole,
-          isRepeated: position?.id === version.id && isComparing,
-          commit: moveTo({ ...version, ...copied, readAs }),
-        });
-        return { isPartial: !copied.isWhole };
-      });
-    });
+/** A table's log may name the same objects under Hadoop's schemes. */
+const withHadoopAliases = (url: string): string[] => [
+  ...new Set(['s3:', 's3a:', 's3n:'].map((scheme) => url.replace(/^s3:/, scheme))),
+];
+
+type TableFinder = (files: FileStore, reading: Reading) => Promise<LakeTable>;
+
+const readTable = async (find: TableFinder, reading: Reading, say: Progress): Promise<ReadOutcome> => {
+  const { store, source, isComparing } = reading;
+  const name = sourceNameOf(source);
+  const files = fileStoreOf(reading);
+  const table = await find(files, reading);
+  const { version, folder } = table;
+
+  const place = `table ${digestOf([name, reading.scope])}`;
+  // A table is read whole under a new mapping, which corrects what the former one stored.
+  const readAs = digestOf([files.place, folder, source.mapping]);
+  const { position, moveTo } = await positionAt<Position>(store, place, source);
+  const before = position?.readAs === readAs && !isComparing ? position : undefined;
+  if (before?.id === version.id) {
+    say(`done: version ${version.number} was read before, nothing changed`, LOGGED);
+    return { isPartial: !before.isWhole };
+  }
+
+  const { url, setup } = await files.forEngine(folder);
+  const options: EngineOptions = {
+    extensions: ['httpfs', ...table.extensions],
+    setup,
+    folders: withHadoopAliases(url),
+    explain,
   };
+  const copy = async (engine: Engine): Promise<Copied> =>
+    copyRows(reading, engine, await table.open(engine, url), before);
+  say(`copying version ${version.number}`, LOGGED);
+  return withCopy(reading, options, say, copy, async (path, copied) => {
+    await reading.deliver({ path, format: 'parquet' }, say, {
+      name: tableReadName(name, version.number),
+      version: randomUUID(),
+      whole: copied.isWhole,
+      isUnordered: true,
+      isComplete: copied.isWhole,
+      isAppended: !copied.isWhole,
+      isRepeated: position?.id === version.id && isComparing,
+      commit: moveTo({ ...version, ...copied, readAs }),
+    });
+    return { isPartial: !copied.isWhole };
+  });
+};
+
+export const readLake =
+  (find: TableFinder): SourceReader =>
+  (reading) =>
+    reading.named(sourceNameOf(reading.source), (say) => readTable(find, reading, say));

@@ -23,14 +23,19 @@ export const setMark = async (sql: Sql, place: string, mark: string | undefined)
 export const writeMarks = (store: VaultStore, step: (sql: Sql) => Promise<void>): Promise<void> =>
   store.write('import records', step);
 
+/** A change of a mark, to be run in a write transaction. */
+type MarkStep = (sql: Sql) => Promise<void>;
+
 /**
  * Called before a read, and returns a function that builds the step to set its mark. The step drops
  * the mark if an erased subject has returned meanwhile, because the read may lack their rows.
  */
-export const markSetter = async (store: VaultStore, place: string) => {
-  const before = await store.database.read(returnsSoFar);
-  return (mark: string) => async (sql: Sql) =>
-    setMark(sql, place, (await returnsSoFar(sql)) === before ? mark : undefined);
+export const markSetter = async (store: VaultStore, place: string): Promise<(mark: string) => MarkStep> => {
+  const returnsBefore = await store.database.read(returnsSoFar);
+  return (mark) => async (sql) => {
+    const hasAnyReturned = (await returnsSoFar(sql)) !== returnsBefore;
+    await setMark(sql, place, hasAnyReturned ? undefined : mark);
+  };
 };
 
 /**
@@ -40,13 +45,19 @@ export const markSetter = async (store: VaultStore, place: string) => {
 export const isRereadDaily = (source: Source): boolean =>
   (source.consents?.revokedAt ?? source.consents?.validFrom) !== undefined && kindOfSource(source)?.isTable === true;
 
+interface MarkedPosition<Position> {
+  /** Undefined if the source must be read from its start. */
+  readonly position: Position | undefined;
+  readonly moveTo: (next: Position) => MarkStep;
+}
 /** Reads a mark that is JSON, and returns it with a function that builds the step to move it. */
 export const positionAt = async <Position>(
   store: VaultStore,
   place: string,
   source: Partial<Source>,
   now = Date.now(),
-) => {
+): Promise<MarkedPosition<Position>> => {
+  // The mark of a source that is read whole each day begins with its day, and counts only then.
   const day = isRereadDaily(source) ? new Date(now).toISOString().slice(0, 10) : '';
   const setTo = await markSetter(store, place);
   const mark = (await marksUnder(store, place)).get(place);

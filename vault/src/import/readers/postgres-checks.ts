@@ -32,15 +32,15 @@ const TOLERANCE = 1e-9;
  * Builds a count and sums, in SQL that PostgreSQL and DuckDB both take. Both order NaN above all
  * numbers, so the filter leaves it out.
  */
-const totalsSql = (values: readonly string[]): string =>
-  [
-    'count(*)::float8 AS "rows"',
-    ...values.flatMap((value, i) => {
-      const number = `(${value})::float8`;
-      const finite = `FILTER (WHERE abs((${value})::float8) < 1e100)`;
-      return [`sum(${number}) ${finite} AS sum${i}`, `sum(abs(${number})) ${finite} AS size${i}`];
-    }),
-  ].join(', ');
+const totalsSql = (values: readonly string[]): string => {
+  const totals = ['count(*)::float8 AS "rows"'];
+  for (const [i, value] of values.entries()) {
+    const number = `(${value})::float8`;
+    const finite = `FILTER (WHERE abs(${number}) < 1e100)`;
+    totals.push(`sum(${number}) ${finite} AS sum${i}`, `sum(abs(${number})) ${finite} AS size${i}`);
+  }
+  return totals.join(', ');
+};
 
 /**
  * Compares the copy with the server's own count and sums of the same `rows`. It must run in the
@@ -52,14 +52,15 @@ export const assertCopyEqual = async (
   columns: readonly CopiedColumn[],
 ): Promise<void> => {
   const numbers = columns.filter(({ isNumber }) => isNumber);
-  const theirs = await remoteRow(engine, `SELECT ${totalsSql(numbers.map(({ value }) => value))} FROM ${rows}`);
-  const [ours] = await engine.rows(`SELECT ${totalsSql(numbers.map(({ name }) => name))} FROM ${engine.copied}`);
-  const gap = (total: string): number => Math.abs(Number(ours![total]) - Number(theirs[total]));
-  const unequal = numbers.find((_, i) => gap(`sum${i}`) > TOLERANCE * Number(theirs[`size${i}`]));
+  const serverTotals = await remoteRow(engine, `SELECT ${totalsSql(numbers.map(({ value }) => value))} FROM ${rows}`);
+  const [copyTotals] = await engine.rows(`SELECT ${totalsSql(numbers.map(({ name }) => name))} FROM ${engine.copied}`);
+  const gap = (total: string): number => Math.abs(Number(copyTotals![total]) - Number(serverTotals[total]));
+  const unequal = numbers.find((_, i) => gap(`sum${i}`) > TOLERANCE * Number(serverTotals[`size${i}`]));
   if (gap('rows') === 0 && !unequal) return;
+  const difference = gap('rows') > 0 ? 'number of rows' : `sum of column ${unequal!.name}`;
   throw new ImportError(
     'CopyDiffers',
-    `the copy has another ${gap('rows') > 0 ? 'number of rows' : `sum of column ${unequal!.name}`} than PostgreSQL reports; the query must give the same rows twice in one transaction, so avoid random() and LIMIT without ORDER BY`,
+    `the copy has another ${difference} than PostgreSQL reports; the query must give the same rows twice in one transaction, so avoid random() and LIMIT without ORDER BY`,
   );
 };
 
@@ -69,29 +70,45 @@ export interface Tally {
   readonly sum: string | null;
   readonly highest: string | null;
 }
+/** A read by cursor takes only the rows from a floor on, so it misses any that come below it. */
 interface Floors {
+  /** The floor that the last read set, and its tally at that time. */
   readonly before: { readonly floor: string; readonly tally: Tally } | undefined;
   readonly next: string | undefined;
 }
-/**
- * Tallies the rows below the next floor, and tells whether any has come below the last one. Rows
- * may leave from there, by an update or a delete. That can hide as many that come.
- */
-export const tallyBelow = async (engine: Engine, from: string, cursor: string, { before, next }: Floors) => {
+interface TallyOutcome {
+  readonly hasMissed: boolean;
+  readonly tally: Tally;
+}
+
+/** Tallies below the last floor (`_then`) and below the next one (`_now`), in one statement. */
+const tallySql = (from: string, cursor: string, { before, next }: Floors): string => {
   const below = (floor: string | undefined): string =>
     floor === undefined ? 'false' : `${cursor} < ${quoteLiteral(floor)}`;
   const wasBelow = below(before?.floor);
   const isBelow = below(next);
   const highest = before?.tally.highest;
   const isHigher = typeof highest === 'string' ? `${cursor} > ${quoteLiteral(highest)}` : 'true';
-  const counts = await remoteRow(
-    engine,
-    `SELECT count(*) FILTER (WHERE ${wasBelow}) AS rows_then, (sum(hashtext(${cursor}::text)) FILTER (WHERE ${wasBelow}))::text AS sum_then,
+  const checksum = (condition: string): string => `(sum(hashtext(${cursor}::text)) FILTER (WHERE ${condition}))::text`;
+  return `SELECT count(*) FILTER (WHERE ${wasBelow}) AS rows_then, ${checksum(wasBelow)} AS sum_then,
        count(*) FILTER (WHERE ${wasBelow} AND ${isHigher}) AS higher,
-       count(*) FILTER (WHERE ${isBelow}) AS rows_now, (sum(hashtext(${cursor}::text)) FILTER (WHERE ${isBelow}))::text AS sum_now,
+       count(*) FILTER (WHERE ${isBelow}) AS rows_now, ${checksum(isBelow)} AS sum_now,
        to_json(max(${cursor}) FILTER (WHERE ${isBelow})) #>> '{}' AS highest
-     FROM ${from}`,
-  );
+     FROM ${from}`;
+};
+
+/**
+ * Tallies the rows below the next floor, and tells whether any has come below the last one. Rows
+ * may leave from there, by an update or a delete. That can hide as many that come.
+ */
+export const tallyBelow = async (
+  engine: Engine,
+  from: string,
+  cursor: string,
+  floors: Floors,
+): Promise<TallyOutcome> => {
+  const { before } = floors;
+  const counts = await remoteRow(engine, tallySql(from, cursor, floors));
   const addedRows = Number(counts['rows_then']) - (before?.tally.rows ?? 0);
   const checksumDiffers = addedRows === 0 && counts['sum_then'] !== (before?.tally.sum ?? null);
   return {

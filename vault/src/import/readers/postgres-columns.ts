@@ -21,16 +21,22 @@ export interface Query {
 const blankRow = (from: string): string =>
   `(SELECT blank.* FROM (SELECT) one LEFT JOIN (SELECT * FROM ${from} LIMIT 0) blank ON true)`;
 
+/** The semicolon that ends a query, with any comment after it. */
+const FINAL_SEMICOLON = /;\s*(--[^'\n]*)?\s*$/;
+
+/** Asks PostgreSQL for the names of a query's columns, as the keys of a blank row in JSON. */
 export const describeQuery = async (engine: Engine, query: string): Promise<Query> => {
   // The line break ends a comment in the query's last line.
-  const table = `(${query.replace(/;\s*(--[^'\n]*)?\s*$/, '')}\n) AS source`;
+  const table = `(${query.replace(FINAL_SEMICOLON, '')}\n) AS source`;
   const keys = `SELECT k.name FROM ${blankRow(table)} t, json_object_keys(to_json(t.*)) WITH ORDINALITY k(name, place) ORDER BY k.place`;
   const names = (await remoteRow(engine, `SELECT array(${keys}) AS names`))['names'] as readonly string[];
-  return { from: `${table} (${names.map((_, i) => `c${i}`).join(', ')})`, names };
+  const aliases = names.map((_, i) => `c${i}`).join(', ');
+  return { from: `${table} (${aliases})`, names };
 };
 /** Returns the types that DuckDB gives to these expressions. */
-export const engineTypes = async ({ rows }: Engine, from: string, values: readonly string[]) => {
-  const select = `SELECT ${values.map((value, i) => `${value} AS v${i}`).join(', ')} FROM ${from}`;
+export const engineTypes = async ({ rows }: Engine, from: string, values: readonly string[]): Promise<string[]> => {
+  const columns = values.map((value, i) => `${value} AS v${i}`).join(', ');
+  const select = `SELECT ${columns} FROM ${from}`;
   return (await rows(`DESCRIBE FROM ${remote(select)}`)).map((row) => String(row['column_type']));
 };
 
@@ -42,7 +48,31 @@ export interface CopiedColumn {
 }
 const NUMBERS = new Set(['smallint', 'integer', 'bigint', 'real', 'double precision', 'numeric']);
 
-const valueOf = (column: string, type: string, engineType: string): string => {
+interface QueryColumn {
+  readonly name: string;
+  /** The column's name in `Query.from`. */
+  readonly alias: string;
+  /** The mapping names the column, or an import only looks at it, or neither. */
+  readonly use: 'mapped' | 'seen' | 'unread';
+  readonly type: string;
+  /** The type that DuckDB gives to a `numeric` column. It means nothing for any other. */
+  readonly engineType: string;
+}
+
+const describeColumns = async (reading: Reading, engine: Engine, { from, names }: Query): Promise<QueryColumn[]> => {
+  const uses = await usesOf(reading, names);
+  // COALESCE gives the type on which a domain is based.
+  const typeList = names.map((_, i) => `pg_typeof(coalesce(c${i}, NULL))::text`).join(', ');
+  const row = await remoteRow(engine, `SELECT ARRAY[${typeList}] AS types FROM ${blankRow(from)} t`);
+  const types = row['types'] as string[];
+  const numerics = types.map((type, i) => (type === 'numeric' ? `c${i}` : 'true'));
+  const inEngine = await engineTypes(engine, from, numerics);
+  return names.map((name, i) => ({ name, alias: `c${i}`, use: uses[i]!, type: types[i]!, engineType: inEngine[i]! }));
+};
+
+/** Builds the expression that PostgreSQL sends for a column. */
+const valueOf = ({ alias: column, use, type, engineType }: QueryColumn): string => {
+  if (use === 'unread') return 'NULL::boolean';
   // No attribute takes an array, so a report needs only to know whether there is one.
   if (type.endsWith('[]')) return `CASE WHEN ${column} IS NOT NULL THEN '{}'::${type} END`;
   if (type === 'json' || type === 'jsonb') return `${column} #>> '{}'`;
@@ -51,6 +81,15 @@ const valueOf = (column: string, type: string, engineType: string): string => {
   // can't be infinite. It also takes a negative scale for a very large one.
   const [, precision, scale] = /^DECIMAL\((\d+),(\d+)\)$/.exec(engineType) ?? [];
   return Number(scale) <= Number(precision) ? `nullif(${column}, 'NaN')` : `${column}::float8`;
+};
+
+/** Chooses among the columns of one name: the mapped one, or else the first. Throws ImportError. */
+const chosenColumn = (columns: readonly QueryColumn[], name: string): QueryColumn | undefined => {
+  const namesakes = columns.filter((column) => column.name.toLowerCase() === name.toLowerCase());
+  const mapped = namesakes.filter(({ use }) => use === 'mapped');
+  if (mapped.length > 1)
+    throw new ImportError('ColumnTwice', `column ${name} is in the query twice; select one, or rename the other by AS`);
+  return mapped[0] ?? namesakes[0];
 };
 
 /**
@@ -62,32 +101,18 @@ export const copiedColumns = async (
   engine: Engine,
   query: Query,
 ): Promise<readonly CopiedColumn[]> => {
-  const { from, names } = query;
-  const uses = await usesOf(reading, names);
-  // COALESCE gives the type on which a domain is based.
-  const typeList = names.map((_, i) => `pg_typeof(coalesce(c${i}, NULL))::text`).join(', ');
-  const types = (await remoteRow(engine, `SELECT ARRAY[${typeList}] AS types FROM ${blankRow(from)} t`))[
-    'types'
-  ] as string[];
-  const numerics = types.map((type, i) => (type === 'numeric' ? `c${i}` : 'true'));
-  const inEngine = await engineTypes(engine, from, numerics);
-  return names.flatMap((name, i) => {
-    const type = types[i]!;
-    const use = uses[i];
-    const namesakes = [...names.keys()].filter((other) => names[other]!.toLowerCase() === name.toLowerCase());
-    const mapped = namesakes.filter((other) => uses[other] === 'mapped');
-    if (mapped.length > 1)
-      throw new ImportError(
-        'ColumnTwice',
-        `column ${name} is in the query twice; select one, or rename the other by AS`,
-      );
+  const columns = await describeColumns(reading, engine, query);
+  const copied: CopiedColumn[] = [];
+  for (const column of columns) {
+    const { name, use, type } = column;
+    if (column !== chosenColumn(columns, name)) continue;
     if (use === 'mapped' && type.endsWith('[]'))
       throw new ImportError(
         'ColumnTypeInvalid',
         `column ${name} is an array; select one element, as ${name}[1], or a row for each by unnest(${name})`,
       );
-    if (i !== (mapped[0] ?? namesakes[0])) return [];
-    const value = use === 'unread' ? 'NULL::boolean' : valueOf(`c${i}`, type, inEngine[i]!);
-    return [{ name: quoteIdentifier(name), value, isNumber: use === 'mapped' && NUMBERS.has(type) }];
-  });
+    const isNumber = use === 'mapped' && NUMBERS.has(type);
+    copied.push({ name: quoteIdentifier(name), value: valueOf(column), isNumber });
+  }
+  return copied;
 };
