@@ -117,7 +117,7 @@ const timed = async (work: () => Promise<unknown>): Promise<number> => {
   return performance.now() - start;
 };
 
-interface Group {
+export interface Group {
   readonly devnet: TestDevnet;
   readonly genesis: Genesis;
   /** Starts three masters' logs, and resolves when they have decided a block. */

@@ -33,8 +33,10 @@ export const SIZE_OPTIONS = {
 
 const numbersOf = (option: string, text: string): number[] => {
   const numbers = text.split(',').map(Number);
-  const [isValid, example] = option === 'scale' ? [Number.isFinite, '0.1'] : [Number.isSafeInteger, '100,1000'];
+  const takesFractions = option === 'scale';
+  const isValid = takesFractions ? Number.isFinite : Number.isSafeInteger;
   if (numbers.every((number) => number > 0 && isValid(number))) return numbers;
+  const example = takesFractions ? '0.1' : '100,1000';
   throw new Error(`--${option} takes numbers such as ${example}`);
 };
 
@@ -52,9 +54,11 @@ export const resized = (size: Size, options: Readonly<Partial<Record<string, str
 const NAME_WIDTH = 18;
 
 export const usageOf = ({ name, summary, needs, full }: Benchmark): string => {
-  const options = Object.entries(full)
+  const details = Object.entries(full)
     .filter(([field]) => field in SIZE_OPTIONS)
     .map(([field, value]) => `--${field} ${String(value)}`);
-  const details = [...options, ...(needs === 'cluster' ? ['(starts a cluster)'] : [])].join(' ');
-  return `${`  ${name}`.padEnd(NAME_WIDTH)}${summary}\n${' '.repeat(NAME_WIDTH)}${details}`.trimEnd();
+  if (needs === 'cluster') details.push('(starts a cluster)');
+  const firstLine = `  ${name}`.padEnd(NAME_WIDTH) + summary;
+  const secondLine = ' '.repeat(NAME_WIDTH) + details.join(' ');
+  return `${firstLine}\n${secondLine}`.trimEnd();
 };

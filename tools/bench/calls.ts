@@ -9,13 +9,16 @@ import { idleGroup } from '@scs/operator/internal/master/settlement/testing/idle
 import { World } from '@scs/protocol/testing/world.ts';
 import { sleep } from '@scs/runtime';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
-import { bareAnchors, registerOf, withGroup } from './agreement.ts';
+import { bareAnchors, registerOf, withGroup, type Group } from './agreement.ts';
 import { digits } from './figures.ts';
 import type { BenchReport } from './report.ts';
 
-const HOUR = 3_600_000;
+const MASTERS = 3;
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const HOURS_PER_MONTH = 24 * 30;
 /** The idle stretch ends before the hourly reading, which is counted apart. */
-const IDLE_MS = HOUR - 60_000;
+const IDLE_STRETCH_MS = HOUR_MS - MINUTE_MS;
 
 /** Counts the HTTP requests that this process starts during `work`. */
 const callsOf = async (work: () => Promise<unknown>): Promise<number> => {
@@ -26,49 +29,83 @@ const callsOf = async (work: () => Promise<unknown>): Promise<number> => {
   return count;
 };
 
+const callsPerBareTransaction = async ({ devnet, genesis }: Group, transactions: number): Promise<number> => {
+  // The difference of two runs leaves out the publication of their register.
+  const longRun = await callsOf(() => bareAnchors(devnet, genesis, transactions + 1));
+  const shortRun = await callsOf(() => bareAnchors(devnet, genesis, 1, 'short'));
+  return (longRun - shortRun) / transactions;
+};
+
+const callsPerIdleHour = async ({ devnet, genesis }: Group, chain: ReturnType<typeof aptosChain>): Promise<number> => {
+  const clock = fakeClock(Date.now());
+  const register = await registerOf(devnet, genesis, 'reader');
+  const masters = idleGroup({ world: new World(genesis), chain, register, clock, isIdle: () => true });
+  // The calls of the start are not counted.
+  await masters.pass(10_000);
+  const count = await callsOf(() => masters.pass(IDLE_STRETCH_MS));
+  await masters.stop();
+  return (count * HOUR_MS) / IDLE_STRETCH_MS;
+};
+
+interface ReadingCalls {
+  readonly escrows: number;
+  readonly economy: number;
+  readonly idleHour: number;
+  /** To read the escrows again at the same point of the chain, as a master does to check them. */
+  readonly check: number;
+}
+
+const callsOfReadings = async (group: Group): Promise<ReadingCalls> => {
+  const { devnet, genesis } = group;
+  const chain = aptosChain({
+    ...chainOf(genesis),
+    url: `${devnet.url}/v1`,
+    genesis: genesisDigest(genesis),
+    gasKey: testKey('reader').seed,
+  });
+  const accounts = genesis.actors.map(({ address }) => address);
+  const point = await chain.observe(accounts);
+  return {
+    escrows: await callsOf(() => chain.observe(accounts)),
+    economy: await callsOf(() => chain.economy(economyQueryOf(genesis, initialState(genesis)), point)),
+    idleHour: await callsPerIdleHour(group, chain),
+    check: await callsOf(() => chain.observe(accounts, point)),
+  };
+};
+
+const callsOfLog = async (
+  group: Group,
+  blocks: number,
+  idleMs: number,
+): Promise<{ perBlock: number; perMasterAndMinute: number }> => {
+  const { decide } = await group.start();
+  const busy = await callsOf(async () => {
+    for (let i = 0; i < blocks; i += 1) await decide(`block ${i}`);
+  });
+  // Masters poll more often for a while after a block.
+  await sleep(3_000);
+  const idle = await callsOf(() => sleep(idleMs));
+  return { perBlock: busy / blocks, perMasterAndMinute: (idle / MASTERS) * (MINUTE_MS / idleMs) };
+};
+
 export const calls = (blocks: number, idleMs: number): Promise<BenchReport> =>
-  withGroup(async ({ devnet, genesis, start }) => {
-    // The difference of two runs leaves out the publication of their register.
-    const bare =
-      (await callsOf(() => bareAnchors(devnet, genesis, blocks + 1))) -
-      (await callsOf(() => bareAnchors(devnet, genesis, 1, 'short')));
-    const chain = aptosChain({
-      ...chainOf(genesis),
-      url: `${devnet.url}/v1`,
-      genesis: genesisDigest(genesis),
-      gasKey: testKey('reader').seed,
-    });
-    const accounts = genesis.actors.map(({ address }) => address);
-    const point = await chain.observe(accounts);
-    const escrows = await callsOf(() => chain.observe(accounts));
-    const economy = await callsOf(() => chain.economy(economyQueryOf(genesis, initialState(genesis)), point));
-    const clock = fakeClock(Date.now());
-    const register = await registerOf(devnet, genesis, 'reader');
-    const group = idleGroup({ world: new World(genesis), chain, register, clock, isIdle: () => true });
-    await group.pass(10_000);
-    const hour = ((await callsOf(() => group.pass(IDLE_MS))) * HOUR) / IDLE_MS;
-    await group.stop();
-    const check = await callsOf(() => chain.observe(accounts, point));
-    const { decide } = await start();
-    const busy = await callsOf(async () => {
-      for (let i = 0; i < blocks; i += 1) await decide(`block ${i}`);
-    });
-    // Masters poll more often for a while after a block.
-    await sleep(3_000);
-    const idle = await callsOf(() => sleep(idleMs));
+  withGroup(async (group) => {
+    const perBareTransaction = await callsPerBareTransaction(group, blocks);
+    const { escrows, economy, idleHour, check } = await callsOfReadings(group);
+    const { perBlock, perMasterAndMinute } = await callsOfLog(group, blocks, idleMs);
     const rows = Object.entries({
-      'a bare transaction, sent and awaited': bare / blocks,
-      'a block, all three masters together': busy / blocks,
-      'a minute of watching the register between blocks, each master': (idle / 3) * (60_000 / idleMs),
+      'a bare transaction, sent and awaited': perBareTransaction,
+      'a block, all three masters together': perBlock,
+      'a minute of watching the register between blocks, each master': perMasterAndMinute,
       'a reading of the escrows': escrows,
       'a reading of bonds and minting': economy,
-      'an idle hour, all three masters together': hour,
-      'an idle month, with a decided reading each hour': 24 * 30 * (hour + busy / blocks + 3 * check),
+      'an idle hour, all three masters together': idleHour,
+      'an idle month, with a decided reading each hour': HOURS_PER_MONTH * (idleHour + perBlock + MASTERS * check),
     }).map(([what, count]) => [what, digits(count, 2)]);
     return {
       name: 'calls',
       work: [
-        `HTTP requests of the masters' client to the devnet, over ${blocks} blocks one after the other and ${idleMs / 1_000} s without any, for ${accounts.length} actors. The idle hour runs the masters' own loops on a clock that races. The month leaves out the ends of epochs.`,
+        `HTTP requests of the masters' client to the devnet, over ${blocks} blocks one after the other and ${idleMs / 1_000} s without any, for ${group.genesis.actors.length} actors. The idle hour runs the masters' own loops on a clock that races. The month leaves out the ends of epochs.`,
       ],
       tables: [{ head: ['for', 'requests'], rows }],
     };

@@ -21,12 +21,20 @@ import type { TestDevnet } from '../../contracts/devnet/testing/devnet.ts';
 import { publishScs } from '../../contracts/publish.ts';
 import { certifiedLeaf, committeeKeys, genesisOfModel, recoveryKeys } from '../../contracts/testing/certified.ts';
 import { vmContracts, type VmContracts } from '../../contracts/testing/vm-contracts.ts';
-import { digits, perSecond, times } from './figures.ts';
+import { digits, perSecond, seconds, times } from './figures.ts';
 import { processorMs } from './machine.ts';
 import type { BenchReport, BenchTable } from './report.ts';
 
 const MAX_ESCROWS = MAX_TRANSFERS / 2;
 const ALLOCATION = 1_000_000_000n;
+/** Signature and key of a single signer, with their lengths and kinds. */
+const AUTHENTICATOR_BYTES = 1 + 33 + 65;
+/** An inner node of a tree hashes a tag and its two children. */
+const TREE_NODE_BYTES = 65;
+/** Batch 1 only touches all accounts. */
+const FIRST_MEASURED_BATCH = 2;
+const WARM_UP_CLAIMS = 50;
+/** Two of the three masters certify all that the contracts get. */
 const votes = { generation: 0, height: 7, masters: [0, 2] };
 
 const timed = <T>(run: () => T): { readonly result: T; readonly ms: number } => {
@@ -63,8 +71,19 @@ interface Cost {
   readonly gas: number;
   readonly bytes: number;
 }
+
+/** The published contracts, and the publisher, who also sends each transaction. */
+interface Deployment {
+  readonly aptos: Aptos;
+  readonly contract: string;
+  readonly signer: Account;
+  readonly startedAt: bigint;
+  /** The publisher, and then the submitters. */
+  readonly accounts: readonly string[];
+}
+
 /** Sends a transaction through the SDK, so that Aptos' limits hold. Throws if it fails. */
-const send = async (aptos: Aptos, signer: Account, data: InputEntryFunctionData, gasUnitPrice = 100): Promise<Cost> => {
+const send = async ({ aptos, signer }: Deployment, data: InputEntryFunctionData, gasUnitPrice = 100): Promise<Cost> => {
   const transaction = await aptos.transaction.build.simple({
     sender: signer.accountAddress,
     data,
@@ -73,17 +92,10 @@ const send = async (aptos: Aptos, signer: Account, data: InputEntryFunctionData,
   const pending = await aptos.signAndSubmitTransaction({ signer, transaction });
   const done = await aptos.waitForTransaction({ transactionHash: pending.hash });
   if (!isUserTransactionResponse(done)) throw new Error('a transaction came back as something else');
-  // Signature and key of a single signer, with their lengths and kinds.
-  return { gas: Number(done.gas_used), bytes: transaction.rawTransaction.bcsToBytes().length + 1 + 33 + 65 };
+  return { gas: Number(done.gas_used), bytes: transaction.rawTransaction.bcsToBytes().length + AUTHENTICATOR_BYTES };
 };
-const settle = (
-  aptos: Aptos,
-  signer: Account,
-  contract: string,
-  number: bigint,
-  shape: Shape,
-  gasUnitPrice?: number,
-): Promise<Cost> => {
+
+const settle = (deployment: Deployment, number: bigint, shape: Shape, gasUnitPrice?: number): Promise<Cost> => {
   const batch = buildBatch({ number, epoch: 1n, tasks: tasksOf(shape) });
   const leaf = certifiedLeaf(batchKey(number), encodeBatch(batch), votes);
   const functionArguments = [
@@ -93,17 +105,10 @@ const settle = (
     MoveVector.U8(leaf.value),
     new MoveVector(leaf.siblings.map((s) => MoveVector.U8(s))),
   ];
-  return send(
-    aptos,
-    signer,
-    { function: `${contract as `0x${string}`}::settlement::settle`, functionArguments },
-    gasUnitPrice,
-  );
+  return send(deployment, { function: `${deployment.contract}::settlement::settle`, functionArguments }, gasUnitPrice);
 };
 
-const publish = async (
-  devnet: TestDevnet,
-): Promise<{ contract: string; signer: Account; startedAt: bigint; accounts: readonly string[] }> => {
+const publish = async (devnet: TestDevnet): Promise<Deployment> => {
   const signer = await fundedAccount(devnet.aptos, 1_000_000_000_000);
   const claimers = [signer.accountAddress.toStringLong(), ...submitters];
   const { contract } = await publishScs({
@@ -120,7 +125,8 @@ const publish = async (
       escrowWindowSeconds: 600n,
     },
   });
-  return { contract, signer, startedAt: BigInt(Math.ceil(devnet.chain.nowUs() / 1_000_000)), accounts: claimers };
+  const startedAt = BigInt(Math.ceil(devnet.chain.nowUs() / 1_000_000));
+  return { aptos: devnet.aptos, contract, signer, startedAt, accounts: claimers };
 };
 
 const shapes = (tasks: number): Shape[] => [
@@ -130,32 +136,38 @@ const shapes = (tasks: number): Shape[] => [
   { tasks, escrows: 16 },
   { tasks, escrows: MAX_ESCROWS },
 ];
-const settlementTable = async (
-  devnet: TestDevnet,
-  contract: string,
-  signer: Account,
-  tasks: number,
-): Promise<BenchTable> => {
-  const { aptos } = devnet;
-  const [token] = await aptos.view<[{ inner: string }]>({
-    payload: { function: `${contract as `0x${string}`}::sym::metadata` },
+
+const costCells = (cost: Cost, tasks: number, bare: Cost): string[] => [
+  digits(cost.gas, 4),
+  digits(cost.bytes, 4),
+  digits(cost.gas / tasks),
+  digits(cost.bytes / tasks),
+  times(cost.gas, tasks * bare.gas),
+];
+
+const settlementTable = async (deployment: Deployment, tasks: number): Promise<BenchTable> => {
+  const [token] = await deployment.aptos.view<[{ inner: string }]>({
+    payload: { function: `${deployment.contract}::sym::metadata` },
   });
   const transfer = (): Promise<Cost> =>
-    send(aptos, signer, {
+    send(deployment, {
       function: '0x1::primary_fungible_store::transfer',
       typeArguments: ['0x1::fungible_asset::Metadata'],
       functionArguments: [token.inner, workers[0]!, 1],
     });
   // The first of each touches accounts that are new, which costs more, once.
   await transfer();
-  await settle(aptos, signer, contract, 1n, { tasks: MAX_ESCROWS, escrows: MAX_ESCROWS }, 200);
+  await settle(deployment, 1n, { tasks: MAX_ESCROWS, escrows: MAX_ESCROWS }, 200);
   const bare = await transfer();
-  const rows: string[][] = [['bare transfer of SYM', '1', '-', ...costs(bare, 1, bare)]];
-  let number = 2n;
-  for (const shape of shapes(tasks)) {
-    const cost = await settle(aptos, signer, contract, number, shape);
-    rows.push(['batch', shape.tasks.toLocaleString('en-US'), String(shape.escrows), ...costs(cost, shape.tasks, bare)]);
-    number += 1n;
+  const rows: string[][] = [['bare transfer of SYM', '1', '-', ...costCells(bare, 1, bare)]];
+  for (const [i, shape] of shapes(tasks).entries()) {
+    const cost = await settle(deployment, BigInt(FIRST_MEASURED_BATCH + i), shape);
+    rows.push([
+      'batch',
+      shape.tasks.toLocaleString('en-US'),
+      String(shape.escrows),
+      ...costCells(cost, shape.tasks, bare),
+    ]);
   }
   return {
     head: [
@@ -171,26 +183,18 @@ const settlementTable = async (
     rows,
   };
 };
-const costs = (cost: Cost, tasks: number, bare: Cost): string[] => [
-  digits(cost.gas, 4),
-  digits(cost.bytes, 4),
-  digits(cost.gas / tasks),
-  digits(cost.bytes / tasks),
-  times(cost.gas, tasks * bare.gas),
-];
 
 const sharesOf = (count: number): Transfer[] =>
   Array.from({ length: count }, (_, i) => ({ account: submitters[i % MAX_ESCROWS]!, amount: BigInt(1 + (i % 3)) }));
 const treeRow = (count: number): string[] => {
   const shares = sharesOf(count);
-  const node = Buffer.alloc(65, 1);
+  const node = Buffer.alloc(TREE_NODE_BYTES, 1);
   const bare = timed(() => {
     for (let i = 1; i < 2 * count; i++) hash('sha3-256', node, 'buffer');
   });
   const built = timed(() => dividendTree(1n, shares));
   const proofs = timed(() => shares.reduce((sum, _, i) => sum + built.result.claim(i).path.length, 0));
   const both = built.ms + proofs.ms;
-  const seconds = (ms: number): string => `${digits(ms / 1000)} s`;
   return [
     count.toLocaleString('en-US'),
     seconds(built.ms),
@@ -202,19 +206,20 @@ const treeRow = (count: number): string[] => {
   ];
 };
 
-/**
- * Fills the pot by one batch, publishes roots of `leaves` claims, and claims in the bare VM: no
- * signatures of accounts, no disk.
- */
-const claimRows = (vm: VmContracts, next: bigint, claims: number, leaves: number, roots: number): string[][] => {
-  const assertNoAbort = (outcome: string | undefined): void => {
-    if (outcome !== undefined) throw new Error(`a claim of the benchmark aborted: ${outcome}`);
-  };
+type DividendTree = ReturnType<typeof dividendTree>;
+
+const execute = (vm: VmContracts, operation: Parameters<VmContracts['step']>[0]): void => {
+  const abort = vm.step(operation);
+  if (abort !== undefined) throw new Error(`a claim of the benchmark aborted: ${abort}`);
+};
+
+/** Fills the pot of dividends by one batch, and publishes `roots` trees of `leaves` claims. */
+const publishTrees = (vm: VmContracts, batchNumber: bigint, leaves: number, roots: number): DividendTree[] => {
   const shares = sharesOf(leaves);
   const trees = Array.from({ length: roots }, (_, i) => dividendTree(BigInt(i + 1), shares));
   const pot = trees.reduce((sum, { root }) => sum + root.total, 0n);
   const batch = {
-    number: next,
+    number: batchNumber,
     epoch: 1n,
     tasksRoot: digestOf('root'),
     taskCount: 1n,
@@ -223,52 +228,48 @@ const claimRows = (vm: VmContracts, next: bigint, claims: number, leaves: number
     dividends: pot,
     treasury: 0n,
   };
-  assertNoAbort(vm.step({ kind: 'settle', votes, batch }));
+  execute(vm, { kind: 'settle', votes, batch });
   for (const { root } of trees)
-    assertNoAbort(
-      vm.step({ kind: 'publish_dividends', votes, number: root.number, total: root.total, terms: root, shares }),
-    );
-  // `who` 0 is the publisher; a leaf's owner is submitter i modulo MAX_ESCROWS.
-  const claim = (i: number, from: readonly number[]): void =>
-    assertNoAbort(
-      vm.step({
-        kind: 'claim_dividends',
-        who: 1 + (i % MAX_ESCROWS),
-        claims: from.map((tree) => trees[tree]!.claim(i)),
-      }),
-    );
-  const warmUpClaims = 50;
-  for (let i = 0; i < warmUpClaims; i++) claim(leaves - 1 - i, [0]);
-  const single = timed(() => {
-    for (let i = 0; i < claims; i++) claim(i, [0]);
-  });
-  const others = Array.from({ length: roots - 1 }, (_, i) => i + 1);
-  const calls = Math.ceil(claims / others.length);
-  const many = timed(() => {
-    for (let i = 0; i < calls; i++) claim(i, others);
-  });
-  const views = timed(() => {
-    for (let i = 0; i < claims; i++) vm.view('sym', 'balance', fromHex(submitters[i % MAX_ESCROWS]!.slice(2)));
-  });
-  const fund = timed(() => {
-    for (let i = 0; i < claims; i++) assertNoAbort(vm.step({ kind: 'fund', who: 1 + (i % MAX_ESCROWS), amount: 1n }));
-  });
-  const beside = (ms: number): string => times(ms / claims, fund.ms / claims);
+    execute(vm, { kind: 'publish_dividends', votes, number: root.number, total: root.total, terms: root, shares });
+  return trees;
+};
+
+/** The leaf's owner as an index into `Deployment.accounts`. */
+const ownerOf = (leaf: number): number => 1 + (leaf % MAX_ESCROWS);
+
+const loopMs = (count: number, work: (i: number) => unknown): number => {
+  const start = processorMs();
+  for (let i = 0; i < count; i++) work(i);
+  return processorMs() - start;
+};
+
+/** Times claims in the bare VM: no signatures of accounts, no disk. */
+const claimRows = (vm: VmContracts, trees: readonly DividendTree[], claims: number, leaves: number): string[][] => {
+  const claim = (leaf: number, from: readonly DividendTree[]): void =>
+    execute(vm, { kind: 'claim_dividends', who: ownerOf(leaf), claims: from.map((tree) => tree.claim(leaf)) });
+  const firstTree = trees[0]!;
+  const otherTrees = trees.slice(1);
+  const combinedClaims = Math.ceil(claims / otherTrees.length);
+
+  for (let i = 0; i < WARM_UP_CLAIMS; i++) claim(leaves - 1 - i, [firstTree]);
+  const singleMs = loopMs(claims, (i) => claim(i, [firstTree]));
+  const combinedMs = loopMs(combinedClaims, (i) => claim(i, otherTrees));
+  const viewsMs = loopMs(claims, (i) => vm.view('sym', 'balance', fromHex(submitters[i % MAX_ESCROWS]!.slice(2))));
+  const donationsMs = loopMs(claims, (i) => execute(vm, { kind: 'fund', who: ownerOf(i), amount: 1n }));
+
+  const row = (title: string, count: number, ms: number): string[] => [
+    title,
+    perSecond(count, ms),
+    times(ms / count, donationsMs / claims),
+  ];
   return [
-    ['view of a balance', perSecond(claims, views.ms), beside(views.ms)],
-    ['bare: a donation, which moves SYM once', perSecond(claims, fund.ms), '1.0 x'],
-    [
-      `claim of one dividend, path of ${trees[0]!.claim(0).path.length}`,
-      perSecond(claims, single.ms),
-      beside(single.ms),
-    ],
-    [
-      `dividends of ${others.length} roots in one claim`,
-      perSecond(calls * others.length, many.ms),
-      times(many.ms / (calls * others.length), fund.ms / claims),
-    ],
+    row('view of a balance', claims, viewsMs),
+    ['bare: a donation, which moves SYM once', perSecond(claims, donationsMs), '1.0 x'],
+    row(`claim of one dividend, path of ${firstTree.claim(0).path.length}`, claims, singleMs),
+    row(`dividends of ${otherTrees.length} roots in one claim`, combinedClaims * otherTrees.length, combinedMs),
   ];
 };
+
 interface Size {
   /** The Tasks of the largest batch. */
   readonly tasks: number;
@@ -282,10 +283,12 @@ interface Size {
 export const chain = async ({ tasks, trees, claims, leaves, roots }: Size): Promise<BenchReport> => {
   const devnet = await startDevnet();
   try {
-    const { contract, signer, accounts, startedAt } = await publish(devnet);
-    const settlement = await settlementTable(devnet, contract, signer, tasks);
-    const next = BigInt(2 + shapes(tasks).length);
-    const vm = vmContracts(devnet.chain, contract, accounts, startedAt);
+    const deployment = await publish(devnet);
+    const settlement = await settlementTable(deployment, tasks);
+    const vm = vmContracts(devnet.chain, deployment.contract, deployment.accounts, deployment.startedAt);
+    const treeRows = trees.map(treeRow);
+    const nextBatch = BigInt(FIRST_MEASURED_BATCH + shapes(tasks).length);
+    const publishedTrees = publishTrees(vm, nextBatch, leaves, roots);
     return {
       name: 'chain',
       work: [
@@ -295,11 +298,11 @@ export const chain = async ({ tasks, trees, claims, leaves, roots }: Size): Prom
         settlement,
         {
           head: ['claims', 'tree', 'all proofs', 'together', 'bare hashes', 'times', 'siblings a proof'],
-          rows: trees.map(treeRow),
+          rows: treeRows,
         },
         {
           head: ['call', 'a second', 'time beside a donation'],
-          rows: claimRows(vm, next, claims, leaves, roots),
+          rows: claimRows(vm, publishedTrees, claims, leaves),
         },
       ],
     };

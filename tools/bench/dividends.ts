@@ -21,7 +21,10 @@ const TASKS = 10;
 const SHARE = 10n ** 9n;
 const PROOFS = 200;
 /** The depth of the tree that the proofs are checked against. */
-const BITS = 21;
+const TREE_DEPTH = 21;
+/** An inner node of a tree hashes a tag and its two children. */
+const TREE_NODE_BYTES = 65;
+const NS_PER_MS = 1e6;
 
 const accountOf = (i: number): string => `0x${hash('sha256', String(i), 'hex')}`;
 
@@ -45,7 +48,7 @@ const fill = async (store: VaultStore, producers: number): Promise<void> => {
 };
 
 /** Stands in for the masters, with a fixed pot that takes the first root. */
-const mastersWithPot = (vault: string) => {
+const mastersWithPot = (vault: string): { masters: DividendsOptions['masters']; pot: Record<string, unknown> } => {
   const amount = SHARE * BigInt(TASKS);
   const pot: Record<string, unknown> = { epoch: 0, vault, amount, total: amount };
   const masters: DividendsOptions['masters'] = {
@@ -65,8 +68,8 @@ const timeProofs = async (vault: Dividends, producers: number, root: unknown): P
     const account = accountOf((i * 7919) % producers);
     const proves = async (): Promise<void> => {
       const { index, amount, path } = (await vault.earnedBy(account)).claims[0]!;
-      if (hex(rootFromPath(index, 2 ** BITS, dividendLeaf({ account, amount }), path)!) !== root)
-        throw new Error(`the proof of ${account} does not give the root`);
+      const provenRoot = rootFromPath(index, 2 ** TREE_DEPTH, dividendLeaf({ account, amount }), path)!;
+      if (hex(provenRoot) !== root) throw new Error(`the proof of ${account} does not give the root`);
     };
     timings.push(await measureTiming(proves));
   }
@@ -75,35 +78,45 @@ const timeProofs = async (vault: Dividends, producers: number, root: unknown): P
 
 /** The baseline is the hashing that any tree needs: each leaf, and as many inner nodes. */
 const bareHashes = async (producers: number): Promise<void> => {
-  const node = new Uint8Array(65);
+  const node = new Uint8Array(TREE_NODE_BYTES);
   for (let i = 0; i < 2 * producers; i++) hash('sha3-256', node, 'binary');
 };
 
 const bytesIn = (folder: string): number =>
   readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0);
 
+const proofRow = (title: string, proofs: readonly Timing[], rank: number): string[] => {
+  const cell = (values: readonly number[]): string => `${digits(quantile(values, rank))} ms`;
+  return [title, cell(proofs.map(({ wallMs }) => wallMs)), cell(proofs.map(({ processorMs }) => processorMs))];
+};
+
+const timeEpoch = async (vault: Dividends): Promise<Timing & { readonly longestPauseMs: number }> => {
+  const pauses = monitorEventLoopDelay();
+  pauses.enable();
+  const timing = await step('the epoch', () => measureTiming(() => vault.runOnce()));
+  pauses.disable();
+  return { ...timing, longestPauseMs: pauses.max / NS_PER_MS };
+};
+
 export const dividends = async (producers: number): Promise<BenchReport> => {
   await using cleanup = new AsyncDisposableStack();
   const { folder, remove } = await aFolder();
   cleanup.defer(remove);
   const writes: number[] = [];
-  const onDuration = (name: string, ms: number): void =>
-    void (['accruals', 'dividends'].includes(name) && writes.push(ms));
+  const onDuration = (name: string, ms: number): void => {
+    if (name === 'accruals' || name === 'dividends') writes.push(ms);
+  };
   const store = await openStore(folder, { ...copiedIn(folder), memoryLimitBytes: 1024 ** 3, threads: 2, onDuration });
   cleanup.defer(() => store.close());
   await step(`${digits(producers)} producers, charged ${TASKS} times`, () => fill(store, producers));
   const { masters, pot } = mastersWithPot(store.vault);
   const group = { masters, genesis: aGenesis(), genesisDigest: '00'.repeat(32) };
   const vault = new Dividends({ ...group, store, manifest: { sizeBand: 3 }, log: silent });
+
   const journalBefore = bytesIn(join(folder, 'copy'));
-  const pauses = monitorEventLoopDelay();
-  pauses.enable();
-  const epoch = await step('the epoch', () => measureTiming(() => vault.runOnce()));
-  pauses.disable();
+  const epoch = await timeEpoch(vault);
   const proofs = await step(`${PROOFS} proofs`, () => timeProofs(vault, producers, pot['root']));
   const bare = await measureTiming(() => bareHashes(producers));
-  const ofProofs = (of: (values: readonly number[]) => number): string[] =>
-    (['wallMs', 'processorMs'] as const).map((kind) => `${digits(of(proofs.map((one) => one[kind])))} ms`);
   const journal = mebibytes(bytesIn(join(folder, 'copy')) - journalBefore);
   return {
     name: 'dividends',
@@ -117,9 +130,9 @@ export const dividends = async (producers: number): Promise<BenchReport> => {
           ['an epoch: amounts, tree, journal and root', seconds(epoch.wallMs), seconds(epoch.processorMs)],
           [`one of its ${writes.length} writes, median`, milliseconds(median(writes)), ''],
           ['the longest of them', milliseconds(Math.max(...writes)), ''],
-          ['the longest pause of the event loop', milliseconds(pauses.max / 1e6), ''],
-          ['a proof, median', ...ofProofs(median)],
-          ['a proof, 99 %', ...ofProofs((values) => quantile(values, 0.99))],
+          ['the longest pause of the event loop', milliseconds(epoch.longestPauseMs), ''],
+          proofRow('a proof, median', proofs, 0.5),
+          proofRow('a proof, 99 %', proofs, 0.99),
           ['bare SHA3 of a tree without blinding', seconds(bare.wallMs), seconds(bare.processorMs)],
         ],
       },

@@ -21,12 +21,20 @@ import { world } from './memory/settled-copies.ts';
 import type { BenchReport } from './report.ts';
 
 const DAY_MS = 86_400_000;
+const ISO_DATES = /\d{4}-\d\d-\d\d/g;
+const VAULTS = 3;
 const QUESTION = `SELECT age_group, count(DISTINCT subject) FROM retail.purchase
   WHERE purchase_day BETWEEN '2017-02-01' AND '2017-03-31' GROUP BY 1`;
 const TERMS = ['--budget', '2%', '--bound', 'count(DISTINCT subject)=1'];
 
-/** Returns the requests of an idle hour without finished Tasks, and with them. */
-const idleRequests = async (count: number): Promise<readonly [none: number, many: number]> => {
+/** One figure, measured before and after the finished Tasks are added. */
+interface Comparison {
+  readonly none: number;
+  readonly many: number;
+}
+
+/** Counts the requests of a master's idle hour. */
+const idleRequests = async (count: number): Promise<Comparison> => {
   await using ending = new AsyncDisposableStack();
   const folder = ending.adopt(mkdtempSync(join(tmpdir(), 'scs-bench-')), (path) => rmSync(path, { recursive: true }));
   const clock = fakeClock(world.time);
@@ -41,14 +49,20 @@ const idleRequests = async (count: number): Promise<readonly [none: number, many
     }
     return requests;
   };
-  // The first hour finishes the work of the last block.
-  const idleHour = () => requestsOfAnHour().then(requestsOfAnHour);
+  const idleHour = async (): Promise<number> => {
+    // The first hour finishes the work of the last block.
+    await requestsOfAnHour();
+    return requestsOfAnHour();
+  };
   const none = await idleHour();
   await master.finishUpTo(count);
-  return [none, await idleHour()];
+  return { none, many: await idleHour() };
 };
 
-/** These copies and the first Task are as many Tasks as one question labels. */
+/**
+ * A question labels the Tasks that have no label yet, up to a limit. So many copies stay without
+ * one, and reach that limit together with the first Task.
+ */
 const UNLABELLED = LABELLED_AT_ONCE.most - 1;
 
 /** Adds the same report for each earlier day. The older ones have the labels that questions set. */
@@ -57,7 +71,7 @@ const addHistory = async (system: ConsoleSystem, count: number): Promise<void> =
   const user = system.group.clusterAs(system.kubeconfig, 'kubectl-symphony');
   const copy = async (daysAgo: number): Promise<void> => {
     const earlier = (day: string): string => new Date(Date.parse(day) - daysAgo * DAY_MS).toISOString().slice(0, 10);
-    const sqlPlan = spec!.sqlPlan!.replaceAll(/\d{4}-\d\d-\d\d/g, earlier);
+    const sqlPlan = spec!.sqlPlan!.replaceAll(ISO_DATES, earlier);
     const labels = daysAgo > UNLABELLED ? { [ROWS_LABEL]: labelOf(decodeReportPlan(sqlPlan), 'ownPeriod') } : {};
     const created = await user.create<TaskObject>({
       ...type,
@@ -70,16 +84,25 @@ const addHistory = async (system: ConsoleSystem, count: number): Promise<void> =
   await Promise.all(Array.from({ length: count }, (_, i) => lane.run(() => copy(i + 1))));
 };
 
-const startsOfSql = async (count: number, runs: number) => {
-  await using ending = new AsyncDisposableStack();
-  const system = await startSystem(ending);
-  const description = (): Promise<string> => system.command(['describe', 'purchase']);
-  await until('the Vaults are shown', async () => (await description()).split('/shoppers').length > 3);
+/** Asks the question once, and then stops the Vaults and the masters. */
+const storeAnswer = async (system: ConsoleSystem): Promise<void> => {
+  await until('the Vaults are shown', async () => {
+    const description = await system.command(['describe', 'purchase']);
+    const vaults = description.match(/\/shoppers/g) ?? [];
+    return vaults.length >= VAULTS;
+  });
   await system.command(['sql', QUESTION, ...TERMS, '--name', 'first']);
   await system.settled('first');
   // The masters would reject the copies. Without them, only a stored answer can be printed.
   await system.stopVaults();
   await Promise.all([0, 1, 2].map((master) => system.group.stopMaster(master)));
+};
+
+/** Times `sql` in milliseconds. `labelling` is its first run after the Tasks are added. */
+const startsOfSql = async (count: number, runs: number): Promise<Comparison & { readonly labelling: number }> => {
+  await using ending = new AsyncDisposableStack();
+  const system = await startSystem(ending);
+  await storeAnswer(system);
   const env = { SCS_GENESIS: system.at('genesis.bin'), SCS_KEYS: system.at('roastery') };
   const args = [system.at('kubectl-symphony'), 'sql', QUESTION, ...TERMS, '-n', 'roastery'];
   const timeOnce = async (): Promise<number> => {
@@ -96,22 +119,28 @@ const startsOfSql = async (count: number, runs: number) => {
   await step('a first question, which is not counted', timeOnce);
   const none = await medianMs();
   await step(`${count.toLocaleString('en-US')} copies`, () => addHistory(system, count));
-  const first = await timeOnce();
-  return { none, first, many: await medianMs() };
+  const labelling = await timeOnce();
+  return { none, labelling, many: await medianMs() };
 };
+
+const etcdVersion = async (): Promise<string> => {
+  const components = await ensureComponents(['etcd', 'kube-apiserver']);
+  const output = await run(components.path('etcd'), ['--version']);
+  return /[\d.]+/.exec(output)![0];
+};
+
+const row = (name: string, format: (value: number) => string, { none, many }: Comparison): string[] => [
+  name,
+  format(none),
+  format(many),
+  (many / none).toFixed(2),
+];
 
 export const history = async (count: number, runs: number): Promise<BenchReport> => {
   const requests = await step('two idle hours of a master', () => idleRequests(count));
   const starts = await startsOfSql(count, runs);
-  const [etcd] = /[\d.]+/.exec(
-    await run((await ensureComponents(['etcd', 'kube-apiserver'])).path('etcd'), ['--version']),
-  )!;
-  const row = (name: string, format: (value: number) => string, none: number, many: number): string[] => [
-    name,
-    format(none),
-    format(many),
-    (many / none).toFixed(2),
-  ];
+  const etcd = await etcdVersion();
+  const labelled = Math.min(count, UNLABELLED) + 1;
   return {
     name: 'history',
     work: [
@@ -122,14 +151,12 @@ export const history = async (count: number, runs: number): Promise<BenchReport>
       {
         head: ['work', 'no other Task', `${count.toLocaleString('en-US')} finished Tasks`, 'ratio'],
         rows: [
-          row('API requests in an idle hour', digits, ...requests),
-          row(`sql, with etcd ${etcd}`, milliseconds, starts.none, starts.many),
-          row(
-            `the same while it labels ${Math.min(count, UNLABELLED) + 1} Tasks`,
-            milliseconds,
-            starts.none,
-            starts.first,
-          ),
+          row('API requests in an idle hour', digits, requests),
+          row(`sql, with etcd ${etcd}`, milliseconds, starts),
+          row(`the same while it labels ${labelled} Tasks`, milliseconds, {
+            none: starts.none,
+            many: starts.labelling,
+          }),
         ],
       },
     ],

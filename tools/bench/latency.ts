@@ -28,10 +28,12 @@ import { watched, type Watched } from './watched.ts';
 
 const EPSILON = '0.02';
 const JOBS = 3;
+const SYM_PER_TASK = 10;
 const IDLE_MS = 15_000;
 /** The demo's refusals use up the budget of the campaign's own usage, so this takes another. */
 export const USAGE = 'analytics';
 
+/** The demo's system on the cluster. `submitter` is the kubeconfig of the user who asks. */
 interface Stage {
   readonly kubeconfig: string;
   readonly submitter: string;
@@ -107,15 +109,18 @@ const ask = async (tasks: Tasks, { group, submitter }: Stage, signed: TaskObject
 const fund = async ({ kubeconfig, group }: Stage, tasks: number): Promise<void> => {
   const { chainUrl, stop } = await openSystem(kubeconfig, group);
   const where = ['--keys', group.keys('submitter-roastery'), '--chain-url', `${chainUrl}/v1`];
-  await group.symphony('fund', String(10 * tasks), ...where).finally(stop);
+  await group.symphony('fund', String(SYM_PER_TASK * tasks), ...where).finally(stop);
 };
 
-/** Returns the time until all results are opened, and the cluster's until all tasks have ended. */
-const atOnce = async (
-  tasks: Tasks,
-  stage: Stage,
-  names: readonly string[],
-): Promise<{ openedMs: number; time: ClusterTime }> => {
+interface Burst {
+  readonly count: number;
+  /** Until all results are opened. */
+  readonly openedMs: number;
+  /** Until all tasks have ended. */
+  readonly time: ClusterTime;
+}
+
+const atOnce = async (tasks: Tasks, stage: Stage, names: readonly string[]): Promise<Burst> => {
   const signed: TaskObject[] = [];
   for (const name of names) signed.push(await signedTask(stage, name));
   let openedMs = 0;
@@ -125,17 +130,27 @@ const atOnce = async (
     openedMs = Date.now() - start;
     for (const name of names) await tasks.until(name, hasEnded);
   });
-  return { openedMs, time };
+  return { count: names.length, openedMs, time };
 };
 
-/** Each column is a heading, the cluster's time, and the number by which that is divided. */
-const timeTable = (columns: readonly (readonly [string, ClusterTime, number])[]): BenchTable => {
-  const row = (title: string, programs: readonly (typeof PROGRAMS)[number][]): string[] => [
+interface TimeColumn {
+  readonly heading: string;
+  readonly time: ClusterTime;
+  /** The number of tasks or of seconds that the time is spread over. */
+  readonly divisor: number;
+}
+type Programs = readonly (typeof PROGRAMS)[number][];
+
+const meanMs = ({ time, divisor }: TimeColumn, programs: Programs): number =>
+  programs.reduce((ms, program) => ms + (time.get(program) ?? 0), 0) / divisor;
+
+const timeTable = (columns: readonly TimeColumn[]): BenchTable => {
+  const row = (title: string, programs: Programs): string[] => [
     title,
-    ...columns.map(([, time, count]) => milliseconds(programs.reduce((ms, p) => ms + (time.get(p) ?? 0), 0) / count)),
+    ...columns.map((column) => milliseconds(meanMs(column, programs))),
   ];
   return {
-    head: ['CPU time', ...columns.map(([heading]) => heading)],
+    head: ['CPU time', ...columns.map(({ heading }) => heading)],
     rows: [...PROGRAMS.map((program) => row(program, [program])), row('the whole cluster', PROGRAMS)],
   };
 };
@@ -155,13 +170,13 @@ const untilSettled = async (tasks: Tasks, name: string, start: number): Promise<
   if (ended.status?.state !== 'completed')
     throw new Error(`the task ended ${ended.status?.state}: ${ended.status?.message}`);
   const history = ended.status.history ?? [];
-  const at = history.map(({ time }) => Date.parse(time));
-  const states = history.map(({ state }, i) =>
-    at[i + 1] === undefined
-      ? { state: `${state}, until seen in the status`, ms: end - at[i]! }
-      : { state, ms: at[i + 1]! - at[i]! },
-  );
-  return { ms: end - start, openedMs, states: [{ state: 'create to accepted', ms: at[0]! - start }, ...states] };
+  const states = [{ state: 'create to accepted', ms: Date.parse(history[0]?.time ?? '') - start }];
+  for (const [i, { state, time }] of history.entries()) {
+    const next = history[i + 1];
+    if (next) states.push({ state, ms: Date.parse(next.time) - Date.parse(time) });
+    else states.push({ state: `${state}, until seen in the status`, ms: end - Date.parse(time) });
+  }
+  return { ms: end - start, openedMs, states };
 };
 
 const oneJob = async (jobs: Watched<JobObject>, name: string, image: string): Promise<number> => {
@@ -178,65 +193,87 @@ const stateRows = (runs: readonly Measured[]): string[][] =>
     return [state, milliseconds(median(values)), milliseconds(Math.min(...values)), milliseconds(Math.max(...values))];
   });
 
-export const latency = async (runs: number, bursts: readonly number[], attach: boolean): Promise<BenchReport> => {
+const waitTable = (tasks: readonly Measured[], jobsMs: readonly number[], bursts: readonly Burst[]): BenchTable => {
+  const medianAndRange = (ms: readonly number[]): string[] => [
+    seconds(median(ms)),
+    `${digits(Math.min(...ms) / 1000)} to ${seconds(Math.max(...ms))}`,
+  ];
+  const taskRow = (title: string, ms: readonly number[]): string[] => [
+    title,
+    ...medianAndRange(ms),
+    times(median(ms), median(jobsMs)),
+  ];
+  const untilOpened = tasks.map(({ openedMs }) => openedMs);
+  const untilCompleted = tasks.map(({ ms }) => ms);
+  const rows = [
+    taskRow('task in 4 warm pods, to the opened result', untilOpened),
+    taskRow('the same task, to completed', untilCompleted),
+    ['bare Job, 3 pods', ...medianAndRange(jobsMs), '1'],
+  ];
+  for (const { count, openedMs } of bursts)
+    rows.push([`${count} tasks at once, to the last opened result`, seconds(openedMs), '', '']);
+  return { head: ['from apply', 'median', 'range', 'times'], rows };
+};
+
+/** Applies each task when the one before has its result. Returns their pending settlements. */
+const askInTurn = async (tasks: Tasks, stage: Stage, prefix: string, runs: number): Promise<Promise<Measured>[]> => {
+  await step('a first task, which is not counted', () => oneTask(tasks, stage, `${prefix}-first`));
+  const settlements: Promise<Measured>[] = [];
+  for (let i = 0; i < runs; i++) {
+    const { settled } = await step(`task ${i + 1} of ${runs}`, () => oneTask(tasks, stage, `${prefix}-${i}`));
+    settlements.push(settled);
+  }
+  return settlements;
+};
+
+const askInBursts = async (tasks: Tasks, stage: Stage, prefix: string, sizes: readonly number[]): Promise<Burst[]> => {
+  const bursts: Burst[] = [];
+  for (const count of sizes) {
+    const names = Array.from({ length: count }, (_, i) => `${prefix}-${count}-at-once-${i}`);
+    bursts.push(await step(`${count} tasks at once`, () => atOnce(tasks, stage, names)));
+  }
+  return bursts;
+};
+
+const timeJobs = async (jobs: Watched<JobObject>, prefix: string, image: string): Promise<number[]> => {
+  const ms: number[] = [];
+  for (let i = 0; i < JOBS; i++)
+    ms.push(await step(`bare Job ${i + 1} of ${JOBS}`, () => oneJob(jobs, `${prefix}-${i}`, image)));
+  return ms;
+};
+
+const deleteJobs = async ({ kubeconfig }: Stage, prefix: string): Promise<void> => {
+  const kubectl = await kubectlOf(kubeconfig);
+  for (let i = 0; i < JOBS; i++) await kubectl('delete', 'job', '-n', 'default', `${prefix}-${i}`);
+};
+
+export const latency = async (runs: number, burstSizes: readonly number[], attach: boolean): Promise<BenchReport> => {
   const image = await buildNodeImage();
   const stage = await stageOf(attach);
-  const runId = Date.now().toString(36);
+  const prefix = `bench-${Date.now().toString(36)}`;
   try {
-    await using submitter = await watched<TaskObject>(stage.submitter, scpKind('Task'), 'roastery');
-    await using admin = await watched<JobObject>(stage.kubeconfig, Job, 'default');
+    await using tasks = await watched<TaskObject>(stage.submitter, scpKind('Task'), 'roastery');
+    await using jobs = await watched<JobObject>(stage.kubeconfig, Job, 'default');
     await loadImages([image]);
-    await fund(stage, Math.max(...bursts) + 2 * runs);
-    await step('a first task, which is not counted', () => oneTask(submitter, stage, `bench-${runId}-first`));
-    const asked: { readonly settled: Promise<Measured> }[] = [];
-    const jobs: number[] = [];
-    for (let i = 0; i < runs; i++)
-      asked.push(await step(`task ${i + 1} of ${runs}`, () => oneTask(submitter, stage, `bench-${runId}-${i}`)));
-    for (let i = 0; i < JOBS; i++)
-      jobs.push(await step(`bare Job ${i + 1} of ${JOBS}`, () => oneJob(admin, `bench-${runId}-${i}`, image.ref)));
-    const tasks = await step('their settlement', () => Promise.all(asked.map(({ settled }) => settled)));
-    const together = [];
-    for (const count of bursts) {
-      const names = Array.from({ length: count }, (_, i) => `bench-${runId}-${count}-at-once-${i}`);
-      together.push({ count, ...(await step(`${count} tasks at once`, () => atOnce(submitter, stage, names))) });
-    }
+    await fund(stage, Math.max(...burstSizes) + 2 * runs);
+
+    const settlements = await askInTurn(tasks, stage, prefix, runs);
+    const jobsMs = await timeJobs(jobs, prefix, image.ref);
+    const measured = await step('their settlement', () => Promise.all(settlements));
+    const bursts = await askInBursts(tasks, stage, prefix, burstSizes);
     const idle = await step('the idle system', () => clusterTimeOf(() => setTimeout(IDLE_MS)));
-    const opened = tasks.map(({ openedMs }) => openedMs);
-    const kubectl = await kubectlOf(stage.kubeconfig);
-    for (let i = 0; i < JOBS; i++) await kubectl('delete', 'job', '-n', 'default', `bench-${runId}-${i}`);
-    const task = median(tasks.map(({ ms }) => ms));
-    const job = median(jobs);
-    const spread = (values: readonly number[]): string =>
-      `${digits(Math.min(...values) / 1000)} to ${seconds(Math.max(...values))}`;
+    await deleteJobs(stage, prefix);
     return {
       name: 'latency',
       work: [
         `The embedded cluster with the demo's system and data. ${runs} tasks (the campaign's query, epsilon ${EPSILON}), each applied when the one before has its result, so that they share settlement batches. Then ${JOBS} bare Jobs, each of three pods of a Node image that end at once. Both run from the POST of a ready manifest until a watch shows the end. The plugin opens the result in the benchmark's process, so its own start is left out. CPU time is that of the cluster's processes, without the plugin. For the tasks at once it counts until the last is settled.`,
       ],
       tables: [
-        {
-          head: ['from apply', 'median', 'range', 'times'],
-          rows: [
-            [
-              'task in 4 warm pods, to the opened result',
-              seconds(median(opened)),
-              spread(opened),
-              times(median(opened), job),
-            ],
-            ['the same task, to completed', seconds(task), spread(tasks.map(({ ms }) => ms)), times(task, job)],
-            ['bare Job, 3 pods', seconds(job), spread(jobs), '1'],
-            ...together.map(({ count, openedMs }) => [
-              `${count} tasks at once, to the last opened result`,
-              seconds(openedMs),
-              '',
-              '',
-            ]),
-          ],
-        },
-        { head: ['the task by state (log time)', 'median', 'least', 'most'], rows: stateRows(tasks) },
+        waitTable(measured, jobsMs, bursts),
+        { head: ['the task by state (log time)', 'median', 'least', 'most'], rows: stateRows(measured) },
         timeTable([
-          ...together.map(({ count, time }) => [`each of ${count} tasks at once`, time, count] as const),
-          ['an idle second', idle.time, idle.ms / 1000],
+          ...bursts.map(({ count, time }) => ({ heading: `each of ${count} tasks at once`, time, divisor: count })),
+          { heading: 'an idle second', time: idle.time, divisor: idle.ms / 1000 },
         ]),
       ],
     };
@@ -246,6 +283,16 @@ export const latency = async (runs: number, bursts: readonly number[], attach: b
 };
 
 /** `OTHER_TASK_MS` is the whole cluster's figure for another release on the same machine. */
+const otherReleaseRows = (ownMs: number): string[][] => {
+  const otherMs = Number(process.env['OTHER_TASK_MS']);
+  if (Number.isNaN(otherMs) || otherMs <= 0) return [];
+  return [
+    ['the other release', milliseconds(otherMs)],
+    ['ratio', digits(ownMs / otherMs, 2)],
+  ];
+};
+
+/** Measures the cluster's CPU time for each task, over `runs` bursts of `count` tasks. */
 export const burst = async (count: number, runs: number, attach: boolean): Promise<BenchReport> => {
   const stage = await stageOf(attach);
   try {
@@ -258,14 +305,13 @@ export const burst = async (count: number, runs: number, attach: boolean): Promi
     await fund(stage, count * runs + 1);
     await step('a first task, which is not counted', () => measure(1));
     const totalTime = new Map(PROGRAMS.map((program) => [program, 0]));
-    for (let run = 1; run <= runs; run++)
-      for (const [program, ms] of await step(`burst ${run} of ${runs}`, () => measure(count)))
-        totalTime.set(program, totalTime.get(program)! + ms);
-    const { head, rows } = timeTable([[`each of ${count} tasks at once`, totalTime, count * runs]]);
-    const ownMs = totalTime.values().reduce((sum, ms) => sum + ms) / (count * runs);
-    const otherMs = Number(process.env['OTHER_TASK_MS']);
-    const compared: string[][] = [];
-    if (otherMs > 0) compared.push(['the other release', milliseconds(otherMs)], ['ratio', digits(ownMs / otherMs, 2)]);
+    for (let run = 1; run <= runs; run++) {
+      const time = await step(`burst ${run} of ${runs}`, () => measure(count));
+      for (const [program, ms] of time) totalTime.set(program, totalTime.get(program)! + ms);
+    }
+    const column = { heading: `each of ${count} tasks at once`, time: totalTime, divisor: count * runs };
+    const { head, rows } = timeTable([column]);
+    const compared = otherReleaseRows(meanMs(column, PROGRAMS));
     return {
       name: 'burst',
       work: [

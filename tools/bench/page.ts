@@ -17,6 +17,15 @@ const { version }: { version: string } = JSON.parse(readFileSync(join(ROOT, 'pac
 /** Release 6 has the version 0.6.x. */
 export const RELEASE = Number(version.split('.')[1]);
 
+/** Consecutive lines that begin with a bar. */
+const MARKDOWN_TABLES = /(?:^\|.*\n?)+/gm;
+/** As in "**Release 6" or "**Release 6, under load". */
+const RELEASE_NOTE = /\*\*Release (\d+)(, under load)?/;
+/** As in "2 cores (the processor's name), 8 GiB". */
+const MACHINE_NOTE = /\d+ cores \(.+?\), \d+ GiB/;
+/** Captures the benchmark's name, and the text between the markers. */
+const MARKED_PARTS = /<!-- table: (\S+) -->\n([^]*?)<!-- end -->/g;
+
 const cellsOf = (line: string): string[] =>
   line
     .split('|')
@@ -25,8 +34,8 @@ const cellsOf = (line: string): string[] =>
 
 /** Parses the Markdown tables in a text. */
 const tablesOf = (text: string): BenchTable[] =>
-  (text.match(/(?:^\|.*\n?)+/gm) ?? []).map((table) => {
-    const [head = [], , ...rows] = table.trim().split('\n').map(cellsOf);
+  (text.match(MARKDOWN_TABLES) ?? []).map((table) => {
+    const [head = [], _separator, ...rows] = table.trim().split('\n').map(cellsOf);
     return { head, rows };
   });
 
@@ -37,6 +46,7 @@ const tablesOf = (text: string): BenchTable[] =>
 const columnOf = ({ head }: BenchTable, title: string): number =>
   head.findIndex((heading) => heading === title || heading.startsWith(`${title} (`));
 
+/** Returns these columns of the first recorded table that has them all. */
 const excerptOf = (block: string, head: readonly string[]): BenchTable => {
   const table = tablesOf(block).find((candidate) => head.every((title) => columnOf(candidate, title) >= 0));
   if (!table) return { head, rows: [['not measured']] };
@@ -45,15 +55,15 @@ const excerptOf = (block: string, head: readonly string[]): BenchTable => {
 
 const captionOf = (name: string, block: string): string => {
   const text = block.replaceAll('\n', ' ');
-  const [, release = 'unknown', load = ''] = /\*\*Release (\d+)(, under load)?/.exec(text) ?? [];
-  const machine = text.includes(UNTIMED) ? 'any machine' : /\d+ cores \(.+?\), \d+ GiB/.exec(text)?.[0];
+  const [, release = 'unknown', load = ''] = RELEASE_NOTE.exec(text) ?? [];
+  const machine = text.includes(UNTIMED) ? 'any machine' : MACHINE_NOTE.exec(text)?.[0];
   const age = Number(release) === RELEASE ? '' : ` **Last measured with release ${release}.**`;
   return wrapped(`\`node tools/bench/main.ts ${name}\` on ${machine ?? 'an unknown machine'}${load}.${age}`);
 };
 
 /** Rewrites each part of the page between `<!-- table: NAME -->` and `<!-- end -->`. */
 export const withFigures = (page: string, results: string): string =>
-  page.replaceAll(/<!-- table: (\S+) -->\n([^]*?)<!-- end -->/g, (_, name: string, shown: string) => {
+  page.replaceAll(MARKED_PARTS, (_, name: string, shown: string) => {
     const block = blockOf(results, name);
     const tables = tablesOf(shown).map(({ head }) => markdownTable(excerptOf(block, head)));
     return `<!-- table: ${name} -->\n${[...tables, captionOf(name, block)].join('\n\n')}\n<!-- end -->`;

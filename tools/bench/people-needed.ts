@@ -21,6 +21,10 @@ const SITES = ['alder', 'birch', 'cedar'];
 const FITS = 9;
 const TREATED = 0.3;
 const AGE_DEVIATION = 15;
+/** The coefficient of `treated` follows the intercept. */
+const TREATMENT_COEFFICIENT = 1;
+const COUNT_QUERY = { name: 'count', text: 'SELECT count(*) FROM patient WHERE treated' };
+const MEAN_QUERY = { name: 'mean', text: 'SELECT avg(age) FROM patient WHERE age BETWEEN 18 AND 100' };
 const DESIGN = designOf(
   'logistic',
   listed('treated'),
@@ -31,6 +35,7 @@ const DESIGN = designOf(
   listed('died'),
 );
 
+/** Makes rows in the order of `DESIGN`. The risk of death is logistic in treatment and age. */
 const patients = (people: number): PlainRow[] => {
   const uniform = seededUniform(1);
   const normal = seededNormal(2);
@@ -40,7 +45,10 @@ const patients = (people: number): PlainRow[] => {
     const age = Math.min(100, Math.max(18, Math.round(60 + AGE_DEVIATION * normal())));
     const pressure = Math.min(200, Math.max(70, 130 + 18 * normal()));
     const risk = 1 / (1 + Math.exp(1.6 - 0.4 * treated - 0.04 * (age - 60)));
-    return [treated, age, draw(0.5), draw(0.25), pressure, draw(risk)];
+    const male = draw(0.5);
+    const smoker = draw(0.25);
+    const died = draw(risk);
+    return [treated, age, male, smoker, pressure, died];
   });
 };
 
@@ -58,38 +66,57 @@ const halfWidth = (interval: { readonly low: number; readonly high: number } | u
 
 const medianFitWidth = async (rows: readonly PlainRow[], rho: number): Promise<number> => {
   const fits = await Promise.all(Array.from({ length: FITS }, (_, seed) => fitRows(DESIGN, rows, rho, seed)));
-  const widths = fits.map(({ trusted, coefficients }) => (trusted ? halfWidth(coefficients[1]) : Infinity));
+  const widths = fits.map(({ trusted, coefficients }) =>
+    trusted ? halfWidth(coefficients[TREATMENT_COEFFICIENT]) : Infinity,
+  );
   return widths.toSorted((a, b) => a - b)[(FITS - 1) / 2]!;
+};
+
+/** Deals the patients to one CSV file for each site, and returns the paths. */
+const writeSites = (folder: string, rows: readonly PlainRow[]): string[] => {
+  const lines = rows.map(([treated, age], id) => `p${id},${treated === 1},${age}`);
+  const files = SITES.map((site) => join(folder, `${site}.csv`));
+  for (const [site, file] of files.entries())
+    writeFileSync(file, ['subject,treated,age', ...lines.filter((_, id) => id % SITES.length === site)].join('\n'));
+  return files;
+};
+
+const samplingWidths = async (rows: readonly PlainRow[]): Promise<Widths> => {
+  const people = rows.length;
+  const { coefficients } = await fitRows(DESIGN, rows);
+  return {
+    people,
+    budget: null,
+    // The relative error of a binomial count, in percent.
+    count: 100 * Z95 * Math.sqrt((1 - TREATED) / (TREATED * people)),
+    mean: (Z95 * AGE_DEVIATION) / Math.sqrt(people),
+    regression: halfWidth(coefficients[TREATMENT_COEFFICIENT]),
+  };
+};
+
+const noiseWidth = async (trial: Trial, query: { name: string; text: string }, budget: number): Promise<number> => {
+  const { tables } = await trial.ask(query, { budget, seed: 1 });
+  const onlyCell = tables[0]!.result.rows[0]?.[0];
+  return halfWidth(onlyCell?.interval);
 };
 
 const widthsFor = async (people: number): Promise<Widths[]> => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-people-'));
   const rows = patients(people);
-  const lines = rows.map(([treated, age], id) => `p${id},${treated === 1},${age}`);
-  const data = SITES.map((site) => join(folder.path, `${site}.csv`));
-  for (const [site, file] of data.entries())
-    writeFileSync(file, ['subject,treated,age', ...lines.filter((_, id) => id % SITES.length === site)].join('\n'));
-  using records = await fileRecords({ data });
+  using records = await fileRecords({ data: writeSites(folder.path, rows) });
   const trial = new Trial(records, studyPolicy());
-  const counting = { name: 'count', text: 'SELECT count(*) FROM patient WHERE treated' };
-  const averaging = { name: 'mean', text: 'SELECT avg(age) FROM patient WHERE age BETWEEN 18 AND 100' };
-  const { epochRho } = (await trial.quote(counting)).quoteContext;
-  const sampling = {
-    people,
-    budget: null,
-    count: 100 * Z95 * Math.sqrt((1 - TREATED) / (TREATED * people)),
-    mean: (Z95 * AGE_DEVIATION) / Math.sqrt(people),
-    regression: halfWidth((await fitRows(DESIGN, rows)).coefficients[1]),
-  };
-  const widths: Widths[] = [sampling];
+  const { epochRho } = (await trial.quote(COUNT_QUERY)).quoteContext;
+  const sampling = await samplingWidths(rows);
+  const widths = [sampling];
   for (const budget of BUDGETS) {
-    const noiseOf = async (source: typeof counting): Promise<number> =>
-      halfWidth((await trial.ask(source, { budget, seed: 1 })).tables[0]!.result.rows[0]?.[0]?.interval);
+    const countNoise = await noiseWidth(trial, COUNT_QUERY, budget);
+    const meanNoise = await noiseWidth(trial, MEAN_QUERY, budget);
+    // Sampling error and noise are independent, so their squares add up.
     widths.push({
       people,
       budget,
-      count: Math.hypot(sampling.count, (100 * (await noiseOf(counting))) / (TREATED * people)),
-      mean: Math.hypot(sampling.mean, await noiseOf(averaging)),
+      count: Math.hypot(sampling.count, (100 * countNoise) / (TREATED * people)),
+      mean: Math.hypot(sampling.mean, meanNoise),
       regression: await medianFitWidth(rows, (epochRho * budget) / 100),
     });
   }
@@ -159,27 +186,27 @@ const panelOf = (widths: readonly Widths[], { field, title, unit, ticks }: (type
   });
 };
 
-const widths: Widths[] = [];
+/** Returns the SVG file: a legend, and the panels side by side below it. */
+const chartOf = (widths: readonly Widths[]): string => {
+  const swatches = LINES.map(({ label, fill, dashes }) => ({ label, fill, dashes }));
+  const { height: legendHeight, marks } = legend("Share of a year's budget", swatches, WIDTH, 0);
+  const legendPlot = plotted({ width: WIDTH, height: 2 * legendHeight, marginTop: legendHeight, marginLeft: 0, marks });
+  const panels = PANELS.map(
+    (panel, i) =>
+      markup`<g transform="translate(${i * PANEL.width},${legendHeight})">${panelOf(widths, panel).content}</g>`,
+  );
+  const frame = {
+    title: 'The 95 % confidence interval, with sampling error and noise',
+    warnings: [],
+    notes: ["Three sites under the policy study. A regression's line begins where most fits can be trusted."],
+  };
+  return svgFile({ height: legendHeight + PANEL.height, content: [legendPlot.content, panels] }, frame);
+};
+
+const measured: Widths[] = [];
 for (const people of SIZES) {
   console.error(`Measuring ${people} people.`);
-  widths.push(...(await widthsFor(people)));
+  measured.push(...(await widthsFor(people)));
 }
-console.table(widths);
-const swatches = LINES.map(({ label, fill, dashes }) => ({ label, fill, dashes }));
-const key = legend("Share of a year's budget", swatches, WIDTH, 0);
-const content = [
-  plotted({ width: WIDTH, height: 2 * key.height, marginTop: key.height, marginLeft: 0, marks: key.marks }).content,
-  PANELS.map(
-    (panel, i) =>
-      markup`<g transform="translate(${i * PANEL.width},${key.height})">${panelOf(widths, panel).content}</g>`,
-  ),
-];
-const frame = {
-  title: 'The 95 % confidence interval, with sampling error and noise',
-  warnings: [],
-  notes: ["Three sites under the policy study. A regression's line begins where most fits can be trusted."],
-};
-writeFileSync(
-  join(repository, 'docs/guides/sample-size.svg'),
-  svgFile({ height: key.height + PANEL.height, content }, frame),
-);
+console.table(measured);
+writeFileSync(join(repository, 'docs/guides/sample-size.svg'), chartOf(measured));

@@ -13,9 +13,11 @@ import type { BenchReport } from './report.ts';
 const CHECK = ['sql', '--check', '--catalogue', 'examples/demo/catalogue.yaml', '-f', 'examples/sql/report.sql'];
 const QUESTION = 'SELECT sex, avg(creatinine) FROM patient GROUP BY 1';
 const README_TRY = ['try', '--data', 'examples/try/north.csv', '--data', 'examples/try/south.csv', QUESTION];
+/** The columns of made-up patient `i`. The factors only scatter the values. */
 const PATIENT = `i AS id, 'p' || i || '@example.org' AS email, ['F', 'M'][1 + i % 2] AS sex, 18 + i * 7 % 73 AS age,
   i % 5 = 0 AS smoker, ((50 + i * 31 % 101 + 20 * (i % 2)) / 100)::DECIMAL(3, 2) AS creatinine,
   DATE '2025-01-01' + (i * 13 % 365)::INTEGER AS enrolled, 'diagnosis ' || i % 7 AS diagnosis`;
+/** A script for `node -e` that runs its argument as SQL. */
 const DUCKDB = `require('@duckdb/node-api').DuckDBInstance.create(':memory:', { threads: '2' })
   .then((instance) => instance.connect())
   .then((connection) => connection.runAndReadAll(process.argv[1]))`;
@@ -38,49 +40,79 @@ const processorMs = (args: readonly string[], home: string, repeats = 1): number
   return (childrenMs() - before) / repeats;
 };
 
+interface Build {
+  readonly plugin: string;
+  /** A home in which the plugin has run before. */
+  readonly home: string;
+}
+
+interface Command {
+  readonly name: string;
+  readonly args: readonly string[];
+  readonly baseline: { readonly name: string; readonly measureMs: () => number };
+  /** Each run gets a new home, and so finds no compiled code. */
+  readonly isFirstRun?: boolean;
+}
+
+const newHome = (folder: string): string => mkdtempSync(join(folder, 'home-'));
+
+/** Builds this tree's plugin, which comes first, and warms up each build's home. */
+const prepareBuilds = async (folder: string, otherPlugin: string | undefined): Promise<Build[]> => {
+  linkDuckDb(folder);
+  const plugins = [await buildPlugin(join(folder, 'kubectl-symphony'))];
+  if (otherPlugin) plugins.push(resolve(otherPlugin));
+  const builds = plugins.map((plugin) => ({ plugin, home: newHome(folder) }));
+  for (const { plugin, home } of builds) {
+    processorMs([plugin, ...CHECK], home);
+    processorMs([plugin, ...README_TRY], home);
+  }
+  return builds;
+};
+
+/** Runs the baseline and each build in turn, and returns the table's row of their medians. */
+const measureCommand = (command: Command, builds: readonly Build[], runs: number, folder: string): string[] => {
+  const { name, args, baseline, isFirstRun } = command;
+  say(`    ${name}`);
+  const rounds = Array.from({ length: runs }, () => ({
+    bareMs: baseline.measureMs(),
+    buildsMs: builds.map(({ plugin, home }) => processorMs([plugin, ...args], isFirstRun ? newHome(folder) : home)),
+  }));
+  const bareMs = median(rounds.map((round) => round.bareMs));
+  const buildsMs = builds.map((_, i) => median(rounds.map((round) => round.buildsMs[i]!)));
+  const ratios = buildsMs.map((ms) => `${digits(ms / bareMs)} x`);
+  return [name, milliseconds(buildsMs[0]!), `${baseline.name}, ${milliseconds(bareMs)}`, ...ratios];
+};
+
 export const pluginStart = async (records: number, runs: number): Promise<BenchReport> => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-bench-'));
-  const newHome = (): string => mkdtempSync(join(folder.path, 'home-'));
   const file = join(folder.path, 'patients-2025-all.csv');
   const inDuckDb = (sql: string): number => processorMs(['-e', DUCKDB, sql], folder.path);
   inDuckDb(`COPY (SELECT ${PATIENT} FROM range(${records}) t(i)) TO '${file}'`);
-  linkDuckDb(folder.path);
   const otherPlugin = process.env['OTHER_PLUGIN'];
-  const plugins = [
-    await buildPlugin(join(folder.path, 'kubectl-symphony')),
-    ...(otherPlugin ? [resolve(otherPlugin)] : []),
-  ];
-  const builds = plugins.map((plugin) => ({ plugin, home: newHome() }));
-  for (const { plugin, home } of builds) for (const args of [CHECK, README_TRY]) processorMs([plugin, ...args], home);
+  const builds = await prepareBuilds(folder.path, otherPlugin);
 
-  const baselines = {
-    Node: () => processorMs(['-e', '0'], folder.path, BARE_REPEATS),
-    DuckDB: () => inDuckDb(`CREATE TABLE patient AS FROM '${file}'; ${QUESTION}`),
-  };
-  const row = (name: string, args: readonly string[], bare: keyof typeof baselines, isFirst = false): string[] => {
-    say(`    ${name}`);
-    const rounds = Array.from({ length: runs }, () => ({
-      bareMs: baselines[bare](),
-      ms: builds.map(({ plugin, home }) => processorMs([plugin, ...args], isFirst ? newHome() : home)),
-    }));
-    const bareMs = median(rounds.map((round) => round.bareMs));
-    const ms = builds.map((_, i) => median(rounds.map((round) => round.ms[i]!)));
-    const ratios = ms.map((buildMs) => `${digits(buildMs / bareMs)} x`);
-    return [name, milliseconds(ms[0]!), `${bare}, ${milliseconds(bareMs)}`, ...ratios];
-  };
-  const rows = [
-    row('version', ['version'], 'Node'),
-    row('--help', ['--help'], 'Node'),
-    row('sql --check', CHECK, 'Node'),
-    row('the same for the first time', CHECK, 'Node', true),
-    row("the README's try", README_TRY, 'Node'),
-    row(`try on ${records.toLocaleString('en-US')} rows`, ['try', '--data', file, QUESTION], 'DuckDB'),
+  const node = { name: 'Node', measureMs: () => processorMs(['-e', '0'], folder.path, BARE_REPEATS) };
+  const duckDb = { name: 'DuckDB', measureMs: () => inDuckDb(`CREATE TABLE patient AS FROM '${file}'; ${QUESTION}`) };
+  const commands: Command[] = [
+    { name: 'version', args: ['version'], baseline: node },
+    { name: '--help', args: ['--help'], baseline: node },
+    { name: 'sql --check', args: CHECK, baseline: node },
+    { name: 'the same for the first time', args: CHECK, baseline: node, isFirstRun: true },
+    { name: "the README's try", args: README_TRY, baseline: node },
+    {
+      name: `try on ${records.toLocaleString('en-US')} rows`,
+      args: ['try', '--data', file, QUESTION],
+      baseline: duckDb,
+    },
   ];
+  const rows = commands.map((command) => measureCommand(command, builds, runs, folder.path));
+  const head = ['command', 'CPU time', 'baseline', 'times'];
+  if (otherPlugin) head.push('the other build');
   return {
     name: 'start',
     work: [
       `The median of ${runs} runs of each command, in turn with its baseline. \`sql --check\` plans two statements over the demo's catalogue. The large file has eight columns and one row for each person. Bare DuckDB reads it into a table, and answers exactly.`,
     ],
-    tables: [{ head: ['command', 'CPU time', 'baseline', 'times', ...(otherPlugin ? ['the other build'] : [])], rows }],
+    tables: [{ head, rows }],
   };
 };

@@ -11,8 +11,8 @@ import { aServingVault, type ServingVault } from '../../test/group/serving-vault
 import { mebibytes, median, seconds, times } from './figures.ts';
 import { Shop } from './living/shop.ts';
 import { processorMs } from './machine.ts';
-import { usageOf } from './processes.ts';
-import type { BenchReport } from './report.ts';
+import { usageOf, type ProcessUsage } from './processes.ts';
+import type { BenchReport, BenchTable } from './report.ts';
 
 interface Run {
   readonly wallMs: number;
@@ -22,20 +22,67 @@ interface Run {
   readonly output: string;
 }
 
-/**
- * Times the task's slice on `count` pods. The Vault opens no slice until all processes wait, and
- * stores no output, so the task stays.
- */
-const runWith = async (vault: ServingVault, task: string, count: number): Promise<Run> => {
+const POLL_MS = 300;
+/** A pod is idle if it uses at most so much CPU time between two polls. */
+const IDLE_CPU_MS = 10;
+
+interface StartGate extends Disposable {
+  /** The number of requests that have reached the gate. */
+  readonly waiting: () => number;
+  readonly open: () => void;
+}
+
+/** Holds back each pod's request for the slice, at the point where the store is refreshed. */
+const startGate = (vault: ServingVault): StartGate => {
   const { store } = vault.context;
   const refresh = store.refresh.bind(store);
-  const start = Promise.withResolvers<void>();
+  const opened = Promise.withResolvers<void>();
   let waiting = 0;
-  store.refresh = (...given) => (waiting++, start.promise.then(() => refresh(...given)));
-  const offered = Promise.withResolvers<Uint8Array>();
-  vault.beforeOutput = ({ output }) => (offered.resolve(output), Promise.reject(new Error('not stored')));
+  store.refresh = (...args) => {
+    waiting += 1;
+    return opened.promise.then(() => refresh(...args));
+  };
+  return {
+    waiting: () => waiting,
+    open: () => opened.resolve(),
+    [Symbol.dispose]: () => {
+      store.refresh = refresh;
+    },
+  };
+};
+
+/** Returns the slice's output, and keeps the Vault from storing it, so the task can run again. */
+const interceptOutput = (vault: ServingVault): Promise<Uint8Array> =>
+  new Promise((resolve) => {
+    vault.beforeOutput = ({ output }) => {
+      resolve(output);
+      return Promise.reject(new Error('not stored'));
+    };
+  });
+
+const usagesOf = (allPods: readonly PodOfProcesses[]): ProcessUsage[] =>
+  allPods.flatMap(({ processes }) => processes.map(({ pid }) => usageOf(pid!)));
+const cpuMsOf = (allPods: readonly PodOfProcesses[]): number =>
+  usagesOf(allPods).reduce((sum, { processor }) => sum + processor, 0);
+
+/** Waits until every pod has asked for the slice, and their CPU time has stopped growing. */
+const untilAllWait = async (
+  allPods: readonly PodOfProcesses[],
+  gate: StartGate,
+  failed: Promise<never>,
+): Promise<void> => {
+  let lastCpuMs = 0;
+  while (gate.waiting() < allPods.length || cpuMsOf(allPods) - lastCpuMs > IDLE_CPU_MS * allPods.length) {
+    lastCpuMs = cpuMsOf(allPods);
+    await Promise.race([sleep(POLL_MS), failed]);
+  }
+};
+
+/** Times the task's slice on `count` pods, without the start of their processes. */
+const runWith = async (vault: ServingVault, task: string, count: number): Promise<Run> => {
   await using cleanup = new AsyncDisposableStack();
-  cleanup.defer(() => void (store.refresh = refresh));
+  const gate = cleanup.use(startGate(vault));
+  const intercepted = interceptOutput(vault);
   const lead = cleanup.use(new PodOfProcesses(vault, task, 'slice').startExecutor());
   await lead.says('enclave keys submitted');
   const helpers = Array.from({ length: count - 1 }, () =>
@@ -43,22 +90,35 @@ const runWith = async (vault: ServingVault, task: string, count: number): Promis
   );
   const allPods = [lead, ...helpers];
   const failed = Promise.race(allPods.map((pod) => pod.failed));
-  const usages = () => allPods.flatMap(({ processes }) => processes.map(({ pid }) => usageOf(pid!)));
-  const used = (): number => usages().reduce((sum, { processor }) => sum + processor, 0);
-  // Wait until every pod has asked for the slice, and their CPU time has stopped growing.
-  for (let before = 0; waiting < count || used() - before > 10 * count;) {
-    before = used();
-    await Promise.race([sleep(300), failed]);
-  }
-  const began = { wall: performance.now(), pods: used(), vault: processorMs() };
-  start.resolve();
-  const output = hex(await Promise.race([offered.promise, failed]));
+  await untilAllWait(allPods, gate, failed);
+
+  const began = { wall: performance.now(), pods: cpuMsOf(allPods), vault: processorMs() };
+  gate.open();
+  const output = hex(await Promise.race([intercepted, failed]));
   return {
     wallMs: performance.now() - began.wall,
-    podsMs: used() - began.pods,
+    podsMs: cpuMsOf(allPods) - began.pods,
     vaultMs: processorMs() - began.vault,
-    peakBytes: Math.max(...usages().map(({ peak }) => peak)),
+    peakBytes: Math.max(...usagesOf(allPods).map(({ peak }) => peak)),
     output,
+  };
+};
+
+const tableOf = (runsByCount: ReadonlyMap<number, readonly Run[]>): BenchTable => {
+  const medianOf = (count: number, figure: (run: Run) => number): number => median(runsByCount.get(count)!.map(figure));
+  const besideOnePod = (count: number, figure: (run: Run) => number): string[] => [
+    seconds(medianOf(count, figure)),
+    times(medianOf(count, figure), medianOf(1, figure)),
+  ];
+  return {
+    head: ['pods', 'wait', 'beside one', 'CPU time', 'beside one', "of it, the Vault's", 'largest process'],
+    rows: [...runsByCount.keys()].map((count) => [
+      String(count),
+      ...besideOnePod(count, ({ wallMs }) => wallMs),
+      ...besideOnePod(count, ({ podsMs, vaultMs }) => podsMs + vaultMs),
+      seconds(medianOf(count, ({ vaultMs }) => vaultMs)),
+      mebibytes(medianOf(count, ({ peakBytes }) => peakBytes)),
+    ]),
   };
 };
 
@@ -76,34 +136,24 @@ export const pods = async (records: number, repeats: number, counts: readonly nu
   // A Vault lets a task read its records only a few times, so each repeat has its own task.
   for (let repeat = 0; repeat < repeats; repeat++) {
     const task = await vault.dispatch(vault.world.submit(aTask().epsilon('0.1').named(`query-${repeat}`)));
-    ranges = (await shop.store.snapshot((await shop.store.reservation(task))!.snapshot)).ranges.length;
-    for (const count of counts) runs.get(count)!.push(await runWith(vault, task, count));
-    if (new Set([...runs.values()].map((ofCount) => ofCount[repeat]!.output)).size !== 1)
-      throw new Error('the outputs differ');
+    const reservation = await shop.store.reservation(task);
+    const snapshot = await shop.store.snapshot(reservation!.snapshot);
+    ranges = snapshot.ranges.length;
+    const outputs = new Set<string>();
+    for (const count of counts) {
+      const run = await runWith(vault, task, count);
+      runs.get(count)!.push(run);
+      outputs.add(run.output);
+    }
+    if (outputs.size !== 1) throw new Error('the outputs differ');
   }
 
-  const figure = (count: number, of: (run: Run) => number): number => median(runs.get(count)!.map(of));
-  const beside = (count: number, of: (run: Run) => number): string[] => [
-    seconds(figure(count, of)),
-    times(figure(count, of), figure(1, of)),
-  ];
   return {
     name: 'pods',
     work: [
       `The demo's histogram over ${records.toLocaleString('en')} records in ${ranges} ranges, from the opening of the slice until its output reaches the Vault; the median of ${repeats}. ` +
         'Each pod is a sidecar and an executor with one thread, as processes on this machine that have loaded their code. The CPU time is that of all pods and the Vault. Each task gave the same bytes with any number of pods.',
     ],
-    tables: [
-      {
-        head: ['pods', 'wait', 'beside one', 'CPU time', 'beside one', "of it, the Vault's", 'largest process'],
-        rows: counts.map((count) => [
-          String(count),
-          ...beside(count, ({ wallMs }) => wallMs),
-          ...beside(count, ({ podsMs, vaultMs }) => podsMs + vaultMs),
-          seconds(figure(count, ({ vaultMs }) => vaultMs)),
-          mebibytes(figure(count, ({ peakBytes }) => peakBytes)),
-        ]),
-      },
-    ],
+    tables: [tableOf(runs)],
   };
 };

@@ -1,13 +1,14 @@
 /** `kubectl symphony serve` beside `kubectl symphony sql`, on real masters, Vaults and enclaves. */
 import { run } from '../scripts/host/run.ts';
-import { startSystem } from '../../test/integration/console/system.ts';
+import { startSystem, type ConsoleSystem } from '../../test/integration/console/system.ts';
 import { until } from '../../test/integration/masters/group.ts';
 import { servePlugin } from '../../test/integration/sql/served-plugin.ts';
-import { connectTo } from '../../test/sql/serve/served.ts';
+import { connectTo, type TestClient } from '../../test/sql/serve/served.ts';
 import { mebibytes, median, milliseconds, quantile } from './figures.ts';
-import { usageOf } from './processes.ts';
+import { usageOf, type ProcessUsage } from './processes.ts';
 import type { BenchReport } from './report.ts';
 
+const VAULTS = 3;
 const CONNECTIONS = 30;
 const BUYERS = 'SELECT age_group, count(DISTINCT subject) FROM retail.purchase GROUP BY 1';
 const SHARES = BUYERS.replace(' FROM', ' / sum(count(DISTINCT subject)) OVER () FROM');
@@ -24,84 +25,121 @@ const repeated = async (count: number, work: () => Promise<unknown>): Promise<nu
   return times;
 };
 
-export const serve = async (few: number, many: number): Promise<BenchReport> => {
-  await using ending = new AsyncDisposableStack();
-  const system = await startSystem(ending);
-  const description = async (): Promise<string> => system.command(['describe', 'purchase']);
-  await until('the Vaults are shown', async () => (await description()).split('/shoppers').length > 3, 60_000);
+type Row = readonly string[];
+
+const timeRow = (label: string, serverMs: readonly number[], commandMs?: readonly number[]): Row => [
+  label,
+  milliseconds(median(serverMs)),
+  milliseconds(quantile(serverMs, 1)),
+  commandMs ? milliseconds(median(commandMs)) : '',
+];
+
+const memoryRow = (label: string, { resident, peak }: ProcessUsage): Row => [
+  label,
+  mebibytes(resident),
+  mebibytes(peak),
+];
+
+const showsAllVaults = async (system: ConsoleSystem): Promise<boolean> => {
+  const description = await system.command(['describe', 'purchase']);
+  const vaults = description.match(/\/shoppers/g) ?? [];
+  return vaults.length >= VAULTS;
+};
+
+const runSqlCommand = (system: ConsoleSystem, ...args: string[]): Promise<string> => {
   const env = { SCS_GENESIS: system.at('genesis.bin'), SCS_KEYS: system.at('roastery') };
   const flags = ['-n', 'roastery', '--kubeconfig', system.kubeconfig, '--budget', TERMS.budget, '--bound', TERMS.bound];
-  const sql = (...args: string[]) =>
-    run(process.execPath, [system.at('kubectl-symphony'), 'sql', ...flags, ...args], { env });
+  return run(process.execPath, [system.at('kubectl-symphony'), 'sql', ...flags, ...args], { env });
+};
 
-  const starts: number[] = [];
-  while (starts.length < few) {
+const measureStart = async (system: ConsoleSystem, runs: number): Promise<Row> => {
+  const serverMs: number[] = [];
+  for (let i = 0; i < runs; i++) {
     const start = performance.now();
     await using _ = await servePlugin(system);
-    starts.push(performance.now() - start);
+    serverMs.push(performance.now() - start);
   }
-  const bareStarts = await repeated(few, () => sql('--check', BUYERS));
+  const commandMs = await repeated(runs, () => runSqlCommand(system, '--check', BUYERS));
+  return timeRow('start, beside sql --check', serverMs, commandMs);
+};
+
+const measureFresh = async (system: ConsoleSystem, client: TestClient, runs: number): Promise<Row> => {
+  // The first Task of a system is slower than all others.
+  await client.query(`${BUYERS}; SET scs.fresh = on`);
+  const serverMs: number[] = [];
+  const commandMs: number[] = [];
+  for (let i = 0; i < runs; i++) {
+    serverMs.push(await timed(() => client.query(BUYERS)));
+    commandMs.push(await timed(() => runSqlCommand(system, '--fresh', BUYERS)));
+  }
+  await client.query('RESET scs.fresh');
+  return timeRow('a fresh result', serverMs, commandMs);
+};
+
+const measureStored = async (
+  system: ConsoleSystem,
+  clients: readonly TestClient[],
+  runs: number,
+  repeats: number,
+): Promise<Row[]> => {
+  const client = clients[0]!;
+  const commandMs = await repeated(runs, () => runSqlCommand(system, BUYERS));
+  const serverMs = await repeated(repeats, () => client.query(BUYERS));
+  const firstSharesMs = await timed(() => client.query(SHARES));
+  const sharesMs = await repeated(repeats, () => client.query(SHARES));
+  const filterListMs = await repeated(repeats, () => client.query('SELECT DISTINCT brand FROM retail.purchase'));
+  const togetherMs = await timed(() => Promise.all(clients.map((one) => one.query(BUYERS))));
+  return [
+    timeRow('a stored result', serverMs, commandMs),
+    timeRow('shares of a stored result, for the first time', [firstSharesMs]),
+    timeRow('the same shares again', sharesMs),
+    timeRow("a filter's list", filterListMs),
+    timeRow(`a stored result on ${CONNECTIONS} connections at once, to the last`, [togetherMs]),
+  ];
+};
+
+/** Measures the first client while the second keeps an engine busy. */
+const measureBesideEndless = async (
+  clients: readonly TestClient[],
+  serverPid: number,
+  repeats: number,
+): Promise<{ time: Row; memory: Row }> => {
+  const client = clients[0]!;
+  const cancelled = clients[1]!.refusal('SELECT pg_sleep(3600)');
+  const serverMs = await repeated(repeats, () => client.query('SELECT 1'));
+  const usage = usageOf(serverPid);
+  await client.query(`SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE query LIKE 'SELECT pg_sleep%'`);
+  await cancelled;
+  return {
+    time: timeRow('SELECT 1, while another statement computes without end', serverMs),
+    memory: memoryRow('with a second engine, beside the endless statement', usage),
+  };
+};
+
+export const serve = async (runs: number, repeats: number): Promise<BenchReport> => {
+  await using ending = new AsyncDisposableStack();
+  const system = await startSystem(ending);
+  await until('the Vaults are shown', () => showsAllVaults(system), 60_000);
+  const start = await measureStart(system, runs);
 
   const server = ending.use(await servePlugin(system, '--cap', '100', '--budget', TERMS.budget));
   const clients = await Promise.all(Array.from({ length: CONNECTIONS }, () => connectTo(ending, server.url)));
-  for (const one of clients) await one.query(`SET scs.bound = '${TERMS.bound}'`);
-  const client = clients[0]!;
-  const other = clients[1]!;
-  // The first Task of a system is slower than all others.
-  await client.query(`${BUYERS}; SET scs.fresh = on`);
-  const fresh: { served: number[]; bare: number[] } = { served: [], bare: [] };
-  while (fresh.served.length < few) {
-    fresh.served.push(await timed(() => client.query(BUYERS)));
-    fresh.bare.push(await timed(() => sql('--fresh', BUYERS)));
-  }
-  await client.query('RESET scs.fresh');
-  const bareStored = await repeated(few, () => sql(BUYERS));
-  const stored = await repeated(many, () => client.query(BUYERS));
-  const [firstShares, ...shares] = await repeated(many + 1, () => client.query(SHARES));
-  const filterLists = await repeated(many, () => client.query('SELECT DISTINCT brand FROM retail.purchase'));
-  const together = await timed(() => Promise.all(clients.map((one) => one.query(BUYERS))));
-  const memory = usageOf(server.pid);
-
-  const endless = other.refusal('SELECT pg_sleep(3600)');
-  const besideEndless = await repeated(many, () => client.query('SELECT 1'));
-  const withSpare = usageOf(server.pid);
-  await client.query(`SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE query LIKE 'SELECT pg_sleep%'`);
-  await endless;
-
-  const row = (label: string, served: readonly number[], bare?: readonly number[]): string[] => [
-    label,
-    milliseconds(median(served)),
-    milliseconds(quantile(served, 1)),
-    bare ? milliseconds(median(bare)) : '',
-  ];
-  const rows = [
-    row('start, beside sql --check', starts, bareStarts),
-    row('a fresh result', fresh.served, fresh.bare),
-    row('a stored result', stored, bareStored),
-    row('shares of a stored result, for the first time', [firstShares!]),
-    row('the same shares again', shares),
-    row("a filter's list", filterLists),
-    row(`a stored result on ${CONNECTIONS} connections at once, to the last`, [together]),
-    row('SELECT 1, while another statement computes without end', besideEndless),
-  ];
+  for (const client of clients) await client.query(`SET scs.bound = '${TERMS.bound}'`);
+  const fresh = await measureFresh(system, clients[0]!, runs);
+  const stored = await measureStored(system, clients, runs, repeats);
+  const memory = memoryRow(`with ${CONNECTIONS} connections`, usageOf(server.pid));
+  const endless = await measureBesideEndless(clients, server.pid, repeats);
   return {
     name: 'serve',
     work: [
-      `Starts and fresh results are measured ${few} times, and repeated statements ${many} times. The namespace holds ${(await system.tasks()).length} Tasks.`,
+      `Starts and fresh results are measured ${runs} times, and repeated statements ${repeats} times. The namespace holds ${(await system.tasks()).length} Tasks.`,
     ],
     tables: [
-      { head: ['work', 'serve, median', 'serve, longest', 'sql, median'], rows },
       {
-        head: ['memory of the server', 'resident', 'peak'],
-        rows: [
-          [`with ${CONNECTIONS} connections`, mebibytes(memory.resident), mebibytes(memory.peak)],
-          [
-            'with a second engine, beside the endless statement',
-            mebibytes(withSpare.resident),
-            mebibytes(withSpare.peak),
-          ],
-        ],
+        head: ['work', 'serve, median', 'serve, longest', 'sql, median'],
+        rows: [start, fresh, ...stored, endless.time],
       },
+      { head: ['memory of the server', 'resident', 'peak'], rows: [memory, endless.memory] },
     ],
   };
 };

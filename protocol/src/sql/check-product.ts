@@ -1,19 +1,41 @@
-/** Checks the one operator that multiplies a person's rows (rules S2, B4, ADR 0110). */
+/**
+ * Checks the one operator that multiplies a person's rows (rules S2, B4, ADR 0110). A product is a
+ * one-to-many or many-to-many join, and the number of its rows must have a public bound.
+ */
 import { countSteps, derived, type Checked } from './check-expression.ts';
+import { checkKeyPair, checkWidth, keyPairsOf, type KeyPair } from './check-join.ts';
 import {
-  checkJoinKey,
-  checkWidth,
+  copiedCuts,
   cutsWhere,
   named,
   originCopier,
-  pairsOn,
   tiesRows,
-  withoutRanges,
   type CheckedRelation,
+  type NamedColumn,
 } from './check-relation.ts';
-import type { Cut } from './granularity.ts';
 import type { Relation } from './plan.ts';
 import { malformed, PlanError, type PlanPath } from './problem.ts';
+
+const isTableKey = ({ type, isAttribute }: Checked): boolean => type === 'key' && isAttribute;
+
+/** A protocol version with `pairsValues` joins on any values. Others take only keys of tables. */
+const checkKeyTypes = (pairs: readonly KeyPair[], pairsValues: boolean, path: PlanPath): void => {
+  for (const { leftKey, rightKey } of pairs) {
+    if (pairsValues) {
+      if (leftKey.type !== rightKey.type) throw malformed('a product compares values of one type', path);
+    } else if (!isTableKey(leftKey) || !isTableKey(rightKey)) {
+      const problem = 'this key comes out of another join; join on the key of the table that has the single rows';
+      throw new PlanError('WorkDependsOnData', problem, path);
+    }
+  }
+};
+
+/** Whether each row of the right side meets one row of the left side at most. */
+const isOneToMany = (pairs: readonly KeyPair[], left: CheckedRelation): boolean => {
+  const isJoinedOn = (key: Checked): boolean => pairs.some(({ leftKey }) => leftKey === key);
+  if (left.uniqueBy?.every(isJoinedOn)) return true;
+  return left.size.pairsValues && left.numberedBy !== undefined && left.numberedBy.every(isJoinedOn);
+};
 
 export const checkProduct = (
   { on, limit, paired }: Extract<Relation, { op: 'product' }>,
@@ -21,50 +43,44 @@ export const checkProduct = (
   right: CheckedRelation,
   path: PlanPath,
 ): CheckedRelation => {
-  const pairs = pairsOn(on, left, right, path);
   const { pairsValues } = left.size;
-  if (pairsValues && pairs.some(([a, b]) => a.type !== b.type))
-    throw malformed('a product compares values of one type', path);
-  if (!pairsValues && pairs.some(([a, b]) => ![a, b].every(({ type, isAttribute }) => type === 'key' && isAttribute))) {
-    const problem = 'this key comes out of another join; join on the key of the table that has the single rows';
-    throw new PlanError('WorkDependsOnData', problem, path);
-  }
-  const isJoinedOn = (key: Checked): boolean => pairs.some(([a]) => a === key);
-  const isLeftUnique = left.uniqueBy?.every(isJoinedOn) || (pairsValues && left.numberedBy?.every(isJoinedOn));
-  if (limit === undefined && !isLeftUnique)
+  const pairs = keyPairsOf(on, left, right, path);
+  checkKeyTypes(pairs, pairsValues, path);
+  if (limit === undefined && !isOneToMany(pairs, left))
     throw new PlanError('WorkDependsOnData', 'this product has no bound; give it a limit', path);
   checkWidth(left, right, path);
-  // Rows with one key may all be of one day, so their cuts meet as they do in a join.
+  const equalities = pairs.map((pair, i) => checkKeyPair(pair, left, [...path, 'on', i]));
+
+  // Rows with one key may all be of one day, so their cuts (granularity.ts) meet as in a join.
   const copy = originCopier({});
-  const isTied = pairs.flat().some(tiesRows);
-  const cutsFromRight = (cuts: readonly Cut[]): readonly Cut[] => [
-    ...cuts.map(copy),
-    ...(isTied ? withoutRanges(cuts) : []),
-  ];
-  const equalities = pairs.map(([a, b], i) => checkJoinKey(a, b, left, [...path, 'on', i]));
+  const isTied = pairs.some(({ leftKey, rightKey }) => tiesRows(leftKey) || tiesRows(rightKey));
+  const rightCuts = copiedCuts(cutsWhere(right.conditions), copy, isTied);
+  const keyCuts = pairsValues ? cutsWhere(equalities) : [];
   const match: Checked = {
     ...derived('boolean', [...equalities, ...right.conditions]),
     perSubject: false,
-    cuts: new Set([...cutsFromRight(cutsWhere(right.conditions)), ...(pairsValues ? cutsWhere(equalities) : [])]),
+    cuts: new Set([...rightCuts, ...keyCuts]),
   };
+
   // No row is left where a condition of the right side fails, so its attributes stay attributes.
-  const joined = [...right.columns].map(([name, value]): readonly [string, Checked] => {
+  const addedColumns = [...right.columns].map(([name, value]): NamedColumn => {
     const { constant: _, ...varying } = value;
     const column = {
       ...varying,
       perSubject: value.perSubject && paired === undefined,
       traces: isTied ? value.traces : value.traces.map(copy),
-      cuts: new Set(cutsFromRight([...value.cuts])),
+      cuts: new Set(copiedCuts([...value.cuts], copy, isTied)),
       ranges: [],
     };
     countSteps(left, column, path);
     return [name, column];
   });
   countSteps(left, match, path);
+  if (paired !== undefined) addedColumns.push([paired, match]);
   return {
     size: left.size,
     scanned: [left, right].flatMap(({ uniqueBy, scanned }) => uniqueBy ?? scanned ?? []),
-    columns: named([...left.columns, ...joined, ...(paired === undefined ? [] : [[paired, match] as const])], path),
+    columns: named([...left.columns, ...addedColumns], path),
     conditions: [...left.conditions, match],
   };
 };

@@ -1,6 +1,7 @@
 /**
  * Checks a window (rules S2, B4, ADR 0111). It keeps every row, so no condition decides its work.
  * To sort rows by a value is to compare that value among them, and cuts it as a comparison does.
+ * check-relation.ts says what cuts, traces and origins are.
  */
 import {
   checkCondition,
@@ -11,16 +12,18 @@ import {
   union,
   type Checked,
 } from './check-expression.ts';
-import { cutsWhere, MAX_JOINED_COLUMNS, named, type CheckedRelation } from './check-relation.ts';
-import { movingTo, type Origin } from './granularity.ts';
+import { cutsWhere, MAX_JOINED_COLUMNS, named, type CheckedRelation, type NamedColumn } from './check-relation.ts';
+import { movingTo, type Origin, type OriginMover } from './granularity.ts';
 import { comparisonCuts, obscured } from './lineage.ts';
 import type { Expression } from './plan-expressions.ts';
 import type { Relation, WindowFunction } from './plan.ts';
 import { malformed, tooLarge, type PlanPath } from './problem.ts';
 import { isNumber } from './types.ts';
 
+type Window = Extract<Relation, { op: 'window' }>;
+
 /** Moves cuts and traces to origins that stand for other rows of the same attributes. */
-const toOtherRows = () => {
+const toOtherRows = (): OriginMover => {
   const others = new Map<Origin, Origin>();
   return movingTo((origin) => {
     const other = others.get(origin) ?? { ...origin, rowsOf: origin.rowsOf ?? origin };
@@ -38,8 +41,8 @@ const checkSortKey = (expression: Expression, input: CheckedRelation, path: Plan
 const checkArguments = ({ fn, value, filter, frame }: WindowFunction, path: PlanPath): void => {
   const isRanking = fn === 'rowNumber' || fn === 'rank' || fn === 'denseRank';
   const picksRow = fn === 'first' || fn === 'last';
-  if (fn !== 'count' && isRanking !== (value === undefined))
-    throw malformed(`${fn} ${isRanking ? 'takes no' : 'needs a'} value`, path);
+  if (isRanking && value) throw malformed(`${fn} takes no value`, path);
+  if (!isRanking && fn !== 'count' && !value) throw malformed(`${fn} needs a value`, path);
   if (filter && (isRanking || picksRow)) throw malformed(`${fn} takes no filter`, path);
   if (frame.peers && (picksRow || frame.start || frame.end)) throw malformed('this frame takes no peers', path);
   if ((frame.start ?? -Infinity) > (frame.end ?? Infinity)) throw malformed('a frame ends before it starts', path);
@@ -53,50 +56,71 @@ const checkFunction = (call: WindowFunction, input: CheckedRelation, sorting: Ch
   checkArguments(call, path);
   const value = call.value && checkExpression(call.value, input, [...path, 'value']);
   const filter = call.filter && checkCondition(call.filter, input, [...path, 'filter']);
-  const combined = derived('integer', [sorting, value ?? sorting, filter ?? sorting]);
+  const args = [sorting, value, filter].filter((arg) => arg !== undefined);
+  const combined = derived('integer', args);
   // No later range of days can hide these cuts, because they apply to the rows outside of it too.
-  const count = { ...combined, perSubject: false, cuts: new Set([...combined.cuts].map(toOtherRows())) };
-  if (!value || call.fn === 'count') return count;
+  const cuts = new Set([...combined.cuts].map(toOtherRows()));
+  const result = { ...combined, perSubject: false, cuts };
+  if (!value || call.fn === 'count') return result;
+
   refuseKeys([value], [...path, 'value']);
-  if (call.fn === 'sum' && !isNumber(value.type)) throw malformed(`sum does not take ${value.type}`, path);
+  const isSum = call.fn === 'sum';
+  if (isSum && !isNumber(value.type)) throw malformed(`sum does not take ${value.type}`, path);
+  // The value comes from rows that passed the input's conditions, so their ranges move with it.
   const moveToOtherRows = toOtherRows();
   const ranges = input.conditions.flatMap((condition) => condition.ranges).map(moveToOtherRows);
+  const traces = isSum ? obscured([value]) : value.traces;
   return {
-    ...count,
+    ...result,
     type: value.type,
-    shows: call.fn === 'sum' ? count.shows : value.shows,
-    traces: (call.fn === 'sum' ? obscured([value]) : value.traces).map(moveToOtherRows),
-    cuts: union([count.cuts, value.traces.length > 0 ? ranges : []]),
+    shows: isSum ? result.shows : value.shows,
+    traces: traces.map(moveToOtherRows),
+    cuts: union([cuts, value.traces.length > 0 ? ranges : []]),
   };
 };
 
-export const checkWindow = (
-  { partition, order, functions }: Extract<Relation, { op: 'window' }>,
-  input: CheckedRelation,
-  path: PlanPath,
-): CheckedRelation => {
-  if (input.columns.size + functions.length > MAX_JOINED_COLUMNS)
-    throw tooLarge(`the window has more than ${MAX_JOINED_COLUMNS} columns`, path);
+/** Checks PARTITION BY and ORDER BY, and returns the `sorting` that each function depends on. */
+const checkSorting = ({ partition, order }: Window, input: CheckedRelation, path: PlanPath): Checked => {
   const keys = [
     ...partition.map((value, i) => checkSortKey(value, input, [...path, 'partition', i])),
     ...order.map(({ value }, i) => checkSortKey(value, input, [...path, 'order', i, 'value'])),
   ];
   const tieBreakers = input.uniqueBy ?? input.scanned ?? [];
-  const sorting = derived(
+  const tieCuts = tieBreakers.flatMap((column) => comparisonCuts('lt', column, column, path));
+  return derived(
     'integer',
     [...keys, ...tieBreakers, ...input.conditions],
-    [...cutsWhere(input.conditions), ...tieBreakers.flatMap((tie) => comparisonCuts('lt', tie, tie, path))],
+    [...cutsWhere(input.conditions), ...tieCuts],
   );
-  const results = functions.map((call, i) => {
+};
+
+/**
+ * Returns the partition's columns and the row number, which together identify a subject's row.
+ * Undefined if the window numbers no rows, or is partitioned by more than plain columns.
+ */
+const numberingColumns = (
+  { partition, functions }: Window,
+  columns: ReadonlyMap<string, Checked>,
+): readonly Checked[] | undefined => {
+  const rowNumber = functions.find(({ fn }) => fn === 'rowNumber');
+  if (!rowNumber) return undefined;
+  const names: string[] = [];
+  for (const key of partition) {
+    if (key.op !== 'column') return undefined;
+    names.push(key.name);
+  }
+  return [...names, rowNumber.name].map((name) => columns.get(name)!);
+};
+
+export const checkWindow = (window: Window, input: CheckedRelation, path: PlanPath): CheckedRelation => {
+  if (input.columns.size + window.functions.length > MAX_JOINED_COLUMNS)
+    throw tooLarge(`the window has more than ${MAX_JOINED_COLUMNS} columns`, path);
+  const sorting = checkSorting(window, input, path);
+  const results = window.functions.map((call, i): NamedColumn => {
     const result = checkFunction(call, input, sorting, [...path, 'functions', i]);
     countSteps(input, result, path);
-    return [call.name, result] as const;
+    return [call.name, result];
   });
-  const [, rowNumber] = results[functions.findIndex(({ fn }) => fn === 'rowNumber')] ?? [];
-  const partitionColumns = partition.map((value) =>
-    value.op === 'column' ? input.columns.get(value.name) : undefined,
-  );
-  const numberedBy =
-    rowNumber && partitionColumns.every((part) => part !== undefined) ? [...partitionColumns, rowNumber] : undefined;
-  return { ...input, numberedBy, columns: named([...input.columns, ...results], path) };
+  const columns = named([...input.columns, ...results], path);
+  return { ...input, numberedBy: numberingColumns(window, columns), columns };
 };

@@ -14,73 +14,28 @@ import {
   type Checked,
   type Scope,
 } from './check-expression.ts';
+import { checkGraph } from './check-graph.ts';
+import { checkJoin } from './check-join.ts';
 import { checkProduct } from './check-product.ts';
-import { checkGroupKey, checkJoin, checkScan, checkUnary, cutsWhere, type CheckedRelation } from './check-relation.ts';
+import { checkGroupKey, checkScan, checkUnary, cutsWhere, type CheckedRelation } from './check-relation.ts';
 import { checkWindow } from './check-window.ts';
 import { checkGroupable, checkKeyBits } from './check-text.ts';
 import { constantNumber, DECIMAL_ONE, parseDecimal } from './constants.ts';
 import { checkGaps } from './day-gaps.ts';
 import { checkCuts, checkSources, type Cut } from './granularity.ts';
-import type { JoinerRelation } from './join/plan.ts';
 import { isKeyBits } from './key-search.ts';
 import { binCount, cellCount, clippedCounts, MAX_SQL_OUTPUT_VALUES, outputSize, outputVectors } from './layout.ts';
 import { cutsOf, equalityTest } from './lineage.ts';
 import { checkTables, tableNamed, type KnownTables, type Scanning } from './plan-tables.ts';
-import {
-  inputsOf,
-  MAX_RELATION_DEPTH,
-  type Contribution,
-  type Dimension,
-  type Relation,
-  type SqlPlan,
-  type Statement,
-  type SumsStatement,
-} from './plan.ts';
+import type { Contribution, Dimension, NormsStatement, Relation, SqlPlan, Statement, SumsStatement } from './plan.ts';
 import { malformed, PlanError, tooLarge, type PlanPath } from './problem.ts';
 import { commonType, isNumber } from './types.ts';
 import type { RowsPlan } from './rows-plan.ts';
 
-/**
- * A slice groups its records once for each aggregate and each statement, so this bounds its work.
- */
-export const MAX_GROUPINGS = 192;
+/** The smallest L2 norm to which a person's vector may be clipped. */
 const MIN_BOUND = DECIMAL_ONE / 1_000_000n;
 
-/**
- * Checks that each relation reads only earlier ones and is used, and that depth and work keep their
- * limits. `readers` are the statements or carries that read the relations. `path` leads to the plan
- * or side that has them.
- */
-export const checkGraph = (
-  relations: readonly (Relation | JoinerRelation)[],
-  readers: readonly { readonly input: number }[],
-  path: PlanPath,
-): void => {
-  const depths: number[] = [];
-  // A relation that is read twice may be computed twice.
-  const work: number[] = [];
-  for (const [index, relation] of relations.entries()) {
-    const inputs = inputsOf(relation);
-    const at = [...path, 'relations', index];
-    if (inputs.some((input) => input >= index)) throw malformed('a relation reads only earlier ones', at);
-    depths.push(Math.max(0, ...inputs.map((input) => depths[input]! + 1)));
-    const ownWork = Number(['aggregate', 'join', 'window', 'product'].includes(relation.op));
-    work.push(inputs.reduce((sum, input) => sum + work[input]!, ownWork));
-    if (depths[index]! > MAX_RELATION_DEPTH)
-      throw tooLarge(`the statement has more than ${MAX_RELATION_DEPTH} steps in a row`, at);
-  }
-  const danglingReader = readers.findIndex(({ input }) => input >= relations.length);
-  if (danglingReader >= 0)
-    throw malformed('there is no such relation', [...path, 'statements', danglingReader, 'input']);
-  const used = new Set(readers.map(({ input }) => input));
-  for (const index of used) for (const input of inputsOf(relations[index]!)) used.add(input);
-  const unused = relations.findIndex((_, index) => !used.has(index));
-  if (unused >= 0) throw malformed('no statement reads this relation', [...path, 'relations', unused]);
-  const groupings = readers.reduce((sum, { input }) => sum + 1 + work[input]!, 0);
-  if (groupings > MAX_GROUPINGS)
-    throw tooLarge(`the report has ${groupings} groupings and joins, above ${MAX_GROUPINGS}; split it`);
-};
-
+/** Checks the relations of a plan or of a join's side, in their order. `owner` is its path. */
 export const checkRelations = (
   part: Scanning,
   tables: KnownTables,
@@ -111,11 +66,13 @@ const checkDimension = ({ value: expression, cells }: Dimension, input: CheckedR
   checkGroupable(value, path);
   const constants = cells.map((cell) => checkConstant(value.type, cell, [...path, 'cells']));
   const type = commonType([value.type])!;
-  if (new Set(cells.map((cell) => (cell === null ? null : (constantNumber(type, cell) ?? cell)))).size < cells.length)
-    throw malformed('a cell is listed twice', [...path, 'cells']);
+  // Numbers are compared by value, so "1.0" and "1" are the same cell.
+  const cellValues = cells.map((cell) => (cell === null ? null : (constantNumber(type, cell) ?? cell)));
+  if (new Set(cellValues).size < cells.length) throw malformed('a cell is listed twice', [...path, 'cells']);
   // The catalogue lets a groupable attribute's single values be cells.
   const traces = value.traces.filter(({ form }) => form !== 'text');
-  return { ...value, ranges: [], cuts: union([value.cuts, cutsOf({ traces }, equalityTest(constants, false), path)]) };
+  const cellCuts = cutsOf({ traces }, equalityTest(constants, false), path);
+  return { ...value, ranges: [], cuts: union([value.cuts, cellCuts]) };
 };
 
 const checkEdges = (edges: readonly string[], path: PlanPath): readonly bigint[] => {
@@ -177,8 +134,21 @@ const checkSums = ({ sums, scaledDown, losses = [] }: SumsStatement, path: PlanP
   }
 };
 
+const checkNorms = ({ histograms }: NormsStatement, path: PlanPath): void => {
+  for (const [i, { edges }] of histograms.entries()) {
+    const at = [...path, 'histograms', i, 'edges'];
+    const lowestEdge = checkEdges(edges, at)[0]!;
+    if (lowestEdge <= 0n) throw malformed('lengths are above zero', at);
+  }
+};
+
 /** Checks the granularity of values that apply to the same rows. `valuesPath` leads to them. */
-const checkTogether = (values: readonly Checked[], input: CheckedRelation, path: PlanPath, valuesPath: PlanPath) => {
+const checkTogether = (
+  values: readonly Checked[],
+  input: CheckedRelation,
+  path: PlanPath,
+  valuesPath: PlanPath,
+): void => {
   const conditions = [...input.conditions, ...values];
   for (const condition of conditions) countSteps(input, condition, path);
   const cuts = cutsWhere(conditions);
@@ -191,14 +161,13 @@ export const checkStatement = (statement: Statement, input: CheckedRelation, pat
   const dimensions = statement.dimensions.map((dimension, i) =>
     checkDimension(dimension, input, [...path, 'dimensions', i]),
   );
-  const [list, vectors] = statement.kind === 'sums' ? ['sums', statement.sums] : ['histograms', statement.histograms];
-  const contributions = vectors.map(({ of }, i) => checkContribution(of, statement, input, [...path, list, i, 'of']));
+  const field = statement.kind === 'sums' ? 'sums' : 'histograms';
+  const vectors = statement.kind === 'sums' ? statement.sums : statement.histograms;
+  const contributions = vectors.map(({ of }, i) => checkContribution(of, statement, input, [...path, field, i, 'of']));
   for (const [i, contribution] of contributions.entries())
-    checkTogether([...dimensions, ...contribution], input, path, [...path, list, i]);
-  if (statement.kind === 'sums') return checkSums(statement, path);
-  for (const [i, { edges }] of statement.histograms.entries())
-    if (checkEdges(edges, [...path, list, i, 'edges'])[0]! <= 0n)
-      throw malformed('lengths are above zero', [...path, list, i, 'edges']);
+    checkTogether([...dimensions, ...contribution], input, path, [...path, field, i]);
+  if (statement.kind === 'sums') checkSums(statement, path);
+  else checkNorms(statement, path);
 };
 
 /** Throws if a statement, or the whole report, has more numbers than a task may output. */
@@ -224,7 +193,8 @@ export const checkSize = (plan: Pick<SqlPlan, 'statements'>): void => {
  */
 export const checkPlan = (plan: SqlPlan, tables: KnownTables, version = NEWEST_PROTOCOL): void => {
   const mayClip = plan.relations.some(({ op }) => op === 'product');
-  checkGraph(plan.relations, [...plan.statements, ...(mayClip ? clippedCounts(plan) : [])], []);
+  const readers = mayClip ? [...plan.statements, ...clippedCounts(plan)] : plan.statements;
+  checkGraph(plan.relations, readers, []);
   checkSize(plan);
   const relations = checkRelations(plan, tables, emptySize([tables].flat(), version), []);
   for (const [index, statement] of plan.statements.entries()) {
@@ -240,7 +210,8 @@ export const checkPlan = (plan: SqlPlan, tables: KnownTables, version = NEWEST_P
  */
 export const checkRowsPlan = (plan: RowsPlan, tables: KnownTables, version = NEWEST_PROTOCOL): void => {
   checkGraph(plan.relations, [plan.rows], []);
-  const input = checkRelations(plan, tables, emptySize([tables].flat(), version), [])[plan.rows.input]!;
+  const relations = checkRelations(plan, tables, emptySize([tables].flat(), version), []);
+  const input = relations[plan.rows.input]!;
   if (input.uniqueBy?.length !== 0)
     throw malformed('a person could have several rows; group them by subject alone', ['rows']);
   const columns = plan.rows.columns.map((expression, i) => {
@@ -258,6 +229,8 @@ export const checkRowsPlan = (plan: RowsPlan, tables: KnownTables, version = NEW
  */
 export const checkBudget = (plan: Pick<SqlPlan, 'statements'>, microRho: bigint): void => {
   const weights = outputVectors(plan).map(({ weight }) => weight);
-  if (microRho * BigInt(Math.min(...weights)) < BigInt(weights.reduce((sum, weight) => sum + weight, 0)))
+  const smallestWeight = BigInt(Math.min(...weights));
+  const totalWeight = BigInt(weights.reduce((sum, weight) => sum + weight, 0));
+  if (microRho * smallestWeight < totalWeight)
     throw new PlanError('BudgetTooSmall', `the budget is too small to be split among ${weights.length} sums; raise it`);
 };

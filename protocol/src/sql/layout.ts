@@ -6,7 +6,7 @@
  * fastest. Under a record cap, the count of people above it follows the last statement.
  */
 import { bitCount, isKeyBits } from './key-search.ts';
-import type { Contribution, SqlPlan, Statement, SumsStatement } from './plan.ts';
+import type { Contribution, NormsStatement, SqlPlan, Statement, SumsStatement } from './plan.ts';
 
 /** A sealed result with its proof must fit into a ConfigMap. */
 export const MAX_SQL_OUTPUT_VALUES = 8192;
@@ -42,10 +42,13 @@ export const binCount = (of: Contribution): number => {
 };
 
 /** Whether an entry may be negative. For a sum, only the form greatest(x, 0) rules that out. */
-export const isSigned = (of: Contribution): boolean =>
-  isKeyBits(of) ||
-  (of.fn === 'sum' &&
-    !(of.value.op === 'greatest' && of.value.args.some((arg) => arg.op === 'constant' && arg.value === '0')));
+export const isSigned = (of: Contribution): boolean => {
+  if (isKeyBits(of)) return true;
+  if (of.fn !== 'sum') return false;
+  const isAtLeastZero =
+    of.value.op === 'greatest' && of.value.args.some((arg) => arg.op === 'constant' && arg.value === '0');
+  return !isAtLeastZero;
+};
 
 /** Each statement's `clipped` as a statement of its own, whose output is that one number. */
 export const clippedCounts = ({ statements }: Pick<SqlPlan, 'statements'>): SumsStatement[] =>
@@ -58,46 +61,37 @@ export const clippedCounts = ({ statements }: Pick<SqlPlan, 'statements'>): Sums
 
 const PEOPLE_COUNT = { size: 1, length: '1', signed: false };
 
-const vectorsOf = (statement: Statement): Omit<OutputVector, 'statement' | 'offset'>[] => {
-  if (statement.kind === 'lengths')
-    return statement.histograms.map(({ edges, weight }, index) => ({
-      kind: 'lengths',
-      index,
-      size: edges.length + 1,
-      length: '1',
-      signed: false,
-      weight,
-    }));
+type UnplacedVector = Omit<OutputVector, 'statement' | 'offset'>;
+
+const vectorsOfNorms = ({ histograms }: NormsStatement): UnplacedVector[] =>
+  histograms.map(({ edges, weight }, index) => ({
+    kind: 'lengths',
+    index,
+    size: edges.length + 1,
+    length: '1',
+    signed: false,
+    weight,
+  }));
+
+const vectorsOfSums = (statement: SumsStatement): UnplacedVector[] => {
+  const { sums, scaledDown, losses = [], clipped } = statement;
   const cells = cellCount(statement);
-  return [
-    ...statement.sums.map(({ of, length, weight }, index) => ({
-      kind: 'sum' as const,
-      index,
-      size: cells * binCount(of),
-      length,
-      signed: isSigned(of),
-      weight,
-    })),
-    ...statement.scaledDown.map(({ weight }, index) => ({
-      kind: 'scaledDown' as const,
-      index,
-      weight,
-      ...PEOPLE_COUNT,
-    })),
-    ...(statement.losses ?? []).map(({ sum, weight }, index) => ({
-      kind: 'loss' as const,
-      index,
-      size: cells,
-      // Sizes are checked before the index is.
-      length: statement.sums[sum]?.length ?? '1',
-      signed: true,
-      weight,
-    })),
-    ...(statement.clipped
-      ? [{ kind: 'clipped' as const, index: 0, weight: statement.clipped.weight, ...PEOPLE_COUNT }]
-      : []),
-  ];
+  const vectors: UnplacedVector[] = [];
+  for (const [index, { of, length, weight }] of sums.entries())
+    vectors.push({ kind: 'sum', index, size: cells * binCount(of), length, signed: isSigned(of), weight });
+  for (const [index, { weight }] of scaledDown.entries())
+    vectors.push({ kind: 'scaledDown', index, weight, ...PEOPLE_COUNT });
+  for (const [index, { sum, weight }] of losses.entries()) {
+    // The sum may not exist, because a plan's size is checked before its indices are.
+    const length = sums[sum]?.length ?? '1';
+    vectors.push({ kind: 'loss', index, size: cells, length, signed: true, weight });
+  }
+  if (clipped) vectors.push({ kind: 'clipped', index: 0, weight: clipped.weight, ...PEOPLE_COUNT });
+  return vectors;
 };
+
+const vectorsOf = (statement: Statement): UnplacedVector[] =>
+  statement.kind === 'lengths' ? vectorsOfNorms(statement) : vectorsOfSums(statement);
 
 export const outputVectors = ({ statements, recordCap }: ReportLayout): readonly OutputVector[] => {
   const vectors: OutputVector[] = [];

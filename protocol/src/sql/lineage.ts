@@ -1,9 +1,15 @@
 /**
  * Follows an attribute with a granularity through expressions, to find the cuts that they make in
  * it (rule S2). Days of one subject may be compared and subtracted freely: that fixes no day.
+ *
+ *   day + 3                    has a linear trace with the offset 3
+ *   date_trunc('month', day)   has the trace of a period
+ *   extract(dow FROM day)      has an opaque trace
+ *   day + 3 < '2017-01-10'     cuts the attribute where 2017-01-07 begins
  */
 import { compareTexts, DAY_MICROS, DECIMAL_ONE, MAX_DAY, MIN_DAY } from './constants.ts';
-import { INSTANT, tooFine, type Cut, type Origin, type Stride } from './granularity.ts';
+import { INSTANT, tooFine, type Cut, type Origin } from './granularity.ts';
+import type { Stride } from './strides.ts';
 import type { FunctionName } from './functions.ts';
 import { MIRRORED, type Constant, type DatePart, type Period } from './plan-expressions.ts';
 import type { ValueType } from './types.ts';
@@ -45,36 +51,46 @@ const linearOf = ({ traces }: Traced): Linear | undefined =>
   traces.length === 1 && traces[0]!.form === 'linear' ? traces[0] : undefined;
 const isNullConstant = ({ constant }: Traced): boolean => constant?.value === null;
 
-/**
- * Drops repeated traces, and turns more than four of one origin into one opaque trace. So their
- * number stays small however values are combined.
- */
-const distinct = (traces: readonly Trace[]): readonly Trace[] =>
-  [...Map.groupBy(traces, ({ origin }) => origin).values()].flatMap((ofOrigin) => {
-    const different = [...new Map(ofOrigin.map((trace) => [JSON.stringify({ ...trace, origin: 0 }), trace])).values()];
-    return different.length > 4 ? [{ origin: ofOrigin[0]!.origin, form: 'opaque' as const }] : different;
-  });
+/** Whether the column allows any granularity. Its trace then only tells it from a fixed day. */
+const hasNoLimit = ({ origin: { column } }: Trace): boolean => {
+  const finestDays = column.type === 'date' ? 1 : 0;
+  return column.minimumDays <= finestDays;
+};
 
-const withoutIsOwn = (trace: Trace): Trace =>
-  trace.form === 'opaque' ? { origin: trace.origin, form: 'opaque' } : trace;
+const opaque = (origin: Origin): Trace => ({ origin, form: 'opaque' });
+
+const MAX_TRACES_OF_ORIGIN = 4;
+
+/**
+ * Drops repeated traces, and turns too many of one origin into one opaque trace. So their number
+ * stays small however values are combined.
+ */
+const distinct = (traces: readonly Trace[]): readonly Trace[] => {
+  const kept: Trace[] = [];
+  for (const [origin, ofOrigin] of Map.groupBy(traces, (trace) => trace.origin)) {
+    const byContent = new Map(ofOrigin.map((trace) => [JSON.stringify({ ...trace, origin: undefined }), trace]));
+    if (byContent.size > MAX_TRACES_OF_ORIGIN) kept.push(opaque(origin));
+    else kept.push(...byContent.values());
+  }
+  return kept;
+};
+
+const withoutIsOwn = (trace: Trace): Trace => (trace.form === 'opaque' ? opaque(trace.origin) : trace);
+
+const obscuredTrace = (trace: Trace): Trace => (trace.form === 'linear' ? opaque(trace.origin) : withoutIsOwn(trace));
 
 /** The traces of any function of these values. */
 export const obscured = (args: readonly Traced[]): readonly Trace[] =>
-  distinct(
-    args.flatMap(({ traces }) =>
-      traces.map((trace): Trace =>
-        trace.form === 'linear' ? { origin: trace.origin, form: 'opaque' } : withoutIsOwn(trace),
-      ),
-    ),
-  );
+  distinct(args.flatMap(({ traces }) => traces.map(obscuredTrace)));
 
 /** A day that is moved further could saturate, and would then be a fixed day in disguise. */
 const MAX_OFFSET_DAYS = 100_000;
+const MAX_OFFSET_MONTHS = MAX_OFFSET_DAYS / 31;
 
 /** Returns the trace of sign * value + by. */
 const moved = (trace: Linear, sign: number, by: number): readonly Trace[] => {
   const offset = sign * trace.offset + by;
-  if (Math.abs(offset) > MAX_OFFSET_DAYS) return [{ origin: trace.origin, form: 'opaque' }];
+  if (Math.abs(offset) > MAX_OFFSET_DAYS) return [opaque(trace.origin)];
   return [{ ...trace, sign: sign * trace.sign, offset }];
 };
 
@@ -91,9 +107,17 @@ const areOwnDays = (a: Linear | undefined, b: Linear | undefined): boolean => {
  */
 const monthTraces = (args: readonly Traced[]): readonly Trace[] => {
   const day = linearOf(args[0]!);
-  const isNear = Math.abs(args[1]?.constant?.number ?? Infinity) <= MAX_OFFSET_DAYS / 31;
-  const isOwn = day && isNear && !day.orFixed && (day.origin.column.type === 'timestamp' || hasNoLimit(day));
+  const months = args[1]?.constant?.number;
+  const isNear = months !== undefined && Math.abs(months) <= MAX_OFFSET_MONTHS;
+  if (!day || day.orFixed || !isNear) return obscured(args);
+  const isOwn = day.origin.column.type === 'timestamp' || hasNoLimit(day);
   return isOwn ? [{ origin: day.origin, form: 'opaque', isOwn }] : obscured(args);
+};
+
+/** Whether the value is always a day of the subject, moved by days or by months at most. */
+const isOwnDay = (trace: Trace): boolean => {
+  if (trace.form === 'linear') return trace.sign === 1 && !trace.orFixed;
+  return trace.form === 'opaque' && trace.isOwn === true;
 };
 
 /**
@@ -101,11 +125,17 @@ const monthTraces = (args: readonly Traced[]): readonly Trace[] => {
  * and the same day moved by months would tell the length of its month.
  */
 const areOwnMonths = (a: Traced, b: Traced): boolean => {
-  const traces = [a, b].flatMap((value) => (value.traces.length === 1 ? value.traces : []));
-  const isOwn = (trace: Trace): boolean =>
-    trace.form === 'linear' ? trace.sign === 1 && !trace.orFixed : trace.form === 'opaque' && trace.isOwn === true;
-  const isMoved = traces.some(({ form }) => form === 'opaque');
-  return isMoved && traces.length === 2 && traces.every(isOwn) && traces[0]!.origin !== traces[1]!.origin;
+  if (a.traces.length !== 1 || b.traces.length !== 1) return false;
+  const first = a.traces[0]!;
+  const second = b.traces[0]!;
+  const isMoved = first.form === 'opaque' || second.form === 'opaque';
+  return isMoved && isOwnDay(first) && isOwnDay(second) && first.origin !== second.origin;
+};
+
+/** The trace of a timestamp's date stays linear only if the timestamp was moved by whole days. */
+const dateTrace = (trace: Trace): Trace => {
+  if (trace.form !== 'linear' || !Number.isInteger(trace.offset)) return obscuredTrace(trace);
+  return trace.hasTime ? { ...trace, hasTime: false } : trace;
 };
 
 /** The traces of a function that takes or gives timestamps. Its integers count microseconds. */
@@ -114,12 +144,7 @@ export const timestampTraces = (op: FunctionName, type: ValueType, args: readonl
   const micros = args[1]?.constant?.number;
   if (op === 'addMonths') return monthTraces(args);
   if (op === 'toTimestamp') return args[0]!.traces;
-  if (op === 'toDate')
-    return args[0]!.traces.flatMap((trace) =>
-      trace.form === 'linear' && Number.isInteger(trace.offset)
-        ? [{ ...trace, ...(trace.hasTime && { hasTime: false }) }]
-        : obscured([{ traces: [trace] }]),
-    );
+  if (op === 'toDate') return args[0]!.traces.map(dateTrace);
   if (op === 'subtract' && type === 'integer' && areOwnDays(first, second)) return [];
   if (op !== 'add' && op !== 'subtract') return obscured(args);
   if (!first || micros === undefined || type !== 'timestamp') return obscured(args);
@@ -144,19 +169,23 @@ const ageTraces = (every: 'month' | 'year', args: readonly Traced[]): readonly T
 /** The traces of an arithmetic function's result. */
 export const arithmeticTraces = (op: FunctionName, type: ValueType, args: readonly Traced[]): readonly Trace[] => {
   if (op === 'monthsBetween' || op === 'yearsBetween') return ageTraces(op === 'yearsBetween' ? 'year' : 'month', args);
-  const [first, second] = args.map(linearOf);
-  const [left, right] = args.map(({ constant }) => constant?.number);
   if (op === 'addMonths') return monthTraces(args);
-  if (first && op === 'toDecimal') return [first];
-  if (first && op === 'negate') return moved(first, -1, 0);
-  if (op === 'subtract' && areOwnDays(first, second)) return [];
-  if (first && right !== undefined) {
-    if (op === 'add' || op === 'subtract') return moved(first, 1, op === 'add' ? right : -right);
-    if (op === 'divide' && type === 'integer' && right !== 0 && Math.abs(right) <= MAX_OFFSET_DAYS)
-      return [{ origin: first.origin, form: 'period', period: Math.abs(right), shift: first.sign * first.offset }];
+  const [leftDay, rightDay] = args.map(linearOf);
+  const [leftNumber, rightNumber] = args.map(({ constant }) => constant?.number);
+  if (leftDay && op === 'toDecimal') return [leftDay];
+  if (leftDay && op === 'negate') return moved(leftDay, -1, 0);
+  if (op === 'subtract' && areOwnDays(leftDay, rightDay)) return [];
+  if (leftDay && rightNumber !== undefined) {
+    if (op === 'add') return moved(leftDay, 1, rightNumber);
+    if (op === 'subtract') return moved(leftDay, 1, -rightNumber);
+    const period = Math.abs(rightNumber);
+    if (op === 'divide' && type === 'integer' && period !== 0 && period <= MAX_OFFSET_DAYS)
+      return [{ origin: leftDay.origin, form: 'period', period, shift: leftDay.sign * leftDay.offset }];
   }
-  if (second && left !== undefined && (op === 'add' || op === 'subtract'))
-    return moved(second, op === 'add' ? 1 : -1, left);
+  if (rightDay && leftNumber !== undefined) {
+    if (op === 'add') return moved(rightDay, 1, leftNumber);
+    if (op === 'subtract') return moved(rightDay, -1, leftNumber);
+  }
   return obscured(args);
 };
 
@@ -184,12 +213,12 @@ export const periodTraces = (value: Traced, part: DatePart): readonly Trace[] =>
 };
 
 /** The days that begin where the traced value reaches `number`, and where it passes it. */
-const daysAt = ({ sign, offset, hasTime }: Linear, number: number): readonly [reaches: number, passes: number] => {
+const daysAt = ({ sign, offset, hasTime }: Linear, number: number): { reaches: number; passes: number } => {
   const day = Math.max(MIN_DAY, Math.min(MAX_DAY, sign * (number - offset)));
-  if (hasTime) return [day, day + INSTANT];
+  if (hasTime) return { reaches: day, passes: day + INSTANT };
   const before = Math.ceil(day);
   const after = Math.floor(day) + 1;
-  return sign > 0 ? [before, after] : [after, before];
+  return sign > 0 ? { reaches: before, passes: after } : { reaches: after, passes: before };
 };
 
 /** A comparison with constants, as the cuts that it makes in each form of trace. */
@@ -198,11 +227,9 @@ export interface Test {
   readonly below: readonly number[];
   /** It tells values above each of these numbers from the others. */
   readonly above: readonly number[];
+  /** It tells texts apart if this gives different answers for them. */
   readonly classOf: (text: string) => unknown;
 }
-
-/** Whether the column allows any granularity. Its trace then only tells it from a fixed day. */
-const hasNoLimit = ({ origin: { column } }: Trace): boolean => column.minimumDays <= Number(column.type === 'date');
 
 /** Returns the cuts that a test of this value makes. Throws if it could tell single days apart. */
 export const cutsOf = ({ traces }: Traced, { below, above, classOf }: Test, path: PlanPath): readonly Cut[] =>
@@ -219,8 +246,8 @@ export const cutsOf = ({ traces }: Traced, { below, above, classOf }: Test, path
         { kind: 'singleDays' },
       );
     const days = [
-      ...below.map((number) => daysAt(trace, number)[0]),
-      ...above.map((number) => daysAt(trace, number)[1]),
+      ...below.map((number) => daysAt(trace, number).reaches),
+      ...above.map((number) => daysAt(trace, number).passes),
     ];
     return days.map((day) => ({ origin, path, kind: 'day', day }));
   });
@@ -232,11 +259,26 @@ export const cutsOf = ({ traces }: Traced, { below, above, classOf }: Test, path
 export const equalityTest = (constants: readonly NonNullable<Traced['constant']>[], together: boolean): Test => {
   const numbers = constants.flatMap(({ number }) => number ?? []);
   const texts = new Set(constants.map(({ value }) => value));
-  return { below: numbers, above: numbers, classOf: (text) => texts.has(text) && (together || text) };
+  const classOf = (text: string): boolean | string => {
+    if (!texts.has(text)) return false;
+    return together ? true : text;
+  };
+  return { below: numbers, above: numbers, classOf };
+};
+
+const isInequality = (op: FunctionName): boolean => MIRRORED[op] !== undefined;
+
+/** `x < 5` and `x >= 5` cut just below 5. `x <= 5` and `x > 5` cut just above it. */
+const cutsBelow = (op: FunctionName): boolean => op === 'lt' || op === 'ge';
+
+const inequalityTest = (op: FunctionName, { value, number }: NonNullable<Traced['constant']>): Test => {
+  const numbers = number === undefined ? [] : [number];
+  if (cutsBelow(op)) return { below: numbers, above: [], classOf: (text) => compareTexts(text, String(value)) < 0 };
+  return { below: [], above: numbers, classOf: (text) => compareTexts(text, String(value)) <= 0 };
 };
 
 /** Puts the constant of a comparison on the right. */
-const normalized = (op: FunctionName, a: Traced, b: Traced) =>
+const normalized = (op: FunctionName, a: Traced, b: Traced): { op: FunctionName; value: Traced; other: Traced } =>
   a.constant ? { op: MIRRORED[op] ?? op, value: b, other: a } : { op, value: a, other: b };
 
 export const comparisonCuts = (name: FunctionName, a: Traced, b: Traced, path: PlanPath): readonly Cut[] => {
@@ -244,11 +286,8 @@ export const comparisonCuts = (name: FunctionName, a: Traced, b: Traced, path: P
   const { constant } = other;
   if (constant?.value === null) return [];
   if (constant) {
-    if (!MIRRORED[op]) return cutsOf(value, equalityTest([constant], true), path);
-    const numbers = constant.number === undefined ? [] : [constant.number];
-    const cutsBelow = op === 'lt' || op === 'ge';
-    const classOf = (text: string): boolean => compareTexts(text, String(constant.value)) < (cutsBelow ? 0 : 1);
-    return cutsOf(value, { below: cutsBelow ? numbers : [], above: cutsBelow ? [] : numbers, classOf }, path);
+    const test = isInequality(op) ? inequalityTest(op, constant) : equalityTest([constant], true);
+    return cutsOf(value, test, path);
   }
   if (areOwnDays(linearOf(a), linearOf(b)) || areOwnMonths(a, b)) return [];
   // The other side could be a fixed value in disguise, so only periods and whole lists are safe.
@@ -264,11 +303,10 @@ const gapBetween = (later: Linear, earlier: Linear, isStrict: boolean, path: Pla
 /** The gaps between two of a subject's own days where their comparison is true. */
 const gapsOf = (op: FunctionName, a: Linear, b: Linear, path: PlanPath): readonly Cut[] => {
   if (!areOwnDays(a, b) || a.sign !== 1 || a.origin === b.origin) return [];
-  const isEquality = op === 'eq' || op === 'same';
-  return [
-    ...(isEquality || op === 'ge' || op === 'gt' ? [gapBetween(a, b, op === 'gt', path)] : []),
-    ...(isEquality || op === 'le' || op === 'lt' ? [gapBetween(b, a, op === 'lt', path)] : []),
-  ];
+  if (op === 'eq' || op === 'same') return [gapBetween(a, b, false, path), gapBetween(b, a, false, path)];
+  if (op === 'ge' || op === 'gt') return [gapBetween(a, b, op === 'gt', path)];
+  if (op === 'le' || op === 'lt') return [gapBetween(b, a, op === 'lt', path)];
+  return [];
 };
 
 /** The days that remain where a comparison is true, if it bounds them. */
@@ -281,9 +319,11 @@ export const comparisonRange = (name: FunctionName, a: Traced, b: Traced, path: 
   // A day without a limit may equal a fixed one, and may be compared with a day that has a limit.
   if (op === 'eq' && trace && hasNoLimit(trace))
     return (['ge', 'le'] as const).flatMap((bound) => comparisonRange(bound, value, other, path));
-  if (!trace || trace.orFixed || number === undefined || !MIRRORED[op]) return [];
-  const day = daysAt(trace, number)[op === 'lt' || op === 'ge' ? 0 : 1];
-  const keepsLater = (op === 'gt' || op === 'ge') === trace.sign > 0;
+  if (!trace || trace.orFixed || number === undefined || !isInequality(op)) return [];
+  const { reaches, passes } = daysAt(trace, number);
+  const day = cutsBelow(op) ? reaches : passes;
+  const keepsGreater = op === 'gt' || op === 'ge';
+  const keepsLater = trace.sign > 0 ? keepsGreater : !keepsGreater;
   const days = keepsLater ? { from: day, until: Infinity } : { from: -Infinity, until: day };
   return [{ origin: trace.origin, path, kind: 'range', ...days }];
 };

@@ -9,7 +9,14 @@
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest } from '../core/encoding/hash.ts';
 import { scannedColumns, type Scanning } from './plan-tables.ts';
-import { MAX_LINK_STEPS, type LinkPath, type Table, type TableColumn, type TableLink } from './tables.ts';
+import {
+  MAX_LINK_STEPS,
+  type LinkPath,
+  type LinkStep,
+  type Table,
+  type TableColumn,
+  type TableLink,
+} from './tables.ts';
 
 const STEP = '>';
 
@@ -21,25 +28,38 @@ const stepName = ({ columns, table, key, place }: Step): string =>
 
 export const linkedName = (path: readonly Step[], column = ''): string => [...path.map(stepName), column].join(STEP);
 
+/** Returns one step for each row of the bridge table that can match these columns. */
+const stepsIntoBridge = (columns: readonly string[], bridge: Table, link: TableLink): Step[] =>
+  Array.from({ length: link.maxMatches ?? 0 }, (_, i) => ({
+    columns,
+    table: bridge.name,
+    key: link.columns,
+    place: i + 1,
+  }));
+
 /**
  * The ways to join other tables to this one, each with one step for every possible match. Its own
  * links come first. Then come the bridge tables that link to it, or to a table that it links to.
  */
 export const waysFrom = ({ name, key, links = [] }: Table, tables: readonly Table[]): (readonly Step[])[] => {
-  const ends = [...(key ? [{ columns: key, table: name }] : []), ...links];
-  const waysInto = (bridge: string, { columns: bridgeColumns, table, maxMatches = 0 }: TableLink): Step[][] =>
-    ends
-      .filter((end) => end.table === table && maxMatches > 0)
-      .map(({ columns }) =>
-        Array.from({ length: maxMatches }, (_, i) => ({ columns, table: bridge, key: bridgeColumns, place: i + 1 })),
-      );
-  const bridges = tables.flatMap((bridge) => (bridge.links ?? []).flatMap((link) => waysInto(bridge.name, link)));
-  return [...links.map((link) => [link]), ...bridges];
+  const ways: (readonly Step[])[] = links.map((link) => [link]);
+  // A row names itself by its key, and rows of other tables by its links.
+  const references: Pick<TableLink, 'columns' | 'table'>[] = [...links];
+  if (key) references.unshift({ columns: key, table: name });
+  for (const bridge of tables) {
+    for (const link of bridge.links ?? []) {
+      if (!link.maxMatches) continue;
+      for (const { columns, table } of references)
+        if (table === link.table) ways.push(stepsIntoBridge(columns, bridge, link));
+    }
+  }
+  return ways;
 };
 
 const stepNamed = (name: string, from: Table, tables: readonly Table[]): Step | undefined => {
   // A bridge table's name stands between "=" and "(".
-  const namedBridge = tables.filter((table) => table.name === /=([^(]*)/.exec(name)?.[1]);
+  const bridgeName = /=([^(]*)/.exec(name)?.[1];
+  const namedBridge = tables.filter((table) => table.name === bridgeName);
   return waysFrom(from, namedBridge)
     .flat()
     .find((step) => stepName(step) === name);
@@ -74,40 +94,65 @@ const HAS_MATCH: TableColumn = {
 const fieldsIn = ({ columns }: Table, names: readonly string[]): string[] =>
   names.flatMap((name) => columns.find((column) => column.name === name)?.attribute.derivation.from ?? []);
 
+/** A step with the tables at its two ends. */
+interface Hop {
+  readonly from: Table;
+  readonly step: Step;
+  readonly to: Table;
+}
+
+const followSteps = (tables: readonly Table[], start: Table, stepNames: readonly string[]): Hop[] | undefined => {
+  const hops: Hop[] = [];
+  for (const name of stepNames) {
+    const from = hops.at(-1)?.to ?? start;
+    const step = stepNamed(name, from, tables);
+    const to = tables.find((table) => table.name === step?.table);
+    if (!step || !to?.withoutPeople) return undefined;
+    hops.push({ from, step, to });
+  }
+  return hops;
+};
+
+/** Names the hop's columns by the snapshot's fields. Matches are ordered by the bridge's key. */
+const linkStepOf = ({ from, step, to }: Hop): LinkStep => {
+  const linkStep: LinkStep = { table: to.name, fields: fieldsIn(from, step.columns), key: fieldsIn(to, step.key) };
+  if (step.place) linkStep.nth = { place: step.place, order: fieldsIn(to, to.key ?? []) };
+  return linkStep;
+};
+
+const readsOf = ({ from, step, to }: Hop): LinkedColumn['reads'] => {
+  const order = step.place ? (to.key ?? []) : [];
+  return [
+    ...order.map((column) => ({ table: to.name, column })),
+    ...step.columns.map((column) => ({ table: from.name, column })),
+    ...step.key.map((column) => ({ table: to.name, column })),
+  ];
+};
+
 /**
  * Resolves a linked name, starting at the table `home`. Undefined unless each step of the name is a
  * declared link to a table without people.
  */
 export const linkedColumn = (tables: readonly Table[], home: string, name: string): LinkedColumn | undefined => {
-  const path = name.split(STEP);
-  const columnName = path.pop();
-  let current = tables.find((table) => table.name === home);
-  if (!current || path.length === 0 || path.length > MAX_LINK_STEPS) return undefined;
-  const steps: LinkPath['steps'] = [];
-  const reads: LinkedColumn['reads'][number][] = [];
-  const recordRead = (table: Table, names: readonly string[]): string[] => {
-    reads.push(...names.map((column) => ({ table: table.name, column })));
-    return fieldsIn(table, names);
-  };
-  for (const step of path) {
-    const link: Step | undefined = stepNamed(step, current, tables);
-    const next: Table | undefined = tables.find((table) => table.name === link?.table);
-    if (!link || !next?.withoutPeople) return undefined;
-    const nth = link.place && { place: link.place, order: recordRead(next, next.key ?? []) };
-    steps.push({
-      table: next.name,
-      fields: recordRead(current, link.columns),
-      key: recordRead(next, link.key),
-      ...(nth && { nth }),
-    });
-    current = next;
-  }
+  const stepNames = name.split(STEP);
+  const columnName = stepNames.pop();
+  const start = tables.find((table) => table.name === home);
+  if (!start || stepNames.length === 0 || stepNames.length > MAX_LINK_STEPS) return undefined;
+  const hops = followSteps(tables, start, stepNames);
+  if (!hops) return undefined;
+  const end = hops.at(-1)!.to;
   const column = columnName
-    ? current.columns.find((one) => one.name === columnName && !one.attribute.crossDomain)
+    ? end.columns.find((one) => one.name === columnName && !one.attribute.crossDomain)
     : HAS_MATCH;
   if (!column) return undefined;
-  const [field] = columnName ? recordRead(current, [columnName]) : [];
-  const linked = { steps, ...(field && { field }) };
+
+  const linked: LinkPath = { steps: hops.map(linkStepOf) };
+  const reads = hops.flatMap(readsOf);
+  if (columnName) {
+    reads.push({ table: end.name, column: columnName });
+    const [field] = fieldsIn(end, [columnName]);
+    if (field) linked.field = field;
+  }
   const derivation = { ...column.attribute.derivation, from: linkedField(linked) };
   const attribute = { ...column.attribute, name, domain: home, qualified: true, derivation } as const;
   // A link may find no row.

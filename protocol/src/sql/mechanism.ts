@@ -14,6 +14,9 @@ import { cellCount, outputVectors, type OutputVector, type ReportLayout } from '
 
 /** A vector's bound is between 2^24 and 2^25 of its units. */
 const BOUND_BITS = 24;
+/** `unitsOf` first writes the bound with so many bits after the point. */
+const FRACTION_BITS = 64;
+const MICRO_RHO_PER_RHO = 1_000_000n;
 
 /**
  * The output counts in units of 2^-shift. A power of two keeps whole numbers exact, so a person who
@@ -27,9 +30,10 @@ export interface Units {
 
 /** Chooses the units of a vector whose L2 bound is the decimal `length`. */
 export const unitsOf = (length: string): Units => {
-  const fixedPoint = (parseDecimal(length)! << 64n) / DECIMAL_ONE;
-  const droppedBits = fixedPoint.toString(2).length - 1 - BOUND_BITS;
-  return { shift: 64 - droppedBits, bound: fixedPoint >> BigInt(droppedBits) };
+  const fixedPoint = (parseDecimal(length)! << BigInt(FRACTION_BITS)) / DECIMAL_ONE;
+  const highestBit = fixedPoint.toString(2).length - 1;
+  const droppedBits = highestBit - BOUND_BITS;
+  return { shift: FRACTION_BITS - droppedBits, bound: fixedPoint >> BigInt(droppedBits) };
 };
 
 export interface NoisedVector extends OutputVector, Units {
@@ -50,12 +54,14 @@ export const replacementFactor = ({ size, signed }: Pick<OutputVector, 'size' | 
 
 export const noisedVectors = (plan: NoisedPlan, microRho: bigint): readonly NoisedVector[] => {
   const vectors = outputVectors(plan);
-  const weights = BigInt(vectors.reduce((sum, { weight }) => sum + weight, 0));
+  const totalWeight = BigInt(vectors.reduce((sum, { weight }) => sum + weight, 0));
   return vectors.map((vector) => {
     const units = unitsOf(vector.length);
-    const squaredSensitivity = units.bound ** 2n * BigInt('sides' in plan ? replacementFactor(vector) : 1);
-    const weight = vector.kind === 'capped' ? weights : BigInt(vector.weight);
-    const variance = ceilDivide(squaredSensitivity * 1_000_000n * weights, 2n * microRho * weight);
+    const joinFactor = 'sides' in plan ? replacementFactor(vector) : 1;
+    const squaredSensitivity = units.bound ** 2n * BigInt(joinFactor);
+    const weight = vector.kind === 'capped' ? totalWeight : BigInt(vector.weight);
+    // This is L^2 / (2 rho), for the share weight / totalWeight of the task's rho.
+    const variance = ceilDivide(squaredSensitivity * MICRO_RHO_PER_RHO * totalWeight, 2n * microRho * weight);
     return { ...vector, ...units, variance };
   });
 };
@@ -68,16 +74,23 @@ export const addSqlNoise = (seed: Uint8Array, exact: readonly bigint[], plan: No
     ),
   );
 
+/** Converts a whole number to these units, rounding up. */
+const inUnits = (number: bigint, { shift }: Units): bigint =>
+  shift >= 0 ? number << BigInt(shift) : ceilDivide(number, 1n << BigInt(-shift));
+
 /** Hides all numbers of each cell whose noised count of people is below `threshold` (rule S5). */
 export const suppressCells = (plan: ReportLayout, numbers: readonly bigint[], threshold: bigint): (bigint | null)[] => {
   const vectors = outputVectors(plan);
   return vectors.flatMap(({ kind, statement, offset, size }) => {
     const values = numbers.slice(offset, offset + size);
     if (kind !== 'sum' && kind !== 'loss') return values;
+    // A statement's first vector counts the people of each cell.
     const people = vectors.find((vector) => vector.statement === statement)!;
-    const { shift } = unitsOf(people.length);
-    const least = shift >= 0 ? threshold << BigInt(shift) : ceilDivide(threshold, 1n << BigInt(-shift));
-    const bins = size / cellCount(plan.statements[statement]!);
-    return values.map((value, i) => (numbers[people.offset + Math.floor(i / bins)]! < least ? null : value));
+    const fewestPeople = inUnits(threshold, unitsOf(people.length));
+    const binsPerCell = size / cellCount(plan.statements[statement]!);
+    return values.map((value, i) => {
+      const cell = Math.floor(i / binsPerCell);
+      return numbers[people.offset + cell]! < fewestPeople ? null : value;
+    });
   });
 };

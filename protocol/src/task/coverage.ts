@@ -84,16 +84,14 @@ export const unsuppliedIn = ({ parts, survivors = [] }: Covered): Unsupplied[] =
 /** Returns undefined until it is decided which Vaults enter the sum. */
 export const coverageOf = (record: Covered): Coverage | undefined => {
   const { training, survivors, leftOut } = record;
-  if (!training) return survivors && coverageFrom(survivors.length, missingVaults(record), unsuppliedIn(record));
+  if (!training) {
+    if (!survivors) return undefined;
+    return coverageFrom(survivors.length, missingVaults(record), unsuppliedIn(record));
+  }
   // Before version 4, only the rounds of a training know which Vaults it lost.
-  return (
-    leftOut &&
-    coverageFrom(
-      training.vaults.filter((name) => !leftOut.some(({ vault }) => vault === name)).length,
-      leftOut,
-      record.unsupplied,
-    )
-  );
+  if (!leftOut) return undefined;
+  const answered = training.vaults.filter((name) => !leftOut.some(({ vault }) => vault === name));
+  return coverageFrom(answered.length, leftOut, record.unsupplied);
 };
 
 const MAX_NAMED_VAULTS = 5;
@@ -109,11 +107,14 @@ export const missingText = (missing: Coverage['missing']): string => {
 export const coverageWarning = (coverage: Coverage | undefined): string | undefined => {
   if (!coverage || coverage.complete) return undefined;
   const { answered, total, missing, unsupplied } = coverage;
-  const sentences = [
-    missing.length > 0 &&
+  const sentences: string[] = [];
+  if (missing.length > 0)
+    sentences.push(
       `${answered} of ${total} Vaults answered. Missing: ${missingText(missing)}. The numbers and their intervals leave out the people there.`,
-    unsupplied &&
+    );
+  if (unsupplied)
+    sentences.push(
       `Some columns were not supplied by ${unsuppliedText(unsupplied)}. Their values are missing there, and no interval allows for that.`,
-  ];
-  return `Incomplete: ${sentences.filter(Boolean).join(' ')}`;
+    );
+  return `Incomplete: ${sentences.join(' ')}`;
 };

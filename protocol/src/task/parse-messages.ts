@@ -35,6 +35,9 @@ export type ParseAnswer = z.infer<typeof ParseAnswer>;
 export const parseCommitment = (nonce: string, picture: Uint8Array, reading: ReceiptReading): string =>
   digest('parse-task', encodeCanonical({ nonce, picture: sha256Hex(picture), reading }));
 
+const SHOP_NAME_LETTERS = 4;
+const FINGERPRINT_HEX_DIGITS = 32;
+
 /**
  * Returns a fingerprint that is equal for two pictures of one receipt. It uses only the start of
  * the shop's name, because the rest is read inconsistently.
@@ -42,16 +45,41 @@ export const parseCommitment = (nonce: string, picture: Uint8Array, reading: Rec
 export const receiptFingerprint = (key: string, { merchant, date, time, total }: ReadReceipt): string | undefined => {
   if (!merchant || !date || !total) return undefined;
   const letters = merchant.value.toLowerCase().match(/\p{L}/gu) ?? [];
-  const receipt = [letters.slice(0, 4), date.value, time?.value ?? '', total.value];
-  return digest('receipt-mark', encodeCanonical([key, receipt])).slice(0, 32);
+  const receipt = [letters.slice(0, SHOP_NAME_LETTERS), date.value, time?.value ?? '', total.value];
+  return digest('receipt-mark', encodeCanonical([key, receipt])).slice(0, FINGERPRINT_HEX_DIGITS);
 };
 
-/** The masters see these scores, so the steps are coarse. */
+/** The masters see the scores, so their steps are coarse. */
+const FULL_SCORE = 10_000;
 const FRESHNESS = [
-  { days: 7, score: 10_000 },
-  { days: 30, score: 5_000 },
+  { days: 7, score: FULL_SCORE },
+  { days: 30, score: FULL_SCORE / 2 },
   { days: REWARDED_DAYS, score: 0 },
 ] as const;
+
+const freshnessOf = (ageDays: number): number | undefined => {
+  // East of Greenwich, a receipt may carry tomorrow's UTC date.
+  if (ageDays < -1) return undefined;
+  return FRESHNESS.find(({ days }) => ageDays <= days)?.score;
+};
+
+/** Scores the mean confidence of the fields, rounded to the nearest 10 %. */
+const parsabilityOf = (fields: readonly { readonly confidence: number }[]): number => {
+  const percentSum = fields.reduce((sum, { confidence }) => sum + confidence, 0);
+  const tenths = Math.floor((percentSum + 5 * fields.length) / (10 * fields.length));
+  return (FULL_SCORE / 10) * tenths;
+};
+
+/** A receipt starts with a quarter. A time, items, and items that add up each earn another. */
+const completenessOf = ({ time, tax, items }: ReadReceipt, totalCents: number): number => {
+  const itemsCents = items.reduce((sum, { cents }) => sum + cents, 0);
+  const addsUp = itemsCents === totalCents || itemsCents + (tax?.value ?? 0) === totalCents;
+  let quarters = 1;
+  if (time !== undefined) quarters += 1;
+  if (items.length > 0) quarters += 1;
+  if (items.length > 0 && addsUp) quarters += 1;
+  return (FULL_SCORE / 4) * quarters;
+};
 
 /**
  * Returns undefined if the receipt can earn nothing. It may lack a shop, date or total, or its date
@@ -62,24 +90,17 @@ export const qualityClaim = (
   { digestKey, day }: Pick<ParseOrder, 'digestKey' | 'day'>,
 ): QualityClaim | undefined => {
   if (reading.kind !== 'receipt' || digestKey === undefined) return undefined;
-  const { merchant, date, time, total, tax, items } = reading;
+  const { merchant, date, total, items } = reading;
   const mark = receiptFingerprint(digestKey, reading);
   if (mark === undefined || !merchant || !date || !total) return undefined;
-  const age = day - dayOf(Date.parse(date.value));
-  const freshness = FRESHNESS.find(({ days }) => age <= days)?.score;
-  // East of Greenwich, a receipt may carry tomorrow's UTC date.
-  if (freshness === undefined || age < -1) return undefined;
-  const fields = [merchant, date, total, ...items];
-  const confidenceSum = fields.reduce((sum, field) => sum + field.confidence, 0);
-  const itemsTotal = items.reduce((sum, { cents }) => sum + cents, 0);
-  const addsUp = items.length > 0 && (itemsTotal === total.value || itemsTotal + (tax?.value ?? 0) === total.value);
+  const freshness = freshnessOf(day - dayOf(Date.parse(date.value)));
+  if (freshness === undefined) return undefined;
   return {
     mark,
     key: sha256Hex(fromHex(digestKey)),
     day,
-    // The mean confidence, rounded to the nearest 10 %, on a scale of 10,000.
-    parsability: 1_000 * Math.floor((confidenceSum + 5 * fields.length) / (10 * fields.length)),
-    completeness: 2_500 * (1 + [time !== undefined, items.length > 0, addsUp].filter(Boolean).length),
+    parsability: parsabilityOf([merchant, date, total, ...items]),
+    completeness: completenessOf(reading, total.value),
     freshness,
   };
 };

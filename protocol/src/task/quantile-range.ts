@@ -13,27 +13,39 @@ import { histogramVariance } from '../plan/output-noise.ts';
 /** The square of two standard deviations, which a normal variable exceeds in 2.3 % of cases. */
 const DEVIATIONS_SQUARED = 4n;
 
+type Sign = 'negative' | 'positive' | 'unclear';
+
 /**
- * Returns the first and the last bin that may hold the true quantile. `variance` is that of a bin.
- *
- * At rank p/q, the true quantile is in the first bin j for which D(j) = q (bins 0 to j) - p (all
- * bins) is not negative. The noise of D(j) is nearly normal with a known variance. So a bin is
- * ruled out only if its D is clearly negative, or if the D of the bin before it is clearly
- * positive.
+ * At rank p/q, the excess of bin j is q * (sum of bins 0 to j) - p * (sum of all bins). Its noise
+ * is nearly normal with a known variance. Returns its sign for each bin but the last.
+ */
+const signsOfExcess = (bins: readonly bigint[], rank: Rank, variance: Variance): readonly Sign[] => {
+  const { numerator: p, denominator: q } = rank;
+  const total = bins.reduce((sum, bin) => sum + bin, 0n);
+  const signs: Sign[] = [];
+  let runningSum = 0n;
+  for (let j = 0; j < bins.length - 1; j++) {
+    runningSum += bins[j]!;
+    const excess = q * runningSum - p * total;
+    // Bins 0 to j enter the excess with the factor q - p, and later bins with -p.
+    const varianceFactor = (q - p) * (q - p) * BigInt(j + 1) + p * p * BigInt(bins.length - j - 1);
+    const isWithinNoise =
+      excess * excess * variance.denominator <= DEVIATIONS_SQUARED * varianceFactor * variance.numerator;
+    if (isWithinNoise) signs.push('unclear');
+    else signs.push(excess < 0n ? 'negative' : 'positive');
+  }
+  return signs;
+};
+
+/**
+ * Returns the first and the last bin that may hold the true quantile, which is in the first bin
+ * whose excess without noise is not negative. `variance` is that of a bin.
  */
 export const quantileRange = (bins: readonly bigint[], rank: Rank, variance: Variance): [number, number] => {
-  const { numerator: p, denominator: q } = rank;
-  const wanted = p * bins.reduce((a, b) => a + b, 0n);
-  let sum = 0n;
-  const clearSigns = bins.slice(0, -1).map((bin, j) => {
-    sum += bin;
-    const excess = q * sum - wanted;
-    const weight = (q - p) * (q - p) * BigInt(j + 1) + p * p * BigInt(bins.length - j - 1);
-    if (excess * excess * variance.denominator <= DEVIATIONS_SQUARED * weight * variance.numerator) return 0;
-    return excess < 0n ? -1 : 1;
-  });
-  const chosen = quantileOfHistogram(bins, rank);
-  const possible = [...bins.keys()].filter((j) => j === chosen || (clearSigns[j] !== -1 && clearSigns[j - 1] !== 1));
+  const signs = signsOfExcess(bins, rank, variance);
+  const isRuledOut = (j: number): boolean => signs[j] === 'negative' || signs[j - 1] === 'positive';
+  const estimate = quantileOfHistogram(bins, rank);
+  const possible = [...bins.keys()].filter((j) => j === estimate || !isRuledOut(j));
   return [possible[0]!, possible.at(-1)!];
 };
 

@@ -25,9 +25,9 @@ import { commit, EnclaveReady, SignedSliceEvidence, SliceOutput, TaskResult } fr
 import { MAX_KEPT_VALUES } from '../plan/compute-plan.ts';
 import { MAX_OUTPUT_VALUES } from '../plan/output-layout.ts';
 import { encodePlan, Plan } from '../plan/plan.ts';
-import { widestModel } from './rounds.ts';
 import { LinkedSegment, SnapshotRange } from './snapshot.ts';
 import { SUBJECT_ID_LIMIT } from './subject-set.ts';
+import { widestResult } from './widest-result.ts';
 import { encodePadded, stripPadding, WIDEST_SUM } from '../core/size-class.ts';
 
 const vaultName = z.string().min(3).max(128);
@@ -166,10 +166,12 @@ const decodeAs =
     if (bytes.length > MAX_HEADER_BYTES) throw new RangeError(`${bytes.length} bytes exceed ${MAX_HEADER_BYTES}`);
     return schema.parse(decodeCanonical(bytes));
   };
-const decodePadded = <T>(schema: z.ZodType<T>) => {
+const decodePadded = <T>(schema: z.ZodType<T>): ((bytes: Uint8Array) => T) => {
   const decode = decodeAs(schema);
   return (bytes: Uint8Array): T => decode(stripPadding(bytes));
 };
+
+// A message is padded to the size of its widest form, which has the longest numbers possible.
 const widestOutput = <T extends { readonly cells: readonly bigint[] }>(output: T): object => ({
   ...output,
   cells: output.cells.map(() => WIDEST_SUM),
@@ -188,41 +190,6 @@ const widestInput = (input: SliceInput): object => {
     ...(linked && { linked: linked.map((file) => ({ ...file, bytes: Number.MAX_SAFE_INTEGER })) }),
   };
   return { ...input, snapshot: { ...input.snapshot, ...widest }, fileBytes: MAX_FILE_BYTES };
-};
-/**
- * Returns the largest possible opening, which hides every number of every cell and `more` numbers
- * of a vector.
- */
-const widestOpening = ({ cells, measures = [] }: TaskResult, more: number): TaskResult['opening'] => {
-  const scalar = '0'.repeat(64);
-  const width = measures.reduce((sum, measure) => sum + (measure.kind === 'quantile' ? measure.grid.length : 1), 1);
-  return {
-    announcement: scalar,
-    blinding: scalar,
-    hidden: Array.from({ length: cells.length * width + more }, () => scalar),
-  };
-};
-/**
- * Returns the largest form of a result, with no cell suppressed. In a vector, the proof of a hidden
- * number is longer than the widest number. The vector of a round is shown whole or has no opening.
- */
-const widestResult = (result: TaskResult, isRound: boolean): object => {
-  const { vector, opening, numbers } = result;
-  const hidden = vector && opening !== undefined && !isRound ? vector.length : (numbers?.length ?? 0);
-  return {
-    ...result,
-    ...(opening !== undefined && { opening: widestOpening(result, hidden) }),
-    ...(numbers && { numbers: numbers.map(() => (opening === undefined ? WIDEST_SUM : null)) }),
-    ...(vector && {
-      vector: { ...vector, values: Array.from({ length: vector.length }, () => (hidden > 0 ? null : WIDEST_SUM)) },
-    }),
-    ...(result.quantileRanges && { quantileRanges: result.quantileRanges.map((ranges) => ranges.map(() => [63, 63])) }),
-    cells: result.cells.map(({ label }) => ({
-      label,
-      count: WIDEST_SUM,
-      values: (result.measures ?? []).map(() => WIDEST_SUM),
-    })),
-  };
 };
 
 /**
@@ -243,7 +210,7 @@ export const encodeSlicePayload = (payload: SlicePayload): Uint8Array =>
 export const decodeSlicePayload: (bytes: Uint8Array) => SlicePayload = decodePadded(SlicePayload);
 /** The padding has room for `model` even if it is suppressed. */
 export const encodeTaskResult = (result: TaskResult, model = result.model): Uint8Array =>
-  encodePadded(result, { ...widestResult(result, model !== undefined), ...(model && { model: widestModel(model) }) });
+  encodePadded(result, widestResult(result, model));
 export const decodeTaskResult: (bytes: Uint8Array) => TaskResult = decodePadded(TaskResult);
 
 /** Returns the AAD of every purpose but slice-output. `envelope` is a hex digest. */

@@ -6,7 +6,7 @@
  * The tariff is a rule of the protocol. Another weight, or another order of its floating-point
  * sums, needs another version.
  */
-import { attributesOf, computing, costed, step, type Costed } from './expression-cost.ts';
+import { attributesOf, computing, costed, type Costed } from './expression-cost.ts';
 import type { PartialAggregate } from '../join/plan.ts';
 import { bitCount, isKeyBits } from '../key-search.ts';
 import { clippedCounts } from '../layout.ts';
@@ -19,6 +19,7 @@ import {
   framesOf,
   grouped,
   masked,
+  regrouped,
   STANDARD_TABLE,
   stored,
   sumOf,
@@ -27,6 +28,14 @@ import {
 } from './relation-cost.ts';
 import { BIT_OUTPUT_COST, keyBitsCost, searchCost } from './text-cost.ts';
 import type { RowsPlan } from '../rows-plan.ts';
+
+/** For each fetched row, and each edge of a histogram of norms. */
+const NORM_EDGE_COST = 2;
+/** For each fetched row of a join's side, and each field that its aggregate may carry. */
+const CARRIED_FIELD_COST = 5;
+const MAX_FOLDED_CELLS = 2;
+/** True, false and NULL. */
+const BOOLEAN_VALUES = 3;
 
 /** Rows that leave the database. */
 interface Fetched {
@@ -57,48 +66,79 @@ interface Fetched {
  * is unbounded and they fall into few cells.
  */
 const isFolded = (cells: readonly Costed[], { uniqueBy }: Frame): boolean =>
-  cells.length <= 2 && cells.every(({ type }) => type === 'boolean') && [...uniqueBy!.values()].includes(Infinity);
+  cells.length <= MAX_FOLDED_CELLS &&
+  cells.every(({ type }) => type === 'boolean') &&
+  [...uniqueBy!.values()].includes(Infinity);
+
+/** Adds up each subject's groups into one row for each combination of the boolean cells. */
+const folded = (groups: Frame, cells: readonly Costed[], entries: readonly Costed[]): Frame => {
+  const padding = STANDARD_TABLE.subjects * BOOLEAN_VALUES ** cells.length;
+  const padded = { ...groups, rows: groups.rows + padding, conditions: [] };
+  const flags = cells.map((_, i) => stored({}, new Map([[String(i), BOOLEAN_VALUES]]), 0));
+  return regrouped(padded, flags, entries.length);
+};
+
+/** The lists of `Fetched`, with the cost of each expression. */
+type FetchedColumns = Readonly<Record<Exclude<keyof Fetched, 'input' | 'perRow' | 'once'>, readonly Costed[]>>;
+
+const costedColumns = (frame: Frame, fetched: Fetched): FetchedColumns => {
+  const costEach = (expressions: readonly Expression[] = []): readonly Costed[] =>
+    expressions.map((expression) => costed(expression, frame.columns));
+  return {
+    filters: costEach(fetched.filters),
+    cells: costEach(fetched.cells),
+    counts: costEach(fetched.counts),
+    sums: costEach(fetched.sums),
+    distinct: costEach(fetched.distinct),
+    dimensions: costEach(fetched.dimensions),
+    searched: costEach(fetched.searched),
+  };
+};
+
+const isGroupedBy = ({ uniqueBy }: Frame, keys: readonly Costed[]): boolean => {
+  const attributes = attributesOf(keys);
+  return uniqueBy !== undefined && uniqueBy.keys().every((name) => attributes.has(name));
+};
+
+/** Each free text of each group is searched for in the longest list that a plan can have. */
+const textSearchCost = (groups: Frame, { cells, counts }: FetchedColumns): number => {
+  const freeTexts = [...cells, ...counts].filter(({ type }) => type === 'open');
+  return groups.rows * searchCost(MAX_LIST_LENGTH) * freeTexts.length;
+};
+
+const columnCostPerRow = ({ cells, counts, sums }: FetchedColumns): number =>
+  COSTS.fetchCell * cells.length + COSTS.fetchCount * counts.length + COSTS.fetchSum * sums.length;
+
+const costPerSubject = ({ counts, sums }: FetchedColumns): number =>
+  COSTS.subject + COSTS.subjectCount * counts.length + COSTS.subjectSum * sums.length;
 
 /** The cost of grouping a relation's rows into cells, and of fetching the groups. */
 const costOfFetched = (frame: Frame, fetched: Fetched): number => {
-  const costEach = (expressions: readonly Expression[] = []): readonly Costed[] =>
-    expressions.map((expression) => costed(expression, frame.columns));
-  const input = { ...frame, conditions: [...frame.conditions, ...costEach(fetched.filters).map(masked)] };
-  const cells = costEach(fetched.cells);
-  const counts = costEach(fetched.counts);
-  const sums = costEach(fetched.sums);
-  const distinct = costEach(fetched.distinct);
-  const keys = [...cells, ...distinct];
-  const entries = [...counts, ...sums].map(masked);
-  const attributes = attributesOf(keys);
-  const isGrouped = !fetched.cells || (input.uniqueBy?.keys().every((name) => attributes.has(name)) ?? false);
-  const groups = isGrouped ? input : grouped(input, keys, entries);
-  const joinCost =
-    groups.rows * COSTS.join + computing(groups.rows, isGrouped ? [...keys, ...entries, ...input.conditions] : keys);
-  const folds = fetched.cells !== undefined && isFolded(cells, groups);
-  // A folded cell is a boolean, which has 3 values with NULL.
-  const padded = { ...groups, rows: groups.rows + STANDARD_TABLE.subjects * 3 ** cells.length, conditions: [] };
-  const flags = cells.map((_, i) => stored({}, new Map([[String(i), 3]]), 0));
-  const { rows, tables } = folds
-    ? grouped(
-        padded,
-        flags,
-        entries.map(() => step(2, [])),
-      )
-    : groups;
+  const columns = costedColumns(frame, fetched);
+  const input = { ...frame, conditions: [...frame.conditions, ...columns.filters.map(masked)] };
+  const keys = [...columns.cells, ...columns.distinct];
+  const entries = [...columns.counts, ...columns.sums].map(masked);
+
+  const hasCells = fetched.cells !== undefined;
+  const needsGrouping = hasCells && !isGroupedBy(input, keys);
+  const groups = needsGrouping ? grouped(input, keys, entries) : input;
+  // A grouping has paid for the entries and the conditions already.
+  const unpaidValues = needsGrouping ? keys : [...keys, ...entries, ...input.conditions];
+  const joinCost = groups.rows * COSTS.join + computing(groups.rows, unpaidValues);
+  const output = hasCells && isFolded(columns.cells, groups) ? folded(groups, columns.cells, entries) : groups;
+
   const shape = { keys, columns: entries.length };
-  const perRow = COSTS.fetchCell * cells.length + COSTS.fetchCount * counts.length + COSTS.fetchSum * sums.length;
   return (
-    costOfTables(tables) +
+    costOfTables(output.tables) +
     (fetched.once ?? 0) +
     joinCost +
-    countingOnce(groups, distinct, costEach(fetched.dimensions), shape) +
-    countingOnce(groups, costEach(fetched.searched), [], shape) +
+    countingOnce(groups, columns.distinct, columns.dimensions, shape) +
+    countingOnce(groups, columns.searched, [], shape) +
     COSTS.table +
-    COSTS.column * (cells.length + entries.length) +
-    groups.rows * searchCost(MAX_LIST_LENGTH) * [...cells, ...counts].filter(({ type }) => type === 'open').length +
-    rows * (COSTS.fetch + perRow + (fetched.perRow ?? 0)) +
-    STANDARD_TABLE.subjects * (COSTS.subject + COSTS.subjectCount * counts.length + COSTS.subjectSum * sums.length)
+    COSTS.column * (columns.cells.length + entries.length) +
+    textSearchCost(groups, columns) +
+    output.rows * (COSTS.fetch + columnCostPerRow(columns) + (fetched.perRow ?? 0)) +
+    STANDARD_TABLE.subjects * costPerSubject(columns)
   );
 };
 
@@ -119,20 +159,18 @@ const fetchedBy = (statement: Statement): Fetched => {
   const entryOf = (of: Contribution): Expression => (of.fn === 'sum' || of.fn === 'count' ? (of.value ?? ONE) : ONE);
   const bits = contributions.filter(isKeyBits);
   const edges = statement.kind === 'lengths' ? sumOf(statement.histograms.map((of) => of.edges.length)) : 0;
+  const dimensions = statement.dimensions.map(({ value }) => value);
+  const searched = bits.map(({ value }) => value);
   return {
     input: statement.input,
-    cells: [
-      ...statement.dimensions.map(({ value }) => value),
-      ...valuesOf('histogram'),
-      ...bits.map(({ value }) => value),
-    ],
+    cells: [...dimensions, ...valuesOf('histogram'), ...searched],
     distinct: valuesOf('countDistinct'),
-    dimensions: statement.dimensions.map(({ value }) => value),
-    searched: bits.map(({ value }) => value),
+    dimensions,
+    searched,
     counts: contributions.filter(({ fn }) => fn !== 'sum').map(entryOf),
     sums: contributions.filter(({ fn }) => fn === 'sum').map(entryOf),
     filters: contributions.flatMap(({ filter }) => filter ?? []),
-    perRow: 2 * edges + sumOf(bits.map(keyBitsCost)),
+    perRow: NORM_EDGE_COST * edges + sumOf(bits.map(keyBitsCost)),
     once: BIT_OUTPUT_COST * sumOf(bits.map(bitCount)),
   };
 };
@@ -147,12 +185,12 @@ export const rowsCost = (plan: PersonPart & Pick<RowsPlan, 'rows'>): number =>
  * The cost of one side of a join. A side reads its records once for the identifiers, and once for
  * each partial aggregate.
  */
-export const sideCost = (side: PersonPart & { readonly carries: readonly PartialAggregate[] }) => {
+export const sideCost = (side: PersonPart & { readonly carries: readonly PartialAggregate[] }): number => {
   const carried = side.carries.map(({ input, limit }) => {
     const relation = side.relations[input]!;
     const names = relation.op === 'aggregate' ? [...relation.keys, ...relation.aggregates.map(({ name }) => name)] : [];
     const counts = names.map((name): Expression => ({ op: 'column', name }));
-    return fetchCost(side, [{ input, counts, perRow: 5 * limit * names.length }]);
+    return fetchCost(side, [{ input, counts, perRow: CARRIED_FIELD_COST * limit * names.length }]);
   });
   return STANDARD_TABLE.records * (COSTS.record + COSTS.key + COSTS.fetchCell) + sumOf(carried);
 };

@@ -14,8 +14,9 @@ import { searchCost, TEXT_COSTS, textFunctionCost } from './text-cost.ts';
 /** The most values that each of some attributes can have, NULL included. */
 export type Attributes = ReadonlyMap<string, number>;
 
+/** A value as a tree of steps, each with its cost for one row. */
 export interface Costed {
-  /** Other types need not be told apart. */
+  /** `open` is free text, and `text` is listed. Other types need not be told apart. */
   readonly type?: 'boolean' | 'decimal' | 'text' | 'open' | undefined;
   /** The cost of its last step, after those of `args`. */
   readonly cost: number;
@@ -36,6 +37,8 @@ export const step = (cost: number, args: readonly Costed[], type?: Costed['type'
   args,
   attributes: attributesOf(args),
 });
+
+/** Makes the value an attribute of its own, with so many values beside NULL. */
 const asAttribute = (value: Costed, attribute: string, values: number): Costed => ({
   ...value,
   attribute,
@@ -52,7 +55,7 @@ export const computing = (rows: number, values: readonly Costed[]): number => {
   let sum = 0;
   // A loop over a Set also visits the steps that are added meanwhile.
   for (const { cost, args } of steps) {
-    sum += cost && PREPARING + (PREPARING_ROWS + rows) * cost;
+    if (cost !== 0) sum += PREPARING + (PREPARING_ROWS + rows) * cost;
     for (const arg of args) steps.add(arg);
   }
   return sum;
@@ -93,20 +96,29 @@ const costedTextCall = (op: TextFunction, operands: readonly Expression[], args:
     : result;
 };
 
-const costedCall = (op: Exclude<FunctionName, TextFunction>, args: readonly Costed[]): Costed => {
+const costPerArgument = (op: Exclude<FunctionName, TextFunction>, isDecimal: boolean): number => {
+  const [amongIntegers, amongDecimals] = FUNCTIONS[op].cost;
+  return isDecimal ? amongDecimals : amongIntegers;
+};
+
+const costedValueCall = (op: Exclude<FunctionName, TextFunction>, args: readonly Costed[]): Costed => {
   if (op !== 'isNull' && args.some(({ type }) => type === 'open'))
     return step(TEXT_COSTS.copy * args.length, args, isCondition(op) ? 'boolean' : 'open');
   if ((op === 'and' || op === 'or') && args.length === 1) return args[0]!;
-  if (isRealFunction(op)) return step(FUNCTIONS[op].cost[1] * args.length, args, 'decimal');
+  if (isRealFunction(op)) return step(costPerArgument(op, true) * args.length, args, 'decimal');
+
   const isDecimal = op === 'toDecimal' || args.some(({ type }) => type === 'decimal');
   const varying = args.filter((arg) => !isConstant(arg));
-  const converted = isDecimal ? varying.filter(({ type }) => type === undefined).length : 0;
+  const convertedIntegers = isDecimal ? varying.filter(({ type }) => type === undefined).length : 0;
   const texts = varying.filter(({ type }) => type === 'text').length;
-  const recoded = isCondition(op) && texts < 2 ? 0 : texts;
-  const cost = FUNCTIONS[op].cost[Number(isDecimal)]! * args.length + TO_DECIMAL * converted + LOOKUP * recoded;
+  const recodedTexts = isCondition(op) && texts < 2 ? 0 : texts;
+  const cost = costPerArgument(op, isDecimal) * args.length + TO_DECIMAL * convertedIntegers + LOOKUP * recodedTexts;
   if (isCondition(op)) return step(cost, args, 'boolean');
-  return step(cost, args, isOfKind(op, 'rounding') ? undefined : isDecimal ? 'decimal' : args.at(-1)!.type);
+  if (isOfKind(op, 'rounding')) return step(cost, args);
+  return step(cost, args, isDecimal ? 'decimal' : args.at(-1)!.type);
 };
+
+const SMALL_CONSTANT_LIMIT = 1e9;
 
 /**
  * Whether this multiplies an integer and a decimal, of which one is a small constant. The product
@@ -114,7 +126,38 @@ const costedCall = (op: Exclude<FunctionName, TextFunction>, args: readonly Cost
  */
 const isScaling = (factors: readonly Expression[], args: readonly Costed[]): boolean =>
   args.filter(({ type }) => type === 'decimal').length === 1 &&
-  factors.some((factor) => factor.op === 'constant' && Math.abs(Number(factor.value)) < 1e9);
+  factors.some((factor) => factor.op === 'constant' && Math.abs(Number(factor.value)) < SMALL_CONSTANT_LIMIT);
+
+/** `args` are the costed `operands`. */
+const costedCall = (op: FunctionName, operands: readonly Expression[], args: readonly Costed[]): Costed => {
+  if (isTextFunction(op)) return costedTextCall(op, operands, args);
+  if (op === 'multiply' && isScaling(operands, args)) return step(SCALING, args, 'decimal');
+  const result = costedValueCall(op, args);
+  const timestamp = op === 'toDate' ? args[0]!.attribute : undefined;
+  return timestamp ? asAttribute(result, `day of ${timestamp}`, Infinity) : result;
+};
+
+type ExpressionOf<Op extends Expression['op']> = Extract<Expression, { op: Op }>;
+
+const tariffType = (type: string): Costed['type'] =>
+  type === 'boolean' || type === 'decimal' || type === 'text' ? type : undefined;
+
+/** A free text is first searched for in the list, and then counts as a listed text. */
+const asListed = (value: Costed, listLength: number): Costed =>
+  value.type === 'open' ? step(searchCost(listLength), [value], 'text') : value;
+
+const costedLookup = ({ from, keys, type }: ExpressionOf<'lookup'>, value: Costed): Costed => {
+  const search = keys ? numberSearchCost(from.length) : 0;
+  return step(2 * LOOKUP + search, [value], tariffType(type));
+};
+
+const costedIn = ({ list }: ExpressionOf<'in'>, value: Costed): Costed => {
+  const perItem = 2 * costPerArgument('eq', value.type === 'decimal');
+  const comparing = list.length > MAX_COMPARED_NUMBERS ? numberSearchCost(list.length) : perItem * list.length;
+  // An item that does not begin with a number must be a text or a boolean.
+  const isText = value.type === 'text' || list.some((item) => !/^-?\d/.test(String(item)));
+  return step(isText ? Math.min(LOOKUP, comparing) : comparing, [value], 'boolean');
+};
 
 const SHORTEST_DAYS: Readonly<Record<Period, number>> = { week: 7, month: 28, quarter: 90, year: 365 };
 const VALUES_OF_PART: Readonly<Partial<Record<DatePart, number>>> = {
@@ -129,42 +172,25 @@ const VALUES_OF_PART: Readonly<Partial<Record<DatePart, number>>> = {
 const ALL_DAYS = MAX_DAY - MIN_DAY + 1;
 const mostPeriods = (period: Period): number => Math.ceil(ALL_DAYS / SHORTEST_DAYS[period]) + 1;
 
-/** Returns the expression as a tree of steps, each with its cost. */
-export const costed = (expression: Expression, columns: ReadonlyMap<string, Costed>): Costed => {
-  if (expression.op === 'column') return columns.get(expression.name)!;
-  const typeOf = (type: string) => (type === 'boolean' || type === 'decimal' || type === 'text' ? type : undefined);
-  if (expression.op === 'constant') return step(0, [], typeOf(expression.type));
-  if ('args' in expression) {
-    const args = expression.args.map((arg) => costed(arg, columns));
-    if (isTextFunction(expression.op)) return costedTextCall(expression.op, expression.args, args);
-    if (expression.op === 'multiply' && isScaling(expression.args, args)) return step(SCALING, args, 'decimal');
-    const result = costedCall(expression.op, args);
-    const timestamp = expression.op === 'toDate' ? args[0]!.attribute : undefined;
-    return timestamp ? asAttribute(result, `day of ${timestamp}`, Infinity) : result;
-  }
-  const operand = costed(expression.value, columns);
-  const listedValues = expression.op === 'in' ? expression.list : expression.op === 'lookup' ? expression.from : [];
-  const value = operand.type === 'open' ? step(searchCost(listedValues.length), [operand], 'text') : operand;
-  if (expression.op === 'lookup')
-    return step(
-      2 * LOOKUP + (expression.keys ? numberSearchCost(expression.from.length) : 0),
-      [value],
-      typeOf(expression.type),
-    );
-  if (expression.op === 'in') {
-    const { length } = expression.list;
-    const compared =
-      length > MAX_COMPARED_NUMBERS
-        ? numberSearchCost(length)
-        : 2 * FUNCTIONS.eq.cost[Number(value.type === 'decimal')]! * length;
-    // An item that does not begin with a number must be a text or a boolean.
-    const isText = value.type === 'text' || expression.list.some((item) => !/^-?\d/.test(String(item)));
-    return step(isText ? Math.min(LOOKUP, compared) : compared, [value], 'boolean');
-  }
+const costedPeriod = (expression: ExpressionOf<'dateTrunc' | 'datePart'>, value: Costed): Costed => {
   if (!value.attribute) return step(COMPUTED_PERIOD, [value]);
   const result = step(PERIOD, [value]);
   if (expression.op === 'dateTrunc')
     return asAttribute(result, `${expression.period} of ${value.attribute}`, mostPeriods(expression.period));
   const values = VALUES_OF_PART[expression.part] ?? mostPeriods('year') + 1;
   return asAttribute(result, `${expression.part} in ${value.attribute}`, values);
+};
+
+/** Returns the expression as a tree of steps, each with its cost. */
+export const costed = (expression: Expression, columns: ReadonlyMap<string, Costed>): Costed => {
+  if (expression.op === 'column') return columns.get(expression.name)!;
+  if (expression.op === 'constant') return step(0, [], tariffType(expression.type));
+  if ('args' in expression) {
+    const args = expression.args.map((arg) => costed(arg, columns));
+    return costedCall(expression.op, expression.args, args);
+  }
+  const operand = costed(expression.value, columns);
+  if (expression.op === 'lookup') return costedLookup(expression, asListed(operand, expression.from.length));
+  if (expression.op === 'in') return costedIn(expression, asListed(operand, expression.list.length));
+  return costedPeriod(expression, asListed(operand, 0));
 };

@@ -1,7 +1,7 @@
 /** The tariff of a plan's relations (cost.ts): their most rows, and the tables that they need. */
 import { attributesOf, computing, costed, scanned, step, type Attributes, type Costed } from './expression-cost.ts';
 import type { Expression } from '../plan-expressions.ts';
-import type { Relation } from '../plan.ts';
+import type { Aggregate, Relation } from '../plan.ts';
 import { TEXT_COSTS } from './text-cost.ts';
 import { numberingCost, windowCost } from './window-cost.ts';
 
@@ -41,6 +41,22 @@ export const COSTS = {
   // Once for each table and column.
   table: 1_000_000,
   column: 500_000,
+};
+
+/** The costs of single steps, for each row. */
+const STEP_COSTS = {
+  // To apply a filter to a value.
+  mask: 2,
+  maskDecimal: 20,
+  // To add a value to an aggregate. A minimum or maximum costs twice as much.
+  accumulate: 2,
+  accumulateDecimal: 40,
+  // To read a column of a table. A total must be narrowed from 128 bits.
+  readTotal: 25,
+  readExtreme: 2,
+  readJoined: 8,
+  readPaired: 3,
+  readFlag: 1,
 };
 
 /** A grouping or a join. A statement pays once for each that it needs. */
@@ -88,10 +104,9 @@ export const grouped = (input: Frame, keys: readonly Costed[], aggregated: reado
   const uniqueBy = attributesOf(keys);
   // Pairs that differ only in their right side fall into one group, unless a key tells them apart.
   const merged = (input.products ?? []).filter(({ attributes }) => !attributes.some((name) => uniqueBy.has(name)));
-  const rows = Math.min(
-    merged.reduce((pairs, { factor }) => pairs / factor, input.rows),
-    [...uniqueBy.values()].reduce((groups, values) => groups * values, STANDARD_TABLE.subjects),
-  );
+  const distinctRows = merged.reduce((pairs, { factor }) => pairs / factor, input.rows);
+  const possibleGroups = [...uniqueBy.values()].reduce((groups, values) => groups * values, STANDARD_TABLE.subjects);
+  const rows = Math.min(distinctRows, possibleGroups);
   const columns = uniqueBy.size + aggregated.length;
   const cost =
     COSTS.table +
@@ -101,6 +116,12 @@ export const grouped = (input: Frame, keys: readonly Costed[], aggregated: reado
     input.rows * TEXT_COSTS.group * (groupedTexts(keys) + groupedTexts(aggregated.flatMap(extremesIn))) +
     rows * (COSTS.group + COSTS.groupColumn * columns);
   return { rows, uniqueBy, columns: new Map(), conditions: [], tables: [{ cost, inputs: input.tables }] };
+};
+
+/** As `grouped`, for an input that is grouped more finely and has so many aggregates already. */
+export const regrouped = (input: Frame, keys: readonly Costed[], aggregates: number): Frame => {
+  const additions = Array.from({ length: aggregates }, () => step(STEP_COSTS.accumulate, []));
+  return grouped(input, keys, additions);
 };
 
 /**
@@ -115,10 +136,13 @@ export const countingOnce = (
   { keys, columns }: { readonly keys: readonly Costed[]; readonly columns: number },
 ): number => {
   const attributes = [...attributesOf(keys).keys()];
-  const sorted = distinct.filter((value) =>
-    attributes.some((name) => ![value, ...beside].some(({ attribute }) => attribute === name)),
-  );
-  return sorted.length * (COSTS.table + numberingCost(rows, beside.length + 2, attributes.length + columns));
+  const needsSort = (value: Costed): boolean => {
+    const covered = [value, ...beside].map(({ attribute }) => attribute);
+    return attributes.some((name) => !covered.includes(name));
+  };
+  // The subject and the distinct value are keys too.
+  const sortKeys = beside.length + 2;
+  return distinct.filter(needsSort).length * (COSTS.table + numberingCost(rows, sortKeys, attributes.length + columns));
 };
 
 /** A value that a table holds, so that it need not be computed again. */
@@ -129,58 +153,72 @@ export const stored = ({ type }: Pick<Costed, 'type'>, attributes: Attributes, c
   attributes,
 });
 
-/** The cost of narrowing a total from 128 bits. */
-const TOTAL = 25;
+/** A column that widens a table, but costs nothing to compute. */
+const freeColumn = (): Costed => step(0, []);
 
 /**
  * Adds the step that applies a filter: the value is multiplied by 1 if it counts, and else by 0.
  */
-export const masked = (value: Costed): Costed => step(value.type === 'decimal' ? 20 : 2, [value]);
+export const masked = (value: Costed): Costed =>
+  step(value.type === 'decimal' ? STEP_COSTS.maskDecimal : STEP_COSTS.mask, [value]);
+
+interface CostedAggregate extends Pick<Aggregate, 'name' | 'fn'> {
+  readonly value: Costed | undefined;
+  readonly filter: Costed | undefined;
+}
+
+const isExtreme = (fn: Aggregate['fn']): boolean => fn === 'min' || fn === 'max';
+
+/** The step that adds one row to the aggregate. */
+const accumulation = ({ fn, value, filter }: CostedAggregate): Costed => {
+  const cost = value?.type === 'decimal' ? STEP_COSTS.accumulateDecimal : STEP_COSTS.accumulate;
+  const args = [value, filter].filter((arg) => arg !== undefined);
+  return step(isExtreme(fn) ? 2 * cost : cost, args);
+};
+
+const aggregateColumn = ({ fn, value }: CostedAggregate, groupedBy: Attributes): Costed => {
+  if (fn === 'count' || fn === 'countDistinct') return stored({}, groupedBy, STEP_COSTS.readTotal);
+  return stored(value!, groupedBy, isExtreme(fn) ? STEP_COSTS.readExtreme : STEP_COSTS.readTotal);
+};
 
 const aggregate = (relation: Extract<Relation, { op: 'aggregate' }>, input: Frame): Frame => {
-  const costedIfAny = (expression: Expression | undefined): Costed[] =>
-    expression ? [costed(expression, input.columns)] : [];
   const keys = relation.keys.map((name) => input.columns.get(name)!);
-  const parts = relation.aggregates.map(({ name, fn, value, filter }) => ({
+  const calls = relation.aggregates.map(({ name, fn, value, filter }): CostedAggregate => ({
     name,
     fn,
-    values: costedIfAny(value),
-    filters: costedIfAny(filter),
+    value: value && costed(value, input.columns),
+    filter: filter && costed(filter, input.columns),
   }));
-  const aggregated = [
-    step(0, []),
-    ...parts.map(({ fn, values, filters }) => {
-      const isWide = values[0]?.type === 'decimal';
-      return step((fn === 'min' || fn === 'max' ? 2 : 1) * (isWide ? 40 : 2), [...values, ...filters]);
-    }),
-  ];
-  const distinct = parts.flatMap(({ fn, values }) => (fn === 'countDistinct' ? values : []));
-  const inner = distinct.length > 0 ? grouped(input, [...keys, ...distinct], aggregated) : undefined;
-  const outer = grouped(inner ?? input, keys, inner ? aggregated.map(() => step(2, [])) : aggregated);
-  const results = parts.map(({ name, fn, values }): readonly [string, Costed] => [
-    name,
-    stored(fn.startsWith('count') ? {} : values[0]!, outer.uniqueBy!, fn === 'min' || fn === 'max' ? 2 : TOTAL),
-  ]);
-  const cost = countingOnce(inner ?? input, distinct, keys, { keys: [...keys, ...distinct], columns: parts.length });
-  return {
-    ...outer,
-    columns: new Map([...relation.keys.map((name, i) => [name, keys[i]!] as const), ...results]),
-    tables: [{ cost, inputs: outer.tables }],
-  };
+  const accumulations = [freeColumn(), ...calls.map(accumulation)];
+
+  // For distinct counts, the rows are first grouped by the counted values too.
+  const distinct = calls.flatMap(({ fn, value }) => (fn === 'countDistinct' && value ? [value] : []));
+  const fineKeys = [...keys, ...distinct];
+  const fineGroups = grouped(input, fineKeys, accumulations);
+  const groups = distinct.length > 0 ? regrouped(fineGroups, keys, accumulations.length) : fineGroups;
+  const cost = countingOnce(fineGroups, distinct, keys, { keys: fineKeys, columns: calls.length });
+
+  const columns = new Map(relation.keys.map((name) => [name, input.columns.get(name)!]));
+  for (const call of calls) columns.set(call.name, aggregateColumn(call, groups.uniqueBy!));
+  return { ...groups, columns, tables: [{ cost, inputs: groups.tables }] };
 };
+
+/** The cost of the table that holds the right side of a join or a product. */
+const rightTableCost = (right: Frame, columns: number, rankingPerRow = 0): number =>
+  COSTS.table +
+  COSTS.column * columns +
+  computing(right.rows, [...right.columns.values(), ...right.conditions]) +
+  right.rows * (rankingPerRow + COSTS.group + COSTS.groupColumn * columns);
 
 const join = ({ on, matched }: Extract<Relation, { op: 'join' }>, left: Frame, right: Frame): Frame => {
   const keys = on.map((pair) => left.columns.get(pair.left)!);
-  const rightColumns = [...right.columns.values()];
-  const columns = 1 + rightColumns.length;
-  const cost =
-    COSTS.table +
-    COSTS.column * columns +
-    computing(right.rows, [...rightColumns, ...right.conditions]) +
-    right.rows * (COSTS.group + COSTS.groupColumn * columns);
+  const cost = rightTableCost(right, 1 + right.columns.size);
   // Each table that reads a joined column looks its row up again.
   const match = step(COSTS.row + (on.length > 0 ? COSTS.group : 0) + COSTS.rowKey * on.length, keys, 'boolean');
-  const joined = Array.from(right.columns, ([name, { type }]) => [name, step(8, [match], type)] as const);
+  const joined = Array.from(
+    right.columns,
+    ([name, { type }]) => [name, step(STEP_COSTS.readJoined, [match], type)] as const,
+  );
   return {
     ...left,
     columns: new Map([...left.columns, ...joined, [matched, match]]),
@@ -193,9 +231,9 @@ const join = ({ on, matched }: Extract<Relation, { op: 'join' }>, left: Frame, r
 const window = (relation: Extract<Relation, { op: 'window' }>, input: Frame): Frame => {
   if (relation.functions.length === 0) return input;
   const uniqueBy = input.uniqueBy ?? new Map([['each record', Infinity]]);
-  const ties = input.scanned ?? Array.from(uniqueBy, () => step(0, []));
+  const ties = input.scanned ?? Array.from(uniqueBy, freeColumn);
   const { cost, results } = windowCost(relation, { ...input, ties });
-  const added = results.map(({ name, type }) => [name, stored({ type }, uniqueBy, TOTAL)] as const);
+  const added = results.map(({ name, type }) => [name, stored({ type }, uniqueBy, STEP_COSTS.readTotal)] as const);
   return {
     ...input,
     uniqueBy,
@@ -205,50 +243,71 @@ const window = (relation: Extract<Relation, { op: 'window' }>, input: Frame): Fr
   };
 };
 
-/** `prefix` tells the attributes of the right side from those of the left. */
-const product = (
-  { on, limit, paired }: Extract<Relation, { op: 'product' }>,
-  left: Frame,
-  right: Frame,
-  prefix: string,
-): Frame => {
-  const ties = [left, right].flatMap(
-    ({ scanned: scanColumns, uniqueBy }) => scanColumns ?? Array.from(uniqueBy ?? [], () => step(0, [])),
-  );
-  const values = [...right.columns.values()];
-  const columns = 1 + values.length + attributesOf(values).size;
-  const ranking = limit === undefined ? 0 : COSTS.join + COSTS.rank + COSTS.rankColumn * columns;
-  // A subject's limit follows from their number of rows on the left.
-  const counted = limit === undefined ? left : grouped(left, [], [step(0, [])]);
-  const cost =
-    COSTS.table +
-    COSTS.column * columns +
-    computing(right.rows, [...values, ...right.conditions]) +
-    right.rows * (ranking + COSTS.group + COSTS.groupColumn * columns);
-  const unpairedRows = paired === undefined ? 0 : 2;
+type Product = Extract<Relation, { op: 'product' }>;
+
+/** With `paired`, each left row stands once more beside NULLs. The tariff counts two rows. */
+const unpairedRowsOf = ({ paired }: Product): number => (paired === undefined ? 0 : 2);
+
+/** The columns that a product adds to its left side. Their attributes begin with `prefix`. */
+const addedColumns = (relation: Product, right: Frame, prefix: string): ReadonlyMap<string, Costed> => {
+  const { on, limit, paired } = relation;
+  const unpairedRows = unpairedRowsOf(relation);
   const maxValues = limit === undefined || on.length > 0 ? Infinity : limit + unpairedRows;
-  const prefixed = (attributes: Attributes): Attributes =>
-    new Map(Array.from(attributes, ([name, count]) => [prefix + name, Math.min(maxValues, count + unpairedRows)]));
-  const side = new Map(unpairedRows > 0 ? [[prefix, 2]] : []);
-  const rightColumns = Array.from(right.columns, ([name, value]): readonly [string, Costed] => [
-    name,
-    {
-      ...stored(value, new Map([...prefixed(value.attributes), ...side]), 3),
-      ...(value.attribute !== undefined && { attribute: prefix + value.attribute }),
-    },
-  ]);
+  // The flag `paired` is an attribute with two values, whose name is the bare prefix.
+  const flagAttribute = new Map<string, number>();
+  if (paired !== undefined) flagAttribute.set(prefix, 2);
+
+  const columns = new Map<string, Costed>();
+  for (const [name, value] of right.columns) {
+    const attributes = new Map<string, number>();
+    for (const [attribute, count] of value.attributes)
+      attributes.set(prefix + attribute, Math.min(maxValues, count + unpairedRows));
+    const column = stored(value, new Map([...attributes, ...flagAttribute]), STEP_COSTS.readPaired);
+    columns.set(name, value.attribute === undefined ? column : { ...column, attribute: prefix + value.attribute });
+  }
+  if (paired !== undefined) columns.set(paired, stored({ type: 'boolean' }, flagAttribute, STEP_COSTS.readFlag));
+  return columns;
+};
+
+/** The columns by which a later window orders the rows that tie. */
+const tieBreakersOf = (frame: Frame): readonly Costed[] =>
+  frame.scanned ?? Array.from(frame.uniqueBy ?? [], freeColumn);
+
+/** `prefix` tells the attributes of the right side from those of the left. */
+const product = (relation: Product, left: Frame, right: Frame, prefix: string): Frame => {
+  const { on, limit } = relation;
+  const rightWidth = 1 + right.columns.size + attributesOf([...right.columns.values()]).size;
+  const added = addedColumns(relation, right, prefix);
   // Each table that reads the pairs makes them again.
   const keys = on.map((pair) => left.columns.get(pair.left)!);
-  const pairing = step(COSTS.pair + COSTS.pairColumn * (columns + left.columns.size) + COSTS.group * on.length, keys);
-  const attributes = [...attributesOf(rightColumns.map(([, value]) => value)).keys(), prefix];
-  const flag = paired === undefined ? [] : [[paired, stored({ type: 'boolean' }, side, 1)] as const];
-  return {
-    rows: limit === undefined ? right.rows + unpairedRows * left.rows : left.rows * (limit + unpairedRows),
-    columns: new Map([...left.columns, ...rightColumns, ...flag]),
+  const pairing = step(
+    COSTS.pair + COSTS.pairColumn * (rightWidth + left.columns.size) + COSTS.group * on.length,
+    keys,
+  );
+  const pairs = {
+    columns: new Map([...left.columns, ...added]),
     conditions: [...left.conditions, pairing],
-    scanned: [...ties, pairing],
-    tables: [{ cost, inputs: [...counted.tables, ...right.tables] }],
-    products: limit === undefined ? [] : [...(left.products ?? []), { attributes, factor: limit + unpairedRows }],
+    scanned: [...tieBreakersOf(left), ...tieBreakersOf(right), pairing],
+  };
+  // Without a limit, each right row meets one left row at most.
+  if (limit === undefined)
+    return {
+      rows: right.rows + unpairedRowsOf(relation) * left.rows,
+      ...pairs,
+      tables: [{ cost: rightTableCost(right, rightWidth), inputs: [...left.tables, ...right.tables] }],
+      products: [],
+    };
+
+  // A subject's limit follows from their number of rows on the left.
+  const leftCounts = grouped(left, [], [freeColumn()]);
+  const ranking = COSTS.join + COSTS.rank + COSTS.rankColumn * rightWidth;
+  const factor = limit + unpairedRowsOf(relation);
+  const attributes = [...attributesOf([...added.values()]).keys(), prefix];
+  return {
+    rows: left.rows * factor,
+    ...pairs,
+    tables: [{ cost: rightTableCost(right, rightWidth, ranking), inputs: [...leftCounts.tables, ...right.tables] }],
+    products: [...(left.products ?? []), { attributes, factor }],
   };
 };
 
@@ -269,11 +328,11 @@ export const framesOf = ({ relations }: PersonPart): readonly Frame[] => {
     }
     if (relation.op === 'join') return join(relation, frames[relation.left]!, frames[relation.right]!);
     const input = frames[relation.input]!;
-    const of = (expression: Expression): Costed => costed(expression, input.columns);
+    const costOf = (expression: Expression): Costed => costed(expression, input.columns);
     if (relation.op === 'aggregate') return aggregate(relation, input);
     if (relation.op === 'window') return window(relation, input);
-    if (relation.op === 'filter') return { ...input, conditions: [...input.conditions, of(relation.where)] };
-    return { ...input, columns: new Map(relation.columns.map(({ name, value }) => [name, of(value)])) };
+    if (relation.op === 'filter') return { ...input, conditions: [...input.conditions, costOf(relation.where)] };
+    return { ...input, columns: new Map(relation.columns.map(({ name, value }) => [name, costOf(value)])) };
   };
   for (const relation of relations) frames.push(frameOf(relation));
   return frames;

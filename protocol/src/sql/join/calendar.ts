@@ -1,6 +1,9 @@
 /**
  * The Gregorian calendar as gates. Years begin in March here, so that a leap day comes last and the
  * other months follow a line: five of them have 153 days.
+ *
+ * Days, months and years are indices of gates. `g.apply` combines two gates, and `g.by` combines a
+ * gate with a fixed number. Division rounds toward zero.
  */
 import { MIN_DAY } from '../constants.ts';
 import type { DatePart, Period } from '../plan-expressions.ts';
@@ -8,31 +11,56 @@ import type { Gates } from './gates.ts';
 
 /** The days from 0000-03-01 to 1970-01-01. */
 const EPOCH = 719_468;
+/** A month is numbered year * 12 + month - 1, for the years 1 to 9999. */
 const MONTH_RANGE = { low: 12, high: 9999 * 12 + 11 };
+const MONTHS_BEFORE_MARCH = 2;
+const DAYS_IN_5_MONTHS = 153;
+const DAYS_IN_400_YEARS = 146_097;
 
-const modulo = (g: Gates, number: number, by: number): number =>
-  g.apply('subtract', number, g.by('multiply', g.by('divide', number, by), by));
+const roundDown = (g: Gates, gate: number, step: number): number => g.by('multiply', g.by('divide', gate, step), step);
+const modulo = (g: Gates, gate: number, divisor: number): number =>
+  g.apply('subtract', gate, roundDown(g, gate, divisor));
 
 /** The days from 0000-03-01 to the first of March of the year. */
-const daysBefore = (g: Gates, year: number): number =>
-  g.total([g.by('multiply', year, 365), ...[4, -100, 400].map((every) => g.by('divide', year, every))]);
-
-/** Returns the month's first day, in days since 1970. A month is numbered year * 12 + month - 1. */
-const firstDayOf = (g: Gates, month: number): number => {
-  const sinceMarch = g.by('subtract', month, 2);
-  const within = g.by('divide', g.by('add', g.by('multiply', modulo(g, sinceMarch, 12), 153), 2), 5);
-  return g.by('subtract', g.apply('add', daysBefore(g, g.by('divide', sinceMarch, 12)), within), EPOCH);
+const daysBeforeYear = (g: Gates, year: number): number => {
+  const commonDays = g.by('multiply', year, 365);
+  // The leap days are year / 4 - year / 100 + year / 400.
+  const leapTerms = [4, -100, 400].map((every) => g.by('divide', year, every));
+  return g.total([commonDays, ...leapTerms]);
 };
 
-/** Returns the day's month, numbered as in `firstDayOf`. */
+/** The days from the first of March until so many months later: (153 * months + 2) / 5. */
+const monthsToDays = (g: Gates, months: number): number =>
+  g.by('divide', g.by('add', g.by('multiply', months, DAYS_IN_5_MONTHS), 2), 5);
+
+/** The whole months in so many days from the first of March: (5 * days + 2) / 153. */
+const daysToMonths = (g: Gates, days: number): number =>
+  g.by('divide', g.by('add', g.by('multiply', days, 5), 2), DAYS_IN_5_MONTHS);
+
+/** The whole years in so many days from 0000-03-01. */
+const daysToYears = (g: Gates, days: number): number => {
+  // A division by the mean length of a year gives the year or the one after it.
+  const guess = g.by('divide', g.by('multiply', g.by('add', days, 2), 400), DAYS_IN_400_YEARS);
+  const isTooLate = g.apply('less', days, daysBeforeYear(g, guess));
+  return g.apply('subtract', guess, isTooLate);
+};
+
+/** Returns the month's first day, in days since 1970. */
+const firstDayOf = (g: Gates, month: number): number => {
+  const sinceMarch = g.by('subtract', month, MONTHS_BEFORE_MARCH);
+  const dayOfYear = monthsToDays(g, modulo(g, sinceMarch, 12));
+  const year = g.by('divide', sinceMarch, 12);
+  const days = g.apply('add', daysBeforeYear(g, year), dayOfYear);
+  return g.by('subtract', days, EPOCH);
+};
+
 const monthOf = (g: Gates, day: number): number => {
   const days = g.by('add', day, EPOCH);
-  // 400 years have 146,097 days, so this is the year or the one after it.
-  const guess = g.by('divide', g.by('multiply', g.by('add', days, 2), 400), 146_097);
-  const year = g.apply('subtract', guess, g.apply('less', days, daysBefore(g, guess)));
-  const within = g.apply('subtract', days, daysBefore(g, year));
-  const sinceMarch = g.by('divide', g.by('add', g.by('multiply', within, 5), 2), 153);
-  return g.clamp(g.total([g.by('multiply', year, 12), sinceMarch, g.constant(2)]), MONTH_RANGE.low, MONTH_RANGE.high);
+  const year = daysToYears(g, days);
+  const dayOfYear = g.apply('subtract', days, daysBeforeYear(g, year));
+  const sinceMarch = daysToMonths(g, dayOfYear);
+  const month = g.total([g.by('multiply', year, 12), sinceMarch, g.constant(MONTHS_BEFORE_MARCH)]);
+  return g.clamp(month, MONTH_RANGE.low, MONTH_RANGE.high);
 };
 
 /** Monday gives 0. The calendar's first day is a Monday. */
@@ -42,7 +70,7 @@ const MONTHS_IN = { month: 1, quarter: 3, year: 12 };
 
 export const startOf = (g: Gates, period: Period, day: number): number => {
   if (period === 'week') return g.apply('subtract', day, weekday(g, day));
-  return firstDayOf(g, g.by('multiply', g.by('divide', monthOf(g, day), MONTHS_IN[period]), MONTHS_IN[period]));
+  return firstDayOf(g, roundDown(g, monthOf(g, day), MONTHS_IN[period]));
 };
 
 export const partOf = (g: Gates, part: DatePart, day: number): number => {
@@ -64,7 +92,7 @@ export const partOf = (g: Gates, part: DatePart, day: number): number => {
   return parts[part]();
 };
 
-/** The whole spans of so many months in PostgreSQL's age(later, earlier). */
+/** The whole spans in PostgreSQL's age(later, earlier). A span has a fixed number of `months`. */
 export const spansBetween = (g: Gates, later: number, earlier: number, months: number): number => {
   // A month has 32 places here, so that the days of a month never add up to another.
   const placeOf = (day: number): number => g.apply('add', g.by('multiply', monthOf(g, day), 32), partOf(g, 'day', day));
@@ -74,6 +102,10 @@ export const spansBetween = (g: Gates, later: number, earlier: number, months: n
 /** Adds months to a day. As in PostgreSQL, a day that the new month lacks becomes its last day. */
 export const monthsLater = (g: Gates, day: number, months: number): number => {
   const month = g.clamp(g.apply('add', monthOf(g, day), months), MONTH_RANGE.low, MONTH_RANGE.high);
-  const moved = g.apply('add', firstDayOf(g, month), g.apply('subtract', day, startOf(g, 'month', day)));
-  return g.apply('min', moved, g.by('subtract', firstDayOf(g, g.by('add', month, 1)), 1));
+  const firstDay = firstDayOf(g, month);
+  const daysIntoMonth = g.apply('subtract', day, startOf(g, 'month', day));
+  const moved = g.apply('add', firstDay, daysIntoMonth);
+  const nextMonth = g.by('add', month, 1);
+  const lastDay = g.by('subtract', firstDayOf(g, nextMonth), 1);
+  return g.apply('min', moved, lastDay);
 };

@@ -13,22 +13,26 @@ import {
   type Checked,
   type Scope,
 } from '../check-expression.ts';
+import { checkGraph, type RelationReader } from '../check-graph.ts';
+import { checkWidth } from '../check-join.ts';
 import {
   checkUnary,
-  checkWidth,
+  copiedCuts,
   cutsWhere,
   named,
   originCopier,
-  withoutRanges,
   type CheckedRelation,
+  type NamedColumn,
 } from '../check-relation.ts';
-import { checkGraph, checkRelations, checkSize, checkStatement } from '../check.ts';
-import { checkCuts, type Cut } from '../granularity.ts';
+import { checkRelations, checkSize, checkStatement } from '../check.ts';
+import { checkCuts } from '../granularity.ts';
+import type { Expression } from '../plan-expressions.ts';
 import { tablesIn, type Columns } from '../plan-tables.ts';
 import { isRealFunction, isTextFunction } from '../functions.ts';
 import type { ValueType } from '../types.ts';
 import { malformed, PlanError, tooLarge, type PlanPath } from '../problem.ts';
 import { sourcesOf } from '../sources.ts';
+import type { TableColumn } from '../tables.ts';
 import { nodesIn } from './parts.ts';
 import type { JoinerRelation, JoinPlan, ResolvedJoin, SidePlan } from './plan.ts';
 import { MAX_ROW_FIELDS } from './row.ts';
@@ -39,10 +43,27 @@ const HAS_FRACTIONS =
 const HAS_TIMES = 'across Vaults, a person has whole days only; cast the timestamp, as in seen::date';
 const notInJoins = (problem: string, path: PlanPath): PlanError => new PlanError('NotInJoins', problem, path);
 
+/** The checked relations of one side, in the plan's order. */
+type CheckedSide = readonly CheckedRelation[];
+
+const checkCarriedTypes = (columns: readonly Checked[], path: PlanPath, takesTimes: boolean): void => {
+  const key = columns.find(({ type }) => type === 'key');
+  if (key) {
+    const { name } = [...key.reads][0]!;
+    const problem = `${name} is a key, which stays in its Vault; count it with count(DISTINCT ...) and GROUP BY the identifier before the join`;
+    throw notInJoins(problem, path);
+  }
+  if (columns.some(({ type }) => type === 'decimal')) throw notInJoins(HAS_FRACTIONS, path);
+  if (!takesTimes && columns.some(({ type }) => type === 'timestamp')) throw notInJoins(HAS_TIMES, path);
+};
+
+const isKeyColumn = (value: Expression | undefined, { columns }: Scope): boolean =>
+  value?.op === 'column' && columns.get(value.name)!.type === 'key';
+
 /** Checks that a side sends only types that the joiner takes, and that they fit into one row. */
 const checkPartialAggregates = (
   { relations, carries }: SidePlan,
-  checked: readonly CheckedRelation[],
+  checked: CheckedSide,
   path: PlanPath,
   takesTimes: boolean,
 ): void => {
@@ -52,17 +73,11 @@ const checkPartialAggregates = (
     const at = [...path, 'relations', input];
     if (relation.op !== 'aggregate') throw malformed('a carry reads an aggregate', [...path, 'carries', i]);
     const { columns } = checked[input]!;
-    const key = [...columns.values()].find(({ type }) => type === 'key');
-    if (key) {
-      const problem = `${[...key.reads][0]!.name} is a key, which stays in its Vault; count it with count(DISTINCT ...) and GROUP BY the identifier before the join`;
-      throw notInJoins(problem, at);
-    }
-    if ([...columns.values()].some(({ type }) => type === 'decimal')) throw notInJoins(HAS_FRACTIONS, at);
-    if (!takesTimes && [...columns.values()].some(({ type }) => type === 'timestamp')) throw notInJoins(HAS_TIMES, at);
-    const source = checked[relation.input]!.columns;
+    checkCarriedTypes([...columns.values()], at, takesTimes);
     for (const { fn, value } of relation.aggregates)
-      if (fn === 'countDistinct' && (value?.op !== 'column' || source.get(value.name)!.type !== 'key'))
+      if (fn === 'countDistinct' && !isKeyColumn(value, checked[relation.input]!))
         throw malformed('a carried distinct count is one of a key', at);
+    // One field counts the groups, and then each group has its columns.
     fields += 1 + limit * columns.size;
   }
   if (fields > MAX_ROW_FIELDS)
@@ -72,6 +87,22 @@ const checkPartialAggregates = (
     );
 };
 
+/** The traced attributes that the condition reads through this input's columns. */
+const tracedAttributes = (condition: Expression, { columns }: Scope): ReadonlySet<TableColumn> => {
+  const attributes = new Set<TableColumn>();
+  for (const [node] of nodesIn(condition)) {
+    if (node.op !== 'column') continue;
+    for (const { origin } of columns.get(node.name)?.traces ?? []) attributes.add(origin.column);
+  }
+  return attributes;
+};
+
+/** A condition that reads one attribute on both sides may bring the same records together. */
+const tiesSides = (condition: Expression, left: Scope, right: Scope): boolean => {
+  const ofLeft = tracedAttributes(condition, left);
+  return [...tracedAttributes(condition, right)].some((attribute) => ofLeft.has(attribute));
+};
+
 const checkPair = (
   { on, order, matched }: Extract<JoinerRelation, { op: 'pair' }>,
   left: CheckedRelation,
@@ -79,39 +110,25 @@ const checkPair = (
   path: PlanPath,
 ): CheckedRelation => {
   checkWidth(left, right, path);
-  const originsOf = ({ columns }: Scope) =>
-    [...nodesIn(on)]
-      .flatMap(([node]) => (node.op === 'column' ? (columns.get(node.name)?.traces ?? []) : []))
-      .map(({ origin }) => origin.column);
-  // A condition that reads one attribute on both sides may bring the same records together.
-  const ofLeft = new Set(originsOf(left));
-  const isTied = originsOf(right).some((column) => ofLeft.has(column));
+  const isTied = tiesSides(on, left, right);
   const copy = originCopier({});
-  const cutsFromRight = (cuts: readonly Cut[]): readonly Cut[] => [
-    ...cuts.map(copy),
-    ...(isTied ? withoutRanges(cuts) : []),
-  ];
-  const rightColumns = [...right.columns].map(([name, value]): readonly [string, Checked] => [
-    name,
-    {
-      ...value,
-      traces: isTied ? value.traces : value.traces.map(copy),
-      cuts: new Set(cutsFromRight([...value.cuts])),
-      ranges: [],
-    },
-  ]);
-  const condition = checkCondition(on, { ...left, columns: named([...left.columns, ...rightColumns], path) }, [
-    ...path,
-    'on',
-  ]);
-  const ordering = order.map(({ column }, i) =>
-    columnIn({ columns: new Map(rightColumns) }, column, [...path, 'order', i]),
-  );
+  const rightColumns = new Map<string, Checked>();
+  for (const [name, value] of right.columns) {
+    const traces = isTied ? value.traces : value.traces.map(copy);
+    const cuts = new Set(copiedCuts([...value.cuts], copy, isTied));
+    rightColumns.set(name, { ...value, traces, cuts, ranges: [] });
+  }
+
+  const bothSides = { ...left, columns: named([...left.columns, ...rightColumns], path) };
+  const condition = checkCondition(on, bothSides, [...path, 'on']);
+  const ordering = order.map(({ column }, i) => columnIn({ columns: rightColumns }, column, [...path, 'order', i]));
+  const rightCuts = copiedCuts(cutsWhere(right.conditions), copy, isTied);
   const match: Checked = {
     ...derived('boolean', [condition, ...ordering, ...right.conditions]),
-    cuts: union([condition.cuts, ...ordering.map(({ cuts }) => cuts), cutsFromRight(cutsWhere(right.conditions))]),
+    cuts: union([condition.cuts, ...ordering.map(({ cuts }) => cuts), rightCuts]),
   };
-  const joined = rightColumns.map(([name, value]): readonly [string, Checked] => {
+
+  const joined = [...rightColumns].map(([name, value]): NamedColumn => {
     const column = { ...value, reads: union([value.reads, match.reads]), cuts: union([value.cuts, match.cuts]) };
     countSteps(left, column, path);
     return [name, column];
@@ -122,9 +139,23 @@ const checkPair = (
   return { ...left, conditions, columns: named([...left.columns, ...joined, [matched, match]], path) };
 };
 
+/** Returns a side's aggregate as the joiner sees it. */
+const checkCarried = (
+  { vault, clipped }: Extract<JoinerRelation, { op: 'carried' }>,
+  aggregate: CheckedRelation,
+  path: PlanPath,
+): CheckedRelation => {
+  const columns: NamedColumn[] = [...aggregate.columns];
+  if (vault !== undefined) columns.push([vault, derived('text', [])]);
+  if (clipped !== undefined) columns.push([clipped, derived('boolean', [])]);
+  // Several subjects and Vaults meet here, so no value is the same for all of a person's rows.
+  const varying = columns.map(([name, value]): NamedColumn => [name, { ...value, perSubject: false }]);
+  return { columns: named(varying, path), size: aggregate.size, conditions: aggregate.conditions, hasFixedWork: true };
+};
+
 const checkJoinerRelations = (
   { sides, relations }: JoinPlan,
-  ofSides: readonly (readonly CheckedRelation[])[],
+  checkedSides: readonly CheckedSide[],
   size: Scope['size'],
 ): readonly CheckedRelation[] => {
   const checked: CheckedRelation[] = [];
@@ -134,15 +165,7 @@ const checkJoinerRelations = (
     if (relation.op === 'carried') {
       const carry = sides[relation.side]?.carries[relation.carry];
       if (!carry) throw malformed('there is no such carry', path);
-      const { columns, conditions } = ofSides[relation.side]![carry.input]!;
-      const added = [[relation.vault, 'text'] as const, [relation.clipped, 'boolean'] as const].flatMap(
-        ([name, type]) => (name === undefined ? [] : [[name, derived(type, [])] as const]),
-      );
-      // Several subjects and Vaults meet here, so no value is the same for all of a person's rows.
-      const carriedColumns = [...columns, ...added].map(
-        ([name, value]) => [name, { ...value, perSubject: false }] as const,
-      );
-      return { columns: named(carriedColumns, path), size, conditions, hasFixedWork: true };
+      return checkCarried(relation, checkedSides[relation.side]![carry.input]!, path);
     }
     return checkUnary(relation, checked[relation.input]!, path);
   };
@@ -150,14 +173,8 @@ const checkJoinerRelations = (
   return checked;
 };
 
-/** Makes the checks that need no catalogue. */
-const checkShape = (plan: JoinPlan, takesTimes: boolean): void => {
-  const { sides, relations, statements } = plan;
-  const tables = sides.flatMap(tablesIn);
-  if (new Set(tables).size < tables.length) throw malformed('two sides have one domain', ['sides']);
-  const counted = statements.flatMap((statement) => (statement.kind === 'sums' && statement.clipped) || []);
-  checkGraph(relations, [...statements, ...counted], []);
-  for (const [index, side] of sides.entries()) checkGraph(side.relations, side.carries, ['sides', index]);
+/** Refuses the types and functions for which the joiner has no gates. */
+const checkJoinerExpressions = ({ relations, statements }: JoinPlan, takesTimes: boolean): void => {
   for (const [node, path] of nodesIn({ relations, statements })) {
     if (node.op === 'toDecimal' || isRealFunction(node.op) || ('type' in node && node.type === 'decimal'))
       throw notInJoins(HAS_FRACTIONS, path);
@@ -170,8 +187,41 @@ const checkShape = (plan: JoinPlan, takesTimes: boolean): void => {
         `open text stays in its Vault, so ${op} can't follow the join; use it in WHERE or FILTER of one table`,
         path,
       );
+};
+
+/** Makes the checks that need no catalogue. */
+const checkShape = (plan: JoinPlan, takesTimes: boolean): void => {
+  const { sides, relations, statements } = plan;
+  const tables = sides.flatMap(tablesIn);
+  if (new Set(tables).size < tables.length) throw malformed('two sides have one domain', ['sides']);
+  const readers: RelationReader[] = [...statements];
+  for (const statement of statements)
+    if (statement.kind === 'sums' && statement.clipped) readers.push(statement.clipped);
+  checkGraph(relations, readers, []);
+  for (const [index, side] of sides.entries()) checkGraph(side.relations, side.carries, ['sides', index]);
+  checkJoinerExpressions(plan, takesTimes);
   checkSize(plan);
 };
+
+const checkStatements = ({ statements }: JoinPlan, relations: readonly CheckedRelation[]): void => {
+  for (const [index, statement] of statements.entries()) {
+    if ('losses' in statement) throw malformed('a join measures no losses', ['statements', index]);
+    checkStatement(statement, relations[statement.input]!, ['statements', index]);
+    if (statement.kind === 'sums' && statement.clipped)
+      checkCuts(cutsWhere(relations[statement.clipped.input]!.conditions));
+  }
+};
+
+/** `anybody` tells whether a partial aggregate has a group, even if no statement reads it. */
+const checkCutsOfAnybody = ({ sides, relations }: JoinPlan, checkedSides: readonly CheckedSide[]): void => {
+  if (!relations.some(({ op }) => op === 'anybody')) return;
+  for (const [side, { carries }] of sides.entries())
+    for (const { input } of carries) checkCuts(cutsWhere(checkedSides[side]![input]!.conditions));
+};
+
+/** `checkCarriedTypes` has refused keys, so each column has the type of a value. */
+const carriedColumns = ({ columns }: CheckedRelation): { name: string; type: ValueType }[] =>
+  [...columns].map(([name, { type }]) => ({ name, type: type as ValueType }));
 
 /**
  * Throws a PlanError for the first rule that the plan breaks. `tables` has those of all sides. The
@@ -186,32 +236,18 @@ export const resolveJoin = (
   const takesTimes = versionHas(version, 'joinedTimestamps');
   checkShape(plan, takesTimes);
   const size = emptySize(tables.flat(), version);
-  const ofSides = plan.sides.map((side, index) => {
+  const checkedSides = plan.sides.map((side, index) => {
     const checked = checkRelations(side, tables, size, ['sides', index]);
     checkPartialAggregates(side, checked, ['sides', index], takesTimes);
     return checked;
   });
-  const relations = checkJoinerRelations(plan, ofSides, size);
-  for (const [index, statement] of plan.statements.entries()) {
-    if ('losses' in statement) throw malformed('a join measures no losses', ['statements', index]);
-    checkStatement(statement, relations[statement.input]!, ['statements', index]);
-    if (statement.kind === 'sums' && statement.clipped)
-      checkCuts(cutsWhere(relations[statement.clipped.input]!.conditions));
-  }
-  // `anybody` tells whether a partial aggregate has a group, even if no statement reads it.
-  if (plan.relations.some(({ op }) => op === 'anybody'))
-    for (const [side, { carries }] of plan.sides.entries())
-      for (const { input } of carries) checkCuts(cutsWhere(ofSides[side]![input]!.conditions));
+  checkStatements(plan, checkJoinerRelations(plan, checkedSides, size));
+  checkCutsOfAnybody(plan, checkedSides);
+
   const sides = plan.sides.map((side, index) => ({
     ...side,
     sources: sourcesOf(side, tables, hashKeyOf),
-    carries: side.carries.map((carry) => ({
-      ...carry,
-      columns: [...ofSides[index]![carry.input]!.columns].map(([name, { type }]) => ({
-        name,
-        type: type as ValueType,
-      })),
-    })),
+    carries: side.carries.map((carry) => ({ ...carry, columns: carriedColumns(checkedSides[index]![carry.input]!) })),
   }));
   return { ...plan, sides };
 };

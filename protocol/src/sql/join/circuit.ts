@@ -1,25 +1,19 @@
 /**
  * Lowers the joiner's part of a plan to a circuit (ADR 0077). The circuit follows from the plan and
  * the Vaults alone, and has no branch. So the joiner's accesses and its time tell nothing of a row.
+ *
+ * A relation becomes a fixed list of slots. A slot has the gates of one possible row's columns, and
+ * a gate that tells whether the person has that row.
  */
 import { hex, utf8 } from '../../core/encoding/bytes.ts';
 import { sha3 } from '../../core/encoding/hash.ts';
 import { RecentCache } from '../../core/recent-cache.ts';
-import { DECIMAL_ONE, parseDecimal } from '../constants.ts';
-import type { Contribution, Statement } from '../plan.ts';
+import type { Statement } from '../plan.ts';
 import { Gates, type Gate } from './gates.ts';
-import {
-  areSame,
-  constantWires,
-  flagWires,
-  lowerExpression,
-  onlyWhere,
-  saturated,
-  type Lowering,
-  type Wires,
-} from './lower-expression.ts';
-import { bundlesOf, folded, lowerAggregate, termsOf, type Slot } from './lower-groups.ts';
+import { constantWires, flagWires, lowerExpression, type Lowering, type Wires } from './lower-expression.ts';
+import { lowerAggregate, type Slot } from './lower-groups.ts';
 import { lowerPair } from './lower-pair.ts';
+import { lowerVectors } from './lower-statement.ts';
 import type { JoinerRelation, JoinMember, ResolvedJoin } from './plan.ts';
 import { rowLayout, textsOf, type RowField } from './row.ts';
 
@@ -37,66 +31,93 @@ export interface Circuit {
   readonly statements: readonly CircuitStatement[];
 }
 
-interface Inputs extends Lowering {
-  readonly members: readonly (JoinMember & { readonly side: number; readonly fields: readonly RowField[] })[];
+/** A Vault, with its place among the members, its side, and the fields of the row that it sends. */
+interface Sender extends JoinMember {
+  readonly index: number;
+  readonly side: number;
+  readonly fields: readonly RowField[];
 }
 
-/** Returns a slot for each group that a Vault of the side can send, wired to the row's fields. */
-const carriedSlots = (
-  inputs: Inputs,
-  { side, carry, vault, clipped }: Extract<JoinerRelation, { op: 'carried' }>,
-): readonly Slot[] =>
-  inputs.members.flatMap((member, index) => {
-    if (member.side !== side) return [];
-    const { g } = inputs;
-    const groupsField = member.fields.findIndex((field) => field.carry === carry);
-    const groups = g.input(index, groupsField, member.fields[groupsField]!);
-    const limit = member.fields[groupsField]!.high - 1;
-    g.spend(member.fields.length);
-    const slots = Array.from({ length: limit }, (_, slot) => {
-      const columns = new Map<string, Wires>();
-      if (vault) columns.set(vault, constantWires(inputs, 'text', member.vault));
-      if (clipped) columns.set(clipped, flagWires(g, g.apply('less', g.constant(limit), groups)));
-      return { present: g.apply('less', g.constant(slot), groups), columns };
-    });
-    for (const [place, field] of member.fields.entries()) {
-      if (field.kind !== 'value' || field.carry !== carry) continue;
-      const { type, low, high, ifNull } = field;
-      const raw = g.input(index, place, { low: ifNull ?? low, high });
-      const known = ifNull === undefined ? g.one : g.apply('less', g.constant(ifNull), raw);
-      slots[field.slot]!.columns.set(field.column, {
-        type,
-        number: type === 'boolean' ? g.by('max', raw, 0) : raw,
-        known,
-      });
-    }
-    return slots;
+interface Inputs extends Lowering {
+  readonly senders: readonly Sender[];
+}
+
+const inputsFor = (plan: ResolvedJoin, members: readonly JoinMember[]): Inputs => {
+  const texts = new Set([...textsOf(plan), ...members.map(({ vault }) => vault)]);
+  const codes = new Map([...texts].map((text, code) => [text, code]));
+  const layouts = plan.sides.map((_, side) => rowLayout(plan, side));
+  const senders = members.map((member, index) => {
+    const side = plan.sides.findIndex(({ domain }) => domain === member.domain);
+    return { ...member, index, side, fields: layouts[side]! };
   });
+  return { g: new Gates(), codeOf: (text) => codes.get(text) ?? codes.size, senders };
+};
+
+/** Reads the field at `place` of the sender's row. NULL is the number just below its range. */
+const fieldWires = (g: Gates, sender: Sender, place: number, field: Extract<RowField, { kind: 'value' }>): Wires => {
+  const { type, low, high, ifNull } = field;
+  const raw = g.input(sender.index, place, { low: ifNull ?? low, high });
+  const known = ifNull === undefined ? g.one : g.apply('less', g.constant(ifNull), raw);
+  return { type, number: type === 'boolean' ? g.by('max', raw, 0) : raw, known };
+};
+
+/** Returns a slot for each group that the Vault can send, wired to the row's fields. */
+const carriedSlots = (
+  lowering: Lowering,
+  { carry, vault, clipped }: Extract<JoinerRelation, { op: 'carried' }>,
+  sender: Sender,
+): readonly Slot[] => {
+  const { g } = lowering;
+  // A partial aggregate's first field counts its groups, up to its limit plus one.
+  const countPlace = sender.fields.findIndex((field) => field.carry === carry);
+  const countField = sender.fields[countPlace]!;
+  const groupCount = g.input(sender.index, countPlace, countField);
+  const limit = countField.high - 1;
+  g.spend(sender.fields.length);
+  const slots = Array.from({ length: limit }, (_, slot) => {
+    const columns = new Map<string, Wires>();
+    if (vault) columns.set(vault, constantWires(lowering, 'text', sender.vault));
+    if (clipped) columns.set(clipped, flagWires(g, g.apply('less', g.constant(limit), groupCount)));
+    return { present: g.apply('less', g.constant(slot), groupCount), columns };
+  });
+  for (const [place, field] of sender.fields.entries())
+    if (field.kind === 'value' && field.carry === carry)
+      slots[field.slot]!.columns.set(field.column, fieldWires(g, sender, place, field));
+  return slots;
+};
+
+/** Returns a slot without columns, which is present if any Vault sends any group. */
+const anybodySlot = ({ g, senders }: Inputs): Slot => {
+  const groupCounts: number[] = [];
+  for (const { index, fields } of senders)
+    for (const [place, field] of fields.entries())
+      if (field.kind === 'groups') groupCounts.push(g.input(index, place, field));
+  return { present: g.apply('less', g.zero, g.total(groupCounts)), columns: new Map() };
+};
 
 const lowerRelation = (
   inputs: Inputs,
   relation: JoinerRelation,
   earlier: readonly (readonly Slot[])[],
 ): readonly Slot[] => {
-  const { g, members } = inputs;
-  if (relation.op === 'carried') return carriedSlots(inputs, relation);
+  const { g, senders } = inputs;
+  if (relation.op === 'carried')
+    return senders
+      .filter(({ side }) => side === relation.side)
+      .flatMap((sender) => carriedSlots(inputs, relation, sender));
   if (relation.op === 'pair') return lowerPair(inputs, relation, earlier[relation.left]!, earlier[relation.right]!);
-  if (relation.op === 'anybody') {
-    const counts = members.flatMap(({ fields }, member) =>
-      fields.flatMap((field, place) => (field.kind === 'groups' ? [g.input(member, place, field)] : [])),
-    );
-    return [{ present: g.apply('less', g.zero, g.total(counts)), columns: new Map() }];
-  }
+  if (relation.op === 'anybody') return [anybodySlot(inputs)];
   const slots = earlier[relation.input]!;
   if (relation.op === 'aggregate') return lowerAggregate(inputs, relation, slots);
-  return slots.map(({ present, columns }) =>
-    relation.op === 'filter'
-      ? { present: g.and(present, lowerExpression(inputs, relation.where, columns).number), columns }
-      : {
-          present,
-          columns: new Map(relation.columns.map(({ name, value }) => [name, lowerExpression(inputs, value, columns)])),
-        },
-  );
+  if (relation.op === 'filter')
+    return slots.map(({ present, columns }) => ({
+      present: g.and(present, lowerExpression(inputs, relation.where, columns).number),
+      columns,
+    }));
+  return slots.map(({ present, columns }) => ({
+    present,
+    columns: new Map(relation.columns.map(({ name, value }) => [name, lowerExpression(inputs, value, columns)])),
+  }));
 };
 
 /** Drops the slots that no row can fill. One stays, since it tells the types of the columns. */
@@ -106,58 +127,26 @@ const fillable = (g: Gates, slots: readonly Slot[]): readonly Slot[] => {
   return kept.length > 0 ? kept : slots.slice(0, 1);
 };
 
-/** For each bin of the contribution, the terms that fall into it. */
-const binned = (g: Gates, of: Contribution, terms: readonly Wires[]): readonly (readonly Wires[])[] => {
-  if (of.fn !== 'histogram') return [terms];
-  const edgesRoundedUp = of.edges.map((text) => {
-    const edge = parseDecimal(text)!;
-    return g.constant(Number(edge / DECIMAL_ONE + BigInt(edge % DECIMAL_ONE > 0n)));
-  });
-  const below = (term: Wires, edge: number): number =>
-    edge < 0 ? g.zero : edge === edgesRoundedUp.length ? g.one : g.apply('less', term.number, edgesRoundedUp[edge]!);
-  return Array.from({ length: edgesRoundedUp.length + 1 }, (_, bin) =>
-    terms.map((term) => onlyWhere(g, g.apply('less', below(term, bin - 1), below(term, bin)), term)),
-  );
-};
-
-/** Returns a statement's `CircuitStatement.vectors`. */
-const lowerVectors = (
+const lowerStatement = (
   lowering: Lowering,
   statement: Statement,
-  slots: readonly Slot[],
-): readonly (readonly number[])[] => {
-  const { g } = lowering;
-  const { dimensions } = statement;
-  const keysOfSlots = slots.map(({ columns }) =>
-    dimensions.map(({ value }) => lowerExpression(lowering, value, columns)),
-  );
-  const bundles = bundlesOf(g, keysOfSlots);
-  // For each cell, whether each bundle lies in it.
-  const cells = dimensions.reduce<readonly (readonly number[])[]>(
-    (outer, dimension, d) => {
-      const inner = dimension.cells.map((cell) =>
-        bundles.map(({ keys }) => areSame(g, constantWires(lowering, keys[d]!.type, cell), keys[d]!)),
-      );
-      return outer.flatMap((flags) => inner.map((more) => flags.map((flag, b) => g.and(flag, more[b]!))));
-    },
-    [bundles.map(() => g.one)],
-  );
-  return (statement.kind === 'sums' ? statement.sums : statement.histograms).map(({ of }) => {
-    const partials = binned(g, of, termsOf(lowering, of, slots, keysOfSlots)).map((terms) =>
-      bundles.map(({ members }) => {
-        const bundleTerms = members.map((slot) => terms[slot]!);
-        return of.fn === 'people'
-          ? g.or(bundleTerms.map(({ known }) => known))
-          : folded(g, of.fn === 'sum' ? 'sum' : 'count', bundleTerms).number;
-      }),
-    );
-    return cells.flatMap((flags) =>
-      partials.map((numbers) => {
-        const parts = numbers.map((number, b) => g.select(flags[b]!, number, g.zero));
-        return of.fn === 'people' ? g.or(parts) : saturated(g, 'integer', g.total(parts));
-      }),
-    );
+  relations: readonly (readonly Slot[])[],
+): CircuitStatement => {
+  const vectors = lowerVectors(lowering, statement, relations[statement.input]!);
+  if (statement.kind !== 'sums' || !statement.clipped) return { vectors };
+  const clippedSlots = relations[statement.clipped.input]!;
+  return { vectors, clipped: lowering.g.or(clippedSlots.map(({ present }) => present)) };
+};
+
+/** Keeps only the gates that the statements need, and gives the statements their new indices. */
+const pruned = (g: Gates, statements: readonly CircuitStatement[]): Circuit => {
+  const outputs = statements.flatMap(({ vectors, clipped }) => [...vectors.flat(), clipped ?? g.zero]);
+  const { gates, indexOf } = g.needed(outputs);
+  const renumbered = statements.map((statement): CircuitStatement => {
+    const vectors = statement.vectors.map((entries) => entries.map(indexOf));
+    return statement.clipped === undefined ? { vectors } : { vectors, clipped: indexOf(statement.clipped) };
   });
+  return { gates, statements: renumbered };
 };
 
 /**
@@ -165,38 +154,11 @@ const lowerVectors = (
  * Vault or more for each side. Throws a PlanError if the circuit would be too large.
  */
 export const circuitOf = (plan: ResolvedJoin, members: readonly JoinMember[]): Circuit => {
-  const g = new Gates();
-  const codes = new Map(
-    [...new Set([...textsOf(plan), ...members.map(({ vault }) => vault)])].map((text, code) => [text, code]),
-  );
-  const layouts = plan.sides.map((_, side) => rowLayout(plan, side));
-  const inputs: Inputs = {
-    g,
-    codeOf: (text) => codes.get(text) ?? codes.size,
-    members: members.map((member) => {
-      const side = plan.sides.findIndex(({ domain }) => domain === member.domain);
-      return { ...member, side, fields: layouts[side]! };
-    }),
-  };
+  const inputs = inputsFor(plan, members);
   const relations: (readonly Slot[])[] = [];
-  for (const relation of plan.relations) relations.push(fillable(g, lowerRelation(inputs, relation, relations)));
-  const statements = plan.statements.map((statement) => {
-    const clipped = statement.kind === 'sums' && statement.clipped && relations[statement.clipped.input]!;
-    return {
-      vectors: lowerVectors(inputs, statement, relations[statement.input]!),
-      clipped: clipped ? g.or(clipped.map(({ present }) => present)) : undefined,
-    };
-  });
-  const { gates, indexOf } = g.needed(
-    statements.flatMap(({ vectors, clipped }) => [...vectors.flat(), clipped ?? g.zero]),
-  );
-  return {
-    gates,
-    statements: statements.map(({ vectors, clipped }) => ({
-      vectors: vectors.map((entries) => entries.map(indexOf)),
-      ...(clipped !== undefined && { clipped: indexOf(clipped) }),
-    })),
-  };
+  for (const relation of plan.relations) relations.push(fillable(inputs.g, lowerRelation(inputs, relation, relations)));
+  const statements = plan.statements.map((statement) => lowerStatement(inputs, statement, relations));
+  return pruned(inputs.g, statements);
 };
 
 /**

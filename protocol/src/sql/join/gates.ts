@@ -39,6 +39,7 @@ const RANGES: Readonly<Record<Operation, (a: Range, b: Range) => Range>> = {
   multiply: (a, b) => corners(a, b, (x, y) => x * y),
   divide: (a, b) =>
     b.low > 0 || b.high < 0 ? corners(a, b, (x, y) => Math.trunc(x / y)) : spanning(a.low, a.high, -a.low, -a.high),
+  // A comparison's low end is 1 if it always holds, and its high end is 1 if it can hold.
   less: (a, b) => spanning(Number(a.high < b.low), Number(a.low < b.high)),
   equal: (a, b) => spanning(Number(a.low === b.high && a.high === b.low), Number(a.low <= b.high && b.low <= a.high)),
   min: (a, b) => spanning(Math.min(a.low, b.low), Math.min(a.high, b.high)),
@@ -49,13 +50,21 @@ const COMMUTATIVE = new Set<Operation>(['add', 'multiply', 'equal', 'min', 'max'
 export const tooMuchWork = (): PlanError =>
   tooLarge(`the joiner would need more than ${MAX_GATES} steps for each person; ask for fewer cells, Vaults or events`);
 
+const withNewOperands = (gate: Gate, newIndices: Int32Array): Gate => {
+  if (!('a' in gate)) return gate;
+  const a = newIndices[gate.a]!;
+  const b = newIndices[gate.b]!;
+  if (gate.op === 'select') return { ...gate, a, b, c: newIndices[gate.c]! };
+  return { ...gate, a, b };
+};
+
 /**
  * Builds a circuit in which equal gates are shared, and those with a known value are constants.
  * Methods take and return gates by their index.
  */
 export class Gates {
   readonly #gates: Gate[] = [];
-  readonly #known = new Map<string, number>();
+  readonly #indexByKey = new Map<string, number>();
   #steps = 0;
   readonly zero = this.constant(0);
   readonly one = this.constant(1);
@@ -66,9 +75,13 @@ export class Gates {
     if (this.#steps > MAX_STEPS) throw tooMuchWork();
   }
 
+  /** Adds the gate unless one with this key exists, and returns the index. */
   #shared(key: string, gate: Gate): number {
-    let index = this.#known.get(key);
-    if (index === undefined) this.#known.set(key, (index = this.#gates.push(gate) - 1));
+    const existing = this.#indexByKey.get(key);
+    if (existing !== undefined) return existing;
+    const index = this.#gates.length;
+    this.#gates.push(gate);
+    this.#indexByKey.set(key, index);
     return index;
   }
 
@@ -84,22 +97,33 @@ export class Gates {
     return this.#shared(`input ${member} ${field}`, { op: 'input', member, field, low, high });
   }
 
-  /** The operand that the result equals, where that is known. */
-  #operandThatWins(op: Operation, a: number, b: number): number | undefined {
+  /** An existing gate that the result always equals, as x does for x + 0 and for min(x, x). */
+  #simplified(op: Operation, a: number, b: number): number | undefined {
+    if (op === 'less') return a === b ? this.zero : undefined;
+    if (op === 'equal') return a === b ? this.one : undefined;
     const x = this.range(a);
     const y = this.range(b);
-    if (op === 'min') return a === b || x.high <= y.low ? a : y.high <= x.low ? b : undefined;
-    if (op === 'max') return a === b || x.low >= y.high ? a : y.low >= x.high ? b : undefined;
-    if (op === 'less' || op === 'equal') return a === b ? (op === 'less' ? this.zero : this.one) : undefined;
+    if (op === 'min') {
+      if (a === b || x.high <= y.low) return a;
+      return y.high <= x.low ? b : undefined;
+    }
+    if (op === 'max') {
+      if (a === b || x.low >= y.high) return a;
+      return y.low >= x.high ? b : undefined;
+    }
     const neutral = op === 'add' || op === 'subtract' ? this.zero : this.one;
-    return b === neutral ? a : a === neutral && COMMUTATIVE.has(op) ? b : undefined;
+    if (b === neutral) return a;
+    return a === neutral && COMMUTATIVE.has(op) ? b : undefined;
   }
 
   apply(op: Operation, first: number, second: number): number {
     this.spend(1);
-    const [a, b] = COMMUTATIVE.has(op) && first > second ? [second, first] : [first, second];
-    const winner = this.#operandThatWins(op, a, b);
-    if (winner !== undefined) return winner;
+    // With the operands in order, x + y and y + x share a gate.
+    const swaps = COMMUTATIVE.has(op) && first > second;
+    const a = swaps ? second : first;
+    const b = swaps ? first : second;
+    const simplified = this.#simplified(op, a, b);
+    if (simplified !== undefined) return simplified;
     const range = RANGES[op](this.range(a), this.range(b));
     return range.low === range.high
       ? this.constant(range.low)
@@ -111,6 +135,7 @@ export class Gates {
     return this.apply(op, a, this.constant(number));
   }
 
+  /** Gives `b` where the flag `a` is 1, and `c` where it is 0. */
   select(a: number, b: number, c: number): number {
     this.spend(1);
     if (a === this.one || b === c) return b;
@@ -141,24 +166,31 @@ export class Gates {
     return this.by('min', this.by('max', gate, low), high);
   }
 
-  /** The gates that `outputs` need, and the new index of each. */
-  needed(outputs: Iterable<number>): { gates: readonly Gate[]; indexOf: (gate: number) => number } {
+  /** Marks the outputs and all gates that they read. Operands come first, so one pass is enough. */
+  #markNeeded(outputs: Iterable<number>): Uint8Array {
     const isNeeded = new Uint8Array(this.#gates.length);
     for (const output of outputs) isNeeded[output] = 1;
     for (let index = isNeeded.length - 1; index >= 0; index--) {
       const gate = this.#gates[index]!;
       if (!isNeeded[index] || !('a' in gate)) continue;
-      isNeeded[gate.a] = isNeeded[gate.b] = 1;
+      isNeeded[gate.a] = 1;
+      isNeeded[gate.b] = 1;
       if (gate.op === 'select') isNeeded[gate.c] = 1;
     }
-    const indices = new Int32Array(isNeeded.length);
+    return isNeeded;
+  }
+
+  /** The gates that `outputs` need, and the new index of each. */
+  needed(outputs: Iterable<number>): { gates: readonly Gate[]; indexOf: (gate: number) => number } {
+    const isNeeded = this.#markNeeded(outputs);
+    const newIndices = new Int32Array(isNeeded.length);
     const gates: Gate[] = [];
     for (const [index, gate] of this.#gates.entries()) {
       if (!isNeeded[index]) continue;
-      const operands = 'a' in gate && { a: indices[gate.a]!, b: indices[gate.b]! };
-      indices[index] = gates.push({ ...gate, ...operands, ...(gate.op === 'select' && { c: indices[gate.c]! }) }) - 1;
+      newIndices[index] = gates.length;
+      gates.push(withNewOperands(gate, newIndices));
     }
     if (gates.length > MAX_GATES) throw tooMuchWork();
-    return { gates, indexOf: (gate) => indices[gate]! };
+    return { gates, indexOf: (gate) => newIndices[gate]! };
   }
 }

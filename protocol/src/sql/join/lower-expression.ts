@@ -1,4 +1,7 @@
-/** The joiner's expressions as gates. */
+/**
+ * The joiner's expressions as gates (gates.ts). A circuit has no branches, so it computes every
+ * alternative and selects one. `g.apply` combines two gates, and `g.by` a gate and a fixed number.
+ */
 import { constantNumber, DAY_MICROS, MAX_DAY, MIN_DAY } from '../constants.ts';
 import {
   isOfKind,
@@ -32,7 +35,7 @@ export type Columns = ReadonlyMap<string, Wires>;
 
 export interface Lowering {
   readonly g: Gates;
-  /** A text's number. A text that no value can be has one that no value has. */
+  /** A text's number. All unknown texts share one number, which no column can hold. */
   readonly codeOf: (text: string) => number;
 }
 
@@ -47,8 +50,11 @@ const DAY = Number(DAY_MICROS);
 /**
  * The day of a timestamp. Division rounds toward zero, so it counts from the earliest timestamp.
  */
-const dayOf = (g: Gates, time: number): number =>
-  g.by('add', g.by('divide', g.by('subtract', time, JOINED_TIMES[0]), DAY), JOINED_TIMES[0] / DAY);
+const dayOf = (g: Gates, time: number): number => {
+  const [earliest] = JOINED_TIMES;
+  const daysSinceEarliest = g.by('divide', g.by('subtract', time, earliest), DAY);
+  return g.by('add', daysSinceEarliest, earliest / DAY);
+};
 const timeOfDay = (g: Gates, time: number): number => g.apply('subtract', time, g.by('multiply', dayOf(g, time), DAY));
 
 export const constantWires = ({ g, codeOf }: Lowering, type: ValueType, value: Constant): Wires => {
@@ -68,8 +74,12 @@ export const onlyWhere = (g: Gates, flag: number, { type, number, known }: Wires
 
 /** Gives `a` where the flag is 1, and `b` where it is 0. */
 export const chosen = (g: Gates, flag: number, a: Wires, b: Wires): Wires => {
-  const isNull = ({ type, known }: Wires): boolean => type !== 'boolean' && known === g.zero;
-  const number = isNull(a) ? b.number : isNull(b) ? a.number : g.select(flag, a.number, b.number);
+  // The number of a value that is always NULL is never read, unless it is a boolean.
+  const hasNoNumber = ({ type, known }: Wires): boolean => type !== 'boolean' && known === g.zero;
+  let number: number;
+  if (hasNoNumber(a)) number = b.number;
+  else if (hasNoNumber(b)) number = a.number;
+  else number = g.select(flag, a.number, b.number);
   return { type: a.type, number, known: g.select(flag, a.known, b.known) };
 };
 
@@ -77,20 +87,29 @@ export const chosen = (g: Gates, flag: number, a: Wires, b: Wires): Wires => {
 export const areSame = (g: Gates, a: Wires, b: Wires): number =>
   g.select(a.known, g.and(b.known, g.apply('equal', a.number, b.number)), g.not(b.known));
 
-/** The least or the greatest of the values that are not NULL. */
+/** Returns a number that can stand in for NULL, because it beats none of the values. */
+const neutralNumber = (g: Gates, op: 'min' | 'max', values: readonly Wires[]): number => {
+  const ranges = values.map(({ number }) => g.range(number));
+  if (op === 'min') return ranges.reduce((highest, { high }) => Math.max(highest, high), -Infinity);
+  return ranges.reduce((lowest, { low }) => Math.min(lowest, low), Infinity);
+};
+
+/** The least or the greatest of the values that are not NULL. `values` is not empty. */
 export const extreme = (g: Gates, op: 'min' | 'max', values: readonly Wires[]): Wires => {
-  const ends = values.map(({ number }) => g.range(number)[op === 'min' ? 'high' : 'low']);
-  const neutral = g.constant(ends.reduce((a, b) => Math[op === 'min' ? 'max' : 'min'](a, b)));
-  const [only, second] = values;
-  if (!second) return only!;
-  const number = values.reduce((best, one) => g.apply(op, best, g.select(one.known, one.number, neutral)), neutral);
-  return onlyWhere(g, g.or(values.map(({ known }) => known)), { type: only!.type, number, known: g.one });
+  const neutral = g.constant(neutralNumber(g, op, values));
+  const first = values[0]!;
+  if (values.length === 1) return first;
+  let best = neutral;
+  for (const { known, number } of values) best = g.apply(op, best, g.select(known, number, neutral));
+  const isAnyKnown = g.or(values.map(({ known }) => known));
+  return onlyWhere(g, isAnyKnown, { type: first.type, number: best, known: g.one });
 };
 
 /** The joiner's functions that give NULL for any NULL. */
 type StrictFunction = 'not' | Exclude<FunctionOfKind<'comparison' | 'arithmetic'>, 'same' | 'toDecimal'>;
 
 const strictNumber = (g: Gates, op: StrictFunction, type: ValueType, a: number, b: number): number => {
+  // A divisor of 0 is replaced by 1. The caller makes that result NULL.
   const quotient = (): number => g.apply('divide', a, g.select(g.by('equal', b, 0), g.one, b));
   const numbers: Record<StrictFunction, () => number> = {
     not: () => g.not(a),
@@ -126,36 +145,70 @@ const junction = (g: Gates, op: 'and' | 'or', args: readonly Wires[]): Wires => 
   const number = op === 'and' ? g.and(...numbers) : g.or(numbers);
   const allKnown = g.and(...args.map(({ known }) => known));
   if (allKnown === g.one) return flagWires(g, number);
-  const decided = op === 'or' ? number : g.or(args.map((arg) => g.apply('less', arg.number, arg.known)));
+  // Only a false operand has the number 0 and is known.
+  const isFalse = (arg: Wires): number => g.apply('less', arg.number, arg.known);
+  const decided = op === 'or' ? number : g.or(args.map(isFalse));
   return { type: 'boolean', number, known: g.or([allKnown, decided]) };
 };
 
+/** Goes from the last argument to the first, so that an earlier one overrides the later ones. */
+const coalesceWires = (g: Gates, args: readonly Wires[]): Wires => {
+  let result = args.at(-1)!;
+  for (const arg of args.slice(0, -1).toReversed())
+    result = { ...chosen(g, arg.known, arg, result), known: g.or([arg.known, result.known]) };
+  return result;
+};
+
+/** Begins with the result of ELSE, and lets each earlier branch override the later ones. */
+const caseWires = (g: Gates, args: readonly Wires[]): Wires => {
+  const { conditions, results } = caseParts(args);
+  let result = results.at(-1)!;
+  for (let i = conditions.length - 1; i >= 0; i--) result = chosen(g, conditions[i]!.number, results[i]!, result);
+  return result;
+};
+
+const lookupWires = (
+  lowering: Lowering,
+  { from, to, type }: Extract<Expression, { op: 'lookup' }>,
+  value: Wires,
+): Wires => {
+  const { g } = lowering;
+  let result = constantWires(lowering, type, null);
+  for (const [i, key] of from.entries()) {
+    const isKey = areSame(g, constantWires(lowering, value.type, key), value);
+    result = chosen(g, isKey, constantWires(lowering, type, to[i]!), result);
+  }
+  return result;
+};
+
+const inWires = (lowering: Lowering, list: readonly Constant[], value: Wires): Wires => {
+  const { g } = lowering;
+  const equalities = list.map((item) =>
+    g.apply('equal', value.number, constantWires(lowering, value.type, item).number),
+  );
+  return onlyWhere(g, value.known, flagWires(g, g.or(equalities)));
+};
+
 const callWires = (g: Gates, op: FunctionName, args: readonly Wires[]): Wires => {
-  const [a, b = a] = args as [Wires, Wires?];
+  const a = args[0]!;
+  // A function of one argument gets it twice.
+  const b = args[1] ?? a;
   if (op === 'and' || op === 'or') return junction(g, op, args);
   if (op === 'isNull') return flagWires(g, g.not(a.known));
   if (op === 'same') return flagWires(g, areSame(g, a, b));
   if (op === 'least' || op === 'greatest') return extreme(g, op === 'least' ? 'min' : 'max', args);
-  if (op === 'coalesce')
-    return args.reduceRight((otherwise, one) => ({
-      ...chosen(g, one.known, one, otherwise),
-      known: g.or([one.known, otherwise.known]),
-    }));
-  if (op === 'case') {
-    const { conditions, results } = caseParts(args);
-    return results.reduceRight((otherwise, one, i) => chosen(g, conditions[i]!.number, one, otherwise));
-  }
+  if (op === 'coalesce') return coalesceWires(g, args);
+  if (op === 'case') return caseWires(g, args);
   if (op === 'toDecimal' || isRealFunction(op) || isTextFunction(op))
     throw new RangeError(`${op} has no gates, and the plan's check refuses it after a join`);
-  const type = resultType(
-    op,
-    args.map((arg) => arg.type),
-  )!;
-  const hasDivisor = op === 'divide' || op === 'modulo' ? g.not(g.by('equal', b.number, 0)) : g.one;
+
+  const argTypes = args.map((arg) => arg.type);
+  const type = resultType(op, argTypes)!;
+  const isDefined = op === 'divide' || op === 'modulo' ? g.not(g.by('equal', b.number, 0)) : g.one;
   // The joiner has no fractions, so there is nothing to round.
   const exact = isOfKind(op, 'rounding') ? a.number : strictNumber(g, op, type, a.number, b.number);
   const number = saturated(g, type, exact);
-  return onlyWhere(g, g.and(a.known, b.known, hasDivisor), { type, number, known: g.one });
+  return onlyWhere(g, g.and(a.known, b.known, isDefined), { type, number, known: g.one });
 };
 
 export const lowerExpression = (lowering: Lowering, expression: Expression, columns: Columns): Wires => {
@@ -163,25 +216,13 @@ export const lowerExpression = (lowering: Lowering, expression: Expression, colu
   g.spend(1);
   if (expression.op === 'column') return columns.get(expression.name)!;
   if (expression.op === 'constant') return constantWires(lowering, expression.type, expression.value);
-  if ('args' in expression)
-    return callWires(
-      g,
-      expression.op,
-      expression.args.map((arg) => lowerExpression(lowering, arg, columns)),
-    );
+  if ('args' in expression) {
+    const args = expression.args.map((arg) => lowerExpression(lowering, arg, columns));
+    return callWires(g, expression.op, args);
+  }
   const value = lowerExpression(lowering, expression.value, columns);
-  const listed = (item: Constant): Wires => constantWires(lowering, value.type, item);
-  if (expression.op === 'in') {
-    const isListed = g.or(expression.list.map((item) => g.apply('equal', value.number, listed(item).number)));
-    return onlyWhere(g, value.known, flagWires(g, isListed));
-  }
-  if (expression.op === 'lookup') {
-    const result = (to: Constant): Wires => constantWires(lowering, expression.type, to);
-    return expression.from.reduce(
-      (otherwise, from, i) => chosen(g, areSame(g, listed(from), value), result(expression.to[i]!), otherwise),
-      result(null),
-    );
-  }
+  if (expression.op === 'in') return inWires(lowering, expression.list, value);
+  if (expression.op === 'lookup') return lookupWires(lowering, expression, value);
   const day = saturated(g, 'date', value.number);
   return expression.op === 'dateTrunc'
     ? { ...value, number: saturated(g, 'date', startOf(g, expression.period, day)) }

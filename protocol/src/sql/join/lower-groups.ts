@@ -1,4 +1,8 @@
-/** Groups among one person's slots, as gates. */
+/**
+ * GROUP BY and aggregates among one person's rows, as gates (gates.ts). A circuit can't move rows
+ * by their values. So it compares the keys of all pairs, and the first row of each group gets the
+ * group's result. Flags and values here are indices of gates.
+ */
 import type { Expression } from '../plan-expressions.ts';
 import type { Aggregate } from '../plan.ts';
 import type { Gates } from './gates.ts';
@@ -36,16 +40,31 @@ export const bundlesOf = (g: Gates, keysOfSlots: readonly (readonly Wires[])[]):
   return [...byGates.values()].map((members) => ({ keys: keysOfSlots[members[0]!]!, members }));
 };
 
-const agree = (g: Gates, a: Bundle, b: Bundle): number => g.and(...a.keys.map((key, i) => areSame(g, key, b.keys[i]!)));
+const haveSameKeys = (g: Gates, a: Bundle, b: Bundle): number =>
+  g.and(...a.keys.map((key, i) => areSame(g, key, b.keys[i]!)));
 
 /** For each bundle, whether it is the first of its group to have a slot whose flag is 1. */
 const leaders = (g: Gates, bundles: readonly Bundle[], flagOf: (slot: number) => number): number[] => {
   g.spend(bundles.length ** 2 / 2);
   const present = bundles.map(({ members }) => g.or(members.map(flagOf)));
   return bundles.map((bundle, i) => {
-    const earlier = bundles.slice(0, i).map((other, j) => g.and(present[j]!, agree(g, other, bundle)));
-    return g.and(present[i]!, g.not(g.or(earlier)));
+    const earlierInGroup = bundles.slice(0, i).map((other, j) => g.and(present[j]!, haveSameKeys(g, other, bundle)));
+    return g.and(present[i]!, g.not(g.or(earlierInGroup)));
   });
+};
+
+/** Keeps each value once in each group, and makes its repeats NULL. */
+const distinctTerms = (
+  g: Gates,
+  terms: readonly Wires[],
+  keysOfSlots: readonly (readonly Wires[])[],
+): readonly Wires[] => {
+  const keysWithValues = terms.map((term, slot) => [...keysOfSlots[slot]!, { ...term, known: g.one }]);
+  const bundles = bundlesOf(g, keysWithValues);
+  const isLeader = leaders(g, bundles, (slot) => terms[slot]!.known);
+  // A bundle's first slot stands for all its members.
+  const knownBySlot = new Map(bundles.map(({ members }, i) => [members[0], isLeader[i]!]));
+  return terms.map((term, slot) => ({ ...term, known: knownBySlot.get(slot) ?? g.zero }));
 };
 
 /**
@@ -59,21 +78,13 @@ export const termsOf = (
   keysOfSlots: readonly (readonly Wires[])[],
 ): readonly Wires[] => {
   const { g } = lowering;
-  const terms = slots.map(({ present, columns }) =>
-    onlyWhere(
-      g,
-      g.and(present, filter ? lowerExpression(lowering, filter, columns).number : g.one),
-      value ? lowerExpression(lowering, value, columns) : flagWires(g, g.one),
-    ),
-  );
-  if (fn !== 'countDistinct') return terms;
-  const bundles = bundlesOf(
-    g,
-    terms.map((term, slot) => [...keysOfSlots[slot]!, { ...term, known: g.one }]),
-  );
-  const first = leaders(g, bundles, (slot) => terms[slot]!.known);
-  const flags = new Map(bundles.map(({ members }, i) => [members[0], first[i]!]));
-  return terms.map((term, slot) => ({ ...term, known: flags.get(slot) ?? g.zero }));
+  const terms = slots.map(({ present, columns }) => {
+    const passesFilter = filter ? lowerExpression(lowering, filter, columns).number : g.one;
+    const isCounted = g.and(present, passesFilter);
+    const term = value ? lowerExpression(lowering, value, columns) : flagWires(g, g.one);
+    return onlyWhere(g, isCounted, term);
+  });
+  return fn === 'countDistinct' ? distinctTerms(g, terms, keysOfSlots) : terms;
 };
 
 /** Applies the aggregate function to the terms. It skips NULLs, as SQL does. */
@@ -83,6 +94,13 @@ export const folded = (g: Gates, fn: Aggregate['fn'], terms: readonly Wires[]): 
   if (fn !== 'sum') return { type: 'integer', number: g.total(flags), known: g.one };
   const total = g.total(terms.map(({ number, known }) => g.select(known, number, g.zero)));
   return { type: 'integer', number: saturated(g, 'integer', total), known: g.or(flags) };
+};
+
+/** Merges the partial results of the bundles whose flag in `isInGroup` is 1. Counts add up. */
+const merged = (g: Gates, fn: Aggregate['fn'], partials: readonly Wires[], isInGroup: readonly number[]): Wires => {
+  const parts = partials.map((partial, i) => onlyWhere(g, isInGroup[i]!, partial));
+  if (parts.length === 1) return parts[0]!;
+  return folded(g, fn === 'min' || fn === 'max' ? fn : 'sum', parts);
 };
 
 /**
@@ -98,25 +116,17 @@ export const lowerAggregate = (
   const keysOfSlots = slots.map(({ columns }) => keys.map((name) => columns.get(name)!));
   const bundles = bundlesOf(g, keysOfSlots);
   const partials = aggregates.map((aggregate) => {
+    const { name, fn } = aggregate;
     const terms = termsOf(lowering, aggregate, slots, keysOfSlots);
-    return bundles.map(({ members }) =>
-      folded(
-        g,
-        aggregate.fn,
-        members.map((slot) => terms[slot]!),
-      ),
-    );
+    const termsIn = ({ members }: Bundle): Wires[] => members.map((slot) => terms[slot]!);
+    return { name, fn, ofBundles: bundles.map((bundle) => folded(g, fn, termsIn(bundle))) };
   });
+
   const isLeader = leaders(g, bundles, (slot) => slots[slot]!.present);
   return bundles.map((bundle, i) => {
-    const inSameGroup = bundles.slice(i).map((other) => (other === bundle ? g.one : agree(g, bundle, other)));
-    const results = aggregates.map(({ name, fn }, a): readonly [string, Wires] => {
-      const parts = inSameGroup.map((isInGroup, j) => onlyWhere(g, isInGroup, partials[a]![i + j]!));
-      return [name, parts.length === 1 ? parts[0]! : folded(g, fn === 'min' || fn === 'max' ? fn : 'sum', parts)];
-    });
-    return {
-      present: isLeader[i]!,
-      columns: new Map([...keys.map((name, k) => [name, bundle.keys[k]!] as const), ...results]),
-    };
+    const isInGroup = bundles.slice(i).map((other) => (other === bundle ? g.one : haveSameKeys(g, bundle, other)));
+    const columns = new Map(keys.map((name, k) => [name, bundle.keys[k]!]));
+    for (const { name, fn, ofBundles } of partials) columns.set(name, merged(g, fn, ofBundles.slice(i), isInGroup));
+    return { present: isLeader[i]!, columns };
   });
 };

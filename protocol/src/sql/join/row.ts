@@ -5,7 +5,7 @@
 import { groupNames } from '../../catalogue/catalogue.ts';
 import { compareTexts, MAX_DAY, MIN_DAY } from '../constants.ts';
 import { UNNAMED_TEXT } from '../free-text.ts';
-import type { Constant } from '../plan-expressions.ts';
+import type { Constant, Expression } from '../plan-expressions.ts';
 import type { ValueType } from '../types.ts';
 import type { Relation } from '../plan.ts';
 import type { ResolvedSql } from '../sources.ts';
@@ -51,29 +51,43 @@ interface ValueField {
 
 export type RowField = GroupsField | ValueField;
 
+const expressionsIn = ({ sides, relations, statements }: ResolvedJoin): readonly Expression[] => {
+  const parts = [sides.map((side) => side.relations), relations, statements];
+  return Array.from(nodesIn(parts), ([node]) => node);
+};
+
+const comparedConstants = (node: Expression): readonly Constant[] => {
+  if (node.op === 'in') return node.list;
+  return node.op === 'lookup' ? node.from : [];
+};
+
+const producedTexts = (node: Expression): readonly Constant[] => {
+  if (node.op === 'constant' && node.type === 'text') return [node.value];
+  return node.op === 'lookup' && node.type === 'text' ? node.to : [];
+};
+
+const KINDS_WITHOUT_TEXTS = ['aggregate', 'key', 'listedNumbers', 'nullableBoolean'];
+
+/** The texts that the catalogue lists for the scanned columns. */
+const listedTexts = ({ sides }: ResolvedJoin): readonly string[] =>
+  sides
+    .flatMap(({ sources }) => sources)
+    .filter(({ derivation }) => !KINDS_WITHOUT_TEXTS.includes(derivation.kind))
+    .flatMap(({ derivation }) => groupNames(derivation));
+
 /** A free text reaches the joiner as one of the texts that the plan names, or as the rest. */
 const namesOfFreeTexts = (plan: ResolvedJoin): readonly Constant[] => {
   if (!plan.sides.some(({ sources }) => sources.some(({ derivation }) => derivation.kind === 'text'))) return [];
-  const compared = [
-    ...nodesIn([plan.sides.map(({ relations }) => relations), plan.relations, plan.statements]),
-  ].flatMap(([node]) => (node.op === 'in' ? node.list : node.op === 'lookup' ? node.from : []));
+  const compared = expressionsIn(plan).flatMap(comparedConstants);
   const cells = plan.statements.flatMap(({ dimensions }) => dimensions.flatMap((dimension) => dimension.cells));
   return [...compared, ...cells, UNNAMED_TEXT];
 };
 
 /** Every text that a value of the plan can be, but for Vaults' names, in the order of its bytes. */
 export const textsOf = (plan: ResolvedJoin): readonly string[] => {
-  const listed = plan.sides.flatMap(({ sources }) =>
-    sources.flatMap(({ derivation }) =>
-      ['aggregate', 'key', 'listedNumbers', 'nullableBoolean'].includes(derivation.kind) ? [] : groupNames(derivation),
-    ),
-  );
-  const written = [...nodesIn([plan.sides.map(({ relations }) => relations), plan.relations, plan.statements])].flatMap(
-    ([node]) => ('type' in node && node.type === 'text' ? (node.op === 'lookup' ? node.to : [node.value]) : []),
-  );
-  return [
-    ...new Set([...listed, ...[...written, ...namesOfFreeTexts(plan)].filter((text) => typeof text === 'string')]),
-  ].toSorted(compareTexts);
+  const constants = [...listedTexts(plan), ...expressionsIn(plan).flatMap(producedTexts), ...namesOfFreeTexts(plan)];
+  const texts = constants.filter((constant) => typeof constant === 'string');
+  return [...new Set(texts)].toSorted(compareTexts);
 };
 
 /** A side as the compiler of reports takes it. */
@@ -82,9 +96,35 @@ export const sidePlan = ({ sides }: ResolvedJoin, side: number): Omit<ResolvedSq
   return { domain, ...(tables && { tables }), relations, sources };
 };
 
-const functionOf = (relation: Relation, column: string): ValueField['fn'] => {
-  const { fn = 'key' } = (relation.op === 'aggregate' && relation.aggregates.find(({ name }) => name === column)) || {};
-  return fn === 'countDistinct' ? 'count' : fn;
+const mergeFunctionOf = (relation: Relation, column: string): ValueField['fn'] => {
+  if (relation.op !== 'aggregate') return 'key';
+  const aggregate = relation.aggregates.find(({ name }) => name === column);
+  if (!aggregate) return 'key';
+  return aggregate.fn === 'countDistinct' ? 'count' : aggregate.fn;
+};
+
+const rangeOf = (type: ValueType, texts: readonly string[]): readonly [low: number, high: number] => {
+  const ranges: Readonly<Record<ValueType, readonly [number, number]>> = {
+    boolean: [0, 1],
+    date: [MIN_DAY, MAX_DAY],
+    text: [0, Math.max(0, texts.length - 1)],
+    integer: [-MAX_CARRIED_INTEGER, MAX_CARRIED_INTEGER],
+    // The plan's check lets no side carry a decimal.
+    decimal: [0, 0],
+    timestamp: JOINED_TIMES,
+  };
+  return ranges[type];
+};
+
+/** The part of a field that is the same in every slot. */
+type ColumnFormat = Omit<ValueField, 'kind' | 'carry' | 'slot'>;
+
+const formatOf = (relation: Relation, column: string, type: ValueType, texts: readonly string[]): ColumnFormat => {
+  const fn = mergeFunctionOf(relation, column);
+  const [low, high] = fn === 'count' ? [0, MAX_CARRIED_COUNT] : rangeOf(type, texts);
+  const ifNull = fn === 'count' ? undefined : low - 1;
+  const format = { column, fn, type, low, high, ifNull, wide: high >= 2 ** 31 };
+  return type === 'text' ? { ...format, texts } : format;
 };
 
 /**
@@ -93,26 +133,13 @@ const functionOf = (relation: Relation, column: string): ValueField['fn'] => {
  */
 export const rowLayout = (plan: ResolvedJoin, side: number): readonly RowField[] => {
   const texts = textsOf(plan);
-  const ranges: Readonly<Record<ValueType, readonly [number, number]>> = {
-    boolean: [0, 1],
-    date: [MIN_DAY, MAX_DAY],
-    text: [0, Math.max(0, texts.length - 1)],
-    integer: [-MAX_CARRIED_INTEGER, MAX_CARRIED_INTEGER],
-    decimal: [0, 0],
-    timestamp: JOINED_TIMES,
-  };
   const { carries, relations } = plan.sides[side]!;
-  return carries.flatMap(({ input, limit, columns }, carry): RowField[] => {
-    const ofSlot = columns.map(({ name, type }) => {
-      const fn = functionOf(relations[input]!, name);
-      const counts = fn === 'count';
-      const [low, high] = counts ? [0, MAX_CARRIED_COUNT] : ranges[type];
-      const ifNull = counts ? undefined : low - 1;
-      return { column: name, fn, type, low, high, ifNull, wide: high >= 2 ** 31, ...(type === 'text' && { texts }) };
-    });
-    const slots = Array.from({ length: limit }, (_, slot) =>
-      ofSlot.map((field) => ({ kind: 'value' as const, carry, slot, ...field })),
-    );
-    return [{ kind: 'groups', carry, low: 0, high: limit + 1, wide: false }, ...slots.flat()];
-  });
+  const fields: RowField[] = [];
+  for (const [carry, { input, limit, columns }] of carries.entries()) {
+    fields.push({ kind: 'groups', carry, low: 0, high: limit + 1, wide: false });
+    const formats = columns.map(({ name, type }) => formatOf(relations[input]!, name, type, texts));
+    for (let slot = 0; slot < limit; slot++)
+      for (const format of formats) fields.push({ kind: 'value', carry, slot, ...format });
+  }
+  return fields;
 };

@@ -1,19 +1,26 @@
 /**
  * Adds masked outputs and identifies members that sent invalid data (rules M2, M3). The sum is
  * checked first, which takes one commitment. Individual members are checked only if that fails.
+ *
+ * Pair masks cancel in the sum. Each member's own mask stays in it, until a majority unlocks their
+ * shares of that mask's seed (masking.ts).
  */
 import { fromHex, hex } from '../../core/encoding/bytes.ts';
 import { addPoints, commitTo, negateBlinded, IDENTITY_POINT, addBlinded, type BlindedVector } from './curve.ts';
-import { ownMask, shareDigest, type Masked, type MaskTerms } from './masking.ts';
+import { NUMBER_BYTES, NUMBER_WORDS, ownMask, shareDigest, type Masked, type MaskTerms } from './masking.ts';
 import { scalarOf, unpackIntegers } from './scalars.ts';
 import { majorityOf, secretRestorer } from './shares.ts';
 
 /** A list that need not be an array. */
 type Indexed<T> = Pick<readonly T[], 'length' | 'at'>;
 type OwnMask = NonNullable<Masked['own']>;
+type LockedShare = OwnMask['shares'][number];
+/** A masked output as the aggregator holds it. Its shares may be packed. */
 export type HeldMasked = Omit<Masked, 'own'> & {
-  readonly own?: Omit<OwnMask, 'shares'> & { readonly shares: Indexed<OwnMask['shares'][number]> };
+  readonly own?: Omit<OwnMask, 'shares'> & { readonly shares: Indexed<LockedShare> };
 };
+
+const KEY_BYTES = 32;
 
 /**
  * Holds a list of 32-byte hex values as bytes. A thousand members send a million keys and shares,
@@ -22,9 +29,9 @@ export type HeldMasked = Omit<Masked, 'own'> & {
 export const packedKeys = (keys: readonly string[]): Indexed<string> => {
   const bytes = fromHex(keys.join(''));
   const { length } = keys;
-  return { length, at: (i) => (i < length ? hex(bytes.subarray(32 * i, 32 * i + 32)) : undefined) };
+  return { length, at: (i) => (i < length ? hex(bytes.subarray(KEY_BYTES * i, KEY_BYTES * (i + 1))) : undefined) };
 };
-const packedShares = (locked: Indexed<string>, digests: Indexed<string>): Indexed<OwnMask['shares'][number]> => ({
+const packedShares = (locked: Indexed<string>, digests: Indexed<string>): Indexed<LockedShare> => ({
   length: locked.length,
   at: (i) => (i < locked.length ? { locked: locked.at(i)!, digest: digests.at(i)! } : undefined),
 });
@@ -53,7 +60,7 @@ const indicesWhere = <T>(items: readonly T[], holds: (item: T, index: number) =>
   items.flatMap((item, index) => (holds(item, index) ? [index] : []));
 
 const numbersOf = ({ masked }: Addend): BlindedVector => ({
-  numbers: unpackIntegers(fromHex(masked.numbers), 2),
+  numbers: unpackIntegers(fromHex(masked.numbers), NUMBER_WORDS),
   blinding: scalarOf(masked.blinding),
 });
 const commitmentsOf = ({ output, masked }: Addend): string[] => [
@@ -62,25 +69,32 @@ const commitmentsOf = ({ output, masked }: Addend): string[] => [
   masked.own?.commitment ?? IDENTITY_POINT,
 ];
 
+const opensCommitments = (addend: Addend): boolean => commitTo(numbersOf(addend)) === addPoints(commitmentsOf(addend));
+
 const hasShape = (
   { numbers, own, pairs, masks }: HeldMasked,
   length: number,
   members: number,
   terms: MaskTerms,
-): boolean =>
-  numbers.length === 32 * length &&
-  own?.shares.length === (terms.own ? members : undefined) &&
-  (!terms.itemized || (pairs?.length === members && addPoints(pairs) === masks));
+): boolean => {
+  const hexDigits = 2 * NUMBER_BYTES * length;
+  if (numbers.length !== hexDigits) return false;
+  const ownMaskFits = terms.own ? own?.shares.length === members : !own;
+  if (!ownMaskFits) return false;
+  if (!terms.itemized) return true;
+  return pairs?.length === members && addPoints(pairs) === masks;
+};
 
 /**
  * Returns the members with the most disputes. Honest members always agree, so every dispute
  * involves a liar. If only one pair disagrees, nobody can tell which lies, and both are returned.
  */
 const mostDisputedMembers = (addends: readonly Addend[]): number[] => {
-  const pair = (of: number, other: number): string => addends[of]!.masked.pairs![other]!;
-  const disputes = addends.map(
-    (_, i) => indicesWhere(addends, (_other, j) => addPoints([pair(i, j), pair(j, i)]) !== IDENTITY_POINT).length,
-  );
+  const commitment = (member: number, partner: number): string => addends[member]!.masked.pairs![partner]!;
+  const disagree = (a: number, b: number): boolean =>
+    addPoints([commitment(a, b), commitment(b, a)]) !== IDENTITY_POINT;
+  const members = [...addends.keys()];
+  const disputes = members.map((member) => members.filter((partner) => disagree(member, partner)).length);
   const most = Math.max(...disputes);
   return indicesWhere(disputes, (count) => count === most);
 };
@@ -91,11 +105,9 @@ export const addMasked = (addends: readonly Addend[], length: number, terms: Mas
   if (misshapen.length > 0) return { kind: 'misfit', members: misshapen };
   const sum = addends.values().map(numbersOf).reduce(addBlinded);
   if (commitTo(sum) !== addPoints(addends.flatMap(commitmentsOf)))
-    return {
-      kind: 'misfit',
-      members: indicesWhere(addends, (one) => commitTo(numbersOf(one)) !== addPoints(commitmentsOf(one))),
-    };
-  if (addPoints(addends.map(({ masked }) => masked.masks)) === IDENTITY_POINT) return { kind: 'added', sum };
+    return { kind: 'misfit', members: indicesWhere(addends, (addend) => !opensCommitments(addend)) };
+  const pairMasksCancel = addPoints(addends.map(({ masked }) => masked.masks)) === IDENTITY_POINT;
+  if (pairMasksCancel) return { kind: 'added', sum };
   return terms.itemized ? { kind: 'disputed', members: mostDisputedMembers(addends) } : { kind: 'uneven' };
 };
 
@@ -107,6 +119,27 @@ export const unlockedShare = ({ masked }: Addend, holder: number, key: string | 
   return shareDigest(share) === dealt.digest ? share : undefined;
 };
 
+/** Restores the secret of each member's own mask. Undefined if one has too few valid shares. */
+const restoreSecrets = (
+  addends: readonly Addend[],
+  keys: ReadonlyMap<number, Indexed<string>>,
+): readonly bigint[] | undefined => {
+  const majority = majorityOf(addends.length);
+  if (keys.size < majority) return undefined;
+  const restore = secretRestorer();
+  const secrets: bigint[] = [];
+  for (const [dealer, addend] of addends.entries()) {
+    const shares: [holder: number, share: bigint][] = [];
+    for (const [holder, keysOfHolder] of keys) {
+      const share = unlockedShare(addend, holder, keysOfHolder.at(dealer));
+      if (share !== undefined) shares.push([holder, share]);
+    }
+    if (shares.length < majority) return undefined;
+    secrets.push(restore(shares));
+  }
+  return secrets;
+};
+
 /**
  * Removes the own masks from a sum, given each member's `shareKeys`. Returns undefined if there are
  * too few keys.
@@ -116,20 +149,11 @@ export const unmask = (
   addends: readonly Addend[],
   keys: ReadonlyMap<number, Indexed<string>>,
 ): MaskedSumResult | undefined => {
-  const majority = majorityOf(addends.length);
-  if (keys.size < majority) return undefined;
-  const restore = secretRestorer();
-  const secrets = [] as bigint[];
-  for (const [dealer, addend] of addends.entries()) {
-    const shares = [...keys].flatMap(([holder, given]) => {
-      const share = unlockedShare(addend, holder, given.at(dealer));
-      return share === undefined ? [] : [[holder, share] as const];
-    });
-    if (shares.length < majority) return undefined;
-    secrets.push(restore(shares));
-  }
+  const secrets = restoreSecrets(addends, keys);
+  if (!secrets) return undefined;
   const maskOf = (dealer: number): BlindedVector => ownMask(secrets[dealer]!, sum.numbers.length);
-  const unmasked = addBlinded(sum, negateBlinded(addends.keys().map(maskOf).reduce(addBlinded)));
+  const ownMasks = addends.keys().map(maskOf).reduce(addBlinded);
+  const unmasked = addBlinded(sum, negateBlinded(ownMasks));
   if (commitTo(unmasked) === addPoints(addends.map(({ output }) => output))) return { kind: 'added', sum: unmasked };
   return {
     kind: 'misfit',

@@ -27,13 +27,18 @@ export interface BlindedVector {
   readonly numbers: readonly bigint[];
   readonly blinding: bigint;
 }
+
+const POINT_BYTES = 32;
 /** The neutral point, which commits to zeros without blinding. */
-export const IDENTITY_POINT = '00'.repeat(32);
+export const IDENTITY_POINT = '00'.repeat(POINT_BYTES);
 
 let loaded: Curve | undefined;
-const curve = (): Curve =>
-  (loaded ??= new WebAssembly.Instance(new WebAssembly.Module(Buffer.from(CURVE_MODULE, 'base64'))).exports);
+const curve = (): Curve => {
+  loaded ??= new WebAssembly.Instance(new WebAssembly.Module(Buffer.from(CURVE_MODULE, 'base64'))).exports;
+  return loaded;
+};
 
+/** Copies the input of the next call into the module's memory, and returns its address. */
 const write = (input: Uint8Array): number => {
   const at = curve().room(input.length);
   new Uint8Array(curve().memory.buffer).set(input, at);
@@ -46,38 +51,46 @@ const write = (input: Uint8Array): number => {
  */
 const pointFrom = (input: Uint8Array, call: () => number): string | undefined => {
   const at = write(input);
-  return call() === 0 ? undefined : hex(new Uint8Array(curve().memory.buffer, at, 32));
+  return call() === 0 ? undefined : hex(new Uint8Array(curve().memory.buffer, at, POINT_BYTES));
 };
 
 /** Each hash yields this many generators. Changing the number changes the generators. */
 const BATCH = 16;
-let generators = 0;
-const makeGenerators = (count: number): void => {
-  for (; generators < count; generators += BATCH) {
-    write(keyedBytes('SCS::generators', new Uint8Array(), String(generators), 64 * BATCH));
+const HASH_BYTES_PER_GENERATOR = 64;
+let generatorCount = 0;
+
+/** Extends the module's list of generators until it has at least `count`. */
+const ensureGenerators = (count: number): void => {
+  while (generatorCount < count) {
+    write(keyedBytes('SCS::generators', new Uint8Array(), String(generatorCount), HASH_BYTES_PER_GENERATOR * BATCH));
     curve().extend();
+    generatorCount += BATCH;
   }
 };
 
 /** Returns the number of bits in the widest number, including its sign. */
-const widthOf = (numbers: readonly bigint[]): number =>
-  numbers.reduce((all, n) => all | (n < 0n ? ~n : n), 0n).toString(2).length + 1;
+const widthOf = (numbers: readonly bigint[]): number => {
+  let usedBits = 0n;
+  // In two's complement, a negative number is as wide as its inverted bits.
+  for (const number of numbers) usedBits |= number < 0n ? ~number : number;
+  return usedBits.toString(2).length + 1;
+};
 
 /**
  * Returns the commitment to a vector. The running time depends on the count and width of the
  * numbers, so pass only noised numbers.
  */
 export const commitTo = ({ numbers, blinding }: BlindedVector): string => {
-  makeGenerators(numbers.length);
+  ensureGenerators(numbers.length);
   const bits = widthOf(numbers);
-  return pointFrom(concat(scalarBytes(blinding), packIntegers(numbers, Math.ceil(bits / 64))), () =>
-    curve().commit(bits),
-  )!;
+  const words = Math.ceil(bits / 64);
+  const input = concat(scalarBytes(blinding), packIntegers(numbers, words));
+  return pointFrom(input, () => curve().commit(bits))!;
 };
 
 /** Returns undefined if any input is not a valid point. */
 export const addPoints = (points: readonly string[]): string | undefined =>
-  points.every(({ length }) => length === 64)
+  points.every(({ length }) => length === 2 * POINT_BYTES)
     ? pointFrom(fromHex(IDENTITY_POINT + points.join('')), () => curve().add())
     : undefined;
 

@@ -14,6 +14,9 @@ import { commitTo, negateBlinded, addBlinded, zeros, type BlindedVector } from '
 import { drawScalar, packIntegers, scalarBytes, scalarHex, unpackIntegers } from './scalars.ts';
 import { dealShares } from './shares.ts';
 
+/** A masked number is written in two 64-bit words. */
+export const NUMBER_WORDS = 2;
+export const NUMBER_BYTES = 8 * NUMBER_WORDS;
 /**
  * Masks are integers of this many bits, so that the sum of a thousand fits in 128 bits. A masked
  * number of b bits can be distinguished from the bare mask with probability 2^(b - 116).
@@ -57,10 +60,11 @@ export interface MaskTerms {
   readonly itemized: boolean;
 }
 
-const maskFrom = (seed: Uint8Array, length: number): BlindedVector => ({
-  numbers: unpackIntegers(keyedBytes('SCS::mask', seed, '', 16 * length), 2).map((n) => n >> (128n - MASK_BITS)),
-  blinding: drawScalar('blinding of a mask', seed),
-});
+const maskFrom = (seed: Uint8Array, length: number): BlindedVector => {
+  const random = unpackIntegers(keyedBytes('SCS::mask', seed, '', NUMBER_BYTES * length), NUMBER_WORDS);
+  const spareBits = BigInt(8 * NUMBER_BYTES) - MASK_BITS;
+  return { numbers: random.map((n) => n >> spareBits), blinding: drawScalar('blinding of a mask', seed) };
+};
 export const ownMask = (secret: bigint, length: number): BlindedVector => maskFrom(scalarBytes(secret), length);
 export const shareDigest = (share: bigint): string => digest('share', scalarBytes(share));
 
@@ -86,32 +90,38 @@ const shareKey = (seed: Uint8Array, dealer: number): bigint => drawScalar(`key t
 export const shareKeys = (member: MaskSetMember): string[] =>
   member.secrets.map((_, dealer) => scalarHex(shareKey(seedWith(member, dealer), dealer)));
 
-const encodeBlinded = ({ numbers, blinding }: BlindedVector) => ({
-  numbers: hex(packIntegers(numbers, 2)),
+const encodeBlinded = ({ numbers, blinding }: BlindedVector): Pick<Masked, 'numbers' | 'blinding'> => ({
+  numbers: hex(packIntegers(numbers, NUMBER_WORDS)),
   blinding: scalarHex(blinding),
 });
+
+/** Draws the member's own mask, and locks a share of its seed for each member. */
+const dealOwnMask = (
+  member: MaskSetMember,
+  length: number,
+): { mask: BlindedVector; own: NonNullable<Masked['own']> } => {
+  const dealt = dealShares(seedWith(member, member.index), member.secrets.length);
+  const mask = ownMask(dealt.secret, length);
+  const shares = dealt.shares.map((share, holder) => ({
+    locked: scalarHex(share + shareKey(seedWith(member, holder), member.index)),
+    digest: shareDigest(share),
+  }));
+  return { mask, own: { commitment: commitTo(mask), shares } };
+};
 
 /**
  * Adds the member's masks to its output. The result is deterministic for a given member and set.
  */
 export const maskOutput = (output: BlindedVector, member: MaskSetMember, terms: MaskTerms): Masked => {
   const { length } = output.numbers;
-  const { index, secrets } = member;
-  const pairs = secrets.reduce((sum, _, other) => addBlinded(sum, pairMask(member, other, length)), zeros(length));
-  const commitments = {
-    masks: commitTo(pairs),
-    ...(terms.itemized && { pairs: secrets.map((_, other) => commitTo(pairMask(member, other, length))) }),
-  };
-  if (!terms.own) return { ...encodeBlinded(addBlinded(output, pairs)), ...commitments };
-  const dealt = dealShares(seedWith(member, index), secrets.length);
-  const own = ownMask(dealt.secret, length);
-  const shares = dealt.shares.map((share, holder) => ({
-    locked: scalarHex(share + shareKey(seedWith(member, holder), index)),
-    digest: shareDigest(share),
-  }));
-  return {
-    ...encodeBlinded(addBlinded(addBlinded(output, pairs), own)),
-    ...commitments,
-    own: { commitment: commitTo(own), shares },
-  };
+  const partners = [...member.secrets.keys()];
+  let pairMasks = zeros(length);
+  for (const other of partners) pairMasks = addBlinded(pairMasks, pairMask(member, other, length));
+  const commitments: Pick<Masked, 'masks' | 'pairs'> = { masks: commitTo(pairMasks) };
+  if (terms.itemized) commitments.pairs = partners.map((other) => commitTo(pairMask(member, other, length)));
+
+  const withPairMasks = addBlinded(output, pairMasks);
+  if (!terms.own) return { ...encodeBlinded(withPairMasks), ...commitments };
+  const { mask, own } = dealOwnMask(member, length);
+  return { ...encodeBlinded(addBlinded(withPairMasks, mask)), ...commitments, own };
 };

@@ -1,4 +1,11 @@
-/** Proves that the numbers shown in a result belong to the committed sum (M3, S5). */
+/**
+ * Proves that the numbers shown in a result belong to the committed sum (M3, S5).
+ *
+ * With shared noise, the sum counts in units that are 2^shift times finer than the result's. The
+ * result then carries the bits that rounding dropped, so that a reader can restore the sum:
+ *
+ *   sum + half a unit = (number shown << shift) + dropped bits
+ */
 import type { TaskResult } from '../evidence.ts';
 import { outputParts } from '../../plan/output-layout.ts';
 import { reportOf, type Plan } from '../../plan/plan.ts';
@@ -16,7 +23,9 @@ const shownNumbers = (plan: Plan, { cells, vector: sums, numbers }: TaskResult):
       if (reportOf(plan)) return numbers?.[offset + i] ?? null;
       if (vector) return sums?.values?.[i] ?? null;
       if (measure?.kind === 'quantile') return null;
-      return (measure ? cells[i]?.values?.[part - 1] : cells[i]?.count) ?? null;
+      // Part 0 has the counts, and the measures follow it.
+      if (measure) return cells[i]?.values?.[part - 1] ?? null;
+      return cells[i]?.count ?? null;
     }),
   );
 
@@ -29,30 +38,41 @@ const DIGITS = 4;
 /** Returns the dropped bits of the numbers shown. Those of a hidden number stay hidden too. */
 const roundedOffIn = (plan: Plan, result: TaskResult, sums: readonly bigint[]): string | undefined => {
   const shown = shownNumbers(plan, result);
-  return shiftsOf(plan)
-    ?.map((shift, i) => (shown[i] === null ? 0n : BigInt.asUintN(Number(shift), sums[i]! + halfUnit(shift))))
-    .map((bits) => bits.toString(16).padStart(DIGITS, '0'))
-    .join('');
+  const shifts = shiftsOf(plan);
+  if (!shifts) return undefined;
+  const dropped = shifts.map((shift, i) => {
+    if (shown[i] === null) return 0n;
+    return BigInt.asUintN(Number(shift), sums[i]! + halfUnit(shift));
+  });
+  return dropped.map((bits) => bits.toString(16).padStart(DIGITS, '0')).join('');
+};
+
+/** Reads `roundedOff`. Undefined unless it has one entry for each shift, of so many bits. */
+const parseRoundedOff = (text: string, shifts: readonly bigint[]): readonly bigint[] | undefined => {
+  if (text.length !== DIGITS * shifts.length) return undefined;
+  const dropped = shifts.map((_, i) => BigInt(`0x${text.slice(DIGITS * i, DIGITS * (i + 1))}`));
+  const hasExtraBits = dropped.some((bits, i) => bits >> shifts[i]! !== 0n);
+  return hasExtraBits ? undefined : dropped;
 };
 
 /** Returns the numbers shown in the outputs' units, or undefined if they are not rounded right. */
 const claimedNumbers = (plan: Plan, result: TaskResult): OpeningClaim['shown'] | undefined => {
   const shown = shownNumbers(plan, result);
   const shifts = shiftsOf(plan);
-  const { roundedOff = '' } = result;
   if (!shifts) return shown;
-  if (roundedOff.length !== DIGITS * shifts.length) return undefined;
-  const dropped = shifts.map((_, i) => BigInt(`0x${roundedOff.slice(DIGITS * i, DIGITS * (i + 1))}`));
-  if (dropped.some((bits, i) => bits >> shifts[i]! > 0n)) return undefined;
-  return shown.map((number, i) =>
-    number === null ? null : (number << shifts[i]!) + dropped[i]! - halfUnit(shifts[i]!),
-  );
+  const dropped = parseRoundedOff(result.roundedOff ?? '', shifts);
+  if (!dropped) return undefined;
+  return shown.map((number, i) => {
+    if (number === null) return null;
+    const shift = shifts[i]!;
+    return (number << shift) + dropped[i]! - halfUnit(shift);
+  });
 };
 
 /** Adds the proof of the numbers shown. A result that shows no number has nothing to open. */
 export const withOpening = (rounded: TaskResult, plan: Plan, commitment: string, sum: BlindedVector): TaskResult => {
   const roundedOff = roundedOffIn(plan, rounded, sum.numbers);
-  const result = { ...rounded, ...(roundedOff !== undefined && { roundedOff }) };
+  const result = roundedOff === undefined ? rounded : { ...rounded, roundedOff };
   const shown = claimedNumbers(plan, result)!;
   return { ...result, opening: showsNumbers(plan, result) ? proveOpening({ commitment, shown }, sum) : null };
 };
