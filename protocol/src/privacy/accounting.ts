@@ -2,6 +2,12 @@
  * Converts a zCDP cost in micro-rho to (epsilon, delta), rounding up (rules B5, B7).
  * ADR 0013 explains why one number is enough. The masters' rules derive
  * limits with it, so its results must never change (rule X4).
+ *
+ * Each Rényi order a > 1 gives a valid bound, and the conversion takes the best one:
+ *
+ *   epsilon  = a rho + offset
+ *   offset   = (ln(1/delta) + constant) / (a-1)
+ *   constant = -(a-1) ln(a/(a-1)) - ln(a)
  */
 import type { MicroEpsilon } from '../core/amounts.ts';
 import { bitLength, ceilDivide, lnOf, PRECISION } from './interval-arithmetic.ts';
@@ -14,7 +20,7 @@ export interface Delta {
   readonly denominator: bigint;
 }
 
-/** The Rényi orders have the form 1 + g/256. */
+/** The Rényi orders lie on a grid: the whole number g stands for the order a = 1 + g/256. */
 const STEPS = 256n;
 const MAX_STEP = 1n << 24n;
 /** The number of fractional bits in cached values. */
@@ -23,7 +29,7 @@ const CACHED_FRACTION_BITS = 128n;
 const SERIES_BITS = 160n;
 const roundUpToCached = (value: bigint): bigint => ceilDivide(value, 1n << (PRECISION - CACHED_FRACTION_BITS));
 
-/** Yields each order's g. Exported for its test. */
+/** Yields each order's g. The steps widen as g grows. Exported for its test. */
 export function* orders(): Generator<bigint> {
   for (let g = 1n; g <= MAX_STEP; g += 1n + g / 128n) yield g;
 }
@@ -32,15 +38,19 @@ const constants = new Map<bigint, bigint>();
 /** An upper bound on -(a-1) ln(a/(a-1)) - ln(a) at order a, times 2^128. Exported for its test. */
 export const constantAt = (g: bigint): bigint => {
   if (!constants.has(g)) {
-    const share = (g * lnOf(STEPS + g, g, SERIES_BITS).low) / STEPS;
-    constants.set(g, roundUpToCached(-share - lnOf(STEPS + g, STEPS, SERIES_BITS).low));
+    const lnRatio = lnOf(STEPS + g, g, SERIES_BITS).low;
+    const lnOrder = lnOf(STEPS + g, STEPS, SERIES_BITS).low;
+    constants.set(g, roundUpToCached(-((g * lnRatio) / STEPS) - lnOrder));
   }
   return constants.get(g)!;
 };
 
 /** Never above `constantAt`, since (a-1) ln(a/(a-1)) < 1 and ln(2) < 0.7. Exported for its test. */
-export const roughConstantAt = (g: bigint): bigint =>
-  -((10n + 7n * BigInt(bitLength(1n + g / STEPS))) << CACHED_FRACTION_BITS) / 10n;
+export const roughConstantAt = (g: bigint): bigint => {
+  const bitsOfOrder = BigInt(bitLength(1n + g / STEPS));
+  const tenths = 10n + 7n * bitsOfOrder;
+  return -(tenths << CACHED_FRACTION_BITS) / 10n;
+};
 
 /**
  * Returns the least `cost` over all orders. An offset is what the order adds to its multiple of
@@ -49,24 +59,26 @@ export const roughConstantAt = (g: bigint): bigint =>
  */
 const leastOverOrders = ({ numerator, denominator }: Delta, cost: (g: bigint, offset: bigint) => bigint): bigint => {
   if (numerator <= 0n || numerator >= denominator) throw new RangeError('delta must lie between 0 and 1');
-  const logarithm = roundUpToCached(lnOf(denominator, numerator).high);
-  const costWith = (g: bigint, constant: bigint): bigint =>
-    cost(g, ceilDivide((logarithm + constant) * STEPS * MILLION, g << CACHED_FRACTION_BITS));
-  const bounds = Array.from(orders(), (g) => ({ g, atLeast: costWith(g, roughConstantAt(g)) }));
-  const likeliest = bounds.reduce((a, b) => (b.atLeast < a.atLeast ? b : a)).g;
-  const toBeat = costWith(likeliest, constantAt(likeliest));
-  return bounds
-    .filter(({ atLeast }) => atLeast < toBeat)
-    .map(({ g }) => costWith(g, constantAt(g)))
-    .reduce((a, b) => (b < a ? b : a), toBeat);
+  const lnInverseDelta = roundUpToCached(lnOf(denominator, numerator).high);
+  const costWith = (g: bigint, constant: bigint): bigint => {
+    const offset = ceilDivide((lnInverseDelta + constant) * STEPS * MILLION, g << CACHED_FRACTION_BITS);
+    return cost(g, offset);
+  };
+  const candidates = Array.from(orders(), (g) => ({ g, lowerBound: costWith(g, roughConstantAt(g)) }));
+  const likeliest = candidates.reduce((best, next) => (next.lowerBound < best.lowerBound ? next : best));
+  const costToBeat = costWith(likeliest.g, constantAt(likeliest.g));
+  let least = costToBeat;
+  for (const { g, lowerBound } of candidates) {
+    if (lowerBound >= costToBeat) continue;
+    const exactCost = costWith(g, constantAt(g));
+    if (exactCost < least) least = exactCost;
+  }
+  return least;
 };
 
 /**
  * Returns the epsilon at `delta` of a composition that costs `microRho`, rounded up. rho-zCDP is
- * (a, a rho)-RDP at each order a > 1, which is (epsilon, delta)-DP with
- *
- *   epsilon = a rho + (ln(1/delta) + (a-1) ln(1-1/a) - ln(a)) / (a-1)
- *
+ * (a, a rho)-RDP at each order a > 1, which is (epsilon, delta)-DP by the formula at the top
  * (Canonne, Kamath, Steinke 2020, proposition 12). The result is the minimum over a fixed list of
  * orders. Throws RangeError unless delta is between 0 and 1.
  */
@@ -77,6 +89,8 @@ export const epsilonOfRho = (microRho: bigint, delta: Delta): MicroEpsilon => {
 
 /** Returns the largest micro-rho whose `epsilonOfRho` is at most `microEpsilon`. */
 export const largestRhoWithin = (microEpsilon: bigint, delta: Delta): bigint => {
-  const largest = -leastOverOrders(delta, (g, offset) => ((offset - microEpsilon) * STEPS) / (STEPS + g));
+  // An order allows rho = (epsilon - offset) / a. The least negated rho gives the largest rho.
+  const negatedRho = (g: bigint, offset: bigint): bigint => ((offset - microEpsilon) * STEPS) / (STEPS + g);
+  const largest = -leastOverOrders(delta, negatedRho);
   return largest > 0n ? largest : 0n;
 };

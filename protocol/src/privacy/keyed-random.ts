@@ -34,8 +34,8 @@ export const isBelow = (stream: Uint8Array, offset: number, threshold: Uint8Arra
 };
 
 /**
- * Returns SHAKE256(tag || seed || place). The mechanism, the index and the public parameters
- * determine `tag` and `place`.
+ * Returns SHAKE256(tag || seed || context). The mechanism, the index and the public parameters
+ * determine `tag` and `context`.
  */
 export const keyedBytes = (tag: string, seed: Uint8Array, context: string, length: number): Uint8Array =>
   createHash('shake256', { outputLength: length })

@@ -23,9 +23,14 @@ export interface Candidates {
 
 export const TIE_BITS = 20;
 const WEIGHT_BITS = 192n;
-/** Scores with the same sign and bit length share a stretch of this many bits of positions. */
-const STRETCH_BITS = 31 + TIE_BITS;
-const MIDDLE = 1n + (32n << BigInt(STRETCH_BITS));
+
+/**
+ * Subjects and thresholds have positions on one line of integers. Each side of `MIDDLE` has 32
+ * octaves of equal width, for the scores 0, 1 to 2, 3 to 6, 7 to 14 and so on. The negative scores
+ * mirror these. An octave has 2^OCTAVE_BITS positions.
+ */
+const OCTAVE_BITS = 31 + TIE_BITS;
+const MIDDLE = 1n + (32n << BigInt(OCTAVE_BITS));
 /** Thresholds range from 1 to this value, which is above every subject. */
 const TOP = 2n * MIDDLE;
 
@@ -47,9 +52,11 @@ const positionOf = (score: number, tieBreaker: number): bigint => {
   // `sign` is 0 or -1, so `^ sign` mirrors a negative score without a branch.
   const sign = score >> 31;
   const magnitude = (score ^ sign) + 1;
-  const stretch = 31 - Math.clz32(magnitude);
-  const step = (magnitude - 2 ** stretch) * 2 ** TIE_BITS + ((tieBreaker ^ sign) & (2 ** TIE_BITS - 1));
-  const distance = (BigInt(stretch) << BigInt(STRETCH_BITS)) + BigInt(step * 2 ** (31 - stretch));
+  const mirroredTieBreaker = (tieBreaker ^ sign) & (2 ** TIE_BITS - 1);
+  const octave = 31 - Math.clz32(magnitude);
+  const rankInOctave = (magnitude - 2 ** octave) * 2 ** TIE_BITS + mirroredTieBreaker;
+  const spacing = 2 ** (31 - octave);
+  const distance = (BigInt(octave) << BigInt(OCTAVE_BITS)) + BigInt(rankInOctave * spacing);
   return MIDDLE + (distance ^ BigInt(sign));
 };
 
@@ -70,34 +77,56 @@ const weightsOf = memoizeByName((name): readonly bigint[] => {
 });
 
 /**
- * Draws a threshold that selects about `wanted` subjects. `ascending` has the subjects' positions,
- * which are negative for those who take no part.
+ * Returns the highest threshold that selects `count` subjects. All thresholds between it and the
+ * one for `count + 1` select the same subjects. `ascending` has the subjects' positions, which are
+ * negative for those who take no part.
  */
+const highestThreshold = (ascending: BigInt64Array, count: number): bigint => {
+  const position = count <= 0 ? TOP : (ascending[ascending.length - count] ?? 0n);
+  return position < 0n ? 0n : position;
+};
+
+/**
+ * Returns a function that gives the total weight of the thresholds that select fewer than `count`
+ * subjects. Only the thresholds near the wanted number weigh more than the least, so only their
+ * excess is summed.
+ */
+const cumulativeWeight = (
+  ascending: BigInt64Array,
+  wanted: number,
+  weights: readonly bigint[],
+): ((count: number) => bigint) => {
+  const maxMiss = weights.length - 1;
+  const leastWeight = weights.at(-1)!;
+  const excessSums = [0n];
+  for (let miss = -maxMiss; miss <= maxMiss; miss++) {
+    const thresholds = highestThreshold(ascending, wanted + miss) - highestThreshold(ascending, wanted + miss + 1);
+    const excessWeight = weights[Math.abs(miss)]! - leastWeight;
+    excessSums.push(excessSums.at(-1)! + thresholds * excessWeight);
+  }
+  return (count) => {
+    const thresholds = TOP - highestThreshold(ascending, count);
+    const index = Math.max(0, Math.min(count - wanted + maxMiss, excessSums.length - 1));
+    return thresholds * leastWeight + excessSums[index]!;
+  };
+};
+
+const drawUniformBelow = (seed: Uint8Array, limit: bigint): bigint => {
+  const hexDigits = Buffer.from(keyedBytes('SCS::threshold::v1|', seed, '', DRAW_BYTES)).toString('hex');
+  return (BigInt(`0x${hexDigits}`) * limit) >> BigInt(DRAW_BITS);
+};
+
+/** Draws a threshold that selects about `wanted` subjects, by inverse transform sampling. */
 const drawThreshold = (seed: Uint8Array, ascending: BigInt64Array, wanted: number, microEpsilon: bigint): bigint => {
   const subjects = ascending.length;
-  const weights = weightsOf(`${microEpsilon}/${subjects}`);
-  /** All thresholds above `edge(n + 1)` and up to `edge(n)` select the same n subjects. */
-  const edge = (selected: number): bigint => {
-    const position = selected <= 0 ? TOP : (ascending[subjects - selected] ?? 0n);
-    return position < 0n ? 0n : position;
-  };
-  // Only the thresholds near the wanted number weigh more than the least, so only they are summed.
-  const reach = weights.length - 1;
-  const least = weights.at(-1)!;
-  const extra = [0n];
-  for (let miss = -reach; miss <= reach; miss++)
-    extra.push(extra.at(-1)! + (edge(wanted + miss) - edge(wanted + miss + 1)) * (weights[Math.abs(miss)]! - least));
-  /** The mass of the thresholds that select fewer subjects. */
-  const massBelow = (selected: number): bigint =>
-    (TOP - edge(selected)) * least + extra[Math.max(0, Math.min(selected - wanted + reach, extra.length - 1))]!;
-
-  const draw = BigInt(`0x${Buffer.from(keyedBytes('SCS::threshold::v1|', seed, '', DRAW_BYTES)).toString('hex')}`);
-  const drawn = (draw * massBelow(subjects + 1)) >> BigInt(DRAW_BITS);
-  let chosen = 0;
-  // The search always takes all its steps, so that its duration does not reveal the threshold (B4).
-  for (let step = 2 ** (31 - Math.clz32(subjects + 1)); step >= 1; step /= 2)
-    chosen += step * Number(massBelow(chosen + step) <= drawn);
-  return edge(chosen);
+  const weightBelow = cumulativeWeight(ascending, wanted, weightsOf(`${microEpsilon}/${subjects}`));
+  const drawn = drawUniformBelow(seed, weightBelow(subjects + 1));
+  // A binary search finds the largest count whose weight is within the draw. It always takes all
+  // its steps, so that its duration does not reveal the threshold (B4).
+  const highestBit = 2 ** (31 - Math.clz32(subjects + 1));
+  let count = 0;
+  for (let bit = highestBit; bit >= 1; bit /= 2) count += bit * Number(weightBelow(count + bit) <= drawn);
+  return highestThreshold(ascending, count);
 };
 
 /**
@@ -112,9 +141,13 @@ export const selectBest = (
 ): Uint8Array => {
   checkKey(seed, 0);
   const positions = new BigInt64Array(parts.length);
-  for (let i = 0; i < parts.length; i++)
-    positions[i] = BigInt(2 * parts[i]! - 1) * positionOf(scores[i]!, tieBreakers[i]!);
-  const wanted = Math.ceil((parts.reduce((sum, part) => sum + part, 0) * bestPerMillion) / 1_000_000);
+  for (let i = 0; i < parts.length; i++) {
+    // The sign is -1 for a subject who takes no part, which puts them below every threshold.
+    const sign = BigInt(2 * parts[i]! - 1);
+    positions[i] = sign * positionOf(scores[i]!, tieBreakers[i]!);
+  }
+  const participants = parts.reduce((sum, part) => sum + part, 0);
+  const wanted = Math.ceil((participants * bestPerMillion) / 1_000_000);
   const threshold = drawThreshold(seed, positions.toSorted(), wanted, microEpsilon);
   return parts.map((_, i) => Number(positions[i]! >= threshold));
 };

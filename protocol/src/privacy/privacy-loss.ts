@@ -29,11 +29,17 @@ export const deltaOf = (exponent = DEFAULT_DELTA_EXPONENT): Delta => ({
   denominator: 10n ** BigInt(exponent),
 });
 
-/** Rounds up to three significant digits, so that the text is still a bound. */
+const SIGNIFICANT_DIGITS = 3;
+const MICRO_PLACES = 6;
+const TRAILING_ZEROS = /\.?0*$/;
+
+/** Rounds up, so that the text is still a bound: 9_841_000 becomes "9.85". */
 const roundedUp = (microEpsilon: bigint): string => {
-  const unit = 10n ** BigInt(Math.max(0, String(microEpsilon).length - 3));
-  const digits = String(((microEpsilon + unit - 1n) / unit) * unit).padStart(7, '0');
-  return `${digits.slice(0, -6)}.${digits.slice(-6)}`.replace(/\.?0*$/, '');
+  const droppedDigits = Math.max(0, String(microEpsilon).length - SIGNIFICANT_DIGITS);
+  const unit = 10n ** BigInt(droppedDigits);
+  const rounded = ((microEpsilon + unit - 1n) / unit) * unit;
+  const digits = String(rounded).padStart(MICRO_PLACES + 1, '0');
+  return `${digits.slice(0, -MICRO_PLACES)}.${digits.slice(-MICRO_PLACES)}`.replace(TRAILING_ZEROS, '');
 };
 
 /** Losses in several Vaults add up. Returns the smaller of the pure bound and the zCDP bound. */
@@ -42,12 +48,11 @@ export const privacyLoss = (
   deltaExponent = DEFAULT_DELTA_EXPONENT,
 ): PrivacyLoss => {
   const vaults = Math.min(answering, overlapBound);
-  const scope = vaults < answering && { upToVaults: vaults };
+  const scope = vaults < answering ? { upToVaults: vaults } : {};
   const approximate = epsilonOfRho(microRho * BigInt(vaults), deltaOf(deltaExponent));
   const pure = pureEpsilon === undefined ? undefined : pureEpsilon * BigInt(vaults);
-  return pure !== undefined && pure <= approximate
-    ? { epsilon: roundedUp(pure), delta: 0, ...scope }
-    : { epsilon: roundedUp(approximate), delta: Number(`1e-${deltaExponent}`), ...scope };
+  if (pure !== undefined && pure <= approximate) return { epsilon: roundedUp(pure), delta: 0, ...scope };
+  return { epsilon: roundedUp(approximate), delta: Number(`1e-${deltaExponent}`), ...scope };
 };
 
 export const deltaText = (delta: number): string => (delta === 0 ? '0' : delta.toExponential().replace('1e', '10^'));
@@ -57,7 +62,7 @@ export const lossText = ({ epsilon, delta }: PrivacyLoss): string => `epsilon ${
 
 /**
  * Bounds how often, in percent, anybody guesses at even odds whether a person is in the data. It is
- * Pinsker's inequality, rounded up.
+ * Pinsker's inequality, rounded up: 50 + 50 sqrt(rho / 2), which is 50 + sqrt(microRho / 800).
  */
 export const bestGuessPercent = (microRho: bigint): number =>
   Math.min(100, Math.ceil(50 + Math.sqrt(Number(microRho) / 800)));
@@ -71,7 +76,9 @@ export const bestFactGuessPercent = (microRho: bigint): number => bestGuessPerce
 /** Says whose loss it is, where `vaults` answer. */
 export const personText = ({ upToVaults }: PrivacyLoss, vaults: number): string => {
   if (upToVaults !== undefined) return `a person in up to ${upToVaults} of the ${vaults} Vaults`;
-  return `a person in ${['the one Vault', 'both Vaults'][vaults - 1] ?? `all ${vaults} Vaults`}`;
+  if (vaults === 1) return 'a person in the one Vault';
+  if (vaults === 2) return 'a person in both Vaults';
+  return `a person in all ${vaults} Vaults`;
 };
 
 export const personLossText = (loss: PrivacyLoss, vaults: number): string =>

@@ -19,7 +19,7 @@ export interface Schema {
 }
 
 /** zod may emit these keywords, but a structural schema may not contain them. */
-const refused = ['anyOf', 'oneOf', 'not', '$ref', 'const', 'prefixItems'];
+const NON_STRUCTURAL_KEYWORDS = ['anyOf', 'oneOf', 'not', '$ref', 'const', 'prefixItems'];
 
 /** Kubernetes has one union, of an integer and a string. Their bounds stand side by side. */
 function asIntOrString(schema: Schema): Schema {
@@ -32,27 +32,32 @@ function asIntOrString(schema: Schema): Schema {
  * Makes the schema structural, in place. Throws a TypeError where zod gave something that the API
  * server would refuse or silently prune.
  */
-function structural(schema: Schema, path: string): Schema {
-  if (schema.anyOf?.map(({ type }) => type).join() === 'integer,string') return asIntOrString(schema);
-  for (const keyword of refused)
+function makeStructural(schema: Schema, path: string): Schema {
+  const unionTypes = schema.anyOf?.map(({ type }) => type).join();
+  if (unionTypes === 'integer,string') return asIntOrString(schema);
+  for (const keyword of NON_STRUCTURAL_KEYWORDS)
     if (keyword in schema) throw new TypeError(`${path} can't be a structural schema: ${keyword}`);
   if (schema.type === undefined) throw new TypeError(`${path} has no single type`);
   if (schema.additionalProperties !== undefined && schema.properties)
     throw new TypeError(`${path} must be either a map or an object that drops unknown fields`);
-  if (typeof schema.additionalProperties === 'object') structural(schema.additionalProperties, `${path}.*`);
+  if (typeof schema.additionalProperties === 'object') makeStructural(schema.additionalProperties, `${path}.*`);
   if (schema.type === 'integer') schema['format'] = 'int64';
-  for (const [name, property] of Object.entries(schema.properties ?? {})) structural(property, `${path}.${name}`);
-  if (schema.items !== undefined) structural(schema.items, `${path}[]`);
+  for (const [name, property] of Object.entries(schema.properties ?? {})) makeStructural(property, `${path}.${name}`);
+  if (schema.items !== undefined) makeStructural(schema.items, `${path}[]`);
   return schema;
 }
 
 const schemaOf = (part: z.ZodObject, path: string): Schema =>
-  structural(z.toJSONSchema(part, { target: 'openapi-3.0', io: 'input', unrepresentable: 'throw' }) as Schema, path);
+  makeStructural(
+    z.toJSONSchema(part, { target: 'openapi-3.0', io: 'input', unrepresentable: 'throw' }) as Schema,
+    path,
+  );
 
 /** Returns the node at a path such as `spec.query.where[]`. Throws a TypeError if there is none. */
-function at(root: Schema, path: string): Schema {
+function nodeAt(root: Schema, path: string): Schema {
   let node: Schema | undefined = root;
-  for (const step of path === '' ? [] : path.replaceAll('[]', '.[]').split('.')) {
+  const steps = path === '' ? [] : path.replaceAll('[]', '.[]').split('.');
+  for (const step of steps) {
     node = step === '[]' ? node?.items : node?.properties?.[step];
   }
   if (node === undefined) throw new TypeError(`there is no ${path}`);
@@ -66,12 +71,12 @@ const asRules = (validations: readonly Validation[]): object[] =>
     ...(rule.includes('oldSelf') ? { reason: 'FieldValueForbidden' } : {}),
   }));
 
-function annotate(root: Schema, definition: Definition): void {
+function addRulesAndListTypes(root: Schema, definition: Definition): void {
   for (const [path, validations] of Object.entries(definition.validations))
-    at(root, path)['x-kubernetes-validations'] = asRules(validations);
+    nodeAt(root, path)['x-kubernetes-validations'] = asRules(validations);
   const lists: NonNullable<Definition['lists']> = { 'status.conditions': { keys: ['type'] }, ...definition.lists };
   for (const [path, list] of Object.entries(lists)) {
-    const node = at(root, path);
+    const node = nodeAt(root, path);
     node['x-kubernetes-list-type'] = list === 'set' ? 'set' : 'map';
     if (list !== 'set') node['x-kubernetes-list-map-keys'] = [...list.keys];
   }
@@ -81,7 +86,8 @@ function annotate(root: Schema, definition: Definition): void {
 export function rootSchema(definition: Definition): Schema {
   const spec = schemaOf(definition.spec, 'spec');
   const status = schemaOf(definition.status, 'status');
-  // The usual -1 would fail the schemas of released clients. A generation begins at 1.
+  // An observedGeneration of 0 means "not observed yet", since a generation begins at 1. The usual
+  // -1 would fail the schemas of released clients.
   if (definition.initialStatus !== 'none') status['default'] = { observedGeneration: 0, ...definition.initialStatus };
   const root: Schema = {
     type: 'object',
@@ -95,11 +101,11 @@ export function rootSchema(definition: Definition): Schema {
       status: { description: 'The observed state, as far as it is certified.', ...status },
     },
   };
-  annotate(root, definition);
+  addRulesAndListTypes(root, definition);
   return root;
 }
 
-const column = ({ name, jsonPath, type = 'string', priority, description }: Column): object => ({
+const printerColumn = ({ name, jsonPath, type = 'string', priority, description }: Column): object => ({
   name,
   type,
   jsonPath,
@@ -136,7 +142,7 @@ export function customResourceDefinition(definition: Definition): object {
           served: true,
           storage: true,
           subresources: { status: {} },
-          additionalPrinterColumns: definition.columns.map(column),
+          additionalPrinterColumns: definition.columns.map(printerColumn),
           selectableFields: definition.selectable.map((jsonPath) => ({ jsonPath })),
           schema: { openAPIV3Schema: rootSchema(definition) },
         },

@@ -25,12 +25,20 @@ export type TablesReport = z.infer<typeof TablesReport>;
 export const HOW_TO_SUPPLY =
   'Import all rows with vault import --replace all, or read a database with vault sources --compare. If the stored rows are complete as they are, list the fields that you supply in spec.domains[].fields.';
 
-export const missingImportsNotice = ({ count, tables, named }: MissingImports, vault: string) => {
+/** A condition of the Vault whose status is False. */
+interface Notice {
+  readonly type: string;
+  readonly reason: string;
+  readonly message: string;
+}
+
+export const missingImportsNotice = ({ count, tables, named }: MissingImports, vault: string): Notice => {
   const [namespace, name] = vault.split('/');
+  const imports = count === 1 ? '1 import' : `${count} imports`;
   const others = count > named.length ? ` and ${count - named.length} more` : '';
   const files = named.length > 0 ? `: ${named.join(', ')}${others}` : '';
   const sentences = [
-    `Since a restore, the Vault lacks ${count === 1 ? '1 import' : `${count} imports`}${files}.`,
+    `Since a restore, the Vault lacks ${imports}${files}.`,
     `It answers no Task on ${someOf(tables, 3)}.`,
     'Import the files again, oldest first; those of spec.sources come by themselves.',
     `For the list, and for files that are gone: kubectl symphony vault imports ${name} -n ${namespace}`,
@@ -39,21 +47,21 @@ export const missingImportsNotice = ({ count, tables, named }: MissingImports, v
 };
 
 /** Returns the conditions that are false, for the Vault's status and the owners' console. */
-export const tableNotices = ({ isChangeWaiting, awaited, missing }: TablesReport, vault: string) => {
+export const tableNotices = ({ isChangeWaiting, awaited, missing }: TablesReport, vault: string): Notice[] => {
   const [namespace, name] = vault.split('/');
-  const waiting = {
-    type: 'TablesAccepted',
-    reason: 'CatalogueNotAccepted',
-    message: `The group has changed its tables. Read the change and accept it: kubectl symphony vault accept-tables ${name} -n ${namespace}`,
-  };
-  const lacking = {
-    type: 'ColumnsSupplied',
-    reason: 'ColumnNotSupplied',
-    message: `Answers say that this Vault does not supply ${someOf(awaited, 3)}. ${HOW_TO_SUPPLY}`,
-  };
-  return [
-    ...(missing ? [missingImportsNotice(missing, vault)] : []),
-    ...(isChangeWaiting ? [waiting] : []),
-    ...(awaited.length > 0 ? [lacking] : []),
-  ];
+  const notices: Notice[] = [];
+  if (missing) notices.push(missingImportsNotice(missing, vault));
+  if (isChangeWaiting)
+    notices.push({
+      type: 'TablesAccepted',
+      reason: 'CatalogueNotAccepted',
+      message: `The group has changed its tables. Read the change and accept it: kubectl symphony vault accept-tables ${name} -n ${namespace}`,
+    });
+  if (awaited.length > 0)
+    notices.push({
+      type: 'ColumnsSupplied',
+      reason: 'ColumnNotSupplied',
+      message: `Answers say that this Vault does not supply ${someOf(awaited, 3)}. ${HOW_TO_SUPPLY}`,
+    });
+  return notices;
 };

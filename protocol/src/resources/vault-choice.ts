@@ -41,43 +41,50 @@ interface Labelled {
 /** Returns the Vaults that have the chosen names and labels. */
 export const matchingVaults = <V extends Labelled>(choice: VaultChoice | undefined, vaults: readonly V[]): V[] => {
   const names = choice?.names && new Set(choice.names);
-  const byKey = [...Map.groupBy(choice?.labels ?? [], (label) => label.split('=')[0]).values()];
-  return vaults.filter(
-    ({ vault, labels = [] }) =>
-      (names?.has(vault) ?? true) && byKey.every((anyOf) => anyOf.some((label) => labels.includes(label))),
-  );
+  const labelsByKey = Map.groupBy(choice?.labels ?? [], (label) => label.split('=')[0]);
+  const alternatives = [...labelsByKey.values()];
+  return vaults.filter(({ vault, labels = [] }) => {
+    if (names && !names.has(vault)) return false;
+    return alternatives.every((anyOf) => anyOf.some((label) => labels.includes(label)));
+  });
 };
 
+interface Sized {
+  readonly vault: string;
+  readonly sizeBand?: number | undefined;
+}
+
+const bySizeThenName = (a: Sized, b: Sized): number =>
+  (b.sizeBand ?? 0) - (a.sizeBand ?? 0) || (a.vault < b.vault ? -1 : 1);
+
 /** Applies `largest` to the Vaults that take the task, and keeps their order. */
-export const largestVaults = <V extends { readonly vault: string; readonly sizeBand?: number | undefined }>(
-  choice: VaultChoice | undefined,
-  vaults: readonly V[],
-): V[] => {
-  const ranked = vaults.toSorted((a, b) => (b.sizeBand ?? 0) - (a.sizeBand ?? 0) || (a.vault < b.vault ? -1 : 1));
+export const largestVaults = <V extends Sized>(choice: VaultChoice | undefined, vaults: readonly V[]): V[] => {
+  const ranked = vaults.toSorted(bySizeThenName);
   const kept = new Set(ranked.slice(0, choice?.largest));
   return vaults.filter((vault) => kept.has(vault));
 };
 
 /** Equal choices have the same text. It is empty where all Vaults are asked. */
-export const vaultChoiceText = ({ names = [], labels = [], largest }: VaultChoice = {}): string =>
-  [
-    ...new Set([...names.toSorted(), ...labels.toSorted()]),
-    ...(largest === undefined ? [] : [`largest ${largest}`]),
-  ].join(', ');
+export const vaultChoiceText = ({ names = [], labels = [], largest }: VaultChoice = {}): string => {
+  const terms = [...new Set([...names.toSorted(), ...labels.toSorted()])];
+  if (largest !== undefined) terms.push(`largest ${largest}`);
+  return terms.join(', ');
+};
 
 export const VAULT_CHOICE_FORM =
   'a list with commas of names such as alder/shoppers, labels such as region=north, or largest 10';
 
-/**
- * Returns undefined for `all` and for an empty text. Throws RangeError with a sentence that names
- * the wrong part.
- */
-export const parseVaultChoice = (text: string): VaultChoice | undefined => {
-  const terms = text
+const MAX_QUOTED_LENGTH = 130;
+
+/** Splits at commas, and turns `region = north` into `region=north`. */
+const termsOf = (text: string): string[] =>
+  text
     .split(',')
     .map((term) => term.trim().replace(/ ?= ?/, '='))
     .filter((term) => term !== '');
-  if (/^(all)?$/i.test(terms.join())) return undefined;
+
+/** Sorts the terms into names, labels and `largest`. The schema's limits are not checked yet. */
+const choiceOfTerms = (terms: readonly string[]): VaultChoice => {
   const names = new Set<string>();
   const labels = new Set<string>();
   const counts: number[] = [];
@@ -86,14 +93,24 @@ export const parseVaultChoice = (text: string): VaultChoice | undefined => {
     if (count !== undefined) counts.push(Number(count));
     else if (LABEL.test(term)) labels.add(term);
     else if (VAULT_NAME.test(term)) names.add(term);
-    else throw new RangeError(`"${term.slice(0, 130)}" chooses no Vaults. Write ${VAULT_CHOICE_FORM}.`);
+    else throw new RangeError(`"${term.slice(0, MAX_QUOTED_LENGTH)}" chooses no Vaults. Write ${VAULT_CHOICE_FORM}.`);
   }
   if (counts.length > 1) throw new RangeError('A choice of Vaults says "largest" once.');
-  const { data } = VaultChoice.safeParse({
-    ...(names.size > 0 && { names: [...names].toSorted() }),
-    ...(labels.size > 0 && { labels: [...labels].toSorted() }),
-    ...(counts.length > 0 && { largest: counts[0] }),
-  });
+  const choice: VaultChoice = {};
+  if (names.size > 0) choice.names = [...names].toSorted();
+  if (labels.size > 0) choice.labels = [...labels].toSorted();
+  if (counts.length > 0) choice.largest = counts[0];
+  return choice;
+};
+
+/**
+ * Returns undefined for `all` and for an empty text. Throws RangeError with a sentence that names
+ * the wrong part.
+ */
+export const parseVaultChoice = (text: string): VaultChoice | undefined => {
+  const terms = termsOf(text);
+  if (terms.length === 0 || /^all$/i.test(terms.join())) return undefined;
+  const { data } = VaultChoice.safeParse(choiceOfTerms(terms));
   if (data) return data;
   throw new RangeError(
     `A choice takes 1 to ${MAX_VAULTS} Vaults and up to 64 labels. A name has at most 128 characters, and a label 63.`,

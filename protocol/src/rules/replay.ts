@@ -40,7 +40,7 @@ export type ReplayStep =
 
 export const replayStart = (genesis: Genesis): Replayed => ({ state: initialState(genesis), blocks: 0n, commands: 0n });
 
-const no = (code: ReplayFault['code'], message: string): ReplayStep => ({ ok: false, fault: { code, message } });
+const failed = (code: ReplayFault['code'], message: string): ReplayStep => ({ ok: false, fault: { code, message } });
 
 const decodeLogged = (line: Uint8Array): LoggedBlock | undefined =>
   unlessMalformed(() => {
@@ -54,37 +54,53 @@ const decodeLogged = (line: Uint8Array): LoggedBlock | undefined =>
 /** Returns the height of a line's block, or undefined if the line is malformed. */
 export const loggedHeight = (line: Uint8Array): bigint | undefined => decodeLogged(line)?.block.height;
 
-/** Applies the next line of the log. A malicious line causes a fault, never an exception. */
-export const replayNext = (
-  at: Replayed,
-  line: Uint8Array,
-  group: { readonly genesis: Genesis; readonly genesisDigest: string },
-): ReplayStep => {
-  const logged = decodeLogged(line);
-  if (!logged) return no('LogMalformed', 'the line is no decided block in canonical JSON');
-  const { block, certificate } = logged;
+interface Group {
+  readonly genesis: Genesis;
+  readonly genesisDigest: string;
+}
+
+const invalidCertificate = (message: string): ReplayFault => ({ code: 'CertificateInvalid', message });
+
+/** Returns undefined if the block is certified by the masters whose turn it is after `state`. */
+const uncertifiedBlockFault = (
+  state: State,
+  { block, certificate }: LoggedBlock,
+  group: Group,
+): ReplayFault | undefined => {
   const committee = committeeOf(group.genesis);
   const fault = certificateFault(certificate, group.genesisDigest, committee);
   if (fault) {
-    const message = `two masters did not certify it: ${fault.code}`;
+    const uncertified = invalidCertificate(`two masters did not certify it: ${fault.code}`);
     if (fault.code === 'WrongGeneration' && typeof fault.got === 'bigint' && fault.got > committee.generation)
-      return { ok: false, fault: { code: 'CertificateInvalid', message, generation: fault.got } };
-    return no('CertificateInvalid', message);
+      return { ...uncertified, generation: fault.got };
+    return uncertified;
   }
+  if (blockDigest(block) !== certificate.head.block) return invalidCertificate('the certificate is of another block');
+  const parent = { height: block.height - 1n, stateRoot: hex(state.root()) };
+  if (generationAfter(committee, parent) !== block.generation)
+    return invalidCertificate('it is of another generation than follows here');
+  return undefined;
+};
+
+/** Applies the next line of the log. A malicious line causes a fault, never an exception. */
+export const replayNext = (soFar: Replayed, line: Uint8Array, group: Group): ReplayStep => {
+  const logged = decodeLogged(line);
+  if (!logged) return failed('LogMalformed', 'the line is no decided block in canonical JSON');
   // This check comes first, so that only certified blocks reach the rules.
-  if (blockDigest(block) !== certificate.head.block)
-    return no('CertificateInvalid', 'the certificate is of another block');
-  if (generationAfter(committee, { height: block.height - 1n, stateRoot: hex(at.state.root()) }) !== block.generation)
-    return no('CertificateInvalid', 'it is of another generation than follows here');
-  const applied = applyBlock(at.state, block, group);
-  if (!applied.ok) return no('BlockRefused', `the rules refuse it: ${applied.fault.code}: ${applied.fault.message}`);
-  if (!sameHead(headOf(block, group.genesisDigest, hex(applied.state.root())), certificate.head))
-    return no('StateRootMismatch', 'it gives another state than the certified one');
+  const fault = uncertifiedBlockFault(soFar.state, logged, group);
+  if (fault) return { ok: false, fault };
+  const { block, certificate } = logged;
+  const applied = applyBlock(soFar.state, block, group);
+  if (!applied.ok)
+    return failed('BlockRefused', `the rules refuse it: ${applied.fault.code}: ${applied.fault.message}`);
+  const replayedHead = headOf(block, group.genesisDigest, hex(applied.state.root()));
+  if (!sameHead(replayedHead, certificate.head))
+    return failed('StateRootMismatch', 'it gives another state than the certified one');
   const replayed = {
     state: applied.state,
     certificate,
-    blocks: at.blocks + 1n,
-    commands: at.commands + BigInt(block.commands.length),
+    blocks: soFar.blocks + 1n,
+    commands: soFar.commands + BigInt(block.commands.length),
   };
   return { ok: true, replayed };
 };

@@ -77,17 +77,22 @@ const onResolutionDeadline: OnDeadline = (draft, task, ctx) =>
 const onAnswerDeadline: OnDeadline<ResolvedTask> = (draft, task, ctx) => {
   recordAbsentVaults(draft, task, ctx);
   if (ctx.time < task.finalDeadline) return proceedToDispatch(draft, task, ctx);
-  return timeOut(draft, task, `answers of ${vaultsNotDone(task, ({ state }) => state !== 'asked')}`, ctx);
+  const unanswered = vaultsNotDone(task, ({ state }) => state !== 'asked');
+  return timeOut(draft, task, `answers of ${unanswered}`, ctx);
 };
 
-const timeOutWithoutPods = (draft: Draft, task: DispatchedTask, ctx: RuleContext): void =>
-  timeOut(draft, task, `pods for the slices of ${vaultsNotDone(task, ({ state }) => state !== 'reserved')}`, ctx);
+const timeOutWithoutPods = (draft: Draft, task: DispatchedTask, ctx: RuleContext): void => {
+  const withoutPod = vaultsNotDone(task, ({ state }) => state !== 'reserved');
+  timeOut(draft, task, `pods for the slices of ${withoutPod}`, ctx);
+};
+
 const keepWaiting = (draft: Draft, task: DispatchedTask, ctx: RuleContext): void => {
   const deadline = nextPodDeadline(task, ctx);
   if (deadline === undefined) timeOutWithoutPods(draft, task, ctx);
   else saveTask(draft, { ...passTurnIfDown(task, ctx), deadline });
 };
 
+/** With a quorum of released outputs, the task goes on with those Vaults, its survivors. */
 const onReleaseDeadline = (draft: Draft, task: DispatchedTask, ctx: RuleContext): void => {
   // A task without any pod is simply queued, which says nothing about any one enterprise.
   if (hasStarted(task))
@@ -99,14 +104,20 @@ const onReleaseDeadline = (draft: Draft, task: DispatchedTask, ctx: RuleContext)
   const why = `no output by the deadline from ${vaultsNotDone(task, isReleased)}`;
   return endTask(draft, task, 'rejected', { code: 'QuorumUnreachable', quorum, possible, why }, ctx);
 };
-const onExecutionDeadline: OnDeadline<DispatchedTask> = (draft, task, ctx) => {
-  if (ctx.time < task.finalDeadline)
-    return task.survivors ? nextAggregator(draft, task, ctx) : onReleaseDeadline(draft, task, ctx);
+
+/** Times the task out, and names the step that it was waiting for. */
+const onFinalDeadline: OnDeadline<DispatchedTask> = (draft, task, ctx) => {
   if (task.survivors && task.plan.join)
     return timeOut(draft, task, `the joiner at ${aggregatorOf(task)}, or a slice's rows for it`, ctx);
   if (task.survivors) return timeOut(draft, task, `the aggregator ${aggregatorOf(task)}`, ctx);
   if (waitsForPods(task, ctx)) return timeOutWithoutPods(draft, task, ctx);
   return timeOut(draft, task, `output of ${vaultsNotDone(task, isReleased)}`, ctx);
+};
+
+const onExecutionDeadline: OnDeadline<DispatchedTask> = (draft, task, ctx) => {
+  if (ctx.time >= task.finalDeadline) onFinalDeadline(draft, task, ctx);
+  else if (task.survivors) nextAggregator(draft, task, ctx);
+  else onReleaseDeadline(draft, task, ctx);
 };
 
 /** Counts a verified task and its work in the epoch, and moves it on towards settlement. */
@@ -130,37 +141,41 @@ const onDeadline: { readonly [S in TaskState]?: OnDeadline<TaskIn<S>> } = {
   awaiting_settlement: readyToSettle,
   challenged: passReviewDeadlines,
 };
-const passDeadline = <S extends TaskState>(draft: Draft, task: TaskIn<S>, state: S, ctx: RuleContext): void =>
+const onDeadlineInState = <S extends TaskState>(draft: Draft, task: TaskIn<S>, state: S, ctx: RuleContext): void =>
   onDeadline[state]?.(draft, task, ctx);
 
 /**
  * Handles a task's entry in the due index. Entries can be stale: the task may have a later
  * deadline, have none, or be forgotten.
  */
-const taskDue = (draft: Draft, uid: string, ctx: RuleContext): void => {
+const onTaskDue = (draft: Draft, uid: string, ctx: RuleContext): void => {
   const task = draft.get('task', uid);
   if (!task || task.deadline > ctx.time || task.readyAt !== undefined) return;
   if (isParent(task)) endUnlessRunning(draft, task, ctx);
   else if (isHeld(task)) onHoldDeadline(draft, task, ctx);
-  else passDeadline(draft, task, task.state, ctx);
+  else onDeadlineInState(draft, task, task.state, ctx);
 };
-const entryDue = (draft: Draft, entry: string, ctx: RuleContext): void => {
+
+/** An entry is `nonce/<name>`, `module/<digest>` or `task/<uid>`. */
+const onEntryDue = (draft: Draft, entry: string, ctx: RuleContext): void => {
   const kind = entry.slice(0, entry.indexOf('/'));
   const name = entry.slice(entry.indexOf('/') + 1);
   if (kind === 'nonce') draft.drop('nonce', name);
   else if (kind === 'module') moduleDue(draft, name, ctx.time);
-  else taskDue(draft, name, ctx);
+  else onTaskDue(draft, name, ctx);
 };
 
 /** Returns true if anything was due. */
-const passDeadlines = (draft: Draft, ctx: RuleContext): boolean => {
+const processDueEntries = (draft: Draft, ctx: RuleContext): boolean => {
   for (let chunk = 0; chunk < MAX_CHUNKS; chunk++) {
     const entries = takeDue(draft, ctx.time);
     if (!entries) return chunk > 0;
-    for (const entry of entries) entryDue(draft, entry, ctx);
+    for (const entry of entries) onEntryDue(draft, entry, ctx);
   }
   return true;
 };
+
+/** Takes verified tasks from their queue, within the epoch's room. Returns true if it took any. */
 const processVerified = (draft: Draft, ctx: RuleContext): boolean => {
   const items = firstItems(draft, VERIFIED, Math.min(MAX_VERIFIED, epochRoom(ctx)));
   if (items.length === 0) return false;
@@ -172,11 +187,8 @@ const processVerified = (draft: Draft, ctx: RuleContext): boolean => {
   return true;
 };
 
-/** Closes the epoch if it is due, and enacts all that waits for its end. Returns whether it did. */
-const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
-  if (ctx.time < epochEnd(ctx)) return false;
-  const closedBy = closesEarly(ctx);
-  enactProposals(draft, ctx);
+/** Writes the end of the open epoch and the start of the next. */
+const startNextEpoch = (draft: Draft, closedBy: ReturnType<typeof closesEarly>, ctx: RuleContext): void => {
   const meta = draft.must('meta');
   const next = meta.epoch + 1;
   draft.put('epoch', String(meta.epoch), {
@@ -192,15 +204,24 @@ const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
     tasks: 0,
   });
   draft.put('meta', '', { ...meta, epoch: next, epochStart: ctx.time });
+};
+
+/** Closes the epoch if it is due, and enacts all that waits for its end. Returns whether it did. */
+const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
+  if (ctx.time < epochEnd(ctx)) return false;
+  const closedBy = closesEarly(ctx);
+  enactProposals(draft, ctx);
+  const ending = draft.must('meta');
+  startNextEpoch(draft, closedBy, ctx);
   adoptCatalogue(draft);
   adoptVersion(draft);
   finishDepartures(draft, ctx);
-  replenishDue(draft, { number: meta.epoch, start: meta.epochStart }, ctx);
-  rewardNodes(draft, meta.epoch, ctx);
-  const vaultsWithPots = closePots(draft, meta.epoch);
-  advancePeriods(draft, meta.epoch, vaultsWithPots, ctx);
-  adoptPolicy(draft, ctx, meta.protocolVersion);
-  if (hasChain(ctx.genesis)) recordEpoch(draft, meta.epoch, ctx);
+  replenishDue(draft, { number: ending.epoch, start: ending.epochStart }, ctx);
+  rewardNodes(draft, ending.epoch, ctx);
+  const vaultsWithPots = closePots(draft, ending.epoch);
+  advancePeriods(draft, ending.epoch, vaultsWithPots, ctx);
+  adoptPolicy(draft, ctx, ending.protocolVersion);
+  if (hasChain(ctx.genesis)) recordEpoch(draft, ending.epoch, ctx);
   handOver(draft, ctx);
   return true;
 };
@@ -218,7 +239,7 @@ export const nextTick = (
 export const tick = (draft: Draft, ctx: RuleContext): Fault | undefined => {
   // The epoch closes first, so tasks verified at its end belong to the next one (rule G2).
   const closed = closeEpoch(draft, ctx);
-  const handedOn = processVerified(draft, ctx);
-  const passed = passDeadlines(draft, ctx);
-  return closed || handedOn || passed ? undefined : fault('NotDue', `nothing is due at ${ctx.time}`);
+  const hadVerified = processVerified(draft, ctx);
+  const hadDue = processDueEntries(draft, ctx);
+  return closed || hadVerified || hadDue ? undefined : fault('NotDue', `nothing is due at ${ctx.time}`);
 };

@@ -43,27 +43,38 @@ export const atRiskOf = ({ events, censored }: LifeTable): number[] => {
 };
 
 /** The number of curves. A feature that follows the time is the index of a group. */
-const groupsOf = ({ features }: PlanTraining, timeAt: number): number => 1 + (features[timeAt + 1]?.most ?? 0);
+const groupCount = ({ features }: PlanTraining, timeAt: number): number => 1 + (features[timeAt + 1]?.most ?? 0);
+
+/** The counts that follow the groups' tables: negative times, and rows with a NULL. */
+const LEFT_OUT_COUNTS = 2;
 
 /**
  * Counts, group after group, the events at each time and then the censored people at each time. The
- * last two entries count negative times and rows with a NULL. `timeAt` is the time's index.
+ * last two entries count negative times and rows with a NULL. `timeAt` is the time's index in a
+ * row. The row holds 1 + STEP_PARTS * steps there, or 0 for a negative time.
  */
 export const lifeTableSegment = (training: PlanTraining, timeAt: number, share: number): RealSegment => {
-  const times = (training.features[timeAt]!.most - 1) / STEP_PARTS + 1;
-  const cells = 2 * times * groupsOf(training, timeAt);
-  const labelAt = training.features.length;
-  return realSegment(cells + 2, share, () => ({
+  const timePoints = (training.features[timeAt]!.most - 1) / STEP_PARTS + 1;
+  const cellsPerGroup = 2 * timePoints;
+  const tableCells = cellsPerGroup * groupCount(training, timeAt);
+  const negativeCell = tableCells;
+  const incompleteCell = tableCells + 1;
+  const groupAt = timeAt + 1;
+  const eventAt = training.features.length;
+  const hasGroups = groupAt < eventAt;
+  return realSegment(tableCells + LEFT_OUT_COUNTS, share, () => ({
     norm: 1,
     write: (row, into) => {
-      const groupStart = labelAt > timeAt + 1 ? 2 * times * row[timeAt + 1]! : 0;
+      const eventsStart = hasGroups ? cellsPerGroup * row[groupAt]! : 0;
+      const censoredStart = eventsStart + timePoints;
       const steps = (row[timeAt]! - 1) / STEP_PARTS;
-      if (!completeness(training, row)) into[cells + 1] = 1;
-      else if (steps < 0) into[cells] = 1;
-      else if (row[labelAt]) into[groupStart + Math.ceil(steps)] = 1;
+      if (!completeness(training, row)) into[incompleteCell] = 1;
+      else if (steps < 0) into[negativeCell] = 1;
+      else if (row[eventAt]) into[eventsStart + Math.ceil(steps)] = 1;
       else {
-        into[groupStart + times + Math.ceil(steps)] = steps % 1;
-        into[groupStart + times + Math.floor(steps)] = 1 - (steps % 1);
+        // At a whole step both cells are the same, and the second write wins.
+        into[censoredStart + Math.ceil(steps)] = steps % 1;
+        into[censoredStart + Math.floor(steps)] = 1 - (steps % 1);
       }
     },
   }));
@@ -74,21 +85,28 @@ export const lifeTableSegment = (training: PlanTraining, timeAt: number, share: 
  * on suppression (rule S5).
  */
 const PEOPLE_SHARE = 0.03;
+/** Keeps a noised count a safe integer. */
+const MAX_PEOPLE = 1e15;
+/** In a survival fit, the time is the first feature. */
+const TIME_AT = 0;
 
 const segments = (training: PlanTraining): RealSegment[] => {
   const people = realSegment(1, PEOPLE_SHARE, () => ({
     norm: 1,
-    write: (row, into) => void into.fill(completeness(training, row) * Math.sign(row[0]!)),
+    write: (row, into) => {
+      const hasValidTime = Math.sign(row[TIME_AT]!);
+      into.fill(completeness(training, row) * hasValidTime);
+    },
   }));
-  return [lifeTableSegment(training, 0, 1 - PEOPLE_SHARE), people];
+  return [lifeTableSegment(training, TIME_AT, 1 - PEOPLE_SHARE), people];
 };
 
 /** Reads the sums of `lifeTableSegment`. */
 export const lifeTablesOf = ({ values, noise }: Measured, groups: number): LifeTables => {
-  const times = (values.length - 2) / (2 * groups);
-  const run = (index: number): Vector => values.slice(index * times, (index + 1) * times);
+  const timePoints = (values.length - LEFT_OUT_COUNTS) / (2 * groups);
+  const series = (index: number): Vector => values.slice(index * timePoints, (index + 1) * timePoints);
   return {
-    groups: range(groups).map((group) => ({ events: run(2 * group), censored: run(2 * group + 1) })),
+    groups: range(groups).map((group) => ({ events: series(2 * group), censored: series(2 * group + 1) })),
     negative: values.at(-2)!,
     incomplete: values.at(-1)!,
     noise,
@@ -97,16 +115,18 @@ export const lifeTablesOf = ({ values, noise }: Measured, groups: number): LifeT
 
 export const survivalSums = (training: PlanTraining, { memory }: ModelState): LifeTables & { people: Measured } => {
   const [table, people] = fromMemory(memory);
-  return { ...lifeTablesOf(table!, groupsOf(training, 0)), people: people! };
+  return { ...lifeTablesOf(table!, groupCount(training, TIME_AT)), people: people! };
 };
 
 export const survival: Estimator = {
   shares: () => [1],
   segments,
+  // No later round exists that could start from a model.
   accepts: () => false,
   step: (training, _, totals) => {
     const measured = segments(training).map(({ read }, i) => read(totals[i]!, []));
-    const all = Math.round(clamp(measured[1]!.values[0]!, 0, 1e15));
+    const [, people] = measured;
+    const all = Math.round(clamp(people!.values[0]!, 0, MAX_PEOPLE));
     return { rounds: 1, parameters: [], memory: toMemory(measured), subjects: { all }, findings: [] };
   },
 };

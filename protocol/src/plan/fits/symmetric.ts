@@ -12,6 +12,7 @@ export interface Eigenpair {
   readonly vector: Vector;
 }
 
+/** The dot product, over the length of `a`. */
 export const inner = (a: ArrayLike<number>, b: ArrayLike<number>): number => {
   let sum = 0;
   for (let i = 0; i < a.length; i++) sum += a[i]! * b[i]!;
@@ -28,6 +29,8 @@ export const writeProducts = (x: ArrayLike<number>, weight: number, into: Float6
     for (let j = i + 1; j < x.length; j++) into[place++] = Math.SQRT2 * weight * x[i]! * x[j]!;
   }
 };
+
+/** A triangle holds each off-diagonal entry times sqrt(2), so that it has the matrix's norm. */
 export const fromTriangle = (triangle: Vector, size: number): Symmetric =>
   range(size).map((i) => range(size).map((j) => triangle[triangleIndex(size, i, j)]! / (i === j ? 1 : Math.SQRT2)));
 export const toTriangle = (matrix: Symmetric): number[] =>
@@ -44,32 +47,45 @@ const rotateColumns = (rows: number[][], p: number, q: number, cosine: number, s
   }
 };
 
+/**
+ * One Jacobi rotation, in place: it makes entry (p, q) of `rows` zero. The columns of `basis` turn
+ * along, and so become the eigenvectors.
+ */
+const rotateToZero = (rows: number[][], basis: number[][], p: number, q: number): void => {
+  const rowP = rows[p]!;
+  const rowQ = rows[q]!;
+  if (rowP[q] === 0) return;
+  // The cotangent is that of twice the angle. The tangent is that of the smaller solution.
+  const cotangent = (rowQ[q]! - rowP[p]!) / (2 * rowP[q]!);
+  const sign = cotangent < 0 ? -1 : 1;
+  const tangent = sign / (Math.abs(cotangent) + Math.sqrt(cotangent * cotangent + 1));
+  const cosine = 1 / Math.sqrt(tangent * tangent + 1);
+  const sine = tangent * cosine;
+  rotateColumns(rows, p, q, cosine, sine);
+  rotateColumns(basis, p, q, cosine, sine);
+  rows[p] = rowP.map((value, k) => cosine * value - sine * rowQ[k]!);
+  rows[q] = rowP.map((value, k) => sine * value + cosine * rowQ[k]!);
+};
+
 /** Returns the eigenvalues in ascending order, with their unit vectors. */
 export const eigenpairs = (matrix: Symmetric): Eigenpair[] => {
   const indices = range(matrix.length);
   const rows = matrix.map((row) => [...row]);
   const basis = indices.map((i) => indices.map((j) => Number(i === j)));
-  const rotateToZero = (p: number, q: number): void => {
-    const upper = rows[p]!;
-    const lower = rows[q]!;
-    if (upper[q] === 0) return;
-    const cotangent = (lower[q]! - upper[p]!) / (2 * upper[q]!);
-    const tangent = (cotangent < 0 ? -1 : 1) / (Math.abs(cotangent) + Math.sqrt(cotangent * cotangent + 1));
-    const cosine = 1 / Math.sqrt(tangent * tangent + 1);
-    const sine = tangent * cosine;
-    rotateColumns(rows, p, q, cosine, sine);
-    rotateColumns(basis, p, q, cosine, sine);
-    rows[p] = upper.map((value, k) => cosine * value - sine * lower[k]!);
-    rows[q] = upper.map((value, k) => sine * value + cosine * lower[k]!);
-  };
-  for (let sweep = 0; sweep < SWEEPS; sweep++) for (const q of indices) for (let p = 0; p < q; p++) rotateToZero(p, q);
+  for (let sweep = 0; sweep < SWEEPS; sweep++) {
+    for (const q of indices) {
+      for (let p = 0; p < q; p++) rotateToZero(rows, basis, p, q);
+    }
+  }
   return indices
     .map((i) => ({ value: rows[i]![i]!, vector: basis.map((row) => row[i]!) }))
     .toSorted((a, b) => a.value - b.value);
 };
 
 /** Returns the matrix with these eigenvectors and other eigenvalues, such as their inverses. */
-export const withEigenvalues = (pairs: readonly Eigenpair[], change: (value: number) => number): Symmetric =>
-  pairs.map((_, i) =>
-    pairs.map((__, j) => pairs.reduce((sum, { value, vector }) => sum + change(value) * vector[i]! * vector[j]!, 0)),
-  );
+export const withEigenvalues = (pairs: readonly Eigenpair[], change: (value: number) => number): Symmetric => {
+  const entry = (i: number, j: number): number =>
+    pairs.reduce((sum, { value, vector }) => sum + change(value) * vector[i]! * vector[j]!, 0);
+  const indices = range(pairs.length);
+  return indices.map((i) => indices.map((j) => entry(i, j)));
+};

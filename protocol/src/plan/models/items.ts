@@ -6,27 +6,29 @@
  */
 import { integerSqrt } from '../../privacy/gaussian.ts';
 import { atLeast, BIG_ONE, ONE, range, ROOT_TWO, total, clampToNumber } from './fixed-point.ts';
-import type { Learner, QualityMeasurement } from './learner.ts';
+import type { Learner, NoisedSums, VectorSegment } from './learner.ts';
 import { INVERSE_BITS, triangleSize, triangleIndex, ridgeInverse, fromUpperTriangle } from './matrix.ts';
-import type { FeatureRow } from './plan.ts';
+import type { FeatureRow, PlanTraining } from './plan.ts';
+import type { ModelQuality, ModelState } from './state.ts';
 
 const MAX_WEIGHT = 16 * ONE;
 const MAX_INT32 = 2 ** 31 - 1;
+/** The number of fractional bits in the trained parameters. */
+const PARAMETER_BITS = 24n;
 
 /** weights[j][i] is how strongly having item i predicts item j, in 4096ths. */
-export const itemWeights = (size: number, parameters: readonly number[]): number[][] =>
-  range(size).map((j) => {
-    const diagonal = atLeast(BigInt(parameters[triangleIndex(size, j, j)]!), 1n);
-    return range(size).map((i) =>
-      i === j
-        ? 0
-        : clampToNumber(
-            (-BigInt(parameters[triangleIndex(size, i, j)]!) * BIG_ONE) / diagonal,
-            -MAX_WEIGHT,
-            MAX_WEIGHT,
-          ),
-    );
-  });
+export const itemWeights = (size: number, parameters: readonly number[]): number[][] => {
+  const inverseAt = (i: number, j: number): bigint => BigInt(parameters[triangleIndex(size, i, j)]!);
+  const weightsTowards = (j: number): number[] => {
+    const diagonal = atLeast(inverseAt(j, j), 1n);
+    return range(size).map((i) => {
+      if (i === j) return 0;
+      return clampToNumber((-inverseAt(i, j) * BIG_ONE) / diagonal, -MAX_WEIGHT, MAX_WEIGHT);
+    });
+  };
+  return range(size).map(weightsTowards);
+};
+
 /** Returns the number of recommendations among which recall is measured. */
 export const recommendationCount = (size: number): number => Math.ceil(size / 10);
 
@@ -34,86 +36,102 @@ const scoreOf = (weights: readonly number[], row: FeatureRow): number =>
   weights.reduce((sum, weight, i) => sum + (row[i]! > 0 ? weight : 0), 0);
 
 /**
- * Hides each of a subject's items in turn. The three sums are the subjects, the share that the
+ * Hides each of a subject's items in turn, and ranks it among the items that the subject lacks. It
+ * is recovered if it would be recommended. The three sums are the subjects, the share that the
  * model recovers, and the share that ranking by popularity recovers.
  */
-const recall: QualityMeasurement = {
-  part: ({ features: { length: size } }, bound) => ({
-    length: 3,
-    bound,
-    writer: (parameters) => {
-      const allItems = range(size);
-      const weights = itemWeights(size, parameters);
-      const popular = parameters.slice(triangleSize(size));
-      // 4/7 is just below 1/sqrt(3), so three entries of this size keep the bound.
-      const unit = Math.floor((bound * 4) / 7);
-      return (row, into) => {
-        const has = allItems.filter((i) => row[i]! > 0);
-        const lacks = allItems.filter((i) => row[i] === 0);
-        if (has.length < 2) return;
-        const scores = weights.map((towards) => scoreOf(towards, row));
-        const shareRecovered = (beats: (other: number, hidden: number) => boolean): number => {
-          const hits = has.filter(
-            (hidden) => lacks.filter((other) => beats(other, hidden)).length < recommendationCount(size),
-          );
-          return Math.round((hits.length * unit) / has.length);
-        };
-        into[0] = unit;
-        into[1] = shareRecovered((other, hidden) => scores[other]! - weights[other]![hidden]! >= scores[hidden]!);
-        into[2] = shareRecovered((other, hidden) => popular[other]! >= popular[hidden]!);
+const recallSegment = ({ features }: PlanTraining, bound: number): VectorSegment => ({
+  length: 3,
+  bound,
+  writer: (parameters) => {
+    const size = features.length;
+    const allItems = range(size);
+    const weights = itemWeights(size, parameters);
+    const popularity = parameters.slice(triangleSize(size));
+    // 4/7 is just below 1/sqrt(3), so three entries of this size keep the bound.
+    const oneSubject = Math.floor((bound * 4) / 7);
+    return (row, into) => {
+      const owned = allItems.filter((i) => row[i]! > 0);
+      const lacking = allItems.filter((i) => row[i] === 0);
+      if (owned.length < 2) return;
+      const scores = weights.map((towards) => scoreOf(towards, row));
+      const shareRecovered = (outranks: (other: number, hidden: number) => boolean): number => {
+        let recovered = 0;
+        for (const hidden of owned) {
+          const rank = lacking.filter((other) => outranks(other, hidden)).length;
+          if (rank < recommendationCount(size)) recovered++;
+        }
+        return Math.round((recovered * oneSubject) / owned.length);
       };
-    },
-  }),
-  quality: ({ sums: [subjects, recovered, popular], deviation }, _, { rounds }) => {
-    const people = atLeast(subjects!, 1n);
-    const value = clampToNumber((recovered! * 1000n) / people, 0, 1000);
-    const noise = clampToNumber(
-      (deviation * integerSqrt(BigInt(1_000_000 + value * value)) + people - 1n) / people,
-      0,
-      1000,
-    );
-    return {
-      metric: 'recall',
-      value,
-      noise,
-      baseline: clampToNumber((popular! * 1000n) / people, 0, 1000),
-      after: rounds,
+      into[0] = oneSubject;
+      // A hidden item adds nothing to the other items' scores.
+      into[1] = shareRecovered((other, hidden) => scores[other]! - weights[other]![hidden]! >= scores[hidden]!);
+      into[2] = shareRecovered((other, hidden) => popularity[other]! >= popularity[hidden]!);
     };
   },
+});
+
+const recallOf = ({ sums, deviation }: NoisedSums, _bound: number, { rounds }: ModelState): ModelQuality => {
+  const [noisedSubjects, byModel, byPopularity] = sums;
+  const subjects = atLeast(noisedSubjects!, 1n);
+  const inThousandths = (recovered: bigint): number => clampToNumber((recovered * 1000n) / subjects, 0, 1000);
+  const value = inThousandths(byModel!);
+  // Both parts of the ratio have noise, which gives deviation * sqrt(1 + recall^2) / subjects.
+  const noiseOfSums = deviation * integerSqrt(BigInt(1000 * 1000 + value * value));
+  const noiseRoundedUp = (noiseOfSums + subjects - 1n) / subjects;
+  return {
+    metric: 'recall',
+    value,
+    noise: clampToNumber(noiseRoundedUp, 0, 1000),
+    baseline: inThousandths(byPopularity!),
+    after: rounds,
+  };
+};
+
+/** The factor sqrt(2) of a triangle (matrix.ts), rounded down to keep the bound. */
+const OFF_DIAGONAL = ROOT_TWO - 1;
+
+/** Sums the triangle of x x' / |x|^2, where x is 1 for each item that the subject has. */
+const cooccurrenceSegment = ({ features }: PlanTraining): VectorSegment => ({
+  length: triangleSize(features.length),
+  bound: ONE,
+  writer: () => {
+    const size = features.length;
+    const allItems = range(size);
+    return (row, into) => {
+      const owned = allItems.filter((i) => row[i]! > 0);
+      for (const i of owned)
+        for (const j of owned)
+          into[triangleIndex(size, i, j)] = Math.floor((i === j ? ONE : OFF_DIAGONAL) / owned.length);
+    };
+  },
+});
+
+/** The ridge is half the diagonal's mean, plus this many times deviation * sqrt(size). */
+const RIDGE_DEVIATIONS = 8n;
+
+const trainedParameters = (size: number, { sums, deviation }: NoisedSums): number[] => {
+  const matrix = fromUpperTriangle(sums, size);
+  const diagonal = matrix.map((row, i) => row[i]!);
+  const trace = atLeast(total(diagonal), BIG_ONE);
+  const ridge = trace / BigInt(2 * size) + integerSqrt((RIDGE_DEVIATIONS * deviation) ** 2n * BigInt(size));
+  const inverseTriangle = ridgeInverse(matrix, ridge).flatMap((row, i) => row.slice(i));
+  // The weights are ratios of these entries, so the factor `ridge` only preserves their digits.
+  const scaledInverse = inverseTriangle.map((value) => (value * ridge) >> (INVERSE_BITS - PARAMETER_BITS));
+  const popularity = diagonal.map((value) => (value << PARAMETER_BITS) / trace);
+  return [...scaledInverse, ...popularity].map((value) => clampToNumber(value, -MAX_INT32, MAX_INT32));
 };
 
 export const items: Learner = {
   rounds: { least: 1, usual: 2, most: 2 },
-  part: ({ features: { length: size } }) => ({
-    length: triangleSize(size),
-    bound: ONE,
-    writer: () => {
-      const allItems = range(size);
-      return (row, into) => {
-        const has = allItems.filter((i) => row[i]! > 0);
-        for (const i of has)
-          for (const j of has)
-            into[triangleIndex(size, i, j)] = Math.floor((i === j ? ONE : ROOT_TWO - 1) / has.length);
-      };
-    },
+  part: cooccurrenceSegment,
+  start: ({ features }, noised) => ({
+    parameters: trainedParameters(features.length, noised),
+    memory: [],
+    findings: [],
   }),
-  start: ({ features: { length: size } }, { sums, deviation }) => {
-    const matrix = fromUpperTriangle(sums, size);
-    const diagonal = matrix.map((row, i) => row[i]!);
-    const trace = atLeast(total(diagonal), BIG_ONE);
-    const ridge = trace / BigInt(2 * size) + integerSqrt(64n * deviation * deviation * BigInt(size));
-    const inverse = ridgeInverse(matrix, ridge).flatMap((row, i) =>
-      row.slice(i).map((value) => (value * ridge) >> (INVERSE_BITS - 24n)),
-    );
-    const popularity = diagonal.map((value) => (value << 24n) / trace);
-    return {
-      parameters: [...inverse, ...popularity].map((value) => clampToNumber(value, -MAX_INT32, MAX_INT32)),
-      memory: [],
-      findings: [],
-    };
-  },
-  accepts: ({ features: { length: size } }, _, parameters) => parameters.length === triangleSize(size) + size,
-  measure: recall,
+  accepts: ({ features }, _, parameters) => parameters.length === triangleSize(features.length) + features.length,
+  measure: { part: recallSegment, quality: recallOf },
   scorer: (_, parameters) => (row) => scoreOf(parameters, row),
   problem: (features, parameters) => {
     if (parameters.length !== features)

@@ -7,7 +7,7 @@
  *   bounded by x x' / 4 (Böhning and Lindsay 1988).
  *
  * The parameters are the label's log-odds, then a weight for each entry of x. The score is the
- * log-odds plus the weighted sum.
+ * log-odds plus the weighted sum. Numbers are fixed-point integers, in which `ONE` stands for 1.
  */
 import { integerSqrt } from '../../privacy/gaussian.ts';
 import { aucOf } from './auc.ts';
@@ -23,16 +23,16 @@ import {
   ceilSqrt,
   clampToNumber,
 } from './fixed-point.ts';
-import { labelOf, type Learner, type VectorSegment, type Scorer } from './learner.ts';
+import { labelOf, type Learner, type NoisedSums, type VectorSegment, type Scorer } from './learner.ts';
 import { INVERSE_BITS, triangleSize, ridgeInverse, fromUpperTriangle, type Matrix } from './matrix.ts';
 import type { PlanFeature, PlanTraining, FeatureRow } from './plan.ts';
 import { scaleOf } from './scale.ts';
-import type { ModelFinding } from './state.ts';
+import type { ModelFinding, ModelState } from './state.ts';
 import type { Scratch } from '../person-guard.ts';
 
 const MAX_WEIGHT = 256 * ONE;
 
-const inputOf = (features: readonly PlanFeature[], scratch: Scratch): ((row: FeatureRow) => Float64Array) => {
+const inputReader = (features: readonly PlanFeature[], scratch: Scratch): ((row: FeatureRow) => Float64Array) => {
   const scales = features.map(scaleOf);
   const x = scratch(1 + features.length);
   return (row) => {
@@ -47,7 +47,7 @@ const scoreOf = (x: Float64Array, parameters: readonly number[]): number => {
   return (parameters[0]! + Math.round(sum / ONE)) | 0;
 };
 const scorer: Scorer = (features, parameters, scratch) => {
-  const input = inputOf(features, scratch);
+  const input = inputReader(features, scratch);
   return (row) => scoreOf(input(row), parameters);
 };
 
@@ -58,14 +58,14 @@ const scorer: Scorer = (features, parameters, scratch) => {
 const typicalSquaredNorm = ({ features }: PlanTraining): number => ONE / 4 + (features.length * ONE) / 8;
 
 /** The sums of round 0: the triangle of x x', and then x with the label's sign. */
-const products = (training: PlanTraining): VectorSegment => {
+const momentSegment = (training: PlanTraining): VectorSegment => {
   const size = 1 + training.features.length;
   const square = typicalSquaredNorm(training);
   return {
     length: triangleSize(size) + size,
     bound: ceilSqrt(square * (square + ONE)),
     writer: (_, scratch) => {
-      const input = inputOf(training.features, scratch);
+      const input = inputReader(training.features, scratch);
       return (row, into) => {
         const x = input(row);
         const label = labelOf(training, row);
@@ -79,11 +79,13 @@ const products = (training: PlanTraining): VectorSegment => {
     },
   };
 };
-const gradient = (training: PlanTraining): VectorSegment => ({
+
+/** The sums of later rounds. The bound fits a typical x with a squared residual of 3/4. */
+const gradientSegment = (training: PlanTraining): VectorSegment => ({
   length: 1 + training.features.length,
   bound: ceilSqrt((typicalSquaredNorm(training) * ONE * 3) / 4),
   writer: (parameters, scratch) => {
-    const input = inputOf(training.features, scratch);
+    const input = inputReader(training.features, scratch);
     return (row, into) => {
       const x = input(row);
       const label = labelOf(training, row);
@@ -98,63 +100,94 @@ const solveRidge = (matrix: Matrix, ridge: bigint, sums: readonly bigint[]): big
   ridgeInverse(matrix, ridge).map((row) => (dot(row, sums) * BIG_ONE) >> INVERSE_BITS);
 const clampWeight = (value: bigint): number => clampToNumber(value, -MAX_WEIGHT, MAX_WEIGHT);
 
-/** Derives findings from each feature's variance and its correlation with the label. */
-const findingsOf = (matrix: Matrix, signed: readonly bigint[], deviation: bigint): ModelFinding[] => {
-  const firstRow = matrix[0]!;
-  const quarterCount = atLeast(firstRow[0]!, 1n);
-  const labelSpread = 4n * quarterCount - signed[0]! ** 2n / quarterCount;
-  return range(signed.length - 1).flatMap((feature): ModelFinding[] => {
-    const i = 1 + feature;
-    const spread = matrix[i]![i]! - firstRow[i]! ** 2n / quarterCount;
-    // The variance combines three noised sums, two of them through the feature's mean.
-    const noise = deviation + (deviation * firstRow[i]! ** 2n) / quarterCount ** 2n;
-    if (spread <= 2n * noise + quarterCount / 256n) return [{ code: 'FeatureConstant', feature }];
-    const covariance = signed[i]! - (firstRow[i]! * signed[0]!) / quarterCount;
-    // The label leaks if it clearly varies, and the squared correlation is above 4/5.
-    return labelSpread > 50n * deviation && 5n * covariance ** 2n > 4n * (spread + 2n * noise) * labelSpread
-      ? [{ code: 'LabelLeaks', feature }]
-      : [];
-  });
+/** The noised sums of round 0. */
+interface Moments {
+  /** The sum of x x'. Since x[0] is 1/2, row 0 is half the sum of x, and begins with count / 4. */
+  readonly matrix: Matrix;
+  /** The sum of x over the label yes, minus its sum over the label no. */
+  readonly signedSums: readonly bigint[];
+  readonly deviation: bigint;
+}
+
+/** Beyond its noise, a feature must have at least 1/256 of the greatest possible variance. */
+const LEAST_VARIANCE_DIVISOR = 256n;
+/** A label clearly varies if its spread is above so many deviations of noise. */
+const LEAST_LABEL_DEVIATIONS = 50n;
+
+/**
+ * Finds a feature that is constant, or that gives the label away. A spread is a sum of squared
+ * distances from the mean.
+ */
+const findingsOfFeature = ({ matrix, signedSums, deviation }: Moments, feature: number): ModelFinding[] => {
+  const i = 1 + feature;
+  const quarterCount = atLeast(matrix[0]![0]!, 1n);
+  const halfSum = matrix[0]![i]!;
+  const spread = matrix[i]![i]! - halfSum ** 2n / quarterCount;
+  // The spread combines three noised sums, two of them through the feature's mean.
+  const noiseMargin = 2n * (deviation + (deviation * halfSum ** 2n) / quarterCount ** 2n);
+  if (spread <= noiseMargin + quarterCount / LEAST_VARIANCE_DIVISOR) return [{ code: 'FeatureConstant', feature }];
+
+  const halfLabelSum = signedSums[0]!;
+  const labelSpread = 4n * quarterCount - halfLabelSum ** 2n / quarterCount;
+  if (labelSpread <= LEAST_LABEL_DEVIATIONS * deviation) return [];
+  const covariance = signedSums[i]! - (halfSum * halfLabelSum) / quarterCount;
+  // The label leaks if the squared correlation is above 4/5.
+  const leaks = 5n * covariance ** 2n > 4n * (spread + noiseMargin) * labelSpread;
+  return leaks ? [{ code: 'LabelLeaks', feature }] : [];
 };
+
+/** The mean of `slopes` times x, among the subjects whose label is yes (1) or no (-1). */
+const meanScore = ({ matrix, signedSums }: Moments, slopes: readonly bigint[], sign: 1n | -1n): bigint => {
+  const twiceSums = matrix[0]!.map((halfSum, i) => 2n * halfSum + sign * signedSums[i]!);
+  const twiceCount = atLeast(2n * twiceSums[0]!, BIG_ONE);
+  return dot(slopes, twiceSums) / twiceCount;
+};
+
+/** The mean squared residual counts as at least 1/64, which limits the slopes of a perfect fit. */
+const LEAST_RESIDUAL_DIVISOR = 64n;
 
 /**
  * The least-squares solution has the discriminant's direction. Its residual gives the length, and
  * the means of the two labels give the midpoint.
  */
-const discriminant = (matrix: Matrix, signed: readonly bigint[], ridge: bigint): bigint[] => {
-  const firstRow = matrix[0]!;
-  const fitted = solveRidge(matrix, ridge, signed);
-  const count = atLeast(4n * firstRow[0]!, BIG_ONE);
-  const residual = atLeast(count - dot(fitted, signed) / BIG_ONE, count / 64n);
+const discriminant = (moments: Moments, ridge: bigint): bigint[] => {
+  const { matrix, signedSums } = moments;
+  const fitted = solveRidge(matrix, ridge, signedSums);
+  const count = atLeast(4n * matrix[0]![0]!, BIG_ONE);
+  const residual = atLeast(count - dot(fitted, signedSums) / BIG_ONE, count / LEAST_RESIDUAL_DIVISOR);
   const slopes = fitted.map((value, i) => (i === 0 ? 0n : (2n * value * count) / residual));
-  const meanScore = (sign: bigint): bigint => {
-    const doubled = firstRow.map((value, i) => 2n * value + sign * signed[i]!);
-    return dot(slopes, doubled) / atLeast(2n * doubled[0]!, BIG_ONE);
+  const intercept = -meanScore(moments, slopes, 1n) - meanScore(moments, slopes, -1n);
+  return slopes.with(0, intercept);
+};
+
+/** The model after round 0. It remembers the ridge and the triangle for the Newton steps. */
+const firstModel: Learner['start'] = ({ features }, { sums, deviation }, { yes = 0, no = 0 }) => {
+  const size = 1 + features.length;
+  const triangle = sums.slice(0, triangleSize(size));
+  const signedSums = sums.slice(triangleSize(size));
+  const moments: Moments = { matrix: fromUpperTriangle(triangle, size), signedSums, deviation };
+  // The noise's eigenvalues reach deviation * sqrt(2 size). With a smaller ridge, some runs fail
+  // badly.
+  const ridge = BIG_ONE + integerSqrt(4n * deviation * deviation * BigInt(size));
+  return {
+    parameters: [logOdds(Math.max(yes, 1), Math.max(no, 1)), ...discriminant(moments, ridge).map(clampWeight)],
+    memory: [ridge, ...triangle],
+    findings: range(signedSums.length - 1).flatMap((feature) => findingsOfFeature(moments, feature)),
   };
-  return slopes.with(0, -meanScore(1n) - meanScore(-1n));
+};
+
+/** The curvature is x x' / 4, so the step is 4 times the solution. The log-odds stay the same. */
+const newtonStep = ({ sums: gradient }: NoisedSums, { parameters, memory }: ModelState): number[] => {
+  const [ridge, ...triangle] = memory;
+  const solution = solveRidge(fromUpperTriangle(triangle, gradient.length), ridge!, gradient);
+  return parameters.map((value, i) => (i === 0 ? value : clampWeight(BigInt(value) + 4n * solution[i - 1]!)));
 };
 
 export const logistic: Learner = {
   rounds: { least: 1, usual: 3, most: 16 },
-  part: (training, round) => (round === 0 ? products(training) : gradient(training)),
-  start: ({ features }, { sums, deviation }, { yes = 0, no = 0 }) => {
-    const size = 1 + features.length;
-    const triangle = sums.slice(0, triangleSize(size));
-    const signed = sums.slice(triangleSize(size));
-    const matrix = fromUpperTriangle(triangle, size);
-    // The noise's eigenvalues reach deviation * sqrt(2 size). With a smaller ridge, some runs fail
-    // badly.
-    const ridge = BIG_ONE + integerSqrt(4n * deviation * deviation * BigInt(size));
-    return {
-      parameters: [logOdds(Math.max(yes, 1), Math.max(no, 1)), ...discriminant(matrix, signed, ridge).map(clampWeight)],
-      memory: [ridge, ...triangle],
-      findings: findingsOf(matrix, signed, deviation),
-    };
-  },
-  improve: (_, { sums }, { parameters, memory: [ridge, ...triangle] }) => {
-    const direction = solveRidge(fromUpperTriangle(triangle, sums.length), ridge!, sums);
-    return parameters.map((value, i) => (i === 0 ? value : clampWeight(BigInt(value) + 4n * direction[i - 1]!)));
-  },
+  part: (training, round) => (round === 0 ? momentSegment(training) : gradientSegment(training)),
+  start: firstModel,
+  improve: (_, noised, state) => newtonStep(noised, state),
   accepts: ({ features }, _, parameters) => logistic.problem(features.length, parameters) === undefined,
   measure: aucOf(scorer),
   scorer,

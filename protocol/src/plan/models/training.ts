@@ -24,12 +24,15 @@ import { learners } from './learners.ts';
 import { hasLearner, type LearnerTraining, type PlanTraining, type FeatureRow } from './plan.ts';
 import type { ModelFinding, ModelState } from './state.ts';
 
+/** The index of the count that follows those of the labels 0 and 1. */
+const NO_LABEL = 2;
+
 /** Counts the subjects whose label is no, yes and missing. */
-const counting = (training: PlanTraining, bound: number): VectorSegment => ({
+const countingSegment = (training: PlanTraining, bound: number): VectorSegment => ({
   length: 3,
   bound,
   writer: () => (row, into) => {
-    into[labelOf(training, row) ?? 2] = bound;
+    into[labelOf(training, row) ?? NO_LABEL] = bound;
   },
 });
 const onlyMeasures = ({ rounds }: PlanTraining, round: number): boolean => round > 0 && round === rounds - 1;
@@ -45,28 +48,34 @@ const segmentsOf = (training: PlanTraining, round: number): readonly VectorSegme
   const { part, measure } = learners[training.kind];
   if (onlyMeasures(training, round)) return [measure.part(training, ONE)];
   const learning = part(training, round);
-  if (round === 0) return [learning, counting(training, learning.bound >> 1)];
+  if (round === 0) return [learning, countingSegment(training, learning.bound >> 1)];
   return training.targetAuc === undefined ? [learning] : [learning, measure.part(training, learning.bound)];
 };
 
 /** Returns the length of a round's vector and its L2 sensitivity to one subject. */
 export const roundOf = (training: PlanTraining, round: number): { length: number; bound: number } => {
-  const parts = segmentsOf(training, round);
+  const segments = segmentsOf(training, round);
   return {
-    length: parts.reduce((sum, { length }) => sum + length, 0),
-    bound: ceilSqrt(parts.reduce((sum, { bound }) => sum + bound * bound, 0)),
+    length: segments.reduce((sum, { length }) => sum + length, 0),
+    bound: ceilSqrt(segments.reduce((sum, { bound }) => sum + bound * bound, 0)),
   };
 };
 
 /** The budget shares of the first round, of all middle rounds together, and of the last round. */
-const SHARES = { logistic: [11n, 4n, 5n], items: [19n, 0n, 1n], trees: [4n, 12n, 4n] } as const;
+const SHARES = {
+  logistic: { first: 11n, between: 4n, last: 5n },
+  items: { first: 19n, between: 0n, last: 1n },
+  trees: { first: 4n, between: 12n, last: 4n },
+};
+
+/** Returns whole numbers in the proportions of the rounds' budgets. */
 const sharesOf = (training: PlanTraining): readonly bigint[] => {
   if (!hasLearner(training)) return estimatorOf(training).shares(training.rounds).map(BigInt);
-  const [first, between, last] = SHARES[training.kind];
+  const { first, between, last } = SHARES[training.kind];
   const middleRounds = BigInt(Math.max(training.rounds - 2, 1));
-  return range(training.rounds).map((r) => {
-    if (r === 0) return first * middleRounds;
-    return onlyMeasures(training, r) ? last * middleRounds : between;
+  return range(training.rounds).map((round) => {
+    if (round === 0) return first * middleRounds;
+    return onlyMeasures(training, round) ? last * middleRounds : between;
   });
 };
 /** Returns a round's share of the task's budget, rounded down. */
@@ -111,22 +120,22 @@ export const roundSums = (
   const guard = new PersonGuard();
   const personVector = { values: guard.scratch(roundOf(training, round).length) };
   let end = 0;
-  const parts = segmentsOf(training, round).map(({ length, bound, writer }) => {
+  const segments = segmentsOf(training, round).map(({ length, bound, writer }) => {
     end += length;
     const vector = personVector.values.subarray(end - length, end);
     return { bound, write: writer(parameters, guard.scratch), vector, sums: new Float64Array(length) };
   });
   const vectorOf = (row: FeatureRow): typeof personVector => {
-    for (const { write, vector } of parts) write(row, vector);
+    for (const { write, vector } of segments) write(row, vector);
     return personVector;
   };
   return {
     add: (row) => {
       const outcome = guard.vectorOrZeros(vectorOf, row);
       if ('failure' in outcome) return onFailure(outcome.failure);
-      for (const { bound, vector, sums } of parts) addClipped(sums, vector, bound);
+      for (const { bound, vector, sums } of segments) addClipped(sums, vector, bound);
     },
-    total: () => parts.flatMap(({ sums }) => Array.from(sums, (sum) => BigInt(sum))),
+    total: () => segments.flatMap(({ sums }) => Array.from(sums, (sum) => BigInt(sum))),
   };
 };
 
@@ -140,40 +149,70 @@ const MAX_SUM = 2 ** 50;
 /** An estimator's unit is 4096 times finer. */
 const MAX_FINE_SUM = MAX_SUM * ONE;
 
-const stateAfterFirstRound = (
-  training: LearnerTraining,
-  learning: NoisedSums,
-  counted: NoisedSums,
-  bound: number,
-): ModelState => {
-  const count = (sum: bigint): number => Math.max(Math.round(Number(sum) / bound), 0);
-  const [no = 0, yes = 0, missing = 0] = counted.sums.map(count);
-  const subjects = training.label ? { all: no + yes + (training.known ? missing : 0), no, yes } : { all: missing };
-  const state = { rounds: 1, subjects, ...learners[training.kind].start(training, learning, subjects) };
-  if (!training.label) return state;
-  const ofLabels: ModelFinding[] = 2 * (no + yes) < subjects.all ? [{ code: 'LabelsMissing' }] : [];
-  if (Math.min(no, yes) > count(2n * counted.deviation))
-    return { ...state, findings: [...ofLabels, ...state.findings] };
-  return { ...state, findings: [...ofLabels, { code: 'LabelConstant' }], stop: 'labels' };
+/** A segment's total, and the bound to which each subject was clipped in it. */
+interface SegmentTotal extends NoisedSums {
+  readonly bound: number;
+}
+
+/** Cuts a round's total into its segments. Throws RangeError if the number of sums is wrong. */
+const segmentTotals = (training: PlanTraining, round: number, aggregate: RoundAggregate): SegmentTotal[] => {
+  const { length, bound } = roundOf(training, round);
+  if (aggregate.sums.length !== length)
+    throw new RangeError(`round ${round} has ${length} sums, not ${aggregate.sums.length}`);
+  const variance = varianceOfSum(gaussianVariance(BigInt(bound), aggregate.microRho), aggregate);
+  const deviation = integerSqrt(variance.numerator / variance.denominator);
+  const maxSum = hasLearner(training) ? MAX_SUM : MAX_FINE_SUM;
+  const unread = aggregate.sums.map((sum) => BigInt(clampToNumber(sum, -maxSum, maxSum)));
+  return segmentsOf(training, round).map((segment) => ({
+    sums: unread.splice(0, segment.length),
+    deviation,
+    bound: segment.bound,
+  }));
 };
 
-const withMeasuredQuality = (
-  training: LearnerTraining,
-  state: ModelState,
-  noised: NoisedSums,
-  bound: number,
-): ModelState => {
-  const quality = learners[training.kind].measure.quality(noised, bound, state);
+const stateAfterFirstRound = (training: LearnerTraining, learning: NoisedSums, counting: SegmentTotal): ModelState => {
+  const inSubjects = (sum: bigint): number => Math.max(Math.round(Number(sum) / counting.bound), 0);
+  const [no = 0, yes = 0, missing = 0] = counting.sums.map(inSubjects);
+  // With a label but no `known`, everybody has the label, and the third count is only noise.
+  const unlabelled = training.known ? missing : 0;
+  const subjects = training.label ? { all: no + yes + unlabelled, no, yes } : { all: missing };
+  const state = { rounds: 1, subjects, ...learners[training.kind].start(training, learning, subjects) };
+  if (!training.label) return state;
+
+  const mostLackLabel = 2 * (no + yes) < subjects.all;
+  const labelFindings: ModelFinding[] = mostLackLabel ? [{ code: 'LabelsMissing' }] : [];
+  const bothLabelsExceedNoise = Math.min(no, yes) > inSubjects(2n * counting.deviation);
+  if (bothLabelsExceedNoise) return { ...state, findings: [...labelFindings, ...state.findings] };
+  return { ...state, findings: [...labelFindings, { code: 'LabelConstant' }], stop: 'labels' };
+};
+
+/** An AUC of so many thousandths or more suggests that a feature gives the label away. */
+const SUSPICIOUS_AUC = 980;
+
+const withMeasuredQuality = (training: LearnerTraining, before: ModelState, measuring: SegmentTotal): ModelState => {
+  const quality = learners[training.kind].measure.quality(measuring, measuring.bound, before);
+  const state: ModelState = { ...before, quality };
   const lowerEstimate = quality.value - quality.noise;
-  // An AUC of 0.98 or more suggests that a feature gives the label away.
-  const leaks =
-    quality.metric === 'auc' && lowerEstimate >= 980 && !state.findings.some(({ code }) => code === 'LabelLeaks');
-  return {
-    ...state,
-    quality,
-    findings: leaks ? [...state.findings, { code: 'LabelLeaks' }] : state.findings,
-    ...(training.targetAuc !== undefined && lowerEstimate >= training.targetAuc && { stop: 'metric' }),
-  };
+  const isSuspicious = quality.metric === 'auc' && lowerEstimate >= SUSPICIOUS_AUC;
+  if (isSuspicious && !before.findings.some(({ code }) => code === 'LabelLeaks'))
+    state.findings = [...before.findings, { code: 'LabelLeaks' }];
+  if (training.targetAuc !== undefined && lowerEstimate >= training.targetAuc) state.stop = 'metric';
+  return state;
+};
+
+const stateAfterLaterRound = (
+  training: LearnerTraining,
+  before: ModelState,
+  totals: readonly SegmentTotal[],
+): ModelState => {
+  const rounds = before.rounds + 1;
+  if (onlyMeasures(training, before.rounds)) return { ...withMeasuredQuality(training, before, totals[0]!), rounds };
+  const [learning, measuring] = totals;
+  const state = measuring ? withMeasuredQuality(training, before, measuring) : before;
+  // A model that has reached its target is not updated, so its measured quality stays true.
+  if (state.stop) return { ...state, rounds };
+  const improved = learners[training.kind].improve?.(training, learning!, before);
+  return { ...state, rounds, parameters: improved ?? state.parameters };
 };
 
 /**
@@ -185,29 +224,9 @@ export const trainingStep = (
   before: ModelState | undefined,
   aggregate: RoundAggregate,
 ): ModelState => {
-  const round = before?.rounds ?? 0;
-  const { length, bound } = roundOf(training, round);
-  if (aggregate.sums.length !== length)
-    throw new RangeError(`round ${round} has ${length} sums, not ${aggregate.sums.length}`);
-  const { numerator, denominator } = varianceOfSum(gaussianVariance(BigInt(bound), aggregate.microRho), aggregate);
-  const deviation = integerSqrt(numerator / denominator);
-  if (!hasLearner(training)) {
-    const unreadSums = aggregate.sums.map((sum) => BigInt(clampToNumber(sum, -MAX_FINE_SUM, MAX_FINE_SUM)));
-    const totals = segmentsOf(training, round).map((segment) => ({
-      sums: unreadSums.splice(0, segment.length),
-      deviation,
-    }));
-    return estimatorOf(training).step(training, before, totals);
-  }
-  const sums = aggregate.sums.map((sum) => BigInt(clampToNumber(sum, -MAX_SUM, MAX_SUM)));
-  const [first, second] = segmentsOf(training, round);
-  const head = { sums: sums.slice(0, first!.length), deviation };
-  const tail = { sums: sums.slice(first!.length), deviation };
-  if (!before) return stateAfterFirstRound(training, head, tail, second!.bound);
-  const rounds = round + 1;
-  if (onlyMeasures(training, round)) return { ...withMeasuredQuality(training, before, head, first!.bound), rounds };
-  const state = second ? withMeasuredQuality(training, before, tail, second.bound) : before;
-  // A model that has reached its target is not updated, so its measured quality stays true.
-  const improved = state.stop ? undefined : learners[training.kind].improve?.(training, head, before);
-  return { ...state, rounds, parameters: improved ?? state.parameters };
+  const totals = segmentTotals(training, before?.rounds ?? 0, aggregate);
+  if (!hasLearner(training)) return estimatorOf(training).step(training, before, totals);
+  if (before) return stateAfterLaterRound(training, before, totals);
+  const [learning, counting] = totals;
+  return stateAfterFirstRound(training, learning!, counting!);
 };

@@ -37,67 +37,85 @@ export const Op = {
 } as const;
 /** The type of a block without a result. */
 export const EMPTY = 0x40;
+/** A second number follows this byte. The code of such an instruction is 0xfc00 plus that. */
 const PREFIX = 0xfc;
 
 /** The operands after an opcode: a count of numbers, or a special encoding. */
 type Immediate = 0 | 1 | 2 | 'type' | 'labels' | 'address';
-const allowed: readonly (readonly [first: number, last: number, immediate: Immediate, cost: number])[] = [
-  [0x00, 0x01, 0, 1], // unreachable, nop
-  [0x02, 0x04, 'type', 1], // block, loop, if
-  [0x05, 0x05, 0, 0], // else
-  [0x0b, 0x0b, 0, 0], // end
-  [0x0c, 0x0d, 1, 1], // br, br_if
-  [0x0e, 0x0e, 'labels', 4], // br_table
-  [0x0f, 0x0f, 0, 1], // return
-  [0x10, 0x10, 1, 8], // call
-  [0x11, 0x11, 2, 12], // call_indirect
-  [0x1a, 0x1b, 0, 1], // drop, select
-  [0x20, 0x24, 1, 1], // locals and globals
-  [0x28, 0x29, 'address', 2], // loads
-  [0x2c, 0x37, 'address', 2], // narrow loads, stores
-  [0x3a, 0x3e, 'address', 2], // narrow stores
-  [0x3f, 0x40, 1, 8], // memory.size, memory.grow
-  [0x41, 0x42, 1, 1], // constants
-  [0x45, 0x5a, 0, 1], // comparisons
-  [0x67, 0x6c, 0, 1], // i32: clz to mul
-  [0x6d, 0x70, 0, 12], // i32: division
-  [0x71, 0x7e, 0, 1], // i32: bits; i64: clz to mul
-  [0x7f, 0x82, 0, 24], // i64: division
-  [0x83, 0x8a, 0, 1], // i64: bits
-  [0xa7, 0xa7, 0, 1], // wrap
-  [0xac, 0xad, 0, 1], // extend
-  [0xc0, 0xc4, 0, 1], // sign extension
-  [Op.memoryCopy, Op.memoryCopy, 2, 24],
-  [Op.memoryFill, Op.memoryFill, 1, 24],
+
+interface OpcodeRange {
+  readonly first: number;
+  readonly last: number;
+}
+interface AllowedRange extends OpcodeRange {
+  readonly immediate: Immediate;
+  readonly cost: number;
+}
+
+const ALLOWED: readonly AllowedRange[] = [
+  { first: 0x00, last: 0x01, immediate: 0, cost: 1 }, // unreachable, nop
+  { first: 0x02, last: 0x04, immediate: 'type', cost: 1 }, // block, loop, if
+  { first: 0x05, last: 0x05, immediate: 0, cost: 0 }, // else
+  { first: 0x0b, last: 0x0b, immediate: 0, cost: 0 }, // end
+  { first: 0x0c, last: 0x0d, immediate: 1, cost: 1 }, // br, br_if
+  { first: 0x0e, last: 0x0e, immediate: 'labels', cost: 4 }, // br_table
+  { first: 0x0f, last: 0x0f, immediate: 0, cost: 1 }, // return
+  { first: 0x10, last: 0x10, immediate: 1, cost: 8 }, // call
+  { first: 0x11, last: 0x11, immediate: 2, cost: 12 }, // call_indirect
+  { first: 0x1a, last: 0x1b, immediate: 0, cost: 1 }, // drop, select
+  { first: 0x20, last: 0x24, immediate: 1, cost: 1 }, // locals and globals
+  { first: 0x28, last: 0x29, immediate: 'address', cost: 2 }, // loads
+  { first: 0x2c, last: 0x37, immediate: 'address', cost: 2 }, // narrow loads, stores
+  { first: 0x3a, last: 0x3e, immediate: 'address', cost: 2 }, // narrow stores
+  { first: 0x3f, last: 0x40, immediate: 1, cost: 8 }, // memory.size, memory.grow
+  { first: 0x41, last: 0x42, immediate: 1, cost: 1 }, // constants
+  { first: 0x45, last: 0x5a, immediate: 0, cost: 1 }, // comparisons
+  { first: 0x67, last: 0x6c, immediate: 0, cost: 1 }, // i32: clz to mul
+  { first: 0x6d, last: 0x70, immediate: 0, cost: 12 }, // i32: division
+  { first: 0x71, last: 0x7e, immediate: 0, cost: 1 }, // i32: bits; i64: clz to mul
+  { first: 0x7f, last: 0x82, immediate: 0, cost: 24 }, // i64: division
+  { first: 0x83, last: 0x8a, immediate: 0, cost: 1 }, // i64: bits
+  { first: 0xa7, last: 0xa7, immediate: 0, cost: 1 }, // wrap
+  { first: 0xac, last: 0xad, immediate: 0, cost: 1 }, // extend
+  { first: 0xc0, last: 0xc4, immediate: 0, cost: 1 }, // sign extension
+  { first: Op.memoryCopy, last: Op.memoryCopy, immediate: 2, cost: 24 },
+  { first: Op.memoryFill, last: Op.memoryFill, immediate: 1, cost: 24 },
 ];
 
 const FLOATS = 'floating-point numbers. Compute with integers, such as cents or thousandths';
 const VECTORS = 'SIMD. Build it without that feature';
-/** Names of forbidden instructions, for error messages. */
-const refused: readonly (readonly [first: number, last: number, what: string])[] = [
-  [0x2a, 0xbf, FLOATS],
-  [0xfc00, 0xfc07, FLOATS],
-  [0xfd, 0xfd, VECTORS],
-  [0xfe, 0xfe, 'atomic instructions. Build it without threads'],
-  [0x25, 0x26, 'a table for more than calls'],
-  [0xfc08, 0xfc11, 'instructions on tables or passive segments'],
+/** Names of forbidden instructions, for error messages. `ALLOWED` wins where the two overlap. */
+const FORBIDDEN: readonly (OpcodeRange & { readonly name: string })[] = [
+  { first: 0x2a, last: 0xbf, name: FLOATS },
+  { first: 0xfc00, last: 0xfc07, name: FLOATS },
+  { first: 0xfd, last: 0xfd, name: VECTORS },
+  { first: 0xfe, last: 0xfe, name: 'atomic instructions. Build it without threads' },
+  { first: 0x25, last: 0x26, name: 'a table for more than calls' },
+  { first: 0xfc08, last: 0xfc11, name: 'instructions on tables or passive segments' },
 ];
-const rowOf = <T extends readonly [number, number, ...unknown[]]>(rows: readonly T[], code: number): T | undefined =>
-  rows.find(([first, last]) => first <= code && code <= last);
 
-const otherTypes: Readonly<Record<number, string>> = { 0x7d: FLOATS, 0x7c: FLOATS, 0x7b: VECTORS };
+const findRange = <T extends OpcodeRange>(ranges: readonly T[], code: number): T | undefined =>
+  ranges.find(({ first, last }) => first <= code && code <= last);
+
+const forbiddenName = (code: number): string =>
+  findRange(FORBIDDEN, code)?.name ?? `instruction 0x${code.toString(16)}, which no program may have`;
+
+/** The value types f32, f64 and v128. */
+const FORBIDDEN_TYPES: Readonly<Record<number, string>> = { 0x7d: FLOATS, 0x7c: FLOATS, 0x7b: VECTORS };
 /** Accepts only integer types. `place` is the start of the error message. */
 export const integerType = (type: number, place: string): number =>
   type === I32 || type === I64
     ? type
-    : refuse(`${place} uses ${otherTypes[type] ?? 'references. A program has integers only'}.`);
+    : refuse(`${place} uses ${FORBIDDEN_TYPES[type] ?? 'references. A program has integers only'}.`);
 
-const skip = (reader: WasmReader, immediate: Immediate, place: string): void => {
+const skipImmediates = (reader: WasmReader, immediate: Immediate, place: string): void => {
   if (immediate === 'labels') {
+    // The default label follows the counted ones.
     for (let labels = reader.number(); labels >= 0; labels--) reader.number();
   } else if (immediate === 'type') {
     const type = reader.byte();
-    if (type < EMPTY || type >= 0x80) refuse(`${place} has a block of several values. Build it without multi-value.`);
+    const isTypeIndex = type < EMPTY || type >= 0x80;
+    if (isTypeIndex) refuse(`${place} has a block of several values. Build it without multi-value.`);
     if (type !== EMPTY) integerType(type, place);
   } else if (immediate === 'address') {
     // An alignment of 64 or more means that a memory index follows.
@@ -117,11 +135,8 @@ export const readInstruction = (reader: WasmReader, place: string): Instruction 
   const from = reader.at;
   const first = reader.byte();
   const code = first === PREFIX ? PREFIX * 256 + reader.number() : first;
-  const [, , immediate, cost] =
-    rowOf(allowed, code) ??
-    refuse(
-      `${place} uses ${rowOf(refused, code)?.[2] ?? `instruction 0x${code.toString(16)}, which no program may have`}.`,
-    );
-  skip(reader, immediate, place);
-  return { code, cost, bytes: reader.since(from) };
+  const allowed = findRange(ALLOWED, code);
+  if (!allowed) return refuse(`${place} uses ${forbiddenName(code)}.`);
+  skipImmediates(reader, allowed.immediate, place);
+  return { code, cost: allowed.cost, bytes: reader.since(from) };
 };

@@ -10,7 +10,17 @@ import { utf8 } from '../../core/encoding/bytes.ts';
 import { I32, encodeVector, signed, sized, unsigned } from './binary.ts';
 import { EMPTY, Op, type Instruction } from './instructions.ts';
 import type { ProgramLimits } from './limits.ts';
-import { FUNCTION_TYPE, Kind, PREAMBLE, Section, type Global, type Module, type WasmFunction } from './module.ts';
+import {
+  FUNCTION_TYPE,
+  HAS_MAXIMUM,
+  Kind,
+  PREAMBLE,
+  Section,
+  type FunctionSignature,
+  type Global,
+  type Module,
+  type WasmFunction,
+} from './module.ts';
 
 /** A slot has 8 bytes, so this is half of Node's stack. */
 const STACK_SLOTS = 65_536;
@@ -49,21 +59,24 @@ interface Meters {
   readonly mostPages: number;
 }
 
-/**
- * Returns the bytes that replace one instruction. Two locals are added after a function's own: the
- * remaining stack, and a temporary.
- */
+/** Two locals are added after a function's own: the stack left for its callees, and a temporary. */
+const ADDED_LOCALS = { count: 2, type: I32 };
+const stackLocal = (ownLocals: number): number => ownLocals;
+const temporaryLocal = (ownLocals: number): number => ownLocals + 1;
+
+/** Returns the bytes that replace one instruction. */
 const rewriteInstruction = (
   { code, bytes }: Instruction,
   locals: number,
   { fuel, stack, pages, mostPages }: Meters,
 ): number[] => {
-  const saveOperand = op(Op.localTee, locals + 1);
-  const savedOperand = op(Op.localGet, locals + 1);
+  const saveOperand = op(Op.localTee, temporaryLocal(locals));
+  const savedOperand = op(Op.localGet, temporaryLocal(locals));
   switch (code) {
     case Op.call:
     case Op.callIndirect:
-      return [...op(Op.localGet, locals), ...set(stack), ...bytes];
+      // A callee never gives its slots back, so each call starts from the caller's own count.
+      return [...op(Op.localGet, stackLocal(locals)), ...set(stack), ...bytes];
     case Op.memoryCopy:
     case Op.memoryFill:
       return [
@@ -75,6 +88,7 @@ const rewriteInstruction = (
     case Op.memorySize:
       return get(pages);
     case Op.memoryGrow: {
+      // As memory.grow does, this gives -1 or the earlier number of pages.
       const tooMany = [...saveOperand, ...constant(mostPages), ...get(pages), Op.subtract, Op.greaterUnsigned];
       const grown = [...get(pages), ...get(pages), ...savedOperand, Op.add, ...set(pages)];
       return [...tooMany, Op.if, I32, ...constant(-1), Op.else, ...grown, Op.end];
@@ -87,90 +101,115 @@ const rewriteInstruction = (
 /** These instructions end a basic block, because the next one can be jumped to or skipped. */
 const ENDS_BASIC_BLOCK = new Set<number>([Op.loop, Op.if, Op.else, Op.end, Op.br, Op.brIf, Op.brTable, Op.return]);
 
-/** Returns the function's body, with a stack check at entry and a fuel check before each block. */
-const meterFunction = ({ declared, locals, instructions }: WasmFunction, meters: Meters): number[] => {
-  const { fuel, stack } = meters;
-  const parts = [
-    encodeVector([...declared.map(([count, type]) => [...unsigned(count), type]), [2, I32]]),
-    subtractFrom(stack, constant(FRAME_SLOTS + locals + instructions.length)),
-    [...trapIfSpent(stack), ...get(stack), ...op(Op.localSet, locals)],
-  ];
-  let block = { cost: 1 + locals, code: new Array<number[]>() };
+/** Takes the function's slots from the stack, and remembers how many are left. */
+const stackCheck = ({ locals, instructions }: WasmFunction, { stack }: Meters): number[] => [
+  ...subtractFrom(stack, constant(FRAME_SLOTS + locals + instructions.length)),
+  ...trapIfSpent(stack),
+  ...get(stack),
+  ...op(Op.localSet, stackLocal(locals)),
+];
+
+/** Returns the function's instructions, with a fuel check before each basic block. */
+const meteredBlocks = ({ locals, instructions }: WasmFunction, meters: Meters): number[] => {
+  const code: number[][] = [];
+  let block: number[][] = [];
+  // The first block also pays for the entry, and for each local.
+  let cost = 1 + locals;
   for (const instruction of instructions) {
-    block.cost += instruction.cost;
-    block.code.push(rewriteInstruction(instruction, locals, meters));
+    cost += instruction.cost;
+    block.push(rewriteInstruction(instruction, locals, meters));
     if (!ENDS_BASIC_BLOCK.has(instruction.code)) continue;
-    parts.push(
-      block.cost > 0 ? [...subtractFrom(fuel, constant(block.cost)), ...trapIfSpent(fuel)] : [],
-      block.code.flat(),
-    );
-    block = { cost: 0, code: [] };
+    if (cost > 0) code.push(subtractFrom(meters.fuel, constant(cost)), trapIfSpent(meters.fuel));
+    code.push(block.flat());
+    block = [];
+    cost = 0;
   }
-  return sized(parts.flat());
+  return code.flat();
 };
 
-/** Builds the function `enter`. A start function runs again for each subject and uses fuel. */
-const entryFunction = ({ start, run, sparse }: Module, globals: readonly Global[], { stack }: Meters): number[] =>
-  sized([
-    ...encodeVector([]),
-    ...globals.flatMap(({ mutable, first }, index) => (mutable ? [...first, ...set(index)] : [])),
-    ...(start === undefined ? [] : [...op(Op.call, start), ...constant(STACK_SLOTS), ...set(stack)]),
-    ...op(Op.localGet, 0),
-    ...op(Op.call, run),
-    ...(sparse ? [] : constant(0)),
-    Op.end,
-  ]);
+const meterFunction = (original: WasmFunction, meters: Meters): number[] => {
+  const locals = [...original.declaredLocals, ADDED_LOCALS].map(({ count, type }) => [...unsigned(count), type]);
+  return sized([...encodeVector(locals), ...stackCheck(original, meters), ...meteredBlocks(original, meters)]);
+};
 
-const exported = (name: string, kind: number, index: number): number[] => [
+/**
+ * Builds the function `enter`, which resets the globals and calls `run`. A start function runs
+ * again for each subject and uses fuel.
+ */
+const entryFunction = ({ start, run, sparse }: Module, globals: readonly Global[], { stack }: Meters): number[] => {
+  const code: number[] = [];
+  for (const [index, { mutable, initializer }] of globals.entries()) {
+    if (mutable) code.push(...initializer, ...set(index));
+  }
+  if (start !== undefined) code.push(...op(Op.call, start), ...constant(STACK_SLOTS), ...set(stack));
+  code.push(...op(Op.localGet, 0), ...op(Op.call, run));
+  // `enter` always returns a number of pairs.
+  if (!sparse) code.push(...constant(0));
+  const noLocals = encodeVector([]);
+  return sized([...noLocals, ...code, Op.end]);
+};
+
+const encodeExport = (name: string, kind: number, index: number): number[] => [
   ...sized(utf8(name)),
   kind,
   ...unsigned(index),
 ];
 
-/** Returns the bytes of the metered module, which implements `Exports`. */
+const encodeExports = ({ functions, addresses }: Module, { fuel, stack }: Meters): number[] =>
+  encodeVector([
+    encodeExport('memory', Kind.memory, 0),
+    encodeExport('enter', Kind.function, functions.length),
+    encodeExport('fuel', Kind.global, fuel),
+    encodeExport('stack', Kind.global, stack),
+    ...addresses.map(({ name, index }) => encodeExport(name, Kind.global, index)),
+  ]);
+
+const encodeSignature = ({ parameters, results }: FunctionSignature): number[] => [
+  FUNCTION_TYPE,
+  ...sized(parameters),
+  ...sized(results),
+];
+const encodeGlobal = ({ type, mutable, initializer }: Global): number[] => [
+  type,
+  Number(mutable),
+  ...initializer,
+  Op.end,
+];
+const encodeFixedMemory = (pages: number): number[] => [HAS_MAXIMUM, ...unsigned(pages), ...unsigned(pages)];
+
+const section = (id: number, content: Uint8Array | readonly number[]): number[] => [id, ...sized(content)];
+const copiedSection = (id: number, { sections }: Module): number[] => {
+  const content = sections.get(id);
+  return content ? section(id, content) : [];
+};
+
+const counter = (initial: number): Global => ({ type: I32, mutable: true, initializer: constant(initial) });
+const ENTRY_SIGNATURE: FunctionSignature = { parameters: [I32], results: [I32] };
+
+/**
+ * Returns the bytes of the metered module, which implements `Exports`. The counters and `enter` are
+ * appended, so the module's own indices stay valid.
+ */
 export const meter = (module: Module, { fuel, pages }: ProgramLimits): Uint8Array => {
-  const { routines, sections, addresses } = module;
   const firstAdded = module.globals.length;
   const meters: Meters = { fuel: firstAdded, stack: firstAdded + 1, pages: firstAdded + 2, mostPages: pages };
-  const counters = [fuel, STACK_SLOTS, module.pages].map((value) => ({
-    type: I32,
-    mutable: true,
-    first: constant(value),
-  }));
-  const globals = [...module.globals, ...counters];
-  const types = [...module.types, { parameters: [I32], results: [I32] }];
-  const exports = [
-    exported('memory', Kind.memory, 0),
-    exported('enter', Kind.function, routines.length),
-    exported('fuel', Kind.global, meters.fuel),
-    exported('stack', Kind.global, meters.stack),
-    ...addresses.map(([name, index]) => exported(name, Kind.global, index)),
+  const globals = [...module.globals, counter(fuel), counter(STACK_SLOTS), counter(module.pages)];
+  const types = [...module.types, ENTRY_SIGNATURE];
+  const typeIndices = [...module.functions.map(({ type }) => type), types.length - 1];
+  const bodies = [
+    ...module.functions.map((original) => meterFunction(original, meters)),
+    entryFunction(module, globals, meters),
   ];
-  const contents = [
-    [
-      Section.type,
-      encodeVector(types.map(({ parameters, results }) => [FUNCTION_TYPE, ...sized(parameters), ...sized(results)])),
-    ],
-    [Section.function, encodeVector([...routines.map(({ type }) => unsigned(type)), unsigned(types.length - 1)])],
-    [Section.table, sections.get(Section.table)],
-    [Section.memory, encodeVector([[1, ...unsigned(pages), ...unsigned(pages)]])],
-    [
-      Section.global,
-      encodeVector(globals.map(({ type, mutable, first }) => [type, Number(mutable), ...first, Op.end])),
-    ],
-    [Section.export, encodeVector(exports)],
-    [Section.element, sections.get(Section.element)],
-    [
-      Section.code,
-      encodeVector([
-        ...routines.map((routine) => meterFunction(routine, meters)),
-        entryFunction(module, globals, meters),
-      ]),
-    ],
-    [Section.data, sections.get(Section.data)],
-  ] as const;
   return Uint8Array.from([
     ...PREAMBLE,
-    ...contents.flatMap(([id, content]) => (content ? [id, ...sized(content)] : [])),
+    ...section(Section.type, encodeVector(types.map(encodeSignature))),
+    ...section(Section.function, encodeVector(typeIndices.map(unsigned))),
+    ...copiedSection(Section.table, module),
+    ...section(Section.memory, encodeVector([encodeFixedMemory(pages)])),
+    ...section(Section.global, encodeVector(globals.map(encodeGlobal))),
+    ...section(Section.export, encodeExports(module, meters)),
+    ...copiedSection(Section.element, module),
+    ...section(Section.code, encodeVector(bodies)),
+    ...copiedSection(Section.data, module),
   ]);
 };

@@ -1,8 +1,9 @@
+/** The Vault's custom resource: its columns, and the CEL rules that the API server checks. */
 import type { Definition, Validation } from '../definition.ts';
 import { VaultSpec, VaultStatus } from '../vault.ts';
 import { age, immutable, state } from './parts.ts';
 
-const aSize: Validation = {
+const positiveSize: Validation = {
   rule: "isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))",
   message: 'size is a quantity above zero, such as 10Gi',
 };
@@ -13,32 +14,41 @@ const oneStorageLocation: Validation = {
 /**
  * Limits are rounded down to whole micro-rho (B5), so a fraction would silently forbid everything.
  */
-const oneMicroRho = (field: string): Validation => ({
+const zeroOrAtLeastOne = (field: string): Validation => ({
   rule: `!has(self.${field}) || !self.${field}.matches('^0[.]0*[1-9]')`,
   message: `${field} is rounded down to a whole number, here to 0: say 0 or at least 1`,
 });
 
-/** Writes a CEL term for each field, and joins them in parentheses. */
-const each = (fields: readonly string[], join: string, say: (field: string) => string): string =>
-  `(${fields.map(say).join(join)})`;
+/** CEL terms that compare an optional field of two quotas, `a` and `b`. */
+const differIn = (field: string): string =>
+  `has(a.${field}) != has(b.${field}) || (has(a.${field}) && a.${field} != b.${field})`;
+const agreeIfBothSet = (field: string): string => `(!has(a.${field}) || !has(b.${field}) || a.${field} == b.${field})`;
+
+const scopesDiffer = ['actor', 'usage'].map(differIn).join(' || ');
+const limitsAgree = ['openTasks', 'tasksPerDay', 'microRhoPerDay'].map(agreeIfBothSet).join(' && ');
 
 /**
  * Any two quotas differ in actor or usage, or agree in each limit that both set. Optional fields
  * are compared one by one, because CEL's optional syntax exceeds the cost limit.
  */
 const quotasAgree: Validation = {
-  rule: `self.all(a, self.all(b, ${each(['actor', 'usage'], ' || ', (f) => `has(a.${f}) != has(b.${f}) || (has(a.${f}) && a.${f} != b.${f})`)} || ${each(
-    ['openTasks', 'tasksPerDay', 'microRhoPerDay'],
-    ' && ',
-    (f) => `(!has(a.${f}) || !has(b.${f}) || a.${f} == b.${f})`,
-  )}))`,
+  rule: `self.all(a, self.all(b, (${scopesDiffer}) || (${limitsAgree})))`,
   message: 'two quotas of the same actor and usage contradict each other: keep one',
 };
 /** CEL's `format.dns1123Subdomain` says the same, but needs Kubernetes 1.32. */
+const IS_OBJECT_NAME = "size(self) <= 253 && self.matches('^[a-z0-9]+((-+|[.])[a-z0-9]+)*$')";
 const objectName = (what: string): Validation => ({
-  rule: "size(self) <= 253 && self.matches('^[a-z0-9]+((-+|[.])[a-z0-9]+)*$')",
+  rule: IS_OBJECT_NAME,
   message: `this is no name of a ${what}: lowercase letters, digits, - and .`,
 });
+
+const USES_CLOUD = [
+  'has(self.encryption)',
+  '(has(self.journal) && (has(self.journal.s3) || has(self.journal.azure)))',
+  '(has(self.backup) && (has(self.backup.s3) || has(self.backup.azure)))',
+  'has(self.segments)',
+  '(has(self.sources) && self.sources.exists(s, has(s.s3) || has(s.azure)))',
+].join(' || ');
 
 export const Vault: Definition = {
   kind: 'Vault',
@@ -103,9 +113,7 @@ export const Vault: Definition = {
         message: 'sources need importVolumeClaim, or each a bucket (s3 or azure)',
       },
       {
-        rule:
-          'has(self.cloudSecret) || has(self.serviceAccountName) || !(has(self.encryption) || (has(self.journal) && (has(self.journal.s3) || has(self.journal.azure))) || ' +
-          '(has(self.backup) && (has(self.backup.s3) || has(self.backup.azure))) || has(self.segments) || (has(self.sources) && self.sources.exists(s, has(s.s3) || has(s.azure))))',
+        rule: `has(self.cloudSecret) || has(self.serviceAccountName) || !(${USES_CLOUD})`,
         message: 'azure, s3 and kms need cloudSecret, or serviceAccountName with a role of the cloud',
       },
       {
@@ -170,11 +178,11 @@ export const Vault: Definition = {
     'spec.measurements[]': [
       { rule: 'self.size() == 96', message: 'a measurement has 48 bytes: 96 hexadecimal digits' },
     ],
-    'spec.limits[]': [oneMicroRho('microRho')],
-    'spec.quotas[]': [oneMicroRho('microRhoPerDay')],
+    'spec.limits[]': [zeroOrAtLeastOne('microRho')],
+    'spec.quotas[]': [zeroOrAtLeastOne('microRhoPerDay')],
     'spec.quotas': [quotasAgree],
-    'spec.storage.size': [aSize],
-    'spec.storage.storageClassName': [{ ...objectName('StorageClass'), rule: `self == '' || ${objectName('').rule}` }],
+    'spec.storage.size': [positiveSize],
+    'spec.storage.storageClassName': [{ ...objectName('StorageClass'), rule: `self == '' || ${IS_OBJECT_NAME}` }],
     'spec.importVolumeClaim': [objectName('PersistentVolumeClaim')],
     'spec.journal.volumeClaim': [objectName('PersistentVolumeClaim')],
     'spec.backup.volumeClaim': [objectName('PersistentVolumeClaim')],
@@ -186,8 +194,8 @@ export const Vault: Definition = {
     ],
     'spec.journal': [oneStorageLocation],
     'spec.backup': [oneStorageLocation],
-    'spec.journal.size': [aSize],
-    'spec.backup.size': [aSize],
+    'spec.journal.size': [positiveSize],
+    'spec.backup.size': [positiveSize],
     'spec.journal.storageClassName': [objectName('StorageClass')],
     'spec.backup.storageClassName': [objectName('StorageClass')],
     'spec.rights': [

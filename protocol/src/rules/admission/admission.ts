@@ -50,11 +50,11 @@ export interface AdmissionInput {
   readonly policy: Policy;
   readonly ctx: RuleContext;
 }
-type AdmissionPolicy = (input: AdmissionInput) => Rejection | undefined;
+type AdmissionCheck = (input: AdmissionInput) => Rejection | undefined;
 
-const classSupported: AdmissionPolicy = ({ task: { spec }, meta }) =>
+const classSupported: AdmissionCheck = ({ task: { spec }, meta }) =>
   isServed(spec.class, meta.protocolVersion) ? undefined : { code: 'ClassNotSupported', class: spec.class };
-const specValid: AdmissionPolicy = ({ task: { spec, name }, policy, ctx }) => {
+const specValid: AdmissionCheck = ({ task: { spec, name }, policy, ctx }) => {
   const problem =
     specProblem(spec, policy, { isFree: isPilot(ctx.genesis) }) ?? rulesOfClass(spec.class)?.validateName?.(name);
   return problem === undefined ? undefined : { code: 'SpecInvalid', problem };
@@ -76,11 +76,11 @@ const presenterRejection = (
     : kubernetesUsers.includes(user);
   return isListed ? undefined : { code: 'PresenterNotAllowed', user, submitter: address };
 };
-const presenterAllowed: AdmissionPolicy = ({ task, actor, meta }) => presenterRejection(task.user, actor!, meta);
+const presenterAllowed: AdmissionCheck = ({ task, actor, meta }) => presenterRejection(task.user, actor!, meta);
 /**
  * The actor's signature keeps the API server's administrator from spending its escrow (rule N5).
  */
-const signatureValid: AdmissionPolicy = ({ task, actor, ctx }) => {
+const signatureValid: AdmissionCheck = ({ task, actor, ctx }) => {
   const { namespace, name, spec } = task;
   if (!spec.authorization) return { code: 'AuthorizationMissing' };
   const { publicKey, nonce, expiry, signature } = spec.authorization;
@@ -90,7 +90,7 @@ const signatureValid: AdmissionPolicy = ({ task, actor, ctx }) => {
   const fits = publicKey === actor!.publicKey && verifySignature(publicKey, message, signature);
   return fits ? undefined : { code: 'SignatureInvalid', submitter: spec.submitter };
 };
-const notExpired: AdmissionPolicy = ({ task, ctx }) => {
+const notExpired: AdmissionCheck = ({ task, ctx }) => {
   const { expiry } = task.spec.authorization!;
   const ahead = instantMs(expiry)! - ctx.time;
   if (ahead <= 0) return { code: 'AuthorizationExpired', expiry };
@@ -98,15 +98,15 @@ const notExpired: AdmissionPolicy = ({ task, ctx }) => {
     ? undefined
     : { code: 'SpecInvalid', problem: 'authorization.expiry is more than 30 days ahead; sign with an earlier one' };
 };
-const nonceFresh: AdmissionPolicy = ({ task, nonceUsed }) =>
+const nonceFresh: AdmissionCheck = ({ task, nonceUsed }) =>
   nonceUsed ? { code: 'NonceReused', nonce: task.spec.authorization!.nonce } : undefined;
-const epsilonWithinPolicy: AdmissionPolicy = ({ task, policy }) => {
+const epsilonWithinPolicy: AdmissionCheck = ({ task, policy }) => {
   const asked = parseEpsilon(task.spec.privacy.epsilon);
   const maximum = policy.privacy.maxEpsilonPerTask;
   return asked <= maximum ? undefined : { code: 'EpsilonAboveMaximum', asked, maximum };
 };
 /** Locks rely on the escrow balance at an agreed ledger version, which must be recent (rule K2). */
-const escrowReadingFresh: AdmissionPolicy = ({ meta, policy, ctx }) => {
+const escrowReadingFresh: AdmissionCheck = ({ meta, policy, ctx }) => {
   if (!hasChain(ctx.genesis)) return undefined;
   const ageMs = Math.max(0, ctx.time - (meta.chain?.time ?? ctx.genesis.time));
   const limitMs = policy.settlement.maxEscrowAgeMs;
@@ -116,7 +116,7 @@ const escrowReadingFresh: AdmissionPolicy = ({ meta, policy, ctx }) => {
 /** The task's maximum fee. A pilot locks nothing, so that a manifest with a fee runs there too. */
 const feeToLock = ({ spec }: Admit, { genesis }: RuleContext): bigint =>
   isPilot(genesis) ? 0n : parseSym(spec.maxFee);
-const escrowCoversMaxFee: AdmissionPolicy = ({ task, escrow, ctx }) => {
+const escrowCoversMaxFee: AdmissionCheck = ({ task, escrow, ctx }) => {
   const needed = feeToLock(task, ctx);
   const free = escrow ? freeBalanceOf(escrow) : 0n;
   return needed <= free ? undefined : { code: 'EscrowInsufficient', free, locked: escrow?.locked ?? 0n, needed };
@@ -125,7 +125,7 @@ const escrowCoversMaxFee: AdmissionPolicy = ({ task, escrow, ctx }) => {
 /**
  * The order is the most helpful one for a submitter. Later checks assume that earlier ones passed.
  */
-const policies: readonly AdmissionPolicy[] = [
+const admissionChecks: readonly AdmissionCheck[] = [
   classSupported,
   specValid,
   actorMaySubmit,
@@ -138,10 +138,10 @@ const policies: readonly AdmissionPolicy[] = [
   escrowCoversMaxFee,
 ];
 /** A task that has waited for owners presented its signature in time, and used its own nonce. */
-const readmissionPolicies = policies.filter((policy) => policy !== notExpired && policy !== nonceFresh);
+const readmissionChecks = admissionChecks.filter((check) => check !== notExpired && check !== nonceFresh);
 /** Returns the first reason to reject the task, or undefined if it is accepted. */
-export const admissionRejection = (input: AdmissionInput, checks = policies): Rejection | undefined =>
-  firstFound(checks, (policy) => policy(input));
+export const admissionRejection = (input: AdmissionInput, checks = admissionChecks): Rejection | undefined =>
+  firstFound(checks, (check) => check(input));
 
 const nonceName = (task: Admit): string => `${task.spec.submitter}/${task.spec.authorization?.nonce ?? ''}`;
 
@@ -177,6 +177,26 @@ const rememberNonce = (draft: Draft, task: Admit): void => {
   addDue(draft, expiry, `nonce/${nonceName(task)}`);
 };
 
+/** A master of an older release can't read these fields, so not even a rejection may hold them. */
+const inactiveFieldFault = (draft: Draft, spec: Admit['spec']): Fault | undefined => {
+  const { sql, sqlPlan, fit, join, coordination, round } = spec;
+  if ((sql ?? sqlPlan) !== undefined && !has(draft, 'sqlReports'))
+    return featureInactiveFault('spec.sql', 'sqlReports');
+  const rowsSection = rowsSectionOf(spec);
+  if (rowsSection && !has(draft, 'sqlRows')) return featureInactiveFault(`spec.${rowsSection}`, 'sqlRows');
+  if (fit?.kind === 'cox' && !has(draft, 'coxModels')) return featureInactiveFault('spec.fit.kind cox', 'coxModels');
+  if (fit && needsWeightedFits(fit) && !has(draft, 'weightedFits'))
+    return featureInactiveFault('spec.fit.method', 'weightedFits');
+  if (fit?.revision !== undefined && !has(draft, 'revisedFits'))
+    return featureInactiveFault('spec.fit.revision', 'revisedFits');
+  if (join && !has(draft, 'joins')) return featureInactiveFault('spec.join', 'joins');
+  if (coordination.vaults && !has(draft, 'chosenVaults'))
+    return featureInactiveFault('spec.coordination.vaults', 'chosenVaults');
+  if (round?.repeat !== undefined && !has(draft, 'repeatedRounds'))
+    return featureInactiveFault('spec.round.repeat', 'repeatedRounds');
+  return undefined;
+};
+
 /**
  * Applies `task.admit`. The nonce is stored only if the task is accepted, so a rejected task can be
  * submitted again once the cause is fixed. A task that has waited for owners is admitted a second
@@ -184,29 +204,20 @@ const rememberNonce = (draft: Draft, task: Admit): void => {
  */
 export const admit: Rule<'task.admit'> = (draft, task, ctx) => {
   const known = draft.get('task', task.uid);
-  if (known && !(awaitsReadmission(known) && isSameTask(known, task))) return admittedBefore(known, task);
-  // A master of an earlier release can't read these fields, so not even a rejection may hold them.
-  if ((task.spec.sql ?? task.spec.sqlPlan) !== undefined && !has(draft, 'sqlReports'))
-    return featureInactiveFault('spec.sql', 'sqlReports');
-  const overRows = rowsSectionOf(task.spec);
-  if (overRows && !has(draft, 'sqlRows')) return featureInactiveFault(`spec.${overRows}`, 'sqlRows');
-  if (task.spec.fit?.kind === 'cox' && !has(draft, 'coxModels'))
-    return featureInactiveFault('spec.fit.kind cox', 'coxModels');
-  if (task.spec.fit && needsWeightedFits(task.spec.fit) && !has(draft, 'weightedFits'))
-    return featureInactiveFault('spec.fit.method', 'weightedFits');
-  if (task.spec.fit?.revision !== undefined && !has(draft, 'revisedFits'))
-    return featureInactiveFault('spec.fit.revision', 'revisedFits');
-  if (task.spec.join && !has(draft, 'joins')) return featureInactiveFault('spec.join', 'joins');
-  if (task.spec.coordination.vaults && !has(draft, 'chosenVaults'))
-    return featureInactiveFault('spec.coordination.vaults', 'chosenVaults');
-  if (task.spec.round?.repeat !== undefined && !has(draft, 'repeatedRounds'))
-    return featureInactiveFault('spec.round.repeat', 'repeatedRounds');
+  if (known && !(awaitsReadmission(known) && isSameTask(known, task))) return duplicateFault(known, task);
+  const fieldFault = inactiveFieldFault(draft, task.spec);
+  if (fieldFault) return fieldFault;
   const parent = parentOf(draft, task);
-  if (parent && isNextRound(parent, task)) return admitRound(draft, parent, task, ctx);
+  if (parent && isNextRound(parent, task)) admitRound(draft, parent, task, ctx);
+  else acceptOrReject(draft, task, known, ctx);
+  return undefined;
+};
+
+const gatherInput = (draft: Draft, task: Admit, ctx: RuleContext): AdmissionInput => {
   const meta = draft.must('meta');
   const policy = policyOf(ctx, meta.policyVersion);
   const { submitter } = task.spec;
-  const input = {
+  return {
     task,
     actor: draft.get('actor', submitter),
     escrow: draft.get('escrow', submitter),
@@ -215,14 +226,23 @@ export const admit: Rule<'task.admit'> = (draft, task, ctx) => {
     policy,
     ctx,
   };
-  const rejection = admissionRejection(input, known ? readmissionPolicies : policies);
-  const record = {
-    ...newRecord(task, meta, policy, ctx),
-    ...(known && { history: known.history, resumedAt: ctx.time, readmission: { height: ctx.height, time: ctx.time } }),
-  };
+};
+
+const asReadmitted = (record: TaskRecord, earlier: TaskRecord, { height, time }: RuleContext): TaskRecord => ({
+  ...record,
+  history: earlier.history,
+  resumedAt: time,
+  readmission: { height, time },
+});
+
+/** `earlier` is the record of a task that has waited for owners, and is admitted again. */
+const acceptOrReject = (draft: Draft, task: Admit, earlier: TaskRecord | undefined, ctx: RuleContext): void => {
+  const input = gatherInput(draft, task, ctx);
+  const rejection = admissionRejection(input, earlier ? readmissionChecks : admissionChecks);
+  const fresh = newRecord(task, input.meta, input.policy, ctx);
+  const record = earlier ? asReadmitted(fresh, earlier, ctx) : fresh;
   if (rejection) saveTask(draft, { ...transitioned(record, 'rejected', ctx, rejection.code), rejection, charge: 0n });
   else accept(draft, task, record);
-  return undefined;
 };
 
 const accept = (draft: Draft, task: Admit, record: TaskRecord): void => {
@@ -244,12 +264,11 @@ const isNextRound = (parent: ParentTask, { namespace, name, spec }: Admit): bool
  * Admits the next round of a training. Signature and escrow were checked for the parent task. The
  * actor must still be active, and still list the user who presented the parent (rule I1).
  */
-const admitRound = (draft: Draft, parent: ParentTask, task: Admit, ctx: RuleContext): undefined => {
+const admitRound = (draft: Draft, parent: ParentTask, task: Admit, ctx: RuleContext): void => {
   beginRound(draft, parent, newRecord(task, draft.must('meta'), policyOf(ctx, parent.policyVersion), ctx));
   const actor = draft.must('actor', task.spec.submitter);
-  const rejection =
-    actorMaySubmit({ task, actor }) ??
-    (parent.presenter && presenterRejection(parent.presenter, actor, draft.must('meta')));
+  let rejection = actorMaySubmit({ task, actor });
+  if (!rejection && parent.presenter) rejection = presenterRejection(parent.presenter, actor, draft.must('meta'));
   if (rejection) endTask(draft, draft.must('task', task.uid), 'rejected', rejection, ctx);
   else enqueue(draft, NEXT_BLOCK_QUEUE, ['resolve', task.uid]);
 };
@@ -258,7 +277,7 @@ const isSameTask = (known: TaskRecord, task: Admit): boolean =>
   known.namespace === task.namespace &&
   known.name === task.name &&
   isCanonicallyEqual(known.spec, withoutModule(task.spec));
-const admittedBefore = (known: TaskRecord, task: Admit): Fault =>
+const duplicateFault = (known: TaskRecord, task: Admit): Fault =>
   isSameTask(known, task)
     ? fault('AlreadyDecided', `task ${task.uid} is ${known.state}`)
     : fault('Conflicts', `task ${task.uid} was decided with another spec, name or namespace`);

@@ -6,12 +6,16 @@
  * A Vault may hold one person in several domains, and keeps one account per usage for that person.
  * The limit therefore applies to the sum of the Vault's odometers for a usage, and a task is
  * charged only to the odometer of its own domain.
+ *
+ * A task first reserves its cost, and later settles what it has spent. Each actor may take only a
+ * share of the limit: `byActor` counts its use, and `reservedBy` the part that is only reserved.
+ * Old logs must replay, so `has(state, feature)` keeps the rules of earlier protocol versions.
  */
 import { planOfVault } from '../../plan/join.ts';
 import { domainsRead, type Plan } from '../../plan/plan.ts';
 import { overlapOf, type Policy, type Usage } from '../../governance/policy.ts';
 import { confirmedSideOf, sideOf } from '../../governance/side.ts';
-import type { OdometerRecord } from '../../log/state.ts';
+import type { OdometerRecord, VaultRecord } from '../../log/state.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import type { ResolvedTask } from '../../task/task-stages.ts';
 import { domainNames } from '../common/domain-index.ts';
@@ -49,11 +53,14 @@ export interface BudgetHeadroom {
   readonly limit: bigint;
   readonly left: bigint;
 }
+
+type OwnLimit = NonNullable<VaultRecord['limits']>[number];
+
 /** Returns the stricter limit that the Vault's enterprise has set, if any (rule C5). */
-const ownLimit = (state: ReadableState, { vault, usage }: OdometerKey) =>
+const ownLimit = (state: ReadableState, { vault, usage }: OdometerKey): OwnLimit | undefined =>
   state.get('vault', vault)?.limits?.find((own) => own.usage === usage);
 
-type Shares = Pick<OdometerRecord, 'byActor' | 'reservedBy'>;
+type ActorUse = Pick<OdometerRecord, 'byActor' | 'reservedBy'>;
 
 /**
  * Returns the actors' use, brought up to date. A reservation outlives a replenishment, and so it
@@ -63,12 +70,12 @@ const currentShares = (
   state: ReadableState,
   { byActor, reservedBy, epoch }: OdometerRecord,
   isReplenished: boolean,
-): Shares => {
+): ActorUse => {
   if (!has(state, 'lastingShares')) return { byActor: epoch === state.must('meta').epoch ? byActor : {} };
   if (!reservedBy) return { byActor: {}, reservedBy: {} };
   return { byActor: isReplenished ? reservedBy : byActor, reservedBy };
 };
-const plus = (amounts: Shares['byActor'], actor: string, more: bigint): Shares['byActor'] => ({
+const addForActor = (amounts: ActorUse['byActor'], actor: string, more: bigint): ActorUse['byActor'] => ({
   ...amounts,
   [actor]: (amounts[actor] ?? 0n) + more,
 });
@@ -77,7 +84,7 @@ const plus = (amounts: Shares['byActor'], actor: string, more: bigint): Shares['
  * Brings a stored odometer up to date. A replenishment resets the spent amount and the actors'
  * shares (rules B2, B4).
  */
-const currentOf = (state: ReadableState, key: OdometerKey): OdometerRecord => {
+const currentOdometer = (state: ReadableState, key: OdometerKey): OdometerRecord => {
   const record = state.get('odometer', nameOf(key)) ?? EMPTY;
   const mastersCount = replenishments(state, key.usage);
   const vaultCount = ownReplenishments(mastersCount, ownLimit(state, key)?.replenishEvery);
@@ -85,15 +92,19 @@ const currentOf = (state: ReadableState, key: OdometerKey): OdometerRecord => {
   const { epoch } = state.must('meta');
   // A Vault that switches to fewer replenishments keeps those it has had. One that switches to more
   // gets nothing back that was spent since the masters' last replenishment.
-  const isReplenished = vaultCount > appliedCount && record.spentIn !== mastersCount;
-  const [spent, count] = isReplenished ? [0n, vaultCount] : [record.spent, appliedCount];
-  return {
+  const hasSpentSinceLast = record.spentIn === mastersCount;
+  const isReplenished = vaultCount > appliedCount && !hasSpentSinceLast;
+  const current: OdometerRecord = {
     reserved: record.reserved,
-    spent,
+    spent: record.spent,
     ...currentShares(state, record, isReplenished),
     epoch,
-    ...(count > 0 && { replenished: count }),
-    ...(!isReplenished && record.spentIn !== undefined && { spentIn: record.spentIn }),
+  };
+  if (isReplenished) return { ...current, spent: 0n, replenished: vaultCount };
+  return {
+    ...current,
+    ...(appliedCount > 0 && { replenished: appliedCount }),
+    ...(record.spentIn !== undefined && { spentIn: record.spentIn }),
   };
 };
 
@@ -103,8 +114,9 @@ const currentOf = (state: ReadableState, key: OdometerKey): OdometerRecord => {
  */
 export const lossSinceReplenishment = (state: ReadableState, key: OdometerKey): bigint => {
   if (!state.get('odometer', nameOf(key))) return 0n;
-  const { reserved, spent, spentIn } = currentOf(state, key);
-  return spentIn !== undefined && spentIn < replenishments(state, key.usage) ? reserved : reserved + spent;
+  const { reserved, spent, spentIn } = currentOdometer(state, key);
+  const wasAllSpentBefore = spentIn !== undefined && spentIn < replenishments(state, key.usage);
+  return wasAllSpentBefore ? reserved : reserved + spent;
 };
 
 export const sumOf = (amounts: readonly bigint[]): bigint => amounts.reduce((sum, amount) => sum + amount, 0n);
@@ -116,10 +128,15 @@ const sumByActor = (records: readonly OdometerRecord[]): OdometerRecord['byActor
   return sums;
 };
 /** Returns the amounts that count against the Vault's limit and against each actor's share. */
-const countedOf = (state: ReadableState, key: OdometerKey): Pick<OdometerRecord, 'reserved' | 'spent' | 'byActor'> => {
-  if (!has(state, 'limitAcrossDomains')) return currentOf(state, key);
+const countedAmounts = (
+  state: ReadableState,
+  key: OdometerKey,
+): Pick<OdometerRecord, 'reserved' | 'spent' | 'byActor'> => {
+  if (!has(state, 'limitAcrossDomains')) return currentOdometer(state, key);
   const keys = domainNames(state).map((domain) => ({ ...key, domain }));
-  const records = keys.filter((one) => state.get('odometer', nameOf(one))).map((charged) => currentOf(state, charged));
+  const records = keys
+    .filter((one) => state.get('odometer', nameOf(one)))
+    .map((charged) => currentOdometer(state, charged));
   return {
     reserved: sumOf(records.map(({ reserved }) => reserved)),
     spent: sumOf(records.map(({ spent }) => spent)),
@@ -144,7 +161,7 @@ export const odometerOf = (
   maxMicroRho: bigint,
   policy: Policy,
 ): OdometerView => {
-  const { reserved, spent, byActor } = countedOf(state, key);
+  const { reserved, spent, byActor } = countedAmounts(state, key);
   const { microRho, replenishEvery = 1 } = ownLimit(state, key) ?? {};
   const limit = microRho !== undefined && microRho < maxMicroRho ? microRho : maxMicroRho;
   const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
@@ -159,10 +176,12 @@ export const odometerOf = (
 const takenBySide = (state: ReadableState, byActor: OdometerView['byActor'], actor: string): bigint => {
   if (!has(state, 'lastingShares')) return byActor[actor] ?? 0n;
   const side = sideOf(actor, state.get('actor', actor));
-  const allies = Object.entries(byActor).filter(([other]) =>
-    confirmedSideOf(other, state.get('actor', other)).some((one) => side.includes(one)),
-  );
-  return sumOf(allies.map(([, taken]) => taken));
+  let takenByAll = 0n;
+  for (const [other, taken] of Object.entries(byActor)) {
+    const otherSide = confirmedSideOf(other, state.get('actor', other));
+    if (otherSide.some((member) => side.includes(member))) takenByAll += taken;
+  }
+  return takenByAll;
 };
 
 /**
@@ -194,10 +213,13 @@ export interface OdometerUse {
 }
 
 /** The odometers that a task is charged to in one Vault. */
-const keysOf = ({ vault, plan, vaultPart }: OdometerUse): readonly OdometerKey[] =>
-  domainsRead(planOfVault(plan, vault))
-    .slice(0, vaultPart === undefined ? undefined : 1)
-    .map((domain) => ({ vault, usage: plan.usage, domain }));
+const chargedKeys = ({ vault, plan, vaultPart }: OdometerUse): readonly OdometerKey[] => {
+  const domains = domainsRead(planOfVault(plan, vault));
+  // The task's own domain comes first.
+  const charged = vaultPart === undefined ? domains : domains.slice(0, 1);
+  return charged.map((domain) => ({ vault, usage: plan.usage, domain }));
+};
+
 export const useOf = ({ plan, vaultPart }: Pick<ResolvedTask, 'plan' | 'vaultPart'>, vault: string): OdometerUse => ({
   vault,
   plan,
@@ -212,17 +234,17 @@ export const minHeadroom = (
   limit: bigint,
   policy: Policy,
 ): BudgetHeadroom =>
-  keysOf(use)
+  chargedKeys(use)
     .map((key) => headroomFor(state, key, actor, limit, policy))
     .reduce((least, next) => (next.left < least.left ? next : least));
 export const reserveOdometers = (draft: Draft, use: OdometerUse, actor: string): void => {
   const { microRho } = use.plan;
-  for (const key of keysOf(use)) {
-    const record = currentOf(draft, key);
+  for (const key of chargedKeys(use)) {
+    const record = currentOdometer(draft, key);
     draft.put('odometer', nameOf(key), {
       ...record,
-      byActor: plus(record.byActor, actor, microRho),
-      ...(record.reservedBy && { reservedBy: plus(record.reservedBy, actor, microRho) }),
+      byActor: addForActor(record.byActor, actor, microRho),
+      ...(record.reservedBy && { reservedBy: addForActor(record.reservedBy, actor, microRho) }),
       reserved: record.reserved + microRho,
     });
   }
@@ -235,24 +257,31 @@ interface Settling {
   readonly reserved: bigint;
   readonly spent: bigint;
 }
-const settledShares = ({ byActor, reservedBy, epoch }: OdometerRecord, settling: Settling): Shares => {
-  if (!reservedBy) {
-    const refund = settling.epoch === epoch ? settling.reserved - settling.spent : 0n;
-    return { byActor: refund === 0n ? byActor : plus(byActor, settling.actor, -refund) };
-  }
-  // A reservation from before `lastingShares` is not in `reservedBy`.
-  const { [settling.actor]: held = 0n, ...others } = reservedBy;
-  const stillHeld = held > settling.reserved ? held - settling.reserved : 0n;
+
+/** Before `lastingShares`, the unspent part returns only within the epoch of its reservation. */
+const settledEpochShares = ({ byActor, epoch }: OdometerRecord, settling: Settling): ActorUse => {
+  const refund = settling.epoch === epoch ? settling.reserved - settling.spent : 0n;
+  return { byActor: refund === 0n ? byActor : addForActor(byActor, settling.actor, -refund) };
+};
+
+/** Replaces the reservation in the actor's use by the amount that was spent. */
+const settledShares = (record: OdometerRecord, settling: Settling): ActorUse => {
+  if (!record.reservedBy) return settledEpochShares(record, settling);
+  const { actor, reserved, spent } = settling;
+  // A reservation from before `lastingShares` is not in `reservedBy`, so less may be held.
+  const { [actor]: held = 0n, ...heldByOthers } = record.reservedBy;
+  const released = held > reserved ? reserved : held;
+  const stillHeld = held - released;
   return {
-    byActor: plus(byActor, settling.actor, settling.spent - (held - stillHeld)),
-    reservedBy: { ...others, ...(stillHeld > 0n && { [settling.actor]: stillHeld }) },
+    byActor: addForActor(record.byActor, actor, spent - released),
+    reservedBy: stillHeld > 0n ? { ...heldByOthers, [actor]: stillHeld } : heldByOthers,
   };
 };
 
 /** Commits `spent`, and returns the rest to the odometer and to the actor's share. */
 export const settleOdometers = (draft: Draft, use: OdometerUse, settling: Settling): void => {
-  for (const key of keysOf(use)) {
-    const record = currentOf(draft, key);
+  for (const key of chargedKeys(use)) {
+    const record = currentOdometer(draft, key);
     draft.put('odometer', nameOf(key), {
       ...record,
       ...settledShares(record, settling),

@@ -24,6 +24,11 @@ export const replenishments = (state: ReadableState, usage: Usage): number => re
 /** Counts the replenishments of a Vault that follows only every nth one (rule C5). */
 export const ownReplenishments = (count: number, every = 1): number => Math.floor(count / every);
 
+type YearlyLimit = NonNullable<Policy['privacy']['yearlyLimit']>;
+
+/** Under a schedule, odometers run for a year. Without one, each quarter has its own budget. */
+const periodName = ({ schedule }: YearlyLimit): string => (schedule ? 'year' : 'quarter');
+
 /** Applies `budget.replenish`, which schedules a replenishment for the end of the current epoch. */
 export const approveReplenishment: Rule<'budget.replenish'> = (draft, command, ctx) =>
   approvalFault('budget.replenish', command, ctx) ?? stageReplenishment(draft, command.statement, policyInForce(ctx));
@@ -36,7 +41,7 @@ export const stageReplenishment = (
   if (policy.privacy.yearlyLimit)
     return fault(
       'ChangeInvalid',
-      `under a yearly limit, budgets come back only with each ${policy.privacy.yearlyLimit.schedule ? 'year' : 'quarter'}; propose a larger privacy.yearlyLimit.epsilon`,
+      `under a yearly limit, budgets come back only with each ${periodName(policy.privacy.yearlyLimit)}; propose a larger privacy.yearlyLimit.epsilon`,
     );
   const { epoch: present } = draft.must('meta');
   if (epoch !== present)
@@ -48,15 +53,22 @@ export const stageReplenishment = (
   return undefined;
 };
 
-/** Returns the first epoch, from `epoch` on, at whose end `replenishEpochs` brings budgets back. */
-const nextReplenished = (epoch: number, { privacy: { replenishEpochs: every } }: Policy): number | undefined =>
-  every && Math.ceil((epoch + 1) / every) * every - 1;
+/**
+ * Returns the first epoch, from `epoch` on, at whose end `replenishEpochs` brings budgets back.
+ * Epochs count from 0, so a period of 3 gives the epochs 2, 5, 8 and so on.
+ */
+const lastEpochOfPeriod = (epoch: number, policy: Policy): number | undefined => {
+  const { replenishEpochs } = policy.privacy;
+  if (replenishEpochs === undefined) return undefined;
+  const periodsBegun = Math.ceil((epoch + 1) / replenishEpochs);
+  return periodsBegun * replenishEpochs - 1;
+};
 
 type OpenEpoch = Pick<EpochRecord, 'number' | 'start'>;
 /** Returns about when budgets next come back, or undefined if the policy has no schedule. */
 export const replenishmentTime = ({ number, start }: OpenEpoch, policy: Policy): number | undefined => {
   if (policy.privacy.yearlyLimit) return nextBudgetTime(policy.privacy.yearlyLimit, start);
-  const last = nextReplenished(number, policy);
+  const last = lastEpochOfPeriod(number, policy);
   return last === undefined ? undefined : start + (last - number + 1) * policy.epoch.lengthMs;
 };
 
@@ -64,8 +76,8 @@ export const replenishmentTime = ({ number, start }: OpenEpoch, policy: Policy):
 export const replenishmentText = (epoch: number, policy: Policy): string => {
   const { yearlyLimit } = policy.privacy;
   if (yearlyLimit?.schedule === 'carryOver') return 'get a fourth of a year with the next quarter';
-  if (yearlyLimit) return `come back with the next ${yearlyLimit.schedule ? 'year' : 'quarter'}`;
-  const last = nextReplenished(epoch, policy);
+  if (yearlyLimit) return `come back with the next ${periodName(yearlyLimit)}`;
+  const last = lastEpochOfPeriod(epoch, policy);
   return last === undefined ? 'come back only when two masters approve it' : `come back at the end of epoch ${last}`;
 };
 
@@ -75,7 +87,7 @@ export const replenishDue = (draft: Draft, { number, start }: OpenEpoch, ctx: Ru
   const { yearlyLimit } = policy.privacy;
   const isScheduled = yearlyLimit
     ? periodOf(yearlyLimit, ctx.time) > periodOf(yearlyLimit, start)
-    : nextReplenished(number, policy) === number;
+    : lastEpochOfPeriod(number, policy) === number;
   for (const usage of usages) {
     const { count, approved } = recordOf(draft, usage);
     if (isScheduled || approved === number) draft.put('replenishment', usage, { count: count + 1, epoch: number + 1 });

@@ -1,6 +1,10 @@
 /**
  * Under a schedule, a policy's limits are those of a whole year, and odometers run from January
- * (rules B1, B2; ADR 0101). These functions say how much of that year is open.
+ * (rules B1, B2; ADR 0101). These functions say how much of that year's budget may be spent by now.
+ * The schedule `atOnce` opens all of it in January, and `carryOver` adds a fourth each quarter.
+ *
+ * If an older group votes for `carryOver` in May, its first quarter has lapsed. So one fourth is
+ * open until June, and three fourths from October.
  */
 import { usages, type Policy } from '../../governance/policy.ts';
 import type { PolicyRecord } from '../../governance/proposal.ts';
@@ -14,7 +18,8 @@ export const hasSchedule = ({ privacy }: Policy): boolean => privacy.yearlyLimit
 const lapsedThisYear = (state: ReadableState): number => {
   const { policyVersion, epochStart } = state.must('meta');
   const record = state.get('policy', String(policyVersion));
-  return record && yearOf(record.time) === yearOf(epochStart) ? (record.lapsedQuarters ?? 0) : 0;
+  if (!record || yearOf(record.time) !== yearOf(epochStart)) return 0;
+  return record.lapsedQuarters ?? 0;
 };
 
 /**
@@ -26,17 +31,19 @@ export const lapsedBefore = (group: GroupState, next: Policy): Pick<PolicyRecord
   const { state, genesis } = group;
   if (hasSchedule(policyInForce(group))) return { lapsedQuarters: lapsedThisYear(state) };
   const { epochStart } = state.must('meta');
-  return { lapsedQuarters: Math.min(quartersBefore(epochStart), quarterOf(epochStart) - quarterOf(genesis.time)) };
+  const quartersSinceGenesis = quarterOf(epochStart) - quarterOf(genesis.time);
+  return { lapsedQuarters: Math.min(quartersBefore(epochStart), quartersSinceGenesis) };
 };
 
 /** Returns the policy with the part of its limits that may be spent by now. */
 export const withOpenLimits = (state: ReadableState, policy: Policy): Policy => {
   const { yearlyLimit, subjectLimitMicroRho } = policy.privacy;
   if (!yearlyLimit?.schedule) return policy;
-  const begun = yearlyLimit.schedule === 'atOnce' ? QUARTERS_A_YEAR : quartersBefore(state.must('meta').epochStart) + 1;
-  const open = BigInt(begun - lapsedThisYear(state));
+  const releasedQuarters =
+    yearlyLimit.schedule === 'atOnce' ? QUARTERS_A_YEAR : quartersBefore(state.must('meta').epochStart) + 1;
+  const openQuarters = BigInt(releasedQuarters - lapsedThisYear(state));
   const limits = { ...subjectLimitMicroRho };
-  for (const usage of usages) limits[usage] = (limits[usage] * open) / BigInt(QUARTERS_A_YEAR);
+  for (const usage of usages) limits[usage] = (limits[usage] * openQuarters) / BigInt(QUARTERS_A_YEAR);
   return { ...policy, privacy: { ...policy.privacy, subjectLimitMicroRho: limits } };
 };
 
@@ -46,7 +53,8 @@ export const withOpenLimits = (state: ReadableState, policy: Policy): Policy => 
  */
 export const scheduleProblem = (group: GroupState, next: Policy): string | undefined => {
   const isRemoved = hasSchedule(policyInForce(group)) && next.privacy.yearlyLimit && !hasSchedule(next);
-  return isRemoved && quartersBefore(group.state.must('meta').epochStart) < QUARTERS_A_YEAR - 1
-    ? 'privacy.yearlyLimit.schedule can be removed only from October to December, because later quarters would hand out this year again. Until then, set it to carryOver'
-    : undefined;
+  if (!isRemoved) return undefined;
+  const isBeforeLastQuarter = quartersBefore(group.state.must('meta').epochStart) < QUARTERS_A_YEAR - 1;
+  if (!isBeforeLastQuarter) return undefined;
+  return 'privacy.yearlyLimit.schedule can be removed only from October to December, because later quarters would hand out this year again. Until then, set it to carryOver';
 };

@@ -28,7 +28,8 @@ export interface DomainSlot {
    */
   readonly lostIn: readonly Usage[];
 }
-const lostIn = (state: ReadableState, vault: string, domain: string): readonly Usage[] =>
+
+const usagesSpent = (state: ReadableState, vault: string, domain: string): readonly Usage[] =>
   usages.filter((usage) => lossSinceReplenishment(state, { vault, usage, domain }) > 0n);
 
 type Holder = Pick<DomainSlot, 'vault' | 'serves'>;
@@ -39,40 +40,38 @@ type Holder = Pick<DomainSlot, 'vault' | 'serves'>;
  */
 const holdersIn = (state: ReadableState, domain: string): readonly Holder[] => {
   const serving = new Set(state.get('index', offeringIndex(domain)));
-  const keepsPlaces = !has(state, 'vaultRemoval');
+  const neverFreesSlots = !has(state, 'vaultRemoval');
   return (state.get('index', joinedIndex(domain)) ?? [])
     .map((vault) => ({ vault, serves: serving.has(vault) }))
-    .filter(({ vault, serves }) => keepsPlaces || serves || lostIn(state, vault, domain).length > 0);
+    .filter(({ vault, serves }) => neverFreesSlots || serves || usagesSpent(state, vault, domain).length > 0);
 };
 
 /** Lists the domain's occupied slots, sorted by Vault. */
 export const slotsIn = (state: ReadableState, domain: string): readonly DomainSlot[] =>
-  holdersIn(state, domain).map((holder) => ({ ...holder, lostIn: lostIn(state, holder.vault, domain) }));
+  holdersIn(state, domain).map((holder) => ({ ...holder, lostIn: usagesSpent(state, holder.vault, domain) }));
 
-/**
- * Lists the usages that must be replenished before the Vault may join, because a person could
- * exceed their limit, or because a removed Vault holds the last place.
- */
-const overspent = (
+/** If every slot is taken, lists the usages whose spending keeps a removed Vault in its slot. */
+const usagesHoldingSlots = (state: ReadableState, domain: Domain, holders: readonly Holder[]): readonly Usage[] => {
+  if (holders.length < domain.overlapBound) return [];
+  const removed = holders.filter(({ serves }) => !serves);
+  return usages.filter((usage) => removed.some(({ vault }) => usagesSpent(state, vault, domain.name).includes(usage)));
+};
+
+/** Lists the usages in which a person who is in all these Vaults could exceed their limit. */
+const usagesOverLimit = (
   state: ReadableState,
-  vault: string,
   domain: Domain,
-  others: readonly Holder[],
+  holders: readonly Holder[],
   policy: Policy,
 ): readonly Usage[] =>
   usages.filter((usage) => {
-    if (policy.privacy.vaultsPerPerson !== undefined)
-      return (
-        others.length >= domain.overlapBound &&
-        others.some((slot) => !slot.serves && lostIn(state, slot.vault, domain.name).includes(usage))
-      );
     const share = vaultLimit(policy, usage, domain.overlapBound);
-    const worstLoss = (slot: Holder): bigint => {
-      const lost = lossSinceReplenishment(state, { vault: slot.vault, usage, domain: domain.name });
-      return slot.serves && share > lost ? share : lost;
-    };
-    const totalLoss = [...others, { vault, serves: true }].reduce((sum, slot) => sum + worstLoss(slot), 0n);
-    return totalLoss > (policy.privacy.subjectLimitMicroRho[usage] ?? 0n);
+    let worstLoss = 0n;
+    for (const { vault, serves } of holders) {
+      const loss = lossSinceReplenishment(state, { vault, usage, domain: domain.name });
+      worstLoss += serves && share > loss ? share : loss;
+    }
+    return worstLoss > (policy.privacy.subjectLimitMicroRho[usage] ?? 0n);
   });
 
 /** Returns undefined if the Vault already serves the domain or may join it. */
@@ -84,11 +83,13 @@ export const slotFault = (state: ReadableState, vault: string, domain: Domain, p
   const serving = others.filter(({ serves }) => serves).length;
   if (serving >= overlapBound)
     return fault('DomainFull', `domain ${name} takes at most ${overlapBound} Vaults, and ${serving} serve it`);
-  const waiting = overspent(state, vault, domain, others, policy);
-  return waiting.length === 0
-    ? undefined
-    : fault(
-        'DomainFull',
-        `domain ${name} has a place free once budgets for ${waiting.join(' and ')} are replenished; the agent tries again`,
-      );
+  const toReplenish =
+    policy.privacy.vaultsPerPerson === undefined
+      ? usagesOverLimit(state, domain, [...others, { vault, serves: true }], policy)
+      : usagesHoldingSlots(state, domain, others);
+  if (toReplenish.length === 0) return undefined;
+  return fault(
+    'DomainFull',
+    `domain ${name} has a place free once budgets for ${toReplenish.join(' and ')} are replenished; the agent tries again`,
+  );
 };

@@ -20,20 +20,25 @@ import { lossSinceReplenishment, sumOf, vaultLimit } from './odometer.ts';
 import { hasSchedule, withOpenLimits } from './schedule.ts';
 import { has } from '../common/versions.ts';
 
+const largestFirst = (losses: Iterable<bigint>): bigint[] => [...losses].toSorted((a, b) => (a > b ? -1 : 1));
+const smallerOf = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+
 /**
- * Returns the largest p for which `gone` plus the sum of max(p, taken) is within the limit, or 0.
+ * Returns the largest share for which `otherLoss` plus the sum of max(share, loss) is within the
+ * limit, or 0. With the limit 90 and the losses 50, 10 and 0, the first Vault is above an even
+ * share. The other two divide the remaining 40, so the share is 20.
  */
-export const largestShare = (limit: bigint, serving: readonly bigint[], gone = 0n): bigint => {
-  const descending = serving.toSorted((a, b) => (a > b ? -1 : 1));
-  let left = limit - gone;
-  let sharing = descending.length;
-  for (const taken of descending) {
-    if (taken * BigInt(sharing) <= left) break;
-    if (sharing === 1) return 0n;
-    left -= taken;
-    sharing--;
+export const largestShare = (limit: bigint, servingLosses: readonly bigint[], otherLoss = 0n): bigint => {
+  let remaining = limit - otherLoss;
+  let sharingVaults = servingLosses.length;
+  for (const loss of largestFirst(servingLosses)) {
+    const isWithinEvenShare = loss * BigInt(sharingVaults) <= remaining;
+    if (isWithinEvenShare) break;
+    if (sharingVaults === 1) return 0n;
+    remaining -= loss;
+    sharingVaults--;
   }
-  return left > 0n ? left / BigInt(Math.max(1, sharing)) : 0n;
+  return remaining > 0n ? remaining / BigInt(Math.max(1, sharingVaults)) : 0n;
 };
 
 const serves = (state: ReadableState, name: string, usage: Usage, policy: Policy): boolean => {
@@ -44,57 +49,60 @@ const serves = (state: ReadableState, name: string, usage: Usage, policy: Policy
 
 /** Returns each Vault's loss. It omits Vaults that serve no domain and have spent nothing. */
 const lossesOf = (state: ReadableState, usage: Usage): ReadonlyMap<string, bigint> => {
-  const lost = new Map<string, bigint>();
+  const losses = new Map<string, bigint>();
   for (const domain of domainNames(state))
     for (const vault of state.get('index', joinedIndex(domain)) ?? [])
-      lost.set(vault, (lost.get(vault) ?? 0n) + lossSinceReplenishment(state, { vault, usage, domain }));
-  return lost;
+      losses.set(vault, (losses.get(vault) ?? 0n) + lossSinceReplenishment(state, { vault, usage, domain }));
+  return losses;
 };
-const largestFirst = (lost: ReadonlyMap<string, bigint>): bigint[] =>
-  [...lost.values()].toSorted((a, b) => (a > b ? -1 : 1));
 
 /**
  * Returns a person's limit for the usage. A yearly limit holds over all usages. After a vote, one
  * of them may have spent more than its new budget, and the others then have that much less until
  * budgets come back.
  */
-const limitOf = (state: ReadableState, usage: Usage, { privacy }: Policy): bigint => {
+const personLimit = (state: ReadableState, usage: Usage, { privacy }: Policy): bigint => {
   const { subjectLimitMicroRho: limits, vaultsPerPerson, yearlyLimit } = privacy;
-  const excesses = (yearlyLimit ? usages : [])
-    .filter((other) => other !== usage)
-    .map((other) => sumOf(largestFirst(lossesOf(state, other)).slice(0, vaultsPerPerson)) - limits[other]);
-  return (limits[usage] ?? 0n) - sumOf(excesses.filter((excess) => excess > 0n));
+  let limit = limits[usage] ?? 0n;
+  if (!yearlyLimit) return limit;
+  for (const other of usages) {
+    if (other === usage) continue;
+    const worstLosses = largestFirst(lossesOf(state, other).values()).slice(0, vaultsPerPerson);
+    const excess = sumOf(worstLosses) - limits[other];
+    if (excess > 0n) limit -= excess;
+  }
+  return limit;
 };
 
-/** Computes the share over all domains. */
 const shareOverAllDomains = (state: ReadableState, usage: Usage, policy: Policy): bigint => {
-  const lost = lossesOf(state, usage);
-  const limit = limitOf(state, usage, policy);
+  const losses = lossesOf(state, usage);
+  const limit = personLimit(state, usage, policy);
   const { vaultsPerPerson } = policy.privacy;
   if (vaultsPerPerson !== undefined) {
-    const descending = largestFirst(lost);
-    return largestShare(
-      limit,
-      Array.from({ length: vaultsPerPerson }, (_, i) => descending[i] ?? 0n),
-    );
+    const descending = largestFirst(losses.values());
+    const worstLosses = Array.from({ length: vaultsPerPerson }, (_, i) => descending[i] ?? 0n);
+    return largestShare(limit, worstLosses);
   }
-  const serving: bigint[] = [];
-  const gone: bigint[] = [];
-  for (const [vault, taken] of lost) (serves(state, vault, usage, policy) ? serving : gone).push(taken);
-  return largestShare(limit, serving, sumOf(gone));
+  const servingLosses: bigint[] = [];
+  let otherLoss = 0n;
+  for (const [vault, loss] of losses) {
+    if (serves(state, vault, usage, policy)) servingLosses.push(loss);
+    else otherLoss += loss;
+  }
+  return largestShare(limit, servingLosses, otherLoss);
 };
 
-const shareUnder = (state: ReadableState, usage: Usage, overlapBound: number, policy: Policy): bigint => {
+const shareUnderPolicy = (state: ReadableState, usage: Usage, overlapBound: number, policy: Policy): bigint => {
   const ofDomain = vaultLimit(policy, usage, overlapBound);
   if (!has(state, 'limitAcrossDomains')) return ofDomain;
-  const overAll = shareOverAllDomains(state, usage, policy);
-  return overAll < ofDomain ? overAll : ofDomain;
+  return smallerOf(shareOverAllDomains(state, usage, policy), ofDomain);
 };
 
 /**
  * Returns the micro-rho that a subject may spend on the usage in each Vault of a domain. The
  * overlap bound reserves a share for each of the domain's free slots. A training keeps its `policy`
- * across a vote on m or on a schedule, and must not spend what the new promise needs.
+ * across a vote on `vaultsPerPerson` or on a schedule. It must not spend what the new policy needs,
+ * so it gets the smaller of the two shares.
  */
 export const budgetShareOfVault = (
   state: ReadableState,
@@ -102,10 +110,10 @@ export const budgetShareOfVault = (
   overlapBound: number,
   policy: Policy,
 ): bigint => {
-  const admitted = shareUnder(state, usage, overlapBound, withOpenLimits(state, policy));
+  const shareAtAdmission = shareUnderPolicy(state, usage, overlapBound, withOpenLimits(state, policy));
   const inForce = state.get('policy', String(state.must('meta').policyVersion))?.policy ?? policy;
   const isRescheduled = inForce.version !== policy.version && [inForce, policy].some(hasSchedule);
-  if (!isRescheduled && inForce.privacy.vaultsPerPerson === policy.privacy.vaultsPerPerson) return admitted;
-  const voted = shareUnder(state, usage, overlapBound, withOpenLimits(state, inForce));
-  return voted < admitted ? voted : admitted;
+  if (!isRescheduled && inForce.privacy.vaultsPerPerson === policy.privacy.vaultsPerPerson) return shareAtAdmission;
+  const shareInForce = shareUnderPolicy(state, usage, overlapBound, withOpenLimits(state, inForce));
+  return smallerOf(shareInForce, shareAtAdmission);
 };

@@ -2,6 +2,9 @@
  * Cholesky whitening: a round measures z = B x, where the basis B makes the Hessian a multiple of
  * the identity. Noise is the same in all directions, so it costs least there. B is a lower
  * triangle, so z begins with the intercept's 1.
+ *
+ * x is a person's row of the design matrix (design.ts). A `basis` is B's triangle as a flat list,
+ * row by row: [B00, B10, B11, B20, B21, B22, ...].
  */
 import { range } from '../../models/fixed-point.ts';
 import { triangleSize } from '../../models/matrix.ts';
@@ -25,17 +28,26 @@ export const whiten = (basis: Float64Array, x: Float64Array, z: Float64Array): n
   return square;
 };
 
+/** A Cox model's trends lie beyond the stored triangle. There, B continues as the identity. */
+const basisEntry = (basis: Vector, row: number, column: number): number => {
+  if (row < column) return 0;
+  return basis[triangleSize(row) + column] ?? Number(row === column);
+};
+
 /**
- * Column j is the change of z with entry j of x. Its product with a step in the basis is the change
- * of coefficient j. Trends lie beyond the triangle, and stay as they are.
+ * Returns the columns of B. Column j is the change of z with entry j of x. Its product with a step
+ * in the basis is the change of coefficient j.
  */
 export const basisColumns = (basis: Vector, size: number): Vector[] =>
-  range(size).map((j) => range(size).map((i) => (i < j ? 0 : (basis[triangleSize(i) + j] ?? Number(i === j)))));
+  range(size).map((column) => range(size).map((row) => basisEntry(basis, row, column)));
 
-/** Returns the step in the basis that changes the coefficients by `move`. */
-export const stepInBasis = (columns: readonly Vector[], move: Vector): Vector => {
-  const step = move.map(() => 0);
-  for (let i = step.length - 1; i >= 0; i--) step[i] = (move[i]! - inner(columns[i]!, step)) / columns[i]![i]!;
+/** Returns the step in the basis that gives the coefficients these changes (back substitution). */
+export const stepInBasis = (columns: readonly Vector[], changes: Vector): Vector => {
+  const step = changes.map(() => 0);
+  for (let i = step.length - 1; i >= 0; i--) {
+    const column = columns[i]!;
+    step[i] = (changes[i]! - inner(column, step)) / column[i]!;
+  }
   return step;
 };
 
@@ -66,8 +78,9 @@ const solveLower = (lower: readonly Vector[], right: Vector): number[] => {
 const cholesky = (matrix: Symmetric): Vector[] => {
   const lower: Vector[] = [];
   for (const [i, row] of matrix.entries()) {
-    const before = solveLower(lower, row);
-    lower.push([...before, Math.sqrt(Math.max(row[i]! - inner(before, before), LEAST_PIVOT))]);
+    const leftOfDiagonal = solveLower(lower, row);
+    const pivot = Math.max(row[i]! - inner(leftOfDiagonal, leftOfDiagonal), LEAST_PIVOT);
+    lower.push([...leftOfDiagonal, Math.sqrt(pivot)]);
   }
   return lower;
 };
@@ -79,9 +92,14 @@ const cholesky = (matrix: Symmetric): Vector[] => {
 export const nextBasis = (basis: Vector, hessian: Symmetric, ridges: Vector): number[] => {
   const indices = range(ridges.length);
   const columns = basisColumns(basis, ridges.length);
-  const moment = (i: number, j: number): number =>
-    columns.reduce((sum, column, k) => sum + ridges[k]! * column[i]! * column[j]!, hessian[i]![j]! / hessian[0]![0]!);
-  const lower = cholesky(indices.map((i) => indices.map((j) => moment(i, j))));
-  const solved = columns.map((column) => solveLower(lower, column));
-  return indices.flatMap((i) => range(i + 1).map((j) => solved[j]![i]!));
+  const totalWeight = hessian[0]![0]!;
+  const secondMoment = (i: number, j: number): number => {
+    let moment = hessian[i]![j]! / totalWeight;
+    for (const [k, column] of columns.entries()) moment += ridges[k]! * column[i]! * column[j]!;
+    return moment;
+  };
+  // If the second moments of z are L L', the next basis is the inverse of L times B.
+  const lower = cholesky(indices.map((i) => indices.map((j) => secondMoment(i, j))));
+  const nextColumns = columns.map((column) => solveLower(lower, column));
+  return indices.flatMap((i) => range(i + 1).map((j) => nextColumns[j]![i]!));
 };

@@ -1,12 +1,26 @@
 /**
- * Chooses the bounds of a weighted fit. Where noise is as large as the error of sampling, they just
- * fit a usual person. As people or budget grow, they widen until they fit everybody within the
- * ranges. So the weights fade first, and then the noise.
+ * Chooses the contribution bounds of a weighted fit: the norms that one person's gradient and
+ * Hessian may have. Wider bounds need more noise. Narrower ones give more people a weight below 1
+ * (people.ts), which moves the answer away from that of a plain fit.
+ *
+ * Where noise is as large as the sampling error, the bounds just fit a usual person. As people or
+ * budget grow, they widen until they fit everybody within the columns' declared ranges. So the
+ * weights fade first, and then the noise.
+ *
+ * A person's leverage is |z|^2, where z is their whitened row (basis.ts).
  */
 import type { PlanTraining } from '../../models/plan.ts';
 import { clamp } from '../estimator.ts';
 import { whiten } from './basis.ts';
-import { coefficientCount, factorsOfTerms, hasNumericLabel, type ColumnScales } from './design.ts';
+import {
+  coefficientCount,
+  exposureCentre,
+  factorsOfTerms,
+  hasNumericLabel,
+  labelCentre,
+  labelScale,
+  type ColumnScales,
+} from './design.ts';
 import type { WeightedModel } from './model.ts';
 import { SPARE_EVENTS } from './people.ts';
 import type { NonzeroLabels } from './sparse-label.ts';
@@ -21,13 +35,9 @@ export interface FitSize {
 }
 
 /** The variance of all residuals together, over the square of one person's largest. */
-const effectiveSampleSize = (
-  training: PlanTraining,
-  { centres }: ColumnScales,
-  { people, nonzero }: FitSize,
-): number => {
+const effectiveSampleSize = (training: PlanTraining, scales: ColumnScales, { people, nonzero }: FitSize): number => {
   if (nonzero) return nonzero.count / (SPARSE_LABEL.limitRatio * SPARSE_LABEL.limitRatio);
-  const mean = centres.at(-1)!;
+  const mean = labelCentre(scales);
   if (training.kind === 'cox') return people * mean;
   if (!hasNumericLabel(training)) return people * mean * (1 - mean);
   const squaredLimit = RESIDUAL_LIMIT.leastDeviations * RESIDUAL_LIMIT.leastDeviations;
@@ -55,26 +65,40 @@ interface UsualPerson {
   readonly meanCurvature: number;
 }
 
-const usualPerson = ({ kind, label, weighted }: PlanTraining, model: WeightedModel): UsualPerson => {
-  const { centres, scales, residualLimit, exposureLimit } = model;
-  const { riskRatio, rateRatio, lowRiskRatio, maxCurvature } = USUAL_PERSON;
-  const mean = centres.at(-1)!;
-  if (kind === 'cox') return { residual: 1, curvature: Math.min(riskRatio * mean, 1), meanCurvature: mean };
-  if (kind === 'logit') {
-    const risk = Math.min(mean, 1 - mean);
-    const meanCurvature = risk * (1 - risk);
-    const curvature = Math.min(riskRatio * meanCurvature, maxCurvature);
-    return { residual: 1 - lowRiskRatio * risk, curvature, meanCurvature };
-  }
-  if (kind === 'ols') {
-    const farthestLabel = Math.max(mean, 1 - mean) / scales.at(-1)!;
-    return { residual: Math.min(residualLimit, farthestLabel), curvature: 1, meanCurvature: 1 };
-  }
-  const meanExposure = weighted!.hasTime ? centres.at(-2)! : 1;
-  const expected = (rateRatio * exposureLimit) / meanExposure;
-  const limit = Math.max((residualLimit * (1 + expected)) / 2, SPARE_EVENTS / mean / label!.most);
+const usualCoxPerson = (eventShare: number): UsualPerson => ({
+  residual: 1,
+  curvature: Math.min(USUAL_PERSON.riskRatio * eventShare, 1),
+  meanCurvature: eventShare,
+});
+
+const usualLogisticPerson = (yesShare: number): UsualPerson => {
+  const risk = Math.min(yesShare, 1 - yesShare);
+  const meanCurvature = risk * (1 - risk);
+  const curvature = Math.min(USUAL_PERSON.riskRatio * meanCurvature, USUAL_PERSON.maxCurvature);
+  return { residual: 1 - USUAL_PERSON.lowRiskRatio * risk, curvature, meanCurvature };
+};
+
+const usualLinearPerson = (model: WeightedModel): UsualPerson => {
+  const mean = labelCentre(model);
+  const farthestLabel = Math.max(mean, 1 - mean) / labelScale(model);
+  return { residual: Math.min(model.residualLimit, farthestLabel), curvature: 1, meanCurvature: 1 };
+};
+
+/** Events count in units of the label's mean. The limit is the one that people.ts applies. */
+const usualPoissonPerson = ({ label, weighted }: PlanTraining, model: WeightedModel): UsualPerson => {
+  const mean = labelCentre(model);
+  const meanExposure = weighted!.hasTime ? exposureCentre(model) : 1;
+  const expected = (USUAL_PERSON.rateRatio * model.exposureLimit) / meanExposure;
+  const limit = Math.max((model.residualLimit * (1 + expected)) / 2, SPARE_EVENTS / mean / label!.most);
   const greatestLabel = 1 / mean;
   return { residual: Math.max(expected, Math.min(limit, greatestLabel)), curvature: expected, meanCurvature: 1 };
+};
+
+const usualPerson = (training: PlanTraining, model: WeightedModel): UsualPerson => {
+  if (training.kind === 'cox') return usualCoxPerson(labelCentre(model));
+  if (training.kind === 'logit') return usualLogisticPerson(labelCentre(model));
+  if (training.kind === 'ols') return usualLinearPerson(model);
+  return usualPoissonPerson(training, model);
 };
 
 /** An eigenvalue of the last Hessian over its noise, if that Hessian took the round's budget. */
@@ -89,21 +113,28 @@ export const hessianSignalToNoise = (
 
 /** An upper bound on |z|^2 for anybody within the ranges. */
 const greatestLeverage = (training: PlanTraining, { centres, scales, basis }: WeightedModel): number => {
-  const farthest = Float64Array.from(factorsOfTerms(training), (factors) =>
-    factors.reduce((product, i) => (product * Math.max(centres[i]!, 1 - centres[i]!)) / scales[i]!, 1),
-  );
-  return whiten(Float64Array.from(basis, Math.abs), farthest, new Float64Array(farthest.length));
+  const greatestTerm = (factors: readonly number[]): number =>
+    factors.reduce((product, i) => (product * Math.max(centres[i]!, 1 - centres[i]!)) / scales[i]!, 1);
+  const greatestRow = Float64Array.from(factorsOfTerms(training), greatestTerm);
+  const absoluteBasis = Float64Array.from(basis, Math.abs);
+  return whiten(absoluteBasis, greatestRow, new Float64Array(greatestRow.length));
 };
 
 /** The bounds are kept as 32-bit floats, and must not round down. */
 const ROUNDING_MARGIN = 1.001;
 
+interface Norms {
+  readonly gradient: number;
+  readonly hessian: number;
+}
+
 /**
  * Upper bounds on the norms of a person's gradient and Hessian. They are infinite for Poisson and
  * Cox models, because the ranges do not limit expected events.
  */
-const greatestNorms = (training: PlanTraining, model: WeightedModel) => {
+const greatestNorms = (training: PlanTraining, model: WeightedModel): Norms => {
   const leverage = ROUNDING_MARGIN * greatestLeverage(training, model);
+  // A logistic residual is at most 1, and its curvature at most 1/4.
   if (training.kind === 'logit') return { gradient: Math.sqrt(leverage), hessian: leverage / 4 };
   if (training.kind === 'ols') return { gradient: model.residualLimit * Math.sqrt(leverage), hessian: leverage };
   return { gradient: Infinity, hessian: Infinity };
@@ -129,6 +160,21 @@ const hessianShareOf = (coefficients: number, noiseToSignal: number, roundsLeft:
   return clamp(roundsLeft > 1 ? earlyFactor * needed : needed, least, most);
 };
 
+/** The norms of a usual person times `multiplier`, but no more than anybody can reach. */
+const normsToFit = (training: PlanTraining, model: WeightedModel, size: FitSize, multiplier: number): Norms => {
+  const coefficients = coefficientCount(training);
+  const { residual, curvature } = usualPerson(training, model);
+  // After whitening, the mean of |z|^2 is the number of coefficients. A sparse label's noise
+  // outweighs its sampling error, so it can't afford a margin above that.
+  const usualLeverage = size.nonzero ? coefficients : coefficients + 1;
+  const gradientMultiplier = size.nonzero ? Math.min(multiplier, SPARSE_LABEL.maxMultiplier) : multiplier;
+  const greatest = greatestNorms(training, model);
+  return {
+    gradient: Math.min(gradientMultiplier * residual * Math.sqrt(usualLeverage), greatest.gradient),
+    hessian: Math.min(multiplier * curvature * usualLeverage, greatest.hessian),
+  };
+};
+
 /** Returns the model with the bounds of gradient and Hessian for the next round. */
 export const withBounds = (
   training: PlanTraining,
@@ -136,21 +182,13 @@ export const withBounds = (
   size: FitSize,
   roundsLeft: number,
 ): WeightedModel => {
-  const coefficients = coefficientCount(training);
-  const { residual, curvature } = usualPerson(training, model);
   const multiplier = Math.min(boundMultiplier(training, model, size), BOUNDS.maxMultiplier);
   const noiseToSignal = multiplier / hessianSignalToNoise(training, model, size);
-  const hessianShare = hessianShareOf(coefficients, noiseToSignal, roundsLeft);
-  // After whitening, the mean of |z|^2 is the number of coefficients. A sparse label's noise
-  // outweighs its sampling error, so it can't afford a margin above that.
-  const usualLeverage = size.nonzero ? coefficients : coefficients + 1;
-  const greatest = greatestNorms(training, model);
-  const gradientMultiplier = size.nonzero ? Math.min(multiplier, SPARSE_LABEL.maxMultiplier) : multiplier;
-  const gradientNorm = Math.min(gradientMultiplier * residual * Math.sqrt(usualLeverage), greatest.gradient);
-  const hessianNorm = Math.min(multiplier * curvature * usualLeverage, greatest.hessian);
+  const hessianShare = hessianShareOf(coefficientCount(training), noiseToSignal, roundsLeft);
+  const norms = normsToFit(training, model, size, multiplier);
   return {
     ...model,
-    gradientBound: gradientNorm / Math.sqrt(1 - hessianShare),
-    hessianBound: hessianNorm / Math.sqrt(hessianShare),
+    gradientBound: norms.gradient / Math.sqrt(1 - hessianShare),
+    hessianBound: norms.hessian / Math.sqrt(hessianShare),
   };
 };

@@ -25,6 +25,7 @@ export const termCount = (training: PlanTraining): number => factorsOfTerms(trai
 export const coefficientCount = (training: PlanTraining): number =>
   termCount(training) + (training.kind === 'cox' ? TRENDS : 0);
 
+/** The steps of a Cox model's baseline hazard. A row holds a time as 1 + STEP_PARTS * steps. */
 export const timeSteps = ({ kind, features }: PlanTraining): number =>
   kind === 'cox' ? (features.at(-1)!.most - 1) / STEP_PARTS : 0;
 
@@ -39,6 +40,13 @@ export interface ColumnScales {
   readonly centres: Vector;
   readonly scales: Vector;
 }
+
+export const labelCentre = ({ centres }: ColumnScales): number => centres.at(-1)!;
+export const labelScale = ({ scales }: ColumnScales): number => scales.at(-1)!;
+
+/** These two are for a Poisson model with an exposure time, which comes just before the label. */
+export const exposureCentre = ({ centres }: ColumnScales): number => centres.at(-2)!;
+export const exposureScale = ({ scales }: ColumnScales): number => scales.at(-2)!;
 
 /**
  * For each entry of x, by how much it changes when its indicators turn from 0 to 1. The intercept

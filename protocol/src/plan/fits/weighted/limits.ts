@@ -5,63 +5,124 @@
 import type { PlanTraining } from '../../models/plan.ts';
 import { clamp, type Measured } from '../estimator.ts';
 import { boundMultiplier, type FitSize } from './bounds.ts';
-import { hasNumericLabel, type ColumnScales } from './design.ts';
+import {
+  exposureCentre,
+  exposureScale,
+  hasNumericLabel,
+  labelCentre,
+  labelScale,
+  type ColumnScales,
+} from './design.ts';
 import type { WeightedModel } from './model.ts';
+import type { NonzeroLabels } from './sparse-label.ts';
 import { DEVIATION_RATIO, EXPOSURE_DEVIATIONS, RESIDUAL_LIMIT, SPARSE_LABEL } from './tuning.ts';
 
+type ResidualLimits = Pick<WeightedModel, 'residualSize' | 'residualLimit'>;
+
 /** The unit of the residuals, as a part of the label's range. */
-const residualUnit = ({ kind }: PlanTraining, { centres, scales }: ColumnScales): number =>
-  kind === 'poisson' ? centres.at(-1)! : scales.at(-1)!;
+const residualUnit = ({ kind }: PlanTraining, scales: ColumnScales): number =>
+  kind === 'poisson' ? labelCentre(scales) : labelScale(scales);
 
 /** At twice the label's range, no residual of a sensible model is clipped. */
 const widestLimit = (training: PlanTraining, scales: ColumnScales): number => 2 / residualUnit(training, scales);
 
 /** The standard deviation that chance alone gives a residual. */
-const leastDeviation = (training: PlanTraining, { centres }: ColumnScales): number => {
-  const mean = centres.at(-1)!;
+const leastDeviation = (training: PlanTraining, scales: ColumnScales): number => {
+  const mean = labelCentre(scales);
   if (training.kind === 'poisson') return Math.sqrt(1 / mean / training.label!.most);
   if (training.kind === 'ols') return hasNumericLabel(training) ? 0 : 1;
   return Math.sqrt(mean);
 };
 
-/**
- * The limits of residuals and exposure before any residual is measured. In `centres` and `scales`,
- * the label is last and the exposure time comes before it.
- */
-export const firstLimits = (training: PlanTraining, columnScales: ColumnScales, size: FitSize) => {
-  const widest = widestLimit(training, columnScales);
-  const residualSize = leastDeviation(training, columnScales);
-  if (!hasNumericLabel(training)) return { residualSize, residualLimit: widest, exposureLimit: 1 };
-  const { centres, scales } = columnScales;
-  const multiplier = boundMultiplier(training, columnScales, size);
-  const deviation = scales.at(-1)! / residualUnit(training, columnScales);
-  const longestExposure = centres.at(-2)! + multiplier * EXPOSURE_DEVIATIONS * scales.at(-2)!;
-  const exposureLimit = training.weighted!.hasTime ? Math.min(longestExposure, 1) : 1;
-  if (size.nonzero) {
-    const limit = multiplier * SPARSE_LABEL.limitRatio * size.nonzero.rootMeanSquare;
-    const residualLimit = limit > SPARSE_LABEL.wholeRangeFrom ? widest : limit / residualUnit(training, columnScales);
-    const least = (SPARSE_LABEL.leastResidualSize * size.nonzero.rootMeanSquare) / residualUnit(training, columnScales);
-    return { residualSize: Math.max(deviation, least), residualLimit, exposureLimit };
-  }
-  const residualLimit = Math.min(multiplier * RESIDUAL_LIMIT.leastDeviations * deviation, widest);
-  return { residualSize, residualLimit, exposureLimit };
+/** Without a fitted model, the residuals have the label's own standard deviation. */
+const labelDeviation = (training: PlanTraining, scales: ColumnScales): number =>
+  labelScale(scales) / residualUnit(training, scales);
+
+const firstDenseLimits = (training: PlanTraining, scales: ColumnScales, multiplier: number): ResidualLimits => {
+  const limit = multiplier * RESIDUAL_LIMIT.leastDeviations * labelDeviation(training, scales);
+  return {
+    residualSize: leastDeviation(training, scales),
+    residualLimit: Math.min(limit, widestLimit(training, scales)),
+  };
 };
 
-/**
- * Adjusts the limit to the residuals that a round has measured. `sums` are those of
- * `residualSegment`, and so in units of the present limit.
- */
-export const nextResidualLimit = (training: PlanTraining, model: WeightedModel, size: FitSize, sums: Measured) => {
+/** For a label that is mostly zero, the other values alone set the limit. */
+const firstSparseLimits = (
+  training: PlanTraining,
+  scales: ColumnScales,
+  multiplier: number,
+  { rootMeanSquare }: NonzeroLabels,
+): ResidualLimits => {
+  const unit = residualUnit(training, scales);
+  const partOfRange = multiplier * SPARSE_LABEL.limitRatio * rootMeanSquare;
+  const leastSize = (SPARSE_LABEL.leastResidualSize * rootMeanSquare) / unit;
+  return {
+    residualSize: Math.max(labelDeviation(training, scales), leastSize),
+    residualLimit: partOfRange > SPARSE_LABEL.wholeRangeFrom ? widestLimit(training, scales) : partOfRange / unit,
+  };
+};
+
+/** The longest exposure time that counts in full, as a part of its range. */
+const exposureLimitOf = (training: PlanTraining, scales: ColumnScales, multiplier: number): number => {
+  if (!training.weighted!.hasTime) return 1;
+  return Math.min(exposureCentre(scales) + multiplier * EXPOSURE_DEVIATIONS * exposureScale(scales), 1);
+};
+
+/** The limits of residuals and exposure before any residual is measured. */
+export const firstLimits = (
+  training: PlanTraining,
+  scales: ColumnScales,
+  size: FitSize,
+): ResidualLimits & Pick<WeightedModel, 'exposureLimit'> => {
+  if (!hasNumericLabel(training))
+    return {
+      residualSize: leastDeviation(training, scales),
+      residualLimit: widestLimit(training, scales),
+      exposureLimit: 1,
+    };
+  const multiplier = boundMultiplier(training, scales, size);
+  const limits = size.nonzero
+    ? firstSparseLimits(training, scales, multiplier, size.nonzero)
+    : firstDenseLimits(training, scales, multiplier);
+  return { ...limits, exposureLimit: exposureLimitOf(training, scales, multiplier) };
+};
+
+/** The sums of `residualSegment`, divided by the number of people. */
+interface ResidualMeans {
+  /** The absolute residuals that were not clipped, in units of the present limit. */
+  readonly within: number;
+  /** The shares of the people who were clipped on each side. */
+  readonly above: number;
+  readonly below: number;
+  readonly noiseStdDev: number;
+}
+
+const residualMeansOf = ({ values, noise }: Measured, people: number): ResidualMeans => {
+  const [within = 0, above = 0, below = 0] = values.map((sum) => Math.max(sum, 0) / people);
+  return { within, above, below, noiseStdDev: noise / people };
+};
+
+/** The zeros must not narrow the limit. It doubles while it clearly clips anybody. */
+const nextSparseLimit = (
+  training: PlanTraining,
+  model: WeightedModel,
+  { above, below, noiseStdDev }: ResidualMeans,
+): Partial<ResidualLimits> => {
+  const clipsAnybody = Math.max(above, below) > SPARSE_LABEL.clearDeviations * noiseStdDev;
+  if (!clipsAnybody) return {};
+  return { residualLimit: Math.min(2 * model.residualLimit, widestLimit(training, model)) };
+};
+
+/** The limit follows the residuals' spread, or a one-sided tail if that asks for more. */
+const nextDenseLimits = (
+  training: PlanTraining,
+  model: WeightedModel,
+  { within, above, below, noiseStdDev }: ResidualMeans,
+  multiplier: number,
+): ResidualLimits => {
   const { leastDeviations, oneSidedShare, leastFactor, mostFactor } = RESIDUAL_LIMIT;
-  const [within = 0, above = 0, below = 0] = sums.values.map((sum) => Math.max(sum, 0) / size.people);
-  const noiseStdDev = sums.noise / size.people;
-  if (size.nonzero) {
-    // The zeros must not narrow the limit. It doubles while it clearly clips anybody.
-    const clips = Math.max(above, below) > SPARSE_LABEL.clearDeviations * noiseStdDev;
-    return clips ? { residualLimit: Math.min(2 * model.residualLimit, widestLimit(training, model)) } : {};
-  }
-  const multiplier = boundMultiplier(training, model, size);
-  const deviation = DEVIATION_RATIO * Math.max(within + above + below, noiseStdDev);
+  const meanAbsoluteResidual = within + above + below;
+  const deviation = DEVIATION_RATIO * Math.max(meanAbsoluteResidual, noiseStdDev);
   const factorForSpread = multiplier * leastDeviations * deviation;
   const oneSided = Math.max(Math.abs(above - below) - noiseStdDev, 0);
   // The fourth root would reach the wanted share at once in a Pareto tail of index 4.
@@ -71,4 +132,16 @@ export const nextResidualLimit = (training: PlanTraining, model: WeightedModel, 
     residualSize: Math.max(model.residualLimit * deviation, leastDeviation(training, model)),
     residualLimit: Math.min(model.residualLimit * factor, widestLimit(training, model)),
   };
+};
+
+/** Adjusts the limit to the residuals that a round has measured. Returns the changed fields. */
+export const nextResidualLimit = (
+  training: PlanTraining,
+  model: WeightedModel,
+  size: FitSize,
+  sums: Measured,
+): Partial<ResidualLimits> => {
+  const means = residualMeansOf(sums, size.people);
+  if (size.nonzero) return nextSparseLimit(training, model, means);
+  return nextDenseLimits(training, model, means, boundMultiplier(training, model, size));
 };

@@ -1,11 +1,14 @@
-/** The numbers that the slices of a weighted fit get from the round before. */
+/**
+ * The model that the slices of a weighted fit get from the round before, and its encoding as a list
+ * of integers. x is a person's row of the design matrix (design.ts).
+ */
 import { logOdds, range } from '../../models/fixed-point.ts';
 import { triangleSize } from '../../models/matrix.ts';
 import type { PlanTraining } from '../../models/plan.ts';
 import type { Baseline } from '../baseline.ts';
 import { clamp } from '../estimator.ts';
 import type { Vector } from '../symmetric.ts';
-import { coefficientCount, termCount, timeSteps, type ColumnScales } from './design.ts';
+import { coefficientCount, labelCentre, termCount, timeSteps, type ColumnScales } from './design.ts';
 
 export interface WeightedModel extends ColumnScales, Baseline {
   /** One for each entry of x, and then for each trend. */
@@ -26,27 +29,35 @@ export interface WeightedModel extends ColumnScales, Baseline {
 const TINY = 1 / (1 << 30);
 const HUGE = 1 << 30;
 
-/** The length, the least and the greatest value of each field, in their order. */
-const layoutOf = (training: PlanTraining) =>
-  [
-    ['centres', training.features.length + 1, TINY, 1],
-    ['scales', training.features.length + 1, TINY, 1],
-    ['coefficients', coefficientCount(training), -HUGE, HUGE],
-    ['basis', triangleSize(termCount(training)), -HUGE, HUGE],
-    ['rates', timeSteps(training), TINY, 2],
-    ['ranks', timeSteps(training), 0, 1],
-    ['gradientBound', 1, TINY, HUGE],
-    ['hessianBound', 1, TINY, HUGE],
-    ['residualSize', 1, TINY, HUGE],
-    ['residualLimit', 1, TINY, HUGE],
-    ['exposureLimit', 1, TINY, 1],
-  ] as const;
+/** A field is encoded as `length` numbers, each from `low` to `high`. */
+interface FieldLayout {
+  readonly field: keyof WeightedModel;
+  readonly length: number;
+  readonly low: number;
+  readonly high: number;
+}
+
+const layoutOf = (training: PlanTraining): FieldLayout[] => [
+  { field: 'centres', length: training.features.length + 1, low: TINY, high: 1 },
+  { field: 'scales', length: training.features.length + 1, low: TINY, high: 1 },
+  { field: 'coefficients', length: coefficientCount(training), low: -HUGE, high: HUGE },
+  { field: 'basis', length: triangleSize(termCount(training)), low: -HUGE, high: HUGE },
+  { field: 'rates', length: timeSteps(training), low: TINY, high: 2 },
+  { field: 'ranks', length: timeSteps(training), low: 0, high: 1 },
+  { field: 'gradientBound', length: 1, low: TINY, high: HUGE },
+  { field: 'hessianBound', length: 1, low: TINY, high: HUGE },
+  { field: 'residualSize', length: 1, low: TINY, high: HUGE },
+  { field: 'residualLimit', length: 1, low: TINY, high: HUGE },
+  { field: 'exposureLimit', length: 1, low: TINY, high: 1 },
+];
+
+const flushToZero = (value: number): number => (Math.abs(value) < TINY ? 0 : value);
 
 const MILLION = 1_000_000;
 
 /** The label's log-odds, in 4096ths. */
-export const baseLogOdds = ({ centres }: ColumnScales): number => {
-  const yes = clamp(Math.round(centres.at(-1)! * MILLION), 1, MILLION - 1);
+export const baseLogOdds = (scales: ColumnScales): number => {
+  const yes = clamp(Math.round(labelCentre(scales) * MILLION), 1, MILLION - 1);
   return logOdds(yes, MILLION - yes);
 };
 
@@ -55,9 +66,10 @@ export const baseLogOdds = ({ centres }: ColumnScales): number => {
  * the AUC reads. The others are the bits of floats.
  */
 export const encodeModel = (training: PlanTraining, model: WeightedModel): number[] => {
-  const reals = layoutOf(training).flatMap(([field, , low, high]) =>
-    [model[field]].flat().map((value) => clamp(Math.abs(value) < TINY ? 0 : value, low, high)),
-  );
+  const reals = layoutOf(training).flatMap(({ field, low, high }) => {
+    const values = [model[field]].flat();
+    return values.map((value) => clamp(flushToZero(value), low, high));
+  });
   return [baseLogOdds(model), ...new Int32Array(Float32Array.from(reals).buffer)];
 };
 
@@ -67,15 +79,16 @@ const realsOf = (parameters: readonly number[]): number[] => [
 
 /** Whether `encodeModel` could have given these parameters. */
 export const isModel = (training: PlanTraining, parameters: readonly number[]): boolean => {
-  const limits = layoutOf(training).flatMap(([, length, low, high]) => range(length).map(() => ({ low, high })));
+  const limits = layoutOf(training).flatMap(({ length, low, high }) => range(length).map(() => ({ low, high })));
   const isInRange = (value: number, i: number): boolean =>
     value >= limits[i]!.low && value <= limits[i]!.high && (value === 0 || Math.abs(value) >= TINY);
   return parameters.length === 1 + limits.length && realsOf(parameters).every(isInRange);
 };
 
 export const decodeModel = (training: PlanTraining, parameters: readonly number[]): WeightedModel => {
-  const reals = realsOf(parameters);
-  const fields = new Map(layoutOf(training).map(([field, length]) => [field, reals.splice(0, length)]));
+  const unread = realsOf(parameters);
+  const fields = new Map<keyof WeightedModel, Vector>();
+  for (const { field, length } of layoutOf(training)) fields.set(field, unread.splice(0, length));
   const read = (field: keyof WeightedModel): Vector => fields.get(field)!;
   return {
     centres: read('centres'),

@@ -1,5 +1,6 @@
 /**
- * One person's weight and residual under a model.
+ * One person's weight and residual under a model. x is their row of the design matrix (design.ts),
+ * and z is that row after whitening (basis.ts).
  *
  * The weight is the largest, up to 1, with which the person's vector would keep the bound under
  * every outcome (Mallows 1975). Their real outcome has no part in it, so the weighted gradient
@@ -14,7 +15,7 @@ import { exponential, logisticCurve } from '../numerics.ts';
 import { STEP_PARTS } from '../spec.ts';
 import { inner } from '../symmetric.ts';
 import { whiten } from './basis.ts';
-import { coefficientCount, hasNumericLabel, termReader } from './design.ts';
+import { coefficientCount, exposureCentre, hasNumericLabel, labelCentre, labelScale, termReader } from './design.ts';
 import type { WeightedModel } from './model.ts';
 import { unguardedScratch, type Scratch } from '../../person-guard.ts';
 
@@ -34,12 +35,10 @@ interface Outcome {
 }
 
 /** `predictor` is the linear predictor, and `leverage` is |z|^2. */
-type Family = (
-  training: PlanTraining,
-  model: WeightedModel,
-  isLast: boolean,
-  scratch: Scratch,
-) => (row: FeatureRow, predictor: number, leverage: number) => Outcome;
+type OutcomeReader = (row: FeatureRow, predictor: number, leverage: number) => Outcome;
+
+/** A kind of regression. It prepares once per round, and its reader runs for each person. */
+type Family = (training: PlanTraining, model: WeightedModel, isLastRound: boolean, scratch: Scratch) => OutcomeReader;
 
 /** The norm of the unweighted vector of a person with this residual and curvature. */
 const normOf = (model: WeightedModel, leverage: number, residual: number, curvature: number): number => {
@@ -48,37 +47,42 @@ const normOf = (model: WeightedModel, leverage: number, residual: number, curvat
   return Math.sqrt(gradientPart * gradientPart * leverage + hessianPart * hessianPart);
 };
 
-const logistic: Family =
-  ({ features }, model) =>
-  (row, predictor, leverage) => {
+const logistic: Family = ({ features }, model) => {
+  const labelAt = features.length;
+  return (row, predictor, leverage) => {
     const risk = logisticCurve(predictor);
     const curvature = risk * (1 - risk);
-    const weight = 1 / Math.max(1, normOf(model, leverage, Math.max(risk, 1 - risk), curvature));
-    const residual = row[features.length]! - risk;
+    const worstResidual = Math.max(risk, 1 - risk);
+    const weight = 1 / Math.max(1, normOf(model, leverage, worstResidual, curvature));
+    const residual = row[labelAt]! - risk;
     return { weight, residual, plainResidual: residual, curvature, timeKept: 1, relativeResidual: 0 };
   };
+};
 
 /**
  * The factor on the curvature under Huber's loss. In the last round it is 0 for a clipped residual,
  * as the standard errors need. Earlier steps would overshoot with that, so they use the weight of
  * reweighted least squares.
  */
-const huberSlope = (relativeResidual: number, isLast: boolean): number =>
-  isLast ? Number(Math.abs(relativeResidual) <= 1) : 1 / Math.max(1, Math.abs(relativeResidual));
+const huberSlope = (relativeResidual: number, isLastRound: boolean): number =>
+  isLastRound ? Number(Math.abs(relativeResidual) <= 1) : 1 / Math.max(1, Math.abs(relativeResidual));
 
 /** Residuals are in the label's scale. */
-const linear: Family = ({ features, label }, model, isLast) => {
-  const low = -model.centres.at(-1)! / model.scales.at(-1)!;
-  const width = 1 / model.scales.at(-1)!;
+const linear: Family = ({ features, label }, model, isLastRound) => {
+  const labelAt = features.length;
+  const leastLabel = -labelCentre(model) / labelScale(model);
+  const rangeWidth = 1 / labelScale(model);
+  const greatestLabel = leastLabel + rangeWidth;
   const limit = model.residualLimit;
   return (row, predictor, leverage) => {
-    const error = low + (width * row[features.length]!) / label!.most - predictor;
-    const worstResidual = Math.min(limit, Math.max(predictor - low, low + width - predictor));
+    const observed = leastLabel + (rangeWidth * row[labelAt]!) / label!.most;
+    const error = observed - predictor;
+    const worstResidual = Math.min(limit, Math.max(predictor - leastLabel, greatestLabel - predictor));
     return {
       weight: 1 / Math.max(1, normOf(model, leverage, worstResidual, 1)),
       residual: clamp(error, -limit, limit),
       plainResidual: error,
-      curvature: huberSlope(error / limit, isLast),
+      curvature: huberSlope(error / limit, isLastRound),
       timeKept: 1,
       relativeResidual: error / limit,
     };
@@ -92,28 +96,32 @@ export const SPARE_EVENTS = 2;
  * Residuals are in units of the label's mean. An event may end the exposure, so the weight goes by
  * the longest exposure and not by the person's own.
  */
-const poisson: Family = (training, model, isLast) => {
+const poisson: Family = (training, model, isLastRound) => {
   const { features, label, weighted } = training;
-  const { centres, residualLimit, exposureLimit } = model;
-  const eventUnit = 1 / label!.most / centres.at(-1)!;
-  const usualTime = weighted!.hasTime ? centres.at(-2)! : 1;
+  const { residualLimit, exposureLimit } = model;
+  const timeAt = features.length - 1;
+  const labelAt = features.length;
+  const eventUnit = 1 / label!.most / labelCentre(model);
+  const greatestLabel = label!.most * eventUnit;
+  const usualTime = weighted!.hasTime ? exposureCentre(model) : 1;
+  // The limit grows with the expected events, and is `residualLimit` where the mean is expected.
   const limitAt = (expected: number): number =>
     Math.max((residualLimit * (1 + expected)) / 2, SPARE_EVENTS * eventUnit);
   return (row, predictor, leverage) => {
-    const time = weighted!.hasTime ? row[features.length - 1]! / features.at(-1)!.most : 1;
+    const time = weighted!.hasTime ? row[timeAt]! / features.at(-1)!.most : 1;
     const timeKept = exposureLimit / Math.max(time, exposureLimit);
     const rate = exponential(predictor) / usualTime;
     const maxExpected = rate * exposureLimit;
     const expected = rate * time * timeKept;
     const limit = limitAt(expected);
-    const error = row[features.length]! * eventUnit * timeKept - expected;
-    const worstResidual = Math.max(maxExpected, Math.min(limitAt(maxExpected), label!.most * eventUnit));
+    const error = row[labelAt]! * eventUnit * timeKept - expected;
+    const worstResidual = Math.max(maxExpected, Math.min(limitAt(maxExpected), greatestLabel));
     const relativeResidual = hasNumericLabel(training) ? error / limit : 0;
     return {
       weight: 1 / Math.max(1, normOf(model, leverage, worstResidual, maxExpected)),
       residual: Math.min(error, limit),
       plainResidual: error / timeKept,
-      curvature: expected * huberSlope(Math.max(relativeResidual, 0), isLast),
+      curvature: expected * huberSlope(Math.max(relativeResidual, 0), isLastRound),
       timeKept,
       relativeResidual: Math.max(relativeResidual, -1),
     };
@@ -128,37 +136,45 @@ const LEAST_EXPECTED = 1;
  * features alone decide that time. An event is taken to lie anywhere in its step, which treats ties
  * much as Efron (1977) does.
  */
-const cox: Family = ({ features }, model, _isLast, scratch) => {
+const cox: Family = ({ features }, model, _isLastRound, scratch) => {
   const hazard = cumulativeHazard(model, model.coefficients.slice(-TRENDS), scratch);
-  const untilEnd = hazard.until(model.rates.length, 1)[0]!;
+  const totalHazard = hazard.until(model.rates.length, 1)[0]!;
+  const timeAt = features.length - 1;
+  const eventAt = features.length;
   return (row, predictor, featureLeverage) => {
+    // 1. From the features alone: the weight's divisor, and the time at which the bound is full.
     const leverage = featureLeverage + TRENDS;
     const risk = exponential(predictor);
     const normPerExpected = normOf(model, leverage, 1, 1);
-    const worstNorm = Math.max(
-      1,
-      normOf(model, leverage, 1, 0),
-      normPerExpected * Math.min(risk * untilEnd, LEAST_EXPECTED),
-    );
+    const normOfEventAtStart = normOf(model, leverage, 1, 0);
+    const normWithoutEvent = normPerExpected * Math.min(risk * totalHazard, LEAST_EXPECTED);
+    const worstNorm = Math.max(1, normOfEventAtStart, normWithoutEvent);
     const censoringTime = hazard.timeOf(worstNorm / normPerExpected / risk);
-    const timeParts = row[features.length - 1]!;
-    const event = row[features.length]!;
-    const time = Math.max(timeParts - 1, 0) / STEP_PARTS;
+
+    // 2. The follow-up, in steps. The row holds 1 + STEP_PARTS * time, or 0 for a negative time.
+    const encodedTime = row[timeAt]!;
+    const event = row[eventAt]!;
+    const hasValidTime = Number(encodedTime > 0);
+    const time = Math.max(encodedTime - 1, 0) / STEP_PARTS;
     const step = Math.max(Math.ceil(time) - 1, 0);
-    const seen = clamp(censoringTime - step, 0, 1);
-    // An event is uniform in its step, and the part `seen` of that step precedes the censoring.
-    const meanEventTime = step + seen * (1 - seen / 2);
+
+    // 3. Its end, with and without early censoring. An event is uniform in its step.
+    const uncensoredPartOfStep = clamp(censoringTime - step, 0, 1);
+    const meanEventTime = step + uncensoredPartOfStep * (1 - uncensoredPartOfStep / 2);
     const end = Math.min(censoringTime, event * meanEventTime + (1 - event) * time);
-    const hasValidTime = Number(timeParts > 0);
-    const plainExpected = hazard.until(event * (step + 0.5) + (1 - event) * time, risk)[0]!;
+    const plainEnd = event * (step + 0.5) + (1 - event) * time;
+
+    // 4. Observed minus expected events. `until` reuses its array, so the order of calls matters.
+    const plainExpected = hazard.until(plainEnd, risk)[0]!;
     const integrals = hazard.until(end, risk);
-    const observed = event * seen;
+    const expected = integrals[0]!;
+    const observed = event * uncensoredPartOfStep;
     const gradient = trendsAt(model.ranks[step]!).map((trend, i) => observed * trend - integrals[1 + i]!);
     return {
       weight: hasValidTime / worstNorm,
-      residual: observed - integrals[0]!,
+      residual: observed - expected,
       plainResidual: hasValidTime * (event - plainExpected),
-      curvature: integrals[0]!,
+      curvature: expected,
       timeKept: censoringTime / Math.max(time, censoringTime),
       relativeResidual: 0,
       trends: { gradient, integrals },
@@ -186,11 +202,11 @@ export interface Person {
 export const personReader = (
   training: PlanTraining,
   model: WeightedModel,
-  isLast: boolean,
+  isLastRound: boolean,
   scratch: Scratch,
 ): ((row: FeatureRow) => Person) => {
   const termsOf = termReader(training, model, scratch);
-  const outcomeOf = FAMILIES[training.kind]!(training, model, isLast, scratch);
+  const outcomeOf = FAMILIES[training.kind]!(training, model, isLastRound, scratch);
   const basis = Float64Array.from(model.basis);
   const coefficients = Float64Array.from(model.coefficients);
   const z = scratch(coefficientCount(training));
@@ -203,9 +219,11 @@ export const personReader = (
     const complete = completeness(training, row);
     const weight = complete * outcome.weight;
     for (let i = 0; i < x.length; i++) gradient[i] = weight * residual * z[i]!;
-    for (let i = 0; trends && i < TRENDS; i++) {
-      gradient[x.length + i] = weight * trends.gradient[i]!;
-      z[x.length + i] = trends.integrals[1 + i]! / (curvature || 1);
+    if (trends) {
+      for (let i = 0; i < TRENDS; i++) {
+        gradient[x.length + i] = weight * trends.gradient[i]!;
+        z[x.length + i] = trends.integrals[1 + i]! / (curvature || 1);
+      }
     }
     return { x, z, gradient, outcome, complete };
   };

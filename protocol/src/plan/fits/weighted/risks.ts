@@ -1,6 +1,10 @@
 /**
- * Standardisation: the risks that a logistic model predicts for everybody, with an indicator set to
- * 0 and to 1. Their slopes along the basis carry them over the last step, and give their variance.
+ * The sums behind a logistic model's adjusted risk difference and ratio (standardisation). The
+ * model predicts each person's risk twice: with one indicator, such as `treated`, set to 0
+ * (unexposed) and to 1 (exposed).
+ *
+ * The sums are measured before the fit's last Newton step. So the risks' slopes along the basis
+ * (basis.ts) are summed too. They carry the risks over that step, and give their variance.
  */
 import { range } from '../../models/fixed-point.ts';
 import type { FeatureRow, PlanTraining } from '../../models/plan.ts';
@@ -13,19 +17,32 @@ import { decodeModel, type WeightedModel } from './model.ts';
 import { scaled, type SegmentMaker } from './sums.ts';
 import type { Scratch } from '../../person-guard.ts';
 
+interface Prediction {
+  readonly risk: number;
+  /** The derivative of the risk by its log-odds. */
+  readonly slope: number;
+  /** The whitened row. */
+  readonly z: Float64Array;
+}
+
 /**
  * Returns a function that predicts a row's risk with the indicator set to `level`. Each call
  * overwrites z.
  */
-const predictor = (training: PlanTraining, model: WeightedModel, level: number, scratch: Scratch) => {
+const riskPredictor = (
+  training: PlanTraining,
+  model: WeightedModel,
+  level: number,
+  scratch: Scratch,
+): ((row: FeatureRow) => Prediction) => {
   const termsOf = termReader(training, model, scratch);
   const basis = Float64Array.from(model.basis);
-  const changed = scratch(training.features.length);
+  const counterfactual = scratch(training.features.length);
   const z = scratch(termCount(training));
-  return (row: FeatureRow) => {
-    for (let i = 0; i < changed.length; i++) changed[i] = row[i]!;
-    changed[training.weighted!.risksOf!] = level;
-    const x = termsOf(changed);
+  return (row) => {
+    for (let i = 0; i < counterfactual.length; i++) counterfactual[i] = row[i]!;
+    counterfactual[training.weighted!.risksOf!] = level;
+    const x = termsOf(counterfactual);
     whiten(basis, x, z);
     const risk = logisticCurve(inner(x, model.coefficients));
     return { risk, slope: risk * (1 - risk), z };
@@ -41,22 +58,33 @@ const LEAST_DIFFERENCE = 0.001;
  */
 const greatestDifference = (training: PlanTraining, { centres, scales, coefficients }: WeightedModel): number => {
   const indicator = training.weighted!.risksOf!;
-  const farthest = (i: number): number => (i === indicator ? 1 : Math.max(centres[i]!, 1 - centres[i]!)) / scales[i]!;
-  const changes = factorsOfTerms(training).map((factors) =>
-    factors.includes(indicator) ? factors.reduce((product, i) => product * farthest(i), 1) : 0,
-  );
-  return clamp(inner(changes, coefficients.map(Math.abs)) / 4, LEAST_DIFFERENCE, 1);
+  const greatestFactor = (feature: number): number => {
+    const distance = feature === indicator ? 1 : Math.max(centres[feature]!, 1 - centres[feature]!);
+    return distance / scales[feature]!;
+  };
+  const termChanges = factorsOfTerms(training).map((factors) => {
+    if (!factors.includes(indicator)) return 0;
+    return factors.reduce((product, feature) => product * greatestFactor(feature), 1);
+  });
+  const logOddsChange = inner(termChanges, coefficients.map(Math.abs));
+  return clamp(logOddsChange / 4, LEAST_DIFFERENCE, 1);
 };
 
 /** The squares only add a little to the variance, so they leave the budget to the others. */
 const SQUARE_WEIGHT = 0.5;
 
+/** The indices of the four sums in `riskSegment`. */
+const RISK = 0;
+const COMPLEMENT = 1;
+const DIFFERENCE = 2;
+const SQUARED_DIFFERENCE = 3;
+
 /** Sums the risk without exposure, its complement, the risk difference and its square. */
 export const riskSegment: SegmentMaker = (training, share) =>
   realSegment(4, share, (parameters, scratch) => {
     const model = decodeModel(training, parameters);
-    const unexposed = predictor(training, model, 0, scratch);
-    const exposed = predictor(training, model, 1, scratch);
+    const unexposed = riskPredictor(training, model, 0, scratch);
+    const exposed = riskPredictor(training, model, 1, scratch);
     const unit = greatestDifference(training, model);
     return {
       norm: Math.sqrt(2 + SQUARE_WEIGHT * SQUARE_WEIGHT),
@@ -64,10 +92,10 @@ export const riskSegment: SegmentMaker = (training, share) =>
         const complete = completeness(training, row);
         const { risk } = unexposed(row);
         const difference = (exposed(row).risk - risk) / unit;
-        into[0] = complete * risk;
-        into[1] = complete * (1 - risk);
-        into[2] = complete * difference;
-        into[3] = complete * SQUARE_WEIGHT * difference * difference;
+        into[RISK] = complete * risk;
+        into[COMPLEMENT] = complete * (1 - risk);
+        into[DIFFERENCE] = complete * difference;
+        into[SQUARED_DIFFERENCE] = complete * SQUARE_WEIGHT * difference * difference;
       },
     };
   });
@@ -75,45 +103,71 @@ export const riskSegment: SegmentMaker = (training, share) =>
 /** The slope of the risk is long and hardly matters, beside that of the difference. */
 const RISK_SLOPE_WEIGHT = 0.3;
 
+/**
+ * The norm to which a person's slopes are clipped. It allows for the change of z with the exposure
+ * and for a part of z itself, each at the steepest slope of 1/4.
+ */
+const slopeNorm = (training: PlanTraining, model: WeightedModel): number => {
+  const indicator = training.weighted!.risksOf!;
+  const column = basisColumns(model.basis, termCount(training))[1 + indicator]!;
+  const termsWithIndicator = factorsOfTerms(training).filter((factors) => factors.includes(indicator)).length;
+  const exposureNorm = Math.sqrt(termsWithIndicator * inner(column, column)) / model.scales[indicator]!;
+  return (exposureNorm + model.gradientBound / 2) / 4;
+};
+
 /** Sums the slopes of the risk without exposure, and then those of the risk difference. */
 export const riskSlopeSegment: SegmentMaker = (training, share) => {
   const size = termCount(training);
   return realSegment(2 * size, share, (parameters, scratch) => {
     const model = decodeModel(training, parameters);
-    const unexposed = predictor(training, model, 0, scratch);
-    const exposed = predictor(training, model, 1, scratch);
-    const indicator = training.weighted!.risksOf!;
-    const column = basisColumns(model.basis, size)[1 + indicator]!;
-    const terms = factorsOfTerms(training).filter((factors) => factors.includes(indicator)).length;
-    const exposureNorm = Math.sqrt(terms * inner(column, column)) / model.scales[indicator]!;
+    const unexposed = riskPredictor(training, model, 0, scratch);
+    const exposed = riskPredictor(training, model, 1, scratch);
     return {
-      norm: (exposureNorm + model.gradientBound / 2) / 4,
+      norm: slopeNorm(training, model),
       write: (row, into) => {
         const complete = completeness(training, row);
-        const without = unexposed(row);
-        const { slope, z } = exposed(row);
+        const ifUnexposed = unexposed(row);
+        const ifExposed = exposed(row);
         for (let i = 0; i < size; i++) {
-          into[i] = complete * RISK_SLOPE_WEIGHT * without.slope * without.z[i]!;
-          into[size + i] = complete * (slope * z[i]! - without.slope * without.z[i]!);
+          into[i] = complete * RISK_SLOPE_WEIGHT * ifUnexposed.slope * ifUnexposed.z[i]!;
+          into[size + i] = complete * (ifExposed.slope * ifExposed.z[i]! - ifUnexposed.slope * ifUnexposed.z[i]!);
         }
       },
     };
   });
 };
 
+interface MeanRisks {
+  readonly people: number;
+  readonly risk: Measured;
+  readonly difference: Measured;
+  readonly squaredDifference: Measured;
+  readonly riskSlope: Measured;
+  readonly differenceSlope: Measured;
+}
+
+const sliceOf = ({ values, noise }: Measured, from: number, length = 1): Measured => ({
+  values: range(length).map((i) => values[from + i]!),
+  noise,
+});
+
 /** Turns the two segments into means over the people. */
-export const meanRisks = (training: PlanTraining, model: WeightedModel, risks: Measured, slopes: Measured) => {
-  const people = Math.max(risks.values[0]! + risks.values[1]!, 1);
+export const meanRisks = (
+  training: PlanTraining,
+  model: WeightedModel,
+  risks: Measured,
+  slopes: Measured,
+): MeanRisks => {
+  const people = Math.max(risks.values[RISK]! + risks.values[COMPLEMENT]!, 1);
   const size = termCount(training);
   const unit = greatestDifference(training, model);
-  const mean = ({ values, noise }: Measured, from: number, length: number, factor: number): Measured =>
-    scaled({ values: range(length).map((i) => values[from + i]!), noise }, factor / people);
+  const mean = (sums: Measured, factor = 1): Measured => scaled(sums, factor / people);
   return {
     people,
-    risk: mean(risks, 0, 1, 1),
-    difference: mean(risks, 2, 1, unit),
-    squaredDifference: mean(risks, 3, 1, (unit * unit) / SQUARE_WEIGHT),
-    riskSlope: mean(slopes, 0, size, 1 / RISK_SLOPE_WEIGHT),
-    differenceSlope: mean(slopes, size, size, 1),
+    risk: mean(sliceOf(risks, RISK)),
+    difference: mean(sliceOf(risks, DIFFERENCE), unit),
+    squaredDifference: mean(sliceOf(risks, SQUARED_DIFFERENCE), (unit * unit) / SQUARE_WEIGHT),
+    riskSlope: mean(sliceOf(slopes, 0, size), 1 / RISK_SLOPE_WEIGHT),
+    differenceSlope: mean(sliceOf(slopes, size, size)),
   };
 };

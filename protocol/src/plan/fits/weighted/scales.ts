@@ -11,11 +11,22 @@ import { DEVIATION_RATIO } from './tuning.ts';
 /** The limit of the residuals rests on the label's figures, so they get less noise. */
 const LABEL_WEIGHT = 1.5;
 
+interface Column {
+  /** Its index in a row. Each round has two sums for it, at twice this index and the next. */
+  readonly at: number;
+  /** Its greatest value, which is 1 for an indicator. */
+  readonly most: number;
+  /** The number of indicators that encode the same categorical column. It is 1 for a number. */
+  readonly levels: number;
+  /** The factor on its sums. A greater one means less noise. */
+  readonly weight: number;
+}
+
 /**
  * Describes the features and the label. A Cox model's time and a yes-or-no label have the weight 0,
  * because the life table and the counts describe them.
  */
-const columnsOf = (training: PlanTraining) => {
+const columnsOf = (training: PlanTraining): Column[] => {
   const { kind, features, label } = training;
   const inputs = features.map(({ name, most }, at) => ({
     at,
@@ -28,9 +39,10 @@ const columnsOf = (training: PlanTraining) => {
 };
 
 /**
- * Sums two numbers for each column, from which `firstScales` finds its centre. A value from 0 to 1
- * becomes a point on a half circle, whose height tells small values apart at no further cost. At
- * most one indicator of a longer list is 1, so those stay as they are.
+ * Sums two numbers for each column, from which `firstScales` finds its centre. A value v from 0 to
+ * 1 becomes the point (2v - 1, 2 sqrt(v (1 - v))) on a half circle. Its height tells small values
+ * apart at no further cost: 0.0001 has the height 0.02. Where a categorical column has several
+ * indicators, at most one of them is 1, so those stay as they are.
  */
 export const centreSegment = (training: PlanTraining, share: number): RealSegment => {
   const columns = columnsOf(training);
@@ -53,41 +65,63 @@ const LEAST_SCALE = 0.000_01;
 /** A centre keeps one deviation of noise from the ends of its range, but no more than this. */
 const MAX_MARGIN = 0.25;
 
+/** The value from 0 to 1 whose point on the half circle lies in this direction. */
+const valueInDirection = (across: number, height: number): number =>
+  (1 + across / Math.sqrt(across * across + height * height)) / 2;
+
+/**
+ * The circle's estimate lies between the true mean and the nearer end of the range. So the noised
+ * mean moves one deviation towards that end, but not beyond the circle's estimate.
+ */
+const combinedCentre = (mean: number, circleEstimate: number, noiseStdDev: number): number => {
+  if (circleEstimate < 0.5) return clamp(mean - noiseStdDev, circleEstimate, 0.5);
+  return clamp(mean + noiseStdDev, 0.5, circleEstimate);
+};
+
+const awayFromEnds = (centre: number, margin: number): number => clamp(centre, margin, 1 - margin);
+
+/** Estimates a column's centre from the sums of `centreSegment`. */
+const centreOf = ({ at, most, levels, weight }: Column, people: number, sums: Measured): number => {
+  const perPerson = (sum: number): number => sum / weight / people;
+  const isCategorical = levels > 1;
+  const across = perPerson(sums.values[2 * at]!);
+  const mean = isCategorical ? across : (1 + across) / 2;
+  const noiseOfMean = isCategorical ? perPerson(sums.noise) : perPerson(sums.noise) / 2;
+  const noiseStdDev = clamp(noiseOfMean, LEAST_SCALE, MAX_MARGIN);
+  // An indicator's points have no height.
+  if (most === 1) return awayFromEnds(mean, noiseStdDev);
+  const height = Math.max(perPerson(sums.values[2 * at + 1]!), 0) + 2 * noiseStdDev;
+  return awayFromEnds(combinedCentre(mean, valueInDirection(across, height), noiseStdDev), LEAST_SCALE);
+};
+
 /**
  * The scales are the greatest standard deviations that the centres allow, by the inequality of
  * Bhatia and Davis (2000). `yes` counts the true labels.
  */
 export const firstScales = (training: PlanTraining, people: number, yes: number, sums: Measured): ColumnScales => {
-  const centres = columnsOf(training).map(({ at, most, levels, weight }) => {
-    if (weight === 0) return clamp(yes / people, LEAST_SCALE, 1 - LEAST_SCALE);
-    const across = sums.values[2 * at]! / weight / people;
-    const mean = levels > 1 ? across : (1 + across) / 2;
-    const noiseStdDev = clamp(sums.noise / weight / people / (levels > 1 ? 1 : 2), LEAST_SCALE, MAX_MARGIN);
-    if (most === 1) return clamp(mean, noiseStdDev, 1 - noiseStdDev);
-    const height = Math.max(sums.values[2 * at + 1]! / weight / people, 0) + 2 * noiseStdDev;
-    const onCircle = (1 + across / Math.sqrt(across * across + height * height)) / 2;
-    // The circle's centre lies between the mean and the nearer end of the range.
-    const centre = onCircle < 0.5 ? clamp(mean - noiseStdDev, onCircle, 0.5) : clamp(mean + noiseStdDev, 0.5, onCircle);
-    return clamp(centre, LEAST_SCALE, 1 - LEAST_SCALE);
-  });
+  const centres = columnsOf(training).map((column) =>
+    column.weight === 0 ? awayFromEnds(yes / people, LEAST_SCALE) : centreOf(column, people, sums),
+  );
   return { centres, scales: centres.map((centre) => Math.sqrt(centre * (1 - centre))) };
 };
 
-const numericColumnsOf = (training: PlanTraining) =>
+const numericColumnsOf = (training: PlanTraining): Column[] =>
   columnsOf(training).filter(({ most, weight }) => most > 1 && weight > 0);
 
 /** A number seldom has more than this part of the greatest deviation. */
 const USUAL_SPREAD = 0.5;
+/** The clipping norm has room for this many columns more than there are. */
+const SPARE_COLUMNS = 2;
 
 /** Sums each number's distance above its centre, and below it. */
 export const spreadSegment = (training: PlanTraining, share: number): RealSegment => {
-  const numbers = numericColumnsOf(training);
+  const numericColumns = numericColumnsOf(training);
   return realSegment(2 * (training.features.length + 1), share, (parameters) => {
     const { centres, scales } = decodeModel(training, parameters);
     return {
-      norm: USUAL_SPREAD * Math.sqrt(numbers.reduce((sum, { weight }) => sum + weight * weight, 2)),
+      norm: USUAL_SPREAD * Math.sqrt(numericColumns.reduce((sum, { weight }) => sum + weight * weight, SPARE_COLUMNS)),
       write: (row, into) => {
-        for (const { at, most, weight } of numbers) {
+        for (const { at, most, weight } of numericColumns) {
           const distance = (weight * completeness(training, row) * (row[at]! / most - centres[at]!)) / scales[at]!;
           into[2 * at] = Math.max(distance, 0);
           into[2 * at + 1] = Math.max(-distance, 0);
@@ -114,6 +148,7 @@ export const secondScales = (
     const above = sums.values[2 * at]!;
     const below = sums.values[2 * at + 1]!;
     const centre = first.centres[at]!;
+    // The centre moves at most halfway to an end, and the noise sets a floor for the spread.
     centres[at] = clamp(centre + unit * (above - below), centre / 2, (1 + centre) / 2);
     scales[at] = clamp(DEVIATION_RATIO * unit * Math.max(above + below, 2 * sums.noise), LEAST_SCALE, MAX_SCALE);
   }

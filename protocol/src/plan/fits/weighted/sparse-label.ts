@@ -9,7 +9,10 @@ import { inner, type Vector } from '../symmetric.ts';
 import type { ColumnScales } from './design.ts';
 import { SPARSE_LABEL } from './tuning.ts';
 
-/** Each bin is four times as wide as the one before. Ten reach from a row's unit to its range. */
+/**
+ * The bins begin at 4^-10, 4^-9 and so on up to 1/4 of the label's range. The first edge is about
+ * a millionth, which is the smallest step that a row can hold.
+ */
 const BINS = 10;
 const LOWER_EDGES = range(BINS).map((bin) => 1 / (1 << (2 * (BINS - bin))));
 const GEOMETRIC_MIDDLES = LOWER_EDGES.map((edge) => 2 * edge);
@@ -48,29 +51,37 @@ const momentsOf = (bins: Vector): NonzeroLabels => {
   };
 };
 
+/** Small counts are mostly zero too, but a Poisson model's ordinary limit allows for them. */
+const areRareEvents = ({ kind, label }: PlanTraining, bins: Vector): boolean =>
+  kind === 'poisson' && momentsOf(bins).rootMeanSquare * label!.most < SPARSE_LABEL.leastCount;
+
 /** Returns undefined unless the label is mostly zero. `histogram` is from `magnitudeSegment`. */
 export const nonzeroLabelsOf = (
   training: PlanTraining,
   people: number,
   histogram: Measured,
 ): NonzeroLabels | undefined => {
-  const { leastZeros, clearDeviations, limitRatio, leastCount } = SPARSE_LABEL;
+  const { leastZeros, clearDeviations, limitRatio } = SPARSE_LABEL;
   const [zeros = 0, ...bins] = histogram.values;
+  // A count stands out if it is clearly above its noise, and rounds to at least one person.
   const threshold = Math.max(clearDeviations * histogram.noise, 0.5);
   if (zeros < Math.max(leastZeros * people, threshold)) return undefined;
   const aboveNoise = bins.map((count) => (count > threshold ? count : 0));
   const highestBin = aboveNoise.findLastIndex((count) => count > 0);
   // Where noise hides every bin, only the whole range is a safe limit.
   if (highestBin < 0) return { count: threshold, mean: 1 / limitRatio, rootMeanSquare: 1 / limitRatio };
-  if (training.kind === 'poisson' && momentsOf(aboveNoise).rootMeanSquare * training.label!.most < leastCount)
-    return undefined;
+  if (areRareEvents(training, aboveNoise)) return undefined;
   // The next bin can hold much of the total without standing out, so it counts generously.
-  return momentsOf(
-    aboveNoise.map((count, bin) => (bin === highestBin + 1 ? Math.max(bins[bin]!, 0) + histogram.noise : count)),
-  );
+  const nextBin = highestBin + 1;
+  if (nextBin === bins.length) return momentsOf(aboveNoise);
+  const generousCount = Math.max(bins[nextBin]!, 0) + histogram.noise;
+  return momentsOf(aboveNoise.with(nextBin, generousCount));
 };
 
-/** Corrects a sparse label's scale and mean. The second round clips it, and so understates both. */
+/**
+ * Corrects a sparse label's scale and mean, which are the last of their lists. The second round
+ * clips the label, and so understates both.
+ */
 export const withSparseLabel = (
   { kind }: PlanTraining,
   { centres, scales }: ColumnScales,

@@ -1,17 +1,48 @@
 /**
- * A damped step of Newton's method, and the next basis. They only choose where the next round
- * measures. The answer is a plain step from the last such model.
+ * A damped step of Newton's method, and the next whitening basis (basis.ts). They only choose where
+ * the next round measures. The answer is a plain step from the last such model.
+ *
+ * Gradient, Hessian and steps are in the model's basis. Their entry 0 is the intercept's, so
+ * `hessian[0][0]` is the total weight of all people.
  */
 import type { PlanTraining } from '../../models/plan.ts';
 import { clamp, type Measured } from '../estimator.ts';
 import { hessianError } from '../numerics.ts';
-import { inner, quadraticForm, times, withEigenvalues, type Symmetric, type Vector } from '../symmetric.ts';
+import {
+  inner,
+  quadraticForm,
+  times,
+  withEigenvalues,
+  type Eigenpair,
+  type Symmetric,
+  type Vector,
+} from '../symmetric.ts';
 import { basisColumns, shrunkEigenpairs, nextBasis, stepInBasis } from './basis.ts';
 import { boundMultiplier, type FitSize } from './bounds.ts';
-import { indicatorSteps } from './design.ts';
+import { indicatorSteps, labelCentre } from './design.ts';
 import type { WeightedModel } from './model.ts';
 import { splitNewton } from './sums.ts';
 import { DAMPING, SPARSE_LABEL, WHITENING } from './tuning.ts';
+
+interface DenoisedHessian {
+  readonly pairs: readonly Eigenpair[];
+  /** The size of an eigenvalue that noise alone can give. */
+  readonly noiseFloor: number;
+  /** The Hessian with its eigenvalues raised to the floor, and the inverse of that. */
+  readonly matrix: Symmetric;
+  readonly inverse: Symmetric;
+}
+
+const denoise = (hessian: Measured, size: number): DenoisedHessian => {
+  const pairs = shrunkEigenpairs(hessian, size);
+  const noiseFloor = hessianError(hessian) * Math.sqrt(size);
+  return {
+    pairs,
+    noiseFloor,
+    matrix: withEigenvalues(pairs, (value) => Math.max(value, noiseFloor)),
+    inverse: withEigenvalues(pairs, (value) => 1 / Math.max(value, noiseFloor)),
+  };
+};
 
 /**
  * Limits the change of a category's coefficient. Where a small group has 11 times the expected
@@ -45,7 +76,7 @@ const withCorrectedIntercept = (
   const isFirstStep = model.coefficients.slice(1).every((value) => value === 0);
   if (!isFirstStep) return step;
   // From the model without features, Fisher's linear discriminant is nearer than Newton's step.
-  const risk = model.centres.at(-1)!;
+  const risk = labelCentre(model);
   const unexplained = Math.max(1 - variance * risk * (1 - risk), DAMPING.leastUnexplained);
   return step.with(0, step[0]! - (0.5 - risk) * variance).map((value) => value / unexplained);
 };
@@ -56,6 +87,41 @@ const shrinkageOf = ({ values, noise }: Measured): number => {
   return clamp(1 - noiseShare, DAMPING.leastShrinkage, 1);
 };
 
+/** Returns the change of each coefficient. A linear model takes its step without limits. */
+const coefficientChanges = (
+  training: PlanTraining,
+  model: WeightedModel,
+  gradient: Measured,
+  hessian: DenoisedHessian,
+): Vector => {
+  const columns = basisColumns(model.basis, model.coefficients.length);
+  const shrinkage = shrinkageOf(gradient);
+  const newtonStep = times(hessian.inverse, gradient.values).map((value) => value * shrinkage);
+  const newtonChanges = times(columns, newtonStep);
+  if (training.kind === 'ols') return newtonChanges;
+
+  const indicators = indicatorSteps(training, model);
+  const limitedChanges = newtonChanges.map((change, i) => {
+    const indicatorStep = indicators[i];
+    if (!indicatorStep) return change;
+    const influence = times(hessian.inverse, columns[i]!);
+    const noiseStdDev = gradient.noise * Math.sqrt(inner(influence, influence));
+    return limitedForCategory(change, indicatorStep, noiseStdDev);
+  });
+  const trustedStep = withinTrustRegion(hessian.matrix, stepInBasis(columns, limitedChanges));
+  return times(columns, withCorrectedIntercept(training, model, hessian.matrix, trustedStep));
+};
+
+/** The ridges keep the next basis from stretching a rare category too far. */
+const whiteningRidges = (training: PlanTraining, model: WeightedModel, fitSize: FitSize): Vector => {
+  const multiplier = boundMultiplier(training, model, fitSize);
+  const leverageRatio = fitSize.nonzero ? SPARSE_LABEL.maxLeverage : WHITENING.maxLeverage;
+  const maxLeverage = leverageRatio * model.coefficients.length * multiplier * multiplier;
+  return indicatorSteps(training, model).map((indicatorStep, i) =>
+    i === 0 ? 0 : WHITENING.leastRidge + (indicatorStep * indicatorStep) / maxLeverage,
+  );
+};
+
 /** Returns the model with new coefficients and a new basis. `sums` are those of `newtonSegment`. */
 export const dampedNewtonStep = (
   training: PlanTraining,
@@ -63,34 +129,12 @@ export const dampedNewtonStep = (
   sums: Measured,
   fitSize: FitSize,
 ): WeightedModel => {
-  const { gradient, hessian: measured } = splitNewton(sums, model);
-  const size = model.coefficients.length;
-  // Denoise the Hessian, and keep its eigenvalues above the noise.
-  const pairs = shrunkEigenpairs(measured, size);
-  const floor = hessianError(measured) * Math.sqrt(size);
-  const hessian = withEigenvalues(pairs, (value) => Math.max(value, floor));
-  const inverse = withEigenvalues(pairs, (value) => 1 / Math.max(value, floor));
-  const columns = basisColumns(model.basis, size);
-  const indicators = indicatorSteps(training, model);
-
-  const damped = (step: Vector): Vector => {
-    const limited = times(columns, step).map((change, i) => {
-      if (!indicators[i]) return change;
-      const influence = times(inverse, columns[i]!);
-      return limitedForCategory(change, indicators[i], gradient.noise * Math.sqrt(inner(influence, influence)));
-    });
-    return withCorrectedIntercept(training, model, hessian, withinTrustRegion(hessian, stepInBasis(columns, limited)));
-  };
-  const shrinkage = shrinkageOf(gradient);
-  const newtonStep = times(inverse, gradient.values).map((value) => value * shrinkage);
-  const changes = times(columns, training.kind === 'ols' ? newtonStep : damped(newtonStep));
-
-  // Choose the next basis. The ridges keep it from stretching a rare category too far.
-  const multiplier = boundMultiplier(training, model, fitSize);
-  const leverageRatio = fitSize.nonzero ? SPARSE_LABEL.maxLeverage : WHITENING.maxLeverage;
-  const maxLeverage = leverageRatio * size * multiplier * multiplier;
-  const ridges = indicators.map((step, i) => (i === 0 ? 0 : WHITENING.leastRidge + (step * step) / maxLeverage));
-  const toWhiten = withEigenvalues(pairs, (value) => Math.max(value, WHITENING.eigenvalueFloor * floor));
+  const measured = splitNewton(sums, model);
+  const hessian = denoise(measured.hessian, model.coefficients.length);
+  const changes = coefficientChanges(training, model, measured.gradient, hessian);
+  const ridges = whiteningRidges(training, model, fitSize);
+  const whiteningFloor = WHITENING.eigenvalueFloor * hessian.noiseFloor;
+  const toWhiten = withEigenvalues(hessian.pairs, (value) => Math.max(value, whiteningFloor));
   return {
     ...model,
     coefficients: model.coefficients.map((value, i) => value + changes[i]!),
