@@ -98,10 +98,10 @@ export const valuesOf = (expression: Expression, facts: Facts): ValueSet => {
 };
 
 /** The inputs that the lookup maps to one of the results. */
-const inputsGiving = (results: ValueSet, { from, to, type, keys = 'text' }: ExpressionOf<'lookup'>): ValueSet => {
+const inputsGiving = (results: ValueSet, { from, to, type, keys }: ExpressionOf<'lookup'>): ValueSet => {
   const allowed = new Set(results.points);
   const inputs = from.filter((_, i) => to[i] !== null && allowed.has(toPoint(type, to[i]!)));
-  return ofConstants(keys, inputs);
+  return ofConstants(keys ?? 'text', inputs);
 };
 
 /** Keeps the days whose period begins within the bounds of `starts`. */
