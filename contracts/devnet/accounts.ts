@@ -1,7 +1,7 @@
 import { BcsReader } from './bcs-reader.ts';
 import { bcsBytes, concat, u64Bytes } from './bytes.ts';
 import { knownAddress, resourceKey, structType } from './state/state-keys.ts';
-import type { StateAccess } from './vm/vm.ts';
+import type { StateAccess } from './vm/vm-bindings.ts';
 
 /**
  * Reads and writes the two resources that the node maintains itself: `account::Account` for

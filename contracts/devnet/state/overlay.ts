@@ -1,4 +1,4 @@
-import type { StateAccess } from '../vm/vm.ts';
+import type { StateAccess } from '../vm/vm-bindings.ts';
 
 /** Buffers writes on top of another state until they are committed or discarded. */
 export type Overlay = StateAccess & { readonly writes: Map<string, Uint8Array | undefined> };

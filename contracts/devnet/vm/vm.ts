@@ -4,8 +4,6 @@ import { emptyVector, lend, openLibrary, type UnmanagedVector } from '../../tool
 import { bcsBytes, bcsString, bcsVector, concat, u64Bytes } from '../bytes.ts';
 import { bindFunctions, registerCallbacks, StateBridge, type GasLeft, type StateAccess } from './vm-bindings.ts';
 
-export type { StateAccess } from './vm-bindings.ts';
-
 /** The block context of a transaction. The time is in microseconds since 1970. */
 export type VmEnvironment = { readonly height: number; readonly timeUs: number; readonly transactionHash: Uint8Array };
 

@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 import { OwnAttribute } from '@scs/protocol/catalogue';
 import type { VaultRecord } from '@scs/protocol/log';
 import { restartDigest, specDigest, VaultSpec, type Vault } from '@scs/protocol/resources';
-import { decideVault, type VaultHealth, type VaultInput } from './decide-vault.ts';
+import { decideVault } from './decide-vault.ts';
+import type { VaultHealth, VaultInput } from './vault-input.ts';
 import { sourcesDigest } from './source-objects.ts';
 import { RESTART_DIGEST } from './vault-objects.ts';
 

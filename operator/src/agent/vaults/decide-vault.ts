@@ -12,8 +12,6 @@ import { journalCopied, optionalConditions, sourcesOf, waitingRequestsOf } from 
 import type { JudgedInput, VaultHealth, VaultInput } from './vault-input.ts';
 import { offerOf, sealedRules } from './vault-offer.ts';
 
-export type { VaultHealth, VaultInput };
-
 export interface VaultDecision {
   readonly status: VaultStatus;
   readonly register: VaultOffer | undefined;

@@ -13,7 +13,7 @@ import {
   type GrpcClient,
   type TlsFiles,
 } from '@scs/proto';
-import type { VaultHealth } from './decide-vault.ts';
+import type { VaultHealth } from './vault-input.ts';
 import type { SignedDeclaration } from './enforcement.ts';
 
 interface Caller {

@@ -17,7 +17,8 @@ import {
 } from './actor-names.ts';
 import { predictRegistrationFailure } from './admission.ts';
 import { noteNeededKey } from './data-key.ts';
-import { decideVault, isNormalReason, type VaultHealth, type VaultInput } from './decide-vault.ts';
+import { decideVault, isNormalReason } from './decide-vault.ts';
+import type { VaultHealth, VaultInput } from './vault-input.ts';
 import { signedDeclaration, type SignedDeclaration } from './enforcement.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 import { ensureObjects, type ObjectsContext } from './ensure-objects.ts';
