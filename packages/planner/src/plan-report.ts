@@ -29,8 +29,6 @@ import type { Matching, TableRead } from './bind/scope.ts';
 import { signedText } from './parse/signed-text.ts';
 import { commonChoice, type TableChoices } from './parse/vault-choice.ts';
 
-export { contextOf, refusalInJoin } from './plan-statement.ts';
-
 /** A statement that was planned alone, with all that must agree with the other statements. */
 interface ReportPart {
   readonly statement: PlannedStatement;

@@ -32,7 +32,7 @@ import { tablesTogether } from './bind/several-tables.ts';
 import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { signedText, type SignedText } from './parse/signed-text.ts';
 import { commonChoice } from './parse/vault-choice.ts';
-import { contextOf, refusalInJoin } from './plan-report.ts';
+import { contextOf, refusalInJoin } from './plan-statement.ts';
 import { Refusal, type RefusalCode, type SqlError, type SqlSource } from './refusal.ts';
 import { planOutermost } from './split/query.ts';
 

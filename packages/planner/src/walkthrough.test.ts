@@ -16,7 +16,8 @@ import { overOf } from './assemble/sums-statements.ts';
 import type { PrivateQuery, Query } from './bind/scope.ts';
 import { planSource } from './bind/sources.ts';
 import { parseStatements } from './parse/parse.ts';
-import { contextOf, planReport } from './plan-report.ts';
+import { planReport } from './plan-report.ts';
+import { contextOf } from './plan-statement.ts';
 
 const read = (path: string): string => readFileSync(join(import.meta.dirname, path), 'utf8');
 const page = read('../../../docs/design/planner.md');

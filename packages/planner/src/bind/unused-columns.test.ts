@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseStatements } from '../parse/parse.ts';
-import { contextOf } from '../plan-report.ts';
+import { contextOf } from '../plan-statement.ts';
 import { findAll } from '../postgres/syntax-tree.ts';
 import { postgres } from '../testing/few-rows.ts';
 import { unusedTargets } from './unused-columns.ts';

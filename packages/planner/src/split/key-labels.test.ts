@@ -4,7 +4,7 @@ import { fromScope } from '../lower/from-clause.ts';
 import { translate } from '../bind/scope.ts';
 import type { Block } from '../model.ts';
 import { parseStatements } from '../parse/parse.ts';
-import { contextOf } from '../plan-report.ts';
+import { contextOf } from '../plan-statement.ts';
 import { expressionSql, relationSql, typesOf } from '../testing/as-sql.ts';
 import { catalogue, postgres, ROWS, stored } from '../testing/few-rows.ts';
 import { foundLabels, labelledKey } from './key-labels.ts';

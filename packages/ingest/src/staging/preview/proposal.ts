@@ -7,7 +7,8 @@ import { secondHeaderProblem } from '../../guess/header.ts';
 import type { Sql } from '../database/sql.ts';
 import { keptRows } from '../cells/inputs.ts';
 import { firstRows, withFormatErrors } from '../table.ts';
-import { Sample, withSettings, type SourceFile } from './sample.ts';
+import { Sample, withSettings } from './sample.ts';
+import type { SourceFile } from './sample-sql.ts';
 
 /** Samples a file and proposes its mapping. Throws ImportError. */
 export const proposeMapping = (sql: Sql, file: SourceFile, target: ProposalTarget): Promise<MappingProposal> =>

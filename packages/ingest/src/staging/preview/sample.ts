@@ -31,8 +31,6 @@ import {
   type SourceFile,
 } from './sample-sql.ts';
 
-export type { SourceColumn, SourceFile };
-
 interface Sampling {
   readonly maxRows?: number;
   /** Takes the first rows that have this column, which saves a pass over a long file. */
