@@ -123,3 +123,16 @@ test('accept-tables prints the version of the tables that it shows, and guesses 
   expect(err).toMatch(/changed column .*sex.*"X"/);
   expect((await vault(['accept-tables', 'hospital', '--print'])).err).toContain('not known');
 });
+
+test.each([
+  ['-f - --for=institute --plan-only', ['--plan-only']],
+  ['--renew --parameter=age --plan-only', ['--plan-only', '--parameter']],
+  ['1 --lookup=codes=codes.csv --today=2026-01-01', ['--lookup', '--today']],
+  ['1 --parameter=age --plan-only', []],
+  ['-f - --for=institute --parameter=age --lookup=codes=codes.csv --today=2026-01-01', []],
+])('approve %s warns that it ignores %j, and goes on to read the genesis', async (args, ignored) => {
+  const absent = `--genesis=${join(folder, 'absent.bin')}`;
+  const { err } = await symphony(['vault', 'approve', 'hospital', '-n', 'alder', absent, ...args.split(' ')]);
+  expect(err.match(/(?<=^Warning: )\S+(?= is ignored)/gm) ?? []).toEqual(ignored);
+  expect(err).toContain('absent.bin');
+});
