@@ -27,8 +27,7 @@ const isBand = (label: string): boolean => BAND_FORMS.some((form) => form.test(l
 const areBands = (labels: readonly string[]): boolean =>
   labels.length >= 3 && labels.filter(isBand).length > labels.length / 2;
 
-const NUMBER_AND_SUFFIX = /(\d[\d,]*(?:\.\d+)?)([km]\b)?/i;
-const MAGNITUDE_SUFFIX = /\d([km])\b/i;
+const NUMBER_AND_SUFFIX = /(\d[\d,]*(?:\.\d+)?)([km]\b)?/gi;
 const MAGNITUDES: Readonly<Record<string, number>> = { k: 1e3, m: 1e6 };
 const OPEN_BELOW = /^(under|below|less|up.to|<)/i;
 
@@ -37,11 +36,14 @@ const OPEN_BELOW = /^(under|below|less|up.to|<)/i;
  * last.
  */
 const bandStart = (label: string): number => {
-  const [, digits, ownSuffix] = NUMBER_AND_SUFFIX.exec(label) ?? [];
-  if (digits === undefined) return Infinity;
-  // In "10 to 20k", the suffix applies to both numbers.
-  const suffix = ownSuffix ?? MAGNITUDE_SUFFIX.exec(label)?.[1] ?? '';
-  const size = Number(digits.replaceAll(',', '')) * (MAGNITUDES[suffix.toLowerCase()] ?? 1);
+  const [start, end] = [...label.matchAll(NUMBER_AND_SUFFIX)].map(([, digits = '', suffix = '']) => ({
+    number: Number(digits.replaceAll(',', '')),
+    magnitude: MAGNITUDES[suffix.toLowerCase()],
+  }));
+  if (!start) return Infinity;
+  // The suffix applies to both numbers in "10 to 20k", but not in "500 to 2k".
+  const sharedMagnitude = end && start.number < end.number ? end.magnitude : undefined;
+  const size = start.number * (start.magnitude ?? sharedMagnitude ?? 1);
   // The quotient is negative and grows with the size: "under 5", "under 10", then all other bands.
   return OPEN_BELOW.test(label) ? -Number.MAX_VALUE / (2 + size) : size;
 };

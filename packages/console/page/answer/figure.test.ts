@@ -48,6 +48,7 @@ test.each<[string, Key[][], string | undefined]>([
 test.each([
   [['under $5', '$5 to $20', '$20 to $1,000', '$1,000 to $5,000', 'more']],
   [['Under 15K', '15-24K', '100-124K', '250K+', 'unknown']],
+  [['under 500', '500 to 2k', '2 to 10k', '10k to 500k', '500k to 2M', '2M+']],
   [['under 45', '45 and over', 'unknown']],
   [['1', '2', '10', '11+', 'NULL']],
 ])('the bands %j are drawn in their order', (bands) =>
