@@ -244,8 +244,13 @@ test.each([
   expect(Object.values(figuresOf(text, { low, high }))).toEqual(figures),
 );
 
-test('equal names are numbered', () =>
-  expect(distinctNames(['a', 'b', 'a', 'a'].map((name) => stub({ name })))).toEqual(['a', 'b', 'a_2', 'a_3']));
+test.each([
+  ['a b a a', 'a b a_2 a_3'],
+  ['a a a_2', 'a a_3 a_2'],
+  ['a_2 a a a a_2', 'a_2 a a_3 a_4 a_2_2'],
+])('equal names are numbered: %s', (given, distinct) =>
+  expect(distinctNames(given.split(' ').map((name) => stub({ name })))).toEqual(distinct.split(' ')),
+);
 
 test.each([
   ['a'.repeat(100), 'a'.repeat(100)],

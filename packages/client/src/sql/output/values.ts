@@ -75,12 +75,17 @@ export const figuresOf = (text: string, interval: ShownInterval): Figures => {
 export const clippedFigures = ({ clipped }: ResultValue): Figures | undefined =>
   clipped?.interval && clipped.text !== null ? figuresOf(clipped.text, clipped.interval) : undefined;
 
-/** Two columns may have one name. Later ones get a number. */
-export const distinctNames = (columns: readonly ResultColumn[]): string[] =>
-  columns.map(({ name }, i) => {
-    const earlier = columns.slice(0, i).filter((other) => other.name === name).length;
-    return earlier === 0 ? name : `${name}_${earlier + 1}`;
-  });
+/** Two columns may have one name. Later ones get the first number that gives an unused name. */
+export const distinctNames = (columns: readonly ResultColumn[]): string[] => {
+  const names = columns.map(({ name }) => name);
+  for (const [i, name] of names.entries()) {
+    if (names.indexOf(name) === i) continue;
+    let number = 2;
+    while (names.includes(`${name}_${number}`)) number++;
+    names[i] = `${name}_${number}`;
+  }
+  return names;
+};
 
 export interface ShownRow {
   readonly values: readonly ResultValue[];
