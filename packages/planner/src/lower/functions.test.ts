@@ -9,6 +9,7 @@ test.each(
   round(x), round(x::float), round(n), round(x, 1), round(n, -1), round(x, 0), round(x, 9), round(size / 2::float)
   trunc(x), trunc(x, 1), floor(x), ceil(x), ceiling(n), abs(x), mod(n, 4), sign(x), sign(n)
   width_bucket(n, 2, 12, 2), width_bucket(x, -1, 3, 4), width_bucket(size, 3, 1, 2)
+  width_bucket(x, NULL::int, 10, 5), width_bucket(n, -1, NULL::int, 5)
   power(n, 2), pow(x, 2), power(x, 3), pow(n, '3'), sqrt(abs(n)), exp(x), ln(x + 3)
   log(n + 8), log(x + 3), log10(n + 8), log(2, n + 8), sqrt(size)
   extract(year FROM age(day, '2000-02-01')), date_part('month', age(day, '2000-02-01'))

@@ -105,6 +105,8 @@ const rounding =
 
 /** Computes floor((value - low) * count / (high - low)) + 1, and clamps it to 0 ... count + 1. */
 const widthBucket: Translation = (args) => {
+  const hasNullBound = args.length === 4 && args.slice(1).some(({ expression }) => constantIn(expression) === null);
+  if (hasNullBound) return { expression: constant('integer', null), type: 'integer' };
   const [low = Number.NaN, high = Number.NaN, count = 0] = args
     .slice(1)
     .map(({ expression }) => Number(constantIn(expression)));
