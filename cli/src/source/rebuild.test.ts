@@ -6,7 +6,7 @@ import { hash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { attest, reportData, type Attestation, type EnclaveIdentity } from '@scs/protocol/attestation';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { aGenesis, aPolicy, chipOf } from '@scs/protocol/testing/genesis.ts';
@@ -26,7 +26,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const at = (name: string): string => join(folder, name);
 const REBUILD = ['--rebuild', at('repository')];
 const MEASUREMENT = hash('sha384', 'scs-enclave-sidecar');
-const commits = { right: '', otherSidecar: '', otherExecutor: '', broken: '', stray: '' };
+const commits = { right: '', otherSidecar: '', otherExecutor: '', printing: '', broken: '', stray: '' };
 
 const git = (...args: string[]): string =>
   execFileSync('git', ['-c', 'user.name=A', '-c', 'user.email=a@example.com', ...args], {
@@ -45,6 +45,7 @@ beforeAll(async () => {
   commits.right = await commit();
   commits.otherSidecar = await commit({ 'scs-enclave-sidecar': 'another' });
   commits.otherExecutor = await commit({ 'scs-executor': 'another' });
+  commits.printing = await commit({}, 'echo "sees [$$SCS_WALLET_KEY$$SCS_KEYS$$SCS_OTHER$$BUILD_SETTING]"; false');
   commits.broken = await commit({}, 'false');
   commits.stray = await commit();
   git('reset', '--hard', commits.broken);
@@ -104,6 +105,13 @@ test.each([
   ['stray', /No branch or tag .*\nexit 1/],
 ] as const)('A2: a policy that names the commit "%s" is found out', async (name, sentence) => {
   expect(await verify(await simulated(commits[name]), ...REBUILD)).toMatch(sentence);
+});
+
+test("the build sees none of the plugin's variables", async () => {
+  const task = await simulated(commits.printing);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  for (const name of ['SCS_WALLET_KEY', 'SCS_KEYS', 'SCS_OTHER', 'BUILD_SETTING']) vi.stubEnv(name, name);
+  expect(await verify(task, ...REBUILD)).toContain('sees [BUILD_SETTING]');
 });
 
 if (LONG_RUN)

@@ -17,9 +17,10 @@ import { ENCLAVE_IMAGES, enclaveImages, foreignImage, simulatedSidecar } from '.
 
 type RebuildContext = Pick<Invocation<'initdata'>, 'err' | 'signal' | 'texts'>;
 /**
- * The build must not see the user's keys, and an outer git or make would point it at other folders.
+ * The build must not see the user's keys, so it gets none of SCS's variables. An outer git or make
+ * would point it at other folders.
  */
-const HIDDEN_VARIABLES = /^(SCS_(KEYS|CHAIN_API_KEY)|KUBECONFIG|GIT_(DIR|WORK_TREE|INDEX_FILE)|MAKEFLAGS|MAKELEVEL)$/;
+const HIDDEN_VARIABLES = /^(SCS_.*|KUBECONFIG|GIT_(DIR|WORK_TREE|INDEX_FILE)|MAKEFLAGS|MAKELEVEL)$/;
 const QUIET_MS = 15_000;
 
 /** Runs a program with its output on standard error. Throws ScsError if it fails. */
