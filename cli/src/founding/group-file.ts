@@ -129,14 +129,17 @@ export const privacyConfigOf = ({ privacy, vaultsPerPerson }: GroupFile['policy'
   return { ...preset, vaultsPerPerson, maxEpsilonPerTask: Math.floor(1000 * preset.maxEpsilonPerTask * scale) / 1000 };
 };
 
-/** Returns the consumer preset's fees and economy, overridden by the file's own values. */
-const consumerTermsOf = ({ fees, economy }: GroupFile['policy']): object => ({
-  fees: { ...CONSUMER_FEES, ...fees },
-  economy: {
-    ...economy,
-    dividends: { ...CONSUMER_ECONOMY.dividends, ...economy?.dividends },
-    quality: { ...CONSUMER_ECONOMY.quality, ...economy?.quality },
-  },
+/** Returns a group's fees as a genesis config has them. The file's own override the defaults. */
+export const feesConfigOf = ({ privacy, fees }: GroupFile['policy'], isPilot: boolean): object => {
+  const defaults = privacy === 'consumer' ? CONSUMER_FEES : { query: isPilot ? NO_FEES : FEES, shares: SHARES };
+  return { ...defaults, ...fees };
+};
+
+/** Returns the consumer preset's economy, overridden by the file's own values. */
+const consumerEconomyOf = ({ economy }: GroupFile['policy']): object => ({
+  ...economy,
+  dividends: { ...CONSUMER_ECONOMY.dividends, ...economy?.dividends },
+  quality: { ...CONSUMER_ECONOMY.quality, ...economy?.quality },
 });
 
 const repeatedIn = (names: readonly string[]): string[] => names.filter((name, i) => names.indexOf(name) !== i);
@@ -181,8 +184,8 @@ const configOf = (group: GroupFile, keys: (identity: string) => string): object 
       enclave: {},
       ...policy,
       privacy: privacyConfigOf(group.policy),
-      fees: { query: isPilot ? NO_FEES : FEES, shares: SHARES, ...policy.fees },
-      ...(policy.privacy === 'consumer' && consumerTermsOf(group.policy)),
+      fees: feesConfigOf(group.policy, isPilot),
+      ...(policy.privacy === 'consumer' && { economy: consumerEconomyOf(group.policy) }),
       windows: { ...WINDOWS, ...policy.windows },
       settlement: { maxTasks: 100, maxDelay: '10m', maxEscrowAge: '5m', ...policy.settlement },
     },

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { parseEpsilon } from '@scs/protocol/core';
+import { parseEpsilon, parseSym } from '@scs/protocol/core';
 import { policyOption } from './policy.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-policy-test-'));
@@ -27,6 +27,20 @@ test.each([
     vaultsPerPerson,
     maxEpsilonPerTask: parseEpsilon(epsilon),
   });
+});
+
+const OWN_FEES = 'fees: { query: { base: 7, perVault: 0, perSizeBand: [9], perEpsilon: 0 } }';
+test.each([
+  ['policy: { privacy: production }', '1', '1'],
+  ['policy: { privacy: consumer }', '1', '1024'],
+  [`policy: { privacy: study, ${OWN_FEES} }`, '7', '9'],
+  [`policy: { privacy: consumer, ${OWN_FEES} }`, '7', '9'],
+  ['{ profile: pilot, policy: { privacy: study } }', '0', '0'],
+])('%s gives the fees that group new would', async (text, base, largestBand) => {
+  const file = join(folder, 'group.yaml');
+  writeFileSync(file, text);
+  const { query } = (await policyOption({ text: () => file }))!.fees;
+  expect([query.base, query.perSizeBand.at(-1)]).toEqual([parseSym(base), parseSym(largestBand)]);
 });
 
 test('a misspelt name gets the choices', () => expect(privacyUnder('studdy')).rejects.toThrow('production, study, or'));

@@ -3,7 +3,7 @@
  */
 import * as z from 'zod';
 import { ceilingProblem, Change, changedPolicy, type Policy } from '@scs/protocol/governance';
-import { parseYamlWithSchema, readText, ScsError, UsageError } from '@scs/client/core';
+import { parseWithSchema, parseYaml, parseYamlWithSchema, readText, ScsError, UsageError } from '@scs/client/core';
 import { productionPolicy, studyPolicy } from '@scs/trial';
 import type { Invocation } from '../shell/command.ts';
 
@@ -35,21 +35,19 @@ const proposedPolicy = (file: PolicyFile): Policy => {
 
 /**
  * Reads the field `policy` of a group's or a genesis' file. Its `privacy` either names a preset or
- * has its own limits. Only beside its own limits do the file's fees count.
+ * has its own limits. Presets and fees get the same values as in `group new`.
  */
 const configuredPolicy = async (file: PolicyFile): Promise<Policy> => {
-  const { GroupPolicy, privacyConfigOf } = await import('../founding/group-file.ts');
+  const { feesConfigOf, GroupPolicy, privacyConfigOf } = await import('../founding/group-file.ts');
   const { GenesisConfig } = await import('../genesis/config.ts');
   const { privacyOf } = await import('../genesis/build.ts');
   const { fees: Fees, privacy: Privacy } = GenesisConfig.shape.policy.shape;
-  const configured = parseAs(z.object({ policy: GroupPolicy }), file).policy;
-  let base = configured.privacy === 'study' ? studyPolicy() : productionPolicy();
-  if (typeof configured.privacy !== 'string') {
-    const OwnLimits = z.object({ policy: z.object({ fees: Fees.exactOptional(), privacy: Privacy }) });
-    const { fees = base.fees } = parseAs(OwnLimits, file).policy;
-    base = { ...base, fees };
-  }
-  return { ...base, privacy: privacyOf(Privacy.parse(privacyConfigOf(configured))) };
+  const Expanded = z.object({ policy: z.object({ fees: Fees, privacy: Privacy }) });
+  const { profile, policy } = parseAs(z.looseObject({ policy: GroupPolicy }), file);
+  const expanded = { policy: { fees: feesConfigOf(policy, profile === 'pilot'), privacy: privacyConfigOf(policy) } };
+  const { places } = parseYaml(file.text, file.path, 'PolicyInvalid');
+  const { fees, privacy } = parseWithSchema(Expanded, expanded, file.path, 'PolicyInvalid', places).policy;
+  return { ...productionPolicy(), fees, privacy: privacyOf(privacy) };
 };
 
 const policyInFile = async (path: string): Promise<Policy> => {
