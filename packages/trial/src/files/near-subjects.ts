@@ -18,7 +18,7 @@ export const nearSubjectNotes = async ({ sql }: Scratch, tables: Readonly<Record
   return [
     noteOf(
       'similar-names',
-      `${people} subjects differ only in zeros, letter case or a prefix, as ${one} and ${other}. Each counts as two people, whose rows don't join; export them alike.`,
+      `The names of ${people} ${people === '1' ? 'subject' : 'subjects'} differ only in zeros, letter case or a prefix, as ${one} and ${other}. Each counts as two people, whose rows don't join; export them alike.`,
     ),
   ];
 };
