@@ -8,7 +8,7 @@ import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { encodeGenesis, type Genesis } from '@scs/protocol/governance';
 import { RulesReport } from '@scs/protocol/resources';
 import { encodeSqlPlan } from '@scs/protocol/sql';
@@ -27,6 +27,10 @@ import {
 import { certify, type Parties } from '@scs/proto/testing/parties.ts';
 import { freePort } from '@scs/runtime/testing/ports.ts';
 import { httpfsExtension } from '../scripts/fetch-extensions.ts';
+import { readConfig, readEnvironment } from './config.ts';
+import { SourceLoader } from './loading.ts';
+import { serve } from './serving-process.ts';
+import { VaultStore } from './store/vault-store.ts';
 import { Moto, REGION } from './testing/cloud/moto.ts';
 import { manifestOf } from './testing/a-group.ts';
 import { PAGE, send, writeCertificate } from './testing/a-rights.ts';
@@ -370,3 +374,11 @@ test.each`
     expect(error).not.toContain('ab'.repeat(32));
   },
 );
+
+test('a store that breaks during the first load ends the Vault with StoreBroken', async () => {
+  using open = vi.spyOn(VaultStore, 'open');
+  using readDue = vi.spyOn(SourceLoader.prototype, 'readDue');
+  readDue.mockImplementation(() => Promise.resolve(open.mock.lastCall![0].onBroken!()));
+  const config = readConfig(readEnvironment({ ...environment, SCS_LOG_LEVEL: 'fatal' }));
+  await expect(serve(config, new AbortController().signal)).rejects.toMatchObject({ code: 'StoreBroken' });
+});

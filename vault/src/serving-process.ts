@@ -89,11 +89,11 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   if (manifest.rights) await listenForSubjects(serving, services, dividends);
 
   const loadingLoops = await loadFirstRecords(serving, services);
-  if (ending.aborted) return;
-  log.info({ port }, 'serving');
-
-  const loops = Promise.all([...startLoops(serving, services, dividends, bucket), ...loadingLoops]);
-  await Promise.race([loops, aborted(ending, ending).then(() => sleep(STOP_GRACE_MS))]);
+  if (!ending.aborted) {
+    log.info({ port }, 'serving');
+    const loops = Promise.all([...startLoops(serving, services, dividends, bucket), ...loadingLoops]);
+    await Promise.race([loops, aborted(ending, ending).then(() => sleep(STOP_GRACE_MS))]);
+  }
   if (state.broken.signal.aborted)
     throw new StoreError('StoreBroken', "the Vault's file must be opened again", undefined);
 };
