@@ -1,3 +1,4 @@
+import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { setTimeout as delay } from 'node:timers/promises';
 import { checkInterrupt } from '../scripts/host/interrupt.ts';
@@ -5,7 +6,8 @@ import type { Access } from './pki/kubeconfig.ts';
 
 export type Answer = { status: number; body: string };
 
-const answerLimit = 16 * 1024 * 1024;
+const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
+const REQUEST_TIMEOUT_MS = 60_000;
 
 /**
  * A few requests to an API server, enough to bring a cluster up without kubectl. No proxy is used.
@@ -18,47 +20,46 @@ export type Api = {
   close(): void;
 };
 
-const timeoutMs = 60_000;
+const agentFor = ({ authority, credential }: Access): Agent => {
+  const clientCertificate = 'token' in credential ? {} : { cert: credential.certificate, key: credential.key };
+  return new Agent({ keepAlive: true, ca: authority, ...clientCertificate });
+};
+
+const readAnswer = (
+  incoming: IncomingMessage,
+  onAnswer: (answer: Answer) => void,
+  onError: (error: Error) => void,
+): void => {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  incoming.on('data', (chunk: Buffer) => {
+    size += chunk.length;
+    if (size > MAX_ANSWER_BYTES) incoming.destroy(new Error('answer too large'));
+    else chunks.push(chunk);
+  });
+  incoming.on('error', onError);
+  incoming.on('end', () =>
+    onAnswer({ status: incoming.statusCode ?? 0, body: Buffer.concat(chunks).toString('utf8') }),
+  );
+};
 
 export const apiOf = (access: Access): Api => {
   const { credential } = access;
-  const agent = new Agent({
-    keepAlive: true,
-    ca: access.authority,
-    ...('token' in credential ? {} : { cert: credential.certificate, key: credential.key }),
-  });
-  const send = (method: string, path: string, body?: unknown, contentType = 'application/json'): Promise<Answer> =>
-    new Promise((resolve, reject) => {
-      const outgoing = request(
-        new URL(path, access.server),
-        {
-          method,
-          agent,
-          timeout: timeoutMs,
-          headers: {
-            accept: 'application/json',
-            ...('token' in credential ? { authorization: `Bearer ${credential.token}` } : {}),
-            ...(body === undefined ? {} : { 'content-type': contentType }),
-          },
-        },
-        (incoming) => {
-          const chunks: Buffer[] = [];
-          let size = 0;
-          incoming.on('data', (chunk: Buffer) => {
-            size += chunk.length;
-            if (size > answerLimit) incoming.destroy(new Error('answer too large'));
-            else chunks.push(chunk);
-          });
-          incoming.on('error', reject);
-          incoming.on('end', () =>
-            resolve({ status: incoming.statusCode ?? 0, body: Buffer.concat(chunks).toString('utf8') }),
-          );
-        },
+  const agent = agentFor(access);
+  const send = (method: string, path: string, body?: unknown, contentType = 'application/json'): Promise<Answer> => {
+    const headers: Record<string, string> = { accept: 'application/json' };
+    if ('token' in credential) headers['authorization'] = `Bearer ${credential.token}`;
+    if (body !== undefined) headers['content-type'] = contentType;
+    return new Promise((resolve, reject) => {
+      const outgoing = request(new URL(path, access.server), { method, agent, timeout: REQUEST_TIMEOUT_MS, headers });
+      outgoing.once('response', (incoming) => readAnswer(incoming, resolve, reject));
+      outgoing.on('timeout', () =>
+        outgoing.destroy(new Error(`${method} ${path}: no answer in ${REQUEST_TIMEOUT_MS} ms`)),
       );
-      outgoing.on('timeout', () => outgoing.destroy(new Error(`${method} ${path}: no answer in ${timeoutMs} ms`)));
       outgoing.on('error', reject);
       outgoing.end(body === undefined ? undefined : JSON.stringify(body));
     });
+  };
   const get = async (path: string): Promise<unknown> => {
     const answer = await send('GET', path);
     if (answer.status !== 200) throw new Error(`GET ${path}: ${answer.status} ${answer.body.slice(0, 500)}`);
@@ -76,6 +77,13 @@ export const apiOf = (access: Access): Api => {
   return { send, get, apply, close: () => agent.destroy() };
 };
 
+type PollOptions = {
+  timeoutMs: number;
+  everyMs?: number;
+  /** Returns a reason once further waiting is pointless, as when the awaited program has exited. */
+  failed?: () => string | undefined;
+};
+
 /**
  * Polls every `everyMs` until `check` returns a value. Throws `what` with the last error at the
  * deadline, or as soon as `failed` gives a reason.
@@ -83,13 +91,9 @@ export const apiOf = (access: Access): Api => {
 export const until = async <T>(
   what: string,
   check: () => Promise<T | undefined>,
-  {
-    timeoutMs: limitMs,
-    everyMs = 50,
-    failed = () => undefined,
-  }: { timeoutMs: number; everyMs?: number; failed?: () => string | undefined },
+  { timeoutMs, everyMs = 50, failed = () => undefined }: PollOptions,
 ): Promise<T> => {
-  const deadline = Date.now() + limitMs;
+  const deadline = Date.now() + timeoutMs;
   let lastError = '';
   for (;;) {
     checkInterrupt();
@@ -101,7 +105,7 @@ export const until = async <T>(
     }
     const reason = failed();
     if (reason !== undefined) throw new Error(`${what}: ${reason}`);
-    if (Date.now() > deadline) throw new Error(`${what}: not after ${Math.round(limitMs / 1000)} s. ${lastError}`);
+    if (Date.now() > deadline) throw new Error(`${what}: not after ${Math.round(timeoutMs / 1000)} s. ${lastError}`);
     await delay(everyMs);
   }
 };

@@ -1,3 +1,8 @@
+/**
+ * Runs a Kubernetes control plane as processes of this machine. `runControlPlane` starts the
+ * programs in a given folder. `startControlPlane` wraps it for tests, with a temporary folder, free
+ * ports, and a clean-up when the test's process exits.
+ */
 import { mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync, existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { checkedName, controlPlanesFolder } from '../scripts/testing/cluster-folders.ts';
@@ -61,8 +66,10 @@ export type ControlPlane = {
   stop(): Promise<void>;
 };
 
-const readyMs = 180_000;
-const portTries = 3;
+const READY_TIMEOUT_MS = 180_000;
+const MAX_START_TRIES = 3;
+/** The address of the Service `kubernetes`, at which pods reach the API server. */
+const API_SERVICE_ADDRESS = '10.96.0.1';
 
 /**
  * Starts etcd and kube-apiserver on free loopback ports, for integration tests. Several can run at
@@ -72,23 +79,33 @@ const portTries = 3;
 export const startControlPlane = async (options: ControlPlaneOptions): Promise<ControlPlane> => {
   checkedName(options.name);
   const tools = await ensureComponents(['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);
-  sweep();
+  removeAbandonedFolders();
   for (let tries = 1; ; tries += 1) {
     try {
       return await startOnce(tools, options);
     } catch (error) {
       // Another process may have taken a port between the check and the program's start.
-      if (tries === portTries || !(error instanceof Error && error.message.includes('address already in use')))
-        throw error;
+      const isPortTaken = error instanceof Error && error.message.includes('address already in use');
+      if (!isPortTaken || tries === MAX_START_TRIES) throw error;
     }
   }
 };
 
-const startOnce = async (tools: Tools, options: ControlPlaneOptions): Promise<ControlPlane> => {
+/** Makes a temporary folder, and records this process as its owner. */
+const makeOwnedFolder = (name: string): string => {
   mkdirSync(controlPlanesFolder(), { recursive: true, mode: 0o700 });
-  const folder = mkdtempSync(join(controlPlanesFolder(), `${options.name}-`));
+  const folder = mkdtempSync(join(controlPlanesFolder(), `${name}-`));
   writeFileSync(join(folder, 'owner.json'), JSON.stringify(identify('owner', process.pid)));
-  const onExit = (): void => recordedProcesses(folder).forEach((record) => signalProcess(record, 'SIGKILL'));
+  return folder;
+};
+
+const killPrograms = (folder: string): void => {
+  for (const record of recordedProcesses(folder)) signalProcess(record, 'SIGKILL');
+};
+
+const startOnce = async (tools: Tools, options: ControlPlaneOptions): Promise<ControlPlane> => {
+  const folder = makeOwnedFolder(options.name);
+  const onExit = (): void => killPrograms(folder);
   process.once('exit', onExit);
   const stop = async (): Promise<void> => {
     // No state is kept, so no graceful shutdown is needed.
@@ -97,17 +114,8 @@ const startOnce = async (tools: Tools, options: ControlPlaneOptions): Promise<Co
     process.off('exit', onExit);
   };
   try {
-    const ports = await freePorts(3);
-    const [etcdPort = 0, peerPort = 0, port = 0] = ports;
-    const layout: ControlPlaneLayout = {
-      folder,
-      address: '127.0.0.1',
-      port,
-      etcdPort,
-      peerPort,
-      nodes: false,
-      context: options.name,
-    };
+    const [etcdPort = 0, peerPort = 0, port = 0] = await freePorts(3);
+    const layout = { folder, address: '127.0.0.1', port, etcdPort, peerPort, nodes: false, context: options.name };
     const pki = await runControlPlane(tools, layout, { dieWithParent: true, ...options });
     return {
       kubeconfig: join(folder, 'kubeconfig'),
@@ -115,30 +123,32 @@ const startOnce = async (tools: Tools, options: ControlPlaneOptions): Promise<Co
       caFile: join(pki.folder, 'ca.crt'),
       token: pki.token,
       folder,
-      user: (name, groups = []) => {
-        mkdirSync(join(folder, 'users'), { recursive: true });
-        return writeKubeconfig(
-          pki,
-          join(folder, 'users', `${encodeURIComponent(name)}.kubeconfig`),
-          options.name,
-          serverOf(layout),
-          {
-            user: name,
-            groups,
-          },
-        );
-      },
-      restartControllers: async () => {
-        for (const record of recordedProcesses(folder))
-          if (record.name === 'kube-controller-manager') await stopProcess(folder, record, 0);
-        await startDaemon(folder, controllerManager(tools, layout, pki, options.rate ?? usualRate), true);
-      },
+      user: (name, groups = []) => writeUserKubeconfig(layout, pki, name, groups),
+      restartControllers: () => restartControllerManager(tools, layout, pki, options.rate ?? usualRate),
       stop,
     };
   } catch (error) {
     await stop();
     throw error;
   }
+};
+
+const writeUserKubeconfig = (layout: ControlPlaneLayout, pki: Pki, user: string, groups: readonly string[]): string => {
+  mkdirSync(join(layout.folder, 'users'), { recursive: true });
+  const file = join(layout.folder, 'users', `${encodeURIComponent(user)}.kubeconfig`);
+  return writeKubeconfig(pki, file, layout.context, serverOf(layout), { user, groups });
+};
+
+const restartControllerManager = async (
+  tools: Tools,
+  layout: ControlPlaneLayout,
+  pki: Pki,
+  rate: Rate,
+): Promise<void> => {
+  const { folder } = layout;
+  for (const record of recordedProcesses(folder))
+    if (record.name === 'kube-controller-manager') await stopProcess(folder, record, 0);
+  await startDaemon(folder, prepareControllerManager(tools, layout, pki, rate), true);
 };
 
 /** A control plane's folder and addresses. */
@@ -166,61 +176,63 @@ export const runControlPlane = async (
   options: RunControlPlane,
 ): Promise<Pki> => {
   tally('API servers started');
-  const { folder } = layout;
-  const pki = ensurePki(folder, [...new Set(['127.0.0.1', '10.96.0.1', layout.address])]);
+  const { folder, context } = layout;
+  const { rate = usualRate, dieWithParent } = options;
+  const pki = ensurePki(folder, [...new Set(['127.0.0.1', API_SERVICE_ADDRESS, layout.address])]);
   const server = serverOf(layout);
-  const kubeconfig = join(folder, 'kubeconfig');
-  writeFileSync(
-    kubeconfig,
-    kubeconfigText(layout.context, 'admin', {
-      server,
-      authority: pki.authority.certificate,
-      credential: { token: pki.token },
-    }),
-    { mode: 0o600 },
-  );
-  const start = (program: DaemonSpec): Promise<ProcessRecord> => startDaemon(folder, program, options.dieWithParent);
+  const adminAccess = { server, authority: pki.authority.certificate, credential: { token: pki.token } };
+  writeFileSync(join(folder, 'kubeconfig'), kubeconfigText(context, 'admin', adminAccess), { mode: 0o600 });
 
-  const etcd = await start({
-    name: 'etcd',
-    command: tools.path('etcd'),
-    args: etcdFlags({ dataFolder: join(folder, 'etcd'), clientPort: layout.etcdPort, peerPort: layout.peerPort }),
-  });
-  const apiserver = await start({
-    name: 'kube-apiserver',
-    command: tools.path('kube-apiserver'),
-    args: apiserverFlags({
-      address: layout.address,
-      port: layout.port,
-      etcdPort: layout.etcdPort,
-      pki: pki.folder,
-      nodes: layout.nodes,
-      serviceAccounts: options.controllerManager === true,
-      isOldest: runsOldest(),
-      maxTokenHours: options.maxTokenHours,
-    }),
-  });
-  const exitReason = (): string | undefined =>
-    [etcd, apiserver]
-      .filter((record) => !isAlive(record))
-      .map(({ name }) => `${name} ended:\n${logTail(folder, name)}`)[0];
-  const api = apiOf({ server, authority: pki.authority.certificate, credential: { token: pki.token } });
+  const start = (program: DaemonSpec): Promise<ProcessRecord> => startDaemon(folder, program, dieWithParent);
+  const etcd = await start(etcdProgram(tools, layout));
+  const apiServer = await start(apiServerProgram(tools, layout, pki, options));
+  const api = apiOf(adminAccess);
   try {
-    await apiServerReady(api, exitReason);
-    if (options.controllerManager === true)
-      await controllersReady(
-        layout,
-        await start(controllerManager(tools, layout, pki, options.rate ?? usualRate)),
-        api,
-      );
+    await apiServerReady(api, () => firstExitReason(folder, [etcd, apiServer]));
+    if (options.controllerManager === true) {
+      const controllerManager = await start(prepareControllerManager(tools, layout, pki, rate));
+      await controllersReady(layout, controllerManager, api);
+    }
     if (options.scheduler === true) {
-      writeSchedulerFiles(folder, pki, layout.context, server, options.rate ?? usualRate);
+      writeSchedulerFiles(folder, pki, context, server, rate);
       await start({ name: 'kube-scheduler', command: tools.path('kube-scheduler'), args: schedulerFlags(folder) });
     }
   } finally {
     api.close();
   }
   return pki;
+};
+
+const etcdProgram = (tools: Tools, { folder, etcdPort, peerPort }: ControlPlaneLayout): DaemonSpec => ({
+  name: 'etcd',
+  command: tools.path('etcd'),
+  args: etcdFlags({ dataFolder: join(folder, 'etcd'), clientPort: etcdPort, peerPort }),
+});
+
+const apiServerProgram = (
+  tools: Tools,
+  layout: ControlPlaneLayout,
+  pki: Pki,
+  options: RunControlPlane,
+): DaemonSpec => ({
+  name: 'kube-apiserver',
+  command: tools.path('kube-apiserver'),
+  args: apiserverFlags({
+    address: layout.address,
+    port: layout.port,
+    etcdPort: layout.etcdPort,
+    pki: pki.folder,
+    nodes: layout.nodes,
+    serviceAccounts: options.controllerManager === true,
+    isOldest: runsOldest(),
+    maxTokenHours: options.maxTokenHours,
+  }),
+});
+
+const firstExitReason = (folder: string, records: readonly ProcessRecord[]): string | undefined => {
+  const exited = records.find((record) => !isAlive(record));
+  if (exited === undefined) return undefined;
+  return `${exited.name} ended:\n${logTail(folder, exited.name)}`;
 };
 
 /** Identity and configuration of a scheduler, in the files that `schedulerFlags` names. */
@@ -230,7 +242,7 @@ export const writeSchedulerFiles = (folder: string, pki: Pki, context: string, s
 };
 
 const apiServerReady = async (api: Api, exitReason: () => string | undefined): Promise<void> => {
-  const wait = { timeoutMs: readyMs, failed: exitReason };
+  const wait = { timeoutMs: READY_TIMEOUT_MS, failed: exitReason };
   await until(
     'API server ready',
     async () => ((await api.send('GET', '/readyz')).status === 200 ? true : undefined),
@@ -243,7 +255,9 @@ const apiServerReady = async (api: Api, exitReason: () => string | undefined): P
  * All controllers but the one that attaches volumes, which would poll ten times a second in vain.
  */
 const CONTROLLERS = ['*', '-persistentvolume-attach-detach-controller'];
-const controllerManager = (tools: Tools, layout: ControlPlaneLayout, pki: Pki, rate: Rate): DaemonSpec => {
+
+/** Writes kube-controller-manager's kubeconfig, and returns its command line. */
+const prepareControllerManager = (tools: Tools, layout: ControlPlaneLayout, pki: Pki, rate: Rate): DaemonSpec => {
   const kubeconfig = join(layout.folder, 'controller-manager.kubeconfig');
   writeKubeconfig(pki, kubeconfig, layout.context, serverOf(layout), { user: 'system:kube-controller-manager' });
   return {
@@ -259,10 +273,7 @@ const controllersReady = async (layout: ControlPlaneLayout, record: ProcessRecor
   await until(
     'kube-controller-manager made the default service account',
     () => api.get('/api/v1/namespaces/default/serviceaccounts/default'),
-    {
-      timeoutMs: readyMs,
-      failed,
-    },
+    { timeoutMs: READY_TIMEOUT_MS, failed },
   );
 };
 
@@ -281,13 +292,13 @@ export const stopControlPlane = async (folder: string, graceMs = 1_000): Promise
  * Removes the folders of control planes whose owner was killed. The kernel has already ended their
  * programs.
  */
-const sweep = (): void => {
+const removeAbandonedFolders = (): void => {
   if (!existsSync(controlPlanesFolder())) return;
   for (const entry of readdirSync(controlPlanesFolder())) {
     const folder = join(controlPlanesFolder(), entry);
     const owner = join(folder, 'owner.json');
     if (!existsSync(owner) || isAlive(readRecord(owner))) continue;
-    recordedProcesses(folder).forEach((record) => signalProcess(record, 'SIGKILL'));
+    killPrograms(folder);
     rmSync(folder, { recursive: true, force: true });
   }
 };
@@ -297,7 +308,7 @@ const sweep = (): void => {
  * folders.
  */
 export const purgeControlPlanes = (): void => {
-  sweep();
+  removeAbandonedFolders();
   for (const folder of [controlPlanesFolder(), dirname(controlPlanesFolder())]) {
     if (existsSync(folder) && readdirSync(folder).length === 0) rmdirSync(folder);
   }

@@ -17,7 +17,7 @@ import { firstNode, schedulerFlags } from './node-config.ts';
 import {
   containerdProgram,
   containerdReady,
-  endOf,
+  exitReasonOf,
   nodePrograms,
   prepareNode,
   startContainerd,
@@ -156,7 +156,7 @@ const firstNodePrograms = (folder: string, tools: Tools): DaemonSpec[] => [
 const nodeAndDnsReady = async (api: Api, folder: string): Promise<void> => {
   const failed = (): string | undefined =>
     recordedProcesses(folder)
-      .map((record) => endOf(folder, record))
+      .map((record) => exitReasonOf(folder, record))
       .find((reason) => reason !== undefined);
   const holds = async (path: string, condition: string): Promise<true | undefined> =>
     hasCondition(await api.get(path), condition) ? true : undefined;

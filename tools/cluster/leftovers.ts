@@ -1,12 +1,16 @@
+/** Removes what containers leave on a machine, without asking containerd: it may be long dead. */
 import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, rmdirSync, rmSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { cgroupOf, containerdSocket } from './node-config.ts';
 import { tryRun } from '../scripts/host/run.ts';
 
-/** Removes what containers leave on a machine, without asking containerd: it may be long dead. */
+const KILL_TIMEOUT_MS = 10_000;
 
-const processes = (): number[] =>
+const hasCode = (error: unknown, ...codes: readonly unknown[]): boolean =>
+  error instanceof Error && 'code' in error && codes.includes(error.code);
+
+const allPids = (): number[] =>
   readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
     .map(Number);
@@ -19,27 +23,34 @@ const readProc = (pid: number, file: string): string => {
   }
 };
 
+/** /proc/PID/stat reads `PID (COMMAND) STATE PARENT ...`, and the command may contain spaces. */
 const parentOf = (pid: number): number => {
   const stat = readProc(pid, 'stat');
-  return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1] ?? 0);
+  const afterCommand = stat.slice(stat.lastIndexOf(')') + 2);
+  const [_state, parent = '0'] = afterCommand.split(' ');
+  return Number(parent);
+};
+
+const isZombie = (pid: number): boolean => readProc(pid, 'stat').includes(') Z ');
+
+const isShimOf = (socket: string, pid: number): boolean => {
+  const words = readProc(pid, 'cmdline').split('\0');
+  const [program = ''] = words;
+  return program.includes('containerd-shim') && words.includes(socket);
 };
 
 /** The shims that serve our containerd, and all that runs under them. */
 export const containerProcesses = (folder: string): number[] => {
-  const pids = processes();
+  const pids = allPids();
   const socket = containerdSocket(folder);
-  const descendants = new Set(
-    pids.filter((pid) => {
-      const words = readProc(pid, 'cmdline').split('\0');
-      return (words[0] ?? '').includes('containerd-shim') && words.includes(socket);
-    }),
-  );
+  const descendants = new Set(pids.filter((pid) => isShimOf(socket, pid)));
   const parents = new Map(pids.map((pid) => [pid, parentOf(pid)]));
   // Add children until the set stops growing.
-  for (let before = -1; before !== descendants.size;) {
-    before = descendants.size;
+  let sizeBefore: number;
+  do {
+    sizeBefore = descendants.size;
     for (const [pid, parent] of parents) if (descendants.has(parent)) descendants.add(pid);
-  }
+  } while (descendants.size > sizeBefore);
   return [...descendants];
 };
 
@@ -47,14 +58,14 @@ const kill = (pid: number): void => {
   try {
     process.kill(pid, 'SIGKILL');
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error;
+    if (!hasCode(error, 'ESRCH')) throw error;
   }
 };
 
 const killContainers = async (folder: string): Promise<void> => {
-  const deadline = Date.now() + 10_000;
+  const deadline = Date.now() + KILL_TIMEOUT_MS;
   for (;;) {
-    const alive = containerProcesses(folder).filter((pid) => !/\) Z /.test(readProc(pid, 'stat')));
+    const alive = containerProcesses(folder).filter((pid) => !isZombie(pid));
     if (alive.length === 0) return;
     if (Date.now() > deadline) throw new Error(`container processes do not end: ${alive.join(' ')}`);
     alive.forEach(kill);
@@ -62,15 +73,17 @@ const killContainers = async (folder: string): Promise<void> => {
   }
 };
 
+/** The mount point is a line's fifth field. It has octal escapes, such as \040 for a space. */
+const mountPointOf = (line: string): string => {
+  const escaped = line.split(' ')[4] ?? '';
+  return escaped.replace(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
+};
+
 /** Mount points at or below a folder, from the text of /proc/self/mountinfo, innermost first. */
 export const mountsBelow = (mountinfo: string, folder: string): string[] =>
   mountinfo
     .split('\n')
-    .map((line) =>
-      (line.split(' ')[4] ?? '').replace(/\\(\d{3})/g, (_, code: string) =>
-        String.fromCharCode(Number.parseInt(code, 8)),
-      ),
-    )
+    .map(mountPointOf)
     .filter((point) => point === folder || point.startsWith(`${folder}/`))
     .toReversed();
 
@@ -94,6 +107,7 @@ const shimSockets = (folder: string): string[] => {
     .filter((path) => path.startsWith('/run/containerd/s/'));
 };
 
+/** Lists where a cgroup hierarchy may be: the root itself (v2), and then its entries (v1). */
 export const cgroupRoots = (): string[] => {
   const root = '/sys/fs/cgroup';
   return existsSync(root) ? [root, ...readdirSync(root).map((name) => join(root, name))] : [];
@@ -108,8 +122,7 @@ const removeCgroup = (folder: string): void => {
     rmdirSync(folder);
   } catch (error) {
     // Another kubelet's pods are still in it: not ours to remove.
-    if (!(error instanceof Error && 'code' in error && (error.code === 'EBUSY' || error.code === 'ENOTEMPTY')))
-      throw error;
+    if (!hasCode(error, 'EBUSY', 'ENOTEMPTY')) throw error;
   }
 };
 
@@ -118,8 +131,7 @@ const ignoringRaces = (work: () => void): void => {
   try {
     work();
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'ENOTEMPTY')))
-      throw error;
+    if (!hasCode(error, 'ENOENT', 'ENOTEMPTY')) throw error;
   }
 };
 
@@ -157,8 +169,10 @@ export const removeLeftovers = async (folder: string): Promise<void> => {
   await killContainers(folder);
   await unmountAll(folder);
   sockets.forEach((socket) => rmSync(socket, { force: true }));
-  const cgroup = cgroupOf(folder);
-  cgroupRoots().forEach((root) => removeCgroup(join(root, cgroup === '/' ? 'kubepods' : cgroup)));
+  const nodeCgroup = cgroupOf(folder);
+  // A node in the root cgroup owns only the kubelet's `kubepods` below it.
+  const ownedCgroup = nodeCgroup === '/' ? 'kubepods' : nodeCgroup;
+  for (const root of cgroupRoots()) removeCgroup(join(root, ownedCgroup));
   removeLogLinks(folder);
   removeNetworkResults(folder);
 };

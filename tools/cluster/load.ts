@@ -1,3 +1,4 @@
+/** Puts images into the cluster's containerd, with its command-line tool `ctr`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
@@ -8,8 +9,10 @@ import { archiveEntries, type Image } from '../images/oci/oci.ts';
 import { run } from '../scripts/host/run.ts';
 import { tarOf } from '../images/oci/tar.ts';
 
-/** Images in and out of containerd, by its own command-line tool. */
-const ctr = (folder: string): string[] => ['--address', containerdSocket(folder), '--namespace', 'k8s.io'];
+const KEPT_ERROR_CHARACTERS = 4096;
+
+const ctrFlags = (folder: string): string[] => ['--address', containerdSocket(folder), '--namespace', 'k8s.io'];
+const ctr = (folder: string, ...args: readonly string[]): Promise<string> => run('ctr', [...ctrFlags(folder), ...args]);
 
 /** Writes images as one OCI archive that any tool can import. */
 export const writeArchive = (images: readonly Image[], file: string): Promise<void> =>
@@ -17,38 +20,51 @@ export const writeArchive = (images: readonly Image[], file: string): Promise<vo
 
 /** Imports OCI archives into the cluster's containerd. */
 export const importArchives = async (folder: string, files: readonly string[]): Promise<void> => {
-  for (const file of files) await run('ctr', [...ctr(folder), 'images', 'import', file]);
+  for (const file of files) await ctr(folder, 'images', 'import', file);
 };
 
-const loadedImages = async (folder: string): Promise<Map<string, string>> => {
-  const lines = (await run('ctr', [...ctr(folder), 'images', 'list'])).split('\n').slice(1);
-  return new Map(lines.map((line) => line.split(/\s+/)).map(([ref = '', , digest = '']) => [ref, digest]));
+const loadedDigestsByRef = async (folder: string): Promise<Map<string, string>> => {
+  const [_heading, ...rows] = (await ctr(folder, 'images', 'list')).split('\n');
+  const digestByRef = new Map<string, string>();
+  for (const row of rows) {
+    const [ref = '', _mediaType, digest = ''] = row.split(/\s+/);
+    digestByRef.set(ref, digest);
+  }
+  return digestByRef;
 };
 
-/**
- * Imports built images, without those and without the layers that containerd has already. Returns
- * the references that were imported.
- */
-export const importImages = async (folder: string, images: readonly Image[]): Promise<string[]> => {
-  const digestByRef = await loadedImages(folder);
-  const wanted = images.filter(({ ref, digest }) => digestByRef.get(ref) !== digest);
-  if (wanted.length === 0) return [];
-  const present = new Set(
-    (await run('ctr', [...ctr(folder), 'content', 'list', '--quiet'])).split('\n').filter((line) => line !== ''),
-  );
-  const child = spawn('ctr', [...ctr(folder), 'images', 'import', '-'], { stdio: ['pipe', 'ignore', 'pipe'] });
+const loadedBlobDigests = async (folder: string): Promise<Set<string>> => {
+  const lines = (await ctr(folder, 'content', 'list', '--quiet')).split('\n');
+  return new Set(lines.filter((line) => line !== ''));
+};
+
+/** Pipes an archive of the images into `ctr`, without the blobs that are loaded already. */
+const streamImages = async (
+  folder: string,
+  images: readonly Image[],
+  loadedBlobs: ReadonlySet<string>,
+): Promise<void> => {
+  const child = spawn('ctr', [...ctrFlags(folder), 'images', 'import', '-'], { stdio: ['pipe', 'ignore', 'pipe'] });
   let errors = '';
   child.stderr.on('data', (chunk: Buffer) => {
-    errors = (errors + chunk.toString('utf8')).slice(-4096);
+    errors = (errors + chunk.toString('utf8')).slice(-KEPT_ERROR_CHARACTERS);
   });
   const closed = once(child, 'close');
   try {
-    await pipeline(Readable.from(tarOf(archiveEntries(wanted, present))), child.stdin);
+    await pipeline(Readable.from(tarOf(archiveEntries(images, loadedBlobs))), child.stdin);
   } catch (error) {
     await closed;
     throw new Error(`importing images failed: ${errors}`, { cause: error });
   }
   const [code]: unknown[] = await closed;
   if (code !== 0) throw new Error(`importing images failed: ${errors}`);
-  return wanted.map(({ ref }) => ref);
+};
+
+/** Imports the built images that containerd lacks, and returns their references. */
+export const importImages = async (folder: string, images: readonly Image[]): Promise<string[]> => {
+  const digestByRef = await loadedDigestsByRef(folder);
+  const missing = images.filter(({ ref, digest }) => digestByRef.get(ref) !== digest);
+  if (missing.length === 0) return [];
+  await streamImages(folder, missing, await loadedBlobDigests(folder));
+  return missing.map(({ ref }) => ref);
 };

@@ -29,15 +29,22 @@ export const prepareNode = async (node: NodeIdentity, folder: string, pki: strin
   // etcd starts empty, so the old state of pods and containers is useless.
   for (const part of ['etcd', 'kubelet', 'cni', 'volumes', 'pod-logs', 'logs', 'pids', 'containerd/state'])
     rmSync(join(folder, part), { recursive: true, force: true });
-  const hierarchies = cgroupRoots().filter((root) => existsSync(join(root, 'cgroup.procs')));
-  const isUnified = hierarchies[0] === cgroupRoots()[0];
-  for (const root of isUnified ? hierarchies.slice(0, 1) : hierarchies)
-    mkdirSync(join(root, cgroupOf(folder)), { recursive: true });
-  if (cgroupOf(folder) !== '/') {
-    if (isUnified) delegateControllers(hierarchies[0]!);
-    else weighLikeKubepods(folder);
-  }
+  makeCgroup(cgroupOf(folder));
   return { node, folder, pki, plugins: pluginFolder(), snapshotter: await snapshotterFor(folder) };
+};
+
+/** cgroup v2 has one hierarchy, at the root. v1 has one for each controller, below the root. */
+const makeCgroup = (cgroup: string): void => {
+  const candidates = cgroupRoots();
+  const [root] = candidates;
+  const hierarchies = candidates.filter((candidate) => existsSync(join(candidate, 'cgroup.procs')));
+  const isV2 = hierarchies[0] === root;
+  const parents = isV2 ? hierarchies.slice(0, 1) : hierarchies;
+  for (const parent of parents) mkdirSync(join(parent, cgroup), { recursive: true });
+
+  if (cgroup === '/') return;
+  if (isV2) delegateControllers(root!);
+  else raiseCpuShares(cgroup);
 };
 
 /** With cgroup v2, the kubelet refuses a control group that lacks one of these controllers. */
@@ -47,12 +54,13 @@ const delegateControllers = (root: string): void => {
     if (available.includes(controller)) writeFileSync(join(root, 'cgroup.subtree_control'), `+${controller}`);
 };
 
-/**
- * Raises the cgroup's CPU shares. With cgroup v1, all pods would otherwise weigh as one process.
- */
-const weighLikeKubepods = (folder: string): void => {
-  const shares = join('/sys/fs/cgroup/cpu', cgroupOf(folder), 'cpu.shares');
-  if (existsSync(shares)) writeFileSync(shares, String(1024 * availableParallelism()));
+/** The kubelet gives its own cgroup, `kubepods`, this weight for each core. */
+const CPU_SHARES_PER_CORE = 1024;
+
+/** With cgroup v1, all pods together would otherwise weigh as one process. */
+const raiseCpuShares = (cgroup: string): void => {
+  const sharesFile = join('/sys/fs/cgroup/cpu', cgroup, 'cpu.shares');
+  if (existsSync(sharesFile)) writeFileSync(sharesFile, String(CPU_SHARES_PER_CORE * availableParallelism()));
 };
 
 /** Chooses overlayfs if a trial mount works in this folder, and otherwise plain copies. */
@@ -80,23 +88,21 @@ export const startContainerd = async (paths: NodePaths, coredns: string): Promis
   writeFileSync(join(folder, 'containerd.toml'), containerdConfig(paths));
   writeFileSync(join(folder, 'cni', 'conf', '10-pods.conflist'), networkConfig(paths));
   const record = await startDaemon(folder, containerdProgram(folder), false);
-  const [images] = await Promise.all([
-    Promise.all([buildPauseImage(), buildCorednsImage(coredns)]),
-    containerdReady(folder, record),
-  ]);
+  const buildingImages = Promise.all([buildPauseImage(), buildCorednsImage(coredns)]);
+  const [images] = await Promise.all([buildingImages, containerdReady(folder, record)]);
   await importImages(folder, images);
 };
 
-export const containerdReady = (folder: string, record: ProcessRecord): Promise<true> =>
-  until(
-    'containerd ready',
-    async () =>
-      (await tryRun('ctr', ['--address', containerdSocket(folder), 'version'])).code === 0 ? true : undefined,
-    { timeoutMs: 120_000, failed: () => endOf(folder, record) },
-  );
+export const containerdReady = (folder: string, record: ProcessRecord): Promise<true> => {
+  const probe = async (): Promise<true | undefined> => {
+    const { code } = await tryRun('ctr', ['--address', containerdSocket(folder), 'version']);
+    return code === 0 ? true : undefined;
+  };
+  return until('containerd ready', probe, { timeoutMs: 120_000, failed: () => exitReasonOf(folder, record) });
+};
 
 /** Returns the end of a program's log if it has exited, and otherwise undefined. */
-export const endOf = (folder: string, record: ProcessRecord): string | undefined =>
+export const exitReasonOf = (folder: string, record: ProcessRecord): string | undefined =>
   isAlive(record) ? undefined : `${record.name} ended:\n${logTail(folder, record.name)}`;
 
 const resolvConf = (): string =>
@@ -117,8 +123,9 @@ export const nodePrograms = (folder: string, node: NodeIdentity, tools: Tools): 
   { name: 'kube-proxy', command: tools.path('kube-proxy'), args: [`--config=${folder}/kube-proxy.yaml`] },
 ];
 
-const kubeletHealth = 'http://127.0.0.1:10248/healthz';
-const kubeletStarts = 10;
+const KUBELET_HEALTH_URL = 'http://127.0.0.1:10248/healthz';
+const MAX_KUBELET_STARTS = 10;
+
 /**
  * Starts the kubelet, and restarts it if it exits because containerd's CRI service is not ready
  * yet.
@@ -126,19 +133,19 @@ const kubeletStarts = 10;
 export const startKubelet = async (folder: string, program: DaemonSpec): Promise<void> => {
   for (let starts = 1; ; starts += 1) {
     const record = await startDaemon(folder, program, false);
-    const outcome = await until(
-      'kubelet healthy',
-      async () => (isAlive(record) ? ((await answers(kubeletHealth)) ? 'healthy' : undefined) : 'ended'),
-      { timeoutMs: 60_000, everyMs: 200 },
-    );
+    const outcome = await until('kubelet healthy', () => probeKubelet(record), { timeoutMs: 60_000, everyMs: 200 });
     if (outcome === 'healthy') return;
-    if (starts === kubeletStarts) throw new Error(endOf(folder, record));
+    if (starts === MAX_KUBELET_STARTS) throw new Error(exitReasonOf(folder, record));
   }
 };
-const answers = async (url: string): Promise<boolean> => {
+
+/** Returns undefined while the kubelet is still starting. */
+const probeKubelet = async (record: ProcessRecord): Promise<'healthy' | 'ended' | undefined> => {
+  if (!isAlive(record)) return 'ended';
   try {
-    return (await fetch(url, { signal: AbortSignal.timeout(2_000) })).ok;
+    const response = await fetch(KUBELET_HEALTH_URL, { signal: AbortSignal.timeout(2_000) });
+    return response.ok ? 'healthy' : undefined;
   } catch {
-    return false; // not listening yet
+    return undefined; // not listening yet
   }
 };

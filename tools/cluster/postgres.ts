@@ -48,45 +48,81 @@ export interface PostgresServer {
   stop(): Promise<void>;
 }
 
-export const startPostgres = async (): Promise<PostgresServer> => {
+/** One server's programs, its temporary folder and its port. */
+interface Installation extends Programs {
+  readonly folder: string;
+  readonly port: number;
+}
+
+const INITDB_ARGS = '-D data -U postgres -E UTF8 --no-sync --auth-local=trust --auth-host=scram-sha-256';
+const SELF_SIGNED_CERTIFICATE_ARGS =
+  'req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=127.0.0.1 ' +
+  '-addext subjectAltName=IP:127.0.0.1 -keyout data/server.key -out data/server.crt';
+
+const spawnIn = ({ folder, environment }: Installation, program: string, args: string): ChildProcess => {
+  const env = { PATH: process.env['PATH'], ...environment };
+  return spawn(program, args.split(' '), { ...USER, cwd: folder, env, stdio: 'ignore' });
+};
+
+const runIn = async (installation: Installation, program: string, args: string): Promise<void> => {
+  const [exitCode]: unknown[] = await once(spawnIn(installation, program, args), 'exit');
+  if (exitCode !== 0) throw new Error(`${program} failed`);
+};
+
+/** Makes a folder with an empty database, a certificate and the server's settings. */
+const install = async (): Promise<Installation> => {
   const folder = await mkdtemp(join(tmpdir(), 'scs-postgres-'));
   await chmod(folder, 0o777);
-  const { bin, environment } = await programsFor(folder);
+  const programs = await programsFor(folder);
   const [port] = await freePorts(1);
-  const env = { PATH: process.env['PATH'], ...environment };
-  const run = (program: string, args: string): ChildProcess =>
-    spawn(program, args.split(' '), { ...USER, cwd: folder, env, stdio: 'ignore' });
-  for (const [program, args] of [
-    [join(bin, 'initdb'), '-D data -U postgres -E UTF8 --no-sync --auth-local=trust --auth-host=scram-sha-256'],
-    [
-      'openssl',
-      'req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=127.0.0.1 -addext subjectAltName=IP:127.0.0.1 -keyout data/server.key -out data/server.crt',
-    ],
-  ] as const)
-    if ((await once(run(program, args), 'exit'))[0] !== 0) throw new Error(`${program} failed`);
+  const installation = { ...programs, folder, port: port! };
+  await runIn(installation, join(programs.bin, 'initdb'), INITDB_ARGS);
+  await runIn(installation, 'openssl', SELF_SIGNED_CERTIFICATE_ARGS);
   await appendFile(
     join(folder, 'data/postgresql.conf'),
     `port = ${port}\nlisten_addresses = '127.0.0.1'\nunix_socket_directories = '${folder}'\nssl = on\nfsync = off\n`,
   );
-  const connect = async (): Promise<pg.Client> => {
-    const client = new pg.Client({ host: folder, port, user: 'postgres', database: 'postgres' });
-    // A crash ends idle connections too.
-    await client.on('error', () => undefined).connect();
-    return client;
+  return installation;
+};
+
+/** Connects through the Unix socket in the folder, which needs no password. */
+const connectAsSuperuser = async ({ folder, port }: Installation): Promise<pg.Client> => {
+  const client = new pg.Client({ host: folder, port, user: 'postgres', database: 'postgres' });
+  // A crash ends idle connections too.
+  client.on('error', () => undefined);
+  await client.connect();
+  return client;
+};
+
+const waitUntilReady = (installation: Installation): Promise<true> => {
+  const probe = async (): Promise<true> => {
+    const client = await connectAsSuperuser(installation);
+    await client.end();
+    return true;
   };
+  return until('PostgreSQL answers', probe, { timeoutMs: 120_000, everyMs: 100 });
+};
+
+export const startPostgres = async (): Promise<PostgresServer> => {
+  const installation = await install();
+  const { bin, folder, port } = installation;
+
   let server: { readonly child: ChildProcess; readonly ended: Promise<unknown> };
   const start = async (): Promise<void> => {
-    const child = run(join(bin, 'postgres'), '-D data');
+    const child = spawnIn(installation, join(bin, 'postgres'), '-D data');
     server = { child, ended: once(child, 'exit') };
-    const answers = () => connect().then((client) => client.end().then(() => true));
-    await until('PostgreSQL answers', answers, { timeoutMs: 120_000, everyMs: 100 });
+    await waitUntilReady(installation);
   };
   const crash = async (): Promise<void> => {
     server.child.kill('SIGQUIT');
     await server.ended;
   };
+  const stop = async (): Promise<void> => {
+    await crash();
+    await rm(folder, { recursive: true, force: true });
+  };
+
   await start();
   const certificate = await readFile(join(folder, 'data/server.crt'), 'utf8');
-  const stop = () => crash().then(() => rm(folder, { recursive: true, force: true }));
-  return { port: port!, certificate, connect, crash, start, stop };
+  return { port, certificate, connect: () => connectAsSuperuser(installation), crash, start, stop };
 };

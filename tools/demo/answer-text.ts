@@ -21,49 +21,84 @@ export interface PrintedAnswer {
 const holdsTruth = ({ low, high, truth = 0 }: ComparedNumber): boolean =>
   (low ?? -Infinity) <= truth && truth <= (high ?? Infinity);
 
-/** Returns the texts of the answer, its interval, the truth, and the mark of a miss. */
-const numberTexts = (number: ComparedNumber, isMoney: boolean): readonly string[] => {
-  const scale = isMoney ? 100 : 1;
+/** The table's four cells for one noised number. */
+interface NumberCells {
+  readonly value: string;
+  readonly interval: string;
+  readonly truth: string;
+  /** This marks a confidence interval that misses the truth. */
+  readonly miss: string;
+}
+const SUPPRESSED: NumberCells = { value: 'suppressed', interval: '', truth: '', miss: '' };
+const CENTS_PER_DOLLAR = 100;
+
+const formatDollars = (dollars: number, showsCents: boolean): string => {
+  const sign = dollars < 0 ? '-' : '';
+  return `${sign}$${formatNumber(Math.abs(dollars), showsCents ? 2 : 0)}`;
+};
+
+const numberCells = (number: ComparedNumber, isMoney: boolean): NumberCells => {
+  const scale = isMoney ? CENTS_PER_DOLLAR : 1;
   const { value, low, high, decimals } = figuresOf(String(number.value / scale), {
     low: (number.low ?? -Infinity) / scale,
     high: (number.high ?? Infinity) / scale,
   });
   const format = (figure: number | undefined): string => {
     if (figure === undefined || !Number.isFinite(figure)) return 'none';
-    if (!isMoney) return formatNumber(figure, decimals);
-    return `${figure < 0 ? '-' : ''}$${formatNumber(Math.abs(figure), decimals > 0 ? 2 : 0)}`;
+    return isMoney ? formatDollars(figure, decimals > 0) : formatNumber(figure, decimals);
   };
+  const caveat = number.noiseOnly ? ' unless biased' : '';
+  return {
+    value: format(value),
+    interval: `${format(low)} to ${format(high)}${caveat}`,
+    truth: format(number.truth === undefined ? undefined : number.truth / scale),
+    miss: holdsTruth(number) ? '' : 'missed',
+  };
+};
+
+type Column = Statement['columns'][number];
+
+/** A key, such as the month, is exact and takes one column of the table. */
+const keyColumn = ({ name }: Column, rows: Statement['rows']): TextColumn => {
+  const keys = rows.map((row) => cellName([row[name]]));
+  return { cells: [name, ...keys] };
+};
+
+/** A noised number takes four columns. A row's name is made of its keys. */
+const noisedColumns = (
+  { name, unit }: Column,
+  rowNames: readonly string[],
+  numbers: readonly ComparedNumber[],
+): TextColumn[] => {
+  const isMoney = unit === 'cents';
+  const rows = rowNames.map((rowName) => {
+    const number = numbers.find((candidate) => candidate.cell === rowName && candidate.column === name);
+    return number ? numberCells(number, isMoney) : SUPPRESSED;
+  });
+  const columnOf = (field: keyof NumberCells, heading: string): TextColumn => ({
+    cells: [heading, ...rows.map((row) => row[field])],
+    alignRight: true,
+  });
   return [
-    format(value),
-    `${format(low)} to ${format(high)}${number.noiseOnly ? ' unless biased' : ''}`,
-    format(number.truth === undefined ? undefined : number.truth / scale),
-    holdsTruth(number) ? '' : 'missed',
+    columnOf('value', isMoney ? name.replace('cents', 'dollars') : name),
+    columnOf('interval', '95 % interval'),
+    columnOf('truth', 'truth'),
+    columnOf('miss', ''),
   ];
 };
 
-/** A key takes one column of the table, and a noised number takes four. */
 const textColumnsOf = ({ columns, rows }: Statement, numbers: readonly ComparedNumber[]): TextColumn[] => {
   const keys = columns.filter(({ noised }) => !noised);
   const rowNames = rows.map((row) => cellName(keys.map(({ name }) => row[name])));
-  return columns.flatMap(({ name, noised, unit }): TextColumn[] => {
-    if (!noised) return [{ cells: [name, ...rows.map((row) => cellName([row[name]]))] }];
-    const isMoney = unit === 'cents';
-    const headings = [isMoney ? name.replace('cents', 'dollars') : name, '95 % interval', 'truth', ''];
-    const textsByRow = rowNames.map((rowName) => {
-      const number = numbers.find(({ cell, column }) => cell === rowName && column === name);
-      return number ? numberTexts(number, isMoney) : ['suppressed'];
-    });
-    return headings.map((heading, i) => ({
-      cells: [heading, ...textsByRow.map((texts) => texts[i] ?? '')],
-      alignRight: true,
-    }));
-  });
+  return columns.flatMap((column) =>
+    column.noised ? noisedColumns(column, rowNames, numbers) : [keyColumn(column, rows)],
+  );
 };
 
 const tableOf = (statement: Statement, notes: readonly Note[], numbers: readonly ComparedNumber[]): string => {
   const { title, columns, addedBack } = statement;
   const lines = tableLines(textColumnsOf(statement, numbers));
-  const bounded = columns.flatMap(({ name, bound }) => (bound ? name : []));
+  const bounded = columns.filter(({ bound }) => bound).map(({ name }) => name);
   const footnotes = [...textsOf(briefNotes(notes)), ...clippingSentences({ columns: bounded, addedBack, notes })];
   return [`-- ${title}`, ...lines, ...footnotes.map((note) => `- ${note}`)].join('\n');
 };
@@ -78,15 +113,22 @@ const PURPOSES = {
 const costOf = ({ name, purpose, vaults, price, privacyLoss }: Task): string =>
   `${PURPOSES[purpose]} cost ${price} SYM, and at most epsilon ${privacyLoss?.epsilon} for a person in all ${vaults} Vaults (task/${name}).`;
 
+const summaryOf = (tasks: readonly Task[], numbers: readonly ComparedNumber[]): string => {
+  const hits = numbers.filter(holdsTruth).length;
+  const lines = [
+    `${hits} of ${numbers.length} confidence intervals hold the truth. In the long run, 95 of 100 should.`,
+    ...tasks.map(costOf),
+  ];
+  if (tasks.some(({ provisional }) => provisional)) lines.push('The answer can still be challenged.');
+  return lines.join('\n');
+};
+
 /** `compared` has the numbers of each statement. */
 export const answerText = (answer: PrintedAnswer, compared: readonly (readonly ComparedNumber[])[]): string => {
-  const allNumbers = compared.flat();
-  const summary = [
-    `${allNumbers.filter(holdsTruth).length} of ${allNumbers.length} confidence intervals hold the truth. In the long run, 95 of 100 should.`,
-    ...answer.tasks.map(costOf),
-    ...(answer.tasks.some(({ provisional }) => provisional) ? ['The answer can still be challenged.'] : []),
-  ];
-  const notesOn = (index: number) => answer.allNotes.filter(({ statement }) => statement === index);
-  const tables = answer.statements.map((statement, i) => tableOf(statement, notesOn(i), compared[i]!));
-  return [...answer.warnings, ...tables, summary.join('\n')].join('\n\n');
+  const summary = summaryOf(answer.tasks, compared.flat());
+  const tables = answer.statements.map((statement, index) => {
+    const notes = answer.allNotes.filter((note) => note.statement === index);
+    return tableOf(statement, notes, compared[index]!);
+  });
+  return [...answer.warnings, ...tables, summary].join('\n\n');
 };

@@ -33,55 +33,69 @@ export const withClub = ({ group, catalogue }: GroupFiles): GroupFiles => {
   return { catalogue, group: withEnterprises(group, (all) => [...all, club]) };
 };
 
-const install = async ({ kubectl, kubeconfig, group, images }: DemoScenario): Promise<void> => {
+const installClub = async ({ kubectl, kubeconfig, group, images }: DemoScenario): Promise<void> => {
   await applySecrets(kubectl, group, CLUB);
   await installEnterprise(kubeconfig, group, images, CLUB);
 };
 
 /**
  * Votes the catalogue change in. A change of the catalogue takes effect with the next epoch, which
- * the masters begin at once.
+ * the masters begin at once. Returns the output of the deciding vote.
  */
 const approveJoins = async (scenario: DemoScenario): Promise<string> => {
-  const decided = await decide(scenario, 'campaigns', 'Brands measure their campaigns.', '-f', CATALOGUE_CHANGE);
+  const voteOutput = await decide(scenario, 'campaigns', 'Brands measure their campaigns.', '-f', CATALOGUE_CHANGE);
   await decide(scenario, 'campaigns-now', 'The club need not wait.', '--close-epoch');
   await until(`the domain ${DOMAIN}`, 300_000, async () =>
     (await scenario.kubectl.attempt('get', 'domain', DOMAIN)).code === 0 ? true : undefined,
   );
-  return decided;
+  return voteOutput;
 };
 
-const importInto = async ({ group, kubeconfig }: DemoScenario, ...options: readonly string[]): Promise<void> => {
+const importIntoVault = async ({ group, kubeconfig }: DemoScenario, ...options: readonly string[]): Promise<void> => {
   const environment = { KUBECONFIG: kubeconfig, PATH: `${dirname(await ensureKubectl())}:${process.env['PATH']}` };
   const { code, stderr } = await group.trySymphony(['vault', 'import', 'members', '-n', CLUB, ...options], environment);
   if (code !== 0) throw new Error(`kubectl symphony vault import: ${stderr}`);
 };
 
-/** Returns the last lines of the deciding vote: the approval of joins, the votes and the state. */
-export const openClub = async (scenario: DemoScenario): Promise<string> => {
-  const { kubectl, group, data } = scenario;
-  const [decided] = await Promise.all([approveJoins(scenario), install(scenario)]);
-  await kubectl.applyText(
-    readFileSync(inExamples('campaign-lift/vault.yaml'), 'utf8')
-      .replace('${club}', group.addressOf(`enterprise-${CLUB}`))
-      .replace('${roastery}', group.addressOf('submitter-roastery')),
-  );
+const createVault = async ({ kubectl, group }: DemoScenario): Promise<void> => {
+  const manifest = readFileSync(inExamples('campaign-lift/vault.yaml'), 'utf8')
+    .replace('${club}', group.addressOf(`enterprise-${CLUB}`))
+    .replace('${roastery}', group.addressOf('submitter-roastery'));
+  await kubectl.applyText(manifest);
   await waitForVault(kubectl, CLUB, 'members');
-  const mapping = readFileSync(CONTACTS_MAPPING, 'utf8');
-  await importInto(scenario, '--domain', DOMAIN, '-f', data.club.contacts, '--mapping', mapping);
-  await importInto(scenario, '--consents', '-f', data.club.consents);
-  await kubectl('wait', '-n', CLUB, 'vault/members', '--for=condition=Ready', '--timeout=300s');
-  await kubectl('wait', `domain/${DOMAIN}`, '--for=jsonpath={.status.vaults}=1', '--timeout=300s');
-  return decided.split('\n').slice(-4).join('\n');
 };
 
-/** Too few people buy coffee in those weeks for a bound to be found under noise. */
+/** Imports the members and their consents, and waits until the Vault serves the domain. */
+const loadMembers = async (scenario: DemoScenario): Promise<void> => {
+  const { kubectl, data } = scenario;
+  const mapping = readFileSync(CONTACTS_MAPPING, 'utf8');
+  await importIntoVault(scenario, '--domain', DOMAIN, '-f', data.club.contacts, '--mapping', mapping);
+  await importIntoVault(scenario, '--consents', '-f', data.club.consents);
+  await kubectl('wait', '-n', CLUB, 'vault/members', '--for=condition=Ready', '--timeout=300s');
+  await kubectl('wait', `domain/${DOMAIN}`, '--for=jsonpath={.status.vaults}=1', '--timeout=300s');
+};
+
+/** Returns the last lines of the deciding vote: the approval of joins, the votes and the state. */
+export const openClub = async (scenario: DemoScenario): Promise<string> => {
+  const [voteOutput] = await Promise.all([approveJoins(scenario), installClub(scenario)]);
+  await createVault(scenario);
+  await loadMembers(scenario);
+  return voteOutput.split('\n').slice(-4).join('\n');
+};
+
+/**
+ * These questions state their contribution bounds, because too few people buy coffee in the
+ * campaign's weeks for a bound to be found under noise.
+ */
 const BOUNDS: Partial<Record<JoinedQuestion, string>> = { attribution: 'sum(spend)=2000', lift: 'sum(cents)=2000' };
-export const optionsOf = (name: JoinedQuestion, epsilon: string): readonly string[] => [
-  '--epsilon',
-  epsilon,
-  ...[BOUNDS[name] ?? []].flat().flatMap((bound) => ['--bound', bound]),
-];
+
+/** Returns a question's options for `kubectl symphony sql`. */
+export const optionsOf = (name: JoinedQuestion, epsilon: string): readonly string[] => {
+  const options = ['--epsilon', epsilon];
+  const bound = BOUNDS[name];
+  if (bound !== undefined) options.push('--bound', bound);
+  return options;
+};
 
 /** Returns what the plugin printed. */
 export const askJoined = (

@@ -89,43 +89,73 @@ export const withDuckDb = async <T>(work: (db: DuckDBConnection) => Promise<T>):
 const CONSENT_DAY = '2017-01-01 00:00:00';
 const REVOKED_DAY = '2017-02-01 00:00:00';
 
-/**
- * Writes each enterprise's records and consents. For each usage and for matching, 12 of 100
- * households never consented, 8 consented and revoked, and the rest consented. Birch's tills write
- * addresses in capitals.
- */
+/** Each household draws a number from 0 to 99 for each usage. The lowest draws never consent. */
+const NEVER_CONSENTED_PERCENT = 12;
+/** The next draws consent and later revoke. All others consent. */
+const REVOKED_PERCENT = 8;
+
+const parquetSql = (raw: string, name: string): string => `read_parquet('${join(raw, name)}')`;
+
+/** Writes the records and consents of each enterprise, and of the club. */
 const splitAmongVaults = async (db: DuckDBConnection, raw: string, to: DemoData): Promise<void> => {
-  const file = (name: string) => `read_parquet('${join(raw, name)}')`;
-  await db.run(
-    `CREATE TABLE spend AS SELECT household_id, store_id, count(*) AS n FROM ${file('transactions.parquet')} GROUP BY ALL`,
-  );
+  await assignVaults(db, raw);
+  await findRedemptionDays(db, raw);
+  await drawConsents(db);
+  await addAddresses(db, raw);
+  await writeClub(db, raw, to.club);
+  await createHouseholdsAndSales(db, raw);
+  // One thread writes the rows in the same order each time.
+  await db.run('SET threads = 1');
+  for (const [vault, name] of enterprises.entries()) {
+    await writeRecords(db, raw, vault, to.records[name]);
+    await writeConsents(db, vault, to.consents[name]);
+  }
+};
+
+/** Creates `home`, which gives each household its `vault`: an index into `enterprises`. */
+const assignVaults = async (db: DuckDBConnection, raw: string): Promise<void> => {
+  const transactions = parquetSql(raw, 'transactions.parquet');
+  await db.run(`CREATE TABLE spend AS SELECT household_id, store_id, count(*) AS n FROM ${transactions} GROUP BY ALL`);
   await db.run(`CREATE TABLE home AS
     SELECT household_id, (store_id % 3)::INTEGER AS vault FROM spend
     QUALIFY row_number() OVER (PARTITION BY household_id ORDER BY n DESC, store_id) = 1`);
-  // The data name only the day of a redemption, so every purchase of that day is marked.
+};
+
+/** The data name only the day of a coupon's redemption, so every purchase of that day is marked. */
+const findRedemptionDays = async (db: DuckDBConnection, raw: string): Promise<void> => {
+  const redemptions = parquetSql(raw, 'coupon_redemptions.parquet');
   await db.run(`CREATE TABLE redeemed AS
-    SELECT DISTINCT household_id, CAST(redemption_date AS DATE) AS day FROM ${file('coupon_redemptions.parquet')}`);
+    SELECT DISTINCT household_id, CAST(redemption_date AS DATE) AS day FROM ${redemptions}`);
+};
+
+const drawConsents = async (db: DuckDBConnection): Promise<void> => {
   await db.run(
     `CREATE TABLE usage AS SELECT unnest(['personal', 'marketing', 'analytics', 'training', 'matching']) AS usage`,
   );
   await db.run(`CREATE TABLE decision AS
     SELECT household_id, vault, usage, ${drawSql('household_id', 'usage')} AS draw FROM home, usage`);
-  await addAddresses(db, raw);
-  await writeClub(db, raw, to.club);
-  // Hashing for each row, and sorting rows with their texts, would take most of the time.
+};
+
+/**
+ * Hashes once for each household, and sorts the sales before their texts are joined. Doing either
+ * on the final rows would take most of the time.
+ */
+const createHouseholdsAndSales = async (db: DuckDBConnection, raw: string): Promise<void> => {
   await db.run(`CREATE TABLE household AS
     SELECT household_id, 'household-' || household_id AS subject, age, income, household_size, email,
       '0x' || sha256('symphony-demo-1/producer/' || household_id) AS producer
-    FROM address LEFT JOIN ${file('demographics.parquet')} USING (household_id)`);
+    FROM address LEFT JOIN ${parquetSql(raw, 'demographics.parquet')} USING (household_id)`);
   await db.run(`CREATE TABLE sale AS
     SELECT household_id, vault, CAST(transaction_timestamp AS DATE) AS day, basket_id, product_id, quantity,
       CAST(round(sales_value * 100) AS BIGINT) AS cents, coupon_disc > 0 AS has_coupon
-    FROM ${file('transactions.parquet')} JOIN home USING (household_id)
+    FROM ${parquetSql(raw, 'transactions.parquet')} JOIN home USING (household_id)
     ORDER BY vault, household_id, day, basket_id, product_id`);
-  // One thread writes the rows in the same order each time.
-  await db.run('SET threads = 1');
-  for (const [i, name] of enterprises.entries()) {
-    await db.run(`COPY (
+};
+
+const writeRecords = async (db: DuckDBConnection, raw: string, vault: number, file: string): Promise<void> => {
+  // Birch's tills write addresses in capitals.
+  const email = enterprises[vault] === 'birch' ? 'upper(h.email)' : 'h.email';
+  await db.run(`COPY (
       SELECT h.subject, h.producer,
              s.day AS "purchase.day",
              p.product_category AS "purchase.commodity",
@@ -138,22 +168,25 @@ const splitAmongVaults = async (db: DuckDBConnection, raw: string, to: DemoData)
              h.age AS "household.age",
              h.income AS "household.income",
              h.household_size AS "household.size",
-             ${name === 'birch' ? 'upper(h.email)' : 'h.email'} AS "person.email"
+             ${email} AS "person.email"
       FROM sale s
       JOIN household h USING (household_id)
-      LEFT JOIN ${file('products.parquet')} p USING (product_id)
+      LEFT JOIN ${parquetSql(raw, 'products.parquet')} p USING (product_id)
       LEFT JOIN redeemed r ON r.household_id = s.household_id AND r.day = s.day
-      WHERE s.vault = ${i}
-    ) TO '${to.records[name]}' (FORMAT parquet)`);
-    await db.run(`COPY (
+      WHERE s.vault = ${vault}
+    ) TO '${file}' (FORMAT parquet)`);
+};
+
+const writeConsents = async (db: DuckDBConnection, vault: number, file: string): Promise<void> => {
+  const lastRevokingDraw = NEVER_CONSENTED_PERCENT + REVOKED_PERCENT - 1;
+  await db.run(`COPY (
       SELECT 'household-' || household_id AS subject, usage, 'granted' AS state, TIMESTAMPTZ '${CONSENT_DAY}Z' AS time
-      FROM decision WHERE vault = ${i} AND draw >= 12
+      FROM decision WHERE vault = ${vault} AND draw >= ${NEVER_CONSENTED_PERCENT}
       UNION ALL
       SELECT 'household-' || household_id, usage, 'revoked', TIMESTAMPTZ '${REVOKED_DAY}Z'
-      FROM decision WHERE vault = ${i} AND draw BETWEEN 12 AND 19
+      FROM decision WHERE vault = ${vault} AND draw BETWEEN ${NEVER_CONSENTED_PERCENT} AND ${lastRevokingDraw}
       ORDER BY ALL
-    ) TO '${to.consents[name]}' (FORMAT parquet)`);
-  }
+    ) TO '${file}' (FORMAT parquet)`);
 };
 
 if (import.meta.main) await prepareData();

@@ -1,4 +1,7 @@
-/** Creates a group from scratch, with the plugin's `group new`. */
+/**
+ * Creates the demo's group with `kubectl symphony group new`, and runs that plugin for it. On disk,
+ * a group is a folder with every party's keys and the genesis, which is its founding configuration.
+ */
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -63,7 +66,8 @@ export const hasPlugin = ({ folder }: DemoGroup): boolean => existsSync(pluginIn
 
 /** Builds the plugin that `trySymphony` and shells run. `symphony` needs no build. */
 export const installPlugin = async (name: string): Promise<void> => {
-  linkDuckDb(dirname(await buildPlugin(pluginIn(groupFolder(name)), pinnedNode())));
+  const plugin = await buildPlugin(pluginIn(groupFolder(name)), pinnedNode());
+  linkDuckDb(dirname(plugin));
 };
 
 /**
@@ -78,8 +82,8 @@ export const makeGroup = async (
 ): Promise<DemoGroup> => {
   const folder = groupFolder(name);
   const genesisFile = join(folder, 'genesis.bin');
-  if (fresh || !existsSync(genesisFile) || !allows(genesisFile, measurement))
-    await make(folder, genesisFile, measurement, files);
+  const isReusable = !fresh && existsSync(genesisFile) && allowsMeasurement(genesisFile, measurement);
+  if (!isReusable) await writeNewGroup(folder, genesisFile, measurement, files);
   return groupOf(folder, genesisFile);
 };
 
@@ -94,14 +98,20 @@ export const existingGroup = (name: string): DemoGroup | undefined => {
  * Runs the plugin in this process. The runner of the plugin's tests would load all commands first,
  * which takes seconds.
  */
-const inProcess = async (args: readonly string[], environment: NodeJS.ProcessEnv): Promise<RunResult> => {
+const tryInProcess = async (args: readonly string[], environment: NodeJS.ProcessEnv): Promise<RunResult> => {
   const variables = Object.entries(environment).filter((entry): entry is [string, string] => entry[1] !== undefined);
   const printed = { stdout: '', stderr: '' };
   const now = new Date();
   const code = await run(args, {
-    out: (line) => void (printed.stdout += `${line}\n`),
-    outBytes: (bytes) => void (printed.stdout += Buffer.from(bytes).toString('latin1')),
-    err: (line) => void (printed.stderr += `${line}\n`),
+    out: (line) => {
+      printed.stdout += `${line}\n`;
+    },
+    outBytes: (bytes) => {
+      printed.stdout += Buffer.from(bytes).toString('latin1');
+    },
+    err: (line) => {
+      printed.stderr += `${line}\n`;
+    },
     environment: Object.fromEntries(variables),
     now: () => now,
     signal: new AbortController().signal,
@@ -110,8 +120,9 @@ const inProcess = async (args: readonly string[], environment: NodeJS.ProcessEnv
   });
   return { code, ...printed };
 };
-const plugin = async (args: readonly string[], environment: NodeJS.ProcessEnv): Promise<string> => {
-  const { code, stdout, stderr } = await inProcess(args, environment);
+
+const runInProcess = async (args: readonly string[], environment: NodeJS.ProcessEnv): Promise<string> => {
+  const { code, stdout, stderr } = await tryInProcess(args, environment);
   if (code !== 0) throw new Error(`kubectl symphony ${args.slice(0, 3).join(' ')} failed with ${code}:\n${stderr}`);
   return stdout;
 };
@@ -119,8 +130,8 @@ const plugin = async (args: readonly string[], environment: NodeJS.ProcessEnv): 
 const groupOf = (folder: string, genesisFile: string): DemoGroup => {
   const launcher = pluginIn(folder);
   const genesis = decodeGenesisFile(readFileSync(genesisFile));
-  const keys = (identity: string) => join(folder, 'keys', identity);
-  const withGroup = { ...process.env, SCS_GENESIS: genesisFile };
+  const keys = (identity: string): string => join(folder, 'keys', identity);
+  const groupEnvironment = { ...process.env, SCS_GENESIS: genesisFile };
   return {
     folder,
     genesisFile,
@@ -128,15 +139,15 @@ const groupOf = (folder: string, genesisFile: string): DemoGroup => {
     digest: genesisDigest(genesis),
     keys,
     addressOf: (identity) => publicFile(keys(identity)).address,
-    symphony: (...args) => plugin(args, withGroup),
-    symphonyAs: (kubeconfig, ...args) => inProcess([...args, '--kubeconfig', kubeconfig], withGroup),
-    trySymphony: (args, environment = {}) => tryRun(launcher, args, { env: { ...withGroup, ...environment } }),
+    symphony: (...args) => runInProcess(args, groupEnvironment),
+    symphonyAs: (kubeconfig, ...args) => tryInProcess([...args, '--kubeconfig', kubeconfig], groupEnvironment),
+    trySymphony: (args, environment = {}) => tryRun(launcher, args, { env: { ...groupEnvironment, ...environment } }),
     bin: dirname(launcher),
     withGenesis: (later) => groupOf(folder, later),
   };
 };
 
-const allows = (genesisFile: string, measurement: string): boolean =>
+const allowsMeasurement = (genesisFile: string, measurement: string): boolean =>
   decodeGenesis(readFileSync(genesisFile)).policy.enclave.measurements.includes(measurement);
 
 /** Reads the public file of a key folder. */
@@ -152,35 +163,36 @@ export const withEnterprises = (text: string, change: (all: readonly Founder[]) 
   return stringify({ ...group, enterprises: change(group.enterprises) });
 };
 
+/** The status of a clean tree has only header lines, and the first one names the commit. */
+const CLEAN_STATUS = /^# branch\.oid (\w+)\n(?:#.*\n)*$/;
+
 /**
  * Returns the checkout's commit. Returns undefined for a modified tree or a copy without git, whose
  * images match no commit.
  */
 const cleanCommit = async (): Promise<string | undefined> => {
   if (!existsSync(join(repository, '.git'))) return undefined;
-  const status = await tryRun('git', [
-    '-C',
-    repository,
-    'status',
-    '--porcelain=v2',
-    '--branch',
-    '--untracked-files=normal',
-  ]).catch(() => undefined);
-  return /^# branch\.oid (\w+)\n(?:#.*\n)*$/.exec(status?.stdout ?? '')?.[1];
+  const args = ['-C', repository, 'status', '--porcelain=v2', '--branch', '--untracked-files=normal'];
+  const status = await tryRun('git', args).catch(() => undefined);
+  if (status === undefined) return undefined;
+  return CLEAN_STATUS.exec(status.stdout)?.[1];
 };
 
-const make = async (folder: string, genesisFile: string, measurement: string, files: GroupFiles): Promise<void> => {
+const writeNewGroup = async (
+  folder: string,
+  genesisFile: string,
+  measurement: string,
+  files: GroupFiles,
+): Promise<void> => {
   for (const path of [join(folder, 'keys'), join(folder, 'enterprises'), genesisFile])
     rmSync(path, { recursive: true, force: true });
   const file = join(folder, 'group.yaml');
   writeFileSync(file, files.group);
   copyFileSync(files.catalogue, join(folder, 'catalogue.yaml'));
   const commit = await cleanCommit();
+  const allowedImage = commit ? `${measurement}=${commit}` : measurement;
   // Without a home in its environment, the plugin leaves the user's remembered group alone.
-  await plugin(
-    ['group', 'new', '-f', file, '--out', folder, '--allow', commit ? `${measurement}=${commit}` : measurement],
-    {},
-  );
+  await runInProcess(['group', 'new', '-f', file, '--out', folder, '--allow', allowedImage], {});
 };
 
 /** Puts the contracts into the group's folder, as a release's kit has them. */

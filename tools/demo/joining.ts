@@ -25,27 +25,32 @@ export const withFreePlace = async (): Promise<GroupFiles> => {
   return { ...demoFiles, catalogue };
 };
 
-export const releasedBy = ({ status }: Task): string[] =>
-  status?.vaults?.flatMap((part) => (part.state === 'released' ? [part.vault] : [])) ?? [];
+/** Lists the Vaults that have released their part of a task's result. */
+export const releasedBy = ({ status }: Task): string[] => {
+  const parts = status?.vaults ?? [];
+  return parts.filter(({ state }) => state === 'released').map(({ vault }) => vault);
+};
 
-const plugin = async ({ group }: JoiningScenario, kubeconfig: string, ...args: readonly string[]): Promise<string> => {
+const runPlugin = async (
+  { group }: JoiningScenario,
+  kubeconfig: string,
+  ...args: readonly string[]
+): Promise<string> => {
   const { code, stdout, stderr } = await group.symphonyAs(kubeconfig, ...args);
   if (code !== 0) throw new Error(`kubectl symphony ${args[0]}: ${stderr}`);
   return stdout.trimEnd();
 };
+
 /** Runs the plugin with the newcomer's key and only an applicant's permissions. */
-export const asNewcomer = async (scenario: JoiningScenario, ...args: readonly string[]): Promise<string> =>
-  plugin(
-    scenario,
-    await scenario.cluster.userKubeconfig(NEWCOMER),
-    ...args,
-    '--keys',
-    scenario.group.keys(ENTERPRISE),
-    '--chain-url',
-    `${scenario.chainUrl}/v1`,
-  );
+export const asNewcomer = async (scenario: JoiningScenario, ...args: readonly string[]): Promise<string> => {
+  const { cluster, group, chainUrl } = scenario;
+  const kubeconfig = await cluster.userKubeconfig(NEWCOMER);
+  return runPlugin(scenario, kubeconfig, ...args, '--keys', group.keys(ENTERPRISE), '--chain-url', `${chainUrl}/v1`);
+};
+
 const asMaster = (scenario: JoiningScenario, master: number, ...args: readonly string[]): Promise<string> =>
-  plugin(scenario, scenario.kubeconfig, ...args, '--keys', scenario.group.keys(`master-${master}`));
+  runPlugin(scenario, scenario.kubeconfig, ...args, '--keys', scenario.group.keys(`master-${master}`));
+
 /** Master 0 proposes a change, and master 1 agrees. */
 export const decide = async (
   scenario: JoiningScenario,
@@ -73,12 +78,18 @@ const sendStake = async ({ group, chainUrl }: JoiningScenario): Promise<void> =>
     recipient,
     amount: parseSym(STAKE),
   });
-  await aptos.waitForTransaction({
-    transactionHash: (await aptos.signAndSubmitTransaction({ signer, transaction })).hash,
-  });
+  const submitted = await aptos.signAndSubmitTransaction({ signer, transaction });
+  await aptos.waitForTransaction({ transactionHash: submitted.hash });
 };
 
-const apply = async (scenario: JoiningScenario): Promise<string> => {
+const makeNewcomerKeys = async ({ group }: JoiningScenario): Promise<void> => {
+  const keysFolder = group.keys('');
+  const simulatedRoot = group.keys('simulated-root');
+  await group.symphony('keygen', 'enterprise', NEWCOMER, '--simulated-root', simulatedRoot, '--out', keysFolder);
+  await group.symphony('keygen', 'agent', '--enterprise', group.keys(ENTERPRISE), '--out', keysFolder);
+};
+
+const requestMembership = async (scenario: JoiningScenario): Promise<string> => {
   await sendStake(scenario);
   await scenario.kubectl.apply({
     apiVersion: 'rbac.authorization.k8s.io/v1',
@@ -87,20 +98,12 @@ const apply = async (scenario: JoiningScenario): Promise<string> => {
     roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'scs-applicant' },
     subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: NEWCOMER }],
   });
-  return asNewcomer(
-    scenario,
-    'join',
-    '--agent',
-    scenario.group.keys(`agent-${NEWCOMER}`),
-    '-n',
-    NEWCOMER,
-    '--compute',
-    '--stake',
-    STAKE,
-  );
+  const agentKeys = scenario.group.keys(`agent-${NEWCOMER}`);
+  return asNewcomer(scenario, 'join', '--agent', agentKeys, '-n', NEWCOMER, '--compute', '--stake', STAKE);
 };
 
-const install = async (
+/** Installs the newcomer's agent, and a Vault that offers the task's domain and usage. */
+const installNewcomer = async (
   { kubectl, kubeconfig, group, images }: JoiningScenario,
   { spec }: TaskManifest,
 ): Promise<void> => {
@@ -122,7 +125,7 @@ const install = async (
 };
 
 /** The newcomer gets cedar's people, so each of them is in two Vaults under one privacy limit. */
-const load = async ({ kubectl, data }: JoiningScenario, domain: string): Promise<void> => {
+const loadNewcomerVault = async ({ kubectl, data }: JoiningScenario, domain: string): Promise<void> => {
   await waitForVault(kubectl, NEWCOMER);
   await importFile(kubectl, NEWCOMER, data.records.cedar, ['--domain', domain]);
   await importFile(kubectl, NEWCOMER, data.consents.cedar, ['--consents']);
@@ -134,6 +137,15 @@ const ask = async (scenario: JoiningScenario, name: string, question: TaskManife
   if (code !== 0) throw new Error(stderr);
 };
 
+/** Submits the task `during-the-vote` between the first vote and the deciding one. */
+const voteWhileTaskRuns = async (scenario: JoiningScenario, question: TaskManifest, say: Say): Promise<void> => {
+  const proposal = `admit-${NEWCOMER}-1`;
+  await asMaster(scenario, 0, 'vote', proposal, 'yes');
+  await ask(scenario, 'during-the-vote', question);
+  await followTo(scenario, 'during-the-vote', 'resolving', 60_000);
+  say(await asMaster(scenario, 2, 'vote', proposal, 'yes'));
+};
+
 /**
  * Has the newcomer apply, be voted in and answer. The task `during` ran while the vote took effect.
  * `after` has its result but is not settled yet.
@@ -143,29 +155,16 @@ export const joinByVote = async (
   question: TaskManifest,
   say: Say,
 ): Promise<{ during: Task; after: Task }> => {
-  const { group } = scenario;
-  await group.symphony(
-    'keygen',
-    'enterprise',
-    NEWCOMER,
-    '--simulated-root',
-    group.keys('simulated-root'),
-    '--out',
-    group.keys(''),
-  );
-  await group.symphony('keygen', 'agent', '--enterprise', group.keys(ENTERPRISE), '--out', group.keys(''));
+  await makeNewcomerKeys(scenario);
   say(`$ kubectl symphony join, and beside it helm install scs-enterprise -n ${NEWCOMER}`);
-  await Promise.all([apply(scenario).then(say), install(scenario, question)]);
+  await Promise.all([requestMembership(scenario).then(say), installNewcomer(scenario, question)]);
 
   say('\n$ kubectl symphony group vote, by masters 0 and 2, while the roastery asks a question');
-  await asMaster(scenario, 0, 'vote', `admit-${NEWCOMER}-1`, 'yes');
-  await ask(scenario, 'during-the-vote', question);
-  await followTo(scenario, 'during-the-vote', 'resolving', 60_000);
-  say(await asMaster(scenario, 2, 'vote', `admit-${NEWCOMER}-1`, 'yes'));
+  await voteWhileTaskRuns(scenario, question, say);
   await decide(scenario, `welcome-${NEWCOMER}`, 'The newcomer need not wait.', '--close-epoch');
 
   say(`\nThe masters close the epoch. The Vault of ${NEWCOMER} starts, and loads the same people as cedar's.`);
-  await load(scenario, question.spec.query.domain);
+  await loadNewcomerVault(scenario, question.spec.query.domain);
   await ask(scenario, 'after-the-vote', question);
   const after = await followTo(scenario, 'after-the-vote', 'awaiting_settlement', 300_000);
   return { during: await followToEnd(scenario, 'during-the-vote', 300_000), after };

@@ -6,38 +6,56 @@ import type { Task } from '@scs/protocol/resources';
 import { kubectlOf } from '../cluster/kubectl.ts';
 import { campaign, followToEnd, signedManifest, submit, type DemoScenario, type TaskManifest } from './scenario.ts';
 
+interface Observation {
+  readonly lines: readonly string[];
+  readonly asExpected: boolean;
+}
+
 export interface RefusalCase {
   readonly what: string;
   readonly expected: string;
-  readonly show: (
-    scenario: DemoScenario,
-  ) => Promise<{ readonly lines: readonly string[]; readonly asExpected: boolean }>;
+  readonly show: (scenario: DemoScenario) => Promise<Observation>;
 }
+
 const TIMEOUT_MS = 600_000;
 
+const failedSubmission = (stderr: string): Observation => ({ lines: [stderr.trim()], asExpected: false });
+
+const statusLines = (status: Task['status']): string[] => [
+  `${status?.state}: ${status?.reason}`,
+  status?.message ?? '',
+];
+
+interface RejectedTask {
+  readonly what: string;
+  readonly reason: string;
+  readonly taskName: string;
+  /** Edits the example campaign's task. */
+  readonly change?: (spec: TaskManifest['spec']) => void;
+  readonly submitter?: 'roastery' | 'stranger';
+}
+
 /** A task that ends rejected with a stable reason; `kubectl describe` shows reason and advice. */
-const rejected = (
-  what: string,
-  reason: string,
-  name: string,
-  change: (spec: TaskManifest['spec']) => void,
-  as: 'roastery' | 'stranger' = 'roastery',
-): RefusalCase => ({
+const rejected = ({
+  what,
+  reason,
+  taskName,
+  change = () => undefined,
+  submitter = 'roastery',
+}: RejectedTask): RefusalCase => ({
   what,
   expected: reason,
   show: async (scenario) => {
     const manifest = campaign(change);
-    manifest.metadata.namespace = as;
-    const submitted = await submit(scenario, name, manifest, as);
-    if (submitted.code !== 0) return { lines: [submitted.stderr.trim()], asExpected: false };
-    const { status } = await followToEnd(scenario, name, TIMEOUT_MS, undefined, as);
-    return {
-      lines: [`${status?.state}: ${status?.reason}`, status?.message ?? ''],
-      asExpected: status?.state === 'rejected' && status.reason === reason,
-    };
+    manifest.metadata.namespace = submitter;
+    const submitted = await submit(scenario, taskName, manifest, submitter);
+    if (submitted.code !== 0) return failedSubmission(submitted.stderr);
+    const { status } = await followToEnd(scenario, taskName, TIMEOUT_MS, undefined, submitter);
+    return { lines: statusLines(status), asExpected: status?.state === 'rejected' && status.reason === reason };
   },
 });
 
+/** The stranger signs a task, and then puts the roastery's address in place of its own. */
 const namedByAnother: RefusalCase = {
   what: 'a submitter named by somebody else',
   expected: 'PresenterNotAllowed',
@@ -45,16 +63,14 @@ const namedByAnother: RefusalCase = {
     const task = campaign();
     task.metadata.namespace = 'stranger';
     const manifest = await signedManifest(scenario, 'not-mine', task, 'stranger');
-    const named = manifest.replaceAll(
+    const forged = manifest.replaceAll(
       scenario.group.addressOf('submitter-stranger'),
       scenario.group.addressOf('submitter-roastery'),
     );
-    await (await kubectlOf(scenario.as.stranger)).applyText(named);
+    const kubectl = await kubectlOf(scenario.as.stranger);
+    await kubectl.applyText(forged);
     const { status } = await followToEnd(scenario, 'not-mine', TIMEOUT_MS, undefined, 'stranger');
-    return {
-      lines: [`${status?.state}: ${status?.reason}`, status?.message ?? ''],
-      asExpected: status?.reason === 'PresenterNotAllowed',
-    };
+    return { lines: statusLines(status), asExpected: status?.reason === 'PresenterNotAllowed' };
   },
 };
 
@@ -65,14 +81,11 @@ const alteredAfterSigning: RefusalCase = {
   show: async (scenario) => {
     const name = 'altered';
     const manifest = await signedManifest(scenario, name, campaign());
-    await (
-      await kubectlOf(scenario.as.roastery)
-    ).applyText(manifest.replace(/epsilon: ["']?0\.5["']?/, 'epsilon: "0.25"'));
+    const altered = manifest.replace(/epsilon: ["']?0\.5["']?/, 'epsilon: "0.25"');
+    const kubectl = await kubectlOf(scenario.as.roastery);
+    await kubectl.applyText(altered);
     const { status } = await followToEnd(scenario, name, TIMEOUT_MS);
-    return {
-      lines: [`${status?.state}: ${status?.reason}`, status?.message ?? ''],
-      asExpected: status?.reason === 'SignatureInvalid',
-    };
+    return { lines: statusLines(status), asExpected: status?.reason === 'SignatureInvalid' };
   },
 };
 
@@ -85,14 +98,11 @@ const suppressed: RefusalCase = {
   expected: 'at least one suppressed cell, and a charge',
   show: async (scenario) => {
     const name = 'coffee-by-band';
-    const submitted = await submit(
-      scenario,
-      name,
-      campaign((spec) => {
-        spec.query.groupBy = 'age_band';
-      }),
-    );
-    if (submitted.code !== 0) return { lines: [submitted.stderr.trim()], asExpected: false };
+    const manifest = campaign((spec) => {
+      spec.query.groupBy = 'age_band';
+    });
+    const submitted = await submit(scenario, name, manifest);
+    if (submitted.code !== 0) return failedSubmission(submitted.stderr);
     const { status } = await followToEnd(scenario, name, TIMEOUT_MS);
     const { stdout } = await scenario.group.trySymphony(
       ['result', `task/${name}`, '--keys', scenario.group.keys('submitter-roastery'), '-n', 'roastery'],
@@ -105,11 +115,28 @@ const suppressed: RefusalCase = {
   },
 };
 
+const outcomeLine = ({ metadata, status }: Task): string => {
+  const reason = status?.reason ? ` (${status.reason})` : '';
+  return `${metadata.name}: ${status?.state}${reason}`;
+};
+
+/** Lists how each task ended, and then the advice of the first one that was refused. */
+const observeExhaustion = (tasks: readonly Task[]): Observation => {
+  const lines = tasks.map(outcomeLine);
+  const refused = tasks.filter(({ status }) => status?.state !== 'completed');
+  const [firstRefused] = refused;
+  if (!firstRefused) return { lines, asExpected: false };
+  lines.push(firstRefused.status?.message ?? '');
+  return { lines, asExpected: refused.every(({ status }) => status?.reason === 'BudgetExhausted') };
+};
+
 /**
  * The roastery's share of each Vault covers four tasks of epsilon 0.5. A new epoch replenishes it,
  * so exhausting it may take more.
  */
 const MAX_TRIES = 12;
+
+/** Submits three tasks at a time, until one is rejected. */
 const exhausted: RefusalCase = {
   what: 'the same query again and again: the budget ends',
   expected: 'BudgetExhausted',
@@ -119,36 +146,55 @@ const exhausted: RefusalCase = {
       const names = [1, 2, 3].map((n) => `again-${ended.length + n}`);
       for (const name of names) {
         const { code, stderr } = await submit(scenario, name, campaign());
-        if (code !== 0) return { lines: [stderr.trim()], asExpected: false };
+        if (code !== 0) return failedSubmission(stderr);
       }
-      ended.push(...(await Promise.all(names.map((name) => followToEnd(scenario, name, TIMEOUT_MS)))));
+      const round = await Promise.all(names.map((name) => followToEnd(scenario, name, TIMEOUT_MS)));
+      ended.push(...round);
     }
-    const refused = ended.filter(({ status }) => status?.state !== 'completed');
-    return {
-      lines: [
-        ...ended.map((t) => `${t.metadata.name}: ${t.status?.state}${t.status?.reason ? ` (${t.status.reason})` : ''}`),
-        ...refused.slice(0, 1).map((t) => t.status?.message ?? ''),
-      ],
-      asExpected: refused.length > 0 && refused.every(({ status }) => status?.reason === 'BudgetExhausted'),
-    };
+    return observeExhaustion(ended);
   },
 };
 
 export const refusals: readonly RefusalCase[] = [
   namedByAnother,
   alteredAfterSigning,
-  rejected('a predicate finer than its granularity', 'GranularityExceeded', 'one-day', (spec) => {
-    spec.query.where = [{ attribute: 'purchase_day', from: '2017-12-24', until: '2017-12-25' }];
+  rejected({
+    what: 'a predicate finer than its granularity',
+    reason: 'GranularityExceeded',
+    taskName: 'one-day',
+    change: (spec) => {
+      spec.query.where = [{ attribute: 'purchase_day', from: '2017-12-24', until: '2017-12-25' }];
+    },
   }),
-  rejected('a usage that no Vault offers', 'UsageNotOffered', 'for-personal', (spec) => {
-    spec.usage = 'personal';
+  rejected({
+    what: 'a usage that no Vault offers',
+    reason: 'UsageNotOffered',
+    taskName: 'for-personal',
+    change: (spec) => {
+      spec.usage = 'personal';
+    },
   }),
-  rejected('an actor whom the Vaults do not permit', 'ActorNotPermitted', 'stranger-asks', () => undefined, 'stranger'),
-  rejected('a fee above maxFee', 'FeeAboveMaximum', 'too-cheap', (spec) => {
-    spec.maxFee = '1';
+  rejected({
+    what: 'an actor whom the Vaults do not permit',
+    reason: 'ActorNotPermitted',
+    taskName: 'stranger-asks',
+    submitter: 'stranger',
   }),
-  rejected('an escrow too small', 'EscrowInsufficient', 'too-dear', (spec) => {
-    spec.maxFee = '100000';
+  rejected({
+    what: 'a fee above maxFee',
+    reason: 'FeeAboveMaximum',
+    taskName: 'too-cheap',
+    change: (spec) => {
+      spec.maxFee = '1';
+    },
+  }),
+  rejected({
+    what: 'an escrow too small',
+    reason: 'EscrowInsufficient',
+    taskName: 'too-dear',
+    change: (spec) => {
+      spec.maxFee = '100000';
+    },
   }),
   suppressed,
   exhausted,

@@ -1,4 +1,8 @@
-/** The main job as steps that the demo narrates and e2e asserts. */
+/**
+ * The steps that the demo narrates and the e2e tests assert. `setUp` installs a whole group on a
+ * cluster: three masters, a devnet, and three enterprises with a Vault each. The functions from
+ * `example` on submit tasks to that group and follow them.
+ */
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,8 +14,16 @@ import { defaultName } from '../scripts/testing/cluster-folders.ts';
 import { isRunning, kubeconfigPath } from '../cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
 import type { Image } from '../images/oci/build-image.ts';
+import type { RunResult } from '../scripts/host/run.ts';
 import { step } from '../scripts/host/progress.ts';
-import { buildImages, embeddedCluster, IMAGES, namedCluster, type ClusterUnderTest } from './cluster-under-test.ts';
+import {
+  buildImages,
+  embeddedCluster,
+  IMAGES,
+  namedCluster,
+  type BuiltImages,
+  type ClusterUnderTest,
+} from './cluster-under-test.ts';
 import { enterprises, prepareData, type DemoData, type Enterprise } from './data.ts';
 import { groupFolder, repository } from './folders.ts';
 import { compileContracts, demoFiles, installPlugin, makeGroup, type DemoGroup, type GroupFiles } from './group.ts';
@@ -81,9 +93,24 @@ export interface DemoScenario<Data = DemoData> extends DemoSystem {
 }
 export const ESCROW = '200';
 
+/** The work that runs beside the installation. Each step awaits only the parts that it needs. */
+interface Preparations<Data> {
+  readonly group: Promise<DemoGroup>;
+  readonly signerImage: Promise<Image> | undefined;
+  readonly data: Promise<Data>;
+}
+
+/** A cluster that is ready for Helm: it has the namespaces, Secrets and the masters' images. */
+interface PreparedCluster {
+  readonly cluster: ClusterUnderTest;
+  readonly group: DemoGroup;
+  readonly otherImagesLoaded: Promise<void>;
+}
+
 /**
  * Sets everything up until a submitter can submit. It replaces the demo that ran on the cluster
- * before, and throws before any change if that would remove something else.
+ * before, and throws before any change if that would remove something else. Without a kubectl
+ * `context`, it starts the embedded cluster.
  */
 export const setUp = async <Data>(
   name: string,
@@ -92,97 +119,93 @@ export const setUp = async <Data>(
 ): Promise<DemoScenario<Data>> => {
   const userCluster = context === undefined ? undefined : await namedCluster(context, groupFolder(name));
   if (userCluster || script.clusterName === undefined) await assertReplaceable(userCluster);
+
   // Each step starts as soon as it can, to keep all cores busy.
-  const starting = userCluster ?? embeddedCluster(true, script.clusterName);
-  const building = step('images of the programs, without Docker', () => buildImages(script.unusedImages));
-  const makingGroup = building.then(({ measurement }) =>
+  const startingCluster = userCluster ?? embeddedCluster(true, script.clusterName);
+  const buildingImages = step('images of the programs, without Docker', () => buildImages(script.unusedImages));
+  const preparations = startPreparations(name, script, buildingImages);
+  const installWhenReady = async (): Promise<DemoScenario<Data>> => {
+    const [cluster, { images }] = await Promise.all([startingCluster, buildingImages]);
+    const prepared = await prepareCluster(cluster, images, preparations.group, userCluster !== undefined);
+    const [installed] = await Promise.all([install(prepared, script, preparations), prepared.otherImagesLoaded]);
+    return installed;
+  };
+  const installing = installWhenReady();
+  const buildingPlugin = script.withoutPlugin ? undefined : step('the plugin', () => installPlugin(name));
+
+  // The work beside the installation is awaited too, so that its failure ends the set-up at once.
+  const [scenario] = await Promise.all([installing, preparations.data, preparations.signerImage, buildingPlugin]);
+  return scenario;
+};
+
+const startPreparations = <Data>(
+  name: string,
+  script: ScenarioScript<Data>,
+  buildingImages: Promise<BuiltImages>,
+): Preparations<Data> => {
+  // The genesis must allow the measurement of the sidecar's image.
+  const group = buildingImages.then(({ measurement }) =>
     step('kubectl symphony group new: keys, genesis, Secrets and values', () =>
       makeGroup(name, measurement, true, script.files),
     ),
   );
-  // A core is idle while the other images load and Helm installs.
-  const buildingSigner = script.withSigner
-    ? makingGroup.then(() => step("the signer's image", buildSigner))
-    : undefined;
-  const preparing = step(script.records, script.prepare);
-  const installing = Promise.all([starting, building]).then(async ([cluster, { images }]) => {
-    const isForMasters = ({ ref }: Image): boolean => ref === IMAGES.master || ref === IMAGES.devnet;
-    await Promise.all([
-      step("the masters' images into the cluster", () => cluster.load(images.filter(isForMasters))),
-      makingGroup.then((group) => openNamespaces(cluster, group, userCluster !== undefined)),
-    ]);
-    const loading = step('the other images into the cluster', () =>
-      cluster.load(images.filter((image) => !isForMasters(image))),
-    );
-    const [scenario] = await Promise.all([
-      makingGroup.then((group) => install(cluster, group, script, preparing, loading, buildingSigner)),
-      loading,
-    ]);
-    return scenario;
-  });
-  const [scenario] = await Promise.all([
-    installing,
-    preparing,
-    buildingSigner,
-    script.withoutPlugin ? undefined : step('the plugin', () => installPlugin(name)),
+  // This build comes later, because a core is idle while the other images load and Helm installs.
+  const signerImage = script.withSigner ? group.then(() => step("the signer's image", buildSigner)) : undefined;
+  return { group, signerImage, data: step(script.records, script.prepare) };
+};
+
+const isForMasters = ({ ref }: Image): boolean => ref === IMAGES.master || ref === IMAGES.devnet;
+
+const prepareCluster = async (
+  cluster: ClusterUnderTest,
+  images: readonly Image[],
+  makingGroup: Promise<DemoGroup>,
+  mayHoldOldDemo: boolean,
+): Promise<PreparedCluster> => {
+  await Promise.all([
+    step("the masters' images into the cluster", () => cluster.load(images.filter(isForMasters))),
+    makingGroup.then((group) => openNamespaces(cluster, group, mayHoldOldDemo)),
   ]);
-  return scenario;
+  const otherImages = images.filter((image) => !isForMasters(image));
+  const otherImagesLoaded = step('the other images into the cluster', () => cluster.load(otherImages));
+  return { cluster, group: await makingGroup, otherImagesLoaded };
 };
 
 const assertReplaceable = async (userCluster: ClusterUnderTest | undefined): Promise<void> => {
   if (!userCluster && !isRunning(defaultName)) return;
   const kubectl = await kubectlOf(userCluster?.kubeconfig ?? kubeconfigPath());
-  await (userCluster ? assertNamesFree(kubectl, NAMESPACES) : assertOnlyDemo(kubectl));
+  if (userCluster) await assertNamesFree(kubectl, NAMESPACES);
+  else await assertOnlyDemo(kubectl);
   await assertOnlyDemoVaults(kubectl);
 };
 
-const openNamespaces = ({ kubeconfig }: ClusterUnderTest, group: DemoGroup, isUsed: boolean): Promise<void> =>
+const openNamespaces = ({ kubeconfig }: ClusterUnderTest, group: DemoGroup, mayHoldOldDemo: boolean): Promise<void> =>
   step('namespaces and Secrets', async () => {
     const kubectl = await kubectlOf(kubeconfig);
-    if (isUsed) await removeDemo(kubectl, NAMESPACES);
+    if (mayHoldOldDemo) await removeDemo(kubectl, NAMESPACES);
     await Promise.all([
       applySecrets(kubectl, group, SYSTEM, ...enterprises),
       kubectl('label', 'nodes', '--all', '--overwrite', `${TEE_LABEL}=true`),
     ]);
   });
 
+/** Installs the masters' chart, and then all else side by side. */
 const install = async <Data>(
-  cluster: ClusterUnderTest,
-  group: DemoGroup,
+  prepared: PreparedCluster,
   script: ScenarioScript<Data>,
-  data: Promise<Data>,
-  loading: Promise<void>,
-  signerImage: Promise<Image> | undefined,
+  { data, signerImage }: Preparations<Data>,
 ): Promise<DemoScenario<Data>> => {
+  const { cluster, group } = prepared;
   const { kubeconfig } = cluster;
   const kubectl = await kubectlOf(kubeconfig);
-  await step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', async () => {
-    try {
-      await installMasters(kubeconfig, group, IMAGES);
-    } finally {
-      await labelDefinitions(kubectl);
-    }
-  });
+  await installMastersChart(kubectl, group);
   const opening = waitForPod(kubectl, SYSTEM, 'scs-devnet-0').then(() => openSystem(kubeconfig, group));
   try {
     const [system] = await Promise.all([
-      step('kubectl symphony group publish, and deposits into the escrows', async () => {
-        const [opened] = await Promise.all([opening, compileContracts(group)]);
-        await group.symphony('group', 'publish', '--release', group.folder, '--chain-url', `${opened.chainUrl}/v1`);
-        await fundAll(opened);
-        return opened;
-      }),
+      publishContractsAndFund(group, opening),
       step('masters agree, and refuse a forged submitter', () => opening.then(mastersReady)),
-      step('helm install scs-enterprise, and a Vault with records and consents, three times', async () => {
-        await loading;
-        await Promise.all(enterprises.map((enterprise) => openEnterprise(kubectl, group, script, enterprise, data)));
-      }),
-      signerImage &&
-        step("helm install scs-signer: the roastery's key, limits and admission policy", async () => {
-          await loading;
-          await cluster.load([await signerImage]);
-          await installSigner(kubectl, group);
-        }),
+      openEnterprises(kubectl, prepared, script, data),
+      signerImage === undefined ? undefined : openSigner(kubectl, prepared, signerImage),
     ]);
     await step('Vaults register with the masters', () => vaultsReady(system));
     return { ...system, cluster, data: await data, images: IMAGES, as: await submittersOf(cluster) };
@@ -193,47 +216,64 @@ const install = async <Data>(
   }
 };
 
+const installMastersChart = (kubectl: Kubectl, group: DemoGroup): Promise<void> =>
+  step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', async () => {
+    try {
+      await installMasters(kubectl.kubeconfig, group, IMAGES);
+    } finally {
+      await labelDefinitions(kubectl);
+    }
+  });
+
+const publishContractsAndFund = (group: DemoGroup, opening: Promise<DemoSystem>): Promise<DemoSystem> =>
+  step('kubectl symphony group publish, and deposits into the escrows', async () => {
+    const [system] = await Promise.all([opening, compileContracts(group)]);
+    await group.symphony('group', 'publish', '--release', group.folder, '--chain-url', `${system.chainUrl}/v1`);
+    await fundAll(system);
+    return system;
+  });
+
+const openEnterprises = <Data>(
+  kubectl: Kubectl,
+  { group, otherImagesLoaded }: PreparedCluster,
+  script: ScenarioScript<Data>,
+  data: Promise<Data>,
+): Promise<void> => {
+  const openEnterprise = async (enterprise: Enterprise): Promise<void> => {
+    await installEnterprise(kubectl.kubeconfig, group, IMAGES, enterprise, script.enterpriseValues);
+    await kubectl.applyText(script.manifest(group, enterprise));
+    await waitForVault(kubectl, enterprise);
+    await script.load(kubectl, enterprise, await data);
+  };
+  return step('helm install scs-enterprise, and a Vault with records and consents, three times', async () => {
+    await otherImagesLoaded;
+    await Promise.all(enterprises.map(openEnterprise));
+  });
+};
+
+const openSigner = (kubectl: Kubectl, prepared: PreparedCluster, image: Promise<Image>): Promise<void> =>
+  step("helm install scs-signer: the roastery's key, limits and admission policy", async () => {
+    await prepared.otherImagesLoaded;
+    await prepared.cluster.load([await image]);
+    await installSigner(kubectl, prepared.group);
+  });
+
 export const submittersOf = async (cluster: ClusterUnderTest): Promise<DemoScenario['as']> => ({
   roastery: await cluster.userKubeconfig('roastery'),
   stranger: await cluster.userKubeconfig('stranger'),
 });
 
 export const fundAll = async ({ group, chainUrl }: DemoSystem): Promise<void> => {
-  for (const submitter of submitterNamespaces)
-    await group.symphony(
-      'fund',
-      ESCROW,
-      '--keys',
-      group.keys(`submitter-${submitter}`),
-      '--chain-url',
-      `${chainUrl}/v1`,
-    );
+  for (const submitter of submitterNamespaces) {
+    const keys = group.keys(`submitter-${submitter}`);
+    await group.symphony('fund', ESCROW, '--keys', keys, '--chain-url', `${chainUrl}/v1`);
+  }
 };
 
-const openEnterprise = async <Data>(
-  kubectl: Kubectl,
-  group: DemoGroup,
-  script: ScenarioScript<Data>,
-  enterprise: Enterprise,
-  data: Promise<Data>,
-): Promise<void> => {
-  await installEnterprise(kubectl.kubeconfig, group, IMAGES, enterprise, script.enterpriseValues);
-  await kubectl.applyText(script.manifest(group, enterprise));
-  await waitForVault(kubectl, enterprise);
-  await script.load(kubectl, enterprise, await data);
-};
-
+const MASTER_SELECTOR = 'app.kubernetes.io/name=scs-master';
 export const mastersReady = ({ kubectl }: Pick<DemoSystem, 'kubectl'>): Promise<unknown> =>
-  kubectl(
-    'wait',
-    '-n',
-    SYSTEM,
-    'pod',
-    '-l',
-    'app.kubernetes.io/name=scs-master',
-    '--for=condition=Ready',
-    '--timeout=300s',
-  );
+  kubectl('wait', '-n', SYSTEM, 'pod', '-l', MASTER_SELECTOR, '--for=condition=Ready', '--timeout=300s');
+
 const vaultsReady = ({ kubectl }: DemoSystem): Promise<unknown> =>
   Promise.all(
     enterprises.map((name) => kubectl('wait', '-n', name, 'vault/shoppers', '--for=condition=Ready', '--timeout=300s')),
@@ -242,14 +282,17 @@ const vaultsReady = ({ kubectl }: DemoSystem): Promise<unknown> =>
 /** Loads a task from examples/, with optional changes. */
 export const example = (file: string, change?: (spec: TaskManifest['spec']) => void): TaskManifest => {
   const manifest = parse(readFileSync(join(repository, 'examples', file), 'utf8')) as TaskManifest;
+  if (!change) return manifest;
   // Tests that change an example also stop Vaults, and continue without them.
-  if (change) manifest.spec.coordination = { quorum: 2 };
-  change?.(manifest.spec);
+  manifest.spec.coordination = { quorum: 2 };
+  change(manifest.spec);
   return manifest;
 };
+
 /** Loads the campaign's task. */
 export const campaign = (change?: (spec: TaskManifest['spec']) => void): TaskManifest =>
   example('campaign/task.yaml', change);
+
 export interface TaskManifest {
   readonly metadata: { name: string; namespace: string };
   readonly spec: {
@@ -269,10 +312,11 @@ export interface TaskManifest {
 }
 
 type Submitter = 'roastery' | 'stranger';
-type Stage = Pick<DemoScenario, 'group' | 'as'>;
+type SubmitterAccess = Pick<DemoScenario, 'group' | 'as'>;
+
 /** Writes the manifest of task `name` and returns its path. */
 export const manifestFile = async (
-  scenario: Pick<Stage, 'group'>,
+  scenario: Pick<DemoScenario, 'group'>,
   name: string,
   manifest: TaskManifest,
 ): Promise<string> => {
@@ -280,32 +324,32 @@ export const manifestFile = async (
   await writeFile(file, stringify({ ...manifest, metadata: { ...manifest.metadata, name } }));
   return file;
 };
-/** Signs and creates a Task as the submitter `as`. Resolves with the exit code and both streams. */
-export const submit = async (scenario: Stage, name: string, manifest: TaskManifest, as: Submitter = 'roastery') => {
-  const file = await manifestFile(scenario, name, manifest);
-  return scenario.group.symphonyAs(
-    scenario.as[as],
-    'submit',
-    '-f',
-    file,
-    '--keys',
-    scenario.group.keys(`submitter-${as}`),
-  );
-};
-/** Returns the signed manifest, as text for kubectl apply. */
-export const signedManifest = async (
-  scenario: Stage,
+
+/** Signs and creates a Task. Resolves with the plugin's exit code and both streams. */
+export const submit = async (
+  scenario: SubmitterAccess,
   name: string,
   manifest: TaskManifest,
-  keys: Submitter = 'roastery',
-): Promise<string> =>
-  scenario.group.symphony(
-    'sign',
-    '-f',
-    await manifestFile(scenario, name, manifest),
-    '--keys',
-    scenario.group.keys(`submitter-${keys}`),
-  );
+  submitter: Submitter = 'roastery',
+): Promise<RunResult> => {
+  const file = await manifestFile(scenario, name, manifest);
+  const keys = scenario.group.keys(`submitter-${submitter}`);
+  return scenario.group.symphonyAs(scenario.as[submitter], 'submit', '-f', file, '--keys', keys);
+};
+
+/** Returns the signed manifest, as text for kubectl apply. */
+export const signedManifest = async (
+  scenario: SubmitterAccess,
+  name: string,
+  manifest: TaskManifest,
+  submitter: Submitter = 'roastery',
+): Promise<string> => {
+  const file = await manifestFile(scenario, name, manifest);
+  return scenario.group.symphony('sign', '-f', file, '--keys', scenario.group.keys(`submitter-${submitter}`));
+};
+
+const FINAL_STATES = new Set<string | undefined>(['completed', 'rejected', 'timed_out']);
+const hasEnded = (task: Task | undefined): boolean => FINAL_STATES.has(task?.status?.state);
 
 /** Waits until a task has reached `state` or has ended. */
 export const followTo = (
@@ -316,12 +360,11 @@ export const followTo = (
 ): Promise<Task> =>
   until(`task ${name} to be ${state}`, timeoutMs, async () => {
     const task = scenario.tasks.get('roastery', name);
-    return ENDED.has(task?.status?.state) || task?.status?.history?.some((entry) => entry.state === state)
-      ? task
-      : undefined;
+    if (hasEnded(task)) return task;
+    const hasReached = task?.status?.history?.some((entry) => entry.state === state);
+    return hasReached ? task : undefined;
   });
 
-const ENDED = new Set<string | undefined>(['completed', 'rejected', 'timed_out']);
 /** Follows a task to its end, and calls `onChange` once per transition. */
 export const followToEnd = async (
   scenario: DemoSystem,
@@ -337,7 +380,7 @@ export const followToEnd = async (
       seen += 1;
       onChange(entry);
     }
-    return ENDED.has(task?.status?.state) ? task : undefined;
+    return hasEnded(task) ? task : undefined;
   });
 };
 

@@ -22,7 +22,7 @@ import { purchaseView } from './truth.ts';
  * Names the demo's group. Each cluster has its own keys, so a demo on one leaves the demo on
  * another usable.
  */
-const groupOf = (context: string | undefined): string => (context ? `demo-${encodeURIComponent(context)}` : 'demo');
+const groupNameOf = (context: string | undefined): string => (context ? `demo-${encodeURIComponent(context)}` : 'demo');
 
 const announceChanges = (context: string): void => {
   say(`The demo takes any cluster of kind that has no other installation of SCS. In ${context} it will:`);
@@ -37,7 +37,7 @@ const install = async (context: string | undefined, records: Promise<unknown>): 
   if (context) announceChanges(context);
   const files = withClub(await withFreePlace());
   const prepare = (): Promise<DemoData> => records.then(demoScript.prepare);
-  return setUp(groupOf(context), context, {
+  return setUp(groupNameOf(context), context, {
     ...demoScript,
     prepare,
     files,
@@ -61,8 +61,8 @@ const askReport = async (scenario: DemoScenario): Promise<void> => {
   title(`The answer, from Secret ${REPORT_TASK}-result, beside the truth`);
   say('The truth is the same SQL on the raw files, with the same consents. In a real group nobody sees it.\n');
   say(text);
-  const bounds = scenario.tasks.get('roastery', `${status?.signer?.task}-1`);
-  if (bounds) say(boundsCost(bounds));
+  const boundsTask = scenario.tasks.get('roastery', `${status?.signer?.task}-1`);
+  if (boundsTask) say(boundsCost(boundsTask));
 };
 
 /** `verify` fails, and the demo with it, if any check does. */
@@ -73,7 +73,8 @@ const summarizeProof = async (scenario: DemoScenario): Promise<void> => {
 };
 
 const announceTour = (context: string | undefined): void => {
-  title(`\`make tour${context ? ` CONTEXT=${context}` : ''}\` goes on from here, and shows:`);
+  const command = context ? `make tour CONTEXT=${context}` : 'make tour';
+  title(`\`${command}\` goes on from here, and shows:`);
   for (const { about } of TOUR) say(`- ${about}`);
 };
 
@@ -86,31 +87,46 @@ const handOver = async (scenario: DemoScenario, context: string | undefined): Pr
   say(await ownQuestion(scenario, context === undefined));
 };
 
-/** `records` ends when another process has prepared the records, or has failed to. */
-export const showDemo = async (
-  context: string | undefined,
-  tour: boolean,
-  records: Promise<unknown>,
-): Promise<void> => {
-  if (tour) await records;
-  const resumed = tour ? await resumeDemo(groupOf(context), context) : undefined;
-  if (tour && !resumed) title('The tour needs a demo that has had no tour yet, so it starts a new one.');
-  const scenario = resumed ?? (await install(context, records));
+const buildPlugin = (context: string | undefined): Promise<void> => {
+  say();
+  return step('the plugin kubectl-symphony, for your own questions', () => installPlugin(groupNameOf(context)));
+};
+
+/** Plays `make demo`. */
+const showFirstAnswer = async (context: string | undefined, records: Promise<unknown>): Promise<void> => {
+  const scenario = await install(context, records);
   try {
-    if (!resumed) await askReport(scenario);
-    if (!tour) await summarizeProof(scenario);
-    if (!resumed || !hasPlugin(scenario.group)) {
-      say();
-      await step('the plugin kubectl-symphony, for your own questions', () => installPlugin(groupOf(context)));
-    }
-    if (tour) for (const { show } of TOUR) await show(scenario);
-    else announceTour(context);
+    await askReport(scenario);
+    await summarizeProof(scenario);
+    await buildPlugin(context);
+    announceTour(context);
     await handOver(scenario, context);
-    if (tour) {
-      title("Or open Ann's page in a browser on this machine:");
-      say(await pageAddress(scenario, context === undefined));
-    }
   } finally {
     scenario.stop();
   }
 };
+
+/** Plays `make tour`, on the group that the demo left if that is possible. */
+const showTour = async (context: string | undefined, records: Promise<unknown>): Promise<void> => {
+  await records;
+  const resumed = await resumeDemo(groupNameOf(context), context);
+  if (!resumed) title('The tour needs a demo that has had no tour yet, so it starts a new one.');
+  const scenario = resumed ?? (await install(context, records));
+  try {
+    if (!resumed) await askReport(scenario);
+    if (!resumed || !hasPlugin(scenario.group)) await buildPlugin(context);
+    for (const { show } of TOUR) await show(scenario);
+    await handOver(scenario, context);
+    title("Or open Ann's page in a browser on this machine:");
+    say(await pageAddress(scenario, context === undefined));
+  } finally {
+    scenario.stop();
+  }
+};
+
+/**
+ * `context` is the kubectl context of a kind cluster, or undefined for the embedded cluster.
+ * `records` ends when another process has prepared the records, or has failed to.
+ */
+export const showDemo = (context: string | undefined, tour: boolean, records: Promise<unknown>): Promise<void> =>
+  tour ? showTour(context, records) : showFirstAnswer(context, records);

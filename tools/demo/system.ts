@@ -19,6 +19,7 @@ import type { DemoGroup } from './group.ts';
 import { objectReaderFor, watchTasks, type WatchedTasks } from './object-reader.ts';
 import { MADE_BY_DEMO } from './ownership.ts';
 
+/** The masters' namespace. */
 export const SYSTEM = 'scs';
 /** The enterprise that joins later. */
 export const NEWCOMER = 'dogwood';
@@ -50,23 +51,23 @@ export interface DemoSystem {
 }
 
 /**
- * Polls `look` until it returns a value. On timeout, the error says what was awaited and includes
- * `instead`.
+ * Polls `check` until it returns a value. On timeout, the error says what was awaited, followed by
+ * the text of `describeState`.
  */
 export const until = async <T>(
   what: string,
   timeoutMs: number,
-  look: () => Promise<T | undefined>,
-  instead: () => Promise<string> = () => Promise.resolve(''),
+  check: () => Promise<T | undefined>,
+  describeState: () => Promise<string> = () => Promise.resolve(''),
   everyMs = 500,
 ): Promise<T> => {
   const end = Date.now() + timeoutMs;
   for (;;) {
     checkInterrupt();
-    const found = await look();
+    const found = await check();
     if (found !== undefined) return found;
     if (Date.now() > end)
-      throw new Error(`waited ${Math.round(timeoutMs / 1000)} s in vain for ${what}${await instead()}`);
+      throw new Error(`waited ${Math.round(timeoutMs / 1000)} s in vain for ${what}${await describeState()}`);
     await sleep(everyMs);
   }
 };
@@ -151,6 +152,10 @@ export const installEnterprise = (
 export const uninstall = (kubeconfig: string, release: string, namespace: string): Promise<void> =>
   helm(kubeconfig, 'uninstall', release, '-n', namespace, '--wait', '--timeout', '5m');
 
+const FORWARD_RESTART_MS = 500;
+/** kubectl prints a line such as "Forwarding from 127.0.0.1:41234 -> 8080". */
+const LOCAL_PORT = /127\.0\.0\.1:(\d+)/;
+
 /**
  * Starts a port-forward to `target` (service/NAME) that restarts when it ends, since pods may be
  * killed. Resolves with the local host and port.
@@ -163,25 +168,28 @@ export const forward = async (
   signal: AbortSignal,
 ): Promise<string> => {
   const kubectl = await ensureKubectl();
-  let local: number | undefined;
-  const start = (): Promise<number> =>
-    new Promise((resolve) => {
-      const child = spawn(kubectl, ['port-forward', '-n', namespace, target, `${local ?? ''}:${port}`], {
-        env: { ...process.env, KUBECONFIG: kubeconfig },
-        stdio: ['ignore', 'pipe', 'ignore'],
-        signal,
-      });
-      child.on('error', () => undefined);
-      child.stdout.on('data', (chunk: Buffer) => {
-        const found = /127\.0\.0\.1:(\d+)/.exec(chunk.toString());
-        if (found) resolve(Number(found[1]));
-      });
-      child.once('exit', () => {
-        if (!signal.aborted) setTimeout(() => void start().then((again) => resolve((local = again))), 500).unref();
-      });
+  const listening = Promise.withResolvers<string>();
+  // With an empty port, kubectl chooses a free one. Each restart then asks for the same.
+  let localPort = '';
+  const start = (): void => {
+    const child = spawn(kubectl, ['port-forward', '-n', namespace, target, `${localPort}:${port}`], {
+      env: { ...process.env, KUBECONFIG: kubeconfig },
+      stdio: ['ignore', 'pipe', 'ignore'],
+      signal,
     });
-  local = await start();
-  return `127.0.0.1:${local}`;
+    // The signal's abort arrives as an error.
+    child.on('error', () => undefined);
+    child.stdout.on('data', (chunk: Buffer) => {
+      const printedPort = LOCAL_PORT.exec(chunk.toString())?.[1];
+      if (printedPort !== undefined) listening.resolve(printedPort);
+    });
+    child.once('exit', () => {
+      if (!signal.aborted) setTimeout(start, FORWARD_RESTART_MS).unref();
+    });
+  };
+  start();
+  localPort = await listening.promise;
+  return `127.0.0.1:${localPort}`;
 };
 
 /** Gives gas to an account of the devnet. */
@@ -206,6 +214,7 @@ export const loadRecords = async (kubectl: Kubectl, name: Enterprise, data: Demo
   await importFile(kubectl, name, data.records[name], ['--domain', DOMAIN]);
   await importFile(kubectl, name, data.consents[name], ['--consents']);
 };
+
 /** `options` go to the Vault's own command: --consents, or --domain and its name. */
 export const importFile = async (
   kubectl: Kubectl,
@@ -213,41 +222,39 @@ export const importFile = async (
   file: string,
   options: readonly string[],
 ): Promise<void> => {
-  const command = await ensureKubectl();
-  const line = `"$0" exec -i -n "$1" vault-shoppers-0 -c vault -- /usr/local/bin/node /app/main.mjs import ${options.map((o) => `'${o}'`).join(' ')} < "$2"`;
-  await run('sh', ['-c', line, command, namespace, file], {
+  const kubectlPath = await ensureKubectl();
+  const quotedOptions = options.map((option) => `'${option}'`).join(' ');
+  const importCommand = `/usr/local/bin/node /app/main.mjs import ${quotedOptions}`;
+  // A shell redirects the file to stdin. It gets kubectl as $0, the namespace as $1 and the file
+  // as $2.
+  const script = `"$0" exec -i -n "$1" vault-shoppers-0 -c vault -- ${importCommand} < "$2"`;
+  await run('sh', ['-c', script, kubectlPath, namespace, file], {
     env: { ...process.env, KUBECONFIG: kubectl.kubeconfig },
     timeoutMs: 300_000,
   });
+};
+
+const lastLines = (text: string, count: number): string => text.split('\n').slice(-count).join('\n');
+
+const describeNamespace = async (kubectl: Kubectl, namespace: string): Promise<string> => {
+  const pods = await kubectl.attempt('get', 'pods', '-n', namespace, '--no-headers');
+  const events = await kubectl.attempt('get', 'events', '-n', namespace, '--no-headers', '--sort-by=.lastTimestamp');
+  return `. Its namespace:\n${pods.stdout}${lastLines(events.stdout, 7)}`;
 };
 
 /**
  * Waits until a pod's first container has started. On timeout, the error shows the namespace's pods
  * and latest events.
  */
-export const waitForPod = (kubectl: Kubectl, namespace: string, pod: string, timeoutMs = 400_000): Promise<string> =>
-  until(
-    `pod ${namespace}/${pod} to run`,
-    timeoutMs,
-    async () => {
-      const found = await objectReaderFor(kubectl)
-        .get<Pod>({ kind: kinds.Pod, namespace, name: pod })
-        .catch(() => undefined); // the API server may be busy
-      return found?.status?.containerStatuses?.[0]?.started ? pod : undefined;
-    },
-    async () => {
-      const pods = await kubectl.attempt('get', 'pods', '-n', namespace, '--no-headers');
-      const events = await kubectl.attempt(
-        'get',
-        'events',
-        '-n',
-        namespace,
-        '--no-headers',
-        '--sort-by=.lastTimestamp',
-      );
-      return `. Its namespace:\n${pods.stdout}${events.stdout.split('\n').slice(-7).join('\n')}`;
-    },
-  );
+export const waitForPod = (kubectl: Kubectl, namespace: string, pod: string, timeoutMs = 400_000): Promise<string> => {
+  const nameIfStarted = async (): Promise<string | undefined> => {
+    const found = await objectReaderFor(kubectl)
+      .get<Pod>({ kind: kinds.Pod, namespace, name: pod })
+      .catch(() => undefined); // the API server may be busy
+    return found?.status?.containerStatuses?.[0]?.started ? pod : undefined;
+  };
+  return until(`pod ${namespace}/${pod} to run`, timeoutMs, nameIfStarted, () => describeNamespace(kubectl, namespace));
+};
 
 /** A Vault's pod runs before its store is open, and takes imports only once it is ready. */
 export const waitForVault = async (kubectl: Kubectl, namespace: string, name = 'shoppers'): Promise<void> => {
@@ -255,51 +262,49 @@ export const waitForVault = async (kubectl: Kubectl, namespace: string, name = '
   await kubectl('wait', '-n', namespace, `pod/vault-${name}-0`, '--for=condition=Ready', '--timeout=300s');
 };
 
+/** Prints UIDs with spaces between. kubectl gives one pod as an object, and several as a list. */
+const UIDS_TEMPLATE =
+  '{{if .items}}{{range .items}}{{.metadata.uid}} {{end}}{{else}}{{if .metadata.uid}}{{.metadata.uid}}{{end}}{{end}}';
+
 /**
  * Deletes pods by name or, with `-l`, by label, and resolves when they are gone. kubectl's own wait
  * compares names rather than UIDs, so it can hang when a StatefulSet recreates a pod at once.
  */
 export const deletePods = async (kubectl: Kubectl, namespace: string, ...which: readonly string[]): Promise<void> => {
-  const uids = await kubectl(
-    'get',
-    'pods',
-    '-n',
-    namespace,
-    ...which,
-    '--ignore-not-found',
-    '-o',
-    'go-template',
-    '--template',
-    UIDS,
-  );
-  const before = uids.split(' ').filter(Boolean);
-  await kubectl('delete', 'pods', '-n', namespace, ...which, '--ignore-not-found', '--wait=false');
+  const selection = ['pods', '-n', namespace, ...which, '--ignore-not-found'];
+  const printedUids = await kubectl('get', ...selection, '-o', 'go-template', '--template', UIDS_TEMPLATE);
+  const deletedUids = printedUids.split(' ').filter(Boolean);
+  await kubectl('delete', ...selection, '--wait=false');
   await until(`the pods ${which.join(' ')} of ${namespace} to be gone`, 300_000, async () => {
     const { items } = await objectReaderFor(kubectl).list<Pod>(kinds.Pod, { namespace });
-    return items.some(({ metadata }) => before.includes(metadata.uid ?? '')) ? undefined : true;
+    const isAnyLeft = items.some(({ metadata }) => deletedUids.includes(metadata.uid ?? ''));
+    return isAnyLeft ? undefined : true;
   });
 };
-/** kubectl prints one pod as an object, and several as a list. */
-const UIDS =
-  '{{if .items}}{{range .items}}{{.metadata.uid}} {{end}}{{else}}{{if .metadata.uid}}{{.metadata.uid}}{{end}}{{end}}';
 
-const PODS_OF_NAMESPACES = 'jsonpath={range .items[*]}-n {.metadata.namespace} {.metadata.name}{"\\n"}{end}';
+/** Prints a line `-n NAMESPACE NAME` for each pod, which `kubectl logs` takes as arguments. */
+const POD_ARGUMENTS = 'jsonpath={range .items[*]}-n {.metadata.namespace} {.metadata.name}{"\\n"}{end}';
+
 /** Describes the cluster's current state, to print after a timeout. */
 export const diagnose = async (kubeconfig: string, wrapper: readonly string[] = []): Promise<string> => {
-  const kubectl = [...wrapper, await ensureKubectl()];
-  const ask = async (...args: readonly string[]) =>
-    (await tryRun('env', [`KUBECONFIG=${kubeconfig}`, ...kubectl, ...args])).stdout;
-  const logs = async (pod: string): Promise<string> =>
-    `--- log of ${pod}\n${await ask('logs', ...pod.split(' '), '--all-containers', '--prefix', '--tail=20')}`;
-  const pods = await ask('get', 'pods', '-A', '-l', 'app.kubernetes.io/part-of=symphony', '-o', PODS_OF_NAMESPACES);
-  return [
-    await ask('get', 'pods', '-A', '-o', 'wide'),
-    await ask('get', 'scp', '-A'),
-    (await ask('get', 'events', '-A', '--sort-by=.lastTimestamp')).split('\n').slice(-100).join('\n'),
-    ...(await Promise.all(pods.split('\n').filter(Boolean).map(logs))),
-  ].join('\n');
+  const command = [...wrapper, await ensureKubectl()];
+  const kubectl = async (...args: readonly string[]): Promise<string> => {
+    const { stdout } = await tryRun('env', [`KUBECONFIG=${kubeconfig}`, ...command, ...args]);
+    return stdout;
+  };
+  const logOf = async (podArguments: string): Promise<string> => {
+    const log = await kubectl('logs', ...podArguments.split(' '), '--all-containers', '--prefix', '--tail=20');
+    return `--- log of ${podArguments}\n${log}`;
+  };
+  const ourPods = await kubectl('get', 'pods', '-A', '-l', 'app.kubernetes.io/part-of=symphony', '-o', POD_ARGUMENTS);
+  const allPods = await kubectl('get', 'pods', '-A', '-o', 'wide');
+  const resources = await kubectl('get', 'scp', '-A');
+  const events = await kubectl('get', 'events', '-A', '--sort-by=.lastTimestamp');
+  const logs = await Promise.all(ourPods.split('\n').filter(Boolean).map(logOf));
+  return [allPods, resources, lastLines(events, 100), ...logs].join('\n');
 };
 
+/** Connects to an installed system: it forwards the devnet's port and watches the Tasks. */
 export const openSystem = async (kubeconfig: string, group: DemoGroup): Promise<DemoSystem> => {
   const abort = new AbortController();
   process.once('exit', () => abort.abort());

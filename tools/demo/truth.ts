@@ -34,9 +34,12 @@ export interface ComparedNumber extends NoisedNumber {
   readonly truth: number | undefined;
 }
 
-export const consentingSql = (files: readonly string[], usage: string): string =>
-  `(SELECT subject FROM (${files.map((file) => `FROM '${file}'`).join(' UNION ALL ')})
+/** Builds a subquery of the subjects whose latest decision on `usage` is a grant. */
+export const consentingSql = (files: readonly string[], usage: string): string => {
+  const decisions = files.map((file) => `FROM '${file}'`).join(' UNION ALL ');
+  return `(SELECT subject FROM (${decisions})
     WHERE usage = '${usage}' GROUP BY subject HAVING arg_max(state, time) = 'granted')`;
+};
 
 /** Builds the SQL that creates the tables which a statement reads. */
 export type TruthTables = (data: DemoData, usage?: string) => string;
@@ -58,55 +61,81 @@ export const purchaseTable: TruthTables = (data, usage) =>
 export const purchaseView: TruthTables = (data, usage) =>
   `CREATE SCHEMA retail; CREATE VIEW retail.purchase AS ${purchasesSql(data, usage)}`;
 
-/** The pooled rows of the people who have an address and also consent to matching. */
-export const joinedTables: TruthTables = (data, usage = 'analytics') => {
-  const { records, consents, club } = data;
+/** Keeps the purchases of people who can be matched, and keys them by their hashed address. */
+const matchablePurchasesSql = ({ records, consents }: DemoData): string => {
   const accounts = enterprises.map(
     (name) =>
       `SELECT DISTINCT subject, '${name}/shoppers' AS vault, sha256(lower("person.email")) AS email FROM '${records[name]}'`,
   );
-  return `${purchaseTable(data, usage)};
-    CREATE OR REPLACE TABLE retail.purchase AS
+  return `CREATE OR REPLACE TABLE retail.purchase AS
     SELECT p.* EXCLUDE (subject), vault, email FROM retail.purchase p JOIN (${accounts.join(' UNION ALL ')}) a ON a.subject = 'household-' || p.subject
-    WHERE email IS NOT NULL AND a.subject IN ${consentingSql(Object.values(consents), 'matching')};
-    CREATE MACRO sample_avg(x) AS avg(x);
-    CREATE SCHEMA brand;
-    CREATE TABLE brand.contact AS
-    SELECT "Email SHA256" AS email, "Campaign" AS campaign, "Group" AS arm, "Sent on" AS contact_day FROM '${club.contacts}'
-    WHERE "Member" IN ${consentingSql([club.consents], usage)} AND "Member" IN ${consentingSql([club.consents], 'matching')}`;
+    WHERE email IS NOT NULL AND a.subject IN ${consentingSql(Object.values(consents), 'matching')}`;
 };
 
-/**
- * Drops a final LIMIT or HAVING. Noise decides which rows pass a final LIMIT or HAVING, so the
- * truth needs all of them.
- */
-const withAllRows = (sql: string): string => sql.replace(/\s(LIMIT \d+|HAVING [^\n]+ ORDER BY [^\n]+)$/, '');
+const matchableContactsSql = ({ club }: DemoData, usage: string): string =>
+  `CREATE TABLE brand.contact AS
+    SELECT "Email SHA256" AS email, "Campaign" AS campaign, "Group" AS arm, "Sent on" AS contact_day FROM '${club.contacts}'
+    WHERE "Member" IN ${consentingSql([club.consents], usage)} AND "Member" IN ${consentingSql([club.consents], 'matching')}`;
 
+/** The pooled rows of the people who have an address and also consent to matching. */
+export const joinedTables: TruthTables = (data, usage = 'analytics') =>
+  `${purchaseTable(data, usage)};
+    ${matchablePurchasesSql(data)};
+    CREATE MACRO sample_avg(x) AS avg(x);
+    CREATE SCHEMA brand;
+    ${matchableContactsSql(data, usage)}`;
+
+const FINAL_LIMIT_OR_HAVING = /\s(LIMIT \d+|HAVING [^\n]+ ORDER BY [^\n]+)$/;
+
+/** Noise decides which rows pass a final LIMIT or HAVING, so the truth needs all of them. */
+const withAllRows = (sql: string): string => sql.replace(FINAL_LIMIT_OR_HAVING, '');
+
+/** Without this suffix, a timestamp at midnight is spelled like its date. */
+const MIDNIGHT = /[ T]00:00:00.*/;
+
+/** Names a row by the values of its exact columns, as in "2017-03-01 / under_45". */
 export const cellName = (values: readonly unknown[]): string =>
-  values.map((value) => String(value).replace(/[ T]00:00:00.*/, '')).join(' / ');
+  values.map((value) => String(value).replace(MIDNIGHT, '')).join(' / ');
+
+/** A row from DuckDB, with its values in the order of the answer's columns. */
+type TrueRow = readonly unknown[];
+
+const indexByCell = (trueRows: readonly TrueRow[], columns: SqlAnswer['columns']): Map<string, TrueRow> => {
+  const rowsByCell = new Map<string, TrueRow>();
+  for (const row of trueRows) {
+    const keys = row.filter((_, i) => !columns[i]!.noised);
+    rowsByCell.set(cellName(keys), row);
+  }
+  return rowsByCell;
+};
+
+const compareAnswer = ({ columns, rows }: SqlAnswer, trueRows: readonly TrueRow[]): ComparedNumber[] => {
+  const trueRowsByCell = indexByCell(trueRows, columns);
+  const keyColumns = columns.filter(({ noised }) => !noised);
+  const compared: ComparedNumber[] = [];
+  for (const row of rows) {
+    const cell = cellName(keyColumns.map(({ name }) => row[name]));
+    for (const [i, { name: column }] of columns.entries()) {
+      const value = row[column];
+      const isNoisedNumber = typeof value === 'object' && value !== null;
+      if (!isNoisedNumber) continue;
+      const trueValue = trueRowsByCell.get(cell)?.[i];
+      const truth = trueValue === undefined ? undefined : Number(trueValue);
+      // Prefer the unbiased interval, because an open one would hold any truth.
+      compared.push({ ...value, ...value.unbiased, cell, column, truth });
+    }
+  }
+  return compared;
+};
 
 /** Pairs each noised number of each answer with its truth on the tables that `creation` makes. */
 export const compareOnTables = (creation: string, answers: readonly SqlAnswer[]): Promise<ComparedNumber[][]> =>
   withDuckDb(async (db) => {
     await db.run(creation);
     const compared: ComparedNumber[][] = [];
-    for (const { sql, columns, rows } of answers) {
-      const exactRows = (await db.runAndReadAll(withAllRows(sql))).getRows();
-      const truth = new Map(exactRows.map((row) => [cellName(row.filter((_, i) => !columns[i]!.noised)), row]));
-      compared.push(
-        rows.flatMap((row) => {
-          const cell = cellName(columns.filter(({ noised }) => !noised).map(({ name }) => row[name]));
-          return columns.flatMap(({ name: column }, i) => {
-            const number = row[column];
-            const exact = truth.get(cell)?.[i];
-            if (typeof number !== 'object' || number === null) return [];
-            // Prefer the unbiased interval, because an open one would hold any truth.
-            return [
-              { ...number, ...number.unbiased, cell, column, truth: exact === undefined ? undefined : Number(exact) },
-            ];
-          });
-        }),
-      );
+    for (const answer of answers) {
+      const reader = await db.runAndReadAll(withAllRows(answer.sql));
+      compared.push(compareAnswer(answer, reader.getRows()));
     }
     return compared;
   });

@@ -7,13 +7,17 @@ import { legalFileNames, licenceProblem } from './licences.ts';
 export interface Component {
   readonly name: string;
   readonly version: string;
+  /** The package URL, such as `pkg:npm/yaml@2.8.1`. */
   readonly purl: string;
   readonly licence: string | undefined;
   /** The published package's digests in hex, by algorithm. */
   readonly digest: Readonly<Record<string, string>>;
 }
+
+/** A package's entry in package-lock.json. */
 export interface Pin {
   readonly version: string;
+  /** The digest, as ALGORITHM-BASE64. */
   readonly integrity: string;
   readonly license?: string;
 }
@@ -30,13 +34,18 @@ export const lockedPin = (name: string): Pin => {
 };
 
 export const pinnedComponent = (name: string, { version, integrity, license }: Pin): Component => {
-  const [algorithm = '', sum = ''] = integrity.split('-');
-  const digest = { [algorithm]: Buffer.from(sum, 'base64').toString('hex') };
+  const [algorithm = '', base64 = ''] = integrity.split('-');
+  const digest = { [algorithm]: Buffer.from(base64, 'base64').toString('hex') };
   return { name, version, purl: `pkg:npm/${name.replace('@', '%40')}@${version}`, licence: license, digest };
 };
 
-const manifestIn = (folder: string) =>
-  JSON.parse(read(folder, 'package.json')) as { name: string; version: string; license?: string };
+interface Manifest {
+  readonly name: string;
+  readonly version: string;
+  readonly license?: string;
+}
+
+const manifestIn = (folder: string): Manifest => JSON.parse(read(folder, 'package.json')) as Manifest;
 
 /**
  * `folder` is the lock file's key. Throws if another version is installed, because that build would
@@ -53,16 +62,23 @@ export const npmComponent = (folder: string): Component => {
 };
 
 /**
+ * Matches a path up to its innermost package, such as `cli/node_modules/@scope/name`. It skips the
+ * virtual files of esbuild's plugins, whose paths begin with `namespace:`.
+ */
+const PACKAGE_FOLDER = /^[^:]*node_modules\/(@[^/]+\/)?[^/]+/;
+
+/**
  * The folders of the packages that have code in a bundle. `from` is the bundler's working folder in
  * the repository.
  */
 export const bundledPackages = ({ outputs }: Metafile, from = '.'): string[] => {
-  const files = Object.values(outputs).flatMap(({ inputs }) =>
-    Object.entries(inputs).filter(([, input]) => input.bytesInOutput > 0),
-  );
-  return [
-    ...new Set(files.flatMap(([file]) => /^[^:]*node_modules\/(@[^/]+\/)?[^/]+/.exec(join(from, file))?.[0] ?? [])),
-  ];
+  const inputs = Object.values(outputs).flatMap((output) => Object.entries(output.inputs));
+  const folders = new Set<string>();
+  for (const [file, { bytesInOutput }] of inputs) {
+    const folder = PACKAGE_FOLDER.exec(join(from, file))?.[0];
+    if (bytesInOutput > 0 && folder !== undefined) folders.add(folder);
+  }
+  return [...folders];
 };
 
 const licenceOf = (folder: string): string => {
@@ -70,7 +86,13 @@ const licenceOf = (folder: string): string => {
   const problem = licenceProblem(join(repository, folder));
   if (problem !== undefined) throw new Error(`${name} ${version} can't be shipped: ${problem}.`);
   const texts = legalFileNames(join(repository, folder)).map((file) => read(folder, file).trim());
-  return [`===== ${name} ${version}${license ? ` (${license})` : ''}`, ...texts].join('\n\n');
+  const licenceName = license ? ` (${license})` : '';
+  return [`===== ${name} ${version}${licenceName}`, ...texts].join('\n\n');
+};
+
+const thirdPartyLicences = (packages: readonly string[]): string => {
+  const distinctSections = [...new Set(packages.toSorted().map(licenceOf))];
+  return `${distinctSections.join('\n\n\n')}\n`;
 };
 
 /**
@@ -80,11 +102,11 @@ const licenceOf = (folder: string): string => {
 export const legalFiles = (
   prefix: string,
   packages: readonly string[],
-): { path: string; mode: number; bytes: Buffer }[] =>
-  Object.entries({
-    LICENSE: read('LICENSE'),
-    NOTICE: read('NOTICE'),
-    ...(packages.length > 0 && {
-      THIRD_PARTY_LICENSES: `${[...new Set(packages.toSorted().map(licenceOf))].join('\n\n\n')}\n`,
-    }),
-  }).map(([name, text]) => ({ path: prefix + name, mode: 0o644, bytes: Buffer.from(text) }));
+): { path: string; mode: number; bytes: Buffer }[] => {
+  const files = [
+    { name: 'LICENSE', text: read('LICENSE') },
+    { name: 'NOTICE', text: read('NOTICE') },
+  ];
+  if (packages.length > 0) files.push({ name: 'THIRD_PARTY_LICENSES', text: thirdPartyLicences(packages) });
+  return files.map(({ name, text }) => ({ path: prefix + name, mode: 0o644, bytes: Buffer.from(text) }));
+};

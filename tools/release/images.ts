@@ -1,4 +1,4 @@
-/** The images that the tests run, each as an OCI archive. */
+/** Releases the images that the tests run, each as an OCI archive with its list of components. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { WHEEL_SHA256, WHEEL_VERSION } from '../../executor/scripts/fetch-models.ts';
@@ -7,7 +7,7 @@ import { imageSpec } from '../images/specs.ts';
 import { runtimeComponents } from '../images/system.ts';
 import { buildImage, type ImageSpec } from '../images/oci/build-image.ts';
 import { DUCKDB_LOADER } from '../images/oci/native-parts.ts';
-import { archiveEntries, storeIndex } from '../images/oci/oci.ts';
+import { archiveEntries, storeIndex, type Image } from '../images/oci/oci.ts';
 import {
   DUCKDB_VERSION,
   duckdbExtension,
@@ -35,30 +35,46 @@ const withArmDuckDb = (spec: ImageSpec): ImageSpec => {
   return { ...spec, packages: [DUCKDB_LOADER], files };
 };
 
-const ofPypi = (name: string, number: string, licence: string, sha256: string, subpath = ''): Component => ({
+/** Builds the image for ARM too, and joins both under one digest. */
+const withArmVariant = async (spec: ImageSpec, amd64Image: Image): Promise<Image> => {
+  const armSpec = spec.name === 'scs-plugin' ? withArmDuckDb(spec) : spec;
+  const armImage = await buildImage(armSpec, 'arm64');
+  return storeIndex([
+    { architecture: 'amd64', image: amd64Image },
+    { architecture: 'arm64', image: armImage },
+  ]);
+};
+
+const pypiComponent = (
+  name: string,
+  wheelVersion: string,
+  licence: string,
+  sha256: string,
+  subpath = '',
+): Component => ({
   name,
-  version: number,
-  purl: `pkg:pypi/${name}@${number}${subpath}`,
+  version: wheelVersion,
+  purl: `pkg:pypi/${name}@${wheelVersion}${subpath}`,
   licence,
   digest: { sha256 },
 });
 
-const ofExtension = async (name: ExtensionName): Promise<Component> => {
+const extensionComponent = async (name: ExtensionName): Promise<Component> => {
   const file = await duckdbExtension(name);
   if ((await sha256Of(file)) !== EXTENSIONS[name])
     throw new Error(
       `${file} lacks the checksum that vault/scripts/fetch-extensions.ts names. Remove it, and it is fetched again.`,
     );
-  return ofPypi(packageOf(name), DUCKDB_VERSION, 'MIT', EXTENSIONS[name], `#${pathInWheel(name)}`);
+  return pypiComponent(packageOf(name), DUCKDB_VERSION, 'MIT', EXTENSIONS[name], `#${pathInWheel(name)}`);
 };
 
-/** Returns the sources of an image's extra files. */
-const sourcesOfFiles = async (name: string): Promise<Component[]> => {
-  if (name === 'scs-reader') return [ofPypi('rapidocr', WHEEL_VERSION, 'Apache-2.0', WHEEL_SHA256)];
+/** Returns the packages from which an image takes single files, such as models or libraries. */
+const componentsOfExtraFiles = async (name: string): Promise<Component[]> => {
+  if (name === 'scs-reader') return [pypiComponent('rapidocr', WHEEL_VERSION, 'Apache-2.0', WHEEL_SHA256)];
   if (name === 'scs-devnet') return [{ ...npmComponent('node_modules/@initia/builder.js'), licence: 'BUSL-1.1' }];
   if (name === 'scs-plugin') return [pinnedComponent(ARM_DUCKDB, lockedPin(ARM_DUCKDB))];
-  if (name !== 'scs-vault') return [];
-  return Promise.all(extensionNames.map(ofExtension));
+  if (name === 'scs-vault') return Promise.all(extensionNames.map(extensionComponent));
+  return [];
 };
 
 /**
@@ -67,26 +83,17 @@ const sourcesOfFiles = async (name: string): Promise<Component[]> => {
  */
 export const releaseImage = async (out: string, name: string, commit: string | undefined): Promise<Artefact> => {
   const spec = { ...(await imageSpec(name)), ref: `scs.local/${name}:${version}` };
-  const intel = await buildImage(spec);
+  const amd64Image = await buildImage(spec);
   const hasArm = ALSO_ON_ARM.includes(name);
-  const image = hasArm
-    ? storeIndex([
-        ['amd64', intel],
-        ['arm64', await buildImage(name === 'scs-plugin' ? withArmDuckDb(spec) : spec, 'arm64')],
-      ])
-    : intel;
-  const components = [
-    ...runtimeComponents('amd64'),
-    ...(hasArm ? runtimeComponents('arm64') : []),
-    ...intel.packages.map(npmComponent),
-    ...(await sourcesOfFiles(name)),
-  ];
+  const image = hasArm ? await withArmVariant(spec, amd64Image) : amd64Image;
+
+  const components = runtimeComponents('amd64');
+  if (hasArm) components.push(...runtimeComponents('arm64'));
+  components.push(...amd64Image.packages.map(npmComponent));
+  components.push(...(await componentsOfExtraFiles(name)));
+
   const annotations = commit === undefined ? {} : { 'org.opencontainers.image.revision': commit };
-  const archive = await writeArtefact(
-    out,
-    `images/${name}.tar`,
-    archiveEntries([{ ...image, annotations }]),
-    components,
-  );
+  const entries = archiveEntries([{ ...image, annotations }]);
+  const archive = await writeArtefact(out, `images/${name}.tar`, entries, components);
   return { ...archive, image: { name, digest: image.digest, mediaType: image.manifest.mediaType } };
 };

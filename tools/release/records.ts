@@ -14,36 +14,38 @@ export interface Build {
   readonly url: string;
 }
 
+/** Lists the artefacts' third-party components, each once and sorted by package URL. */
 const componentsOf = (artefacts: readonly Artefact[]): Component[] => {
-  const byName = new Map(artefacts.flatMap(({ components }) => components).map((one) => [one.purl, one]));
-  return [...byName.values()].toSorted((a, b) => (a.purl < b.purl ? -1 : 1));
+  const components = artefacts.flatMap((artefact) => artefact.components);
+  const byPurl = new Map(components.map((component) => [component.purl, component]));
+  return [...byPurl.values()].toSorted((a, b) => (a.purl < b.purl ? -1 : 1));
 };
 
-const hashes = (digest: Component['digest']) =>
+const bomHashes = (digest: Component['digest']): object[] =>
   Object.entries(digest).map(([name, content]) => ({ alg: name.replace('sha', 'SHA-'), content }));
 
-const billOfMaterials = (artefacts: readonly Artefact[]) => ({
+/** npm's "SEE LICENSE IN ..." is no SPDX expression, so it is given as a name. */
+const bomLicence = (licence: string): object =>
+  licence.startsWith('SEE ') ? { license: { name: licence } } : { expression: licence };
+
+const bomArtefact = ({ path, sha256, image }: Artefact): object => ({
+  type: image ? 'container' : 'file',
+  'bom-ref': path,
+  name: path,
+  hashes: bomHashes({ sha256 }),
+});
+
+const bomLibrary = ({ licence, digest, ...identity }: Component): object => {
+  const library = { type: 'library', 'bom-ref': identity.purl, ...identity, hashes: bomHashes(digest) };
+  return licence ? { ...library, licenses: [bomLicence(licence)] } : library;
+};
+
+const billOfMaterials = (artefacts: readonly Artefact[]): object => ({
   bomFormat: 'CycloneDX',
   specVersion: '1.6',
   version: 1,
   metadata: { component: { type: 'application', 'bom-ref': 'scs', name: 'symphony-core-system', version } },
-  components: [
-    ...artefacts.map(({ path, sha256, image }) => ({
-      type: image ? 'container' : 'file',
-      'bom-ref': path,
-      name: path,
-      hashes: hashes({ sha256 }),
-    })),
-    ...componentsOf(artefacts).map(({ licence, digest, ...named }) => ({
-      type: 'library',
-      'bom-ref': named.purl,
-      ...named,
-      hashes: hashes(digest),
-      ...(licence && {
-        licenses: [licence.startsWith('SEE ') ? { license: { name: licence } } : { expression: licence }],
-      }),
-    })),
-  ],
+  components: [...artefacts.map(bomArtefact), ...componentsOf(artefacts).map(bomLibrary)],
   dependencies: [
     { ref: 'scs', dependsOn: artefacts.map(({ path }) => path) },
     ...artefacts.map((artefact) => ({
@@ -53,29 +55,33 @@ const billOfMaterials = (artefacts: readonly Artefact[]) => ({
   ],
 });
 
-const provenance = (artefacts: readonly Artefact[], { commit, url }: Build) => ({
+/** The provenance names an image twice: as its archive, and by its digest in a registry. */
+const provenanceSubjects = ({ path, sha256, image }: Artefact): object[] => {
+  const fileSubject = { name: path, digest: { sha256 } };
+  if (!image) return [fileSubject];
+  const imageSubject = {
+    name: image.name,
+    digest: { sha256: image.digest.slice('sha256:'.length) },
+    mediaType: image.mediaType ?? 'application/vnd.oci.image.manifest.v1+json',
+  };
+  return [fileSubject, imageSubject];
+};
+
+const buildInputs = (artefacts: readonly Artefact[], commit: string | undefined): object[] => {
+  const packages = componentsOf(artefacts).map(({ purl, digest }) => ({ uri: purl, digest }));
+  if (!commit) return packages;
+  return [{ name: 'source', digest: { gitCommit: commit } }, ...packages];
+};
+
+const provenance = (artefacts: readonly Artefact[], { commit, url }: Build): object => ({
   _type: 'https://in-toto.io/Statement/v1',
-  subject: artefacts.flatMap(({ path, sha256, image }) => [
-    { name: path, digest: { sha256 } },
-    ...(image
-      ? [
-          {
-            name: image.name,
-            digest: { sha256: image.digest.slice('sha256:'.length) },
-            mediaType: image.mediaType ?? 'application/vnd.oci.image.manifest.v1+json',
-          },
-        ]
-      : []),
-  ]),
+  subject: artefacts.flatMap(provenanceSubjects),
   predicateType: 'https://slsa.dev/provenance/v1',
   predicate: {
     buildDefinition: {
       buildType: 'https://symphony.foundation/scs/make-release/v1',
       externalParameters: { commit, url },
-      resolvedDependencies: [
-        ...(commit ? [{ name: 'source', digest: { gitCommit: commit } }] : []),
-        ...componentsOf(artefacts).map(({ purl, digest }) => ({ uri: purl, digest })),
-      ],
+      resolvedDependencies: buildInputs(artefacts, commit),
     },
     runDetails: { builder: { id: 'https://symphony.foundation/scs/any-machine' } },
   },
@@ -84,11 +90,10 @@ const provenance = (artefacts: readonly Artefact[], { commit, url }: Build) => (
 const PAYLOAD_TYPE = 'application/vnd.in-toto+json';
 /** A DSSE envelope, in which tools for attestations expect a signed statement. */
 const envelope = (statement: string, key: KeyObject): string => {
-  const signed = Buffer.from(
-    `DSSEv1 ${PAYLOAD_TYPE.length} ${PAYLOAD_TYPE} ${Buffer.byteLength(statement)} ${statement}`,
-  );
-  const signatures = [{ sig: sign(null, signed, key).toString('base64') }];
-  return `${JSON.stringify({ payloadType: PAYLOAD_TYPE, payload: Buffer.from(statement).toString('base64'), signatures })}\n`;
+  const preAuthEncoding = `DSSEv1 ${PAYLOAD_TYPE.length} ${PAYLOAD_TYPE} ${Buffer.byteLength(statement)} ${statement}`;
+  const signatures = [{ sig: sign(null, Buffer.from(preAuthEncoding), key).toString('base64') }];
+  const payload = Buffer.from(statement).toString('base64');
+  return `${JSON.stringify({ payloadType: PAYLOAD_TYPE, payload, signatures })}\n`;
 };
 
 /** Signatures stay out of SHA256SUMS, so that somebody without the key builds the same list. */
@@ -98,10 +103,10 @@ export const writeRecords = async (
   build: Build,
   key?: KeyObject,
 ): Promise<void> => {
-  const subjects = [...artefacts, await writeArtefact(out, 'sbom.cdx.json', json(billOfMaterials(artefacts)))];
-  const statement = json(provenance(subjects, build));
-  const summed = [...subjects, await writeArtefact(out, 'provenance.intoto.json', statement)];
-  const sums = summed.map(({ path, sha256 }) => `${sha256}  ${path}\n`).join('');
+  const bomFile = await writeArtefact(out, 'sbom.cdx.json', json(billOfMaterials(artefacts)));
+  const statement = json(provenance([...artefacts, bomFile], build));
+  const provenanceFile = await writeArtefact(out, 'provenance.intoto.json', statement);
+  const sums = [...artefacts, bomFile, provenanceFile].map(({ path, sha256 }) => `${sha256}  ${path}\n`).join('');
   writeFileSync(join(out, 'SHA256SUMS'), sums);
   if (key === undefined) return;
   writeFileSync(join(out, 'SHA256SUMS.sig'), sign(null, Buffer.from(sums), key));

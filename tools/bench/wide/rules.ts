@@ -1,4 +1,7 @@
-/** One task over ever more Vaults in the rules: what it costs a master, a Vault and `verify`. */
+/**
+ * Benchmarks one task over more and more Vaults: its cost for a master, a Vault and `verify`. The
+ * task is played in a `World`, which runs the protocol's rules in memory, without a cluster.
+ */
 import { execFile } from 'node:child_process';
 import { generateKeyPairSync, sign, verify } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -19,127 +22,206 @@ import { processorMs } from '../machine.ts';
 import type { BenchReport } from '../report.ts';
 import { bytesOf, PublishedTask } from './published.ts';
 
-type Kind = Attestation['kind'];
-const outputOf = async (program: string, ...files: string[]): Promise<string> =>
-  (await promisify(execFile)(process.execPath, [join(import.meta.dirname, program), ...files])).stdout;
+interface BenchCase {
+  readonly vaults: number;
+  readonly kind: Attestation['kind'];
+}
+
+/** Indices into `world.blocks`. The end is exclusive. */
+interface BlockRange {
+  readonly start: number;
+  readonly end: number;
+}
+
+interface PlayedTask {
+  readonly world: World;
+  readonly uid: string;
+  readonly vaultReadBytes: number;
+  /** The blocks from submission to settlement. */
+  readonly taskRange: BlockRange;
+  /** The challenge's blocks among them. Only a task with simulated attestations is challenged. */
+  readonly challengeRange: BlockRange;
+}
+
+interface MasterTimes {
+  /** This leaves out the challenge. */
+  readonly taskMs: number;
+  readonly challengeMs: number;
+}
+
+/** A case's rows in the report's first two tables. */
+interface CaseRows {
+  readonly times: string[];
+  readonly sizes: string[];
+}
+
+/** Runs a script of this folder in a new process, whose caches are empty. Returns its output. */
+const runScript = async (script: string, ...files: string[]): Promise<string> => {
+  const { stdout } = await promisify(execFile)(process.execPath, [join(import.meta.dirname, script), ...files]);
+  return stdout;
+};
 const kibibytes = (bytes: number): string => `${digits(bytes / 1024)} KiB`;
 const total = (numbers: readonly number[]): number => numbers.reduce((sum, n) => sum + n, 0);
 
 /** Answer, keys, report, release, evidence and masks. The chip's certificate is shared here. */
-const SIGNATURES_A_VAULT = 6;
+const SIGNATURES_PER_VAULT = 6;
+
+/** Measures a baseline: verifying as many signatures as the task has, and nothing else. */
 const bareSignaturesMs = (vaults: number): number => {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519');
   const message = Buffer.alloc(512);
   const signature = sign(null, message, privateKey);
   const start = processorMs();
-  for (let i = 0; i < vaults * SIGNATURES_A_VAULT; i++) verify(null, message, publicKey, signature);
+  for (let i = 0; i < vaults * SIGNATURES_PER_VAULT; i++) verify(null, message, publicKey, signature);
   return processorMs() - start;
 };
 
 /** The bytes of one read by a Vault that holds the task's roster already. */
-const readBytes = (world: World, uid: string): number => {
+const bytesOfVaultRead = (world: World, uid: string): number => {
   const reading = { vaults: [world.task(uid).parts[0]!.vault], attestations: true };
-  const pieces = piecesToSend(world.state, uid, reading, [world.state.wideTask(uid)!.outline.roster]);
-  return world.state.map.get(`task/${uid}`)!.length + total(pieces.map(({ value }) => value.length));
+  const heldPieces = [world.state.wideTask(uid)!.outline.roster];
+  const sentPieces = piecesToSend(world.state, uid, reading, heldPieces);
+  const recordBytes = world.state.map.get(`task/${uid}`)!.length;
+  return recordBytes + total(sentPieces.map(({ value }) => value.length));
 };
 
-const reviewAll = (world: World, uid: string): void => {
+const challengeAndReplayAll = (world: World, uid: string): void => {
   const vaults = world.task(uid).survivors!;
   challenge(world, uid);
   forEachVault(world, vaults, (vault) => reviewerCommand(world, uid, vault));
   forEachVault(world, vaults, (vault) => replayedCommand(world, { task: uid, vault, finding: 'ReplayMatches' }));
 };
 
-/** Takes a task to its settlement, and notes the heights between which each part of it lay. */
-const play = (count: number, kind: Kind) => {
-  const world = aWorldOfEnterprises(count, { kind });
-  const first = world.blocks.length;
+const playToSettlement = ({ vaults, kind }: BenchCase): PlayedTask => {
+  const world = aWorldOfEnterprises(vaults, { kind });
+  const taskStart = world.blocks.length;
   const uid = world.submit(aWideTask());
   releaseAll(world, uid);
   world.aggregatorReady(uid);
-  const read = readBytes(world, uid);
+  const vaultReadBytes = bytesOfVaultRead(world, uid);
   world.block(reportCommand(world, world.task(uid), { kind: 'complete' }));
   world.aggregate(uid);
   world.followUp();
-  const reviewFrom = world.blocks.length;
-  if (kind === 'simulated') reviewAll(world, uid);
-  const reviewUntil = world.blocks.length;
+
+  const challengeStart = world.blocks.length;
+  if (kind === 'simulated') challengeAndReplayAll(world, uid);
+  const challengeRange = { start: challengeStart, end: world.blocks.length };
+
   world.settle();
   if (world.task(uid).state !== 'completed') throw new Error(`the task is ${world.task(uid).state}`);
-  return { world, uid, read, first, reviewFrom, reviewUntil };
+  return { world, uid, vaultReadBytes, taskRange: { start: taskStart, end: world.blocks.length }, challengeRange };
 };
 
-const measure = async (folder: string, count: number, kind: Kind) => {
-  const { world, uid, read, first, reviewFrom, reviewUntil } = play(count, kind);
-  const published = new PublishedTask(world, uid);
+/** Has master.ts apply all blocks. It prints the CPU time that it has used after each one. */
+const measureMaster = async (folder: string, genesisFile: string, played: PlayedTask): Promise<MasterTimes> => {
+  const blocksFile = join(folder, 'blocks');
+  writeFileSync(blocksFile, played.world.blocks.map((block) => fromUtf8(encodeBlock(block))).join('\n'));
+  const msAfterBlock = JSON.parse(await runScript('master.ts', genesisFile, blocksFile)) as number[];
+  const msFor = ({ start, end }: BlockRange): number => msAfterBlock[end - 1]! - msAfterBlock[start - 1]!;
+  const challengeMs = msFor(played.challengeRange);
+  return { taskMs: msFor(played.taskRange) - challengeMs, challengeMs };
+};
+
+const timeCells = ({ vaults, kind }: BenchCase, { taskMs, challengeMs }: MasterTimes, verifyMs: number): string[] => [
+  seconds(taskMs),
+  `${digits(taskMs / vaults, 2)} ms`,
+  kind === 'simulated' ? seconds(bareSignaturesMs(vaults)) : '',
+  kind === 'simulated' ? seconds(challengeMs) : '',
+  seconds(verifyMs),
+];
+
+/** The result has an installment file for each batch of the settlement but the last. */
+const countBatches = ({ configMaps, task }: PublishedTask): number => {
+  const result = configMaps.get(task.status!.result!.configMap)!;
+  const installments = Object.keys(result.data!).filter((file) => file.startsWith('installment-'));
+  return 1 + installments.length;
+};
+
+const sizeCells = (played: PlayedTask, published: PublishedTask): string[] => {
+  const { world, vaultReadBytes, taskRange, challengeRange } = played;
+  const blocks = [
+    ...world.blocks.slice(taskRange.start, challengeRange.start),
+    ...world.blocks.slice(challengeRange.end),
+  ];
+  const logBytes = total(blocks.map((block) => encodeBlock(block).length));
+  const commandSizes = blocks.flatMap(({ commands }) => commands.map((command) => encodeCanonical(command).length));
+  const configMapBytes = total([...published.configMaps.values()].map(bytesOf));
+  return [
+    kibibytes(logBytes),
+    kibibytes(Math.max(...commandSizes)),
+    kibibytes(vaultReadBytes),
+    kibibytes(JSON.stringify(published.task.status).length),
+    `${kibibytes(configMapBytes)} in ${published.configMaps.size}`,
+    String(countBatches(published)),
+  ];
+};
+
+const measureCase = async (folder: string, benchCase: BenchCase): Promise<CaseRows> => {
+  const played = playToSettlement(benchCase);
+  const published = new PublishedTask(played.world, played.uid);
   await published.reconcile();
-  const { saved, genesis } = await published.save(folder);
-  const verifyMs = Number(await outputOf('verifier.ts', genesis, saved));
-  const blocks = join(folder, 'blocks');
-  writeFileSync(blocks, world.blocks.map((block) => fromUtf8(encodeBlock(block))).join('\n'));
-  const msAfterBlock = JSON.parse(await outputOf('master.ts', genesis, blocks)) as number[];
-  const reviewMs = msAfterBlock[reviewUntil - 1]! - msAfterBlock[reviewFrom - 1]!;
-  const masterMs = msAfterBlock.at(-1)! - msAfterBlock[first - 1]! - reviewMs;
-  const taskBlocks = [...world.blocks.slice(first, reviewFrom), ...world.blocks.slice(reviewUntil)];
-  const name = `${digits(count, 1)} ${kind}`;
+  const files = await published.save(folder);
+  const verifyMs = Number(await runScript('verifier.ts', files.genesis, files.saved));
+  const masterTimes = await measureMaster(folder, files.genesis, played);
+  const label = `${digits(benchCase.vaults, 1)} ${benchCase.kind}`;
   return {
-    times: [
-      name,
-      seconds(masterMs),
-      `${digits(masterMs / count, 2)} ms`,
-      kind === 'simulated' ? seconds(bareSignaturesMs(count)) : '',
-      kind === 'simulated' ? seconds(reviewMs) : '',
-      seconds(verifyMs),
-    ],
-    sizes: [
-      name,
-      kibibytes(total(taskBlocks.map((block) => encodeBlock(block).length))),
-      kibibytes(Math.max(...taskBlocks.flatMap(({ commands }) => commands.map((one) => encodeCanonical(one).length)))),
-      kibibytes(read),
-      kibibytes(JSON.stringify(published.task.status).length),
-      `${kibibytes(total([...published.configMaps.values()].map(bytesOf)))} in ${published.configMaps.size}`,
-      String(
-        1 +
-          Object.keys(published.configMaps.get(published.task.status!.result!.configMap)!.data!).filter((file) =>
-            file.startsWith('installment-'),
-          ).length,
-      ),
-    ],
+    times: [label, ...timeCells(benchCase, masterTimes, verifyMs)],
+    sizes: [label, ...sizeCells(played, published)],
   };
 };
 
-/**
- * One slice's masks, and the aggregator's removal of all own masks. Every dealer here is the same
- * member, which costs the aggregator as much as different ones.
- */
-const masksRow = (count: number): string[] => {
-  const secrets = Array.from({ length: count }, (_, i) => Buffer.alloc(32, `${i},`));
-  const member = { set: '00'.repeat(32), index: 0, secrets };
-  const output = { numbers: [1n, 2n, 3n], blinding: 1n };
-  const start = processorMs();
-  const masked = maskOutput(output, member, { own: true, itemized: false });
-  shareKeys(member);
-  const slice = processorMs() - start;
-  const keyOf = (index: number): string => shareKeys({ ...member, index, secrets: [secrets[index]!] })[0]!;
-  const holders = secrets.slice(0, Math.floor(count / 2) + 1).keys();
-  const keys = new Map(holders.map((i) => [i, packedKeys(Array<string>(count).fill(keyOf(i)))]));
-  const addends = secrets.map(() => ({ output: masked.masks, masked: withPackedShares(masked) }));
-  const began = processorMs();
-  if (!unmask(addBlinded(output, output), addends, keys)) throw new Error('the keys unlock too few shares');
-  return [digits(count, 1), seconds(slice), kibibytes(encodeCanonical(masked).length), seconds(processorMs() - began)];
+type MaskSetMember = Parameters<typeof shareKeys>[0];
+type KeysByHolder = Parameters<typeof unmask>[2];
+
+/** Returns the keys with which the smallest majority of members unlocks `dealer`'s shares. */
+const keysOfMajority = (dealer: MaskSetMember): KeysByHolder => {
+  const members = dealer.secrets.length;
+  const majority = Math.floor(members / 2) + 1;
+  return new Map(
+    dealer.secrets.slice(0, majority).map((secret, index) => {
+      const key = shareKeys({ ...dealer, index, secrets: [secret] })[0]!;
+      const keyForEachDealer = Array<string>(members).fill(key);
+      return [index, packedKeys(keyForEachDealer)] as const;
+    }),
+  );
 };
 
-export const wideRules = async (fewer: readonly number[], most: number, hasChips: boolean): Promise<BenchReport> => {
-  const cases: readonly (readonly [number, Kind])[] = [
-    ...fewer.map((count) => [count, 'simulated'] as const),
-    [most, 'simulated'],
-    ...(hasChips ? (['sev-snp', 'tdx'] as const) : []).map((kind) => [most, kind] as const),
+/**
+ * Measures secure aggregation. Each member masks its output, and deals shares of its own mask to
+ * the others. The aggregator restores all own masks from those shares, and removes them. Every
+ * dealer here is the same member, which costs the aggregator as much as different ones.
+ */
+const masksRow = (members: number): string[] => {
+  const secrets = Array.from({ length: members }, (_, i) => Buffer.alloc(32, `${i},`));
+  const dealer = { set: '00'.repeat(32), index: 0, secrets };
+  const output = { numbers: [1n, 2n, 3n], blinding: 1n };
+
+  const maskingStart = processorMs();
+  const masked = maskOutput(output, dealer, { own: true, itemized: false });
+  shareKeys(dealer);
+  const maskingMs = processorMs() - maskingStart;
+
+  const keys = keysOfMajority(dealer);
+  const addends = secrets.map(() => ({ output: masked.masks, masked: withPackedShares(masked) }));
+  const unmaskingStart = processorMs();
+  if (!unmask(addBlinded(output, output), addends, keys)) throw new Error('the keys unlock too few shares');
+  return [
+    digits(members, 1),
+    seconds(maskingMs),
+    kibibytes(encodeCanonical(masked).length),
+    seconds(processorMs() - unmaskingStart),
   ];
+};
+
+/** `fewer` and `most` are numbers of Vaults. `hasChips` adds cases with hardware attestations. */
+export const wideRules = async (fewer: readonly number[], most: number, hasChips: boolean): Promise<BenchReport> => {
+  const cases = [...fewer, most].map((vaults): BenchCase => ({ vaults, kind: 'simulated' }));
+  if (hasChips) cases.push({ vaults: most, kind: 'sev-snp' }, { vaults: most, kind: 'tdx' });
   const folder = mkdtempSync(join(tmpdir(), 'scs-bench-'));
   try {
-    const rows = [];
-    for (const [count, kind] of cases)
-      rows.push(await step(`${count} Vaults, ${kind}`, () => measure(folder, count, kind)));
+    const rows: CaseRows[] = [];
+    for (const benchCase of cases)
+      rows.push(await step(`${benchCase.vaults} Vaults, ${benchCase.kind}`, () => measureCase(folder, benchCase)));
     return {
       name: 'wide-rules',
       work: [

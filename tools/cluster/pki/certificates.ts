@@ -1,3 +1,4 @@
+/** Issues X.509 certificates (RFC 5280) over P-256, for a cluster that lives on one machine. */
 import {
   createPrivateKey,
   createPublicKey,
@@ -9,78 +10,110 @@ import {
 import { isIP } from 'node:net';
 import { bits, explicit, integer, octets, oid, sequence, setOf, tagged, time, utf8, yes } from './der.ts';
 
-/** X.509 certificates (RFC 5280) over P-256 for a cluster that lives on one machine. */
+/** A certificate and its private key, both in PEM. */
 export type Certificate = { certificate: string; key: string };
 
 export type Subject = { user: string; groups?: readonly string[] };
 
 const validityMs = 365 * 24 * 3600 * 1000;
 const backdateMs = 3600 * 1000;
-const ecdsaWithSha256 = sequence(oid('1.2.840.10045.4.3.2'));
 
-/** Encodes a distinguished name: an O (2.5.4.10) for each group, and the CN (2.5.4.3). */
-const nameOf = (subject: Subject): Buffer =>
-  sequence(
-    ...(subject.groups ?? []).map((group) => setOf(sequence(oid('2.5.4.10'), utf8(group)))),
-    setOf(sequence(oid('2.5.4.3'), utf8(subject.user))),
-  );
-
-const extension = (id: string, critical: boolean, value: Buffer): Buffer =>
-  sequence(oid(id), ...(critical ? [yes] : []), octets(value));
-
-/** Encodes a subject alternative name: an iPAddress (tag 0x87) or a dNSName (0x82). */
-const alternative = (host: string): Buffer => {
-  const version = isIP(host);
-  if (version === 6) throw new Error(`IPv6 is not used here: ${host}`);
-  return version === 4
-    ? tagged(0x87, Buffer.from(host.split('.').map(Number)))
-    : tagged(0x82, Buffer.from(host, 'latin1'));
+/** The object identifiers, by their names in the standards. */
+const OIDS = {
+  commonName: oid('2.5.4.3'),
+  organizationName: oid('2.5.4.10'),
+  keyUsage: oid('2.5.29.15'),
+  subjectAltName: oid('2.5.29.17'),
+  basicConstraints: oid('2.5.29.19'),
+  extKeyUsage: oid('2.5.29.37'),
+  serverAuth: oid('1.3.6.1.5.5.7.3.1'),
+  clientAuth: oid('1.3.6.1.5.5.7.3.2'),
+  ecdsaWithSha256: oid('1.2.840.10045.4.3.2'),
 };
+const SIGNATURE_ALGORITHM = sequence(OIDS.ecdsaWithSha256);
+/** Versions count from zero. */
+const VERSION_3 = integer(Buffer.from([2]));
+
+/** Each value is a bit string: one byte of flags, and the number of unused bits at its end. */
+const KEY_USAGES = {
+  digitalSignature: bits(Buffer.from([0b1000_0000]), 7),
+  keyCertSignAndCrlSign: bits(Buffer.from([0b0000_0110]), 1),
+};
+
+const VERSION_TAG = 0;
+const EXTENSIONS_TAG = 3;
+const DNS_NAME_TAG = 0x82;
+const IP_ADDRESS_TAG = 0x87;
+
+const nameAttribute = (id: Buffer, value: string): Buffer => setOf(sequence(id, utf8(value)));
+
+const distinguishedName = ({ user, groups = [] }: Subject): Buffer =>
+  sequence(...groups.map((group) => nameAttribute(OIDS.organizationName, group)), nameAttribute(OIDS.commonName, user));
+
+const alternativeName = (host: string): Buffer => {
+  const ipVersion = isIP(host);
+  if (ipVersion === 6) throw new Error(`IPv6 is not used here: ${host}`);
+  if (ipVersion === 4) return tagged(IP_ADDRESS_TAG, Buffer.from(host.split('.').map(Number)));
+  return tagged(DNS_NAME_TAG, Buffer.from(host, 'latin1'));
+};
+
+const extension = (id: Buffer, value: Buffer): Buffer => sequence(id, octets(value));
+const criticalExtension = (id: Buffer, value: Buffer): Buffer => sequence(id, yes, octets(value));
 
 type Kind = { authority: true } | { authority: false; hosts: readonly string[] };
 
 const extensionsOf = (kind: Kind): Buffer[] => {
-  // basicConstraints says CA, and keyUsage has keyCertSign and cRLSign.
-  if (kind.authority)
-    return [extension('2.5.29.19', true, sequence(yes)), extension('2.5.29.15', true, bits(Buffer.from([0x06]), 1))];
-  // serverAuth and clientAuth, or only clientAuth.
-  const usage = kind.hosts.length > 0 ? ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'] : ['1.3.6.1.5.5.7.3.2'];
+  if (kind.authority) {
+    const authorityMark = criticalExtension(OIDS.basicConstraints, sequence(yes));
+    return [authorityMark, criticalExtension(OIDS.keyUsage, KEY_USAGES.keyCertSignAndCrlSign)];
+  }
+  const keyUsage = criticalExtension(OIDS.keyUsage, KEY_USAGES.digitalSignature);
+  if (kind.hosts.length === 0) return [keyUsage, extension(OIDS.extKeyUsage, sequence(OIDS.clientAuth))];
   return [
-    // keyUsage (digitalSignature), extendedKeyUsage and subjectAltName.
-    extension('2.5.29.15', true, bits(Buffer.from([0x80]), 7)),
-    extension('2.5.29.37', false, sequence(...usage.map(oid))),
-    ...(kind.hosts.length > 0 ? [extension('2.5.29.17', false, sequence(...kind.hosts.map(alternative)))] : []),
+    keyUsage,
+    extension(OIDS.extKeyUsage, sequence(OIDS.serverAuth, OIDS.clientAuth)),
+    extension(OIDS.subjectAltName, sequence(...kind.hosts.map(alternativeName))),
   ];
 };
 
-const pem = (label: string, der: Buffer): string =>
-  `-----BEGIN ${label}-----\n${(der.toString('base64').match(/.{1,64}/g) ?? []).join('\n')}\n-----END ${label}-----\n`;
+const pem = (label: string, der: Buffer): string => {
+  const lines = der.toString('base64').match(/.{1,64}/g) ?? [];
+  return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;
+};
 
+/** The leading 1 keeps the number positive. */
+const randomSerialNumber = (): Buffer => integer(Buffer.concat([Buffer.from([1]), randomBytes(15)]));
+
+const validityFromNow = (): Buffer => {
+  const notBefore = new Date(Date.now() - backdateMs);
+  const notAfter = new Date(Date.now() + validityMs);
+  return sequence(time(notBefore), time(notAfter));
+};
+
+/** Makes a key and its certificate, which is self-signed if there is no issuer. */
 const build = (subject: Subject, kind: Kind, issuer?: Certificate): Certificate => {
   const pair = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const key = pair.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
-  const signer = issuer === undefined ? pair.privateKey : createPrivateKey(issuer.key);
-  const issuerName = issuer === undefined ? nameOf(subject) : nameOf({ user: commonName(issuer) });
-  const serial = randomBytes(15);
-  const body = sequence(
-    // Version 3 is written as 2. The serial's leading 1 keeps it positive.
-    explicit(0, integer(Buffer.from([2]))),
-    integer(Buffer.concat([Buffer.from([1]), serial])),
-    ecdsaWithSha256,
-    issuerName,
-    sequence(time(new Date(Date.now() - backdateMs)), time(new Date(Date.now() + validityMs))),
-    nameOf(subject),
+  const signingKey = issuer === undefined ? pair.privateKey : createPrivateKey(issuer.key);
+  const issuerSubject = issuer === undefined ? subject : { user: commonName(issuer) };
+  const toBeSigned = sequence(
+    explicit(VERSION_TAG, VERSION_3),
+    randomSerialNumber(),
+    SIGNATURE_ALGORITHM,
+    distinguishedName(issuerSubject),
+    validityFromNow(),
+    distinguishedName(subject),
     pair.publicKey.export({ type: 'spki', format: 'der' }),
-    explicit(3, sequence(...extensionsOf(kind))),
+    explicit(EXTENSIONS_TAG, sequence(...extensionsOf(kind))),
   );
-  const signature = sign('sha256', body, signer);
-  return { certificate: pem('CERTIFICATE', sequence(body, ecdsaWithSha256, bits(signature))), key };
+  const signature = sign('sha256', toBeSigned, signingKey);
+  return { certificate: pem('CERTIFICATE', sequence(toBeSigned, SIGNATURE_ALGORITHM, bits(signature))), key };
 };
 
 const commonName = (issuer: Certificate): string => {
   const line = new X509Certificate(issuer.certificate).subject.split('\n').find((part) => part.startsWith('CN='));
   if (line === undefined) throw new Error('the issuing certificate has no common name');
-  return line.slice(3);
+  return line.slice('CN='.length);
 };
 
 /** A new certificate authority, valid for a year. */

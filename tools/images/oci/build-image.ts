@@ -1,3 +1,7 @@
+/**
+ * Builds the OCI image of a Node program without Docker. esbuild bundles the program into one file,
+ * which is stacked on a layer with Node and on layers with its native libraries.
+ */
 import { createRequire } from 'node:module';
 import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
@@ -6,10 +10,14 @@ import { leanBundle } from '../../../cli/bundler/lean-bundle.ts';
 import { embeddedPostgres } from '../../../packages/planner/postgres-files.ts';
 import { bundledPackages, legalFiles } from '../components.ts';
 import { runtimeFiles } from '../system.ts';
-import { type Architecture, type Image, storeImage, storeLayer } from './oci.ts';
+import { type Architecture, type Image, type ImageConfig, storeImage, storeLayer } from './oci.ts';
 import { textEntry, type TarEntry } from './tar.ts';
 
 export type { Image } from './oci.ts';
+
+/** A package to copy whole, or only its package.json and the files that match `only`. */
+type CopiedPackage = string | { name: string; only: RegExp };
+type ExtraFile = { path: string; source: string } | { path: string; text: string };
 
 /** An image of the project: a single-file Node program on the shared Node layer. */
 export type ImageSpec = {
@@ -25,11 +33,11 @@ export type ImageSpec = {
    * Packages that can't be bundled (native add-ons, or those that load one), copied whole to
    * /app/node_modules.
    */
-  packages?: readonly (string | { name: string; only: RegExp })[];
+  packages?: readonly CopiedPackage[];
   /** Further patterns that the bundler leaves alone, such as optional imports. */
   external?: readonly string[];
   /** Extra files by their path in the image; `source` is relative to the repository. */
-  files?: readonly ({ path: string; source: string } | { path: string; text: string })[];
+  files?: readonly ExtraFile[];
   /** The folders of the packages whose code is in `files`, for their licences. */
   packagesInFiles?: readonly string[];
   /** Folders that belong to the user 65532, for volumes to be mounted on. */
@@ -71,9 +79,11 @@ const require = scsCreateRequire(import.meta.url);
 const scsBundleFile = scsFileURLToPath(import.meta.url);
 const scsBundleFolder = scsFileURLToPath(new URL('.', import.meta.url));`;
 
-const packageName = (item: string | { name: string }): string => (typeof item === 'string' ? item : item.name);
+const packageName = (item: CopiedPackage): string => (typeof item === 'string' ? item : item.name);
 
-const replacing = (instead: Readonly<Record<string, string>>): Plugin => {
+const RELATIVE_IMPORT = /^\.{1,2}\//;
+
+const substitutionPlugin = (instead: Readonly<Record<string, string>>): Plugin => {
   const substitutes = new Map(
     Object.entries(instead).map(([from, to]) => [join(repository, from), join(repository, to)]),
   );
@@ -81,12 +91,19 @@ const replacing = (instead: Readonly<Record<string, string>>): Plugin => {
   return {
     name: 'instead',
     setup: (build) => {
-      build.onResolve({ filter: /^\.{1,2}\// }, ({ path, importer }) => {
-        const to = substitutes.get(resolve(dirname(importer), path));
-        return to === undefined || to === importer ? undefined : { path: to };
+      build.onResolve({ filter: RELATIVE_IMPORT }, ({ path, importer }) => {
+        const substitute = substitutes.get(resolve(dirname(importer), path));
+        if (substitute === undefined || substitute === importer) return undefined;
+        return { path: substitute };
       });
     },
   };
+};
+
+/** Lists the imports that the bundler must leave alone. */
+const externalPatterns = ({ external = [], packages = [] }: ImageSpec): string[] => {
+  const copiedPatterns = packages.map(packageName).flatMap((name) => [name, `${name}/*`]);
+  return ['*.node', ...external, ...copiedPatterns];
 };
 
 /** A program in one file of JavaScript, and the folders of the packages in it. */
@@ -100,6 +117,8 @@ export const bundleTogether = async (
   specs: readonly ImageSpec[],
   { define, instead }: Pick<ImageSpec, 'define' | 'instead'> = {},
 ): Promise<Bundled[]> => {
+  const plugins: Plugin[] = [embeddedPostgres, leanBundle];
+  if (instead) plugins.unshift(substitutionPlugin(instead));
   const { outputFiles, metafile } = await bundle({
     absWorkingDir: repository,
     entryPoints: specs.map(({ entry }, i) => ({ in: entry, out: String(i) })),
@@ -114,12 +133,8 @@ export const bundleTogether = async (
     logLevel: 'silent',
     banner: { js: banner },
     define: { __filename: 'scsBundleFile', __dirname: 'scsBundleFolder', ...define },
-    plugins: [...(instead ? [replacing(instead)] : []), embeddedPostgres, leanBundle],
-    external: specs.flatMap(({ external = [], packages = [] }) => [
-      '*.node',
-      ...external,
-      ...packages.flatMap((item) => [packageName(item), `${packageName(item)}/*`]),
-    ]),
+    plugins,
+    external: specs.flatMap(externalPatterns),
   });
   return specs.map(({ entry }, i) => {
     const name = `${i}.js`;
@@ -133,9 +148,9 @@ export const bundleTogether = async (
 /** Throws with the bundler's messages. */
 export const bundleWithPackages = async (spec: ImageSpec): Promise<Bundled> => {
   const customBundle = await spec.bundle?.();
-  return customBundle
-    ? { program: Buffer.from(customBundle.code), packages: customBundle.packages }
-    : (await bundleTogether([spec], spec))[0]!;
+  if (customBundle) return { program: Buffer.from(customBundle.code), packages: customBundle.packages };
+  const [bundled] = await bundleTogether([spec], spec);
+  return bundled!;
 };
 
 export const bundleProgram = async (spec: ImageSpec): Promise<Buffer> => (await bundleWithPackages(spec)).program;
@@ -153,26 +168,33 @@ const packageFolder = (name: string): string => {
   return realpathSync(folder);
 };
 
+const EXECUTE_BITS = 0o111;
+/** Keeps only whether a file is executable, so that the machine's umask changes no digest. */
+const normalizedMode = (mode: number): number => (mode & EXECUTE_BITS ? 0o755 : 0o644);
+
 const filesUnder = (folder: string, at: string): TarEntry[] =>
   readdirSync(folder, { withFileTypes: true }).flatMap((item): TarEntry[] => {
     const source = join(folder, item.name);
     const path = `${at}/${item.name}`;
     if (item.isDirectory()) return filesUnder(source, path);
     if (item.isSymbolicLink()) return [{ path, mode: 0o777, link: readlinkSync(source) }];
-    return [{ path, mode: lstatSync(source).mode & 0o111 ? 0o755 : 0o644, file: source }];
+    return [{ path, mode: normalizedMode(lstatSync(source).mode), file: source }];
   });
 
 /** The files of an installed package, by their paths in an image. */
-export const packageEntries = (item: string | { name: string; only: RegExp }): TarEntry[] => {
+export const packageEntries = (item: CopiedPackage): TarEntry[] => {
   const root = `app/node_modules/${packageName(item)}`;
   const entries = filesUnder(packageFolder(packageName(item)), root);
-  return typeof item === 'string'
-    ? entries
-    : entries.filter(({ path }) => path === `${root}/package.json` || item.only.test(path.slice(root.length + 1)));
+  if (typeof item === 'string') return entries;
+  return entries.filter(({ path }) => {
+    const pathInPackage = path.slice(root.length + 1);
+    return pathInPackage === 'package.json' || item.only.test(pathInPackage);
+  });
 };
 
-const isBinary = (entry: TarEntry): entry is TarEntry & { file: string } =>
-  'file' in entry && /\.(node|so|duckdb_extension)(\.\d+)*$/.test(entry.path);
+/** A version may follow the extension, as in `libvips.so.8.17`. */
+const NATIVE_LIBRARY = /\.(node|so|duckdb_extension)(\.\d+)*$/;
+const isNativeLibrary = (entry: TarEntry): boolean => 'file' in entry && NATIVE_LIBRARY.test(entry.path);
 
 export const systemFiles = (): TarEntry[] => [
   textEntry('etc/passwd', `root:x:0:0:root:/:/sbin/nologin\nscs:x:${userId}:${userId}:scs:/home/scs:/sbin/nologin\n`),
@@ -187,6 +209,59 @@ export const nodeLayer = async (architecture: Architecture = 'amd64'): Promise<T
   ...(await runtimeFiles(architecture)),
 ];
 
+const withoutLeadingSlash = (path: string): string => path.replace(/^\/+/, '');
+
+const extraFileEntry = (file: ExtraFile): TarEntry => {
+  const path = withoutLeadingSlash(file.path);
+  if ('text' in file) return textEntry(path, file.text);
+  const source = resolve(repository, file.source);
+  return { path, mode: normalizedMode(statSync(source).mode), file: source };
+};
+
+const mountPointEntry = (folder: string): TarEntry => ({
+  path: withoutLeadingSlash(folder),
+  mode: 0o755,
+  owner: userId,
+  folder: true,
+});
+
+/** Lists the folders of all npm packages that have code in the image. */
+const shippedPackages = ({ packagesInFiles = [], packages = [] }: ImageSpec, bundled: Bundled): string[] => {
+  const inlined = new Set([...bundled.packages, ...packagesInFiles]);
+  const copied = packages.map((item) => relative(repository, packageFolder(packageName(item))));
+  return [...inlined, ...copied];
+};
+
+/**
+ * Libraries seldom change, and programs often, so they get separate layers. Images with the same
+ * packages share their layer.
+ */
+const layersAboveNode = (spec: ImageSpec, program: Buffer, shipped: readonly string[]): TarEntry[][] => {
+  const { files = [], packages = [], folders = [] } = spec;
+  const extraFiles = files.map(extraFileEntry);
+  const isOverridden = ({ path }: TarEntry): boolean => extraFiles.some((entry) => entry.path === path);
+
+  const packageLayer = packages.flatMap(packageEntries);
+  const nativeLayer = extraFiles.filter(isNativeLibrary);
+  const programLayer: TarEntry[] = [
+    { path: 'app/main.mjs', mode: 0o644, bytes: program },
+    ...legalFiles('app/', shipped).filter((entry) => !isOverridden(entry)),
+    ...extraFiles.filter((entry) => !isNativeLibrary(entry)),
+    ...folders.map(mountPointEntry),
+  ];
+  return [packageLayer, nativeLayer, programLayer].filter((layer) => layer.length > 0);
+};
+
+const configOf = ({ environment, args }: ImageSpec, architecture: Architecture): ImageConfig => {
+  const config: ImageConfig = {
+    architecture,
+    entrypoint: ENTRYPOINT,
+    environment: { NODE_ENV: 'production', SSL_CERT_FILE: '/etc/ssl/certs/ca-certificates.crt', ...environment },
+  };
+  if (args !== undefined) config.args = args;
+  return config;
+};
+
 /**
  * Builds an image into the cache, and lists the folders of its npm packages. The same sources give
  * the same digest.
@@ -196,41 +271,9 @@ export const buildImage = async (
   architecture: Architecture = 'amd64',
   bundling: Promise<Bundled> = bundleWithPackages(spec),
 ): Promise<Image & { packages: readonly string[] }> => {
-  const [base, bundled] = await Promise.all([nodeLayer(architecture).then(storeLayer), bundling]);
-  const copied = spec.packages ?? [];
-  const packages = [
-    ...new Set([...bundled.packages, ...(spec.packagesInFiles ?? [])]),
-    ...copied.map((item) => relative(repository, packageFolder(packageName(item)))),
-  ];
-  const extra = (spec.files ?? []).map((file): TarEntry => {
-    const path = file.path.replace(/^\/+/, '');
-    if ('text' in file) return textEntry(path, file.text);
-    const source = resolve(repository, file.source);
-    return { path, mode: statSync(source).mode & 0o111 ? 0o755 : 0o644, file: source };
-  });
-  // Libraries seldom change, and programs often. Images with the same packages share their layer.
-  const libraries = [copied.flatMap(packageEntries), extra.filter(isBinary)].filter(({ length }) => length > 0);
-  const app: TarEntry[] = [
-    { path: 'app/main.mjs', mode: 0o644, bytes: bundled.program },
-    ...legalFiles('app/', packages).filter(({ path }) => !extra.some((entry) => entry.path === path)),
-    ...extra.filter((entry) => !isBinary(entry)),
-    ...(spec.folders ?? []).map((folder): TarEntry => ({
-      path: folder.replace(/^\/+/, ''),
-      mode: 0o755,
-      owner: userId,
-      folder: true,
-    })),
-  ];
-  const layers = [base, ...(await Promise.all([...libraries, app].map((entries) => storeLayer(entries))))];
-  const image = storeImage(
-    spec.ref ?? localRef(spec.name),
-    {
-      architecture,
-      entrypoint: ENTRYPOINT,
-      environment: { NODE_ENV: 'production', SSL_CERT_FILE: '/etc/ssl/certs/ca-certificates.crt', ...spec.environment },
-      ...(spec.args === undefined ? {} : { args: spec.args }),
-    },
-    layers,
-  );
+  const [baseLayer, bundled] = await Promise.all([nodeLayer(architecture).then(storeLayer), bundling]);
+  const packages = shippedPackages(spec, bundled);
+  const upperLayers = await Promise.all(layersAboveNode(spec, bundled.program, packages).map(storeLayer));
+  const image = storeImage(spec.ref ?? localRef(spec.name), configOf(spec, architecture), [baseLayer, ...upperLayers]);
   return { ...image, packages };
 };

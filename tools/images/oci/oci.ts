@@ -1,3 +1,8 @@
+/**
+ * A store of OCI images (image-spec 1.1) in the cache, which all images share. `blobs/` holds the
+ * layers, configs and manifests by digest. `layers/` holds a descriptor for each set of files that
+ * was packed before, so that unchanged files are not packed again.
+ */
 import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -6,9 +11,7 @@ import tarStream from 'tar-stream/package' with { type: 'json' };
 import { cacheFolder } from '../../scripts/host/paths.ts';
 import { withParentFolders, type TarEntry, tarOf } from './tar.ts';
 
-/**
- * Blobs and descriptors of the OCI image layout (image-spec 1.1), in a store shared by all images.
- */
+/** A reference to a blob. */
 export type Descriptor = { mediaType: string; digest: string; size: number };
 
 /** An image in the store: enough to write it out as an OCI archive. */
@@ -31,7 +34,7 @@ export const blobFile = (digest: string): string => join(storeFolder(), 'blobs',
 
 const sha256 = (bytes: Buffer | string): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 
-const writeWhole = (file: string, content: Buffer | string): void => {
+const writeAtomically = (file: string, content: Buffer | string): void => {
   const partial = `${file}.${process.pid}.partial`;
   writeFileSync(partial, content);
   renameSync(partial, file);
@@ -41,22 +44,26 @@ const storeJson = (mediaType: string, value: object): Descriptor => {
   const bytes = Buffer.from(JSON.stringify(value));
   mkdirSync(join(storeFolder(), 'blobs'), { recursive: true });
   const digest = sha256(bytes);
-  writeWhole(blobFile(digest), bytes);
+  writeAtomically(blobFile(digest), bytes);
   return { mediaType, digest, size: bytes.length };
+};
+
+/** Returns values that change when an entry's content does, without reading any file. */
+const contentFingerprint = (entry: TarEntry): (string | number)[] => {
+  if ('file' in entry) {
+    const { size, mtimeMs, ino } = statSync(entry.file);
+    return [entry.file, size, mtimeMs, ino];
+  }
+  if ('bytes' in entry) return [sha256(entry.bytes)];
+  if ('link' in entry) return [entry.link];
+  return [''];
 };
 
 /**
  * A layer's cache key covers the packer's version, and each file's name, mode and identity on disk.
  */
 const layerKey = (entries: readonly TarEntry[]): string => {
-  const facts = entries.map((entry) => {
-    const head = [entry.path, entry.mode, entry.owner ?? 0];
-    if ('file' in entry) {
-      const { size, mtimeMs, ino } = statSync(entry.file);
-      return [...head, entry.file, size, mtimeMs, ino];
-    }
-    return [...head, 'bytes' in entry ? sha256(entry.bytes) : 'link' in entry ? entry.link : ''];
-  });
+  const facts = entries.map((entry) => [entry.path, entry.mode, entry.owner ?? 0, ...contentFingerprint(entry)]);
   return sha256(JSON.stringify([tarStream.version, facts])).slice('sha256:'.length);
 };
 
@@ -68,7 +75,7 @@ const readDescriptor = (file: string): Descriptor | undefined => {
   return typeof digest === 'string' && typeof size === 'number' ? { mediaType: layerType, digest, size } : undefined;
 };
 
-const packLayer = async (entries: readonly TarEntry[], index: string): Promise<Descriptor> => {
+const packLayer = async (entries: readonly TarEntry[], descriptorFile: string): Promise<Descriptor> => {
   mkdirSync(join(storeFolder(), 'layers'), { recursive: true });
   mkdirSync(join(storeFolder(), 'blobs'), { recursive: true });
   const partial = join(storeFolder(), 'blobs', `layer.${randomUUID()}.partial`);
@@ -83,21 +90,23 @@ const packLayer = async (entries: readonly TarEntry[], index: string): Promise<D
   const { size } = statSync(partial);
   const layer = { mediaType: layerType, digest: `sha256:${hash.digest('hex')}`, size };
   renameSync(partial, blobFile(layer.digest));
-  writeWhole(index, JSON.stringify(layer));
+  writeAtomically(descriptorFile, JSON.stringify(layer));
   return layer;
 };
 
-/** Layers that are being packed, by index file: images that are built together share their base. */
+/** Layers that are being packed, by descriptor file. Images built together share their base. */
 const packing = new Map<string, Promise<Descriptor>>();
 
 /** Packs entries as one uncompressed layer, or finds the one packed before from the same files. */
 export const storeLayer = async (given: readonly TarEntry[]): Promise<Descriptor> => {
   const entries = withParentFolders(given);
-  const index = join(storeFolder(), 'layers', `${layerKey(entries)}.json`);
-  const known = readDescriptor(index);
-  if (known !== undefined && existsSync(blobFile(known.digest))) return known;
-  const layer = packing.get(index) ?? packLayer(entries, index).finally(() => packing.delete(index));
-  packing.set(index, layer);
+  const descriptorFile = join(storeFolder(), 'layers', `${layerKey(entries)}.json`);
+  const cached = readDescriptor(descriptorFile);
+  if (cached !== undefined && existsSync(blobFile(cached.digest))) return cached;
+  const inProgress = packing.get(descriptorFile);
+  if (inProgress !== undefined) return inProgress;
+  const layer = packLayer(entries, descriptorFile).finally(() => packing.delete(descriptorFile));
+  packing.set(descriptorFile, layer);
   return layer;
 };
 
@@ -131,42 +140,39 @@ export const storeImage = (ref: string, config: ImageConfig, layers: readonly De
 };
 
 /** Joins the images of one program under one digest, from which each node picks its own. */
-export const storeIndex = (images: readonly (readonly [Architecture, Image])[]): Image => {
-  const manifests = images.map(([architecture, { manifest }]) => ({
-    ...manifest,
+export const storeIndex = (variants: readonly { architecture: Architecture; image: Image }[]): Image => {
+  const manifests = variants.map(({ architecture, image }) => ({
+    ...image.manifest,
     platform: { architecture, os: 'linux' },
   }));
   const index = storeJson(indexType, { schemaVersion: 2, mediaType: indexType, manifests });
-  const blobs = [...images.flatMap(([, image]) => image.blobs), index];
-  return { ref: images[0]![1].ref, digest: index.digest, manifest: index, blobs };
+  const blobs = [...variants.flatMap(({ image }) => image.blobs), index];
+  return { ref: variants[0]!.image.ref, digest: index.digest, manifest: index, blobs };
 };
+
+/** Returns the image's item in an archive's index.json, which tells importers its name. */
+const annotatedManifest = ({ ref, manifest, annotations }: Image): object => {
+  const tag = ref.slice(ref.lastIndexOf(':') + 1);
+  return {
+    ...manifest,
+    annotations: { 'io.containerd.image.name': ref, 'org.opencontainers.image.ref.name': tag, ...annotations },
+  };
+};
+
+const blobEntry = (digest: string): TarEntry => ({
+  path: `blobs/${digest.replace(':', '/')}`,
+  mode: 0o644,
+  file: blobFile(digest),
+});
 
 /** Entries of an OCI archive of the images, without the blobs in `present`. */
 export const archiveEntries = (images: readonly Image[], present: ReadonlySet<string> = new Set()): TarEntry[] => {
-  const blobs = new Map(
-    images.flatMap((image) =>
-      image.blobs.filter(({ digest }) => !present.has(digest)).map((blob) => [blob.digest, blob]),
-    ),
-  );
-  const index = {
-    schemaVersion: 2,
-    mediaType: indexType,
-    manifests: images.map(({ ref, manifest, annotations }) => ({
-      ...manifest,
-      annotations: {
-        'io.containerd.image.name': ref,
-        'org.opencontainers.image.ref.name': ref.slice(ref.lastIndexOf(':') + 1),
-        ...annotations,
-      },
-    })),
-  };
+  const digests = new Set(images.flatMap(({ blobs }) => blobs).map(({ digest }) => digest));
+  const missingDigests = [...digests].filter((digest) => !present.has(digest));
+  const index = { schemaVersion: 2, mediaType: indexType, manifests: images.map(annotatedManifest) };
   return withParentFolders([
     { path: 'oci-layout', mode: 0o644, bytes: Buffer.from('{"imageLayoutVersion":"1.0.0"}') },
     { path: 'index.json', mode: 0o644, bytes: Buffer.from(JSON.stringify(index)) },
-    ...[...blobs.keys()].map((digest): TarEntry => ({
-      path: `blobs/${digest.replace(':', '/')}`,
-      mode: 0o644,
-      file: blobFile(digest),
-    })),
+    ...missingDigests.map(blobEntry),
   ]);
 };

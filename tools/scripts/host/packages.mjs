@@ -24,17 +24,21 @@ const UNUSED = [
   /^(@eleccookie\/.+|ref-struct-di|typescript-eslint)$/,
   /^@types\//,
 ];
-const usedOf = (dependencies = {}) =>
-  Object.fromEntries(Object.entries(dependencies).filter(([name]) => !UNUSED.some((pattern) => pattern.test(name))));
+const isUsed = (name) => !UNUSED.some((pattern) => pattern.test(name));
+const withoutUnused = (dependencies = {}) =>
+  Object.fromEntries(Object.entries(dependencies).filter(([name]) => isUsed(name)));
 
-/** The flags undo those that a global install hands down to its scripts. */
-export const npmInstall = async (folder, ...more) => {
-  const here = ['--global=false', '--location=project', `--prefix=${folder}`];
-  const plain = ['--no-save', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
+const STDERR = 2;
+
+export const npmInstall = async (folder, ...extraArgs) => {
+  // These flags undo those that a global install hands down to its scripts.
+  const locationFlags = ['--global=false', '--location=project', `--prefix=${folder}`];
+  const quietFlags = ['--no-save', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
+  const args = ['install', ...locationFlags, ...quietFlags, ...extraArgs];
   const start = Date.now();
   const ticks = setInterval(() => console.error(`    ... ${Math.round((Date.now() - start) / 1000)} s`), 10_000);
   try {
-    const npm = spawn('npm', ['install', ...here, ...plain, ...more], { stdio: ['ignore', 2, 2] });
+    const npm = spawn('npm', args, { stdio: ['ignore', STDERR, STDERR] });
     const [code] = await once(npm, 'close').catch(() => {
       throw new Error('There is no npm on the PATH. Install Node with npm.');
     });
@@ -44,8 +48,9 @@ export const npmInstall = async (folder, ...more) => {
   }
 };
 
-const folderOf = (workspace) =>
-  readJson('package.json').workspaces.find((folder) => basename(folder) === basename(workspace));
+/** Finds the folder of one of our packages, such as `packages/client` for `@scs/client`. */
+const workspaceOf = (packageName) =>
+  readJson('package.json').workspaces.find((folder) => basename(folder) === basename(packageName));
 
 /**
  * Returns the manifests of these workspaces and of those that they import, by folder. Only the
@@ -56,12 +61,18 @@ export const manifestsOf = (workspaces) => {
   const visit = (folder) => {
     if (manifests.has(folder)) return;
     const { name, dependencies, devDependencies, optionalDependencies } = readJson(folder, 'package.json');
-    const used = usedOf({ ...dependencies, ...(workspaces.includes(folder) && devDependencies) });
+    const declared = workspaces.includes(folder) ? { ...dependencies, ...devDependencies } : dependencies;
+    const used = withoutUnused(declared);
     manifests.set(folder, { name, dependencies: used, optionalDependencies });
-    for (const one of Object.keys(used)) if (one.startsWith('@scs/')) visit(folderOf(one));
+    for (const dependency of Object.keys(used)) if (dependency.startsWith('@scs/')) visit(workspaceOf(dependency));
   };
   workspaces.forEach(visit);
   return manifests;
+};
+
+const archiveUrl = (registry, name, version) => {
+  const baseUrl = registry.replace(/\/$/, '');
+  return `${baseUrl}/${name}/-/${basename(name)}-${version}.tgz`;
 };
 
 /**
@@ -75,10 +86,15 @@ const lockWithAddresses = () => {
   for (const [folder, entry] of Object.entries(lock.packages)) {
     if (!entry.integrity) continue;
     const name = entry.name ?? folder.split('node_modules/').at(-1);
-    if (registry) entry.resolved ??= `${registry.replace(/\/$/, '')}/${name}/-/${basename(name)}-${entry.version}.tgz`;
-    entry.dependencies = usedOf(entry.dependencies);
+    if (registry) entry.resolved ??= archiveUrl(registry, name, entry.version);
+    entry.dependencies = withoutUnused(entry.dependencies);
   }
   return lock;
+};
+
+const writeManifest = (folder, manifest) => {
+  fs.mkdirSync(folder, { recursive: true });
+  fs.writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest));
 };
 
 /**
@@ -90,10 +106,8 @@ export const installPart = async (workspaces, { dependencies = {}, flags = [] } 
   fs.rmSync(copy, { recursive: true, force: true });
   try {
     const manifests = manifestsOf(workspaces);
-    for (const [folder, manifest] of [['.', { workspaces: [...manifests.keys()], dependencies }], ...manifests]) {
-      fs.mkdirSync(join(copy, folder), { recursive: true });
-      fs.writeFileSync(join(copy, folder, 'package.json'), JSON.stringify(manifest));
-    }
+    writeManifest(copy, { workspaces: [...manifests.keys()], dependencies });
+    for (const [folder, manifest] of manifests) writeManifest(join(copy, folder), manifest);
     fs.writeFileSync(join(copy, 'package-lock.json'), JSON.stringify(lockWithAddresses()));
     await npmInstall(copy, ...flags);
     fs.rmSync(modules, { recursive: true, force: true });
@@ -104,8 +118,9 @@ export const installPart = async (workspaces, { dependencies = {}, flags = [] } 
 };
 
 /**
- * All platforms' packages of Node claim one link, which npm 10 removes along with the packages that
- * don't fit. npm is also silent if it can't fetch an optional package.
+ * Links .bin/node to this platform's Node. All platforms' packages of Node claim that link, which
+ * npm 10 removes along with the packages that don't fit. npm is also silent if it can't fetch an
+ * optional package.
  */
 const linkNode = () => {
   const platform = `${process.platform}-${process.arch}`;
@@ -118,25 +133,33 @@ const linkNode = () => {
   fs.symlinkSync(`../${name}/bin/node`, join(modules, '.bin/node'));
 };
 
-const install = async (wanted) => {
-  const stamp = join(modules, '.installed');
-  const digest = hash(
-    'sha256',
-    read('package.json') + read('package-lock.json') + read('tools/scripts/host/packages.mjs'),
-  );
-  const has = (part) => fs.existsSync(stamp) && fs.readFileSync(stamp, 'utf8') === `${part} ${digest}`;
-  const step = async (part, title, work) => {
-    console.error(`==> ${title}, into node_modules`);
-    await work();
-    linkNode();
-    fs.writeFileSync(stamp, `${part} ${digest}`);
-  };
-  // This part brings Node 24. On an older Node, npm silently leaves out the linters' programs.
-  if (!fs.existsSync(modules))
-    await step('demo', "Node 24 and the programs' npm packages", () => installPart(DEMO_WORKSPACES));
+/** The stamp names the installed part, `demo` or `all`, and the digest of `INSTALL_INPUTS`. */
+const STAMP_FILE = join(modules, '.installed');
+const INSTALL_INPUTS = ['package.json', 'package-lock.json', 'tools/scripts/host/packages.mjs'];
+
+const isInstalled = (part, digest) =>
+  fs.existsSync(STAMP_FILE) && fs.readFileSync(STAMP_FILE, 'utf8') === `${part} ${digest}`;
+
+const finishInstall = (part, digest) => {
+  linkNode();
+  fs.writeFileSync(STAMP_FILE, `${part} ${digest}`);
+};
+
+const install = async (wantedPart) => {
+  const digest = hash('sha256', INSTALL_INPUTS.map((file) => read(file)).join(''));
+  // The demo's part comes first, because it brings Node 24. On an older Node, npm silently leaves
+  // out the linters' programs.
+  if (!fs.existsSync(modules)) {
+    console.error("==> Node 24 and the programs' npm packages, into node_modules");
+    await installPart(DEMO_WORKSPACES);
+    finishInstall('demo', digest);
+  }
+  if (isInstalled('all', digest) || isInstalled(wantedPart, digest)) return;
+
+  console.error('==> the other npm packages, into node_modules');
   // With NODE_ENV=production, npm would leave out every tool.
-  if (!has('all') && !has(wanted))
-    await step('all', 'the other npm packages', () => npmInstall(clone, '--include=dev'));
+  await npmInstall(clone, '--include=dev');
+  finishInstall('all', digest);
 };
 
 if (process.argv[1] === import.meta.filename)

@@ -1,30 +1,57 @@
-const tickMs = 10_000;
+/** Reports the progress of long steps on stderr. */
 
-const seconds = (sinceMs: number): string => `${Math.round((Date.now() - sinceMs) / 1000)} s`;
+const TERMINAL_TICK_MS = 1000;
+const LOG_TICK_MS = 10_000;
+/** Moves a terminal's cursor to the start of its line, and erases the line. */
+const ERASE_LINE = '\r\u001b[K';
+
+const elapsedSince = (startMs: number): string => `${Math.round((Date.now() - startMs) / 1000)} s`;
 
 /** One line for a person, on stderr: stdout is for results. */
 export const say = (line: string): void => {
   process.stderr.write(`${line}\n`);
 };
 
-interface Running {
+interface Step {
   readonly title: string;
-  readonly start: number;
+  readonly startMs: number;
 }
 /** Steps that run now, in the order of their start: some run side by side. */
-const running = new Set<Running>();
-let ticks: NodeJS.Timeout | undefined;
+const running = new Set<Step>();
+/** One timer serves all running steps. */
+let ticker: NodeJS.Timeout | undefined;
 /** The most recently printed step, whose completion line needs no title. */
-let latest: Running | undefined;
+let lastPrinted: Step | undefined;
 
-/** Shortens a step's title for later lines. */
-const shortTitle = (title: string): string => title.replace(/[:,(].*| in(to)? \/.*/, '').trim();
+/** A title's details begin at a colon, a comma, a parenthesis, or a place such as "into /path". */
+const TITLE_DETAILS = /[:,(].*| in(to)? \/.*/;
+const shortTitle = (title: string): string => title.replace(TITLE_DETAILS, '').trim();
 
-const tick = (): void => {
-  const steps = [...running].map(({ title, start }) =>
-    running.size === 1 ? seconds(start) : `${shortTitle(title)} ${seconds(start)}`,
+/** On a terminal, each tick overwrites the one before. */
+const printTick = (): void => {
+  const times = [...running].map(({ title, startMs }) =>
+    running.size === 1 ? elapsedSince(startMs) : `${shortTitle(title)} ${elapsedSince(startMs)}`,
   );
-  process.stderr.write(process.stderr.isTTY ? `\r\u001b[K    ${steps.join(', ')}` : `    ... ${steps.join(', ')}\n`);
+  const line = times.join(', ');
+  if (process.stderr.isTTY) process.stderr.write(`${ERASE_LINE}    ${line}`);
+  else say(`    ... ${line}`);
+};
+
+const printStepLine = (current: Step, line: string): void => {
+  say(process.stderr.isTTY ? ERASE_LINE + line : line);
+  lastPrinted = current;
+};
+
+const startTicking = (current: Step): void => {
+  running.add(current);
+  ticker ??= setInterval(printTick, process.stderr.isTTY ? TERMINAL_TICK_MS : LOG_TICK_MS);
+};
+
+const stopTicking = (current: Step): void => {
+  running.delete(current);
+  if (running.size > 0) return;
+  clearInterval(ticker);
+  ticker = undefined;
 };
 
 /**
@@ -32,23 +59,15 @@ const tick = (): void => {
  * every ten seconds otherwise. Steps may run concurrently.
  */
 export const step = async <T>(title: string, work: () => Promise<T>): Promise<T> => {
-  const current: Running = { title, start: Date.now() };
-  const terminal = process.stderr.isTTY;
-  const clear = terminal ? '\r\u001b[K' : '';
-  say(`${clear}==> ${title}`);
-  running.add(current);
-  latest = current;
-  ticks ??= setInterval(tick, terminal ? 1000 : tickMs);
+  const current: Step = { title, startMs: Date.now() };
+  printStepLine(current, `==> ${title}`);
+  startTicking(current);
   try {
     const result = await work();
-    say(`${clear}    done in ${seconds(current.start)}${latest === current ? '' : `: ${shortTitle(title)}`}`);
-    latest = current;
+    const titleSuffix = lastPrinted === current ? '' : `: ${shortTitle(title)}`;
+    printStepLine(current, `    done in ${elapsedSince(current.startMs)}${titleSuffix}`);
     return result;
   } finally {
-    running.delete(current);
-    if (running.size === 0) {
-      clearInterval(ticks);
-      ticks = undefined;
-    }
+    stopTicking(current);
   }
 };

@@ -9,35 +9,43 @@ const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 
 const text = z.string().min(1);
 const code = z.string().regex(/^[A-Z][A-Za-z]+$/);
-const Topic = z.union([
-  z.strictObject({
-    topic: text,
-    about: text.optional(),
-    codes: z.record(code, z.strictObject({ cause: text, fix: text })),
-  }),
-  z.strictObject({ topic: text, fix: text, codes: z.record(code, text) }),
-]);
-const ErrorTable = z.strictObject({ topics: z.array(Topic), notCodes: z.array(code) });
+/** Each code of such a topic has its own cause and fix. */
+const DetailedTopic = z.strictObject({
+  topic: text,
+  about: text.optional(),
+  codes: z.record(code, z.strictObject({ cause: text, fix: text })),
+});
+/** The codes of such a topic have a cause each, and share one fix. */
+const BriefTopic = z.strictObject({ topic: text, fix: text, codes: z.record(code, text) });
+const ErrorTable = z.strictObject({
+  topics: z.array(z.union([DetailedTopic, BriefTopic])),
+  /** Words in the source that only look like error codes. */
+  notCodes: z.array(code),
+});
 export type ErrorTable = z.infer<typeof ErrorTable>;
 
 export const readErrorTable = (): ErrorTable => ErrorTable.parse(parse(read('docs/error-codes.yaml')));
 const codesOf = ({ topics }: ErrorTable): string[] => topics.flatMap(({ codes }) => Object.keys(codes));
 
-const section = (topic: z.infer<typeof Topic>): string => {
-  if ('fix' in topic) {
-    const rows = Object.entries(topic.codes).map(([name, cause]) => `| \`${name}\` | ${cause.replaceAll('\n', ' ')} |`);
-    return [`## ${topic.topic}`, topic.fix, '', '| code | cause |', '|---|---|', ...rows].join('\n');
-  }
-  const entries = Object.entries(topic.codes).map(
-    ([name, { cause, fix }]) => `### ${name}\n${cause}\n\n**To do:**\n${fix}`,
-  );
-  return [`## ${topic.topic}\n${topic.about ?? ''}`.trim(), ...entries].join('\n\n');
+const briefSection = ({ topic, fix, codes }: z.infer<typeof BriefTopic>): string => {
+  const rows = Object.entries(codes).map(([name, cause]) => `| \`${name}\` | ${cause.replaceAll('\n', ' ')} |`);
+  return [`## ${topic}`, fix, '', '| code | cause |', '|---|---|', ...rows].join('\n');
 };
+
+const detailedSection = ({ topic, about = '', codes }: z.infer<typeof DetailedTopic>): string => {
+  const introduction = `## ${topic}\n${about}`.trim();
+  const entries = Object.entries(codes).map(([name, { cause, fix }]) => `### ${name}\n${cause}\n\n**To do:**\n${fix}`);
+  return [introduction, ...entries].join('\n\n');
+};
+
+/** The line breaks after the marker `<!-- Generated ... -->` and before `<!-- end -->`. */
+const EDGE_OF_GENERATED_PART = /(?<=<!-- Generated .* -->)\n|\n(?=<!-- end -->)/;
 
 /** Keeps the hand-written text around the two markers. */
 export const troubleshootingPage = ({ topics }: ErrorTable): string => {
-  const [before, , after] = read('docs/troubleshooting.md').split(/(?<=<!-- Generated .* -->)\n|\n(?=<!-- end -->)/);
-  return [before, ...topics.map(section), after].join('\n\n');
+  const [before, _oldSections, after] = read('docs/troubleshooting.md').split(EDGE_OF_GENERATED_PART);
+  const sections = topics.map((topic) => ('fix' in topic ? briefSection(topic) : detailedSection(topic)));
+  return [before, ...sections, after].join('\n\n');
 };
 
 export const errorCodeType = (table: ErrorTable): string => {
@@ -46,15 +54,32 @@ export const errorCodeType = (table: ErrorTable): string => {
 };
 
 /** Kubernetes' kinds, SQL's nodes, class names and comparisons look like codes, but raise none. */
-const NO_CODE =
-  /(?:\b(?:kind:|type:|name =|case)|==) '\w+'|\b(?:as|findAll|findOwn|struct|unary|streaming)\(\s*'\w+'|'\w+' in /g;
+const LOOKALIKES = [
+  // kind: 'ConfigMap', name = 'RangeError', case 'NotFound', === 'NotFound'
+  /(?:\b(?:kind:|type:|name =|case)|==) '\w+'/,
+  // findAll('ColumnRef', and other calls whose first argument is a name
+  /\b(?:as|findAll|findOwn|struct|unary|streaming)\(\s*'\w+'/,
+  // 'SelectStmt' in node
+  /'\w+' in /,
+];
+const ANY_LOOKALIKE = new RegExp(LOOKALIKES.map(({ source }) => source).join('|'), 'g');
+
+/** The first group of each pattern captures an error code. */
 const CODE_PATTERNS = [
-  // Any text of two or more capitalised words, wherever it stands.
+  // Any text of two or more capitalised words, wherever it stands: 'FeeAboveMaximum'
   /'(?:\w+::)?((?:[A-Z][a-z]+){2,})'/g,
-  // A single word, where a code is expected.
+  // A single word, where a code is expected: reason: 'Expired', fault('Expired'
   /(?:\b(?:code|reason|CODE)(?::| =) |(?:Error|Fault|\bfault|[rR]efusal|Refused)\(\s*)['"]([A-Z]\w+)['"]/g,
+  // The name of a Prometheus alert in a chart
   /- alert: (\w+)/g,
 ];
+const CAPITALISED_WORD = /\b[A-Z]\w+/g;
+
+const codesRaisedIn = (source: string): Set<string> => {
+  const withoutLookalikes = source.replaceAll(ANY_LOOKALIKE, '');
+  const matches = CODE_PATTERNS.flatMap((pattern) => [...withoutLookalikes.matchAll(pattern)]);
+  return new Set(matches.map((match) => match[1]!));
+};
 
 export const readSources = (): Map<string, string> => {
   const patterns = [
@@ -72,17 +97,17 @@ export const readSources = (): Map<string, string> => {
  */
 export const tableProblems = (table: ErrorTable, sources: ReadonlyMap<string, string>): string[] => {
   const listed = [...codesOf(table), ...table.notCodes];
-  const words = new Set(sources.values().flatMap((source) => source.match(/\b[A-Z]\w+/g) ?? []));
-  const unlisted = [...sources].flatMap(([file, source]) => {
-    const withoutLookalikes = source.replaceAll(NO_CODE, '');
-    const usedCodes = new Set(
-      CODE_PATTERNS.flatMap((pattern) => [...withoutLookalikes.matchAll(pattern)].map((match) => match[1]!)),
-    );
-    return [...usedCodes].filter((name) => !listed.includes(name)).map((name) => `${name} of ${file} is not listed`);
-  });
-  return [
-    ...unlisted,
-    ...listed.filter((name, i) => listed.indexOf(name) < i).map((name) => `${name} is listed twice`),
-    ...listed.filter((name) => !words.has(name)).map((name) => `${name} is not in the source`),
-  ];
+  const problems: string[] = [];
+  for (const [file, source] of sources) {
+    const unlisted = [...codesRaisedIn(source)].filter((name) => !listed.includes(name));
+    for (const name of unlisted) problems.push(`${name} of ${file} is not listed`);
+  }
+
+  const repeated = listed.filter((name, i) => listed.indexOf(name) < i);
+  for (const name of repeated) problems.push(`${name} is listed twice`);
+
+  const wordsInSources = new Set(sources.values().flatMap((source) => source.match(CAPITALISED_WORD) ?? []));
+  const unused = listed.filter((name) => !wordsInSources.has(name));
+  for (const name of unused) problems.push(`${name} is not in the source`);
+  return problems;
 };

@@ -27,9 +27,18 @@ type Headings = Map<string, string>;
 
 const formatOf = (schema: Schema): string | undefined =>
   FORMATS.find(({ pattern }) => pattern === schema['pattern'])?.name;
-const rulesOf = (schema: Schema): string[] =>
-  ((schema['x-kubernetes-validations'] ?? []) as readonly { message: string }[]).map(({ message }) => prose(message));
+
+/** Returns the messages of a schema's CEL validation rules. */
+const rulesOf = (schema: Schema): string[] => {
+  const rules = (schema['x-kubernetes-validations'] ?? []) as readonly { message: string }[];
+  return rules.map(({ message }) => prose(message));
+};
+
+/** Two objects with the same shape share one description. */
 const shapeOf = (schema: Schema): string => JSON.stringify([schema.properties, schema.required, rulesOf(schema)]);
+
+const lowerFirst = (text: string): string => text.replace(/^./, (first) => first.toLowerCase());
+const firstSentence = (text: string): string => text.split(/(?<=\.) /)[0]!;
 const literal = (value: unknown): string =>
   code(typeof value === 'string' && value !== '' ? value : JSON.stringify(value));
 
@@ -37,34 +46,40 @@ const literal = (value: unknown): string =>
 const boundOf = (value: unknown): string | undefined =>
   typeof value === 'number' && Math.abs(value) !== Number.MAX_SAFE_INTEGER ? value.toLocaleString('en-US') : undefined;
 
-const range = (label: string, minimum: unknown, maximum: unknown): string[] => {
+const rangeText = (label: string, minimum: unknown, maximum: unknown): string | undefined => {
   const low = boundOf(minimum);
   const high = boundOf(maximum);
-  if (low === undefined) return high === undefined ? [] : [`${label}: at most ${high}`];
-  if (high === undefined) return [`${label}: at least ${low}`];
-  return [`${label}: ${low === high ? low : `${low} to ${high}`}`];
+  if (low === undefined && high === undefined) return undefined;
+  if (low === undefined) return `${label}: at most ${high}`;
+  if (high === undefined) return `${label}: at least ${low}`;
+  if (low === high) return `${label}: ${low}`;
+  return `${label}: ${low} to ${high}`;
+};
+
+const rangesOf = (schema: Schema): string[] => {
+  const formatImpliesLength = FORMATS.some(
+    ({ pattern, maxLength }) => pattern === schema['pattern'] && maxLength === schema['maxLength'],
+  );
+  return [
+    rangeText('Value', schema['minimum'], schema['maximum']),
+    rangeText('Length', schema['minLength'], formatImpliesLength ? undefined : schema['maxLength']),
+    rangeText('Items', schema['minItems'], schema['maxItems']),
+  ].filter((text) => text !== undefined);
 };
 
 const constraintsOf = (schema: Schema): string[] => {
   const { enum: values, pattern, items } = schema;
   const keys = schema['x-kubernetes-list-map-keys'];
-  const isLengthImplied = FORMATS.some(
-    (format) => format.pattern === pattern && format.maxLength === schema['maxLength'],
-  );
-  return [
-    ...(Array.isArray(values) ? [`One of: ${values.map(literal).join(', ')}`] : []),
-    ...range('Value', schema['minimum'], schema['maximum']),
-    ...range('Length', schema['minLength'], isLengthImplied ? undefined : schema['maxLength']),
-    ...range('Items', schema['minItems'], schema['maxItems']),
-    ...(typeof pattern === 'string' && formatOf(schema) === undefined ? [`Pattern: ${code(pattern)}`] : []),
-    ...(schema['x-kubernetes-list-type'] === 'set' ? ['No duplicates'] : []),
-    ...(Array.isArray(keys) ? [`Unique by: ${keys.map(literal).join(', ')}`] : []),
-    // The rules of an object stand below its own table.
-    ...(schema.properties ? [] : rulesOf(schema).map((rule) => `Rule: ${rule}`)),
-    ...(items
-      ? constraintsOf(items).map((text) => `Each item, ${text.replace(/^./, (first) => first.toLowerCase())}`)
-      : []),
-  ];
+  const constraints: string[] = [];
+  if (Array.isArray(values)) constraints.push(`One of: ${values.map(literal).join(', ')}`);
+  constraints.push(...rangesOf(schema));
+  if (typeof pattern === 'string' && formatOf(schema) === undefined) constraints.push(`Pattern: ${code(pattern)}`);
+  if (schema['x-kubernetes-list-type'] === 'set') constraints.push('No duplicates');
+  if (Array.isArray(keys)) constraints.push(`Unique by: ${keys.map(literal).join(', ')}`);
+  // The rules of an object stand below its own table.
+  if (!schema.properties) constraints.push(...rulesOf(schema).map((rule) => `Rule: ${rule}`));
+  if (items) constraints.push(...constraintsOf(items).map((text) => `Each item, ${lowerFirst(text)}`));
+  return constraints;
 };
 
 const typeOf = (schema: Schema, headings: Headings): string => {
@@ -77,18 +92,19 @@ const typeOf = (schema: Schema, headings: Headings): string => {
   return schema['format'] === 'date-time' ? 'string (RFC 3339 time)' : schema.type!;
 };
 
-const fieldRow = (name: string, schema: Schema, required: boolean, headings: Headings): string[] => {
+const descriptionCell = (schema: Schema): string => {
   const descriptions = new Set([schema.description, schema.items?.description].filter((text) => text !== undefined));
-  const hasDefault = schema['default'] !== undefined;
-  return [
-    `${code(name)}${required && !hasDefault ? '<br>**required**' : ''}`,
-    typeOf(schema, headings),
-    [
-      ...[...descriptions].map((text) => prose(withFullStop(text))),
-      ...(hasDefault ? [`**Default:** ${literal(schema['default'])}`] : []),
-      ...constraintsOf(schema).map((text) => `• ${text}`),
-    ].join('<br>'),
-  ];
+  const lines = [...descriptions].map((text) => prose(withFullStop(text)));
+  if (schema['default'] !== undefined) lines.push(`**Default:** ${literal(schema['default'])}`);
+  for (const constraint of constraintsOf(schema)) lines.push(`• ${constraint}`);
+  return lines.join('<br>');
+};
+
+const fieldRow = (parent: Schema, name: string, headings: Headings): string[] => {
+  const field = parent.properties![name]!;
+  const mustBeGiven = parent.required?.includes(name) && field['default'] === undefined;
+  const nameCell = mustBeGiven ? `${code(name)}<br>**required**` : code(name);
+  return [nameCell, typeOf(field, headings), descriptionCell(field)];
 };
 
 interface Section {
@@ -112,26 +128,30 @@ const newSections = (kind: string, path: string, schema: Schema, headings: Headi
 };
 
 const objectBlocks = (schema: Schema, names: readonly string[], headings: Headings): string[] => {
-  const rows = names.map((name) =>
-    fieldRow(name, schema.properties![name]!, schema.required?.includes(name) ?? false, headings),
-  );
+  const rows = names.map((name) => fieldRow(schema, name, headings));
+  const blocks = [table(['Field', 'Type', 'Description'], rows)];
   const rules = rulesOf(schema).map((rule) => `- ${wrapped(rule).replaceAll('\n', '\n  ')}`);
-  return [table(['Field', 'Type', 'Description'], rows), ...(rules.length > 0 ? ['Rules:', rules.join('\n')] : [])];
+  if (rules.length > 0) blocks.push('Rules:', rules.join('\n'));
+  return blocks;
 };
 
 const scopeOf = (definition: Definition): string => (definition.namespaced ? 'namespace' : 'cluster');
 
+const columnsSentence = ({ plural, columns }: Definition): string => {
+  const command = code(`kubectl get ${plural} -o wide`);
+  const names = columns.map(({ name }) => name);
+  return `${command} shows the columns ${names.join(', ')}.`;
+};
+
 const resourceBlocks = (definition: Definition, headings: Headings): string[] => {
-  const { kind, plural, description, columns } = definition;
+  const { kind, description } = definition;
   const root = rootSchema(definition);
   const parts = ['spec', 'status'];
   const sections = parts.flatMap((part) => newSections(kind, part, root.properties![part]!, headings));
   return [
     `## ${kind}`,
     wrapped(prose(description)),
-    wrapped(
-      `${code(`kubectl get ${plural} -o wide`)} shows the columns ${columns.map(({ name }) => name).join(', ')}.`,
-    ),
+    wrapped(columnsSentence(definition)),
     ...objectBlocks(root, parts, headings),
     ...sections.flatMap(({ heading, schema }) => [
       `### ${heading}`,
@@ -142,16 +162,17 @@ const resourceBlocks = (definition: Definition, headings: Headings): string[] =>
 
 export const resourcesPage = (definitions: readonly Definition[]): string => {
   const headings: Headings = new Map();
+  const apiVersion = code(`${GROUP}/${VERSION}`);
   return page('protocol/src/resources', [
     '# Custom resources',
-    `All resources have the \`apiVersion\` ${code(`${GROUP}/${VERSION}`)}. In a cluster,\n\`kubectl explain task.spec\` prints the same descriptions.`,
+    `All resources have the \`apiVersion\` ${apiVersion}. In a cluster,\n\`kubectl explain task.spec\` prints the same descriptions.`,
     table(
       ['Kind', 'Scope', 'Short names', 'Purpose'],
       definitions.map((definition) => [
         link(definition.kind, definition.kind),
         scopeOf(definition),
         definition.shortNames.map(code).join(', '),
-        prose(definition.description.split(/(?<=\.) /)[0]!),
+        prose(firstSentence(definition.description)),
       ]),
     ),
     'Each object has a table of its fields, and an object that occurs in several places is described once.\n' +

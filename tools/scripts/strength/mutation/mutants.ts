@@ -1,4 +1,7 @@
-/** StrykerJS' instrumenter writes all mutants into the sources, each behind a switch. */
+/**
+ * Has StrykerJS' instrumenter write all mutants into the sources, each behind a numbered switch.
+ * `a < b` becomes, in effect, `mutation.active === 7 ? a <= b : a < b`.
+ */
 import { hash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { RefusalMutants, type Location, type Source } from './refusal-mutants.ts';
@@ -10,6 +13,7 @@ export interface Mutant {
   readonly key: string;
   readonly file: string;
   readonly description: string;
+  /** Whether it disables a check that refuses something (see refusals.ts). */
   readonly switchesRefusalOff: boolean;
 }
 
@@ -33,14 +37,15 @@ interface BabelPath {
 const INSTRUMENTER = '@stryker-mutator/instrumenter';
 const NO_LOG = { debug: () => {}, info: () => {}, warn: console.warn, isDebugEnabled: () => false };
 
-/** A message has three plain words in a row, and none of SQL's keywords. */
-export const isMessage = (literal: string): boolean =>
-  /[a-z]+ [A-Z]?[a-z]+ [A-Z]?[a-z]+/.test(literal) &&
-  !/\b(SELECT|FROM|WHERE|INSERT|UPDATE|CREATE|JOIN|AND|OR|AS)\b/.test(literal);
+const THREE_PLAIN_WORDS = /[a-z]+ [A-Z]?[a-z]+ [A-Z]?[a-z]+/;
+const SQL_KEYWORD = /\b(SELECT|FROM|WHERE|INSERT|UPDATE|CREATE|JOIN|AND|OR|AS)\b/;
+
+/** Whether a string literal is a text for people. */
+export const isMessage = (literal: string): boolean => THREE_PLAIN_WORDS.test(literal) && !SQL_KEYWORD.test(literal);
 
 /**
- * Stryker replaces `() => x` while its module loads, which takes a new process. It empties
- * `() => { return x; }` at each call, to the same effect.
+ * Turns `() => x` into `() => { return x; }`. Stryker replaces the first form while its module
+ * loads, which takes a new process. It empties the second at each call, to the same effect.
  */
 const giveArrowABlock = ({ node }: BabelPath): void => {
   if (node.type !== 'ArrowFunctionExpression' || node.body.type === 'BlockStatement') return;
@@ -49,35 +54,72 @@ const giveArrowABlock = ({ node }: BabelPath): void => {
   node.body = block;
 };
 
-/** Replaces Stryker's calls for activation and coverage by the state in state.ts. */
-const withOwnSwitches = (code: string): string =>
-  `import { mutation } from '${import.meta.resolve('./state.ts')}';\n${code}`
-    .replaceAll(/stryMutAct_9fa48\("(\d+)"\)/g, '(mutation.active === $1 && mutation.hit())')
-    .replaceAll(/stryCov_9fa48(\(.*?\))/g, (_, ids: string) => ids.replaceAll(/"(\d+)"/g, 'mutation.reached[$1] = 1'));
+/** Stryker asks whether mutant 7 is active with `stryMutAct_9fa48("7")`. */
+const ACTIVATION_CALL = /stryMutAct_9fa48\("(\d+)"\)/g;
+/** Stryker notes that mutants 7 and 8 were reached with `stryCov_9fa48("7", "8")`. */
+const COVERAGE_CALL = /stryCov_9fa48(\(.*?\))/g;
+const QUOTED_ID = /"(\d+)"/g;
 
-const shorten = (code: string): string => code.replaceAll(/\s+/g, ' ').replace(/(?<=^.{100}).+/, '…');
+/** Replaces Stryker's calls, which are too slow for tight loops, by the state in state.ts. */
+const withOwnSwitches = (code: string): string => {
+  const rewritten = code
+    .replaceAll(ACTIVATION_CALL, '(mutation.active === $1 && mutation.hit())')
+    .replaceAll(COVERAGE_CALL, (_, ids: string) => ids.replaceAll(QUOTED_ID, 'mutation.reached[$1] = 1'));
+  return `import { mutation } from '${import.meta.resolve('./state.ts')}';\n${rewritten}`;
+};
 
-const mutantsOf = (
-  { name: file, content }: Source,
-  strykerMutants: readonly StrykerMutant[],
-  refusals: RefusalMutants,
-): Mutant[] => {
-  const lines = content.split('\n');
-  const changes: string[] = [];
-  return strykerMutants.flatMap(({ id, fileName, mutatorName, replacement, location: { start, end } }) => {
-    if (fileName !== file) return [];
-    const upToEnd = [...lines.slice(start.line, end.line), lines[end.line]!.slice(0, end.column)].join('\n');
-    const original = upToEnd.slice(start.column);
-    if (mutatorName === 'StringLiteral' && isMessage(original)) return [];
-    const change = `${file} ${lines[start.line]} ${start.column} ${replacement}`;
-    changes.push(change);
-    const occurrence = changes.filter((other) => other === change).length;
-    const key = hash('sha256', `${change} ${occurrence}`, 'base64url').slice(0, 8);
-    const place = `${file}:${start.line + 1}:${start.column + 1}`;
-    const description = `${place}  ${shorten(original)}  →  ${shorten(replacement)}`;
-    const switchesRefusalOff = refusals.has(file, { start, end }, replacement);
-    return { id: Number(id), key, file, description, switchesRefusalOff };
-  });
+const MAX_EXCERPT_LENGTH = 100;
+const KEY_LENGTH = 8;
+
+const excerpt = (code: string): string => {
+  const oneLine = code.replaceAll(/\s+/g, ' ');
+  return oneLine.length > MAX_EXCERPT_LENGTH ? `${oneLine.slice(0, MAX_EXCERPT_LENGTH)}…` : oneLine;
+};
+
+/** Stryker counts lines and columns from 0. */
+const textAt = (lines: readonly string[], { start, end }: Location): string => {
+  const lastLine = lines[end.line]!.slice(0, end.column);
+  return [...lines.slice(start.line, end.line), lastLine].join('\n').slice(start.column);
+};
+
+const descriptionOf = ({ fileName, location, replacement }: StrykerMutant, original: string): string => {
+  const { line, column } = location.start;
+  return `${fileName}:${line + 1}:${column + 1}  ${excerpt(original)}  →  ${excerpt(replacement)}`;
+};
+
+/**
+ * Hashes the text of the mutant's line, and not its number. Equal changes of equal lines are told
+ * apart by counting them in `occurrences`.
+ */
+const nextKey = (
+  { fileName, location, replacement }: StrykerMutant,
+  lines: readonly string[],
+  occurrences: Map<string, number>,
+): string => {
+  const { line, column } = location.start;
+  const change = `${fileName} ${lines[line]} ${column} ${replacement}`;
+  const occurrence = (occurrences.get(change) ?? 0) + 1;
+  occurrences.set(change, occurrence);
+  return hash('sha256', `${change} ${occurrence}`, 'base64url').slice(0, KEY_LENGTH);
+};
+
+const mutantsOf = (source: Source, strykerMutants: readonly StrykerMutant[], refusals: RefusalMutants): Mutant[] => {
+  const lines = source.content.split('\n');
+  const occurrences = new Map<string, number>();
+  const mutants: Mutant[] = [];
+  for (const mutant of strykerMutants) {
+    if (mutant.fileName !== source.name) continue;
+    const original = textAt(lines, mutant.location);
+    if (mutant.mutatorName === 'StringLiteral' && isMessage(original)) continue;
+    mutants.push({
+      id: Number(mutant.id),
+      key: nextKey(mutant, lines, occurrences),
+      file: source.name,
+      description: descriptionOf(mutant, original),
+      switchesRefusalOff: refusals.has(source.name, mutant.location, mutant.replacement),
+    });
+  }
+  return mutants;
 };
 
 /** Rewrites the files in place. Mutants of messages are not returned. */

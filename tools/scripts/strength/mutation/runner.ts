@@ -1,6 +1,6 @@
 /** Runs chosen tests of one file at a time, with or without a mutant. */
 import { resolve } from 'node:path';
-import { createVitest, type TestModule } from 'vitest/node';
+import { createVitest, type TestModule, type Vitest } from 'vitest/node';
 import { isolateEnvironment } from '../../testing/test-environment.ts';
 import { KeptWorker } from './kept-worker.ts';
 import type { Switches } from './switches.ts';
@@ -20,47 +20,67 @@ export interface Outcome {
 }
 export interface Runner {
   run(run: Run): Promise<Outcome>;
+  /** Ends the worker process that the runs share. The next run starts a new one. */
   restart(): void;
 }
 
-export const startRunner = async (): Promise<Runner & AsyncDisposable> => {
-  isolateEnvironment(process.env);
-  const kept = new KeptWorker();
-  let worker = kept;
-  const vitest = await createVitest({
+/** A worker counts as hung after this grace period and this multiple of the expected time. */
+const WATCHDOG_GRACE_SECONDS = 15;
+const WATCHDOG_FACTOR = 5;
+
+/** Starts a silent Vitest, which asks `currentWorker` for the process of each run. */
+const startVitest = (currentWorker: () => KeptWorker): Promise<Vitest> =>
+  createVitest({
     config: false,
     watch: false,
     cache: false,
     update: 'none',
     reporters: [{}],
-    pool: { name: 'kept', createPoolWorker: (options) => worker.lend(options) },
-    setupFiles: ['testing/seed', 'strength/mutation/switches', 'testing/shared-worker'].map(
-      (f) => `tools/scripts/${f}.ts`,
-    ),
+    pool: { name: 'kept', createPoolWorker: (options) => currentWorker().lend(options) },
+    setupFiles: [
+      'tools/scripts/testing/seed.ts',
+      'tools/scripts/strength/mutation/switches.ts',
+      'tools/scripts/testing/shared-worker.ts',
+    ],
     hookTimeout: 600_000,
     expect: { poll: { timeout: 60_000 } },
     isolate: false,
     experimental: { viteModuleRunner: false, nodeLoader: false },
   });
+
+const runTests = async (vitest: Vitest, worker: KeptWorker, run: Run): Promise<Outcome> => {
+  const { file, testIds, inNewProcess, ...switches } = run;
   const project = vitest.getRootProject();
+  project.provide('switches', switches);
+  const filter = testIds === undefined ? undefined : { testIds: [...testIds] };
+  const specification = project.createSpecification(resolve(file), filter);
+
+  const start = performance.now();
+  const limitSeconds = WATCHDOG_GRACE_SECONDS + WATCHDOG_FACTOR * switches.expectedSeconds;
+  const watchdog = setTimeout(() => worker.kill(), limitSeconds * 1000);
+  const { unhandledErrors } = await vitest.runTestSpecifications([specification]);
+  clearTimeout(watchdog);
+  if (inNewProcess) worker.kill();
+
+  const module = specification.testModule;
+  const [firstFailed] = module?.children.allTests('failed') ?? [];
+  const passed = unhandledErrors.length === 0 && module?.ok() === true;
+  return { passed, seconds: (performance.now() - start) / 1000, failedTest: firstFailed?.id, module };
+};
+
+export const startRunner = async (): Promise<Runner & AsyncDisposable> => {
+  isolateEnvironment(process.env);
+  const sharedWorker = new KeptWorker();
+  let currentWorker = sharedWorker;
+  const vitest = await startVitest(() => currentWorker);
   return {
-    async run({ file, testIds, inNewProcess, ...switches }) {
-      worker = inNewProcess ? new KeptWorker() : kept;
-      project.provide('switches', switches);
-      const specification = project.createSpecification(resolve(file), testIds && { testIds: [...testIds] });
-      const start = performance.now();
-      const watchdog = setTimeout(() => worker.kill(), (15 + 5 * switches.expectedSeconds) * 1000);
-      const { unhandledErrors } = await vitest.runTestSpecifications([specification]);
-      clearTimeout(watchdog);
-      if (inNewProcess) worker.kill();
-      const module = specification.testModule;
-      const [failed] = module?.children.allTests('failed') ?? [];
-      const passed = unhandledErrors.length === 0 && module?.ok() === true;
-      return { passed, seconds: (performance.now() - start) / 1000, failedTest: failed?.id, module };
+    run(run) {
+      currentWorker = run.inNewProcess ? new KeptWorker() : sharedWorker;
+      return runTests(vitest, currentWorker, run);
     },
-    restart: () => kept.kill(),
+    restart: () => sharedWorker.kill(),
     async [Symbol.asyncDispose]() {
-      kept.kill();
+      sharedWorker.kill();
       await vitest.close();
       // Vitest sets the exit code when a test fails, as tests of mutants should.
       process.exitCode = 0;
