@@ -41,7 +41,8 @@ import { RulesCache, type Rules, type RulesReader } from './session-rules.ts';
 import { keysIfGiven, keysOf, withTexts, type Settings } from './settings.ts';
 import { ask, findBounds, type PostProcessor } from './sql/asking/ask.ts';
 import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
-import { clusterRunner, OpenedResults, waitForResult, type Connection } from './sql/asking/cluster-runner.ts';
+import { clusterRunner, OpenedResults, type Connection } from './sql/asking/cluster-runner.ts';
+import { waitForResult } from './sql/asking/waiting.ts';
 import { withAbsentSites } from './sql/asking/absent-sites.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
 import { domainObject, withCellLosses, type QuoteContext } from './sql/asking/quote-context.ts';
@@ -66,8 +67,6 @@ export interface SessionOptions {
   /** Gives the access through which Tasks are created, and stored ones are found. */
   readonly connect?: typeof connect;
 }
-
-export type { Rules };
 
 interface Scope extends WaitOptions {
   /** The namespace of the Tasks, if it is not the session's. */

@@ -29,7 +29,7 @@ export { takesBound, type Setting } from '../sql/asking/bounds/sum-bound.ts';
 export { clusterRunner, releaseOf } from '../sql/asking/cluster-runner.ts';
 export { forecastIn } from '../sql/asking/forecast.ts';
 export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
-export { accuracyRefusal } from '../sql/asking/budget/missed-target.ts';
+export { accuracyRefusal } from '../sql/asking/budget/accuracy-refusal.ts';
 export { presentationOf } from '../sql/asking/present.ts';
 export {
   costOf,

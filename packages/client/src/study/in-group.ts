@@ -21,7 +21,7 @@ import { ownRulesIn } from '../permissions/own-rules.ts';
 import { readProof, type TaskProof } from '../result/proof.ts';
 import { Session } from '../session.ts';
 import { chainUrlOf, keysIfGiven, keysOf, withTexts, type Settings } from '../settings.ts';
-import { waitForResult } from '../sql/asking/cluster-runner.ts';
+import { waitForResult } from '../sql/asking/waiting.ts';
 import { lockedBy } from '../task/locked-fees.ts';
 import { tasksInAny } from '../task/rows-label.ts';
 import { openRun, openStep, resultOfRuns, runsAnswering, type Proofs, type StudyRecord } from './answers.ts';

@@ -37,7 +37,7 @@ import { findBounds, prepare } from '../sql/asking/ask.ts';
 import { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
 import { guessedWarning } from '../sql/output/notes.ts';
 import { needsEarlierTasks, type BudgetRequest, type Preparation } from '../sql/asking/preparation.ts';
-import { accuracyRefusal } from '../sql/asking/budget/missed-target.ts';
+import { accuracyRefusal } from '../sql/asking/budget/accuracy-refusal.ts';
 import { presentationOf } from '../sql/asking/present.ts';
 import { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
 import { groupHas, withoutFeature } from '../governance/policy.ts';

@@ -20,7 +20,8 @@ import { preliminariesOf, type Report } from '@scs/planner';
 import { loadPostgres, type Postgres } from '@scs/planner/postgres';
 import { ScsError } from '../../errors.ts';
 import type { Setting } from './bounds/sum-bound.ts';
-import { accuracyRefusal, missedTarget } from './budget/missed-target.ts';
+import { accuracyRefusal } from './budget/accuracy-refusal.ts';
+import { missedTarget } from './budget/missed-target.ts';
 import { findKeys } from './keys/search.ts';
 import { findingOf, withFinding } from './preliminary.ts';
 import {

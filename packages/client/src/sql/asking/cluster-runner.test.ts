@@ -19,7 +19,8 @@ import { MAX_TASKS, type KubeAccess } from '../../kube/client.ts';
 import { submitterFolder } from '../../testing/settled-task.ts';
 import { failureOf } from '../../testing/stubs.ts';
 import { termsOf } from './budget-request.ts';
-import { clusterRunner, OpenedResults, waitForResult } from './cluster-runner.ts';
+import { clusterRunner, OpenedResults } from './cluster-runner.ts';
+import { waitForResult } from './waiting.ts';
 import { quoteContextOf } from './quote-context.ts';
 import type { ReleasedTask, TaskRequest } from './runner.ts';
 

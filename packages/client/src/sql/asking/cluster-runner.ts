@@ -34,8 +34,6 @@ import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stor
 import { isSuppliedSince, storedWithGaps } from '../../result/unsupplied.ts';
 import { waitForResult, type Waiting } from './waiting.ts';
 
-export { waitForResult };
-
 export interface Connection extends Waiting {
   readonly genesis: Genesis;
   readonly catalogue: Catalogue;

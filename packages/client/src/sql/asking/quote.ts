@@ -10,7 +10,7 @@ import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import { prepare } from './ask.ts';
 import { budgetRequestOf } from './budget-request.ts';
-import { accuracyRefusal } from './budget/missed-target.ts';
+import { accuracyRefusal } from './budget/accuracy-refusal.ts';
 import { paceWarning } from './budget/pace-warning.ts';
 import { forecastIn, likelyRho } from './forecast.ts';
 import { reportQuoteContext } from './join-quote-context.ts';

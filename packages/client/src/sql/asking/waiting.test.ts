@@ -5,7 +5,7 @@ import { ConnectionFailure, ScsError } from '../../errors.ts';
 import { ServerFailure } from '../../kube-errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import { throughOutage } from '../../kube/outage.ts';
-import { waitForResult } from './cluster-runner.ts';
+import { waitForResult } from './waiting.ts';
 
 const taskWith = (status: object) => ({ metadata: { name: 'fit' }, status }) as Task;
 const RUNNING = taskWith({ state: 'dispatched' });

@@ -8,7 +8,8 @@ import type { ExpectedError, Explanation } from '../../api/explanation.ts';
 import { listed } from '../../task/vault-availability.ts';
 import { needsEarlierTasks, type Preparation } from '../asking/preparation.ts';
 import { forecastIn, likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
-import { accuracyRefusal, expectedMiss } from '../asking/budget/missed-target.ts';
+import { accuracyRefusal } from '../asking/budget/accuracy-refusal.ts';
+import { expectedMiss } from '../asking/budget/missed-target.ts';
 import {
   costOf,
   leftOutWarnings,

@@ -3,7 +3,8 @@ import type { AskOptions } from '../../../api/options.ts';
 import { quoteFor, storedAnswerTo, storedWith } from '../../../testing/small-reports.ts';
 import { containing, stub } from '../../../testing/stubs.ts';
 import { histogramsIn } from '../stored/reuse.ts';
-import { accuracyRefusal, expectedMiss, missedTarget } from './missed-target.ts';
+import { accuracyRefusal } from './accuracy-refusal.ts';
+import { expectedMiss, missedTarget } from './missed-target.ts';
 
 const COUNT = 'SELECT count(*) FROM person';
 

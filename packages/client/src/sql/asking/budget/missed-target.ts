@@ -15,8 +15,6 @@ import { percent, roundedUp } from './rounding.ts';
 import { scaledSums, sharesOf, type AggregateBudget } from './split.ts';
 import type { Pricing } from './target-error.ts';
 
-export { accuracyRefusal } from './accuracy-refusal.ts';
-
 interface RelativeError {
   /** Zero where it is not known. */
   readonly error: number;
