@@ -10,19 +10,19 @@ import type { BenchReport } from './report.ts';
 
 const QUESTION = 'SELECT sex, count(*), avg(creatinine) FROM patient GROUP BY 1';
 
-const ROWS_EACH = [20, 1];
+const ROWS_PER_PERSON = [20, 1];
 
-const BARE = `import { DuckDBInstance } from '@duckdb/node-api';
+const BARE_SCRIPT = `import { DuckDBInstance } from '@duckdb/node-api';
 const connection = await (await DuckDBInstance.create()).connect();
 await connection.run('CREATE TABLE patient AS FROM read_csv($1)', [process.argv[2]]);
 console.log((await connection.runAndReadAll(${JSON.stringify(QUESTION)})).getRowsJson());`;
 /** Each measured process preloads this script, which writes its peak memory to a file on exit. */
-const PEAK = `process.on('exit', () => require('node:fs').writeFileSync(process.env.PEAK, String(process.resourceUsage().maxRSS)));`;
+const PEAK_SCRIPT = `process.on('exit', () => require('node:fs').writeFileSync(process.env.PEAK, String(process.resourceUsage().maxRSS)));`;
 
-const writePatients = async (path: string, rows: number, each: number): Promise<void> => {
+const writePatients = async (path: string, rows: number, rowsPerPerson: number): Promise<void> => {
   const instance = await DuckDBInstance.create();
   const drawn = (column: number, count: number): string => `(hash(i, ${column}) % ${count})::INTEGER`;
-  const patients = `SELECT i % ${Math.ceil(rows / each)} AS id, ['F', 'M'][1 + ${drawn(1, 2)}] AS sex, 20 + ${drawn(2, 70)} AS age,
+  const patients = `SELECT i % ${Math.ceil(rows / rowsPerPerson)} AS id, ['F', 'M'][1 + ${drawn(1, 2)}] AS sex, 20 + ${drawn(2, 70)} AS age,
       ${drawn(3, 5)} = 0 AS smoker, ((50 + ${drawn(4, 150)}) / 100)::DECIMAL(3, 2) AS creatinine,
       DATE '2025-01-01' + ${drawn(5, 365)} AS enrolled, 'diagnosis ' || ${drawn(6, 20)} AS diagnosis
     FROM range(${rows}) t(i)`;
@@ -43,30 +43,30 @@ export const trial = async (sizes: readonly number[], runs: number): Promise<Ben
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-bench-'));
   const at = (name: string): string => join(folder.path, name);
   symlinkSync(join(import.meta.dirname, '../../node_modules'), at('node_modules'));
-  for (const [name, code] of Object.entries({ 'bare.mjs': BARE, 'peak.cjs': PEAK })) writeFileSync(at(name), code);
+  writeFileSync(at('bare.mjs'), BARE_SCRIPT);
+  writeFileSync(at('peak.cjs'), PEAK_SCRIPT);
   const plugin = await buildPlugin(at('kubectl-symphony'));
   const file = at('patient.csv');
-  const rows = [];
-  for (const { size, each } of sizes.flatMap((count) =>
-    ROWS_EACH.map((rowsEach) => ({ size: count, each: rowsEach })),
-  )) {
-    await writePatients(file, size, each);
-    const programs = [
-      [at('bare.mjs'), file],
-      [plugin, 'try', '--data', file, QUESTION],
-    ];
-    const rounds = Array.from({ length: runs }, () => programs.map((args) => measure(folder.path, args)));
-    const [bareMs = 0, tryMs = 0] = programs.map((_, i) => median(rounds.map((round) => round[i]!.ms)));
-    rows.push([
-      size.toLocaleString('en-US'),
-      String(each),
-      mebibytes(statSync(file).size),
-      seconds(tryMs),
-      mebibytes(Math.max(...rounds.map((round) => round[1]!.peakBytes))),
-      seconds(bareMs),
-      times(tryMs, bareMs),
-    ]);
-  }
+  const rows: string[][] = [];
+  for (const size of sizes)
+    for (const rowsPerPerson of ROWS_PER_PERSON) {
+      await writePatients(file, size, rowsPerPerson);
+      const rounds = Array.from({ length: runs }, () => ({
+        duckdb: measure(folder.path, [at('bare.mjs'), file]),
+        plugin: measure(folder.path, [plugin, 'try', '--data', file, QUESTION]),
+      }));
+      const bareMs = median(rounds.map((round) => round.duckdb.ms));
+      const tryMs = median(rounds.map((round) => round.plugin.ms));
+      rows.push([
+        size.toLocaleString('en-US'),
+        String(rowsPerPerson),
+        mebibytes(statSync(file).size),
+        seconds(tryMs),
+        mebibytes(Math.max(...rounds.map((round) => round.plugin.peakBytes))),
+        seconds(bareMs),
+        times(tryMs, bareMs),
+      ]);
+    }
   return {
     name: 'try',
     work: [

@@ -1,6 +1,7 @@
 /**
- * Measures whether a number is right or says that it is not. Only seeds below 1000 may set a
- * constant.
+ * Measures bias on seeded scenarios: a number's confidence interval must hold the truth, or the
+ * number must be marked "may be biased". The product's constants may be tuned only on seeds below
+ * 1000, so that the other seeds stay a fair test.
  */
 import { step } from '../../scripts/host/progress.ts';
 import type { BenchReport } from '../report.ts';
@@ -26,7 +27,10 @@ const measure = (family: Family, size: Size): Promise<Measured[]> =>
     return measured;
   });
 
-/** `withoutLosses` is the most scenarios that are asked again without buying each cell's loss. */
+/**
+ * A question can spend budget to measure what clipping takes from each cell. At most
+ * `withoutLosses` scenarios are asked a second time without that measurement.
+ */
 export const sqlBias = async (size: Size & { readonly withoutLosses: number }): Promise<BenchReport> => {
   const fewer = { ...size, scenarios: Math.min(size.scenarios, size.withoutLosses) };
   return {

@@ -1,5 +1,6 @@
 /**
- * Asks a scenario's breakdown with the default options, in two Vaults under the production policy.
+ * Asks for a scenario's sales by segment many times, and pairs each cell's answers with its truth.
+ * The question has the default options, and goes to two Vaults under the production policy.
  */
 import { ignoring } from '@scs/client/core';
 import { planReport } from '@scs/client/planner';
@@ -14,6 +15,7 @@ import {
   type Setting,
 } from '@scs/client/sql';
 import { withTableFile } from '@scs/client/tables';
+import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Plan } from '@scs/protocol/plan';
 import { total } from '@scs/statistics/numbers';
 import { LocalGroup, productionPolicy } from '@scs/trial';
@@ -39,30 +41,25 @@ const withFastQueries = (postgres: Postgres, { statistic }: Scenario): Postgres 
     fields ??= postgres.query(sql, parameters).fields;
     const cells = JSON.parse(parameters[0]!) as { key0: string | null; value0: number | null }[];
     const divisor = statistic === 'share' ? total(cells.map(({ value0 }) => value0 ?? 0)) / 100 : 1;
-    const textOf = (value: number | null) => (value === null || divisor <= 0 ? null : String(value / divisor));
+    const textOf = (value: number | null): string | null =>
+      value === null || divisor <= 0 ? null : String(value / divisor);
     return { fields, rows: cells.map(({ key0, value0 }) => [key0, textOf(value0)]) };
   };
   return { ...postgres, query };
 };
 
-const catalogueOf = ({ hasOneRow, cells }: Scenario) =>
-  withTableFile(
-    `table: ${TABLE}
+const catalogueOf = ({ hasOneRow, cells }: Scenario): Catalogue => {
+  const segments = Array.from({ length: cells }, (_, cell) => cellName(cell));
+  const tableFile = `table: ${TABLE}
 rows: ${hasOneRow ? 'one-per-subject' : 'many'}
 columns:
-  segment: { type: text, values: [${Array.from({ length: cells }, (_, cell) => cellName(cell)).join(', ')}] }
-  amount: { type: integer }`,
-    'shop.yaml',
-    'Usage',
-  );
+  segment: { type: text, values: [${segments.join(', ')}] }
+  amount: { type: integer }`;
+  return withTableFile(tableFile, 'shop.yaml', 'Usage');
+};
 
-/**
- * Asks the scenario's question under `draws` draws of noise. A draw that is refused as hopeless has
- * no answer.
- */
-export const answersTo = async (scenario: Scenario, seed: number, draws: number, given: Partial<Setting> = {}) => {
-  const postgres = await loadPostgres();
-  const catalogue = catalogueOf(scenario);
+/** The first Vault holds all people, and the second only adds its noise. */
+const groupOf = (scenario: Scenario, catalogue: Catalogue): LocalGroup => {
   const exactSums = exactSumsOf(scenario);
   const snapshot = {
     run: async (plan: Plan) => ({ ok: true as const, value: { cells: exactSums(plan), audience: new Uint8Array() } }),
@@ -72,7 +69,22 @@ export const answersTo = async (scenario: Scenario, seed: number, draws: number,
     { vault: 'north/main', domain: TABLE, snapshot },
     { vault: 'south/main', domain: TABLE },
   ];
-  const group = new LocalGroup({ catalogue, policy, vaults });
+  return new LocalGroup({ catalogue, policy, vaults });
+};
+
+/**
+ * Asks the scenario's question under `draws` draws of noise. A draw that is refused as hopeless has
+ * no answer.
+ */
+export const answersTo = async (
+  scenario: Scenario,
+  seed: number,
+  draws: number,
+  given: Partial<Setting> = {},
+): Promise<ReportAnswer[]> => {
+  const postgres = await loadPostgres();
+  const catalogue = catalogueOf(scenario);
+  const group = groupOf(scenario, catalogue);
   const text = `SELECT segment, ${COLUMNS[scenario.statistic]} FROM sale GROUP BY 1`;
   const report = planReport({ text, name: 'statement' }, catalogue, postgres);
   const context = await reportQuoteContext(report, policy, termsOf({}), undefined);
@@ -97,6 +109,11 @@ const drawsOf = (answers: readonly ReportAnswer[], cell: number): Drawn[] =>
     return [{ value: Number(shown.text), ...shown.interval, isMarked: mayBeBiased(columns[1]!, shown) }];
   });
 
+/** The rule that marks biased numbers leaves these intervals as they are. */
+const unmarkedWidths = (draws: readonly Drawn[]): number[] =>
+  draws.filter(({ isMarked }) => !isMarked).map(({ low, high }) => high - low);
+
+/** With `hasCellLosses`, a question may pay to measure what clipping takes from each cell. */
 export const sqlFamily =
   ({ hasCellLosses }: { readonly hasCellLosses: boolean }): Family =>
   async (seed, draws) => {
@@ -104,12 +121,12 @@ export const sqlFamily =
     const answers = await answersTo(scenario, seed, draws, { hasCellLosses });
     const isTame = scenario.group === 'tame';
     const paysForLosses = hasCellLosses && !scenario.hasOneRow;
+    // In a tame scenario, answers without that expense show how much it widens the intervals.
     const plain = isTame && paysForLosses ? await answersTo(scenario, seed, draws) : answers;
     const numbers = truthsOf(scenario).map((truth, cell) => ({
       truth,
       draws: drawsOf(answers, cell),
-      // The rule leaves an unmarked interval as it is.
-      plainWidths: drawsOf(plain, cell).flatMap(({ low, high, isMarked }) => (isMarked ? [] : high - low)),
+      plainWidths: unmarkedWidths(drawsOf(plain, cell)),
     }));
     return { kind: scenario.kind, group: scenario.group, numbers };
   };

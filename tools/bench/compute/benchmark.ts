@@ -1,4 +1,7 @@
-/** One rule over a million subjects: built in and as a module, beside bare DuckDB and wasmtime. */
+/**
+ * Times one audience rule over a million subjects: built into the executor and as a WebAssembly
+ * module, beside bare DuckDB and wasmtime.
+ */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
@@ -14,13 +17,13 @@ import { run } from '../../scripts/host/run.ts';
 import { seconds, times } from '../figures.ts';
 import { processorMs } from '../machine.ts';
 import { installPythonPackages } from '../python.ts';
-import type { BenchReport } from '../report.ts';
+import type { BenchReport, BenchTable } from '../report.ts';
 
 const WASMTIME = 'wasmtime==51.0.0';
-const RECORDS = 10;
+const RECORDS_PER_SUBJECT = 10;
 const COLUMNS = ['day', 'product', 'cents'];
 const SLICE = { memoryBytes: 512 * 1024 ** 2, threads: 1, timeoutMs: 600_000 };
-const DECLARED = { fuel: 1_000, pages: 1, mostRecords: RECORDS };
+const DECLARED = { fuel: 1_000, pages: 1, mostRecords: RECORDS_PER_SUBJECT };
 
 /**
  * The rule: spent over 100.00 after day 275, and bought product 7 at least three times. `BUILT_IN`
@@ -39,6 +42,7 @@ const BUILT_IN: PlanProgram = {
     { feature: 1, atLeast: 3 },
   ],
 };
+/** The records begin at byte 4096, as 12 bytes each: day, product, cents. The verdict goes to 0. */
 const MODULE = aModule(`(local $at i32) (local $spent i32) (local $bought i32)
   (local.set $at (i32.mul (local.get $records) (i32.const 12)))
   (block (loop
@@ -57,32 +61,35 @@ const measured = async (work: () => Promise<number> | number): Promise<Measured>
   return { selected: await work(), ms: processorMs() - begun };
 };
 
-const executed = async (program: PlanProgram, files: PlanInputs): Promise<number> => {
+const countInExecutor = async (program: PlanProgram, files: PlanInputs): Promise<number> => {
   const outcome = await runPlan(aComputePlan({ program, output: { kind: 'audience', atLeast: 1 } }), files, SLICE);
   if (!outcome.ok) throw new Error(outcome.fault.message);
   return Number(outcome.value.cells[0]);
 };
 
 /** Times the rule in bare DuckDB, and also returns all records row by row. */
-const bare = async ({ snapshot }: PlanInputs, subjects: number): Promise<readonly [Measured, Int32Array]> => {
+const inBareDuckDb = async (
+  { snapshot }: PlanInputs,
+  subjects: number,
+): Promise<{ baseline: Measured; numbers: Int32Array }> => {
   using database = await (await StartedDatabase.start()).lock([snapshot], SLICE);
   const parameters = [snapshot] as const;
-  const rule = await measured(async () => Number((await database.rows({ sql: SQL, parameters }))[0]![0]));
-  const numbers = new Int32Array(subjects * RECORDS * COLUMNS.length);
+  const baseline = await measured(async () => Number((await database.rows({ sql: SQL, parameters }))[0]![0]));
+  const numbers = new Int32Array(subjects * RECORDS_PER_SUBJECT * COLUMNS.length);
   let at = 0;
   await database.scan({ selected: COLUMNS, from: 'read_parquet($1) ORDER BY subject', parameters }, (vectors) => {
     const columns = vectors.map((vector) => numbersOf(vector, 1));
     for (let row = 0; row < columns[0]!.length; row++) for (const column of columns) numbers[at++] = column[row]!;
   });
-  return [rule, numbers];
+  return { baseline, numbers };
 };
 
-const sandboxed = (numbers: Int32Array): number => {
+const countInSandbox = (numbers: Int32Array): number => {
   const sandbox = new Sandbox(MODULE, { ...DECLARED, columns: COLUMNS.length, outputs: 1, parameters: 0 });
-  const width = RECORDS * COLUMNS.length;
+  const width = RECORDS_PER_SUBJECT * COLUMNS.length;
   let selected = 0;
   for (let at = 0; at < numbers.length; at += width)
-    selected += sandbox.run(numbers.subarray(at, at + width), RECORDS).values[0]!;
+    selected += sandbox.run(numbers.subarray(at, at + width), RECORDS_PER_SUBJECT).values[0]!;
   return selected;
 };
 
@@ -100,60 +107,74 @@ const underWasmtime = async (folder: string, numbers: Int32Array): Promise<Measu
   return Measured.parse(JSON.parse(await run('env', command, { timeoutMs: 300_000 })));
 };
 
+interface Row extends Measured {
+  readonly name: string;
+}
+
 /** The last row is the baseline. */
-const table = (title: string, rows: readonly (readonly [string, Measured])[]) => ({
+const table = (title: string, rows: readonly Row[]): BenchTable => ({
   head: [title, 'CPU time', 'times'],
-  rows: rows.map(([name, { ms }]) => [name, seconds(ms), times(ms, rows.at(-1)![1].ms)]),
+  rows: rows.map(({ name, ms }) => [name, seconds(ms), times(ms, rows.at(-1)!.ms)]),
 });
 
-const noise = async (length: number) => {
-  const drawn = (sampler: typeof fastGaussian) =>
+const noiseTable = async (length: number): Promise<BenchTable> => {
+  const timeSampler = (sampler: typeof fastGaussian): Promise<Measured> =>
     measured(() => sampler(new Uint8Array(32), 0, length, gaussianVariance(4096n, 500_000n)).length);
   return table(`Gaussian noise for ${length.toLocaleString('en')} numbers, sigma 4,096`, [
-    ['all bits of each draw, as for quantiles', await drawn(discreteGaussian)],
-    ['the first 32 bits, as for vectors', await drawn(fastGaussian)],
+    { name: 'all bits of each draw, as for quantiles', ...(await timeSampler(discreteGaussian)) },
+    { name: 'the first 32 bits, as for vectors', ...(await timeSampler(fastGaussian)) },
   ]);
+};
+
+const writeInputs = async (folder: string, subjects: number): Promise<PlanInputs> => {
+  const records = `SELECT i // ${RECORDS_PER_SUBJECT} AS subject, (hash(3 * i) % 365)::INTEGER AS day, (hash(3 * i + 1) % 20)::INTEGER AS product,
+    (hash(3 * i + 2) % 5000)::INTEGER AS cents FROM range(${subjects * RECORDS_PER_SUBJECT}) t(i)`;
+  return {
+    snapshot: await writeQuery(join(folder, 'snapshot.parquet'), records),
+    eligible: await writeQuery(join(folder, 'eligible.parquet'), `SELECT i AS subject FROM range(${subjects}) t(i)`),
+    module: MODULE,
+  };
+};
+
+const measureEndToEnd = async (files: PlanInputs, baseline: Measured): Promise<Row[]> => {
+  const inputs = COLUMNS.map((column) => ({ kind: 'number' as const, column, low: 0, high: 5_000 }));
+  const builtIn = await measured(() => countInExecutor(BUILT_IN, files));
+  const asModule = await measured(() => countInExecutor(aProgram(MODULE, inputs, DECLARED), files));
+  return [
+    { name: 'executor, built-in rule', ...builtIn },
+    { name: 'executor, module', ...asModule },
+    { name: 'bare DuckDB, which only counts', ...baseline },
+  ];
+};
+
+const measureModuleAlone = async (folder: string, numbers: Int32Array, hasPeers: boolean): Promise<Row[]> => {
+  const ours = { name: 'our sandbox', ...(await measured(() => countInSandbox(numbers))) };
+  if (!hasPeers) return [ours];
+  const wasmtime = await underWasmtime(folder, numbers);
+  return [ours, { name: `${WASMTIME.replace('==', ' ')}, looping within WebAssembly`, ...wasmtime }];
 };
 
 export const compute = async (subjects: number, draws: number, hasPeers: boolean): Promise<BenchReport> => {
   using folder = temporaryFolder();
-  const records = `SELECT i // ${RECORDS} AS subject, (hash(3 * i) % 365)::INTEGER AS day, (hash(3 * i + 1) % 20)::INTEGER AS product,
-    (hash(3 * i + 2) % 5000)::INTEGER AS cents FROM range(${subjects * RECORDS}) t(i)`;
-  const files = {
-    snapshot: await writeQuery(join(folder.path, 'snapshot.parquet'), records),
-    eligible: await writeQuery(
-      join(folder.path, 'eligible.parquet'),
-      `SELECT i AS subject FROM range(${subjects}) t(i)`,
-    ),
-    module: MODULE,
-  };
-  const inputs = COLUMNS.map((column) => ({ kind: 'number' as const, column, low: 0, high: 5_000 }));
-  const [sql, numbers] = await bare(files, subjects);
-  const endToEnd = [
-    ['executor, built-in rule', await measured(() => executed(BUILT_IN, files))],
-    ['executor, module', await measured(() => executed(aProgram(MODULE, inputs, DECLARED), files))],
-    ['bare DuckDB, which only counts', sql],
-  ] as const;
-  const moduleAlone: [string, Measured][] = [['our sandbox', await measured(() => sandboxed(numbers))]];
-  if (hasPeers)
-    moduleAlone.push([
-      `${WASMTIME.replace('==', ' ')}, looping within WebAssembly`,
-      await underWasmtime(folder.path, numbers),
-    ]);
-  for (const [name, { selected }] of [...endToEnd, ...moduleAlone])
-    if (selected !== sql.selected) throw new Error(`${name} selects ${selected} subjects, and SQL ${sql.selected}`);
+  const files = await writeInputs(folder.path, subjects);
+  const { baseline, numbers } = await inBareDuckDb(files, subjects);
+  const endToEnd = await measureEndToEnd(files, baseline);
+  const moduleAlone = await measureModuleAlone(folder.path, numbers, hasPeers);
+  for (const { name, selected } of [...endToEnd, ...moduleAlone])
+    if (selected !== baseline.selected)
+      throw new Error(`${name} selects ${selected} subjects, and SQL ${baseline.selected}`);
   return {
     name: 'compute',
     work: [
-      `${subjects.toLocaleString('en')} generated subjects with ${RECORDS} records each, in the order of subjects; one thread, 512 MiB, one run. ` +
-        `All ways select ${sql.selected.toLocaleString('en')} subjects. Both engines count fuel, and set 64 KiB back for each subject.`,
+      `${subjects.toLocaleString('en')} generated subjects with ${RECORDS_PER_SUBJECT} records each, in the order of subjects; one thread, 512 MiB, one run. ` +
+        `All ways select ${baseline.selected.toLocaleString('en')} subjects. Both engines count fuel, and set 64 KiB back for each subject.`,
       `A slice then waits: at ${DECLARED.fuel.toLocaleString('en')} fuel it holds this module to ${seconds(programMs(DECLARED, subjects))}, which the tables leave out.`,
       ...(hasPeers ? [] : ['This run leaves out wasmtime.']),
     ],
     tables: [
       table('from Parquet to the audience', endToEnd),
       table('the module alone, records in memory', moduleAlone),
-      await noise(draws),
+      await noiseTable(draws),
     ],
   };
 };

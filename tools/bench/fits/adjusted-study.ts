@@ -1,15 +1,12 @@
-/** Fits resampled people of one data set, and compares each term with the peer's plain fit. */
+/**
+ * Loads a public data set for a regression, and has a peer (statsmodels or lifelines) fit it
+ * without noise. adjusted-scores.ts compares private fits with that plain fit.
+ */
 import { DuckDBInstance } from '@duckdb/node-api';
-import { inner, range, type FitColumn, type FitSpec } from '@scs/protocol/plan';
+import { inner, type FitColumn, type FitSpec } from '@scs/protocol/plan';
 import type { Estimate } from '@scs/client';
-import { termName } from '@scs/client/fit';
-import { forecastOf } from '@scs/client/internal/fit/forecast.ts';
-import { designWith, fitRows, listed, numeric, type PlainRow } from '@scs/statistics/internal/fit/testing/studies.ts';
-import { seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
+import { designWith, listed, numeric, type PlainRow } from '@scs/statistics/internal/fit/testing/studies.ts';
 import { peerFits } from './peers.ts';
-
-/** Half of a year under the policy study. */
-export const HALF_YEAR = 0.077;
 
 export interface AdjustedStudy {
   readonly file: string;
@@ -18,48 +15,93 @@ export interface AdjustedStudy {
   readonly select: string;
 }
 
+interface StudyData {
+  readonly design: ReturnType<typeof designWith>;
+  readonly rows: readonly PlainRow[];
+}
+
+export interface LoadedStudy extends StudyData {
+  /** For a linear model, the standard deviation of the peer's residuals. */
+  readonly unexplained: number | undefined;
+  /** The peer's coefficients without the intercept. The exposure's comes first. */
+  readonly plain: readonly Estimate[];
+}
+
+type PeerRequest = Parameters<typeof peerFits>[0][number];
+
+const TIME_COLUMN = 't';
+const MAX_TIME_STEPS = 60;
+
 /** Rounds up to one of `digits` times a power of ten. Returns 0 unless the value is positive. */
 const roundedUp = (value: number, digits = [1, 1.5, 2, 3, 5, 10]): number => {
+  if (!(value > 0)) return 0;
   const power = 10 ** Math.floor(Math.log10(value));
-  return value > 0 ? Number((power * digits.find((digit) => digit * power >= value)!).toPrecision(2)) : 0;
+  const leading = digits.find((digit) => digit * power >= value)!;
+  return Number((power * leading).toPrecision(2));
 };
 
 /** A range reaches from 0 to a round number, and a text is compared with its commonest value. */
 const columnOf = (name: string, cells: readonly unknown[]): FitColumn => {
   if (typeof cells[0] === 'boolean') return listed(name);
   if (typeof cells[0] === 'string') {
-    const groups = [...Map.groupBy(cells, String)].toSorted((a, b) => b[1].length - a[1].length);
-    return listed(
-      name,
-      groups.map(([value]) => value),
-    );
+    const commonestFirst = [...Map.groupBy(cells, String)]
+      .toSorted(([, a], [, b]) => b.length - a.length)
+      .map(([value]) => value);
+    return listed(name, commonestFirst);
   }
   const sorted = Float64Array.from(cells, Number).toSorted();
   return numeric(name, -roundedUp(-sorted[0]!), roundedUp(sorted.at(-1)!));
 };
 
-const readStudy = async ({ file, kind, select }: AdjustedStudy) => {
+const withTimeSteps = (column: FitColumn): FitColumn => {
+  const leastStep = Math.max(Number(column.high) / MAX_TIME_STEPS, 1);
+  return { ...column, step: String(roundedUp(leastStep, [1, 2, 5, 10])), whole: true };
+};
+
+const columnsOf = (
+  kind: FitSpec['kind'],
+  names: readonly string[],
+  rows: readonly (readonly unknown[])[],
+): FitColumn[] =>
+  names.map((name, i) => {
+    const cells = rows.map((row) => row[i]);
+    const column = columnOf(name, cells);
+    if (kind === 'cox' && name === TIME_COLUMN) return withTimeSteps(column);
+    const isOutcome = i === names.length - 1;
+    if (kind === 'poisson' && isOutcome && cells.every(Number.isInteger)) return { ...column, whole: true };
+    return column;
+  });
+
+/** A listed value becomes its index in the list. */
+const encodeCell = (cell: unknown, { values }: FitColumn): number =>
+  values ? values.indexOf(String(cell)) : Number(cell);
+
+/** Replaces each listed column by a 0 or 1 for each of its values but the first. */
+const withIndicators = (row: PlainRow, columns: readonly FitColumn[]): PlainRow =>
+  row.flatMap((cell, i) => {
+    const { values } = columns[i]!;
+    if (!values) return [cell];
+    return values.map((_, index) => Number(cell === index)).slice(1);
+  });
+
+const readStudy = async ({ file, kind, select }: AdjustedStudy): Promise<StudyData & { request: PeerRequest }> => {
   const duckdb = await DuckDBInstance.create();
   const sql = `SELECT ${select} FROM read_csv($1, auto_type_candidates = ['BOOLEAN', 'DOUBLE', 'VARCHAR'])`;
   const result = await (await duckdb.connect()).runAndReadAll(sql, [file]);
-  const cells = result.getRows().filter((row) => !row.includes(null));
+  const completeRows = result.getRows().filter((row) => !row.includes(null));
   const names = result.columnNames();
   duckdb.closeSync();
-  const columns = names.map((name, i): FitColumn => {
-    const columnCells = cells.map((row) => row[i]);
-    const column = columnOf(name, columnCells);
-    if (kind === 'cox' && name === 't')
-      return { ...column, step: String(roundedUp(Math.max(Number(column.high) / 60, 1), [1, 2, 5, 10])), whole: true };
-    return kind === 'poisson' && i === names.length - 1 && columnCells.every(Number.isInteger)
-      ? { ...column, whole: true }
-      : column;
-  });
-  const rows = cells.map((row) => row.map((cell, i) => columns[i]!.values?.indexOf(String(cell)) ?? Number(cell)));
-  const design = designWith({ kind, ...(names.includes('t') && { time: 't' }) }, ...columns);
-  const withIndicators = (row: PlainRow): PlainRow =>
-    row.flatMap((value, i) => columns[i]!.values?.slice(1).map((_, place) => Number(value === place + 1)) ?? value);
-  const peerKind = kind === 'poisson' && names.includes('t') ? 'rates' : design.training.kind;
-  return { design, rows, request: { kind: peerKind, rows: rows.map(withIndicators), times: [] } };
+
+  const columns = columnsOf(kind, names, completeRows);
+  const rows = completeRows.map((row) => row.map((cell, i) => encodeCell(cell, columns[i]!)));
+  const hasTime = names.includes(TIME_COLUMN);
+  const design = designWith(hasTime ? { kind, time: TIME_COLUMN } : { kind }, ...columns);
+  const request = {
+    kind: kind === 'poisson' && hasTime ? 'rates' : design.training.kind,
+    rows: rows.map((row) => withIndicators(row, columns)),
+    times: [],
+  };
+  return { design, rows, request };
 };
 
 /** Each row ends with its label, and the coefficients begin with the intercept. */
@@ -69,73 +111,17 @@ const residualDeviation = (rows: readonly PlainRow[], coefficients: readonly Est
   return Math.sqrt(inner(residuals, residuals) / rows.length);
 };
 
-export const loadStudies = async (studies: readonly AdjustedStudy[]) => {
+export const loadStudies = async (studies: readonly AdjustedStudy[]): Promise<LoadedStudy[]> => {
   const read = await Promise.all(studies.map(readStudy));
   const peers = await peerFits(read.map(({ request }) => request));
-  return read.map(({ design, rows, request }, i) => ({
-    design,
-    rows,
-    unexplained:
-      request.kind === 'ols' ? residualDeviation(request.rows, peers[i]!.numbers['coefficients']!) : undefined,
-    plain: peers[i]!.numbers['coefficients']!.slice(design.training.kind === 'cox' ? 0 : 1),
-  }));
-};
-export type LoadedStudy = Awaited<ReturnType<typeof loadStudies>>[number];
-
-const median = (values: readonly number[]): number => Float64Array.from(values).toSorted()[values.length >> 1]!;
-
-/**
- * Fits bootstrap samples, and scores each term. A missing or unbounded interval is a miss. Shifts
- * are in the peer's standard errors.
- */
-export const resampledFits = async ({ design, rows, plain }: LoadedStudy, runs: number) => {
-  const uniform = seededUniform(1);
-  const fits: Awaited<ReturnType<typeof fitRows>>[] = [];
-  for (const seed of range(runs))
-    fits.push(
-      await fitRows(
-        design,
-        rows.map(() => rows[Math.floor(uniform() * rows.length)]!),
-        HALF_YEAR,
-        seed,
-      ),
-    );
-  const terms = plain.map((truth, i) => {
-    const estimates = fits.map(({ coefficients }) => coefficients.at(i - plain.length));
-    const widths = estimates.map((one) => (one ? one.high - one.low : Infinity));
-    const bounded = estimates.flatMap((one, run) => (one && widths[run]! < Infinity ? one : []));
-    const centre = median(bounded.map(({ value }) => value));
-    const holding = (value: number): number =>
-      bounded.filter(({ low, high }) => low <= value && value <= high).length / runs;
+  return read.map(({ design, rows, request }, i) => {
+    const coefficients = peers[i]!.numbers['coefficients']!;
+    const hasIntercept = design.training.kind !== 'cox';
     return {
-      term: estimates.find(Boolean)?.term ?? '',
-      width: median(widths) / (truth.high - truth.low),
-      bounded: bounded.length / runs,
-      coverage: holding(truth.value),
-      weightedCoverage: holding(centre),
-      // A 95 % interval is 3.92 standard errors wide.
-      shift: (3.92 * (centre - truth.value)) / (truth.high - truth.low),
+      design,
+      rows,
+      unexplained: request.kind === 'ols' ? residualDeviation(request.rows, coefficients) : undefined,
+      plain: hasIntercept ? coefficients.slice(1) : coefficients,
     };
   });
-  return { fits, terms };
-};
-
-/** The exposure's forecast width over the peer's, given the true shares and deviations. */
-export const forecastWidth = async ({ design, rows, plain, unexplained }: LoadedStudy): Promise<number> => {
-  const expected = design.columns.flatMap(({ name, values, step }, i): [string, string | number][] => {
-    const meanOf = (measure: (cell: number) => number): number =>
-      rows.reduce((sum, row) => sum + measure(row[i]!), 0) / rows.length;
-    if (values)
-      return values.map((value, place) => [
-        termName({ column: name, value }),
-        meanOf((cell) => Number(cell === place)),
-      ]);
-    const mean = meanOf(Number);
-    const deviation = Math.sqrt(meanOf((cell) => (cell - mean) ** 2));
-    const isLabel = i === design.columns.length - 1;
-    return step ? [] : [[name, `${mean}+-${isLabel ? (unexplained ?? deviation) : deviation}`]];
-  });
-  const noise = { vaults: 3, microRho: BigInt(Math.round(1e6 * HALF_YEAR)), threshold: 60 };
-  const { forecasts } = await forecastOf(design, noise, [rows.length], Object.fromEntries(expected));
-  return (2 * forecasts[0]!.intervals[0]!.halfWidth) / (plain[0]!.high - plain[0]!.low);
 };

@@ -12,18 +12,17 @@ import { populations, type Population } from './populations.ts';
 const RHO = 0.1;
 
 /** Curves are compared at each fifth of their length. */
-const timesOf = ({
-  design: {
-    columns: [time],
-  },
-}: Population): number[] =>
-  time?.step ? [1, 2, 3, 4].map((fifths) => Math.round((stepsOf(time) * fifths) / 5) * Number(time.step)) : [];
+const timesOf = ({ design }: Population): number[] => {
+  const [time] = design.columns;
+  if (!time?.step) return [];
+  return [1, 2, 3, 4].map((fifths) => Math.round((stepsOf(time) * fifths) / 5) * Number(time.step));
+};
+
+/** A number that a fit lacks is undefined. */
+type Estimates = readonly (Estimate | undefined)[];
 
 /** A fit's estimates, under the peers' names and in their order. */
-const numbersOf = (
-  { coefficients, curves }: FitNumbers,
-  times: readonly number[],
-): Record<string, readonly (Estimate | undefined)[]> => ({
+const numbersOf = ({ coefficients, curves }: FitNumbers, times: readonly number[]): Record<string, Estimates> => ({
   coefficients,
   curves: curves.flatMap(({ points }) => times.map((time) => points.find((point) => point.time === time))),
   medians: curves.map(({ median }) => median),
@@ -32,10 +31,48 @@ const numbersOf = (
 
 const widthOf = (estimate: Estimate | undefined): number => (estimate ? estimate.high - estimate.low : Infinity);
 const median = (values: readonly number[]): number => Float64Array.from(values).toSorted()[values.length >> 1]!;
-const percent = (held: readonly boolean[]): string =>
-  held.length === 0 ? '' : `${(Math.floor((1000 * held.filter(Boolean).length) / held.length) / 10).toFixed(1)} %`;
+/** Rounds down to a tenth of a percent. */
+const percent = (part: number, whole: number): string =>
+  whole === 0 ? '' : `${(Math.floor((1000 * part) / whole) / 10).toFixed(1)} %`;
 const ratioText = (ratio: number): string => (ratio < Infinity ? ratio.toFixed(2) : 'unbounded');
-const namedNumbers = ({ numbers }: PeerFit) => Object.entries(numbers).filter(([, truths]) => truths.length > 0);
+
+const ratioRangeText = (ratios: readonly number[]): string => {
+  const least = ratioText(Math.min(...ratios));
+  const greatest = ratioText(Math.max(...ratios));
+  return least === greatest ? least : `${least} to ${greatest}`;
+};
+
+const namedNumbers = ({ numbers }: PeerFit): [name: string, truths: Estimate[]][] =>
+  Object.entries(numbers).filter(([, truths]) => truths.length > 0);
+
+/** Fits `runs` samples of so many people, which are drawn with replacement. */
+const fitSamples = async ({ design, rows }: Population, people: number, runs: number): Promise<FitNumbers[]> => {
+  const fitted: FitNumbers[] = [];
+  const uniform = seededUniform(people);
+  for (const seed of range(runs)) {
+    const sample = range(people).map(() => rows[Math.floor(uniform() * rows.length)]!);
+    fitted.push(await fitRows(design, sample, RHO, seed));
+  }
+  return fitted;
+};
+
+/** Counts the bounded intervals of all runs, and those among them that hold their truth. */
+const countIntervals = (
+  estimatesByRun: readonly Estimates[],
+  truths: readonly Estimate[],
+): { bounded: number; holding: number } => {
+  let bounded = 0;
+  let holding = 0;
+  for (const estimates of estimatesByRun)
+    for (const [i, { value }] of truths.entries()) {
+      const estimate = estimates[i];
+      if (estimate && widthOf(estimate) < Infinity) {
+        bounded++;
+        if (estimate.low <= value && value <= estimate.high) holding++;
+      }
+    }
+  return { bounded, holding };
+};
 
 const sampledRows = async (
   population: Population,
@@ -43,57 +80,41 @@ const sampledRows = async (
   people: number,
   runs: number,
 ): Promise<string[][]> => {
-  const { name, design, rows } = population;
-  const fits: FitNumbers[] = [];
-  const uniform = seededUniform(people);
-  for (const seed of range(runs))
-    fits.push(
-      await fitRows(
-        design,
-        range(people).map(() => rows[Math.floor(uniform() * rows.length)]!),
-        RHO,
-        seed,
-      ),
-    );
-  return namedNumbers(peer).map(([what, truths]) => {
-    const estimatesByRun = fits.map((fit) => numbersOf(fit, timesOf(population))[what]!);
-    const held = estimatesByRun.flatMap((numbers) =>
-      truths.flatMap(({ value }, i) =>
-        widthOf(numbers[i]) < Infinity ? [numbers[i]!.low <= value && value <= numbers[i]!.high] : [],
-      ),
-    );
-    const ratios = truths.map(
-      (truth, i) =>
-        median(estimatesByRun.map((numbers) => widthOf(numbers[i]))) /
-        (widthOf(truth) * Math.sqrt(rows.length / people)),
-    );
+  const fitted = await fitSamples(population, people, runs);
+  // The peer fits the whole population. On a sample, its intervals would be so many times as wide.
+  const widening = Math.sqrt(population.rows.length / people);
+  return namedNumbers(peer).map(([name, truths]) => {
+    const estimatesByRun = fitted.map((fit) => numbersOf(fit, timesOf(population))[name]!);
+    const { bounded, holding } = countIntervals(estimatesByRun, truths);
+    const widthRatios = truths.map((truth, i) => {
+      const ourWidth = median(estimatesByRun.map((estimates) => widthOf(estimates[i])));
+      return ourWidth / (widthOf(truth) * widening);
+    });
     return [
-      `${name}: ${what}`,
+      `${population.name}: ${name}`,
       people.toLocaleString('en-US'),
-      percent(fits.map(({ trusted }) => trusted)),
-      percent(range(runs * truths.length).map((i) => i < held.length)),
-      percent(held),
-      [...new Set([Math.min(...ratios), Math.max(...ratios)].map(ratioText))].join(' to '),
+      percent(fitted.filter(({ trusted }) => trusted).length, fitted.length),
+      percent(bounded, Math.floor(runs * truths.length)),
+      percent(holding, bounded),
+      ratioRangeText(widthRatios),
     ];
   });
 };
 
+/** Compares our fit of the whole population, without noise, with the peer's. */
 const agreementRows = async (population: Population, peer: PeerFit): Promise<string[][]> => {
   const ours = await fitRows(population.design, population.rows);
   const numbers = numbersOf(ours, timesOf(population));
-  const row = (what: string, ratios: readonly number[]): string[] => [
-    `${population.name}: ${what}`,
-    `${(100 * Math.max(...ratios.map((ratio) => Math.abs(ratio - 1)))).toPrecision(2)} %`,
-  ];
-  return [
-    ...namedNumbers(peer).map(([what, truths]) =>
-      row(
-        what,
-        truths.map(({ value }, i) => numbers[what]![i]!.value / value),
-      ),
-    ),
-    ...(peer.logRank ? [row('log-rank statistic', [ours.logRank!.chiSquare / peer.logRank])] : []),
-  ];
+  const row = (name: string, ratios: readonly number[]): string[] => {
+    const largestDifference = Math.max(...ratios.map((ratio) => Math.abs(ratio - 1)));
+    return [`${population.name}: ${name}`, `${(100 * largestDifference).toPrecision(2)} %`];
+  };
+  const rows = namedNumbers(peer).map(([name, truths]) => {
+    const ratios = truths.map(({ value }, i) => numbers[name]![i]!.value / value);
+    return row(name, ratios);
+  });
+  if (peer.logRank) rows.push(row('log-rank statistic', [ours.logRank!.chiSquare / peer.logRank]));
+  return rows;
 };
 
 interface Size {
@@ -115,7 +136,7 @@ export const fits = async ({ runs, people: sizes, generated }: Size): Promise<Be
     agreement.push(...(await agreementRows(population, peers[i]!)));
     for (const people of sizes) {
       const isSlow = people > 10_000 && population.design.training.kind !== 'survival';
-      const measure = () => sampledRows(population, peers[i]!, people, isSlow ? runs / 4 : runs);
+      const measure = (): Promise<string[][]> => sampledRows(population, peers[i]!, people, isSlow ? runs / 4 : runs);
       sampled.push(...(await step(`${population.name}, ${people} people`, measure)));
     }
   }

@@ -8,14 +8,16 @@ import { fileRecords, privateFolder, studyPolicy, Trial, trialFitter, type FileR
 import { step } from '../../scripts/host/progress.ts';
 import { publicDataSet } from '../public-data.ts';
 import type { BenchReport } from '../report.ts';
-import { peerFits } from './peers.ts';
+import { peerFits, type PeerFit } from './peers.ts';
 
+/** In percent of the year's privacy budget. */
 const BUDGETS = { cohort: 15, curves: 15, hazards: 70 };
 const COHORT = `SELECT flc_grp = 10 AS high, count(*) AS people, avg(age) AS age,
   avg((sex = 'M')::int) AS men, avg(death) AS died FROM person GROUP BY 1`;
-const CURVES = 'futime AS t, flc_grp = 10 AS high, death AS e';
+/** In each model's columns, t is the time and e the event. */
+const CURVE_COLUMNS = 'futime AS t, flc_grp = 10 AS high, death AS e';
 const DAYS = [1000, 2500, 4000];
-const HAZARDS = "age, sex = 'M' AS male, flc_grp = 10 AS high, futime AS t, death AS e";
+const COX_COLUMNS = "age, sex = 'M' AS male, flc_grp = 10 AS high, futime AS t, death AS e";
 
 /** No constant of the estimator was chosen on these. */
 const OTHER_STUDIES = [
@@ -35,16 +37,46 @@ const inThreeVaults = async (file: string): Promise<FileRecords> => {
 };
 
 /** DuckDB reads the undivided file for lifelines. */
-const lifelinesFit = async (file: string, kind: string, columns: string) => {
+const lifelinesFit = async (file: string, kind: string, columns: string): Promise<PeerFit['numbers']> => {
   const duckdb = await DuckDBInstance.create();
   const source = `read_csv($1, auto_type_candidates = ['DOUBLE', 'VARCHAR'])`;
   const sql = `SELECT ${columns.replace('flc_grp', '"flc.grp"')} FROM ${source}`;
-  const rows = (await (await duckdb.connect()).runAndReadAll(sql, [file])).getRows().map((row) => row.map(Number));
+  const connection = await duckdb.connect();
+  const result = await connection.runAndReadAll(sql, [file]);
+  const rows = result.getRows().map((row) => row.map(Number));
   duckdb.closeSync();
   return (await peerFits([{ kind, rows, times: DAYS }]))[0]!.numbers;
 };
 
-const privateFits = async (records: FileRecords, columns: string, options: FitOptions, runs: number) => {
+interface PrivateFits {
+  /** One fit for each draw of noise. */
+  readonly drawn: readonly FitNumbers[];
+  readonly exact: FitNumbers;
+  /** The share of the year's budget, such as "15%". */
+  readonly budget: string;
+}
+
+/** The report's rows for one part of the study, and the share of the budget that it takes. */
+interface StudyPart {
+  readonly rows: string[][];
+  readonly budget: string;
+}
+
+interface ComparedNumber {
+  readonly name: string;
+  /** The estimate of lifelines. */
+  readonly truth: Estimate;
+  readonly pick: (fit: FitNumbers) => Estimate | undefined;
+  /** A ratio shows an effect if its interval excludes 1. */
+  readonly isRatio: boolean;
+}
+
+const privateFits = async (
+  records: FileRecords,
+  columns: string,
+  options: FitOptions,
+  runs: number,
+): Promise<PrivateFits> => {
   const source = { name: 'The statement', text: `SELECT subject, ${columns} FROM person` };
   const drawn: FitNumbers[] = [];
   const { fit } = trialFitter(records, studyPolicy());
@@ -64,13 +96,7 @@ const textOf = ({ value, low, high }: Estimate): string =>
   low > 0 && high < Infinity ? `${value.toFixed(3)} (${low.toFixed(3)} to ${high.toFixed(3)})` : 'unbounded';
 
 /** Compares one number's runs with lifelines. A missing or unbounded interval is a miss. */
-const comparedRow = (
-  name: string,
-  truth: Estimate,
-  { drawn, exact }: Awaited<ReturnType<typeof privateFits>>,
-  pick: (fit: FitNumbers) => Estimate | undefined,
-  isRatio = true,
-): string[] => {
+const comparedRow = ({ drawn, exact }: PrivateFits, { name, truth, pick, isRatio }: ComparedNumber): string[] => {
   const estimates = drawn.map((fit) => pick(fit) ?? { value: truth.value, low: 0, high: Infinity });
   const median = (key: 'value' | 'low' | 'high'): number =>
     Float64Array.from(estimates, (one) => one[key]).toSorted()[estimates.length >> 1]!;
@@ -86,52 +112,69 @@ const comparedRow = (
   ];
 };
 
-const hazardRows = async (name: string, file: string, records: FileRecords, columns: string, runs: number) => {
+const hazardRows = async (
+  name: string,
+  file: string,
+  records: FileRecords,
+  columns: string,
+  runs: number,
+): Promise<StudyPart> => {
   const truths = (await lifelinesFit(file, 'cox', columns))['hazard ratios']!;
   const fits = await step(`${name}: ${runs} Cox models`, () =>
     privateFits(records, columns, { kind: 'cox', budget: BUDGETS.hazards }, runs),
   );
   const rows = fits.exact.coefficients.map(({ term }, i) =>
-    comparedRow(`${name}: hazard ratio of ${term}`, truths[i]!, fits, (fit) => fit.coefficients[i]?.hazardRatio),
-  );
-  return { rows, budget: fits.budget };
-};
-
-const curveRows = async (file: string, records: FileRecords, runs: number) => {
-  const truths = (await lifelinesFit(file, 'survival', CURVES))['curves']!;
-  const fits = await privateFits(records, CURVES, { kind: 'survival', by: 'high', budget: BUDGETS.curves }, runs);
-  const rows = ['false', 'true'].flatMap((high, g) =>
-    DAYS.map((day, i) => {
-      const pick = ({ curves }: FitNumbers) =>
-        curves.find(({ group }) => group === high)?.points.find(({ time }) => time === day);
-      return comparedRow(
-        `flchain: survival at day ${day}, high ${high}`,
-        truths[g * DAYS.length + i]!,
-        fits,
-        pick,
-        false,
-      );
+    comparedRow(fits, {
+      name: `${name}: hazard ratio of ${term}`,
+      truth: truths[i]!,
+      pick: (fit) => fit.coefficients[i]?.hazardRatio,
+      isRatio: true,
     }),
   );
   return { rows, budget: fits.budget };
 };
 
-const cohortRows = async (records: FileRecords, runs: number) => {
+const curveRows = async (file: string, records: FileRecords, runs: number): Promise<StudyPart> => {
+  const truths = (await lifelinesFit(file, 'survival', CURVE_COLUMNS))['curves']!;
+  const fits = await privateFits(
+    records,
+    CURVE_COLUMNS,
+    { kind: 'survival', by: 'high', budget: BUDGETS.curves },
+    runs,
+  );
+  // lifelines lists all days of the first curve, and then those of the second.
+  const points = ['false', 'true'].flatMap((high) => DAYS.map((day) => ({ high, day })));
+  const rows = points.map(({ high, day }, i) =>
+    comparedRow(fits, {
+      name: `flchain: survival at day ${day}, high ${high}`,
+      truth: truths[i]!,
+      pick: ({ curves }) => curves.find(({ group }) => group === high)?.points.find(({ time }) => time === day),
+      isRatio: false,
+    }),
+  );
+  return { rows, budget: fits.budget };
+};
+
+/** Rounds down. The 1e-9 keeps a rounding error from turning 29 % into 28 %. */
+const percent = (share: number): string => `${Math.floor(100 * share + 1e-9)} %`;
+
+const cohortRows = async (records: FileRecords, runs: number): Promise<StudyPart> => {
   const source = { name: 'The cohort', text: COHORT };
   const { tables, trial } = await new Trial(records, studyPolicy()).ask(source, {
     budget: BUDGETS.cohort,
     runs,
     seed: 1,
   });
-  const { columns, rows: cells } = tables[0]!.result;
-  const rows = cells.flatMap(([high, ...numbers]) =>
-    numbers.map(({ trial: { truth, typicalError, coverage = 0 } = {} }, i) => [
-      `${columns[i + 1]!.name}, high ${high!.text === 't'}`,
-      truth?.toPrecision(4) ?? '',
-      typicalError?.toPrecision(2) ?? '',
-      `${Math.floor(100 * coverage + 1e-9)} %`,
-    ]),
-  );
+  const { result } = tables[0]!;
+  const rows: string[][] = [];
+  for (const [high, ...numbers] of result.rows)
+    for (const [i, number] of numbers.entries())
+      rows.push([
+        `${result.columns[i + 1]!.name}, high ${high!.text === 't'}`,
+        number.trial?.truth?.toPrecision(4) ?? '',
+        number.trial?.typicalError?.toPrecision(2) ?? '',
+        percent(number.trial?.coverage ?? 0),
+      ]);
   return { rows, budget: trial!.budget };
 };
 
@@ -140,12 +183,13 @@ export const flchain = async (runs: number, otherStudies: number): Promise<Bench
   using records = await inThreeVaults(file);
   const cohort = await step("flchain: the cohort's table", () => cohortRows(records, runs));
   const curves = await step('flchain: survival curves', () => curveRows(file, records, runs));
-  const hazards = await hazardRows('flchain', file, records, HAZARDS, runs);
+  const hazards = await hazardRows('flchain', file, records, COX_COLUMNS, runs);
   const others: string[][] = [];
   for (const [name, columns] of OTHER_STUDIES.slice(0, otherStudies)) {
     const path = await publicDataSet(name);
     using otherRecords = await inThreeVaults(path);
-    others.push(...(await hazardRows(name.split('/')[1]!, path, otherRecords, columns, Math.ceil(runs / 5))).rows);
+    const { rows } = await hazardRows(name.split('/')[1]!, path, otherRecords, columns, Math.ceil(runs / 5));
+    others.push(...rows);
   }
   return {
     name: 'flchain',

@@ -15,7 +15,7 @@ import type { Step, StepReport } from './step.ts';
 
 const PSI = 'openmined-psi==2.0.6';
 const PSI_PEOPLE = 20_000;
-const SHARED = 0.3;
+const OVERLAP_SHARE = 0.3;
 /** A Vault ends a range at 16 MiB, which holds about so many of these records. */
 const PER_RANGE = 500_000;
 /** A slice holds all its rows, so wide ones are measured up to this size. */
@@ -24,29 +24,30 @@ const WIDE_DAYS = 16;
 
 const count = (number: number): string => number.toLocaleString('en-US');
 
+/** Writes contacts as side 0 and purchases as side 1, with one file for each range of subjects. */
 const writeSides = async (database: DuckDBConnection, folder: string, people: number): Promise<void> => {
   const sides = [
     {
-      first: 0,
+      firstEmail: 0,
       values: `'spring' AS "contact.campaign", ['${ARMS.join("', '")}'][1 + i % 2] AS "contact.arm",
         DATE '2017-03-01' + CAST(i % 61 AS INTEGER) AS "contact.day"`,
     },
     {
-      first: people - Math.round(SHARED * people),
+      firstEmail: people - Math.round(OVERLAP_SHARE * people),
       values: `DATE '2017-03-01' + CAST(i % 89 AS INTEGER) AS "purchase.day", i % 5003 AS "purchase.cents"`,
     },
   ];
-  for (const [side, { first, values }] of sides.entries())
+  for (const [side, { firstEmail, values }] of sides.entries())
     for (let from = 0; from < people; from += PER_RANGE) {
-      const rows = `SELECT i AS subject, CAST(md5(CAST(${first} + i AS VARCHAR)) AS UUID) AS "${EMAIL}", ${values}
+      const rows = `SELECT i AS subject, CAST(md5(CAST(${firstEmail} + i AS VARCHAR)) AS UUID) AS "${EMAIL}", ${values}
         FROM range(${from}, ${Math.min(people, from + PER_RANGE)}) t(i)`;
       const path = join(folder, `${side}-${from / PER_RANGE}.parquet`);
       await database.run(`COPY (${rows}) TO '${path}' (PARQUET_VERSION 'V2', COMPRESSION zstd, COMPRESSION_LEVEL 1)`);
     }
 };
 
-/** People, buyers and spend of each arm, in the order of the plan's output. */
-const inTheClear = async (database: DuckDBConnection, folder: string) => {
+/** Returns the CPU time, and people, buyers and spend of each arm in the plan's output order. */
+const inTheClear = async (database: DuckDBConnection, folder: string): Promise<{ ms: number; numbers: number[] }> => {
   const began = processorMs();
   const result = await database.runAndReadAll(
     `SELECT count(*), count(*) FILTER (bought), sum(cents) FILTER (bought) FROM (
@@ -75,36 +76,51 @@ const bundleStep = async (folder: string): Promise<void> => {
   });
 };
 
-const stepOf = async (step: Step): Promise<StepReport> =>
+const runStep = async (step: Step): Promise<StepReport> =>
   JSON.parse(
     await run(process.execPath, [programIn(step.folder), JSON.stringify(step)], { timeoutMs: 600_000 }),
   ) as StepReport;
 
-/** Runs each role as a process. Returns CPU time and peak memory by role, and the answer. */
-const ours = async (settings: Omit<Step, 'role' | 'side'>) => {
-  const roles: StepReport[][] = [];
-  for (const role of ['executor', 'sidecar', 'joiner'] as const) {
-    const steps: StepReport[] = [];
-    for (const side of role === 'joiner' ? [0] : [0, 1]) steps.push(await stepOf({ ...settings, role, side }));
-    roles.push(steps);
-  }
-  const { numbers } = roles.at(-1)![0]!;
-  return {
-    ms: roles.map((steps) => steps.reduce((sum, step) => sum + step.processorMs, 0)),
-    peaks: roles.map((steps) => Math.max(...steps.map(({ peakBytes }) => peakBytes))),
-    numbers: outputVectors(liftPlan()).flatMap(({ offset, size, length }) =>
-      numbers.slice(offset, offset + size).map((number) => Number(number) / 2 ** unitsOf(length).shift),
-    ),
-  };
+interface RoleUsage {
+  /** The CPU time of the role's processes together. */
+  readonly ms: number;
+  /** The peak memory of the largest of them. */
+  readonly peakBytes: number;
+}
+
+const usageOf = (...steps: StepReport[]): RoleUsage => ({
+  ms: steps.reduce((sum, step) => sum + step.processorMs, 0),
+  peakBytes: Math.max(...steps.map(({ peakBytes }) => peakBytes)),
+});
+
+const fromFixedPoint = (numbers: readonly string[]): number[] =>
+  outputVectors(liftPlan()).flatMap(({ offset, size, length }) =>
+    numbers.slice(offset, offset + size).map((number) => Number(number) / 2 ** unitsOf(length).shift),
+  );
+
+/** Runs each role as a process. Returns the usage of each role in turn, and the answer. */
+const joinPrivately = async (
+  settings: Omit<Step, 'role' | 'side'>,
+): Promise<{ roles: RoleUsage[]; numbers: number[] }> => {
+  const runRole = (role: Step['role'], side: number): Promise<StepReport> => runStep({ ...settings, role, side });
+  const executors = usageOf(await runRole('executor', 0), await runRole('executor', 1));
+  const sidecars = usageOf(await runRole('sidecar', 0), await runRole('sidecar', 1));
+  const joiner = await runRole('joiner', 0);
+  return { roles: [executors, sidecars, usageOf(joiner)], numbers: fromFixedPoint(joiner.numbers) };
 };
 
-const psiMs = async (people: number): Promise<number> => {
-  const script = [join(import.meta.dirname, 'psi.py'), String(people), String(SHARED * people)];
+const timePsi = async (people: number): Promise<number> => {
+  const script = [join(import.meta.dirname, 'psi.py'), String(people), String(OVERLAP_SHARE * people)];
   return Number(await run('env', [`PYTHONPATH=${await installPythonPackages(PSI)}`, 'python3', ...script]));
 };
 
+const timeCells = (roles: readonly RoleUsage[], clearMs: number): string[] => {
+  const totalMs = roles.reduce((sum, { ms }) => sum + ms, 0);
+  return [...roles.map(({ ms }) => seconds(ms)), seconds(totalMs), seconds(clearMs), times(totalMs, clearMs)];
+};
+
 export const joins = async (sizes: readonly number[], hasPeers: boolean): Promise<BenchReport> => {
-  const psi = hasPeers ? await psiMs(PSI_PEOPLE) : undefined;
+  const psiMs = hasPeers ? await timePsi(PSI_PEOPLE) : undefined;
   const timeRows: string[][] = [];
   const memoryRows: string[][] = [];
   for (const people of sizes) {
@@ -119,25 +135,20 @@ export const joins = async (sizes: readonly number[], hasPeers: boolean): Promis
     for (const days of people <= MOST_WITH_WIDE_ROWS ? [1, WIDE_DAYS] : [1]) {
       const name = days === 1 ? `${count(people)} people` : `${count(people)}, with room for ${days} days`;
       process.stderr.write(`joining ${name}\n`);
-      const { ms, peaks, numbers } = await ours({ folder: folder.path, people, perRange: PER_RANGE, days });
+      const { roles, numbers } = await joinPrivately({ folder: folder.path, people, perRange: PER_RANGE, days });
       assert.deepEqual(numbers, clear.numbers);
-      const totalMs = ms.reduce((a, b) => a + b);
-      const beside = [
-        seconds(clear.ms),
-        times(totalMs, clear.ms),
-        psi === undefined ? LEFT_OUT : seconds((psi * people) / PSI_PEOPLE),
-      ];
-      timeRows.push([name, ...[...ms, totalMs].map(seconds), ...beside]);
-      memoryRows.push([name, ...peaks.map(mebibytes)]);
+      const scaledPsi = psiMs === undefined ? LEFT_OUT : seconds((psiMs * people) / PSI_PEOPLE);
+      timeRows.push([name, ...timeCells(roles, clear.ms), scaledPsi]);
+      memoryRows.push([name, ...roles.map(({ peakBytes }) => mebibytes(peakBytes))]);
     }
   }
   return {
     name: 'joins',
     work: [
-      `A lift study counts people, buyers and spend by arm. Two Vaults have one record for each person, and ${100 * SHARED} % of the people are in both. Executors, sidecars and the joiner are processes of their own with the product's code: they read Parquet, make rows, commit to them, sort, pad and seal them, and open and join them. Files stand in for gRPC and the bucket, and no segment is decrypted. Times are CPU time without the start of Node. The answer has no noise, and equals that of DuckDB, which joins the same files in the clear on one thread.`,
-      psi === undefined
+      `A lift study counts people, buyers and spend by arm. Two Vaults have one record for each person, and ${100 * OVERLAP_SHARE} % of the people are in both. Executors, sidecars and the joiner are processes of their own with the product's code: they read Parquet, make rows, commit to them, sort, pad and seal them, and open and join them. Files stand in for gRPC and the bucket, and no segment is decrypted. Times are CPU time without the start of Node. The answer has no noise, and equals that of DuckDB, which joins the same files in the clear on one thread.`,
+      psiMs === undefined
         ? 'This run leaves out OpenMined PSI.'
-        : `OpenMined PSI (${PSI}) needs no enclave, and only counts the matches. It took ${seconds(psi)} for ${count(PSI_PEOPLE)} people a side; its column is that time scaled in proportion, and was not measured.`,
+        : `OpenMined PSI (${PSI}) needs no enclave, and only counts the matches. It took ${seconds(psiMs)} for ${count(PSI_PEOPLE)} people a side; its column is that time scaled in proportion, and was not measured.`,
     ],
     tables: [
       {

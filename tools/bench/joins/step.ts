@@ -41,20 +41,22 @@ export interface StepReport {
 /** The default of a slice's executor, and the largest size band of the default policy. */
 const LIMITS = { memoryBytes: 512 * 2 ** 20, timeoutMs: 600_000 };
 const BAND = 2 ** 20;
-const KEY = new Uint8Array(32).fill(7);
+const PSEUDONYM_KEY = new Uint8Array(32).fill(7);
 
 const { role, side, folder, people, perRange, days } = JSON.parse(process.argv[2]!) as Step;
 const plan = resolvedJoin(liftPlan(days));
 const ranges = Array.from({ length: Math.ceil(people / perRange) }, (_, range) => range);
 const subjectsOf = (range: number): Uint32Array =>
   new Uint32Array(Math.min(perRange, people - range * perRange)).map((_, i) => range * perRange + i);
-const fileOf = (kind: string, of: number, place: number): string => join(folder, `${of}-${place}.${kind}`);
-const sizeOf = (of: number): JoinSideSize => ({
+const fileOf = (kind: string, joinSide: number, index: number): string => join(folder, `${joinSide}-${index}.${kind}`);
+const sealKeyOf = (joinSide: number): Uint8Array => PSEUDONYM_KEY.with(0, joinSide);
+const sizeOf = (joinSide: number): JoinSideSize => ({
   sizeClass: joinSizeClass(people),
   ranges: pseudonymRanges(Math.min(people, BAND)),
-  fields: rowLayout(plan, of).length,
+  fields: rowLayout(plan, joinSide).length,
 });
 
+/** Turns each range of this side's records into rows for the join. */
 const executor = async (): Promise<void> => {
   setFlagsFromString(EXECUTOR_V8_FLAGS);
   const runner = new PlanRunner(1);
@@ -71,27 +73,31 @@ const executor = async (): Promise<void> => {
   }
 };
 
+/** Commits to the executor's rows, gives them pseudonyms, pads them, and seals them in parts. */
 const sidecar = (): void => {
   const size = sizeOf(side);
   const rows = new SubjectRows(joinRowBytes(size.fields));
   for (const range of ranges) rows.add(range, subjectsOf(range), readFileSync(fileOf('rows', side, range)));
-  rows.keep(SubjectSet.fromBytes(new Uint8Array(Math.ceil(people / 8)).fill(0xff)));
+  const everybody = SubjectSet.fromBytes(new Uint8Array(Math.ceil(people / 8)).fill(0xff));
+  rows.keep(everybody);
+  // Only the cost of the hashes matters here.
   rows.digest();
-  let place = 0;
-  const padded = pseudonymousRanges(rows.ranges, KEY, size, rowPooling(partialShapes(plan, side)));
-  for (const part of sealedParts(hashedInto(createHash('sha256'), padded), KEY.with(0, side), size))
-    writeFileSync(fileOf('sealed', side, place++), part);
+  const padded = pseudonymousRanges(rows.ranges, PSEUDONYM_KEY, size, rowPooling(partialShapes(plan, side)));
+  const hashed = hashedInto(createHash('sha256'), padded);
+  let index = 0;
+  for (const part of sealedParts(hashed, sealKeyOf(side), size)) writeFileSync(fileOf('sealed', side, index++), part);
 };
 
+/** Opens the parts of both sides, and joins them without noise. */
 const joiner = (): Promise<bigint[]> =>
   joinSides(
     plan,
-    membersOf(plan).map((member, of) => ({
+    membersOf(plan).map((member, joinSide) => ({
       ...member,
-      size: sizeOf(of),
+      size: sizeOf(joinSide),
       hash: createHash('sha256'),
       noise: Array.from({ length: outputSize(plan) }, () => 0n),
-      read: async (part) => openPart(KEY.with(0, of), part, await readFile(fileOf('sealed', of, part))),
+      read: async (part) => openPart(sealKeyOf(joinSide), part, await readFile(fileOf('sealed', joinSide, part))),
     })),
   );
 

@@ -1,4 +1,4 @@
-/** Questions along links, also while the data changes, beside bare DuckDB. */
+/** Times TPC-H questions that follow links (foreign keys), also after changes, beside DuckDB. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -36,7 +36,12 @@ const FIGURES: readonly (readonly [string, (times: Times) => number])[] = [
   ['the snapshot after an erasure', ({ afterErasure }) => afterErasure],
 ];
 
-/** Returns the texts of the questions. */
+/**
+ * Writes the inputs of measure.ts, and returns the texts of the questions:
+ * - north/: the Vault's tables;
+ * - later.csv: a further line for about every 25th order that has fewer than seven;
+ * - questions.json: the questions, and a customer to erase.
+ */
 const writeFiles = async (scale: number, folder: string): Promise<readonly string[]> => {
   using stack = new DisposableStack();
   const instance = stack.adopt(await DuckDBInstance.create(), (open) => open.closeSync());
@@ -46,10 +51,11 @@ const writeFiles = async (scale: number, folder: string): Promise<readonly strin
     `COPY (SELECT * REPLACE (l_linenumber + 1 AS l_linenumber) FROM '${folder}/north/lineitem.csv' WHERE hash(l_orderkey) % 25 = 0
        QUALIFY l_linenumber = max(l_linenumber) OVER (PARTITION BY l_orderkey) AND l_linenumber < 7) TO '${folder}/later.csv'`,
   );
-  const [[q9, erased] = []] = await rowsOf(
+  const [row] = await rowsOf(
     duckdb,
     `SELECT query, (SELECT min(o_custkey) FROM '${folder}/north/orders.csv') FROM tpch_queries() WHERE query_nr = 9`,
   );
+  const [q9, erased] = row ?? [];
   const texts = [String(q9), ONE_LINK];
   writeFileSync(join(folder, 'questions.json'), JSON.stringify({ texts, erased }));
   return texts;
@@ -87,7 +93,7 @@ export const links = async (scale: number): Promise<BenchReport> => {
   const { questions, volume } = measured(folder.path);
   const bare = await bareTimes(texts, folder.path);
   const rows = [
-    ...FIGURES.map(([figure, of]) => [figure, ...questions.map((times) => seconds(of(times)))]),
+    ...FIGURES.map(([figure, msOf]) => [figure, ...questions.map((times) => seconds(msOf(times)))]),
     ['bare DuckDB, with the tables in memory', ...bare.map((ms) => seconds(ms))],
   ];
   progress('Running the slowest linked tables');

@@ -18,49 +18,60 @@ const child = async <T>(script: string, ...sizes: readonly number[]): Promise<T>
   ) as T;
 const count = (value: number): string => value.toLocaleString('en-US');
 
-const questions = (of: QuestionFigures): BenchTable => ({
-  head: [`${count(of.records)} records of ${count(of.households)} households`, 'Vault', 'beside'],
+const questionTable = (figures: QuestionFigures): BenchTable => ({
+  head: [`${count(figures.records)} records of ${count(figures.households)} households`, 'Vault', 'beside'],
   rows: [
-    ['the first question', seconds(of.firstMs), ''],
-    ['bare DuckDB groups the same rows by subject and cell', '', seconds(of.bareMs)],
-    ['a question at rest', seconds(of.atRestMs), `${times(of.atRestMs, of.bareMs)} bare`],
-    ['a question under change', seconds(of.changingMs), `${times(of.changingMs, of.atRestMs)} at rest`],
-    ['CPU time of sidecar and executor, at rest', seconds(of.enclaveMs), ''],
-    ['the volume, and its segments', mebibytes(of.volumeBytes), mebibytes(of.segmentBytes)],
-    ...Object.entries(of.peaks).map(([name, bytes]) => [`most memory: ${name}`, mebibytes(bytes), '']),
+    ['the first question', seconds(figures.firstMs), ''],
+    ['bare DuckDB groups the same rows by subject and cell', '', seconds(figures.bareMs)],
+    ['a question at rest', seconds(figures.atRestMs), `${times(figures.atRestMs, figures.bareMs)} bare`],
+    ['a question under change', seconds(figures.changingMs), `${times(figures.changingMs, figures.atRestMs)} at rest`],
+    ['CPU time of sidecar and executor, at rest', seconds(figures.enclaveMs), ''],
+    ['the volume, and its segments', mebibytes(figures.volumeBytes), mebibytes(figures.segmentBytes)],
+    ...Object.entries(figures.peaks).map(([name, bytes]) => [`most memory: ${name}`, mebibytes(bytes), '']),
   ],
 });
-const revocations = ({ records, acknowledgements, acknowledgedAtRest }: QuestionFigures): BenchTable => ({
-  head: [
-    `a revocation is acknowledged, at ${count(records)} records, during`,
-    'revocations',
-    'median',
-    '99 %',
-    'slowest',
-    '99 % over the median at rest',
-  ],
-  rows: Object.entries({
-    ...acknowledgements,
-    'all of these': Object.values(acknowledgements).flat(),
-    'nothing else: at rest': acknowledgedAtRest,
-  }).map(([during, waits]) => [
+
+const revocationTable = ({ records, acknowledgements, acknowledgedAtRest }: QuestionFigures): BenchTable => {
+  const row = (during: string, waits: readonly number[]): string[] => [
     during,
     count(waits.length),
     ...[median(waits), quantile(waits, 0.99), Math.max(...waits)].map(milliseconds),
     times(quantile(waits, 0.99), median(acknowledgedAtRest)),
-  ]),
-});
-const volume = ({ records, added, tasks, before, running, ended }: VolumeFigures): BenchTable => ({
-  head: [
-    `a day of ${count(tasks)} tasks: ${count(records)} records, and ${count(added)} more`,
-    'volume',
-    'of it, segments',
-    'times',
-  ],
-  rows: Object.entries({ before, 'while all can be challenged': running, 'when all have ended': ended }).map(
-    ([when, size]) => [when, mebibytes(size.volume), mebibytes(size.segments), times(size.volume, before.volume)],
-  ),
-});
+  ];
+  return {
+    head: [
+      `a revocation is acknowledged, at ${count(records)} records, during`,
+      'revocations',
+      'median',
+      '99 %',
+      'slowest',
+      '99 % over the median at rest',
+    ],
+    rows: [
+      ...Object.entries(acknowledgements).map(([during, waits]) => row(during, waits)),
+      row('all of these', Object.values(acknowledgements).flat()),
+      row('nothing else: at rest', acknowledgedAtRest),
+    ],
+  };
+};
+
+const volumeTable = ({ records, added, tasks, before, running, ended }: VolumeFigures): BenchTable => {
+  const row = (when: string, { volume, segments }: typeof before): string[] => [
+    when,
+    mebibytes(volume),
+    mebibytes(segments),
+    times(volume, before.volume),
+  ];
+  return {
+    head: [
+      `a day of ${count(tasks)} tasks: ${count(records)} records, and ${count(added)} more`,
+      'volume',
+      'of it, segments',
+      'times',
+    ],
+    rows: [row('before', before), row('while all can be challenged', running), row('when all have ended', ended)],
+  };
+};
 
 /** A larger Vault would only hide the bytes that tasks add. */
 const MAX_VOLUME_RECORDS = 10_000_000;
@@ -69,9 +80,9 @@ export const living = async (sizes: readonly number[], tasks: number): Promise<B
   const tables: BenchTable[] = [];
   for (const size of sizes) {
     const figures = await child<QuestionFigures>('question.ts', size);
-    tables.push(questions(figures), revocations(figures));
+    tables.push(questionTable(figures), revocationTable(figures));
   }
-  tables.push(volume(await child<VolumeFigures>('volume.ts', Math.min(sizes[0]!, MAX_VOLUME_RECORDS), tasks)));
+  tables.push(volumeTable(await child<VolumeFigures>('volume.ts', Math.min(sizes[0]!, MAX_VOLUME_RECORDS), tasks)));
   return {
     name: 'living',
     work: [
@@ -86,9 +97,9 @@ export const living = async (sizes: readonly number[], tasks: number): Promise<B
 const perMillion = (ms: number, records: number): string => milliseconds((ms * 1e6) / records);
 export const size = async (sizes: readonly number[]): Promise<BenchReport> => {
   const steps = await child<readonly SizeFigures[]>('size.ts', ...sizes);
-  const row = (what: string, cell: (of: SizeFigures) => string): string[] => [what, ...steps.map(cell)];
-  const processor = (what: string, ms: (of: SizeFigures) => number): string[] =>
-    row(what, (of) => `${seconds(ms(of))} (${perMillion(ms(of), of.records)})`);
+  const row = (what: string, cell: (figures: SizeFigures) => string): string[] => [what, ...steps.map(cell)];
+  const cpuRow = (what: string, ms: (figures: SizeFigures) => number): string[] =>
+    row(what, (figures) => `${seconds(ms(figures))} (${perMillion(ms(figures), figures.records)})`);
   return {
     name: 'size',
     work: [
@@ -97,17 +108,17 @@ export const size = async (sizes: readonly number[]): Promise<BenchReport> => {
     ],
     tables: [
       {
-        head: row('records', (of) => count(of.records)),
+        head: row('records', (figures) => count(figures.records)),
         rows: [
-          row('households', (of) => count(of.households)),
-          processor('all imports of records', (of) => of.recordsMs),
-          processor('all imports of consents', (of) => of.consentsMs),
-          processor('cutting segments', (of) => of.cutMs),
-          processor('a question: Vault, sidecar and executor', (of) => of.questionMs),
-          processor('bare DuckDB groups the same rows', (of) => of.bareMs),
-          row('the volume', (of) => mebibytes(of.volumeBytes)),
+          row('households', (figures) => count(figures.households)),
+          cpuRow('all imports of records', (figures) => figures.recordsMs),
+          cpuRow('all imports of consents', (figures) => figures.consentsMs),
+          cpuRow('cutting segments', (figures) => figures.cutMs),
+          cpuRow('a question: Vault, sidecar and executor', (figures) => figures.questionMs),
+          cpuRow('bare DuckDB groups the same rows', (figures) => figures.bareMs),
+          row('the volume', (figures) => mebibytes(figures.volumeBytes)),
           ...(['vault', 'sidecar', 'executor'] as const).map((name) =>
-            row(`most memory: ${name}`, (of) => mebibytes(of.peaks[name])),
+            row(`most memory: ${name}`, (figures) => mebibytes(figures.peaks[name])),
           ),
         ],
       },

@@ -12,7 +12,7 @@ import { imageSpec } from '../../images/specs.ts';
 import { allowing, PodOfProcesses, type Programs } from '../../../test/group/pod-of-processes.ts';
 import { aServingVault } from '../../../test/group/serving-vault.ts';
 import { processorMs } from '../machine.ts';
-import { usageOf } from '../processes.ts';
+import { usageOf, type ProcessUsage } from '../processes.ts';
 import { THREADS } from './shop.ts';
 
 /** Bundles the programs as in their images. */
@@ -44,9 +44,12 @@ export interface Asked {
  */
 const untilIdle = async (children: readonly ChildProcess[]): Promise<number> => {
   const used = (): number => children.reduce((sum, { pid }) => sum + usageOf(pid!).processor, 0);
-  for (let before = -1; ; await sleep(400)) {
-    if (used() - before <= 10 && before > 0) return used();
+  let before = 0;
+  for (;;) {
+    const isIdle = used() - before <= 10 && before > 0;
+    if (isIdle) return used();
     before = used();
+    await sleep(400);
   }
 };
 
@@ -54,6 +57,43 @@ const threadMs = (): number => {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;
 };
+
+const SAMPLE_EVERY_MS = 20;
+
+/** An executor ends with its work, so the usage of a pod's processes is sampled while they live. */
+class PodUsage implements Disposable {
+  /** The CPU time that the sampling itself has taken. */
+  samplingMs = 0;
+  readonly #latest: ProcessUsage[];
+  readonly #timer: NodeJS.Timeout;
+
+  /** `processes` are the sidecar and then the executor. */
+  constructor(processes: readonly ChildProcess[]) {
+    this.#latest = processes.map(({ pid }) => usageOf(pid!));
+    this.#timer = setInterval(() => this.#sample(processes), SAMPLE_EVERY_MS);
+  }
+
+  get sidecar(): ProcessUsage {
+    return this.#latest[0]!;
+  }
+  get executor(): ProcessUsage {
+    return this.#latest[1]!;
+  }
+  [Symbol.dispose](): void {
+    clearInterval(this.#timer);
+  }
+
+  #sample(processes: readonly ChildProcess[]): void {
+    const before = threadMs();
+    for (const [i, { pid, exitCode, signalCode }] of processes.entries()) {
+      if (exitCode !== null || signalCode !== null) continue;
+      const usage = usageOf(pid!);
+      // A process that has just ended shows no memory.
+      if (usage.peak > 0) this.#latest[i] = usage;
+    }
+    this.samplingMs += threadMs() - before;
+  }
+}
 
 export interface RealGroup extends AsyncDisposable {
   ask(): Promise<Asked>;
@@ -68,35 +108,22 @@ export const startRealGroup = async (store: VaultStore, folder: string): Promise
   const ask = async (): Promise<Asked> => {
     const task = vault.world.submit(aTask());
     await using pod = new PodOfProcesses({ ...vault, environment }, task, 'slice', programs).startExecutor();
-    // An executor ends with its work, so its figures are taken while it lives.
-    const usages = pod.processes.map(({ pid }) => usageOf(pid!));
-    let watchingMs = 0;
-    using _ = setInterval(() => {
-      const before = threadMs();
-      for (const [i, { pid, exitCode, signalCode }] of pod.processes.entries()) {
-        const usage = exitCode === null && signalCode === null ? usageOf(pid!) : undefined;
-        if (usage && usage.peak > 0) usages[i] = usage;
-      }
-      watchingMs += threadMs() - before;
-    }, 20);
-    const idleMs = await untilIdle(pod.processes);
-    const executorIdleMs = usages[1]!.processor;
-    const vaultIdleMs = processorMs() - watchingMs;
-    const begun = performance.now();
+    using usage = new PodUsage(pod.processes);
+    const atStart = {
+      enclaveMs: await untilIdle(pod.processes),
+      executorMs: usage.executor.processor,
+      vaultMs: processorMs() - usage.samplingMs,
+      wallMs: performance.now(),
+    };
     await vault.dispatch(task);
     await Promise.race([vault.released(task), pod.failed]);
-    const wallMs = performance.now() - begun;
-    const vaultMs = processorMs() - watchingMs - vaultIdleMs;
-    const sidecar = usages[0]!;
-    const executor = usages[1]!;
-    const enclaveMs = sidecar.processor + executor.processor - idleMs;
-    const executorMs = executor.processor - executorIdleMs;
+    const { sidecar, executor } = usage;
     return {
       task,
-      wallMs,
-      enclaveMs,
-      executorMs,
-      vaultMs,
+      wallMs: performance.now() - atStart.wallMs,
+      enclaveMs: sidecar.processor + executor.processor - atStart.enclaveMs,
+      executorMs: executor.processor - atStart.executorMs,
+      vaultMs: processorMs() - usage.samplingMs - atStart.vaultMs,
       sidecarPeakBytes: sidecar.peak,
       executorPeakBytes: executor.peak,
     };

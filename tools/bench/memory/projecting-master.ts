@@ -1,4 +1,7 @@
-/** The parts of a master that keep state per task, with a log of copied tasks. */
+/**
+ * Wires up the parts of a master that keep state per task, so that their memory can be measured.
+ * Each block settles a batch of copied tasks, whose status the projector writes to the cluster.
+ */
 import { committeeOf } from '@scs/protocol/log';
 import { API_VERSION, SUBMITTED_BY } from '@scs/protocol/resources';
 import { sleep, type Clock } from '@scs/runtime';
@@ -13,15 +16,36 @@ import { TaskObjects } from '@scs/operator/internal/master/task-objects.ts';
 import { until } from '../../cluster/api.ts';
 import { BATCH, copyingRules, evidenceAt, original, uidsAt, world } from './settled-copies.ts';
 
-export const projectingMaster = async (folder: string, cluster: Cluster, clock: Clock) => {
-  const { genesis, genesisDigest } = world;
+interface ProjectingMaster {
+  /** The number of finished tasks. */
+  readonly finished: () => number;
+  readonly finishUpTo: (count: number) => Promise<void>;
+  readonly collectBlobs: () => ReturnType<Blobs['collectGarbage']>;
+  readonly stop: () => Promise<void>;
+}
+
+const createTask = (cluster: Cluster, uid: string): Promise<unknown> => {
   const { namespace, spec } = original;
+  const metadata = {
+    name: uid,
+    namespace,
+    uid,
+    creationTimestamp: new Date().toISOString(),
+    annotations: { [SUBMITTED_BY]: 'roastery' },
+  };
+  return cluster.create({ apiVersion: API_VERSION, kind: 'Task', metadata, spec });
+};
+
+export const projectingMaster = async (folder: string, cluster: Cluster, clock: Clock): Promise<ProjectingMaster> => {
+  const { genesis, genesisDigest } = world;
+  const { namespace } = original;
   const storage = openStorage({ folder, genesis: genesisDigest, committee: committeeOf(genesis), master: 0 });
   const { disk } = storage;
   const shared = { ...storage, cluster, clock, logger: console, committee: committeeOf(genesis) };
   const log = new LoneLog({ ...shared, world, rules: copyingRules });
   const index = new TaskIndex(log);
   const blobs = new Blobs(disk, index, [], console);
+  // Nobody reads the streams, but their memory must count.
   void new TaskStreams(log, index, clock);
   const objects: TaskObjects = new TaskObjects({
     ...shared,
@@ -48,23 +72,14 @@ export const projectingMaster = async (folder: string, cluster: Cluster, clock: 
 
   const finishBatch = async (): Promise<void> => {
     const uids = uidsAt(log.height() + 1n);
-    for (const uid of uids) {
-      const metadata = {
-        name: uid,
-        namespace,
-        uid,
-        creationTimestamp: new Date().toISOString(),
-        annotations: { [SUBMITTED_BY]: 'roastery' },
-      };
-      await cluster.create({ apiVersion: API_VERSION, kind: 'Task', metadata, spec });
-    }
+    for (const uid of uids) await createTask(cluster, uid);
     disk.transaction(false, () => {
       for (const task of uids)
         disk.putBlob({ task, name: `result/${original.sealedResult}`, bytes: new Uint8Array(1024) });
     });
     log.decideNext();
-    const isShown = () =>
-      Promise.resolve(uids.every((uid) => objects.byUid(uid)?.status?.state === 'completed') || undefined);
+    const isCompleted = (uid: string): boolean => objects.byUid(uid)?.status?.state === 'completed';
+    const isShown = async (): Promise<true | undefined> => (uids.every(isCompleted) ? true : undefined);
     await until('the status of a batch', isShown, { timeoutMs: 60_000, everyMs: 100 });
   };
   const finished = (): number => Number(log.height()) * BATCH;

@@ -1,7 +1,11 @@
 /**
- * Runs the parts of a master that forget, in a separate process. It takes a folder, the number of
- * tasks in a retention time, and counts of tasks. It reports at each count. Without counts it
- * starts on what the folder holds, and verifies the first task.
+ * Runs the parts of a master that archive old tasks and forget them, as a child process of
+ * years.ts, to which it sends `YearsSample`s.
+ *
+ *   years-master.ts FOLDER TASKS_IN_RETENTION_TIME [COUNT...]
+ *
+ * With counts, it settles copies of one real task, and reports at each count of tasks. Without
+ * counts, it starts on what the folder holds, and verifies that first task from the archive.
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -43,15 +47,28 @@ export interface YearsSample {
 }
 
 const [folder = '', retained = '', ...counts] = process.argv.slice(2);
-const BATCH = 100;
+const TASKS_PER_BATCH = 100;
 /** The clock advances by this much for each batch. */
 const BATCH_MS = 3_600_000;
 const BATCHES_PER_EPOCH = 10;
-const retentionMs = Math.ceil(Number(retained) / BATCH) * BATCH_MS;
+/** Batch 1 holds the real task. */
+const FIRST_COPIED_BATCH = 2n;
+/** So many of the newest blocks stay out of the archive. */
+const LIVE_BLOCKS = 1_024n;
+
+const retentionMs = Math.ceil(Number(retained) / TASKS_PER_BATCH) * BATCH_MS;
 const world = World.ready(aGenesis({ policy: { ...aPolicy(), epoch: { ...aPolicy().epoch, retentionMs } } }));
 const firstTask = world.runTo(world.submit(aTask().named('first')), 'completed');
 const envelope = world.state.map.get(envelopeKey(firstTask.uid))!;
 const batch = decodeBatch(world.state.map.get(batchKey(1n))!);
+
+const withNextEpoch = (state: State, epoch: number, time: number): State => {
+  const open = state.must('epoch', String(epoch));
+  return state
+    .put('epoch', String(epoch), { ...open, end: time })
+    .put('epoch', String(epoch + 1), { ...open, number: epoch + 1, start: time })
+    .put('meta', '', { ...state.must('meta'), epoch: epoch + 1 });
+};
 
 /** Adds a settled batch of copies of the first task, and begins a new epoch when one is due. */
 const withCopies = (before: State, time: number): State => {
@@ -59,7 +76,7 @@ const withCopies = (before: State, time: number): State => {
   const { epoch, nextBatch: number } = meta;
   const history = firstTask.history.map((entry) => ({ ...entry, time }));
   const record = fromUtf8(encodeCanonical({ ...firstTask, epoch, history, batch: number }));
-  const tasks = Array.from({ length: BATCH }, (_, i) => `${number}-${i}`.padStart(firstTask.uid.length, '0'));
+  const tasks = Array.from({ length: TASKS_PER_BATCH }, (_, i) => `${number}-${i}`.padStart(firstTask.uid.length, '0'));
   let state = before
     .putRaw(batchKey(number), encodeBatch({ ...batch, number }))
     .put('settlement', String(number), { number, epoch, tasks, state: 'finalized' })
@@ -68,13 +85,10 @@ const withCopies = (before: State, time: number): State => {
     state = state
       .putRaw(`task/${uid}`, utf8(record.replaceAll(firstTask.uid, uid)))
       .putRaw(envelopeKey(uid), envelope.slice());
-  if (Number(number) % BATCHES_PER_EPOCH !== 1) return state;
-  const open = state.must('epoch', String(epoch));
-  return state
-    .put('epoch', String(epoch), { ...open, end: time })
-    .put('epoch', String(epoch + 1), { ...open, number: epoch + 1, start: time })
-    .put('meta', '', { ...state.must('meta'), epoch: epoch + 1 });
+  const endsEpoch = Number(number) % BATCHES_PER_EPOCH === 1;
+  return endsEpoch ? withNextEpoch(state, epoch, time) : state;
 };
+
 const realRules = rulesOf(world.genesis, world.genesisDigest);
 /** A block without commands adds a batch of copies. */
 const rules: Rules = {
@@ -97,11 +111,11 @@ const startMs = performance.now() - began;
 const { log, archiveBatches, disk } = master;
 const archivists = [
   new BatchArchivist({ ...master, peers: [], state: () => log.state() }),
-  new Archivist({ ...master, peers: [], height: () => log.height(), upTo: () => log.height() - 1_024n }),
+  new Archivist({ ...master, peers: [], height: () => log.height(), upTo: () => log.height() - LIVE_BLOCKS }),
 ];
 await Promise.all([master.tasks.countFinished(signal), master.proposer.readState(signal)]);
 
-const tasksSoFar = (): number => Number(log.state().must('meta').nextBatch - 2n) * BATCH;
+const tasksSoFar = (): number => Number(log.state().must('meta').nextBatch - FIRST_COPIED_BATCH) * TASKS_PER_BATCH;
 const report = async (checks = 0): Promise<void> => {
   globalThis.gc?.();
   await sleep(500); // Buffers are freed after the collection.
@@ -119,15 +133,21 @@ const report = async (checks = 0): Promise<void> => {
   await new Promise((resolve) => process.send?.(sample, resolve));
 };
 
+/** Reads the first task's result from the ConfigMap that the master has written. */
+const resultBundle = (): ReturnType<typeof decodeBundle> => {
+  const { data = {}, binaryData = {} }: Partial<ResultConfigMap> = objects.get(`ConfigMap/${name}-result`) ?? {};
+  return decodeBundle({
+    ...Object.fromEntries(Object.entries(data).map(([file, text]) => [file, utf8(text)])),
+    'result.sealed': Buffer.from(binaryData['result.sealed'] ?? '', 'base64'),
+  });
+};
+
+/** Has the master restore the first task from the archive. Returns the number of passed checks. */
 const verifyFirst = async (): Promise<number> => {
   if (log.state().get('task', uid)) throw new Error('the first task is not forgotten');
   archiveBatches.checks.add([uid], 0);
   await master.check();
-  const { data = {}, binaryData = {} }: Partial<ResultConfigMap> = objects.get(`ConfigMap/${name}-result`) ?? {};
-  const bundle = decodeBundle({
-    ...Object.fromEntries(Object.entries(data).map(([file, text]) => [file, utf8(text)])),
-    'result.sealed': Buffer.from(binaryData['result.sealed'] ?? '', 'base64'),
-  });
+  const bundle = resultBundle();
   const shown = objects.get(`Task/${name}`) as Task;
   const checks = verifyTask({
     task: shown,
@@ -141,20 +161,28 @@ const verifyFirst = async (): Promise<number> => {
   return passedChecks(checks).length;
 };
 
-if (counts.length === 0) await report(await verifyFirst());
-else {
+const settleFirstTask = (): void => {
   for (const block of world.blocks) log.decide(block);
   disk.putBlob({ task: uid, name: `result/${firstTask.sealedResult}`, bytes: utf8(`sealed result of ${uid}`) });
-}
-for (const count of counts) {
-  while (tasksSoFar() < Number(count)) {
-    clock.advance(BATCH_MS);
-    log.decideNext();
-    await master.proposer.proposeDue(signal);
-    for (const archivist of archivists) await archivist.tick(signal);
-    await master.check();
+};
+
+/** Settles a batch of copies, and lets the master forget and archive whatever is due. */
+const settleNextBatch = async (): Promise<void> => {
+  clock.advance(BATCH_MS);
+  log.decideNext();
+  await master.proposer.proposeDue(signal);
+  for (const archivist of archivists) await archivist.tick(signal);
+  await master.check();
+};
+
+if (counts.length === 0) {
+  await report(await verifyFirst());
+} else {
+  settleFirstTask();
+  for (const count of counts) {
+    while (tasksSoFar() < Number(count)) await settleNextBatch();
+    await report();
   }
-  await report();
 }
 disk.close();
 process.exit();

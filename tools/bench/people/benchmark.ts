@@ -18,7 +18,44 @@ const FIRST_LOAD = ['consents', 'held', 'uses', 'keys', 'words', 'receipts', 'of
 const CORRECTION = { date: '2025-12-30', total: 700, items: [{ name: 'latte', quantity: 1, cents: 700 }] };
 const ACTS = ['an upload', 'keeping a receipt', 'a first load of the page', 'an erasure'] as const;
 
-const startVault = async (people: number, cleanup: AsyncDisposableStack) => {
+/** A prime stride scatters the visitors over the Vault's people. */
+const VISITOR_STRIDE = 7919;
+
+/** A person who is signed in. Their requests throw unless they succeed. */
+type Visitor = Record<'load' | 'upload' | 'keep' | 'revoke' | 'erase', () => Promise<unknown>>;
+
+interface Vault {
+  /** Signs another person in. */
+  readonly visit: () => Promise<Visitor>;
+  /** Emits the steps of the store's writes, such as "erase:before". */
+  readonly steps: EventTarget;
+}
+
+/** Milliseconds: the CPU time of each act, and the wait of a revocation behind an erasure. */
+type Round = Record<(typeof ACTS)[number] | 'revocation', number>;
+
+const visitorOf = (port: number, token: string, agent: https.Agent): Visitor => {
+  const headers = { authorization: `Bearer ${token}` };
+  const ask = async (method: string, route: string, body?: string): Promise<unknown> => {
+    const request = { agent, method, path: `/v1/${route}`, headers };
+    const { status, json, text } = await send(port, body ? { ...request, body } : request);
+    if (status !== 200) throw new Error(`${method} ${route}: ${text}`);
+    return json;
+  };
+  let uploaded = '';
+  return {
+    load: () => Promise.all(FIRST_LOAD.map((route) => ask('GET', route))),
+    upload: async () => {
+      const receipt = await ask('POST', 'receipts', randomBytes(PICTURE_BYTES / 2).toString('hex'));
+      uploaded = (receipt as { document: string }).document;
+    },
+    keep: () => ask('PUT', `receipts/${uploaded}`, JSON.stringify(CORRECTION)),
+    revoke: () => ask('PUT', 'consents/marketing', '{"state":"revoked"}'),
+    erase: () => ask('POST', 'erase', '{"confirm":"erase"}'),
+  };
+};
+
+const startVault = async (people: number, cleanup: AsyncDisposableStack): Promise<Vault> => {
   const issuer = await Issuer.make();
   const onEnd = (end: () => Promise<void>): void => cleanup.defer(end);
   const steps = new EventTarget();
@@ -29,6 +66,8 @@ const startVault = async (people: number, cleanup: AsyncDisposableStack) => {
     onEnd,
   );
   const { folder, store, manifest, receipts, genesis } = vault;
+
+  // One receipt takes the real path, and `seedPeople` copies its rows.
   let total = 1000;
   await aCannedReader(vault, () => aReceipt({ total: sure(total++) }), onEnd);
   const { document } = await receipts.add({ subject: 'ann', name: 'a.jpg', content: randomBytes(99) });
@@ -39,53 +78,37 @@ const startVault = async (people: number, cleanup: AsyncDisposableStack) => {
   const server = await openRights(folder, store, manifest, { receipts, genesis });
   cleanup.defer(() => server.close());
   let visits = 0;
-  /** Signs another person in. Their requests throw unless they succeed. */
-  const visit = async () => {
-    const headers = { authorization: `Bearer ${await issuer.token({ sub: nameOf((++visits * 7919) % people) })}` };
+  const visit = async (): Promise<Visitor> => {
+    visits++;
+    const token = await issuer.token({ sub: nameOf((visits * VISITOR_STRIDE) % people) });
     const agent = cleanup.adopt(new https.Agent({ keepAlive: true, maxSockets: 6 }), (used) => used.destroy());
-    const ask = async (method: string, route: string, body?: string): Promise<unknown> => {
-      const { status, json, text } = await send(server.port, {
-        agent,
-        method,
-        path: `/v1/${route}`,
-        headers,
-        ...(body && { body }),
-      });
-      if (status !== 200) throw new Error(`${method} ${route}: ${text}`);
-      return json;
-    };
-    let uploaded = '';
-    return {
-      load: () => Promise.all(FIRST_LOAD.map((route) => ask('GET', route))),
-      upload: async () => {
-        const receipt = await ask('POST', 'receipts', randomBytes(PICTURE_BYTES / 2).toString('hex'));
-        uploaded = (receipt as { document: string }).document;
-      },
-      keep: () => ask('PUT', `receipts/${uploaded}`, JSON.stringify(CORRECTION)),
-      revoke: () => ask('PUT', 'consents/marketing', '{"state":"revoked"}'),
-      erase: () => ask('POST', 'erase', '{"confirm":"erase"}'),
-    };
+    return visitorOf(server.port, token, agent);
   };
   return { visit, steps };
 };
-type Vault = Awaited<ReturnType<typeof startVault>>;
 
-const oneRound = async ({ visit, steps }: Vault) => {
+const cpuMs = async (work: () => Promise<unknown>): Promise<number> => (await measureTiming(work)).processorMs;
+
+/** Returns the wait of a revocation that is sent just as another person's erasure begins. */
+const revokeBehindErasure = async (steps: EventTarget, revoker: Visitor, leaver: Visitor): Promise<number> => {
+  const erasureBegun = new Promise((resolve) => steps.addEventListener('erase:before', resolve, { once: true }));
+  const revocation = erasureBegun.then(() => measureTiming(revoker.revoke));
+  const [timing] = await Promise.all([revocation, leaver.erase()]);
+  return timing.wallMs;
+};
+
+const oneRound = async ({ visit, steps }: Vault): Promise<Round> => {
   const person = await visit();
   const leaver = await visit();
   const revoker = await visit();
-  const cpuMs = async (work: () => Promise<unknown>) => (await measureTiming(work)).processorMs;
-  const acts: Record<(typeof ACTS)[number], number> = {
+  return {
     'a first load of the page': await cpuMs(person.load),
     'an upload': await cpuMs(person.upload),
     'keeping a receipt': await cpuMs(person.keep),
     'an erasure': await cpuMs(person.erase),
+    revocation: await revokeBehindErasure(steps, revoker, leaver),
   };
-  const begun = new Promise((resolve) => steps.addEventListener('erase:before', resolve, { once: true }));
-  const [{ wallMs }] = await Promise.all([begun.then(() => measureTiming(revoker.revoke)), leaver.erase()]);
-  return { ...acts, revocation: wallMs };
 };
-type Round = Awaited<ReturnType<typeof oneRound>>;
 
 const failedVisits = async ({ visit }: Vault): Promise<string> => {
   const visitors = await Promise.all(Array.from({ length: VISITORS }, visit));
@@ -105,8 +128,9 @@ export const people = async (few: number, many: number, runs: number): Promise<B
   });
   const failed = await step(`${VISITORS} visitors at once`, () => failedVisits(large));
   const row = (title: string, figure: keyof Round): string[] => {
-    const of = (size: 'small' | 'large'): number => median(rounds.map((round) => round[size][figure]));
-    return [title, milliseconds(of('small')), milliseconds(of('large')), times(of('large'), of('small'))];
+    const smallMs = median(rounds.map((round) => round.small[figure]));
+    const largeMs = median(rounds.map((round) => round.large[figure]));
+    return [title, milliseconds(smallMs), milliseconds(largeMs), times(largeMs, smallMs)];
   };
   return {
     name: 'people',

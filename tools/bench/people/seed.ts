@@ -12,33 +12,50 @@ const YEAR_MS = 365 * 86_400_000;
 
 export const nameOf = (person: number): string => `person-${person}`;
 
-const statementsFor = (people: number, range: string, task: Record<string, unknown>): readonly string[] => {
-  const account = `i + ${FIRST_ACCOUNT}`;
-  const name = "'person-' || i";
-  // Receipts come in no order of people, so a search for one person can skip nothing.
-  const owner = `i * 104729 % ${people} + ${FIRST_ACCOUNT}`;
+/** A prime stride shuffles the owners of receipts, so a search for one person can skip nothing. */
+const OWNER_STRIDE = 104_729;
+/** A row's id holds its time in milliseconds, shifted by so many bits. */
+const ID_TIME_SHIFT = 20;
+const HEX_DIGEST = /[0-9a-f]{64}/;
+
+// These are SQL expressions of the copy's number `i`.
+const ACCOUNT = `i + ${FIRST_ACCOUNT}`;
+const NAME = "'person-' || i";
+const DIGEST = 'repeat(md5(i::VARCHAR), 2)';
+
+/** Returns SQL for `text` with the copy's own digest in place of the first digest in it. */
+const withOwnDigest = (text: string): string => quoteLiteral(text).replace(HEX_DIGEST, `' || ${DIGEST} || '`);
+
+/** Copies the table's first row for each `i` of `range`, with the columns in `changes` replaced. */
+const copyFirstRow = (table: string, range: string, changes: string): string =>
+  `INSERT INTO ${table} SELECT one.* REPLACE (${changes}) FROM ${range}, (FROM ${table} LIMIT 1) one`;
+
+const personStatements = (range: string): string[] => [
+  `INSERT INTO accounts SELECT ${ACCOUNT}, ${DIGEST} FROM ${range}`,
+  `INSERT INTO subjects SELECT ${ACCOUNT}, ${NAME}, ${nameCodeSql(NAME)} FROM ${range}`,
+  copyFirstRow('consents', range, `${ACCOUNT} AS id, 'personal' AS usage`),
+  copyFirstRow('consents', range, `${ACCOUNT} AS id, 'marketing' AS usage`),
+];
+
+/** Spreads the copies over the past year. `task` is the original's row in `parse_tasks`. */
+const receiptStatements = (range: string, people: number, task: Record<string, unknown>): string[] => {
+  const owner = `i * ${OWNER_STRIDE} % ${people} + ${FIRST_ACCOUNT}`;
   const ageMs = `((${people} - i) * ${Math.floor(YEAR_MS / people)})`;
-  const id = `(${String(task['id'])} - (${ageMs} << 20))`;
+  const id = `(${String(task['id'])} - (${ageMs} << ${ID_TIME_SHIFT}))`;
   const subjectAndId = `${owner} AS subject, ${id} AS id`;
-  const digest = 'repeat(md5(i::VARCHAR), 2)';
-  // Each copy gets its own digest in place of the first one in the column's text.
-  const varied = (column: string): string =>
-    `${quoteLiteral(String(task[column])).replace(/[0-9a-f]{64}/, `' || ${digest} || '`)} AS ${column}`;
-  const copies = (table: string, changes: string): string =>
-    `INSERT INTO ${table} SELECT one.* REPLACE (${changes}) FROM ${range}, (FROM ${table} LIMIT 1) one`;
+  const time = `time - ${ageMs} AS time`;
+  const bare = withOwnDigest(String(task['bare']));
   return [
-    `INSERT INTO accounts SELECT ${account}, ${digest} FROM ${range}`,
-    `INSERT INTO subjects SELECT ${account}, ${name}, ${nameCodeSql(name)} FROM ${range}`,
-    ...['personal', 'marketing'].map((usage) => copies('consents', `${account} AS id, '${usage}' AS usage`)),
-    copies('documents', `${subjectAndId}, ${digest} AS document, time - ${ageMs} AS time, unhex(${digest}) AS key`),
-    copies('receipts', `${subjectAndId}, ${digest} AS nonce, concat(purchase, i) AS purchase`),
-    copies(
+    copyFirstRow('documents', range, `${subjectAndId}, ${DIGEST} AS document, ${time}, unhex(${DIGEST}) AS key`),
+    copyFirstRow('receipts', range, `${subjectAndId}, ${DIGEST} AS nonce, concat(purchase, i) AS purchase`),
+    copyFirstRow(
       'parse_tasks',
-      `${subjectAndId}, md5(i::VARCHAR) AS task, time - ${ageMs} AS time, 0 AS height, ${varied('bare')}`,
+      range,
+      `${subjectAndId}, md5(i::VARCHAR) AS task, ${time}, 0 AS height, ${bare} AS bare`,
     ),
-    copies(recordsTable(RECEIPT_DOMAIN), `${owner} AS subject, -${id} AS "import/id"`),
+    copyFirstRow(recordsTable(RECEIPT_DOMAIN), range, `${owner} AS subject, -${id} AS "import/id"`),
     `INSERT INTO attachments SELECT ${id}, ${owner}, ${id} FROM ${range}`,
-    copies('journal', `i - ${people} AS sequence`),
+    copyFirstRow('journal', range, `i - ${people} AS sequence`),
   ];
 };
 
@@ -46,7 +63,8 @@ export const seedPeople = async ({ database }: VaultStore, people: number): Prom
   const [task] = await database.read((sql) => sql.rows('FROM parse_tasks'));
   for (let first = 0; first < people; first += PEOPLE_PER_STEP) {
     const range = `range(${first}, ${Math.min(people, first + PEOPLE_PER_STEP)}) t(i)`;
-    await database.write((sql) => sql.run(statementsFor(people, range, task!).join(';')));
+    const statements = [...personStatements(range), ...receiptStatements(range, people, task!)];
+    await database.write((sql) => sql.run(statements.join(';')));
   }
   await database.readOne((sql) => sql.run('CHECKPOINT'));
 };

@@ -40,32 +40,53 @@ export const syntheticReceipts = async (count: number, photo: boolean): Promise<
   return receipts;
 };
 
+/** Matches 1,234.50 and 12,50, but not 12.500. */
+const AMOUNT_WITH_TWO_DECIMALS = /[\d,.]*[.,]\d\d(?!\d)/;
+
 /** Reads the first amount with two decimals in a label, if it has one. */
 const centsIn = (label = ''): readonly number[] => {
-  const digits = /[\d,.]*[.,]\d\d(?!\d)/.exec(label)?.[0];
+  const digits = AMOUNT_WITH_TWO_DECIMALS.exec(label)?.[0];
   return digits === undefined ? [] : [Number(digits.replaceAll(/\D/g, ''))];
 };
+
+const MONTH_NAMES = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
+
+interface DateParts {
+  readonly year: number;
+  readonly month: number;
+  readonly day: number;
+}
+
+/** The ways to read a printed date, valid or not. Day before month comes first. */
+const dateReadings = (label: string): DateParts[] => {
+  const [first = 0, second = 0, third = NaN] = (label.match(/\d+/g) ?? []).map(Number);
+  const beginsWithYear = first > 999;
+  const monthIndex = MONTH_NAMES.findIndex((name) => label.toLowerCase().includes(name));
+  if (monthIndex >= 0) {
+    const month = monthIndex + 1;
+    return beginsWithYear ? [{ year: first, month, day: second }] : [{ day: first, month, year: second }];
+  }
+  if (beginsWithYear) return [{ year: first, month: second, day: third }];
+  return [
+    { day: first, month: second, year: third },
+    { month: first, day: second, year: third },
+  ];
+};
+
+const isoDate = ({ year, month, day }: DateParts): string => {
+  const fullYear = year < 100 ? year + 2000 : year;
+  return [fullYear, month, day].map((part) => String(part).padStart(2, '0')).join('-');
+};
+
 /**
  * Returns the ISO dates that a printed date can mean, without using the reader's rules. A date such
  * as 03/04/18 has two readings, unless `dayFirst` is set.
  */
 const daysIn = (label = '', dayFirst = false): readonly string[] => {
-  const month =
-    'jan feb mar apr may jun jul aug sep oct nov dec'
-      .split(' ')
-      .findIndex((name) => label.toLowerCase().includes(name)) + 1;
-  const [a = 0, b = 0, c = NaN] = (label.match(/\d+/g) ?? []).map(Number);
-  const numeric =
-    a > 999
-      ? [[a, b, c]]
-      : [
-          [c, b, a],
-          [c, a, b],
-        ];
-  return (month > 0 ? [a > 999 ? [a, month, b] : [b, month, a]] : numeric)
-    .map(([y = 0, ...rest]) => [y < 100 ? y + 2000 : y, ...rest].map((part) => String(part).padStart(2, '0')).join('-'))
-    .filter((day) => z.iso.date().safeParse(day).success)
-    .slice(0, dayFirst ? 1 : 2);
+  const valid = dateReadings(label)
+    .map(isoDate)
+    .filter((day) => z.iso.date().safeParse(day).success);
+  return dayFirst ? valid.slice(0, 1) : valid;
 };
 
 /**
@@ -102,14 +123,15 @@ export const wildReceipt = (folder: string): readonly LabelledReceipt[] =>
     .split('\n')
     .map((line): LabelledReceipt => {
       const { file_name, annotations } = Annotated.parse(JSON.parse(line));
-      const texts = (of: keyof typeof CLASSES) =>
-        annotations.filter(({ label }) => label === CLASSES[of]).map(({ text }) => text);
+      const texts = (field: keyof typeof CLASSES): string[] =>
+        annotations.filter(({ label }) => label === CLASSES[field]).map(({ text }) => text);
       const taxes = texts('tax').flatMap(centsIn);
       return {
         file: join(folder, file_name),
         merchant: texts('merchant').join(''),
         dates: texts('date').flatMap((text) => daysIn(text)),
         totals: texts('total').flatMap(centsIn),
+        // With several taxes, their sum is right too.
         taxes: taxes.length > 1 ? [...taxes, taxes.reduce((a, b) => a + b)] : taxes,
         prices: texts('price').flatMap(centsIn).filter(Boolean),
       };

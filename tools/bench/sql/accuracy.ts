@@ -76,12 +76,13 @@ const sum = (values: readonly number[]): number => values.reduce((total, value) 
 
 /** The root mean square error of a cell over all answers, in percent of the mean true cell. */
 const errorOf = (answers: readonly Cells[], truth: Cells): number => {
-  const squares = answers.flatMap((answer) =>
-    [...new Set([...truth.keys(), ...answer.keys()])].map(
-      (key) => ((answer.get(key) ?? 0) - (truth.get(key) ?? 0)) ** 2,
-    ),
-  );
-  return (100 * Math.sqrt(sum(squares) / (answers.length * truth.size))) / (sum([...truth.values()]) / truth.size);
+  const squaredErrors = answers.flatMap((answer) => {
+    const keys = new Set([...truth.keys(), ...answer.keys()]);
+    return [...keys].map((key) => ((answer.get(key) ?? 0) - (truth.get(key) ?? 0)) ** 2);
+  });
+  const rootMeanSquare = Math.sqrt(sum(squaredErrors) / (answers.length * truth.size));
+  const meanTrueCell = sum([...truth.values()]) / truth.size;
+  return (100 * rootMeanSquare) / meanTrueCell;
 };
 
 interface Outcome {
@@ -103,13 +104,13 @@ const askScs = async (
   text: string,
   truth: Cells,
   { catalogue, group, runs }: Scenario,
-): Promise<Outcome & { readonly tail: number }> => {
+): Promise<Outcome & { readonly p95Error: number }> => {
   const postgres = await loadPostgres();
   const report = planReport({ text, name: 'table' }, catalogue, postgres);
   if (errorOf((await group.truth(report, postgres)).map(cellsOfResult), truth) !== 0)
     throw new Error(`Without noise and bounds, SCS and DuckDB differ on: ${text}`);
   const answers: Cells[] = [];
-  const lengths: number[] = [];
+  const normBounds: number[] = [];
   for (let seed = 1; seed <= runs; seed++) {
     const vaults = group.runner({ seed });
     const preparation = await prepare(report, { rho: RHO, maxRho: RHO, fresh: false }, SETTING, vaults);
@@ -117,23 +118,36 @@ const askScs = async (
     const spent = sum(vaults.requests.map(({ epsilon }) => rhoFor(epsilon)));
     if (spent > RHO + 1e-9) throw new Error(`SCS spent a rho of ${spent} on: ${text}`);
     answers.push(cellsOfResult(statement.result));
-    lengths.push(statement.answers[0]!.bounds.at(-1)!);
+    normBounds.push(statement.answers[0]!.bounds.at(-1)!);
   }
-  const tail = quantile(
+  const p95Error = quantile(
     answers.map((answer) => errorOf([answer], truth)),
     0.95,
   );
-  return { error: errorOf(answers, truth), tail, bounds: `norm ${digits(median(lengths))}` };
+  return { error: errorOf(answers, truth), p95Error, bounds: `norm ${digits(median(normBounds))}` };
 };
 
 const PeerOutput = z.array(z.object({ bounds: z.array(z.number()), tables: z.array(z.array(z.number())) }));
+
+/** A peer bounds either a person's norm, or their number of cells and their value in each. */
+const peerBoundsText = (bounds: readonly number[]): string => {
+  if (bounds.length < 2) return `norm ${digits(bounds[0]!)}`;
+  const [maxCells, maxValue] = bounds;
+  return `${maxCells} cells of ${maxValue!.toLocaleString('en')}`;
+};
 
 const askPeers = async (question: Question, truth: Cells, { db }: Scenario): Promise<Outcome[]> => {
   const keys = [...truth.keys()];
   const indexes = new Map(keys.map((key, index) => [key, index]));
   const totals = await db.runAndReadAll(statementOf(question, `subject, ${question.keys}`));
+  const rows = totals.getRows().map((row) => {
+    const subject = Number(row[0]);
+    const cell = indexes.get(keyOf(row.slice(1, -1)));
+    const value = Number(row.at(-1));
+    return [subject, cell, value];
+  });
   const input = JSON.stringify({
-    rows: totals.getRows().map((row) => [Number(row[0]), indexes.get(keyOf(row.slice(1, -1))), Number(row.at(-1))]),
+    rows,
     cells: keys.length,
     vaults: SETTING.draws,
     epsilon: Number(LOSS.epsilon),
@@ -142,12 +156,10 @@ const askPeers = async (question: Question, truth: Cells, { db }: Scenario): Pro
   });
   const env = { ...process.env, PYTHONPATH: await installPythonPackages(...PACKAGES), OPENBLAS_NUM_THREADS: '1' };
   const output = await run('python3', [join(import.meta.dirname, 'peers.py')], { env, input, timeoutMs: 1_800_000 });
-  return PeerOutput.parse(JSON.parse(output)).map(({ bounds: [first, second], tables }) => ({
-    error: errorOf(
-      tables.map((table) => new Map(keys.map((key, i) => [key, table[i]!]))),
-      truth,
-    ),
-    bounds: second === undefined ? `norm ${digits(first!)}` : `${first} cells of ${second.toLocaleString('en')}`,
+  const cellsOfTable = (table: readonly number[]): Cells => new Map(keys.map((key, i) => [key, table[i]!]));
+  return PeerOutput.parse(JSON.parse(output)).map(({ bounds, tables }) => ({
+    error: errorOf(tables.map(cellsOfTable), truth),
+    bounds: peerBoundsText(bounds),
   }));
 };
 
@@ -163,7 +175,7 @@ const measure = async (questions: readonly Question[], scenario: Scenario): Prom
     const scs = await step(`SCS: ${label}`, () => askScs(text, truth, scenario));
     const peers = scenario.hasPeers ? await step(`Peers: ${label}`, () => askPeers(question, truth, scenario)) : [];
     const absent = PEERS.slice(peers.length).map(() => LEFT_OUT);
-    const figures = [scs.error, scs.tail, ...peers.map(({ error }) => error)];
+    const figures = [scs.error, scs.p95Error, ...peers.map(({ error }) => error)];
     errors.push([label, String(truth.size), ...figures.map(percent), ...absent]);
     bounds.push([label, ...[scs, ...peers].map((outcome) => outcome.bounds), ...absent]);
   }

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import type { StatementResult } from '@scs/statistics/internal/answer/result.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
-import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
+import { loadPostgres, type Postgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
-import { LocalSnapshot } from '@scs/trial';
+import { LocalSnapshot, type LocalGroup } from '@scs/trial';
 import { step } from '../../scripts/host/progress.ts';
 import { prepareData, withDuckDb } from '../../demo/data.ts';
 import { purchaseTable } from '../../demo/truth.ts';
@@ -25,8 +25,11 @@ const CELLS = 'FROM retail.purchase GROUP BY 1, 2';
 const TOP_THREE = `SELECT * FROM (
   SELECT age_band, department, sum(spend), rank() OVER (PARTITION BY age_band ORDER BY sum(spend) DESC) AS place ${CELLS}
 ) ranked WHERE place <= 3`;
+const PLACE_COLUMN = 3;
 
-const demoPurchases = (folder: string) =>
+type Catalogue = ReturnType<typeof aSqlCatalogue>;
+
+const demoPurchases = (folder: string): Promise<{ catalogue: Catalogue; file: string }> =>
   withDuckDb(async (db) => {
     await db.run(purchaseTable(await prepareData()));
     const valuesOf = async (column: string): Promise<string[]> => {
@@ -43,14 +46,68 @@ type Row = StatementResult['rows'][number];
 const cellOf = ([age, department]: Row): string => `${age!.text} / ${department!.text}`;
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 
-/** For each age group, its true top three are found, uncertain, absent with a note, or wrong. */
-const verdictsOf = ({ rows, ranking }: StatementResult, truth: StatementResult): string[] =>
-  [...Map.groupBy(truth.rows, ([age]) => age!.text)].map(([age, trueTop]) => {
-    const rowsOfAge = [...rows.entries()].filter(([, row]) => row[0]!.text === age);
-    if (trueTop.every((row) => rowsOfAge.some(([, shown]) => cellOf(shown) === cellOf(row)))) return 'found';
-    if (rowsOfAge.length === 0) return ranking?.hasHiddenRival ? 'absent' : 'wrong';
-    return rowsOfAge.some(([i]) => ranking?.uncertainRows?.includes(i)) ? 'uncertain' : 'wrong';
+/**
+ * An answer shows an age group's true top three, calls its ranking uncertain, leaves the group out
+ * with a note, or misleads.
+ */
+type Verdict = 'found' | 'uncertain' | 'absent' | 'wrong';
+
+const verdictsOf = ({ rows, ranking }: StatementResult, truth: StatementResult): Verdict[] => {
+  const trueTopByAge = Map.groupBy(truth.rows, ([age]) => age!.text);
+  return [...trueTopByAge].map(([age, trueTop]) => {
+    const rowIndexes = [...rows.keys()].filter((i) => rows[i]![0]!.text === age);
+    const shownCells = rowIndexes.map((i) => cellOf(rows[i]!));
+    if (trueTop.every((row) => shownCells.includes(cellOf(row)))) return 'found';
+    if (shownCells.length === 0) return ranking?.hasHiddenRival ? 'absent' : 'wrong';
+    return rowIndexes.some((i) => ranking?.uncertainRows?.includes(i)) ? 'uncertain' : 'wrong';
   });
+};
+
+/** The top list and the whole table as one report, with their true results. */
+interface Question {
+  readonly report: ReturnType<typeof planReport>;
+  readonly trueTop: StatementResult;
+  readonly trueTable: StatementResult;
+  /** The true number of households in each cell. */
+  readonly households: ReadonlyMap<string, number>;
+}
+
+interface Run {
+  readonly verdicts: readonly Verdict[];
+  readonly shownCells: readonly string[];
+  readonly numbers: readonly Compared[];
+}
+
+const questionOf = async (group: LocalGroup, catalogue: Catalogue, postgres: Postgres): Promise<Question> => {
+  const plan = (text: string): Question['report'] => planReport({ text, name: 'report' }, catalogue, postgres);
+  // Both statements read one aggregate, so the whole table costs nothing more.
+  const report = plan(`${TOP_THREE}; SELECT age_band, department, sum(spend) ${CELLS}`);
+  const [trueTop, trueTable] = await group.truth(report, postgres);
+  const [counted] = await group.truth(plan(`SELECT age_band, department, count(DISTINCT subject) ${CELLS}`), postgres);
+  const households = new Map(counted!.rows.map((row) => [cellOf(row), Number(row[2]!.text)]));
+  return { report, trueTop: trueTop!, trueTable: trueTable!, households };
+};
+
+const figuresOf = (runs: readonly Run[], { trueTop, households }: Question): string[] => {
+  const soundRuns = runs.filter((run) => !run.verdicts.includes('wrong'));
+  const verdicts = runs.flatMap((run) => run.verdicts);
+  const shareOf = (verdict: Verdict): number => verdicts.filter((one) => one === verdict).length / verdicts.length;
+
+  const shownCells = runs.flatMap((run) => run.shownCells);
+  const firstPlaces = trueTop.rows.filter((row) => row[PLACE_COLUMN]!.text === '1').map(cellOf);
+  const crowded = firstPlaces.filter((cell) => households.get(cell)! >= MANY_HOUSEHOLDS);
+  const shownCrowded = shownCells.filter((cell) => crowded.includes(cell));
+  const shownSparse = shownCells.filter((cell) => (households.get(cell) ?? 0) <= FEW_HOUSEHOLDS);
+  return [
+    percent(soundRuns.length / runs.length),
+    percent(shareOf('found')),
+    percent(shareOf('uncertain')),
+    percent(shareOf('absent')),
+    percent(shownCrowded.length / crowded.length / runs.length),
+    (shownSparse.length / runs.length).toFixed(2),
+    percent(coverageOf(runs.flatMap((run) => run.numbers))),
+  ];
+};
 
 export const sqlBreakdowns = async (runs: number): Promise<BenchReport> => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'scs-breakdowns-'));
@@ -58,37 +115,22 @@ export const sqlBreakdowns = async (runs: number): Promise<BenchReport> => {
   const postgres = await loadPostgres();
   using snapshot = await LocalSnapshot.open(file);
   const group = groupOf(catalogue, snapshot);
-  const plan = (text: string) => planReport({ text, name: 'report' }, catalogue, postgres);
-  // Both statements read one aggregate, so the whole table costs nothing more.
-  const report = plan(`${TOP_THREE}; SELECT age_band, department, sum(spend) ${CELLS}`);
-  const [trueTop, trueTable] = await group.truth(report, postgres);
-  const [counted] = await group.truth(plan(`SELECT age_band, department, count(DISTINCT subject) ${CELLS}`), postgres);
-  const households = new Map(counted!.rows.map((row) => [cellOf(row), Number(row[2]!.text)]));
-  const largest = trueTop!.rows.filter((row) => row[3]!.text === '1').map(cellOf);
-  const crowded = largest.filter((cell) => households.get(cell)! >= MANY_HOUSEHOLDS);
+  const question = await questionOf(group, catalogue, postgres);
+  const { report, trueTop, trueTable } = question;
 
   const measure = async (rho: number): Promise<string[]> => {
     const request = { rho, maxRho: rho, fresh: true };
     const preparation = await prepare(report, request, group.settingOf(report), group.runner());
-    const verdicts: string[][] = [];
-    const shownCells: string[] = [];
-    const numbers: Compared[] = [];
+    const answered: Run[] = [];
     for (let run = 0; run < runs; run++) {
       const [top, table] = (await ask(preparation, group.runner({ seed: `${rho} ${run}` }), postgres)).statements;
-      verdicts.push(verdictsOf(top!.result, trueTop!));
-      shownCells.push(...table!.result.rows.map(cellOf));
-      numbers.push(...compared(table!.result, trueTable!));
+      answered.push({
+        verdicts: verdictsOf(top!.result, trueTop),
+        shownCells: table!.result.rows.map(cellOf),
+        numbers: compared(table!.result, trueTable),
+      });
     }
-    const ofGroups = (verdict: string): string =>
-      percent(verdicts.flat().filter((one) => one === verdict).length / verdicts.flat().length);
-    return [
-      String(rho),
-      percent(verdicts.filter((ofRun) => !ofRun.includes('wrong')).length / runs),
-      ...['found', 'uncertain', 'absent'].map(ofGroups),
-      percent(shownCells.filter((cell) => crowded.includes(cell)).length / crowded.length / runs),
-      (shownCells.filter((cell) => (households.get(cell) ?? 0) <= FEW_HOUSEHOLDS).length / runs).toFixed(2),
-      percent(coverageOf(numbers)),
-    ];
+    return [String(rho), ...figuresOf(answered, question)];
   };
   const rows: string[][] = [];
   for (const rho of RHOS) rows.push(await step(`Asking at rho ${rho}`, () => measure(rho)));
@@ -104,7 +146,7 @@ export const sqlBreakdowns = async (runs: number): Promise<BenchReport> => {
   ];
   return {
     name: 'sql-breakdowns',
-    work: [`The statement has ${trueTable!.cells} cells, and is asked ${runs} times at each rho in three Vaults.`],
+    work: [`The statement has ${trueTable.cells} cells, and is asked ${runs} times at each rho in three Vaults.`],
     tables: [{ head, rows }],
   };
 };

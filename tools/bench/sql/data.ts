@@ -32,6 +32,10 @@ const COLUMNS = {
 };
 const DEMOGRAPHICS = new Set(['age_band', 'income_band', 'household_size']);
 
+const RAW_COLUMNS = Object.entries(COLUMNS)
+  .map(([name, value]) => `${value} AS "raw.${name}"`)
+  .join();
+
 /** Copies whole households under new numbers until there are enough records, sorted by subject. */
 const snapshotQuery = (raw: string, records: number): string => `
   WITH sizes AS (SELECT household_id, count(*) AS size FROM '${raw}/transactions.parquet' GROUP BY 1),
@@ -39,13 +43,24 @@ const snapshotQuery = (raw: string, records: number): string => `
     SELECT household_id, copy, row_number() OVER copies AS subject
     FROM sizes, range(${Math.ceil(records / SOURCE_RECORDS)}) AS t(copy)
     WINDOW copies AS (ORDER BY copy, household_id) QUALIFY sum(size) OVER copies - size < ${records})
-  SELECT subject, ${Object.entries(COLUMNS)
-    .map(([name, value]) => `${value} AS "raw.${name}"`)
-    .join()}
+  SELECT subject, ${RAW_COLUMNS}
   FROM '${raw}/transactions.parquet' JOIN households USING (household_id)
   LEFT JOIN '${raw}/products.parquet' USING (product_id)
   LEFT JOIN '${raw}/demographics.parquet' USING (household_id)
   ORDER BY subject, transaction_timestamp, product_id`;
+
+/** The lists come from the tables of products and households, so they are equal at every size. */
+const valueLists = async (db: DuckDBConnection, raw: string): Promise<Record<string, string[]>> => {
+  await db.run(
+    `CREATE VIEW listed AS FROM '${raw}/products.parquet' UNION ALL BY NAME FROM '${raw}/demographics.parquet'`,
+  );
+  const lists: Record<string, string[]> = {};
+  for (const [name, value] of Object.entries(COLUMNS).filter(([column]) => column in LISTS)) {
+    const found = await db.runAndReadAll(`SELECT DISTINCT ${value} FROM listed WHERE ${value} IS NOT NULL ORDER BY 1`);
+    lists[name] = found.getRows().map(([text]) => String(text));
+  }
+  return lists;
+};
 
 /** Prepares the file once. Without `records`, it holds the data set as it is. */
 export const purchases = async (records = SOURCE_RECORDS): Promise<Purchases> => {
@@ -59,17 +74,7 @@ export const purchases = async (records = SOURCE_RECORDS): Promise<Purchases> =>
       );
       await rename(partial, snapshot);
     }
-    // The lists come from the tables of products and households, so they are equal at every size.
-    await db.run(
-      `CREATE VIEW listed AS FROM '${raw}/products.parquet' UNION ALL BY NAME FROM '${raw}/demographics.parquet'`,
-    );
-    const lists: Record<string, string[]> = {};
-    for (const [name, value] of Object.entries(COLUMNS).filter(([column]) => column in LISTS)) {
-      const found = await db.runAndReadAll(
-        `SELECT DISTINCT ${value} FROM listed WHERE ${value} IS NOT NULL ORDER BY 1`,
-      );
-      lists[name] = found.getRows().map(([text]) => String(text));
-    }
+    const lists = await valueLists(db, raw);
     const [counts] = (await db.runAndReadAll(`SELECT count(*), max(subject) FROM '${snapshot}'`)).getRows();
     return {
       snapshot,
@@ -82,9 +87,10 @@ export const purchases = async (records = SOURCE_RECORDS): Promise<Purchases> =>
 
 /** Defines `retail.purchase` as an analyst sees it, for statements that DuckDB runs as written. */
 export const createPurchaseView = async (db: DuckDBConnection, { snapshot }: Purchases): Promise<void> => {
-  const columns = Object.keys(COLUMNS).map(
-    (name) => `${DEMOGRAPHICS.has(name) ? `coalesce("raw.${name}", 'unknown')` : `"raw.${name}"`} AS ${name}`,
-  );
+  const columns = Object.keys(COLUMNS).map((name) => {
+    if (DEMOGRAPHICS.has(name)) return `coalesce("raw.${name}", 'unknown') AS ${name}`;
+    return `"raw.${name}" AS ${name}`;
+  });
   await db.run(
     `CREATE SCHEMA retail; CREATE VIEW retail.purchase AS SELECT subject, ${columns.join()} FROM '${snapshot}'`,
   );

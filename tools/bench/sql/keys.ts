@@ -5,7 +5,7 @@ import { findingsIn } from '@scs/client/internal/sql/asking/keys/search.ts';
 import { OTHER_KEY } from '@scs/planner/internal/formats/found-keys.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
-import type { StatementResult } from '@scs/client/sql';
+import type { ReportAnswer, StatementResult } from '@scs/client/sql';
 import { step } from '../../scripts/host/progress.ts';
 import { catalogue, groupOf } from '../../../test/sql/text/diagnoses.ts';
 import { diagnosesOf, type Population } from '../../../test/sql/text/people.ts';
@@ -17,7 +17,32 @@ const CODES = 5000;
 const TOP_TEN = 'SELECT code, count(DISTINCT subject) FROM diagnosis GROUP BY 1 ORDER BY 2 DESC LIMIT 10';
 const TITLES = { codes: 'codes of 5 bytes', names: 'names of 27 to 46 bytes' };
 
-const keysOf = ({ rows }: StatementResult) => rows.map(([key]) => key!.text).filter((key) => key !== OTHER_KEY);
+const keysOf = ({ rows }: StatementResult): (string | null)[] =>
+  rows.map(([key]) => key!.text).filter((key) => key !== OTHER_KEY);
+
+interface Run {
+  /** The number of the true ten keys that the answer shows. */
+  readonly hits: number;
+  /** All keys that the searches found, shown or not. */
+  readonly found: readonly unknown[];
+}
+
+const scoreRun = (answer: ReportAnswer, truth: StatementResult): Run => {
+  const shownKeys = keysOf(answer.statements[0]!.result);
+  const trueKeys = keysOf(truth);
+  const searches = answer.paid.filter(({ plan }) => plan.statements.some(searchesKeys));
+  return {
+    hits: shownKeys.filter((key) => trueKeys.includes(key)).length,
+    found: searches.flatMap(findingsIn).flatMap(({ keys }) => keys ?? []),
+  };
+};
+
+const figuresOf = (runs: readonly Run[], presentKeys: ReadonlySet<unknown>): string[] => {
+  const hits = runs.map((run) => run.hits);
+  const foundCounts = runs.map(({ found }) => found.length);
+  const madeUp = runs.flatMap(({ found }) => found).filter((key) => !presentKeys.has(key));
+  return [median(hits), Math.min(...hits), median(foundCounts), madeUp.length].map(String);
+};
 
 const measure = async (population: Population, runs: number): Promise<string[]> => {
   const postgres = await loadPostgres();
@@ -29,21 +54,15 @@ const measure = async (population: Population, runs: number): Promise<string[]> 
     sql: "SELECT DISTINCT COLUMNS('code') FROM read_parquet($1)",
     parameters: [snapshot.input.snapshot],
   });
-  const present = new Set(rows.flat());
-  const hits: number[] = [];
-  const found: (readonly unknown[])[] = [];
+  const presentKeys = new Set(rows.flat());
+  const scored: Run[] = [];
   for (let seed = 1; seed <= runs; seed++) {
     const runner = group.runner({ seed, noise: 'normal' });
     const request = { rho: RHO, maxRho: RHO, fresh: true };
-    const answer = await ask(await prepare(report, request, group.settingOf(report), runner), runner, postgres);
-    const { result } = answer.statements[0]!;
-    hits.push(keysOf(result).filter((key) => keysOf(truth!).includes(key)).length);
-    const searches = answer.paid.filter(({ plan }) => plan.statements.some(searchesKeys));
-    found.push(searches.flatMap(findingsIn).flatMap(({ keys }) => keys ?? []));
+    const preparation = await prepare(report, request, group.settingOf(report), runner);
+    scored.push(scoreRun(await ask(preparation, runner, postgres), truth!));
   }
-  const madeUp = found.flat().filter((key) => !present.has(key));
-  const figures = [median(hits), Math.min(...hits), median(found.map(({ length }) => length)), madeUp.length];
-  return [TITLES[population.spelling], population.people.toLocaleString('en-US'), ...figures.map(String)];
+  return [TITLES[population.spelling], population.people.toLocaleString('en-US'), ...figuresOf(scored, presentKeys)];
 };
 
 export const sqlKeys = async (sizes: readonly number[], runs: number): Promise<BenchReport> => {

@@ -8,6 +8,7 @@ import json
 import sqlite3
 import sys
 import warnings
+from functools import partial
 
 import numpy
 import pipeline_dp
@@ -17,32 +18,47 @@ from pydp.algorithms.numerical_mechanisms import GaussianMechanism
 
 warnings.simplefilter("ignore")
 request = json.load(sys.stdin)
-CELLS, VAULTS, EPSILON, DELTA = (request[name] for name in ("cells", "vaults", "epsilon", "delta"))
-rows = [tuple(row) for row in request["rows"] if row[2] > 0]
-vault_rows = [[row for row in rows if row[0] % VAULTS == vault] for vault in range(VAULTS)]
+CELLS = request["cells"]
+VAULTS = request["vaults"]
+EPSILON = request["epsilon"]
+DELTA = request["delta"]
+rows = [(subject, cell, value) for subject, cell, value in request["rows"] if value > 0]
+rows_by_vault = [
+    [(subject, cell, value) for subject, cell, value in rows if subject % VAULTS == vault] for vault in range(VAULTS)
+]
 
+# Each of these arrays has one entry for each row.
 subjects, cells, values = numpy.array(rows).T
 matrix = numpy.zeros((subjects.max() + 1, CELLS))
 matrix[subjects, cells] = values
 truth = matrix.sum(axis=0)
+
+# Both variances are for a sensitivity of 1.
 GAUSSIAN_VARIANCE = GaussianMechanism(EPSILON, DELTA, 1.0).std ** 2
 LAPLACE_VARIANCE = 2 / EPSILON**2
+# These quantiles of the values are tried as the largest value.
 QUANTILES = numpy.r_[numpy.linspace(0.05, 0.95, 19), 0.97, 0.98, 0.99, 0.995, 0.999, 1]
+
+
+def sum_by_cell(row_values):
+    return numpy.bincount(cells, row_values, CELLS)
 
 
 def best_bounds(noise_variance):
     """The cells for each subject and the largest value that give the least expected error."""
-    entered = numpy.bincount(subjects)[subjects]
+    cells_of_subject = numpy.bincount(subjects)[subjects]
 
     def squared_error(bounds):
         max_cells, max_value = bounds
-        kept, clamped = numpy.minimum(1, max_cells / entered), numpy.minimum(values, max_value)
-        bias = numpy.bincount(cells, kept * clamped, CELLS) - truth
-        sampling = numpy.bincount(cells, kept * (1 - kept) * clamped**2, CELLS)
-        return numpy.mean(bias**2 + sampling) + VAULTS * noise_variance(max_cells, max_value)
+        # A peer keeps max_cells of a subject's rows at random, which adds a bias and a variance.
+        keep_chance = numpy.minimum(1, max_cells / cells_of_subject)
+        clamped = numpy.minimum(values, max_value)
+        bias = sum_by_cell(keep_chance * clamped) - truth
+        sampling_variance = sum_by_cell(keep_chance * (1 - keep_chance) * clamped**2)
+        return numpy.mean(bias**2 + sampling_variance) + VAULTS * noise_variance(max_cells, max_value)
 
     limits = {int(limit) for limit in numpy.quantile(values, QUANTILES)}
-    counts = range(1, entered.max() + 1)
+    counts = range(1, cells_of_subject.max() + 1)
     return min(((count, limit) for count in counts for limit in limits), key=squared_error)
 
 
@@ -76,10 +92,10 @@ def smartnoise():
         "amount": {"type": "int", "lower": 0, "upper": max_value},
     }
 
-    def answerer(own):
+    def answerer(vault_rows):
         connection = sqlite3.connect(":memory:")
         connection.execute("CREATE TABLE totals (subject INTEGER, cell INTEGER, amount INTEGER)")
-        connection.executemany("INSERT INTO totals VALUES (?, ?, ?)", own)
+        connection.executemany("INSERT INTO totals VALUES (?, ?, ?)", vault_rows)
         privacy = snsql.Privacy(epsilon=EPSILON, delta=DELTA)
         metadata = {"": {"": {"totals": dict(table)}}}
         reader = snsql.from_connection(connection, engine="sqlite", privacy=privacy, metadata=metadata)
@@ -88,13 +104,13 @@ def smartnoise():
         assert abs(epsilon - EPSILON) < 1e-9, f"SmartNoise SQL spends an epsilon of {epsilon}"
         return lambda: as_table(reader.execute(query)[1:])
 
-    return [max_cells, max_value], [answerer(own) for own in vault_rows]
+    return [max_cells, max_value], [answerer(vault_rows) for vault_rows in rows_by_vault]
 
 
-def aggregate(own, partitions, **parameters):
+def aggregate(vault_rows, partitions, **parameters):
     accountant = pipeline_dp.NaiveBudgetAccountant(total_epsilon=EPSILON, total_delta=DELTA)
     result = pipeline_dp.DPEngine(accountant, pipeline_dp.LocalBackend()).aggregate(
-        own,
+        vault_rows,
         pipeline_dp.AggregateParams(
             noise_kind=pipeline_dp.NoiseKind.GAUSSIAN, max_contributions_per_partition=1, **parameters
         ),
@@ -108,20 +124,20 @@ def aggregate(own, partitions, **parameters):
 def pipeline_sums():
     max_cells, max_value = best_bounds(lambda count, limit: GAUSSIAN_VARIANCE * count * limit**2)
 
-    def answer(own):
+    def answer(vault_rows):
         bounds = {"max_partitions_contributed": max_cells, "min_value": 0, "max_value": max_value}
-        result = aggregate(own, list(range(CELLS)), metrics=[pipeline_dp.Metrics.SUM], **bounds)
+        result = aggregate(vault_rows, list(range(CELLS)), metrics=[pipeline_dp.Metrics.SUM], **bounds)
         return as_table((cell, metrics.sum) for cell, metrics in result)
 
-    return [max_cells, max_value], [lambda own=own: answer(own) for own in vault_rows]
+    return [max_cells, max_value], [partial(answer, vault_rows) for vault_rows in rows_by_vault]
 
 
 def pipeline_vectors():
     length = best_length()
 
-    def answer(own):
+    def answer(vault_rows):
         [(_, metrics)] = aggregate(
-            [(subject, 0, matrix[subject].copy()) for subject in {row[0] for row in own}],
+            [(subject, 0, matrix[subject].copy()) for subject in {row[0] for row in vault_rows}],
             # PipelineDP fails on a list of public partitions here, because it adds an empty vector.
             None,
             public_partitions_already_filtered=True,
@@ -133,12 +149,13 @@ def pipeline_vectors():
         )
         return numpy.array(metrics.vector_sum)
 
-    return [length], [lambda own=own: answer(own) for own in vault_rows]
+    return [length], [partial(answer, vault_rows) for vault_rows in rows_by_vault]
 
 
 def measured(peer):
-    bounds, vaults = peer()
-    tables = [sum(answer() for answer in vaults).tolist() for _ in range(request["runs"])]
+    """A peer returns its bounds, and for each Vault a function that draws that Vault's table."""
+    bounds, answerers = peer()
+    tables = [sum(answer() for answer in answerers).tolist() for _ in range(request["runs"])]
     return {"bounds": bounds, "tables": tables}
 
 

@@ -2,14 +2,17 @@
  * Measures answers with and without the row limit that inference proposes, on made-up people.
  *
  *   node tools/bench/sql/row-limits.ts [RUNS] [PATTERN] [none,own,other]
+ *
+ * PATTERN selects cases by name. The limit on a person's rows is none, the one proposed for the
+ * table itself, or the one proposed for another sample of half as many people.
  */
 import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { quantilesOf } from '@scs/statistics/internal/answer/clipping/restored-sum.ts';
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
-import { fileRecords, productionPolicy, studyPolicy } from '@scs/trial';
-import { compared, coverageOf, holds } from '../../../test/sql/coverage.ts';
+import { fileRecords, productionPolicy, studyPolicy, type TrialRecords } from '@scs/trial';
+import { compared, coverageOf, holds, type Compared } from '../../../test/sql/coverage.ts';
 import { redraws, type Redraw } from './redraws.ts';
 
 interface Case {
@@ -63,7 +66,8 @@ const CASES: Readonly<Record<string, Case>> = {
 };
 const WARDS = ['heart', 'eye', 'lung', 'skin'];
 
-const sampleIn = (folder: string, { people, rows, vaults = 1 }: Case, seed: number): string[] => {
+/** Writes the visits of each Vault into a folder, and returns these folders. */
+const writeSample = (folder: string, { people, rows, vaults = 1 }: Case, seed: number): string[] => {
   const uniform = seededUniform(seed);
   const normal = seededNormal(-seed);
   return Array.from({ length: vaults }, (_, vault) => {
@@ -82,47 +86,61 @@ const percent = (share: number): string => (100 * share).toFixed(1);
 const isWarned = ({ answer }: Redraw): boolean =>
   answer.tables[0]!.notes.some(({ code }) => code === 'bound-far-below-limit');
 
+const median = (numbers: readonly number[]): number => quantilesOf(numbers, Number)(0.5);
+
+/** Compares the estimates of the clipped values with the truth under the same bounds. */
+const comparedWhenClipped = ({ result, clipped }: Redraw): Compared[] => {
+  const rows = result.rows.map((row) => row.map((value) => value.clipped ?? value));
+  return compared({ ...result, rows }, clipped);
+};
+
 const figuresOf = (draws: readonly Redraw[]): string[] => {
   const numbers = draws.flatMap((draw) =>
     compared(draw.result, draw.truth).map((one) => ({ ...one, isWarned: isWarned(draw) })),
   );
-  const clipped = draws.flatMap(({ result, clipped: truth }) =>
-    compared({ ...result, rows: result.rows.map((row) => row.map((value) => value.clipped ?? value)) }, truth),
-  );
   const errors = numbers.map(({ value, truth }) => Math.abs(value / truth - 1));
-  return [
-    coverageOf(numbers),
-    draws.filter(isWarned).length / draws.length,
-    numbers.filter((one) => one.isWarned || holds(one)).length / numbers.length,
-    quantilesOf(errors, Number)(0.5),
-    Math.hypot(...errors) / Math.sqrt(errors.length),
-    quantilesOf(numbers, ({ low, high, truth }) => (high - low) / 2 / Math.abs(truth))(0.5),
-    coverageOf(clipped),
-  ].map(percent);
+  const shares = {
+    coverage: coverageOf(numbers),
+    warned: draws.filter(isWarned).length / draws.length,
+    coveredOrWarned: numbers.filter((one) => one.isWarned || holds(one)).length / numbers.length,
+    medianError: median(errors),
+    rootMeanSquareError: Math.hypot(...errors) / Math.sqrt(errors.length),
+    halfWidth: median(numbers.map(({ low, high, truth }) => (high - low) / 2 / Math.abs(truth))),
+    clippedCoverage: coverageOf(draws.flatMap(comparedWhenClipped)),
+  };
+  return Object.values(shares).map(percent);
+};
+
+const proposedLimit = ({ catalogue }: TrialRecords): number | undefined =>
+  catalogue.domains.find((domain) => domain.maxRows)?.maxRows;
+
+/** Replaces the proposed limit by `maxRows`, or removes it. */
+const withRowLimit = (records: TrialRecords, maxRows: number | undefined): TrialRecords => {
+  const domains = records.catalogue.domains.map(({ maxRows: proposed, ...domain }) =>
+    proposed && maxRows ? { ...domain, maxRows } : domain,
+  );
+  return { ...records, catalogue: { ...records.catalogue, domains } };
 };
 
 const [runs = '200', pattern = '', kinds = 'none,own,other'] = process.argv.slice(2);
 console.log(
   'case | maxRows | answers | coverage | warned | either | median error | typical error | half width | clipped coverage',
 );
-for (const [name, one] of Object.entries(CASES).filter(([key]) => new RegExp(pattern).test(key))) {
+for (const [name, scenario] of Object.entries(CASES)) {
+  if (!new RegExp(pattern).test(name)) continue;
   using folder = mkdtempDisposableSync(join(tmpdir(), 'row-limits-'));
-  const data = sampleIn(folder.path, one, 1);
-  using ownSample = await fileRecords({ data });
-  using otherSample = await fileRecords({ data: sampleIn(folder.path, { ...one, people: one.people / 2 }, 2) });
-  // The limits are none, the table's own, and that of another sample of half as many people.
-  const proposed = [ownSample, otherSample].map(
-    ({ catalogue }) => catalogue.domains.find((domain) => domain.maxRows)?.maxRows,
-  );
-  const limits = kinds.split(',').map((kind) => proposed[['own', 'other'].indexOf(kind)]);
+  const halved = { ...scenario, people: scenario.people / 2 };
+  using ownSample = await fileRecords({ data: writeSample(folder.path, scenario, 1) });
+  using otherSample = await fileRecords({ data: writeSample(folder.path, halved, 2) });
+  const limitByKind = new Map([
+    ['own', proposedLimit(ownSample)],
+    ['other', proposedLimit(otherSample)],
+  ]);
+  const limits = kinds.split(',').map((kind) => limitByKind.get(kind));
   for (const maxRows of new Set(limits)) {
-    const domains = ownSample.catalogue.domains.map(({ maxRows: had, ...domain }) => ({
-      ...domain,
-      ...(had && maxRows && { maxRows }),
-    }));
-    const records = { ...ownSample, catalogue: { ...ownSample.catalogue, domains } };
-    const policy = one.isStudy ? studyPolicy() : productionPolicy();
-    const draws = await redraws(records, policy, one.sql ?? COUNT, {}, Number(runs));
+    const records = withRowLimit(ownSample, maxRows);
+    const policy = scenario.isStudy ? studyPolicy() : productionPolicy();
+    const draws = await redraws(records, policy, scenario.sql ?? COUNT, {}, Number(runs));
     console.log([name, maxRows ?? 'none', draws.length, ...figuresOf(draws)].join(' | '));
   }
 }

@@ -10,45 +10,87 @@ import { median, seconds, times } from '../figures.ts';
 import type { BenchReport } from '../report.ts';
 import { generate, progress, rowsOf, VAULTS, type Rows } from './tpch.ts';
 
+/** Each Vault has a part of these tables, and a whole copy of the others. */
 const SPLIT_TABLES = ['customer', 'orders', 'lineitem'];
 const TABLES = [...SPLIT_TABLES, 'part', 'partsupp', 'supplier', 'nation', 'region'];
 const FLAGS = ['--subject=customer.c_custkey', '--policy=study', '--budget=50%', '--output=json'];
 /** The plugin preloads this script, which writes its CPU time to a file on exit. */
-const USAGE = `process.on('exit', () => require('node:fs').writeFileSync(process.env.USAGE, JSON.stringify(process.cpuUsage())));`;
+const USAGE_SCRIPT = `process.on('exit', () => require('node:fs').writeFileSync(process.env.USAGE, JSON.stringify(process.cpuUsage())));`;
 
 const msOf = ({ user, system }: NodeJS.CpuUsage): number => (user + system) / 1000;
 
+const BARE_RUNS = 3;
+const TOLERANCE = { absolute: 1, relative: 1e-5 };
+
+interface BareRun {
+  readonly ms: number;
+  readonly rows: Rows;
+}
+
+interface PluginRun {
+  readonly ms: number;
+  readonly json: string;
+}
+
+/** Defines a table over the Vaults' CSV files, for a WITH clause. */
+const tableOverFiles = (table: string, data: readonly string[]): string => {
+  const folders = SPLIT_TABLES.includes(table) ? data : data.slice(0, 1);
+  const files = folders.map((folder) => `'${folder}/${table}.csv'`);
+  return `${table} AS (FROM read_csv([${files.join()}]))`;
+};
+
 /** Runs the query in DuckDB on the CSV files, and returns its CPU time and rows. */
-const bare = async (data: readonly string[], query: string) => {
+const runBare = async (data: readonly string[], query: string): Promise<BareRun> => {
   using stack = new DisposableStack();
-  const duckdb = await stack
-    .adopt(await DuckDBInstance.create(':memory:', { threads: '2' }), (one) => one.closeSync())
-    .connect();
-  const tables = TABLES.filter((table) => query.split(/\W/).includes(table)).map((table) => {
-    const folders = SPLIT_TABLES.includes(table) ? data : data.slice(0, 1);
-    return `${table} AS (FROM read_csv([${folders.map((folder) => `'${folder}/${table}.csv'`).join()}]))`;
-  });
+  const instance = stack.adopt(await DuckDBInstance.create(':memory:', { threads: '2' }), (one) => one.closeSync());
+  const duckdb = await instance.connect();
+  const words = query.split(/\W/);
+  const tables = TABLES.filter((table) => words.includes(table)).map((table) => tableOverFiles(table, data));
   const begun = process.cpuUsage();
   const rows = await rowsOf(duckdb, `WITH ${tables.join()} ${query}`);
   return { ms: msOf(process.cpuUsage(begun)), rows };
 };
 
+const fastestBareRun = async (data: readonly string[], query: string): Promise<BareRun> => {
+  const runs: BareRun[] = [];
+  while (runs.length < BARE_RUNS) runs.push(await runBare(data, query));
+  return runs.toSorted((a, b) => a.ms - b.ms)[0]!;
+};
+
+/** A row has its keys first and its number last. */
+const keyOf = (row: readonly unknown[]): string => row.slice(0, -1).join();
+
 /** Returns how many true rows the answer shows. Throws if it differs from DuckDB's. */
 const checkedRows = (json: string, expected: Rows): number => {
   if (json.includes('Even without noise')) throw new Error(`try differs from plain SQL: ${json}`);
   const { statements } = JSON.parse(json) as { statements: { rows: Record<string, unknown>[] }[] };
-  const shown = new Map(
-    statements[0]!.rows
-      .map((row) => Object.values(row))
-      .map((cells) => [cells.slice(0, -1).join(), cells.at(-1) as Estimate]),
-  );
-  const pairs = expected.flatMap((row) => {
-    const estimate = shown.get(row.slice(0, -1).join());
-    return estimate ? { truth: Number(estimate.truth), wanted: Number(row.at(-1)) } : [];
-  });
-  const wrong = pairs.find(({ truth, wanted }) => !(Math.abs(truth - wanted) <= 1 + 1e-5 * Math.abs(wanted)));
-  if (wrong) throw new Error(`try shows the truth ${wrong.truth}, and DuckDB has ${wrong.wanted}`);
-  return pairs.length;
+  const shownRows = statements[0]!.rows.map((row) => Object.values(row));
+  const estimates = new Map(shownRows.map((row) => [keyOf(row), row.at(-1) as Estimate]));
+  let checked = 0;
+  for (const row of expected) {
+    const estimate = estimates.get(keyOf(row));
+    if (!estimate) continue;
+    const truth = Number(estimate.truth);
+    const wanted = Number(row.at(-1));
+    const agrees = Math.abs(truth - wanted) <= TOLERANCE.absolute + TOLERANCE.relative * Math.abs(wanted);
+    if (!agrees) throw new Error(`try shows the truth ${truth}, and DuckDB has ${wanted}`);
+    checked++;
+  }
+  return checked;
+};
+
+/** Bundles the plugin in `path`. Returns a function that runs its `try` as a process. */
+const installPlugin = async (path: string, data: readonly string[]): Promise<(query: string) => PluginRun> => {
+  symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(path, 'node_modules'));
+  writeFileSync(join(path, 'usage.cjs'), USAGE_SCRIPT);
+  const command = ['--require', join(path, 'usage.cjs'), await buildPlugin(join(path, 'kubectl-symphony')), 'try'];
+  const env = { USAGE: join(path, 'usage'), TMPDIR: path };
+  return (query) => {
+    const args = [...command, ...data.map((folder) => `--data=${folder}`), ...FLAGS, query];
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
+    if (status !== 0) throw new Error(`try failed: ${stderr}`);
+    return { ms: msOf(JSON.parse(readFileSync(env.USAGE, 'utf8')) as NodeJS.CpuUsage), json: stdout };
+  };
 };
 
 export const tpchTrial = async (scale: number, runs: number, queries: readonly number[]): Promise<BenchReport> => {
@@ -58,23 +100,12 @@ export const tpchTrial = async (scale: number, runs: number, queries: readonly n
   const data = VAULTS.map((vault) => join(path, vault));
   progress(`Generating TPC-H at scale ${scale}`);
   await generate(duckdb, scale, data);
-  symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(path, 'node_modules'));
-  writeFileSync(join(path, 'usage.cjs'), USAGE);
-  const command = ['--require', join(path, 'usage.cjs'), await buildPlugin(join(path, 'kubectl-symphony')), 'try'];
-  const env = { USAGE: join(path, 'usage'), TMPDIR: path };
-  const tried = (query: string) => {
-    const args = [...command, ...data.map((folder) => `--data=${folder}`), ...FLAGS, query];
-    const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
-    if (status !== 0) throw new Error(`try failed: ${stderr}`);
-    return { ms: msOf(JSON.parse(readFileSync(env.USAGE, 'utf8')) as NodeJS.CpuUsage), json: stdout };
-  };
+  const runTry = await installPlugin(path, data);
   const rows = [];
   for (const [number, query] of await rowsOf(duckdb, `FROM tpch_queries() WHERE query_nr IN (${queries.join()})`)) {
     progress(`Trying Q${number}`);
-    const bareRuns = [];
-    while (bareRuns.length < 3) bareRuns.push(await bare(data, query!));
-    const best = bareRuns.reduce((a, b) => (b.ms < a.ms ? b : a));
-    const trialRuns = Array.from({ length: runs }, () => tried(query!));
+    const best = await fastestBareRun(data, query!);
+    const trialRuns = Array.from({ length: runs }, () => runTry(query!));
     const ms = median(trialRuns.map((run) => run.ms));
     const shown = `${checkedRows(trialRuns[0]!.json, best.rows)} of ${best.rows.length}`;
     rows.push([`Q${number}`, shown, seconds(ms), seconds(best.ms), times(ms, best.ms)]);

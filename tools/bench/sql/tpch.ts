@@ -15,15 +15,15 @@ import type { BenchReport } from '../report.ts';
 export const VAULTS = ['north', 'south', 'west'];
 const TOLERANCE = 1e-6;
 
-export type Rows = Awaited<ReturnType<typeof rowsOf>>;
-export const rowsOf = async (duckdb: DuckDBConnection, sql: string) =>
+export type Rows = (string | null)[][];
+export const rowsOf = async (duckdb: DuckDBConnection, sql: string): Promise<Rows> =>
   (await duckdb.runAndReadAll(sql)).getRows().map((row) => row.map((value) => (value === null ? null : String(value))));
 
 export const progress = (text: string): void => void process.stderr.write(`${text}\n`);
 
 /**
  * Writes TPC-H's tables as CSV files into each folder. Each Vault gets a third of the customers
- * with their orders, and all other tables whole.
+ * with their orders, and all other tables whole. `columns` limits the tables and their columns.
  */
 export const generate = async (
   duckdb: DuckDBConnection,
@@ -45,21 +45,35 @@ export const generate = async (
     mkdirSync(folder);
     for (const [table] of await rowsOf(duckdb, 'SHOW TABLES')) {
       const selected = columns ? columns[table!] : '*';
+      if (!selected) continue;
       const rows = `SELECT ${selected} FROM ${table} WHERE ${conditions[table!] ?? true}`;
-      if (selected) await duckdb.run(`COPY (${rows}) TO '${folder}/${table}.csv'`);
+      await duckdb.run(`COPY (${rows}) TO '${folder}/${table}.csv'`);
     }
   }
 };
 
-/** For each true row that the result has, the relative error of each of its numbers. */
-const errorsOf = ({ columns, rows }: StatementResult, truth: Rows): number[][] =>
-  truth.flatMap((expected) => {
-    const row = rows.find((cells) => cells.every(({ text }, i) => columns[i]!.noised || text === expected[i]));
-    const numbers = row?.flatMap(({ text }, i) => (columns[i]!.noised ? { text, wanted: expected[i] } : []));
-    if (!numbers || numbers.some(({ text, wanted }) => text === null && wanted !== null)) return [];
-    return [numbers.map(({ text, wanted }) => Math.abs((Number(text) - Number(wanted)) / (Number(wanted) || 1)))];
-  });
+/**
+ * Finds a true row in the result by its exact columns, and returns the relative error of each
+ * noised number. Undefined if the result lacks the row, or one of its numbers.
+ */
+const errorsOfRow = ({ columns, rows }: StatementResult, expected: Rows[number]): number[] | undefined => {
+  const row = rows.find((cells) => cells.every(({ text }, i) => columns[i]!.noised || text === expected[i]));
+  if (!row) return undefined;
+  const errors: number[] = [];
+  for (const [i, { text }] of row.entries()) {
+    if (!columns[i]!.noised) continue;
+    if (text === null && expected[i] !== null) return undefined;
+    const wanted = Number(expected[i]);
+    errors.push(Math.abs((Number(text) - wanted) / (wanted || 1)));
+  }
+  return errors;
+};
 
+/** For each true row that the result has, the relative error of each of its numbers. */
+const errorsOf = (result: StatementResult, truth: Rows): number[][] =>
+  truth.map((expected) => errorsOfRow(result, expected)).filter((errors) => errors !== undefined);
+
+/** Compares the result without noise with DuckDB's. */
 const verdictOn = (exact: StatementResult, truth: Rows): string => {
   const errors = errorsOf(exact, truth);
   if (!errors.flat().every((error) => error <= TOLERANCE)) return 'differs';
@@ -90,6 +104,26 @@ const measure = async (records: TrialRecords, text: string, truth: Rows): Promis
   });
 };
 
+const refusalFigures = (error: unknown): string[] => {
+  if (!(error instanceof ScsError)) throw error;
+  progress(error.message);
+  return [`refused (${error.code})`, '', '', ''];
+};
+
+const queryRow = async (
+  duckdb: DuckDBConnection,
+  records: TrialRecords,
+  name: string,
+  text: string,
+): Promise<string[]> => {
+  const begun = performance.now();
+  const truth = await rowsOf(duckdb, text);
+  const bareTime = seconds(performance.now() - begun);
+  const figures = await measure(records, text, truth).catch(refusalFigures);
+  progress(`${name}: ${figures.filter(Boolean).join(', ')}`);
+  return [name, ...figures, bareTime];
+};
+
 export const tpch = async (scale: number, queries: readonly number[]): Promise<BenchReport> => {
   using stack = new DisposableStack();
   const { path } = stack.use(mkdtempDisposableSync(join(tmpdir(), 'scs-bench-')));
@@ -101,27 +135,16 @@ export const tpch = async (scale: number, queries: readonly number[]): Promise<B
   const texts = await rowsOf(duckdb, `FROM tpch_queries() WHERE query_nr IN (${queries.join()})`);
   // A trial loads only the columns that its statements name.
   const statement = texts.map(([, text]) => text).join('\n');
-  const reading = performance.now();
+  const readingBegun = performance.now();
   const records = stack.use(await fileRecords({ data, subject: 'customer.c_custkey', statement }));
-  const read = seconds(performance.now() - reading);
-  const rows = [];
-  for (const [number, text] of texts) {
-    const begun = performance.now();
-    const truth = await rowsOf(duckdb, text!);
-    const bare = seconds(performance.now() - begun);
-    const figures = await measure(records, text!, truth).catch((error: unknown) => {
-      if (!(error instanceof ScsError)) throw error;
-      progress(error.message);
-      return [`refused (${error.code})`, '', '', ''];
-    });
-    progress(`Q${number}: ${figures.filter(Boolean).join(', ')}`);
-    rows.push([`Q${number}`, ...figures, bare]);
-  }
+  const readingTime = seconds(performance.now() - readingBegun);
+  const rows: string[][] = [];
+  for (const [number, text] of texts) rows.push(await queryRow(duckdb, records, `Q${number}`, text!));
   const equal = rows.filter(([, verdict]) => verdict === 'equal').length;
   return {
     name: 'tpch',
     work: [
-      `TPC-H at scale ${scale}, as CSV files of ${VAULTS.length} Vaults. A trial infers the tables and their links, and reads them in ${read}. Without noise, contribution bounds and suppression, ${equal} of ${rows.length} queries equal DuckDB to six digits.`,
+      `TPC-H at scale ${scale}, as CSV files of ${VAULTS.length} Vaults. A trial infers the tables and their links, and reads them in ${readingTime}. Without noise, contribution bounds and suppression, ${equal} of ${rows.length} queries equal DuckDB to six digits.`,
       'The other columns are of one answer at the default budget under the production policy. Its error is the median over the numbers that it shows. Its time covers all Tasks of all Vaults in one process, without timing padding. DuckDB has the tables in memory.',
     ],
     tables: [{ head: ['query', 'without noise', 'rows shown', 'error', 'time', 'DuckDB'], rows }],

@@ -13,7 +13,7 @@ import { importFile } from '../../demo/system.ts';
 import { median, seconds, times } from '../figures.ts';
 import { stageOf, USAGE } from '../latency.ts';
 import type { BenchReport } from '../report.ts';
-import { watched } from '../watched.ts';
+import { watched, type Watched } from '../watched.ts';
 
 /** A count of people needs no bounds, so it is one Task. */
 const QUESTION = "SELECT count(DISTINCT subject) FROM retail.purchase WHERE category = 'COFFEE'";
@@ -47,6 +47,32 @@ const changeVaults = async (kubeconfig: string, round: number): Promise<void> =>
   }
 };
 
+type TaskObject = KubeObject & Pick<Task, 'status'>;
+
+/** Asks under a new name, and watches the Task of that name meanwhile. */
+const timeQuestion = async (tasks: Watched<TaskObject>, ask: (name: string) => Promise<void>): Promise<Sample> => {
+  const entered = Date.now();
+  const name = `wait-${entered.toString(36)}`;
+  const [created, answered, printed] = await Promise.all([
+    tasks.until(name, () => true).then(Date.now),
+    tasks.until(name, ({ status }) => status?.result !== undefined).then(Date.now),
+    ask(name).then(Date.now),
+  ]);
+  return {
+    before: created - entered,
+    task: answered - created,
+    after: printed - answered,
+    whole: printed - entered,
+  };
+};
+
+/** A part's median time, and its ratio to the Task's. */
+const cellsOf = (samples: readonly Sample[], part: Part): string[] => {
+  const partMs = median(samples.map((sample) => sample[part]));
+  const taskMs = median(samples.map((sample) => sample.task));
+  return [seconds(partMs), times(partMs, taskMs)];
+};
+
 export const sqlWait = async (runs: number, attach: boolean): Promise<BenchReport> => {
   const { group, kubeconfig, submitter, stop } = await stageOf(attach);
   const who = ['-n', 'roastery', '--keys', group.keys('submitter-roastery'), '--kubeconfig', submitter];
@@ -56,38 +82,20 @@ export const sqlWait = async (runs: number, attach: boolean): Promise<BenchRepor
     assert.equal(code, 0, stderr);
   };
   try {
-    await using tasks = await watched<KubeObject & Pick<Task, 'status'>>(submitter, scpKind('Task'), 'roastery');
-    const timed = async (): Promise<Sample> => {
-      const entered = Date.now();
-      const name = `wait-${entered.toString(36)}`;
-      const [created, answered, printed] = await Promise.all([
-        tasks.until(name, () => true).then(Date.now),
-        tasks.until(name, ({ status }) => status?.result !== undefined).then(Date.now),
-        ask(name).then(Date.now),
-      ]);
-      return {
-        before: created - entered,
-        task: answered - created,
-        after: printed - answered,
-        whole: printed - entered,
-      };
-    };
+    await using tasks = await watched<TaskObject>(submitter, scpKind('Task'), 'roastery');
     const atRest: Sample[] = [];
     const changing: Sample[] = [];
-    await step('a first question, which is not counted', timed);
+    await step('a first question, which is not counted', () => timeQuestion(tasks, ask));
     for (let round = 0; round < runs; round++)
       await step(`round ${round + 1} of ${runs}`, async () => {
-        atRest.push(await timed());
+        atRest.push(await timeQuestion(tasks, ask));
         await changeVaults(kubeconfig, round);
-        changing.push(await timed());
+        changing.push(await timeQuestion(tasks, ask));
       });
-    const ms = (samples: readonly Sample[], part: Part): number => median(samples.map((sample) => sample[part]));
     const rows = (Object.keys(PARTS) as Part[]).map((part) => [
       PARTS[part],
-      ...[atRest, changing].flatMap((samples) => [
-        seconds(ms(samples, part)),
-        times(ms(samples, part), ms(samples, 'task')),
-      ]),
+      ...cellsOf(atRest, part),
+      ...cellsOf(changing, part),
     ]);
     return {
       name: 'sql-wait',

@@ -1,6 +1,7 @@
 /**
- * Ten outputs committed, masked, added and proven (M3), beside Flower's SecAgg+ on the same
- * numbers.
+ * Times a secure sum (rule M3), beside Flower's SecAgg+ on the same numbers. Ten slices commit to
+ * their outputs and mask them. An aggregator adds them and proves the sum, and the submitter checks
+ * that proof.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -20,7 +21,7 @@ import {
   verifyOpening,
   zeros,
 } from '@scs/protocol/task';
-import { generateKeys } from '../../../enclave-sidecar/src/keys.ts';
+import { generateKeys, type EnclaveKeys } from '../../../enclave-sidecar/src/keys.ts';
 import { run } from '../../scripts/host/run.ts';
 import { LEFT_OUT, median, milliseconds, times } from '../figures.ts';
 import { processorMs } from '../machine.ts';
@@ -29,46 +30,80 @@ import type { BenchReport } from '../report.ts';
 
 const FLOWER = 'flwr==1.42.0';
 const SLICES = 10;
-const OPEN = { own: true, itemized: false };
+const OPEN_SET_TERMS = { own: true, itemized: false };
 
-const timed = <T>(work: () => T): readonly [T, number] => {
+const timed = <T>(work: () => T): { value: T; ms: number } => {
   const start = processorMs();
-  return [work(), processorMs() - start];
+  const value = work();
+  return { value, ms: processorMs() - start };
 };
 const random = (): string => randomBytes(32).toString('hex');
 /** Repeatable signed numbers of 20 bits, which two primes scatter. */
 const numbersOf = (slice: number, length: number): bigint[] =>
   Array.from({ length }, (_, i) => BigInt(((i * 7919 + slice * 104_729) % 2 ** 20) - 2 ** 19));
 
-/** Runs one masked sum, and returns the CPU time of each party. */
-const ours = async (length: number) => {
+type BlindedVector = ReturnType<typeof openingOf>;
+
+interface SliceMessage {
+  /** The commitment to the slice's output. */
+  readonly output: string;
+  readonly masked: ReturnType<typeof maskOutput>;
+  readonly keys: string[];
+}
+
+interface ProvenSum {
+  readonly claim: Parameters<typeof proveOpening>[0];
+  readonly opening: ReturnType<typeof proveOpening>;
+}
+
+const maskInSlices = (
+  enclaves: readonly EnclaveKeys[],
+  outputs: readonly BlindedVector[],
+  set: string,
+): SliceMessage[] =>
+  enclaves.map((keys, index) => {
+    const member = { set, index, secrets: enclaves.map(({ sealKey }) => keys.secretWith(sealKey)) };
+    return {
+      output: commitTo(outputs[index]!),
+      masked: maskOutput(outputs[index]!, member, OPEN_SET_TERMS),
+      keys: shareKeys(member),
+    };
+  });
+
+const addAndProve = (sent: readonly SliceMessage[], length: number): ProvenSum => {
+  const masked = addMasked(sent, length, OPEN_SET_TERMS);
+  assert(masked.kind === 'added');
+  const keysByHolder = new Map(sent.map(({ keys }, holder) => [holder, keys]));
+  const unmasked = unmask(masked.sum, sent, keysByHolder);
+  assert(unmasked?.kind === 'added');
+  const claim = { commitment: addPoints(sent.map(({ output }) => output))!, shown: unmasked.sum.numbers };
+  return { claim, opening: proveOpening(claim, unmasked.sum) };
+};
+
+const verifySum = (sent: readonly SliceMessage[], { claim, opening }: ProvenSum): boolean => {
+  const masksCancel = addPoints(sent.map(({ masked }) => masked.masks)) === IDENTITY_POINT;
+  return masksCancel && verifyOpening(claim, opening);
+};
+
+/** The CPU time of each party in milliseconds, and of all parties together. */
+type RoundTimes = Record<'slice' | 'aggregator' | 'check' | 'all', number>;
+
+const timeRound = async (length: number): Promise<RoundTimes> => {
   const enclaves = await Promise.all(Array.from({ length: SLICES }, generateKeys));
   const outputs = enclaves.map((_, slice) => openingOf({ cells: numbersOf(slice, length), nonce: random() }));
   const set = random();
-  const [sent, slices] = timed(() =>
-    enclaves.map((keys, index) => {
-      const member = { set, index, secrets: enclaves.map(({ sealKey }) => keys.secretWith(sealKey)) };
-      return {
-        output: commitTo(outputs[index]!),
-        masked: maskOutput(outputs[index]!, member, OPEN),
-        keys: shareKeys(member),
-      };
-    }),
-  );
-  const [{ claim, opening }, aggregator] = timed(() => {
-    const masked = addMasked(sent, length, OPEN);
-    assert(masked.kind === 'added');
-    const bare = unmask(masked.sum, sent, new Map(sent.map(({ keys }, holder) => [holder, keys])));
-    assert(bare?.kind === 'added');
-    const whole = { commitment: addPoints(sent.map(({ output }) => output))!, shown: bare.sum.numbers };
-    return { claim: whole, opening: proveOpening(whole, bare.sum) };
-  });
-  const [fits, check] = timed(
-    () => addPoints(sent.map(({ masked }) => masked.masks)) === IDENTITY_POINT && verifyOpening(claim, opening),
-  );
-  assert(fits);
-  assert.deepEqual(claim.shown, outputs.reduce(addBlinded).numbers);
-  return { slice: slices / SLICES, aggregator, check, all: slices + aggregator + check };
+  const sent = timed(() => maskInSlices(enclaves, outputs, set));
+  const proven = timed(() => addAndProve(sent.value, length));
+  const verified = timed(() => verifySum(sent.value, proven.value));
+  assert(verified.value);
+  assert.deepEqual(proven.value.claim.shown, outputs.reduce(addBlinded).numbers);
+  return { slice: sent.ms / SLICES, aggregator: proven.ms, check: verified.ms, all: sent.ms + proven.ms + verified.ms };
+};
+
+const medianRound = async (length: number, runs: number): Promise<RoundTimes> => {
+  const rounds: RoundTimes[] = [];
+  while (rounds.length < runs) rounds.push(await timeRound(length));
+  return rounds.toSorted((a, b) => a.all - b.all)[Math.floor(runs / 2)]!;
 };
 
 const flower = async (length: number, runs: number): Promise<number> => {
@@ -81,22 +116,21 @@ const flower = async (length: number, runs: number): Promise<number> => {
 
 export const sums = async (lengths: readonly number[], repeats: number, hasPeers: boolean): Promise<BenchReport> => {
   const rows: string[][] = [];
-  // Generators are kept, so each length adds to those of the one before.
-  let generators = 0;
+  // A commitment derives the curve's generators that it lacks, and the process keeps them. So the
+  // set-up for a length includes that of the lengths before.
+  let setupMs = 0;
   for (const length of lengths) {
     const name = length.toLocaleString('en-US');
     process.stderr.write(`adding ${SLICES} outputs of ${name} numbers\n`);
     const runs = length > 1000 ? 1 : repeats;
-    const theirs = hasPeers ? await flower(length, runs) : undefined;
-    generators += timed(() => commitTo(zeros(length)))[1];
-    const rounds = [];
-    while (rounds.length < runs) rounds.push(await ours(length));
-    const { slice, aggregator, check, all } = rounds.toSorted((a, b) => a.all - b.all)[runs >> 1]!;
+    const flowerMs = hasPeers ? await flower(length, runs) : undefined;
+    setupMs += timed(() => commitTo(zeros(length))).ms;
+    const { slice, aggregator, check, all } = await medianRound(length, runs);
     rows.push([
       name,
       ...[slice, aggregator, check, all].map(milliseconds),
-      ...(theirs === undefined ? [LEFT_OUT, ''] : [milliseconds(theirs), times(all, theirs)]),
-      milliseconds(generators),
+      ...(flowerMs === undefined ? [LEFT_OUT, ''] : [milliseconds(flowerMs), times(all, flowerMs)]),
+      milliseconds(setupMs),
     ]);
   }
   return {

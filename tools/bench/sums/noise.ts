@@ -28,6 +28,7 @@ const Z95 = 1.959964;
 /** One release has this many counts, each with noise of its own. */
 const CELLS = 250;
 
+/** One way to add noise, which is one row of the report. */
 interface Design {
   readonly title: string;
   readonly isSql: boolean;
@@ -37,11 +38,12 @@ interface Design {
   /** The samples over a thousand Vaults, which take nearly all of the time. */
   readonly samples: number;
 }
-const sharing = (vaults: number) => ({
+
+const sharedNoisePolicy = (vaults: number): Partial<Policy['privacy']> => ({
   vaultsPerPerson: VAULTS_PER_PERSON,
   colludingEnterprises: Math.floor((vaults - 1) / 2),
 });
-const SHARED: Design = { title: 'and shared noise, in SQL', isSql: true, privacy: sharing, samples: 2000 };
+const SHARED: Design = { title: 'and shared noise, in SQL', isSql: true, privacy: sharedNoisePolicy, samples: 2000 };
 const DESIGNS: readonly Design[] = [
   { title: 'every Vault may hold every person, spec.query', isSql: false, privacy: () => ({}), samples: 500 },
   { title: 'the same in SQL', isSql: true, privacy: () => ({}), samples: 500 },
@@ -56,26 +58,31 @@ const DESIGNS: readonly Design[] = [
   { title: 'a trusted curator', isSql: true, privacy: () => ({ vaultsPerPerson: 1 }), adding: 1, samples: 2000 },
 ];
 
-const namesOf = (vaults: number): string[] => Array.from({ length: vaults }, (_, i) => `shop-${i}/shoppers`);
+const vaultNames = (vaults: number): string[] => Array.from({ length: vaults }, (_, i) => `shop-${i}/shoppers`);
 
 /** The plan that the masters give one of the questions. Each enterprise has one Vault. */
-const planFor = ({ isSql, privacy }: Design, count: number, submitter?: string): Plan => {
-  const policy = aPolicyWith(privacy(count));
-  const catalogue = { ...aCatalogue(), domains: aCatalogue().domains.map((one) => ({ ...one, overlapBound: count })) };
-  const epsilon = formatEpsilon(epsilonFor(Number(vaultLimit(policy, 'marketing', count) / QUESTIONS) / 1e6));
-  const task = (isSql ? aTask().sql(planOf([scan('age_group')])) : aTask()).epsilon(epsilon);
+const planFor = ({ isSql, privacy }: Design, vaultCount: number, submitter?: string): Plan => {
+  const policy = aPolicyWith(privacy(vaultCount));
+  const catalogue = {
+    ...aCatalogue(),
+    domains: aCatalogue().domains.map((one) => ({ ...one, overlapBound: vaultCount })),
+  };
+  const microRhoPerQuestion = vaultLimit(policy, 'marketing', vaultCount) / QUESTIONS;
+  const epsilon = formatEpsilon(epsilonFor(Number(microRhoPerQuestion) / 1e6));
+  const question = isSql ? aTask().sql(planOf([scan('age_group')])) : aTask();
+  const task = question.epsilon(epsilon);
   const resolution = resolveTerms(task.spec(), catalogue, policy, 0);
   if (!resolution.ok) throw new Error(`the question is refused: ${resolution.rejection.code}`);
   const { plan } = resolution.value;
-  const vaults = namesOf(count).map((vault) => ({ vault, enterprise: vault, sharesNoise: true }));
-  return withSharedNoise(plan, sharedNoiseOf(plan, { vaults, quorum: count, submitter }, policy));
+  const vaults = vaultNames(vaultCount).map((vault) => ({ vault, enterprise: vault, sharesNoise: true }));
+  return withSharedNoise(plan, sharedNoiseOf(plan, { vaults, quorum: vaultCount, submitter }, policy));
 };
 
 /**
  * Gives the plan `CELLS` cells. More cells change no count's noise, and spare the samplers' fixed
  * cost for each release.
  */
-const widened = (plan: Plan): Plan => {
+const withManyCells = (plan: Plan): Plan => {
   const cells = Array.from({ length: CELLS }, (_, i) => String(i));
   if (!plan.sql) return { ...plan, group: { cells: cells.map((label) => ({ label })) } };
   const dimensions = [{ value: { op: 'column', name: 'age_group' }, cells }];
@@ -85,34 +92,48 @@ const widened = (plan: Plan): Plan => {
   };
 };
 
-const measuredError = (design: Design, count: number, samples: number): number => {
-  const plan = widened(planFor(design, count));
+/** Adds up the Vaults' noised outputs for true counts of zero, so that the sums are the errors. */
+const summedNoise = (plan: Plan, vaults: readonly string[], releaseName: string): bigint[] => {
   const zeros = Array.from({ length: outputLength(plan) }, () => 0n);
-  const unit = plan.sql ? 2 ** noisedVectors(reportOf(plan)!, plan.microRho)[0]!.shift : 1;
-  const errors = Array.from({ length: Math.ceil(samples / CELLS) }, (_, release) => {
-    const sums = namesOf(design.adding ?? count)
-      .values()
-      .map((vault) => noiseOfVault(hash('sha256', `${design.title} ${release} ${vault}`, 'buffer'), zeros, plan, vault))
-      .reduce((sum, output) => sum.map((number, i) => number + output[i]!));
-    return roundedSums(plan, sums).map((sum) => Math.abs(Number(sum)) / unit);
-  }).flat();
+  let sums: bigint[] = zeros;
+  for (const vault of vaults) {
+    const seed = hash('sha256', `${releaseName} ${vault}`, 'buffer');
+    const output = noiseOfVault(seed, zeros, plan, vault);
+    sums = output.map((number, i) => sums[i]! + number);
+  }
+  return sums;
+};
+
+/** The 95th percentile of a count's absolute error. */
+const measuredError = (design: Design, vaultCount: number, samples: number): number => {
+  const plan = withManyCells(planFor(design, vaultCount));
+  const fixedPointUnit = plan.sql ? 2 ** noisedVectors(reportOf(plan)!, plan.microRho)[0]!.shift : 1;
+  const vaults = vaultNames(design.adding ?? vaultCount);
+  const errors: number[] = [];
+  for (let release = 0; release < Math.ceil(samples / CELLS); release++) {
+    const sums = summedNoise(plan, vaults, `${design.title} ${release}`);
+    for (const sum of roundedSums(plan, sums)) errors.push(Math.abs(Number(sum)) / fixedPointUnit);
+  }
   return errors.toSorted((a, b) => a - b)[Math.floor(0.95 * errors.length)]!;
+};
+
+/** Half of a count's 95 % confidence interval. Each draw of noise has the variance 1 / (2 rho). */
+const statedHalfWidth = (vaults: number, submitter: string | undefined): number => {
+  const plan = planFor(SHARED, vaults, submitter);
+  const draws = noiseDraws({ vaults, noiseShares: noiseSharesOf(plan, vaultNames(vaults)) });
+  return Z95 * Math.sqrt(draws / (2 * rhoFor(plan.epsilon)));
 };
 
 /** The largest interval that a report states, over each number of Vaults up to `most`. */
 const widestInterval = (most: number, submitter: string | undefined): string[] => {
-  const widths = Array.from({ length: most }, (_, i) => {
-    const plan = planFor(SHARED, i + 1, submitter);
-    const draws = noiseDraws({ vaults: i + 1, noiseShares: noiseSharesOf(plan, namesOf(i + 1)) });
-    return Z95 * Math.sqrt(draws / (2 * rhoFor(plan.epsilon)));
-  });
+  const widths = Array.from({ length: most }, (_, i) => statedHalfWidth(i + 1, submitter));
   const widest = Math.max(...widths);
   return [`±${widest.toFixed(1)}`, String(widths.indexOf(widest) + 1)];
 };
 
-export const noise = async (counts: readonly number[]): Promise<BenchReport> => {
-  const most = counts.at(-1)!;
-  const samplesOf = ({ samples }: Design, count: number): number => (count < 1000 ? 2000 : samples);
+export const noise = async (vaultCounts: readonly number[]): Promise<BenchReport> => {
+  const most = vaultCounts.at(-1)!;
+  const samplesOf = ({ samples }: Design, vaultCount: number): number => (vaultCount < 1000 ? 2000 : samples);
   const errorText = (error: number): string =>
     `±${error.toLocaleString('en', { maximumFractionDigits: error < 100 ? 1 : 0 })}`;
   return {
@@ -124,17 +145,22 @@ export const noise = async (counts: readonly number[]): Promise<BenchReport> => 
     ],
     tables: [
       {
-        head: ['95 % error of a count', ...counts.map((count) => `${count.toLocaleString('en')} Vaults`)],
+        head: [
+          '95 % error of a count',
+          ...vaultCounts.map((vaultCount) => `${vaultCount.toLocaleString('en')} Vaults`),
+        ],
         rows: DESIGNS.map((design) => [
           design.title,
-          ...counts.map((count) => errorText(measuredError(design, count, samplesOf(design, count)))),
+          ...vaultCounts.map((vaultCount) =>
+            errorText(measuredError(design, vaultCount, samplesOf(design, vaultCount))),
+          ),
         ]),
       },
       {
         head: [`stated interval with shared noise, 1 to ${most.toLocaleString('en')} Vaults`, 'widest', 'at Vaults'],
         rows: [
           ['the submitter has no Vault', ...widestInterval(most, undefined)],
-          ['the submitter has one', ...widestInterval(most, namesOf(1)[0])],
+          ['the submitter has one', ...widestInterval(most, vaultNames(1)[0])],
         ],
       },
     ],

@@ -16,15 +16,18 @@ import { WARM_PODS } from './warm-pods.ts';
 const MASTERS = ['master-0', 'master-1', 'master-2'];
 const ESCROW = '50000';
 
+type Usages = ReadonlyMap<string, ProcessUsage>;
+
 interface Outcome {
   readonly count: number;
   readonly run: LoadRun;
-  /** Milliseconds. */
-  readonly jobs: number;
-  readonly idle: ReadonlyMap<string, ProcessUsage>;
-  readonly afterJobs: ReadonlyMap<string, ProcessUsage>;
-  readonly before: ReadonlyMap<string, ProcessUsage>;
-  readonly after: ReadonlyMap<string, ProcessUsage>;
+  /** The time that as many bare Jobs take. */
+  readonly jobsMs: number;
+  /** The processes' usage at the start, after the bare Jobs, and before and after the tasks. */
+  readonly idle: Usages;
+  readonly afterJobs: Usages;
+  readonly before: Usages;
+  readonly after: Usages;
   readonly faults: ReadonlyMap<string, number>;
   /** The requests that the API server answered during the run, except watches. */
   readonly requests: readonly (readonly [what: string, count: number])[];
@@ -36,19 +39,19 @@ const measure = async (count: number): Promise<Outcome> => {
   const system = await startBenchSystem(ESCROW);
   try {
     const idle = usage(system);
-    const jobs = await step(`${count} bare Jobs of ${PODS} pods`, () => runJobs(system, count));
+    const jobsMs = await step(`${count} bare Jobs of ${PODS} pods`, () => runJobs(system, count));
     const afterJobs = usage(system);
     await sleep(2_000);
     const { kubeconfig } = system.plane;
-    const asked = await requestsOf(kubeconfig);
+    const requestsBefore = await requestsOf(kubeconfig);
     const before = usage(system);
     const run = await step(`${count} tasks`, () => runTasks(system, count));
     const after = usage(system);
-    const requests = requestsBetween(asked, await requestsOf(kubeconfig));
+    const requests = requestsBetween(requestsBefore, await requestsOf(kubeconfig));
     const faults = new Map<string, number>();
     for (const enterprise of system.enterprises)
       for (const [code, n] of enterprise.faults) faults.set(code, (faults.get(code) ?? 0) + n);
-    return { count, run, jobs, idle, afterJobs, before, after, faults, requests };
+    return { count, run, jobsMs, idle, afterJobs, before, after, faults, requests };
   } finally {
     await step('stopping', () => system.stop());
   }
@@ -58,7 +61,8 @@ const blocksOf = ({ tasks }: LoadRun): number => {
   const heights = tasks.flatMap(({ history }) => history.map(({ height }) => Number(height)));
   return Math.max(...heights) - Math.min(...heights) + 1;
 };
-const overall = (outcomes: readonly Outcome[]): BenchTable => ({
+
+const throughputTable = (outcomes: readonly Outcome[]): BenchTable => ({
   head: [
     'tasks',
     'applied in',
@@ -70,16 +74,16 @@ const overall = (outcomes: readonly Outcome[]): BenchTable => ({
     'Jobs/s',
     'times',
   ],
-  rows: outcomes.map(({ count, run, jobs }) => [
+  rows: outcomes.map(({ count, run, jobsMs }) => [
     String(count),
     seconds(run.applying),
     seconds(run.elapsed),
     perSecond(count, run.elapsed),
     seconds(median(run.tasks.map(({ applied, ended }) => ended - applied))),
     String(blocksOf(run)),
-    seconds(jobs),
-    perSecond(count, jobs),
-    times(run.elapsed, jobs),
+    seconds(jobsMs),
+    perSecond(count, jobsMs),
+    times(run.elapsed, jobsMs),
   ]),
 });
 
@@ -87,36 +91,37 @@ const overall = (outcomes: readonly Outcome[]): BenchTable => ({
  * Milliseconds that each task was in each state, by log time; the first is from the create to
  * `accepted`, by the clock.
  */
-const stays = (tasks: readonly TrackedTask[]): ReadonlyMap<string, number[]> => {
+const timesByState = (tasks: readonly TrackedTask[]): ReadonlyMap<string, number[]> => {
   const byState = new Map<string, number[]>();
-  const note = (state: string, ms: number): void => void byState.set(state, [...(byState.get(state) ?? []), ms]);
+  const add = (state: string, ms: number): void => {
+    if (!byState.has(state)) byState.set(state, []);
+    byState.get(state)!.push(ms);
+  };
   for (const { applied, history, ended } of tasks) {
-    const at = history.map(({ time }) => Date.parse(time));
-    note('create to accepted', at[0]! - applied);
-    for (const [i, { state }] of history.entries()) {
-      const next = at[i + 1];
-      note(next === undefined ? `${state}, until seen in the status` : state, (next ?? ended) - at[i]!);
+    add('create to accepted', Date.parse(history[0]?.time ?? '') - applied);
+    for (const [i, { state, time }] of history.entries()) {
+      const entered = Date.parse(time);
+      const next = history[i + 1];
+      if (next) add(state, Date.parse(next.time) - entered);
+      else add(`${state}, until seen in the status`, ended - entered);
     }
   }
   return byState;
 };
 
-const states = (outcomes: readonly Outcome[]): BenchTable => {
-  const columns = outcomes.map(({ run }) => stays(run.tasks));
+const medianAndP90 = (values: readonly number[] | undefined): string[] =>
+  values ? [milliseconds(median(values)), milliseconds(quantile(values, 0.9))] : ['', ''];
+
+const stateTable = (outcomes: readonly Outcome[]): BenchTable => {
+  const columns = outcomes.map(({ run }) => timesByState(run.tasks));
   const names = [...new Set(columns.flatMap((column) => [...column.keys()]))];
   return {
     head: ['state', ...outcomes.flatMap(({ count }) => [`${count}: median`, '90 %'])],
-    rows: names.map((name) => [
-      name,
-      ...columns.flatMap((column) => {
-        const values = column.get(name) ?? [];
-        return values.length === 0 ? ['', ''] : [milliseconds(median(values)), milliseconds(quantile(values, 0.9))];
-      }),
-    ]),
+    rows: names.map((name) => [name, ...columns.flatMap((column) => medianAndP90(column.get(name)))]),
   };
 };
 
-const memory = (outcomes: readonly Outcome[]): BenchTable => ({
+const memoryTable = (outcomes: readonly Outcome[]): BenchTable => ({
   head: ['memory of a master (resident)', ...outcomes.flatMap(({ count }) => [`${count}: before`, 'after', 'highest'])],
   rows: MASTERS.map((name) => [
     name,
@@ -128,33 +133,33 @@ const memory = (outcomes: readonly Outcome[]): BenchTable => ({
   ]),
 });
 
-type Usages = ReadonlyMap<string, ProcessUsage>;
 const processorMs = (usages: Usages, names: readonly string[]): number =>
   names.reduce((sum, name) => sum + (usages.get(name)?.processor ?? 0), 0);
-const CLUSTER = ['kube-apiserver', 'etcd', 'kube-controller-manager', 'kube-scheduler', 'kwok'];
-const processor = (outcomes: readonly Outcome[]): BenchTable => {
-  const parts: readonly (readonly [string, readonly string[]])[] = [
-    ['three masters', MASTERS],
-    ['three agents', ['agent-alder', 'agent-birch', 'agent-cedar']],
-    ['API server and etcd', CLUSTER.slice(0, 2)],
-    ['controllers, scheduler, kwok', CLUSTER.slice(2)],
-    ['devnet', ['devnet']],
-    ['harness: Vaults and sidecars', ['harness']],
-  ];
+
+const API_SERVER = ['kube-apiserver', 'etcd'];
+const CONTROLLERS = ['kube-controller-manager', 'kube-scheduler', 'kwok'];
+const CLUSTER = [...API_SERVER, ...CONTROLLERS];
+const PROCESSES_BY_PART = {
+  'three masters': MASTERS,
+  'three agents': ['agent-alder', 'agent-birch', 'agent-cedar'],
+  'API server and etcd': API_SERVER,
+  'controllers, scheduler, kwok': CONTROLLERS,
+  devnet: ['devnet'],
+  'harness: Vaults and sidecars': ['harness'],
+};
+
+const cpuTable = (outcomes: readonly Outcome[]): BenchTable => {
   const row = (name: string, spent: (outcome: Outcome) => number): string[] => [
     name,
     ...outcomes.map((outcome) => `${digits(spent(outcome) / outcome.count)} ms`),
   ];
-  const ofTasks = (name: string, names: readonly string[]) =>
-    row(name, ({ before, after }) => processorMs(after, names) - processorMs(before, names));
+  const taskRow = (name: string, processes: readonly string[]): string[] =>
+    row(name, ({ before, after }) => processorMs(after, processes) - processorMs(before, processes));
   return {
     head: ['CPU time a task', ...outcomes.map(({ count }) => `${count} tasks`)],
     rows: [
-      ...parts.map(([name, names]) => ofTasks(name, names)),
-      ofTasks(
-        'together',
-        parts.flatMap(([, names]) => names),
-      ),
+      ...Object.entries(PROCESSES_BY_PART).map(([part, processes]) => taskRow(part, processes)),
+      taskRow('together', Object.values(PROCESSES_BY_PART).flat()),
       row(
         'beside: a bare Job, the cluster’s part',
         ({ idle, afterJobs }) => processorMs(afterJobs, CLUSTER) - processorMs(idle, CLUSTER),
@@ -166,20 +171,21 @@ const processor = (outcomes: readonly Outcome[]): BenchTable => {
 const MAX_FREQUENT = 12;
 const requestTable = (outcomes: readonly Outcome[]): BenchTable => {
   const names = (outcomes.at(-1)?.requests ?? []).slice(0, MAX_FREQUENT).map(([what]) => what);
-  const each = ({ requests, count }: Outcome, what: string): number =>
-    (requests.find(([name]) => name === what)?.[1] ?? 0) / count;
+  const perTask = ({ requests, count }: Outcome, what: string): number => (new Map(requests).get(what) ?? 0) / count;
   const total = ({ requests, count }: Outcome): number => requests.reduce((sum, [, n]) => sum + n, 0) / count;
   return {
     head: ['requests to the API server a task', ...outcomes.map(({ count }) => `${count} tasks`)],
     rows: [
       ['all but watches', ...outcomes.map((outcome) => digits(total(outcome)))],
-      ...names.map((what) => [what, ...outcomes.map((outcome) => digits(each(outcome, what)))]),
+      ...names.map((what) => [what, ...outcomes.map((outcome) => digits(perTask(outcome, what)))]),
     ],
   };
 };
 
-const faultsOf = ({ count, faults }: Outcome): string =>
-  `${count} tasks: ${[...faults].map(([code, n]) => `${n} ${code}`).join(', ') || 'none'}`;
+const faultsOf = ({ count, faults }: Outcome): string => {
+  const counted = [...faults].map(([code, n]) => `${n} ${code}`);
+  return `${count} tasks: ${counted.join(', ') || 'none'}`;
+};
 
 /** `counts`: how many tasks, one run each. */
 export const throughput = async (counts: readonly number[]): Promise<BenchReport> => {
@@ -190,6 +196,12 @@ export const throughput = async (counts: readonly number[]): Promise<BenchReport
     work: [
       `Each line on a fresh group and API server (etcd without fsync, as in the tests). A task: the demo's query at epsilon 0.01 over three Vaults, in ${PODS} warm pods, of which there are ${WARM_PODS} for each Vault. Real: API server, controllers, scheduler, admission policies and rights of the charts, three master processes (mutual TLS on loopback, SQLite on disk), three agents, the devnet with the contracts. Fake: nodes and pods (kwok), and one process that plays Vaults and sidecars over the real gRPC; it computes nothing, but signs, attests, seals and opens as they do, and shares one connection and one stream an enterprise. Answers that the masters refused first: ${outcomes.map(faultsOf).join('; ')}.`,
     ],
-    tables: [overall(outcomes), states(outcomes), memory(outcomes), processor(outcomes), requestTable(outcomes)],
+    tables: [
+      throughputTable(outcomes),
+      stateTable(outcomes),
+      memoryTable(outcomes),
+      cpuTable(outcomes),
+      requestTable(outcomes),
+    ],
   };
 };

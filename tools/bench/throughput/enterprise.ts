@@ -25,17 +25,24 @@ const CONCURRENCY = 64;
 const RETRY_MS = 200;
 const MAX_OVERTAKEN = 16;
 
+type Role = 'slice' | 'aggregator';
+
 interface Progress {
   record: TaskRecord;
   readonly view: TaskView;
   /** Which of its pods run here now. */
-  readonly pods: Set<'slice' | 'aggregator'>;
+  readonly pods: Set<Role>;
   /** The steps already started, so that no update starts one twice. */
   readonly begun: Set<string>;
   slice?: FakeEnclave;
   aggregator?: FakeEnclave;
   payload?: SlicePayload;
 }
+
+const faultCodeOf = (error: unknown): string => {
+  if (error instanceof Refused) return error.code;
+  return error instanceof Error ? error.name : 'Unknown';
+};
 
 export class BenchEnterprise {
   readonly name: string;
@@ -46,7 +53,7 @@ export class BenchEnterprise {
   readonly #group: { readonly genesis: Genesis; readonly genesisDigest: string };
   readonly #tasks = new Map<string, Progress>();
   /** Pods whose task has not been heard of yet. */
-  readonly #early = new Map<string, Set<'slice' | 'aggregator'>>();
+  readonly #earlyPods = new Map<string, Set<Role>>();
   readonly #lane = new ConcurrencyLimiter(CONCURRENCY);
   /**
    * Aggregators wait for the others' outputs: in the same lane they could keep those from being
@@ -81,7 +88,7 @@ export class BenchEnterprise {
    * Acts on the masters' stream of tasks until it is stopped. `running` names the pods that run at
    * once, for an enterprise without an agent.
    */
-  async follow(running: readonly ('slice' | 'aggregator')[] = []): Promise<void> {
+  async follow(running: readonly Role[] = []): Promise<void> {
     for await (const leaf of this.#masters.watchTasks({ signal: this.#stopping.signal })) {
       const uid = leaf.key.slice('task/'.length);
       const known = this.#tasks.get(uid);
@@ -89,9 +96,9 @@ export class BenchEnterprise {
       view.take(leaf);
       const record = view.latest!;
       if (known) known.record = record;
-      else this.#tasks.set(uid, { record, view, pods: this.#early.get(uid) ?? new Set(running), begun: new Set() });
-      this.#early.delete(uid);
-      this.#look(uid);
+      else this.#tasks.set(uid, { record, view, pods: this.#earlyPods.get(uid) ?? new Set(running), begun: new Set() });
+      this.#earlyPods.delete(uid);
+      this.#advance(uid);
     }
   }
   stop(): void {
@@ -103,12 +110,16 @@ export class BenchEnterprise {
   }
 
   /** A slice's pod of that task runs. */
-  podRuns(uid: string, role: 'slice' | 'aggregator'): void {
+  podRuns(uid: string, role: Role): void {
     const known = this.#tasks.get(uid);
     if (known) {
       known.pods.add(role);
-      this.#look(uid);
-    } else this.#early.set(uid, (this.#early.get(uid) ?? new Set()).add(role));
+      this.#advance(uid);
+      return;
+    }
+    const pods = this.#earlyPods.get(uid) ?? new Set<Role>();
+    pods.add(role);
+    this.#earlyPods.set(uid, pods);
   }
 
   /** Where the first few unfinished tasks stand here, for the error when a run stalls. */
@@ -125,24 +136,41 @@ export class BenchEnterprise {
   }
 
   /** Starts each step that the task's record and its running pods call for. */
-  #look(uid: string): void {
+  #advance(uid: string): void {
     const progress = this.#tasks.get(uid);
     if (!progress) return;
-    const { record, pods } = progress;
-    const part = record.parts.find(({ vault }) => vault === this.vault);
-    if (record.state === 'resolving' && part?.state === 'asked')
+    const { record } = progress;
+    if (record.state === 'resolving' && this.#ownPart(record)?.state === 'asked')
       this.#once(progress, 'answer', () => this.#answer(record));
     if (record.state !== 'dispatched') return;
-    if (part?.state === 'reserved' && pods.has('slice'))
-      this.#once(progress, 'slice', () => this.#startSlice(progress));
-    if (part?.state === 'ready' && part.enclave?.signKey === progress.slice?.signKey && !this.neverReleases)
-      this.#once(progress, 'release', () => this.#release(progress));
-    const current = record.aggregatorEnclave;
-    if (part?.state === 'released' && current && progress.payload)
+    this.#advanceSlice(progress);
+    this.#advanceAggregator(progress);
+  }
+
+  #ownPart({ parts }: TaskRecord): TaskRecord['parts'][number] | undefined {
+    return parts.find(({ vault }) => vault === this.vault);
+  }
+
+  /** The slice attests, the Vault releases its output, and the slice delivers that output. */
+  #advanceSlice(progress: Progress): void {
+    const { record, pods } = progress;
+    const part = this.#ownPart(record);
+    if (!part) return;
+    if (part.state === 'reserved' && pods.has('slice')) this.#once(progress, 'slice', () => this.#startSlice(progress));
+    const isOwnEnclaveReady = part.state === 'ready' && part.enclave?.signKey === progress.slice?.signKey;
+    if (isOwnEnclaveReady && !this.neverReleases) this.#once(progress, 'release', () => this.#release(progress));
+    if (part.state === 'released' && record.aggregatorEnclave && progress.payload)
       this.#once(progress, 'deliver', () => this.#deliver(progress), this.#deliveries);
-    if (record.aggregators?.[record.aggregator ?? 0] !== this.address || !pods.has('aggregator')) return;
+  }
+
+  /** If this enterprise aggregates, its enclave attests, and then adds up the outputs. */
+  #advanceAggregator(progress: Progress): void {
+    const { record, pods } = progress;
+    const isChosen = record.aggregators?.[record.aggregator ?? 0] === this.address;
+    if (!isChosen || !pods.has('aggregator')) return;
     this.#once(progress, 'aggregator', () => this.#startAggregator(progress));
-    if (record.survivors && current && current.sealKey === progress.aggregator?.sealKey)
+    const attested = record.aggregatorEnclave;
+    if (record.survivors && attested && attested.sealKey === progress.aggregator?.sealKey)
       this.#once(progress, 'aggregate', () => this.#aggregate(progress), this.#aggregations);
   }
 
@@ -150,17 +178,17 @@ export class BenchEnterprise {
   #once(progress: Progress, key: string, work: () => Promise<void>, lane = this.#lane): void {
     if (progress.begun.has(key)) return;
     progress.begun.add(key);
-    void lane.run(work).catch((error: unknown) => this.#failed(progress, key, error));
+    void lane.run(work).catch((error: unknown) => this.#retryLater(progress, key, error));
   }
-  #failed(progress: Progress, key: string, error: unknown): void {
+  #retryLater(progress: Progress, key: string, error: unknown): void {
     if (this.#stopping.signal.aborted) return;
-    this.#count(error instanceof Refused ? error.code : error instanceof Error ? error.name : 'Unknown');
+    this.#countFault(faultCodeOf(error));
     setTimeout(() => {
       progress.begun.delete(key);
-      this.#look(progress.record.uid);
+      this.#advance(progress.record.uid);
     }, RETRY_MS).unref();
   }
-  #count(code: string): void {
+  #countFault(code: string): void {
     this.faults.set(code, (this.faults.get(code) ?? 0) + 1);
   }
 
@@ -172,20 +200,21 @@ export class BenchEnterprise {
    * Submits a Vault's statement with its journal's sequence number. A statement overtaken by a
    * later one of the same Vault is signed again with the journal's present head, as Vaults do.
    */
-  async #state(make: (sequence: bigint) => Command): Promise<void> {
+  async #submitInSequence(make: (sequence: bigint) => Command): Promise<void> {
+    this.#sequence += 1n;
     for (let tries = 1; ; tries++) {
       try {
-        await this.#submit(make(tries === 1 ? (this.#sequence += 1n) : this.#sequence));
+        await this.#submit(make(this.#sequence));
         return;
       } catch (error) {
         if (!(error instanceof Refused) || error.code !== 'JournalBehind' || tries >= MAX_OVERTAKEN) throw error;
-        this.#count(error.code);
+        this.#countFault(error.code);
       }
     }
   }
 
   #answer(record: TaskRecord): Promise<void> {
-    return this.#state((sequence) => answerCommand(this.#group, record, this.vault, sequence));
+    return this.#submitInSequence((sequence) => answerCommand(this.#group, record, this.vault, sequence));
   }
   async #startSlice(progress: Progress): Promise<void> {
     progress.slice ??= await FakeEnclave.start(
@@ -199,8 +228,9 @@ export class BenchEnterprise {
   }
   async #release(progress: Progress): Promise<void> {
     const { record, slice } = progress;
-    const payload = (progress.payload ??= slice!.output(record));
-    await this.#state((sequence) => {
+    progress.payload ??= slice!.output(record);
+    const { payload } = progress;
+    await this.#submitInSequence((sequence) => {
       const receipt = fakeReleaseStatement(record, payload, sequence, digestOf(`journal ${this.vault} ${sequence}`));
       const signature = signStatement(vaultKey(this.vault).seed, 'slice.release', this.#group.genesisDigest, receipt);
       return { type: 'slice.release', receipt, signature, ...(record.wide && { evidence: payload.evidence }) };
@@ -230,7 +260,7 @@ export class BenchEnterprise {
   /** From the release on, the sidecar's own code does the work. */
   #session({ role, task, subject, keys }: FakeEnclave, view: TaskView): EnclaveSession {
     const tee = simulatedTee(this.#group.genesis, this.#chip, MEASUREMENT);
-    const log = { ...silent, warn: () => this.#count('SidecarWarning') };
+    const log = { ...silent, warn: () => this.#countFault('SidecarWarning') };
     const { signal } = this.#stopping;
     return {
       ...this.#group,

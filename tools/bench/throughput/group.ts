@@ -33,7 +33,7 @@ export interface BenchGroup {
  * challenge window (6 s) and the settlement batches (100 tasks or 6 s) are the demo's. The limits
  * of budget and escrow hold some thousands of tasks of epsilon 0.01.
  */
-const policy = (graceMs: number) => ({
+const policy = (graceMs: number): Genesis['policy'] => ({
   ...aPolicy(),
   windows: {
     ...aPolicy().windows,
@@ -57,26 +57,30 @@ export interface GroupShape {
   readonly vaults?: number;
   readonly graceMs?: number;
 }
+
+/** The names of the enterprises beyond the usual three. */
 export const shopsOf = ({ vaults = enterprises.length }: GroupShape): readonly string[] =>
   shopNames(vaults - enterprises.length);
 
-/** `folder` gets genesis.bin and one key folder an identity. */
-export const makeBenchGroup = async (folder: string, shape: GroupShape = {}): Promise<BenchGroup> => {
-  const { length } = shopsOf(shape);
+/** The genesis before it has TLS certificates. Each actor that is no enterprise gets funds. */
+const uncertifiedGenesis = (shape: GroupShape): Genesis => {
+  const shopCount = shopsOf(shape).length;
   const founded = aGenesis({ name: 'bench', time: Date.now(), policy: policy(shape.graceMs ?? HOUR) });
-  const withVaults = withPlaces(withShops(founded, length), enterprises.length + length);
-  const uncertified = {
-    ...withVaults,
-    chain: { ...chainOf(withVaults), escrowDelaySeconds: 5n * 3_600n, escrowWindowSeconds: 24n * 3_600n },
+  const genesis = withPlaces(withShops(founded, shopCount), enterprises.length + shopCount);
+  return {
+    ...genesis,
+    chain: { ...chainOf(genesis), escrowDelaySeconds: 5n * 3_600n, escrowWindowSeconds: 24n * 3_600n },
+    actors: genesis.actors.map((actor) => (actor.enterprise ? actor : { ...actor, allocation: parseSym('100000') })),
   };
-  const actors = uncertified.actors.map((actor) =>
-    actor.enterprise ? actor : { ...actor, allocation: parseSym('100000') },
-  );
-  const { genesis, identities: tls } = await certify({ ...uncertified, actors });
+};
+
+/** `folder` gets genesis.bin, and a folder of keys for each identity. */
+export const makeBenchGroup = async (folder: string, shape: GroupShape = {}): Promise<BenchGroup> => {
+  const { genesis, identities: tls } = await certify(uncertifiedGenesis(shape));
   const genesisFile = join(folder, 'genesis.bin');
   writeFileSync(genesisFile, encodeGenesis(genesis));
-  const masterKeys = (i: number) => join(folder, `master-${i}`);
-  const enterpriseKeys = (name: string) => join(folder, `enterprise-${name}`);
+  const masterKeys = (i: number): string => join(folder, `master-${i}`);
+  const enterpriseKeys = (name: string): string => join(folder, `enterprise-${name}`);
   for (const i of [0, 1, 2])
     writeKeys(masterKeys(i), tls.get(masterIdentity(i))!, {
       'durable.key': masterKey(i).seed,

@@ -50,10 +50,34 @@ const signedTasks = async (group: BenchGroup, count: number): Promise<TaskObject
 
 const ENDED: ReadonlySet<string | undefined> = new Set(['completed', 'rejected', 'timed_out']);
 
+/** Creates the Tasks as their submitter. Returns the time at which each was sent, by name. */
+const createAll = async (system: BenchSystem, objects: readonly TaskObject[]): Promise<Map<string, number>> => {
+  const applied = new Map<string, number>();
+  const create = async (object: TaskObject): Promise<void> => {
+    applied.set(object.metadata.name, Date.now());
+    await system.asSubmitter.create(object);
+  };
+  const lane = new ConcurrencyLimiter(BENCH_CONCURRENCY);
+  await Promise.all(objects.map((object) => lane.run(() => create(object))));
+  return applied;
+};
+
+const stallMessage = (system: BenchSystem, objects: readonly TaskObject[]): string => {
+  const byState = Map.groupBy(objects, ({ status }) => status?.state ?? 'none');
+  const stateCounts = [...byState].map(([state, tasks]) => `${tasks.length} ${state}`).join(', ');
+  const stuck = system.enterprises.map((enterprise) => enterprise.unfinished()).join('\n');
+  return `no news for ${STALLED_MS / 1000} s; ${stateCounts}\n${stuck}`;
+};
+
+const historyOf = ({ metadata, status }: TaskObject): TrackedTask['history'] => {
+  if (status?.state !== 'completed')
+    throw new Error(`task ${metadata.name} ended ${status?.state}: ${status?.reason} ${status?.message}`);
+  return status.history ?? [];
+};
+
 /** Throws when a task ends otherwise than completed, or none ends for long. */
 export const runTasks = async (system: BenchSystem, count: number): Promise<LoadRun> => {
   const objects = await signedTasks(system.group, count);
-  const applied = new Map<string, number>();
   const ended = new Map<string, { at: number; object: TaskObject }>();
   let lastNewsAt = Date.now();
   const stopping = new AbortController();
@@ -71,22 +95,12 @@ export const runTasks = async (system: BenchSystem, count: number): Promise<Load
   });
   try {
     await informer.hasSynced();
-    const lane = new ConcurrencyLimiter(BENCH_CONCURRENCY);
     const start = Date.now();
-    await Promise.all(
-      objects.map((object) =>
-        lane.run(async () => {
-          applied.set(object.metadata.name, Date.now());
-          await system.asSubmitter.create(object);
-        }),
-      ),
-    );
+    const applied = await createAll(system, objects);
     const applying = Date.now() - start;
     const failed = (): string | undefined => {
       system.mustLive();
-      if (Date.now() - lastNewsAt < STALLED_MS) return undefined;
-      const stuck = system.enterprises.map((enterprise) => enterprise.unfinished()).join('\n');
-      return `no news for ${STALLED_MS / 1000} s; ${stateCounts(informer.list())}\n${stuck}`;
+      return Date.now() - lastNewsAt < STALLED_MS ? undefined : stallMessage(system, informer.list());
     };
     lastNewsAt = Date.now();
     await until(`${count} tasks to end`, async () => (ended.size === count ? true : undefined), {
@@ -102,15 +116,4 @@ export const runTasks = async (system: BenchSystem, count: number): Promise<Load
   } finally {
     stopping.abort();
   }
-};
-
-const stateCounts = (objects: readonly TaskObject[]): string => {
-  const counts = new Map<string, number>();
-  for (const { status } of objects) counts.set(status?.state ?? 'none', (counts.get(status?.state ?? 'none') ?? 0) + 1);
-  return [...counts].map(([state, n]) => `${n} ${state}`).join(', ');
-};
-const historyOf = ({ metadata, status }: TaskObject): TrackedTask['history'] => {
-  if (status?.state !== 'completed')
-    throw new Error(`task ${metadata.name} ended ${status?.state}: ${status?.reason} ${status?.message}`);
-  return status.history ?? [];
 };

@@ -74,13 +74,18 @@ const baseEnv = (): NodeJS.ProcessEnv => ({
   NODE_ENV: 'production',
 });
 
-const startMaster = (
-  base: BenchCluster,
-  group: BenchGroup,
-  program: string,
-  ports: Ports,
-  index: number,
-): Promise<ProcessRecord> =>
+/** The state that the steps of the start share. */
+interface Setup {
+  readonly base: BenchCluster;
+  readonly group: BenchGroup;
+  readonly ports: Ports;
+  /** Each step adds the processes that it starts, so that a failed start can stop them. */
+  readonly daemons: ProcessRecord[];
+  /** Aborts when the system stops. */
+  readonly signal: AbortSignal;
+}
+
+const startMaster = ({ base, group, ports }: Setup, program: string, index: number): Promise<ProcessRecord> =>
   startDaemon(
     base.plane.folder,
     {
@@ -111,13 +116,7 @@ const startMaster = (
     true,
   );
 
-const startAgent = (
-  base: BenchCluster,
-  group: BenchGroup,
-  program: string,
-  ports: Ports,
-  name: string,
-): Promise<ProcessRecord> =>
+const startAgent = ({ base, group, ports }: Setup, program: string, name: string): Promise<ProcessRecord> =>
   startDaemon(
     base.plane.folder,
     {
@@ -172,6 +171,55 @@ const followPods = (base: BenchCluster, enterprise: BenchEnterprise, signal: Abo
     },
   });
 
+const assertAlive = ({ base, daemons }: Setup): void => {
+  for (const record of daemons)
+    if (!isAlive(record)) throw new Error(`${record.name} ended:\n${logTail(base.plane.folder, record.name)}`);
+};
+
+const startDevnet = async ({ base, group, ports, daemons }: Setup, escrow: string): Promise<void> => {
+  const { folder } = base.plane;
+  const program = join(repository, 'contracts/devnet/main.ts');
+  const args = [program, '--listen', `127.0.0.1:${ports.chain}`, '--data', join(folder, 'devnet'), '--chain-id', '4'];
+  daemons.push(await startDaemon(folder, { name: 'devnet', command: process.execPath, args, env: baseEnv() }, true));
+  await settleBenchChain(`http://127.0.0.1:${ports.chain}`, group, escrow);
+};
+
+const startMasters = async (setup: Setup): Promise<void> => {
+  const { base, ports, daemons } = setup;
+  const program = await bundled(base.plane.folder, 'scs-master');
+  for (const i of [0, 1, 2]) daemons.push(await startMaster(setup, program, i));
+  const ready = async (port: number): Promise<true | undefined> => {
+    assertAlive(setup);
+    return (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined;
+  };
+  for (const port of ports.health)
+    await until('a master to be ready', () => ready(port), { timeoutMs: READY_MS, everyMs: 200 });
+};
+
+/** Registers each enterprise's Vault, and gives the enterprise a real agent and warm pods. */
+const joinWithAgents = async (setup: Setup, members: readonly BenchEnterprise[]): Promise<void> => {
+  const { base, group, daemons, signal } = setup;
+  await step('three agents; Vaults register', async () => {
+    const program = await bundled(base.plane.folder, 'scs-agent');
+    for (const enterprise of members) {
+      await enterprise.register();
+      await base.cluster.create(vaultObject(enterprise.name));
+      daemons.push(await startAgent(setup, program, enterprise.name));
+      void enterprise.follow();
+      await followPods(base, enterprise, signal).hasSynced();
+    }
+  });
+  await step('warm pods', () =>
+    Promise.all(members.map((enterprise) => playWarmPods(base.cluster, group, enterprise, signal))),
+  );
+};
+
+/** Registers each enterprise's Vault. The enterprises wait for no pods, and act at once. */
+const joinWithoutAgents = async (members: readonly BenchEnterprise[]): Promise<void> => {
+  await Promise.all(members.map((enterprise) => enterprise.register()));
+  for (const enterprise of members) void enterprise.follow(['slice', 'aggregator']);
+};
+
 /** Starts a new group, cluster and devnet. `escrow` is the submitter's deposit in SYM. */
 export const startBenchSystem = async (escrow: string, shape: GroupShape = {}): Promise<BenchSystem> => {
   const ports = await choosePorts();
@@ -196,72 +244,24 @@ export const startBenchSystem = async (escrow: string, shape: GroupShape = {}): 
     removeKeys();
     process.off('exit', removeKeys);
   };
-  const mustLive = (): void => {
-    for (const record of daemons)
-      if (!isAlive(record)) throw new Error(`${record.name} ended:\n${logTail(folder, record.name)}`);
-  };
+  const setup: Setup = { base, group, ports, daemons, signal: stopping.signal };
   try {
-    await step('devnet: contracts, escrow', async () => {
-      const args = [
-        'contracts/devnet/main.ts',
-        '--listen',
-        `127.0.0.1:${ports.chain}`,
-        '--data',
-        join(folder, 'devnet'),
-        '--chain-id',
-        '4',
-      ];
-      const command = {
-        name: 'devnet',
-        command: process.execPath,
-        args: [join(repository, args[0]!), ...args.slice(1)],
-        env: baseEnv(),
-      };
-      daemons.push(await startDaemon(folder, command, true));
-      await settleBenchChain(`http://127.0.0.1:${ports.chain}`, group, escrow);
-    });
-    await step('three masters', async () => {
-      const program = await bundled(folder, 'scs-master');
-      for (const i of [0, 1, 2]) daemons.push(await startMaster(base, group, program, ports, i));
-      const ready = async (port: number): Promise<true | undefined> => {
-        mustLive();
-        return (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined;
-      };
-      for (const port of ports.health)
-        await until('a master to be ready', () => ready(port), { timeoutMs: READY_MS, everyMs: 200 });
-    });
-    const playerOf = (name: string): BenchEnterprise => {
+    await step('devnet: contracts, escrow', () => startDevnet(setup, escrow));
+    await step('three masters', () => startMasters(setup));
+    const allEnterprises = [...enterprises, ...shopsOf(shape)].map((name) => {
       const client = mastersOf(group, ports, name);
       clients.push(client);
       return new BenchEnterprise(name, client, group.genesis);
-    };
-    const allEnterprises = [...enterprises, ...shopsOf(shape)].map(playerOf);
-    // Players have a real agent and warm pods. Shops have neither, and act at once.
-    const [players, shops] = hasAgents ? [allEnterprises, []] : [[], allEnterprises];
-    await Promise.all(shops.map((shop) => shop.register()));
-    for (const shop of shops) void shop.follow(['slice', 'aggregator']);
-    if (hasAgents)
-      await step('three agents; Vaults register', async () => {
-        const program = await bundled(folder, 'scs-agent');
-        for (const player of players) {
-          await player.register();
-          await base.cluster.create(vaultObject(player.name));
-          daemons.push(await startAgent(base, group, program, ports, player.name));
-          void player.follow();
-          await followPods(base, player, stopping.signal).hasSynced();
-        }
-      });
-    if (hasAgents)
-      await step('warm pods', () =>
-        Promise.all(players.map((player) => playWarmPods(base.cluster, group, player, stopping.signal))),
-      );
-    stopping.signal.addEventListener('abort', () => allEnterprises.forEach((player) => player.stop()));
+    });
+    if (hasAgents) await joinWithAgents(setup, allEnterprises);
+    else await joinWithoutAgents(allEnterprises);
+    stopping.signal.addEventListener('abort', () => allEnterprises.forEach((enterprise) => enterprise.stop()));
     return {
       ...base,
       group,
       chainUrl: `http://127.0.0.1:${ports.chain}/v1`,
       enterprises: allEnterprises,
-      mustLive,
+      mustLive: () => assertAlive(setup),
       processes: () => [{ name: 'harness', pid: process.pid }, ...recordedProcesses(folder)],
       stop,
     };

@@ -1,11 +1,16 @@
-/** Whether a clock tells neighbouring data apart, and how long the recipes wait for that. */
+/**
+ * Looks for a timing side channel: whether the executor's time tells apart two data sets that
+ * differ in one person, Ann. The executor "holds" its answer until a public time to prevent that.
+ * Executors without this timing padding show that the test can find a leak. A second table shows
+ * how long the SQL recipes wait for the padding.
+ */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { say } from '../../scripts/host/progress.ts';
 import type { BenchReport } from '../report.ts';
 import { KNOWN_STATEMENTS, PAIRS } from './hostile.ts';
-import type { Observation, Observed } from './observer.ts';
+import type { Observation, Observed, StatementTimes } from './observer.ts';
 import { recipeWaits } from './waits.ts';
 
 const EXECUTORS: readonly (Pick<Observation, 'isHeld' | 'channel'> & { readonly label: string })[] = [
@@ -18,12 +23,32 @@ const RECORDS = 20_000;
 const TELLING_DEVIATIONS = 3.3;
 
 /** How often a run with Ann's large purchases took longer than one without: a half, by chance. */
-const rightShare = ([without, large]: readonly (readonly number[])[]): number =>
-  large!.reduce((right, ms) => right + without!.filter((other) => other < ms).length, 0) /
-  (large!.length * without!.length);
+const rightShare = ({ without, large }: StatementTimes): number => {
+  let right = 0;
+  for (const ms of large) right += without.filter((other) => other < ms).length;
+  return right / (large.length * without.length);
+};
 /** The standard deviation of that share by chance, as in the test of Mann and Whitney. */
 const deviationOf = (runs: number): number => Math.sqrt((2 * runs + 1) / 12) / runs;
 const percent = (share: number): string => `${Math.round(100 * share)} %`;
+
+interface Leakage {
+  /** The number of statements whose own share of right guesses is beyond chance. */
+  readonly leaking: number;
+  /** The mean share over all statements, which can show a leak that is too small for any one. */
+  readonly mean: number;
+  readonly isMeanBeyondChance: boolean;
+}
+
+const leakageOf = (shares: readonly number[], runs: number): Leakage => {
+  const margin = TELLING_DEVIATIONS * deviationOf(runs);
+  const mean = shares.reduce((sum, share) => sum + share, 0) / shares.length;
+  return {
+    leaking: shares.filter((share) => Math.abs(share - 0.5) > margin).length,
+    mean,
+    isMeanBeyondChance: Math.abs(mean - 0.5) > margin / Math.sqrt(shares.length),
+  };
+};
 
 const observe = async (observation: Observation): Promise<Observed> => {
   const script = join(import.meta.dirname, 'observer.ts');
@@ -43,17 +68,14 @@ interface Size {
 
 /** Throws if the executor tells the data apart, or if a channel that was planted is not found. */
 export const timing = async ({ purchases, recipeRuns, hasVerdict, ...size }: Size): Promise<BenchReport> => {
-  const deviation = deviationOf(size.runs);
   const rows: string[][] = [];
   for (const { label, ...executor } of EXECUTORS) {
     const statements = executor.channel ? KNOWN_STATEMENTS : size.statements;
     const { times, overruns } = await observe({ ...size, ...executor, records: RECORDS, statements });
     const shares = times.map(rightShare);
-    const leaking = shares.filter((share) => Math.abs(share - 0.5) > TELLING_DEVIATIONS * deviation).length;
-    const mean = shares.reduce((sum, share) => sum + share, 0) / shares.length;
     say(`    ${label}: ${shares.map(percent).join(', ')}`);
-    const isBeyondChance = Math.abs(mean - 0.5) > (TELLING_DEVIATIONS * deviation) / Math.sqrt(shares.length);
-    if (hasVerdict && executor.isHeld && (leaking > 0 || isBeyondChance))
+    const { leaking, mean, isMeanBeyondChance } = leakageOf(shares, size.runs);
+    if (hasVerdict && executor.isHeld && (leaking > 0 || isMeanBeyondChance))
       throw new Error(`The clock tells neighbouring data apart, with ${overruns} overruns.`);
     if (hasVerdict && executor.channel && leaking === 0)
       throw new Error(`The channel was not found: ${label}. Is the machine busy?`);

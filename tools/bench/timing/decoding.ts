@@ -1,6 +1,7 @@
 /**
- * The share of its padding that a scan uses, on the values that take longest to decode. The
- * program has no routine, so no allowance for the kernel hides a weight that is too low.
+ * Checks that the executor's timing padding covers a scan of the values that take longest to
+ * decode. The padding adds up a weight for each decoded column. The program here only decodes and
+ * computes nothing, so no allowance for the kernel hides a weight that is too low.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -104,38 +105,39 @@ const RECORD_CAP = 100;
 const tablesOf = ({ tables = 1 }: Case): string[] => Array.from({ length: tables }, (_, table) => `t${table}`);
 const columnsOf = (table: string): string[] => Array.from({ length: COPIES }, (_, i) => `${table}_${i}`);
 
-const segmentSql = (records: number, values: Case, place: number): string => {
-  const { value = '0', recordsEach = RECORD_CAP, tables = 1, segments = 1 } = values;
-  const columns = tablesOf(values).flatMap((table) =>
+/** Row `i` goes to the segments by turns, and within a segment to the tables by turns. */
+const segmentSql = (records: number, scenario: Case, segment: number): string => {
+  const { value = '0', recordsEach = RECORD_CAP, tables = 1, segments = 1 } = scenario;
+  const columns = tablesOf(scenario).flatMap((table) =>
     columnsOf(table).map((name) => `if(owner = '${table}', value, NULL) AS ${name}`),
   );
   const rows = `SELECT i, 't' || i // ${segments} % ${tables} AS owner, ${value} AS value
-    FROM range(${place}, ${records}, ${segments}) t(i)`;
+    FROM range(${segment}, ${records}, ${segments}) t(i)`;
   const selected = `SELECT i // ${recordsEach} AS subject, ${columns.join()}`;
   return tables === 1
     ? `${selected} FROM (${rows})`
     : `${selected}, owner AS "${TABLE_COLUMN}" FROM (${rows}) ORDER BY owner, i`;
 };
 
-const write = async (folder: string, records: number, values: Case): Promise<PlanInputs> => {
-  const { recordsEach = RECORD_CAP, eligible = 1, segments = 1, hasTombstones = false } = values;
+const writeInputs = async (folder: string, records: number, scenario: Case): Promise<PlanInputs> => {
+  const { recordsEach = RECORD_CAP, eligible = 1, segments = 1, hasTombstones = false } = scenario;
   const subjects = Uint32Array.from({ length: records / recordsEach }, (_, i) => i);
-  const list = join(folder, 'eligible.parquet');
-  writeFileSync(list, subjectsParquet(subjects.filter(() => Math.random() < eligible)));
+  const eligibleFile = join(folder, 'eligible.parquet');
+  writeFileSync(eligibleFile, subjectsParquet(subjects.filter(() => Math.random() < eligible)));
   const written: OpenedSegment[] = [];
-  for (let place = 0; place < segments; place++) {
-    const removes = hasTombstones && place % 2 === 1;
-    const rows = removes ? `SELECT ${place}::BIGINT AS subject` : segmentSql(records, values, place);
-    written.push({ path: await writeQuery(join(folder, `segment-${place}.parquet`), rows), removes });
+  for (let segment = 0; segment < segments; segment++) {
+    const removes = hasTombstones && segment % 2 === 1;
+    const rows = removes ? `SELECT ${segment}::BIGINT AS subject` : segmentSql(records, scenario, segment);
+    written.push({ path: await writeQuery(join(folder, `segment-${segment}.parquet`), rows), removes });
   }
-  return { snapshot: written[0]!.path, laterSegments: written.slice(1), eligible: list };
+  return { snapshot: written[0]!.path, laterSegments: written.slice(1), eligible: eligibleFile };
 };
 
-const programOf = (values: Case): Program => {
-  const program = new Program(tablesOf(values));
+const programOf = (scenario: Case): Program => {
+  const program = new Program(tablesOf(scenario));
   for (const [table, name] of program.tables.entries())
     for (const from of columnsOf(name))
-      for (const decoding of values.decodings ?? []) program.placeOf({ ...decoding, from, table });
+      for (const decoding of scenario.decodings ?? []) program.placeOf({ ...decoding, from, table });
   return program;
 };
 
@@ -144,10 +146,18 @@ const bytesForAThird = (program: Program, files: PlanInputs): number => {
   return bytesOf(program, { records: records / 3, people: subjects, recordsPerPerson: RECORD_CAP, isStreamed: true });
 };
 
-/** Returns a scan's CPU time, its padding on the reference machine, and this machine's slowness. */
-const measure = async (files: PlanInputs, values: Case) => {
-  const program = programOf(values);
-  const memoryBytes = values.isSplit ? bytesForAThird(program, files) : LIMITS.memoryBytes;
+interface ScanTimes {
+  /** CPU time. */
+  readonly workMs: number;
+  /** The padding on the reference machine. */
+  readonly referencePaddingMs: number;
+  /** The factor by which this machine's padding is longer. */
+  readonly slowness: number;
+}
+
+const timeScan = async (files: PlanInputs, scenario: Case): Promise<ScanTimes> => {
+  const program = programOf(scenario);
+  const memoryBytes = scenario.isSplit ? bytesForAThird(program, files) : LIMITS.memoryBytes;
   using database = await (await StartedDatabase.start()).lock(inputPaths(files), LIMITS);
   const job = { program, collect: () => ({ result: () => undefined }) };
   const plan = { ...PLAN, recordCap: RECORD_CAP };
@@ -159,8 +169,20 @@ const measure = async (files: PlanInputs, values: Case) => {
   using hold = await beginHold(ready, { now: thisMachine.now, slowness: () => Promise.resolve(1) });
   const began = processorMs();
   await ready.finish();
-  return { workMs: processorMs() - began, paddingMs: hold.publicMs, slowness };
+  return { workMs: processorMs() - began, referencePaddingMs: hold.publicMs, slowness };
 };
+
+const medianScan = async (files: PlanInputs, scenario: Case, runs: number): Promise<ScanTimes> => {
+  const samples: ScanTimes[] = [];
+  while (samples.length < runs) samples.push(await timeScan(files, scenario));
+  return {
+    workMs: median(samples.map(({ workMs }) => workMs)),
+    referencePaddingMs: samples[0]!.referencePaddingMs,
+    slowness: median(samples.map(({ slowness }) => slowness)),
+  };
+};
+
+const perRecord = (ms: number, records: number): string => `${digits((1e6 * ms) / records)} ns`;
 
 interface Size {
   readonly records: number;
@@ -175,17 +197,15 @@ export const decoding = async ({ records, runs, hasVerdict }: Size): Promise<Ben
   using folder = temporaryFolder();
   const rows: string[][] = [];
   const overruns: string[] = [];
-  for (const [label, values] of Object.entries(CASES)) {
-    const count = Math.ceil(records * (values.size ?? 1));
-    const files = await write(folder.path, count, values);
-    const samples: Awaited<ReturnType<typeof measure>>[] = [];
-    while (samples.length < runs) samples.push(await measure(files, values));
-    const workMs = median(samples.map((sample) => sample.workMs));
-    const slowness = median(samples.map((sample) => sample.slowness));
-    const paddingMs = slowness * samples[0]!.paddingMs;
-    const figures = [workMs, paddingMs].map((ms) => `${digits((1e6 * ms) / count)} ns`);
-    rows.push([label, ...figures, digits(slowness, 2), `${Math.round((100 * workMs) / paddingMs)} %`]);
-    say(`    ${rows.at(-1)!.join(' | ')}`);
+  for (const [label, scenario] of Object.entries(CASES)) {
+    const count = Math.ceil(records * (scenario.size ?? 1));
+    const files = await writeInputs(folder.path, count, scenario);
+    const { workMs, referencePaddingMs, slowness } = await medianScan(files, scenario, runs);
+    const paddingMs = slowness * referencePaddingMs;
+    const usedShare = `${Math.round((100 * workMs) / paddingMs)} %`;
+    const row = [label, perRecord(workMs, count), perRecord(paddingMs, count), digits(slowness, 2), usedShare];
+    rows.push(row);
+    say(`    ${row.join(' | ')}`);
     if (workMs > paddingMs) overruns.push(label);
   }
   if (hasVerdict && overruns.length > 0)

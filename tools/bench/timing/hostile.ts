@@ -1,4 +1,8 @@
-/** Statements whose work would depend on one person's purchases, and data that differ in those. */
+/**
+ * Statements whose work would depend on the purchases of one person, Ann, and pairs of data sets
+ * that differ only in those. A statement picks a decimal by whether a purchase is large, sends it
+ * through expensive arithmetic (`STEPS`), and uses the result in one part of a plan (`PLACES`).
+ */
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { resolvedPlan } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
@@ -37,21 +41,34 @@ export const PAIRS = {
 };
 export type Pair = keyof typeof PAIRS;
 
-export const writeNeighbours = async (folder: string, pair: Pair, records: number): Promise<PlanInputs[]> => {
-  const ofAnn = pair === 'outlier' ? 1 : records / 2;
-  const eligible = await writeQuery(
-    join(folder, `${pair}.parquet`),
-    `SELECT i AS subject FROM range(${pair === 'outlier' ? ANN + 1 : ANN}, ${ANN + 2 + records / 100}) t(i)`,
-  );
-  const write = async (isLarge: boolean): Promise<PlanInputs> => {
-    const rows = `SELECT CASE WHEN i < ${ofAnn} THEN ${ANN} ELSE ${ANN + 1} + i // 100 END AS subject,
-      CASE WHEN i < ${ofAnn} AND ${isLarge} THEN 48317 ELSE 1 + CAST(hash(i) % ${MOST_CENTS} AS BIGINT) END AS "purchase.cents",
+/** The data without Ann's large purchases, and with them. */
+export interface Neighbours {
+  readonly without: PlanInputs;
+  readonly large: PlanInputs;
+}
+
+/** Ann's records come first. After them, each hundred belongs to another person. */
+const purchasesSql = (pair: Pair, records: number, isLarge: boolean): string => {
+  const annsRecords = pair === 'outlier' ? 1 : records / 2;
+  const omitsAnn = pair === 'outlier' && !isLarge;
+  return `SELECT CASE WHEN i < ${annsRecords} THEN ${ANN} ELSE ${ANN + 1} + i // 100 END AS subject,
+      CASE WHEN i < ${annsRecords} AND ${isLarge} THEN 48317 ELSE 1 + CAST(hash(i) % ${MOST_CENTS} AS BIGINT) END AS "purchase.cents",
       repeat(chr(66560), 120) || (hash(i) % 10000000) AS "${NOTE}",
       CAST(md5(CAST(i // 100 AS VARCHAR)) AS UUID) AS "${EMAIL}"
-      FROM range(${pair === 'outlier' && !isLarge ? 1 : 0}, ${records}) t(i)`;
-    return { snapshot: await writeQuery(join(folder, `${pair}-${isLarge}.parquet`), rows), eligible };
-  };
-  return [await write(false), await write(true)];
+      FROM range(${omitsAnn ? 1 : 0}, ${records}) t(i)`;
+};
+
+export const writeNeighbours = async (folder: string, pair: Pair, records: number): Promise<Neighbours> => {
+  const firstEligible = pair === 'outlier' ? ANN + 1 : ANN;
+  const eligible = await writeQuery(
+    join(folder, `${pair}.parquet`),
+    `SELECT i AS subject FROM range(${firstEligible}, ${ANN + 2 + records / 100}) t(i)`,
+  );
+  const write = async (isLarge: boolean): Promise<PlanInputs> => ({
+    snapshot: await writeQuery(join(folder, `${pair}-${isLarge}.parquet`), purchasesSql(pair, records, isLarge)),
+    eligible,
+  });
+  return { without: await write(false), large: await write(true) };
 };
 
 const decimal = (text: string): Expression => constant('decimal', text);
@@ -92,7 +109,10 @@ const windowOver = (input: number, value: Expression): Relation => ({
 });
 const COUNT_OF_X = [sum({ fn: 'count', value: column('x') })];
 
-/** Each function builds a plan that uses the hostile value in another part of a statement. */
+/**
+ * Each function builds a plan that uses the hostile value in another part of a statement. `planOf`
+ * takes relations, dimensions and sums, and a relation names its inputs by their index.
+ */
 const PLACES = {
   'functions of text': (value) =>
     withNotes(planOf([NOTES, filter(0, call('like', call('lower', noteIf(value)), text('%1_2_3%')))])),
@@ -143,9 +163,7 @@ export interface Hostile {
   readonly steps: readonly Step[];
 }
 
-const keysOf = <K extends string>(table: Record<K, unknown>): fc.Arbitrary<K> =>
-  fc.constantFrom(...(Object.keys(table) as K[]));
-const generated = fc.array(keysOf(STEPS), { minLength: 5, maxLength: 7 });
+const stepChains = fc.array(fc.constantFrom(...(Object.keys(STEPS) as Step[])), { minLength: 5, maxLength: 7 });
 const places = Object.keys(PLACES) as Hostile['place'][];
 
 /**
@@ -154,24 +172,24 @@ const places = Object.keys(PLACES) as Hostile['place'][];
  */
 export const KNOWN_STATEMENTS = 2;
 
-export const hostileStatements = (count: number): readonly Hostile[] => [
-  ...(['outlier', 'heavy'] as const).map((pair): Hostile => ({
-    pair,
-    place: 'sum',
-    steps: Array.from({ length: 10 }, () => 'divide'),
-  })),
-  ...fc
-    .sample(generated, { numRuns: count, seed: 1, unbiased: true })
-    .slice(KNOWN_STATEMENTS)
-    .map((steps, i): Hostile => ({
-      pair: i < places.length ? 'heavy' : 'outlier',
-      place: places[i % places.length]!,
-      steps,
-    })),
-];
+export const hostileStatements = (count: number): readonly Hostile[] => {
+  const tenDivisions = Array.from({ length: 10 }, (): Step => 'divide');
+  const known: Hostile[] = [
+    { pair: 'outlier', place: 'sum', steps: tenDivisions },
+    { pair: 'heavy', place: 'sum', steps: tenDivisions },
+  ];
+  const chains = fc.sample(stepChains, { numRuns: count, seed: 1, unbiased: true }).slice(KNOWN_STATEMENTS);
+  const generated = chains.map((steps, i): Hostile => ({
+    pair: i < places.length ? 'heavy' : 'outlier',
+    place: places[i % places.length]!,
+    steps,
+  }));
+  return [...known, ...generated];
+};
 
 export const planOfHostile = ({ pair, place, steps }: Hostile): Plan => {
   const otherwise = pair === 'outlier' ? '800000000000000000.5' : '0';
-  const start = call('case', IS_LARGE, decimal('900000000000000000.5'), decimal(otherwise));
-  return PLACES[place](steps.reduce((value, step) => STEPS[step](value), start));
+  let value: Expression = call('case', IS_LARGE, decimal('900000000000000000.5'), decimal(otherwise));
+  for (const step of steps) value = STEPS[step](value);
+  return PLACES[place](value);
 };

@@ -22,15 +22,35 @@ const elapsed = async (work: () => ReturnType<typeof runPlan>): Promise<number> 
   return ms;
 };
 
-/** Returns the plan's elapsed time without timing padding, and then with it. */
-const waitsOf = async (runner: PlanRunner, plan: Plan, files: PlanInputs): Promise<readonly number[]> => {
+interface Waits {
+  /** The elapsed time without timing padding. */
+  readonly workMs: number;
+  /** The elapsed time with it. */
+  readonly heldMs: number;
+}
+
+const waitsOf = async (runner: PlanRunner, plan: Plan, files: PlanInputs): Promise<Waits> => {
   const started = Promise.resolve(await StartedDatabase.start());
   await runner.prepare();
-  return [
-    await elapsed(() => runPlan(plan, files, SLICE, undefined, started)),
-    await elapsed(() => runner.run(plan, files, SLICE)),
-  ];
+  return {
+    workMs: await elapsed(() => runPlan(plan, files, SLICE, undefined, started)),
+    heldMs: await elapsed(() => runner.run(plan, files, SLICE)),
+  };
 };
+
+const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b);
+
+const summarized = (waits: readonly Waits[], summary: (values: readonly number[]) => number): Waits => ({
+  workMs: summary(waits.map(({ workMs }) => workMs)),
+  heldMs: summary(waits.map(({ heldMs }) => heldMs)),
+});
+
+const rowOf = (label: string, { workMs, heldMs }: Waits): string[] => [
+  label,
+  milliseconds(workMs),
+  milliseconds(heldMs),
+  times(heldMs, workMs),
+];
 
 export const recipeWaits = async (records: number, runs: number): Promise<{ work: string; table: BenchTable }> => {
   const { snapshot, catalogue } = await purchases(records);
@@ -40,21 +60,21 @@ export const recipeWaits = async (records: number, runs: number): Promise<{ work
     `SELECT DISTINCT subject FROM '${snapshot}'`,
   );
   const runner = new PlanRunner(SLICE.threads);
-  const rows: [label: string, work: number, held: number][] = [];
   const plans = await recipePlans(catalogue);
   compileAsASliceDoes();
-  for (const [i, plan] of plans.entries()) {
-    const samples: (readonly number[])[] = [];
+  const byRecipe: Waits[] = [];
+  for (const plan of plans) {
+    const samples: Waits[] = [];
     for (let run = 0; run < runs; run++) samples.push(await waitsOf(runner, plan, { snapshot, eligible }));
-    const medianOf = (way: number): number => median(samples.map((sample) => sample[way]!));
-    rows.push([`${i + 1}. ${GROUPINGS[i]!.label}`, medianOf(0), medianOf(1)]);
+    byRecipe.push(summarized(samples, median));
   }
-  rows.push(rows.reduce(([, a, b], [, work, held]) => ['all together', a + work, b + held]));
+  const rows = byRecipe.map((waits, i) => rowOf(`${i + 1}. ${GROUPINGS[i]!.label}`, waits));
+  rows.push(rowOf('all together', summarized(byRecipe, sum)));
   return {
     work: `The recipes read ${records.toLocaleString('en')} purchases, as one range on one thread.`,
     table: {
       head: ['question', 'work', 'held until', 'times'],
-      rows: rows.map(([label, work, held]) => [label, milliseconds(work), milliseconds(held), times(held, work)]),
+      rows,
     },
   };
 };

@@ -15,14 +15,15 @@ import { households, propensity } from '../../demo/households.ts';
 import { digits, milliseconds } from '../figures.ts';
 import { processorMs } from '../machine.ts';
 import { installPythonPackages } from '../python.ts';
-import type { BenchReport } from '../report.ts';
+import type { BenchReport, BenchTable } from '../report.ts';
 
 const PEERS = ['opacus==1.6.0', 'flwr==1.42.0', 'torch==2.16.0'];
+/** Undefined stands for training without noise. */
 const EPSILONS = [undefined, '2', '1', '0.2', '0.1'];
 const DELTA = { numerator: 1n, denominator: 1_000_000n };
 const MASKED_NUMBER_BYTES = 16;
 const budgets = EPSILONS.map((epsilon) => (epsilon === undefined ? undefined : rhoOfEpsilon(parseEpsilon(epsilon))));
-const atDelta = (microRho: bigint | undefined) =>
+const epsilonAtDelta = (microRho: bigint | undefined): number | undefined =>
   microRho === undefined ? undefined : Number(epsilonOfRho(microRho, DELTA)) / 1e6;
 const roundedUp = (epsilon: number | undefined): string =>
   epsilon === undefined ? '' : (Math.ceil(100 * epsilon) / 100).toFixed(2);
@@ -41,11 +42,11 @@ interface Learned {
   readonly bytes: number;
 }
 
-const ours = (
+const trainScs = (
   name: string,
   plan: LearnerTraining,
   splits: readonly Split[],
-  choose = (vaults: Vaults) => vaults,
+  choose = (vaults: Vaults): Vaults => vaults,
 ): Learned => {
   const begun = processorMs();
   const states = budgets.map((microRho) =>
@@ -63,13 +64,33 @@ const ours = (
 
 const Peer = z.object({ weights: z.array(z.array(z.number())), seconds: z.number() });
 const Peers = z.object({ rounds: z.number(), bytes: z.number(), opacus: Peer, flower: Peer });
-const theirs = async (splits: readonly Split[]): Promise<Learned[]> => {
+
+/** A logistic model's parameters are an offset, a constant's weight and the features' weights. */
+const parametersOf = (weights: readonly number[]): number[] => [
+  0,
+  ...weights.map((weight) => Math.round(weight * ONE)),
+];
+
+/** A peer prints the weights of all splits for the first budget, then for the second, and so on. */
+const peerAucs = (weights: readonly (readonly number[])[], splits: readonly Split[]): number[][] =>
+  budgets.map((_, budget) =>
+    splits.map(({ unseen }, split) => {
+      const parameters = parametersOf(weights[budget * splits.length + split]!);
+      return exactAuc(propensity, parameters, unseen);
+    }),
+  );
+
+const trainPeers = async (splits: readonly Split[]): Promise<Learned[]> => {
   const scales = propensity.features.map(scaleOf);
-  const scaled = (row: FeatureRow) => [...scales.map((scale, i) => scale(row[i]!) / ONE - 0.5), row[scales.length]];
+  const scaled = (row: FeatureRow): number[] => {
+    const centredFeatures = scales.map((scale, i) => scale(row[i]!) / ONE - 0.5);
+    const label = row[scales.length]!;
+    return [...centredFeatures, label];
+  };
   const env = { ...process.env, PYTHONPATH: await installPythonPackages(...PEERS) };
   const input = JSON.stringify({
     splits: splits.map(({ vaults }) => vaults.map((rows) => rows.map(scaled))),
-    epsilons: budgets.map(atDelta),
+    epsilons: budgets.map(epsilonAtDelta),
     delta: Number(DELTA.numerator) / Number(DELTA.denominator),
     port: (await freePorts(1))[0],
   });
@@ -78,46 +99,75 @@ const theirs = async (splits: readonly Split[]): Promise<Learned[]> => {
     run('python3', [script], { env, input, timeoutMs: 1_800_000 }),
   );
   const { opacus, flower, ...cost } = Peers.parse(JSON.parse(printed));
-  const learned = (name: string, { weights, seconds }: z.infer<typeof Peer>): Learned => {
-    const models = weights.map((ofModel) => [0, ...ofModel.map((weight) => Math.round(weight * ONE))]);
-    const aucs = budgets.map((_, e) =>
-      splits.map(({ unseen }, i) => exactAuc(propensity, models[e * splits.length + i]!, unseen)),
-    );
-    return { name, aucs, ...cost, roundMs: 1000 * seconds };
-  };
+  const learned = (name: string, { weights, seconds }: z.infer<typeof Peer>): Learned => ({
+    name,
+    aucs: peerAucs(weights, splits),
+    ...cost,
+    roundMs: 1000 * seconds,
+  });
   return [learned('Flower with Opacus, three clients', flower), learned('Opacus, pooled', opacus)];
 };
 
 const mean = (values: readonly number[]): number => values.reduce((a, b) => a + b) / values.length;
+
+/** Three rows in ten are held out, and `shift` moves which. */
+const splitOf = (vaults: Vaults, shift: number): Split => {
+  const isHeldOut = (index: number): boolean => (index + shift) % 10 < 3;
+  return {
+    vaults: vaults.map((rows) => rows.filter((_, i) => !isHeldOut(i))),
+    unseen: vaults.flatMap((rows) => rows.filter((_, i) => isHeldOut(i))),
+  };
+};
+
+/** The baseline without training: people are ranked by one feature. */
+const bestSingleFeatureAuc = (splits: readonly Split[]): number => {
+  const features = range(propensity.features.length);
+  const aucs = features.map((chosen) => {
+    const featureWeights = features.map((feature) => (feature === chosen ? 1 : 0));
+    const parameters = parametersOf([0, ...featureWeights]);
+    return mean(splits.map(({ unseen }) => exactAuc(propensity, parameters, unseen)));
+  });
+  return Math.max(...aucs);
+};
+
+const meanAndWorst = (aucs: readonly number[]): string => `${mean(aucs).toFixed(3)} (${Math.min(...aucs).toFixed(2)})`;
+
+const aucTable = (results: readonly Learned[]): BenchTable => ({
+  head: ['AUC at the epsilon of a Task', ...EPSILONS.map((epsilon) => epsilon ?? 'no noise')],
+  rows: [
+    ['the same as epsilon at delta 10^-6', ...budgets.map((microRho) => roundedUp(epsilonAtDelta(microRho)))],
+    ...results.map(({ name, aucs }) => [name, ...aucs.map(meanAndWorst)]),
+  ],
+});
+
+/** Costs are compared only among the models that three parties train. */
+const costTable = (results: readonly Learned[]): BenchTable => ({
+  head: ['cost', 'rounds', 'time a round', 'bytes a round'],
+  rows: results
+    .filter(({ name }) => name.includes('three'))
+    .map(({ name, rounds, roundMs, bytes }) => [
+      name,
+      String(rounds),
+      milliseconds(roundMs),
+      bytes.toLocaleString('en-US'),
+    ]),
+});
 
 export const training = async (runs: number, hasPeers: boolean): Promise<BenchReport> => {
   const data = await step('the demo’s records', prepareData);
   const rowsByVault = await Promise.all(
     enterprises.map(async (name) => (await households(data, name)).map(({ row }) => row)),
   );
-  const splits = range(runs).map((shift): Split => {
-    // Three rows in ten are held out, and `shift` moves which.
-    const part = (unseen: boolean) => rowsByVault.map((rows) => rows.filter((_, i) => (i + shift) % 10 < 3 === unseen));
-    return { vaults: part(false), unseen: part(true).flat() };
-  });
+  const splits = range(runs).map((shift) => splitOf(rowsByVault, shift));
   const results = [
-    ours('logistic, pooled', propensity, splits, (vaults) => [vaults.flat()]),
-    ours('logistic, one Vault alone', propensity, splits, (vaults) => vaults.slice(0, 1)),
-    ours('logistic, three Vaults', propensity, splits),
-    ours('logistic, three Vaults, one round', { ...propensity, rounds: 1 }, splits),
-    ours('trees, three Vaults', { ...propensity, kind: 'trees', rounds: 6 }, splits),
-    ...(hasPeers ? await theirs(splits) : []),
+    trainScs('logistic, pooled', propensity, splits, (vaults) => [vaults.flat()]),
+    trainScs('logistic, one Vault alone', propensity, splits, (vaults) => vaults.slice(0, 1)),
+    trainScs('logistic, three Vaults', propensity, splits),
+    trainScs('logistic, three Vaults, one round', { ...propensity, rounds: 1 }, splits),
+    trainScs('trees, three Vaults', { ...propensity, kind: 'trees', rounds: 6 }, splits),
+    ...(hasPeers ? await trainPeers(splits) : []),
   ];
-  const singleFeatureModels = propensity.features.map((_, only) => [
-    0,
-    0,
-    ...propensity.features.map((__, i) => (i === only ? ONE : 0)),
-  ]);
-  const best = Math.max(
-    ...singleFeatureModels.map((parameters) =>
-      mean(splits.map(({ unseen }) => exactAuc(propensity, parameters, unseen))),
-    ),
-  );
+  const best = bestSingleFeatureAuc(splits);
   return {
     name: 'training',
     work: [
@@ -125,28 +175,6 @@ export const training = async (runs: number, hasPeers: boolean): Promise<BenchRe
       `The peers (${PEERS.join(', ')}) get the same scaled rows and the same epsilon at delta 10^-6. Time is CPU time of all parties for sums, noise and step, without SQL, pods or settlement; Flower's includes its gRPC. Bytes are the numbers that one party sends in its largest round.`,
       ...(hasPeers ? [] : ['This run leaves out the peers, whose packages take 6 GB.']),
     ],
-    tables: [
-      {
-        head: ['AUC at the epsilon of a Task', ...EPSILONS.map((epsilon) => epsilon ?? 'no noise')],
-        rows: [
-          ['the same as epsilon at delta 10^-6', ...budgets.map((microRho) => roundedUp(atDelta(microRho)))],
-          ...results.map(({ name, aucs }) => [
-            name,
-            ...aucs.map((bySplit) => `${mean(bySplit).toFixed(3)} (${Math.min(...bySplit).toFixed(2)})`),
-          ]),
-        ],
-      },
-      {
-        head: ['cost', 'rounds', 'time a round', 'bytes a round'],
-        rows: results
-          .filter(({ name }) => name.includes('three'))
-          .map(({ name, rounds, roundMs, bytes }) => [
-            name,
-            String(rounds),
-            milliseconds(roundMs),
-            bytes.toLocaleString('en-US'),
-          ]),
-      },
-    ],
+    tables: [aucTable(results), costTable(results)],
   };
 };

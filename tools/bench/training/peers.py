@@ -3,7 +3,7 @@
 Reads {splits: [[rows of each Vault]], epsilons, delta, port} from standard input; a row is its scaled features and then its label.
 Prints the weights for each epsilon and split, and the processor seconds of a round.
 """
-import json, multiprocessing, os, resource, socket, sys, time, warnings
+import json, math, multiprocessing, os, resource, socket, sys, time, warnings
 
 os.environ["FLWR_TELEMETRY_ENABLED"] = "0"
 os.environ["no_grpc_proxy"] = "127.0.0.1"
@@ -12,22 +12,25 @@ import flwr, numpy, torch
 from opacus import PrivacyEngine
 from opacus.accountants.utils import get_noise_multiplier
 
-ROUNDS, STEPS = 10, 4
+ROUNDS = 10
+STEPS_PER_ROUND = 4
 # The best of ten settings on these splits. That search is not charged to the peers' budget.
-CLIP, RATE = 0.5, 8
+MAX_GRAD_NORM = 0.5
+LEARNING_RATE = 8
 torch.set_num_threads(1)
-asked = json.load(sys.stdin)
-address = f"127.0.0.1:{asked['port']}"
-width = len(asked["splits"][0][0][0])
+request = json.load(sys.stdin)
+address = f"127.0.0.1:{request['port']}"
+width = len(request["splits"][0][0][0])
 
 
 def noise_for(epsilon):
     if epsilon is None:
         return 0.0
-    return get_noise_multiplier(target_epsilon=epsilon, target_delta=asked["delta"], sample_rate=1 / STEPS, epochs=ROUNDS, accountant="prv")
+    return get_noise_multiplier(target_epsilon=epsilon, target_delta=request["delta"], sample_rate=1 / STEPS_PER_ROUND, epochs=ROUNDS, accountant="prv")
 
 
-jobs = [(noise, vaults) for noise in map(noise_for, asked["epsilons"]) for vaults in asked["splits"]]
+# A job trains one model: on one split, with the noise of one epsilon.
+jobs = [(noise, vaults) for noise in map(noise_for, request["epsilons"]) for vaults in request["splits"]]
 
 
 def epoch(rows, weights, noise):
@@ -38,10 +41,10 @@ def epoch(rows, weights, noise):
     data = torch.utils.data.TensorDataset(torch.arange(len(rows)))
     model, optimizer, loader = PrivacyEngine().make_private(
         module=layer,
-        optimizer=torch.optim.SGD(layer.parameters(), lr=RATE / (1 + noise / 10)),
-        data_loader=torch.utils.data.DataLoader(data, batch_size=-(-len(rows) // STEPS)),
+        optimizer=torch.optim.SGD(layer.parameters(), lr=LEARNING_RATE / (1 + noise / 10)),
+        data_loader=torch.utils.data.DataLoader(data, batch_size=math.ceil(len(rows) / STEPS_PER_ROUND)),
         noise_multiplier=noise,
-        max_grad_norm=CLIP,
+        max_grad_norm=MAX_GRAD_NORM,
     )
     for (batch,) in loader:
         optimizer.zero_grad()
@@ -60,25 +63,27 @@ def pooled(noise, vaults):
 class Vault(flwr.client.NumPyClient):
     """All jobs run in one session of the server, so each begins again from zeros."""
 
-    def __init__(self, place):
-        self.place = place
+    def __init__(self, index):
+        self.index = index
 
     def fit(self, parameters, config):
-        job, round = divmod(config["round"], ROUNDS)
+        job, round_in_job = divmod(config["round"], ROUNDS)
         noise, vaults = jobs[job]
-        return [epoch(vaults[self.place], parameters[0] * (round > 0), noise)], len(vaults[self.place]), {}
+        rows = vaults[self.index]
+        weights = parameters[0] if round_in_job > 0 else parameters[0] * 0
+        return [epoch(rows, weights, noise)], len(rows), {}
 
 
-def client(place):
-    torch.manual_seed(1 + place)
-    while socket.socket().connect_ex(("127.0.0.1", asked["port"])) != 0:
+def client(index):
+    torch.manual_seed(1 + index)
+    while socket.socket().connect_ex(("127.0.0.1", request["port"])) != 0:
         time.sleep(0.1)
-    flwr.client.start_client(server_address=address, client=Vault(place).to_client(), insecure=True)
+    flwr.client.start_client(server_address=address, client=Vault(index).to_client(), insecure=True)
 
 
 def federated():
-    found = []
-    clients = [multiprocessing.get_context("fork").Process(target=client, args=(place,), daemon=True) for place in range(3)]
+    weights_by_round = []
+    clients = [multiprocessing.get_context("fork").Process(target=client, args=(index,), daemon=True) for index in range(3)]
     for process in clients:
         process.start()
     strategy = flwr.server.strategy.FedAvg(
@@ -88,20 +93,25 @@ def federated():
         accept_failures=False,
         initial_parameters=flwr.common.ndarrays_to_parameters([numpy.zeros((1, width))]),
         on_fit_config_fn=lambda round: {"round": round - 1},
-        evaluate_fn=lambda round, parameters, config: found.append(parameters[0][0].tolist()),
+        evaluate_fn=lambda round, parameters, config: weights_by_round.append(parameters[0][0].tolist()),
     )
     flwr.server.start_server(server_address=address, config=flwr.server.ServerConfig(len(jobs) * ROUNDS), strategy=strategy)
     for process in clients:
         process.join()
-    return found[ROUNDS::ROUNDS]
+    # Flower evaluates the initial weights too, so the first job ends at index ROUNDS.
+    return weights_by_round[ROUNDS::ROUNDS]
 
 
-def timed(work):
-    def spent():
-        return sum(sum(resource.getrusage(who)[:2]) for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+def cpu_seconds():
+    """The CPU time of this process, and of its children that have ended."""
+    usages = map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+    return sum(usage.ru_utime + usage.ru_stime for usage in usages)
 
-    begun = spent()
-    return {"weights": work(), "seconds": (spent() - begun) / len(jobs) / ROUNDS}
+
+def timed(train_all):
+    begun = cpu_seconds()
+    weights = train_all()
+    return {"weights": weights, "seconds": (cpu_seconds() - begun) / len(jobs) / ROUNDS}
 
 
 torch.manual_seed(0)

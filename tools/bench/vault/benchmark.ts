@@ -29,9 +29,9 @@ const child = async <T>(script: string, ...sizes: readonly number[]): Promise<T>
     await run(process.execPath, [join(import.meta.dirname, script), ...sizes.map(String)], { timeoutMs: 3_600_000 }),
   ) as T;
 
-const amount = ({ count }: TimingPair, { wallMs }: Timing): string =>
+const timeOrRate = ({ count }: TimingPair, { wallMs }: Timing): string =>
   count === 1 ? milliseconds(wallMs) : perSecond(count, wallMs);
-const growth = (records: number, { pairs, importPeakBytes, peakBytes }: Large): BenchTable => ({
+const growthTable = (records: number, { pairs, importPeakBytes, peakBytes }: Large): BenchTable => ({
   head: [
     `${records.toLocaleString('en-US')} records (memory at most: import ${mebibytes(importPeakBytes)}, all ${mebibytes(peakBytes)})`,
     'Vault',
@@ -41,75 +41,81 @@ const growth = (records: number, { pairs, importPeakBytes, peakBytes }: Large): 
   ],
   rows: pairs.map((pair) => {
     const { what, vault, bare } = pair;
-    if (!bare) return [what, amount(pair, vault), '', '', ''];
+    if (!bare) return [what, timeOrRate(pair, vault), '', '', ''];
     return [
       what,
-      amount(pair, vault),
-      amount(pair, bare),
+      timeOrRate(pair, vault),
+      timeOrRate(pair, bare),
       times(vault.wallMs, bare.wallMs),
       times(vault.processorMs, bare.processorMs),
     ];
   }),
 });
 
-export const vault = async (smallTasks: number, sizes: readonly number[]): Promise<BenchReport> => {
-  const small = await child<Small>('small.ts', smallTasks);
-  const tables: BenchTable[] = [];
-  for (const size of sizes) tables.push(growth(size, await child<Large>('large.ts', size)));
-  const { reservations, queries, fsyncMs, tasks } = small;
+/** small.ts makes so many concurrent reservations for each one that it makes alone. */
+const CONCURRENT_PER_TASK = 3;
+
+const reservationTable = ({ reservations, tasks }: Small): BenchTable => {
+  const concurrent = CONCURRENT_PER_TASK * tasks;
   const { bare } = reservations;
-  const durable = (what: string, count: number, { wallMs, processorMs }: Timing): readonly string[] => [
+  const row = (what: string, count: number, { wallMs, processorMs }: Timing): readonly string[] => [
     what,
     perSecond(count, wallMs),
     `${digits(processorMs / count)} ms`,
     times(wallMs / count, bare.wallMs / tasks),
     times(processorMs / count, bare.processorMs / tasks),
   ];
-  const spent = (of: (values: readonly number[]) => number): readonly string[] => [
-    `${digits(of(queries.whole.map(({ wallMs }) => wallMs)))} ms`,
-    `${digits(of(queries.whole.map(({ processorMs }) => processorMs)))} ms`,
+  return {
+    head: ['durable, each over 100 subjects', 'rate', 'CPU time each', 'times', 'by CPU time'],
+    rows: [
+      row(`Vault, ${tasks} reservations one after the other`, tasks, reservations.vault),
+      row(`Vault, ${concurrent} reservations, 32 at a time`, concurrent, reservations.together),
+      row(`Vault, ${tasks} commits one after the other`, tasks, reservations.committed),
+      row('the two statements of a reservation in bare DuckDB', tasks, reservations.bare),
+    ],
+  };
+};
+
+const writerCacheTable = ({ spared, reservations, tasks }: Small): BenchTable => {
+  const reservationMs = reservations.together.processorMs / (CONCURRENT_PER_TASK * tasks);
+  return {
+    head: [
+      'what the writer’s memory spares each reservation',
+      'CPU time, at best',
+      'beside a whole one of 32 at a time',
+    ],
+    rows: Object.entries(spared).map(([what, ms]) => [what, `${digits(ms)} ms`, times(ms, reservationMs)]),
+  };
+};
+
+const queryTable = ({ queries }: Small): BenchTable => {
+  const row = (what: string, { wallMs, processorMs }: Timing): string[] => [
+    what,
+    `${digits(wallMs)} ms`,
+    `${digits(processorMs)} ms`,
   ];
+  const wallTimes = queries.whole.map(({ wallMs }) => wallMs);
+  const cpuTimes = queries.whole.map(({ processorMs }) => processorMs);
+  return {
+    head: ['one query in 1,000 records, request to sealed output, without the masters', 'time', 'CPU time'],
+    rows: [
+      row('median', { wallMs: median(wallTimes), processorMs: median(cpuTimes) }),
+      row('90 %', { wallMs: quantile(wallTimes, 0.9), processorMs: quantile(cpuTimes, 0.9) }),
+      ...Object.entries(queries.steps).map(([name, timing]) => row(`of it, on average: ${name}`, timing)),
+    ],
+  };
+};
+
+export const vault = async (smallTasks: number, sizes: readonly number[]): Promise<BenchReport> => {
+  const small = await child<Small>('small.ts', smallTasks);
+  const growthTables: BenchTable[] = [];
+  for (const size of sizes) growthTables.push(growthTable(size, await child<Large>('large.ts', size)));
   return {
     name: 'vault',
     work: [
-      `Each size in a process of its own, two threads, 1 GiB for DuckDB; ten records a subject, all of whom consent. The Vault encrypts, checks each cell, numbers subjects by keyed hash, keeps journal and consents; bare DuckDB runs the statement alone on a plain file. One fsync of 512 bytes took ${digits(fsyncMs)} ms.`,
+      `Each size in a process of its own, two threads, 1 GiB for DuckDB; ten records a subject, all of whom consent. The Vault encrypts, checks each cell, numbers subjects by keyed hash, keeps journal and consents; bare DuckDB runs the statement alone on a plain file. One fsync of 512 bytes took ${digits(small.fsyncMs)} ms.`,
     ],
-    tables: [
-      {
-        head: ['durable, each over 100 subjects', 'rate', 'CPU time each', 'times', 'by CPU time'],
-        rows: [
-          durable(`Vault, ${tasks} reservations one after the other`, tasks, reservations.vault),
-          durable(`Vault, ${3 * tasks} reservations, 32 at a time`, 3 * tasks, reservations.together),
-          durable(`Vault, ${tasks} commits one after the other`, tasks, reservations.committed),
-          durable('the two statements of a reservation in bare DuckDB', tasks, reservations.bare),
-        ],
-      },
-      {
-        head: [
-          'what the writer’s memory spares each reservation',
-          'CPU time, at best',
-          'beside a whole one of 32 at a time',
-        ],
-        rows: Object.entries(small.spared).map(([what, ms]) => [
-          what,
-          `${digits(ms)} ms`,
-          times(ms, reservations.together.processorMs / (3 * tasks)),
-        ]),
-      },
-      {
-        head: ['one query in 1,000 records, request to sealed output, without the masters', 'time', 'CPU time'],
-        rows: [
-          ['median', ...spent((values) => median(values))],
-          ['90 %', ...spent((values) => quantile(values, 0.9))],
-          ...Object.entries(queries.steps).map(([name, { wallMs, processorMs }]) => [
-            `of it, on average: ${name}`,
-            `${digits(wallMs)} ms`,
-            `${digits(processorMs)} ms`,
-          ]),
-        ],
-      },
-      ...tables,
-    ],
+    tables: [reservationTable(small), writerCacheTable(small), queryTable(small), ...growthTables],
   };
 };
 
@@ -117,7 +123,8 @@ const took = ({ wallMs, processorMs }: Timing): readonly string[] => [millisecon
 export const delivery = async (records: number): Promise<BenchReport> => {
   const rows = Math.min(100_000, records / 10);
   const nights = await child<readonly NightTiming[]>('night.ts', records, rows);
-  const [held, delivered] = [records, rows].map((count) => count.toLocaleString('en-US'));
+  const held = records.toLocaleString('en-US');
+  const delivered = rows.toLocaleString('en-US');
   return {
     name: 'delivery',
     work: [

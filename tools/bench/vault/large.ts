@@ -25,95 +25,85 @@ const open = (): Promise<VaultStore> =>
     threads: THREADS,
     memoryLimitBytes: MEMORY_MIB * 1024 ** 2,
   });
-const ask = (task: string) => ({
+const requestOf = (task: string): Parameters<VaultStore['reserve']>[0] => ({
   task,
   submitter: 'x',
   nonce: task,
   domain: DOMAIN,
-  usage: 'marketing' as const,
+  usage: 'marketing',
   ask: 10n,
   limit: 1_000_000n,
 });
 const quiet = (): void => undefined;
 const note = (line: string): void => void process.stderr.write(`${line}\n`);
-const pairs: TimingPair[] = [];
-const peak = (): number => process.resourceUsage().maxRSS * 1024;
-let importPeakBytes = 0;
+const peakBytes = (): number => process.resourceUsage().maxRSS * 1024;
+const parquet = (path: string): { readonly path: string; readonly format: 'parquet' } => ({ path, format: 'parquet' });
 
-const measure = async (): Promise<void> => {
-  const files = await writeData(folder, records, subjects);
-  note('data written');
-  let store = await open();
-  const parquet = (path: string): { readonly path: string; readonly format: 'parquet' } => ({
-    path,
-    format: 'parquet',
-  });
-  const imported = await measureTiming(() => importRecords(store, DOMAIN, parquet(files.records), quiet));
-  note('records imported');
-  const consentsImported = await measureTiming(() => importConsents(store, parquet(files.consents), Date.now(), quiet));
-  note('consents imported');
-  importPeakBytes = peak();
-  const bare = await BareDuckDb.open(join(folder, 'bare.db'), THREADS);
-  const copied = await measureTiming(() => bare.run(`CREATE TABLE records AS FROM '${files.records}'`, 'CHECKPOINT'));
-  pairs.push({ what: 'import records', count: records, vault: imported, bare: copied });
-  const consentsCopied = await measureTiming(() =>
-    bare.run(`CREATE TABLE consents AS FROM '${files.consents}'`, 'CHECKPOINT'),
-  );
-  pairs.push({ what: 'import consents', count: subjects, vault: consentsImported, bare: consentsCopied });
-
-  await bare.run(
-    'CREATE TABLE reserved (task VARCHAR, subject VARCHAR)',
-    'CREATE TABLE ledger AS SELECT subject, 0::BIGINT AS reserved, 0::BIGINT AS spent FROM consents',
-  );
-  const bareReserve = (task: string): Promise<void> =>
-    bare.run(
-      'BEGIN',
-      `INSERT INTO reserved SELECT '${task}', subject FROM ledger WHERE reserved + spent + 10 <= 1000000`,
-      `UPDATE ledger SET reserved = reserved + 10 WHERE subject IN (SELECT subject FROM reserved WHERE task = '${task}')`,
-      'COMMIT',
-    );
-  const cold = await measureTiming(() => store.reserve(ask('cold')));
-  const snapshotBare = join(folder, 'bare.parquet');
-  const coldBare = await measureTiming(() =>
-    bare.run(`COPY records TO '${snapshotBare}' (FORMAT parquet, COMPRESSION zstd)`),
-  );
-  pairs.push({
+const timeFirstReservation = async (store: VaultStore, bare: BareDuckDb): Promise<TimingPair> => {
+  const bareSnapshot = join(folder, 'bare.parquet');
+  return {
     what: 'first reservation, which cuts the snapshot; beside the snapshot’s COPY',
     count: 1,
-    vault: cold,
-    bare: coldBare,
-  });
-  note('snapshot cut');
-  const warm = await measureTiming(() => store.reserve(ask('warm')));
-  pairs.push({
+    vault: await measureTiming(() => store.reserve(requestOf('cold'))),
+    bare: await measureTiming(() => bare.run(`COPY records TO '${bareSnapshot}' (FORMAT parquet, COMPRESSION zstd)`)),
+  };
+};
+
+const BARE_LEDGER = [
+  'CREATE TABLE reserved (task VARCHAR, subject VARCHAR)',
+  'CREATE TABLE ledger AS SELECT subject, 0::BIGINT AS reserved, 0::BIGINT AS spent FROM consents',
+];
+const BARE_RESERVATION = [
+  'BEGIN',
+  "INSERT INTO reserved SELECT 'warm', subject FROM ledger WHERE reserved + spent + 10 <= 1000000",
+  "UPDATE ledger SET reserved = reserved + 10 WHERE subject IN (SELECT subject FROM reserved WHERE task = 'warm')",
+  'COMMIT',
+];
+const BARE_COMMIT =
+  "UPDATE ledger SET reserved = reserved - 10, spent = spent + 10 WHERE subject IN (SELECT subject FROM reserved WHERE task = 'warm')";
+
+/** Reserves privacy budget of all subjects for a second task, and spends it. */
+const timeSpending = async (store: VaultStore, bare: BareDuckDb): Promise<TimingPair[]> => [
+  {
     what: 'reserve all subjects, snapshot there',
     count: subjects,
-    vault: warm,
-    bare: await measureTiming(() => bareReserve('warm')),
-  });
-  const commit = await measureTiming(() => store.commit('warm', 10n, 1n));
-  const bareCommit = await measureTiming(() =>
-    bare.run(
-      "UPDATE ledger SET reserved = reserved - 10, spent = spent + 10 WHERE subject IN (SELECT subject FROM reserved WHERE task = 'warm')",
+    vault: await measureTiming(() => store.reserve(requestOf('warm'))),
+    bare: await measureTiming(() => bare.run(...BARE_RESERVATION)),
+  },
+  {
+    what: 'commit all subjects',
+    count: subjects,
+    vault: await measureTiming(() => store.commit('warm', 10n, 1n)),
+    bare: await measureTiming(() => bare.run(BARE_COMMIT)),
+  },
+];
+
+/** One subject revokes while the first task still runs, and another is erased. */
+const timeSubjectRights = async (store: VaultStore, bare: BareDuckDb): Promise<TimingPair[]> => [
+  {
+    what: 'revoke, durably',
+    count: 1,
+    vault: await bestOf(3, () =>
+      store.consent({ subject: 'household-1', usage: 'marketing', state: 'revoked', time: Date.now() }),
     ),
-  );
-  pairs.push({ what: 'commit all subjects', count: subjects, vault: commit, bare: bareCommit });
+    bare: await bestOf(3, () => bare.run("INSERT INTO consents VALUES ('household-1', 'marketing', 'revoked', now())")),
+  },
+  {
+    what: 'the running task without them: a shorter list',
+    count: 1,
+    vault: await measureTiming(() => store.refresh('cold')),
+  },
+  {
+    what: 'erase a subject',
+    count: 1,
+    vault: await measureTiming(() => store.erase('household-2')),
+    bare: await measureTiming(() => bare.run("DELETE FROM records WHERE subject = 'household-2'")),
+  },
+];
 
-  const revoked = await bestOf(3, () =>
-    store.consent({ subject: 'household-1', usage: 'marketing', state: 'revoked', time: Date.now() }),
-  );
-  const bareRevoked = await bestOf(3, () =>
-    bare.run("INSERT INTO consents VALUES ('household-1', 'marketing', 'revoked', now())"),
-  );
-  pairs.push({ what: 'revoke, durably', count: 1, vault: revoked, bare: bareRevoked });
-  const refreshed = await measureTiming(() => store.refresh('cold'));
-  pairs.push({ what: 'the running task without them: a shorter list', count: 1, vault: refreshed });
-  const erased = await measureTiming(() => store.erase('household-2'));
-  const bareErased = await measureTiming(() => bare.run("DELETE FROM records WHERE subject = 'household-2'"));
-  pairs.push({ what: 'erase a subject', count: 1, vault: erased, bare: bareErased });
-
-  await store.close();
-  bare.close();
+/** Both databases must be closed before. */
+const timeColdStart = async (): Promise<TimingPair> => {
+  let store: VaultStore;
   const started = await measureTiming(async () => {
     store = await open();
     await store.unfinished();
@@ -123,12 +113,44 @@ const measure = async (): Promise<void> => {
     await again.run('SELECT count(*) FROM ledger');
     again.close();
   });
-  pairs.push({ what: 'cold start', count: 1, vault: started, bare: reopened });
-  await store.close();
+  await store!.close();
+  return { what: 'cold start', count: 1, vault: started, bare: reopened };
 };
+
+const measure = async (): Promise<{ pairs: TimingPair[]; importPeakBytes: number; peakBytes: number }> => {
+  const files = await writeData(folder, records, subjects);
+  note('data written');
+  const store = await open();
+  const imported = await measureTiming(() => importRecords(store, DOMAIN, parquet(files.records), quiet));
+  note('records imported');
+  const consentsImported = await measureTiming(() => importConsents(store, parquet(files.consents), Date.now(), quiet));
+  note('consents imported');
+  // Bare DuckDB opens after this reading, so that its memory does not count as the Vault's.
+  const importPeakBytes = peakBytes();
+
+  const bare = await BareDuckDb.open(join(folder, 'bare.db'), THREADS);
+  const copied = await measureTiming(() => bare.run(`CREATE TABLE records AS FROM '${files.records}'`, 'CHECKPOINT'));
+  const consentsCopied = await measureTiming(() =>
+    bare.run(`CREATE TABLE consents AS FROM '${files.consents}'`, 'CHECKPOINT'),
+  );
+  const pairs: TimingPair[] = [
+    { what: 'import records', count: records, vault: imported, bare: copied },
+    { what: 'import consents', count: subjects, vault: consentsImported, bare: consentsCopied },
+  ];
+
+  await bare.run(...BARE_LEDGER);
+  pairs.push(await timeFirstReservation(store, bare));
+  note('snapshot cut');
+  pairs.push(...(await timeSpending(store, bare)));
+  pairs.push(...(await timeSubjectRights(store, bare)));
+  await store.close();
+  bare.close();
+  pairs.push(await timeColdStart());
+  return { pairs, importPeakBytes, peakBytes: peakBytes() };
+};
+
 try {
-  await measure();
-  console.log(JSON.stringify({ pairs, importPeakBytes, peakBytes: peak() }));
+  console.log(JSON.stringify(await measure()));
 } finally {
   await rm(folder, { recursive: true, force: true });
 }

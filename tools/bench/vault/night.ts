@@ -24,6 +24,9 @@ const [records = 0, rows = 0] = process.argv.slice(2).map(Number);
 const PEOPLE = records / 10;
 /** Only a sale whose number is a multiple of this is ever corrected. */
 const CORRECTABLE = 97;
+/** A prime stride scatters the customers' names over the accounts. */
+const NAME_STRIDE = 7919;
+const NIGHTS_PER_WRITE = 30;
 const RUNS = 2;
 const folder = await mkdtemp(join(tmpdir(), 'scs-night-bench-'));
 const writer = await BareDuckDb.open(':memory:', 2);
@@ -32,38 +35,64 @@ const ATTRIBUTES = `DATE '2020-01-01' + (i // ${rows})::INTEGER AS "purchase.day
   (20 + hash(i) % ${PEOPLE} % 50)::VARCHAR AS "household.age"`;
 /** Sale `i` has the receipt `i`, a night has `rows` sales, and one in 20 is a new customer's. */
 const salesSql = (sales: string): string =>
-  `SELECT 'customer' || if(i >= ${records} AND i % 20 = 0, i, hash(i) % ${PEOPLE} * 7919 % ${PEOPLE}) || '@example.org' AS subject,
+  `SELECT 'customer' || if(i >= ${records} AND i % 20 = 0, i, hash(i) % ${PEOPLE} * ${NAME_STRIDE} % ${PEOPLE}) || '@example.org' AS subject,
      'R-' || i AS receipt, ${ATTRIBUTES} FROM ${sales} t(i)`;
-const fileOf = async (select: string) => {
-  const path = join(folder, 'delivery.parquet');
-  await writer.run(`COPY (${select}) TO '${path}' (FORMAT parquet)`);
-  return { path, format: 'parquet' } as const;
-};
+
+/** Each night's delivery overwrites this file. */
+const DELIVERY = { path: join(folder, 'delivery.parquet'), format: 'parquet' } as const;
+const writeDelivery = (select: string): Promise<void> =>
+  writer.run(`COPY (${select}) TO '${DELIVERY.path}' (FORMAT parquet)`);
+const importDelivery = (store: VaultStore, mapping: Partial<Mapping>): ReturnType<typeof importRecords> =>
+  importRecords(store, DOMAIN, DELIVERY, () => undefined, {
+    mapping: Mapping.parse({ producer: PRODUCER, ...mapping }),
+  });
+
 let nextSale = 0;
+/** Takes the numbers of the next night's sales, and returns them as a range in SQL. */
+const takeNight = (): string => {
+  const first = nextSale;
+  nextSale += rows;
+  return `range(${first}, ${nextSale})`;
+};
+const newSales = (): string => salesSql(takeNight());
+
 let stores = 0;
-const nextSales = (count: number): string => salesSql(`range(${nextSale}, ${(nextSale += count)})`);
-const open = (): Promise<VaultStore> =>
-  openStore(join(folder, `vault-${++stores}`), {
+const openNewStore = (): Promise<VaultStore> => {
+  stores++;
+  return openStore(join(folder, `vault-${stores}`), {
     importFolder: folder,
     subjects: { kind: 'email' },
     threads: 2,
     memoryLimitBytes: MEMORY_MIB * 1024 ** 2,
   });
-const load = (store: VaultStore, file: Awaited<ReturnType<typeof fileOf>>, more: Partial<Mapping>) =>
-  importRecords(store, DOMAIN, file, () => undefined, { mapping: Mapping.parse({ producer: PRODUCER, ...more }) });
+};
 
 const CORRECTING = { key: 'receipt', changed: 'replace' } as const;
 /** Adds a row for each hundred, which corrects one of the last `among` sales. */
 const withCorrections = (among: number): string => {
-  const corrected = `(SELECT DISTINCT (${nextSale} - 1 - (hash(n + ${nextSale}) % ${among})::BIGINT) // ${CORRECTABLE} * ${CORRECTABLE} FROM range(${rows / 100}) r(n))`;
-  return `SELECT * REPLACE ('corrected at ${nextSale}' AS "purchase.commodity") FROM (${salesSql(corrected)}) UNION ALL ${nextSales(rows)}`;
+  const earlierSale = `(${nextSale} - 1 - (hash(n + ${nextSale}) % ${among})::BIGINT)`;
+  const correctedSales = `(SELECT DISTINCT ${earlierSale} // ${CORRECTABLE} * ${CORRECTABLE} FROM range(${rows / 100}) r(n))`;
+  const corrections = `SELECT * REPLACE ('corrected at ${nextSale}' AS "purchase.commodity") FROM (${salesSql(correctedSales)})`;
+  return `${corrections} UNION ALL ${newSales()}`;
 };
-const NIGHTS: readonly (readonly [what: string, mapping: Partial<Mapping>, select: () => string])[] = [
-  ['with keys', { key: 'receipt' }, () => nextSales(rows)],
-  ['with keys, 1 % correct the last week', CORRECTING, () => withCorrections(Math.min(7 * rows, records))],
-  ['with keys, 1 % correct any earlier day', CORRECTING, () => withCorrections(records)],
-  ['replaces its day', { key: 'receipt', replaces: { period: 'day' } }, () => nextSales(rows)],
-  ['without keys', {}, () => nextSales(rows)],
+
+interface Night {
+  readonly what: string;
+  readonly mapping: Partial<Mapping>;
+  /** Returns the query of another delivery each time. */
+  readonly select: () => string;
+}
+
+const NIGHTS: readonly Night[] = [
+  { what: 'with keys', mapping: { key: 'receipt' }, select: newSales },
+  {
+    what: 'with keys, 1 % correct the last week',
+    mapping: CORRECTING,
+    select: () => withCorrections(Math.min(7 * rows, records)),
+  },
+  { what: 'with keys, 1 % correct any earlier day', mapping: CORRECTING, select: () => withCorrections(records) },
+  { what: 'replaces its day', mapping: { key: 'receipt', replaces: { period: 'day' } }, select: newSales },
+  { what: 'without keys', mapping: {}, select: newSales },
 ];
 
 /**
@@ -74,7 +103,7 @@ const fill = async (store: VaultStore): Promise<void> => {
   const values = { domain: DOMAIN, subjectKey: store.keys.subjectKey };
   await store.write('import records', (sql) =>
     sql.run(`INSERT INTO accounts SELECT i + 1, md5(i::VARCHAR) || md5('-' || i) FROM range(${PEOPLE}) t(i);
-      INSERT INTO subjects SELECT 1 + i, 'customer' || (i * 7919 % ${PEOPLE}) || '@example.org' AS name, ${nameCodeSql('name')} FROM range(${PEOPLE}) t(i);
+      INSERT INTO subjects SELECT 1 + i, 'customer' || (i * ${NAME_STRIDE} % ${PEOPLE}) || '@example.org' AS name, ${nameCodeSql('name')} FROM range(${PEOPLE}) t(i);
       INSERT INTO producers VALUES (1, '${PRODUCER}')`),
   );
   const columns = [
@@ -88,39 +117,56 @@ const fill = async (store: VaultStore): Promise<void> => {
     '"household.age"',
   ];
   const key = `if(i % ${CORRECTABLE} = 0, ${shortHashSql(keyHashSql("'R-' || i"))}, hash(-i))`;
-  while (nextSale < records)
+  // An import coarsens the digits of a key in the same way (`keyRangeSql`).
+  const keyRange = 'i >> 12';
+  const isFull = (): boolean => nextSale >= records;
+  while (!isFull())
     await store.write('import records', async (sql) => {
-      for (let night = 0; night < 30 && nextSale < records; night++) {
-        const select = `SELECT 1 + hash(i) % ${PEOPLE}, 1, 0, ${key}, i >> 12, ${ATTRIBUTES} FROM range(${nextSale}, ${(nextSale += rows)}) t(i)`;
+      for (let night = 0; night < NIGHTS_PER_WRITE && !isFull(); night++) {
+        const select = `SELECT 1 + hash(i) % ${PEOPLE}, 1, 0, ${key}, ${keyRange}, ${ATTRIBUTES} FROM ${takeNight()} t(i)`;
         await insertRecords(sql, DOMAIN, columns, select, values);
       }
       process.stderr.write(`${nextSale.toLocaleString('en-US')} records are in the Vault\n`);
     });
 };
 
+/** Each run imports a new delivery. */
+const timeInLargeVault = (large: VaultStore, { mapping, select }: Night): Promise<Timing> => {
+  const deliver = async (): Promise<void> => {
+    const { replaced } = await importDelivery(large, mapping);
+    if (mapping === CORRECTING && replaced === 0n) throw new Error('the corrections found no record');
+  };
+  return bestOf(RUNS, deliver, () => writeDelivery(select()));
+};
+
+/** Each run imports the latest delivery into a new Vault. */
+const timeInEmptyVault = async ({ mapping }: Night): Promise<Timing> => {
+  let empty: VaultStore | undefined;
+  const replaceVault = async (): Promise<void> => {
+    await empty?.close();
+    empty = await openNewStore();
+  };
+  const timing = await bestOf(RUNS, () => importDelivery(empty!, mapping), replaceVault);
+  await empty!.close();
+  return timing;
+};
+
 const measure = async (large: VaultStore): Promise<readonly NightTiming[]> => {
   await fill(large);
   await large.erase('customer1@example.org');
   const timings: NightTiming[] = [];
-  for (const [what, mapping, select] of NIGHTS) {
-    let file = await fileOf('SELECT 1');
-    const deliver = async (): Promise<void> => {
-      const { replaced } = await load(large, file, mapping);
-      if (mapping === CORRECTING && replaced === 0n) throw new Error('the corrections found no record');
-    };
-    const inLarge = await bestOf(RUNS, deliver, async () => (file = await fileOf(select())));
-    let empty: VaultStore | undefined;
-    const inEmpty = await bestOf(
-      RUNS,
-      () => load(empty!, file, mapping),
-      async () => (await empty?.close(), (empty = await open())),
-    );
-    await empty!.close();
-    timings.push({ what, large: inLarge, empty: inEmpty });
+  for (const night of NIGHTS) {
+    await writeDelivery('SELECT 1');
+    timings.push({
+      what: night.what,
+      large: await timeInLargeVault(large, night),
+      empty: await timeInEmptyVault(night),
+    });
   }
   return timings;
 };
-const store = await open();
+
+const store = await openNewStore();
 try {
   console.log(JSON.stringify(await measure(store)));
 } finally {

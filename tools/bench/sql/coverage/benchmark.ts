@@ -22,6 +22,7 @@ interface Score {
   readonly coverage: number;
   readonly error: number;
   readonly width: number;
+  /** The share of the numbers that are marked "may be biased". */
   readonly noiseOnly: number;
 }
 
@@ -32,6 +33,7 @@ interface Row extends Score {
 
 interface Effort {
   readonly draws: number;
+  /** `true` draws from the real samplers, and 'normal' from a faster normal distribution. */
   readonly noise: true | 'normal';
 }
 
@@ -46,6 +48,9 @@ const scoreOf = (numbers: readonly Compared[]): Score => {
     noiseOnly: mean(numbers.map(({ noiseOnly }) => Number(noiseOnly))),
   };
 };
+
+/** An open interval would always hold, so the closed one beside it counts. */
+const withClosedInterval = (number: Compared): Compared => ({ ...number, ...number.unbiased });
 
 /** One row for each statement and rho. The group keeps the exact sums of each bound. */
 const measure = async ({ name, sql, catalogue, open }: MeasuredTable, { draws, noise }: Effort): Promise<Row[]> => {
@@ -64,21 +69,20 @@ const measure = async ({ name, sql, catalogue, open }: MeasuredTable, { draws, n
       const { statements } = await ask(preparation, group.runner({ seed: `${name} ${rho} ${draw}`, noise }), postgres);
       for (const [i, { result }] of statements.entries()) numbers[i]!.push(...compared(result, truths[i]!));
     }
-    // An open interval would always hold, so the closed one counts.
     for (const [i, { title = name }] of report.statements.entries())
-      rows.push({ name: title, rho, ...scoreOf(numbers[i]!.map((one) => ({ ...one, ...one.unbiased }))) });
+      rows.push({ name: title, rho, ...scoreOf(numbers[i]!.map(withClosedInterval)) });
   }
   return rows;
 };
 
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
-const rough = (share: number): string => (Number.isFinite(share) ? percent(share) : 'unbounded');
+const percentOrUnbounded = (share: number): string => (Number.isFinite(share) ? percent(share) : 'unbounded');
 
 const summaryRow = (set: string, rows: readonly Row[]): string[] => [
   set,
   percent(mean(rows.map(({ coverage }) => coverage))),
   percent(median(rows.map(({ error }) => error))),
-  rough(median(rows.map(({ width }) => width))),
+  percentOrUnbounded(median(rows.map(({ width }) => width))),
   percent(mean(rows.map(({ noiseOnly }) => noiseOnly))),
 ];
 
@@ -87,7 +91,10 @@ const worstRow = (set: string, rows: readonly Row[]): string[] => {
   return [set, name, String(rho), percent(coverage)];
 };
 
-const detailRow = ({ name, coverage, error, width }: Row): string[] => [name, ...[coverage, error, width].map(rough)];
+const detailRow = ({ name, coverage, error, width }: Row): string[] => [
+  name,
+  ...[coverage, error, width].map(percentOrUnbounded),
+];
 
 interface Size {
   readonly categories: number;
@@ -95,6 +102,24 @@ interface Size {
   /** The most tables of each set. */
   readonly cases: number;
 }
+
+const measureAll = async (tables: readonly MeasuredTable[], effort: Effort): Promise<Row[]> => {
+  const rows: Row[] = [];
+  for (const table of tables) rows.push(...(await step(table.name, () => measure(table, effort))));
+  return rows;
+};
+
+const hasDemoBudget = ({ rho }: Row): boolean => rho === RHOS.at(-1);
+
+/** Splits the rows of the demo's report by statement, and those of the first one by budget. */
+const demoSets = (rows: readonly Row[]): Record<string, Row[]> => {
+  const isFirstStatement = ({ name }: Row): boolean => name === rows[0]!.name;
+  return {
+    "the demo's first answer": rows.filter((row) => isFirstStatement(row) && hasDemoBudget(row)),
+    'the same with less budget': rows.filter((row) => isFirstStatement(row) && !hasDemoBudget(row)),
+    "the demo's second answer": rows.filter((row) => !isFirstStatement(row)),
+  };
+};
 
 export const sqlCoverage = async ({ categories, runs: draws, cases }: Size): Promise<BenchReport> => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'scs-coverage-'));
@@ -106,33 +131,24 @@ export const sqlCoverage = async ({ categories, runs: draws, cases }: Size): Pro
       health: await healthTables(db, folder.path),
     })),
   );
-  const fewer = Math.ceil(draws / 4);
-  const measureAll = async (tables: readonly MeasuredTable[], given: Partial<Effort> = {}) => {
-    const effort: Effort = { draws, noise: 'normal', ...given };
-    const rows: Row[] = [];
-    for (const table of tables.slice(0, cases)) rows.push(...(await step(table.name, () => measure(table, effort))));
-    return rows;
-  };
-  const ofDemo = await measureAll([report], { noise: true });
-  const ofMusic = await measureAll(music);
+  const fewerDraws = Math.ceil(draws / 4);
+  const effort: Effort = { draws, noise: 'normal' };
+  const demoRows = await measureAll([report].slice(0, cases), { ...effort, noise: true });
+  const musicRows = await measureAll(music.slice(0, cases), effort);
   // Its statistics have many bounds, so most draws run the executor again.
-  const ofHealth = await measureAll(health, { draws: fewer });
-  const ofJoins = await measureAll(joined);
-  const isAsInDemo = ({ rho }: Row): boolean => rho === RHOS.at(-1);
-  const isFirst = ({ name }: Row): boolean => name === ofDemo[0]!.name;
+  const healthRows = await measureAll(health.slice(0, cases), { ...effort, draws: fewerDraws });
+  const joinRows = await measureAll(joined.slice(0, cases), effort);
   const sets = Object.entries({
-    "the demo's first answer": ofDemo.filter((row) => isFirst(row) && isAsInDemo(row)),
-    'the same with less budget': ofDemo.filter((row) => isFirst(row) && !isAsInDemo(row)),
-    "the demo's second answer": ofDemo.filter((row) => !isFirst(row)),
-    [`${categories} categories`]: await measureAll(ofCategories),
-    CDNOW: ofMusic,
-    flchain: ofHealth,
-    joins: ofJoins,
+    ...demoSets(demoRows),
+    [`${categories} categories`]: await measureAll(ofCategories.slice(0, cases), effort),
+    CDNOW: musicRows,
+    flchain: healthRows,
+    joins: joinRows,
   });
   return {
     name: 'sql-coverage',
     work: [
-      `Each statement is asked ${draws} times at each rho of ${RHOS.join(', ')} in each of three Vaults. Those on flchain and on departments are asked ${fewer} times. ` +
+      `Each statement is asked ${draws} times at each rho of ${RHOS.join(', ')} in each of three Vaults. Those on flchain and on departments are asked ${fewerDraws} times. ` +
         'Coverage is the mean over tables and budgets. A table has the root mean square of its errors and the median of its widths. A set of tables has the medians of both.',
     ],
     tables: [
@@ -146,9 +162,9 @@ export const sqlCoverage = async ({ categories, runs: draws, cases }: Size): Pro
       },
       {
         head: [`at rho ${RHOS.at(-1)}`, 'coverage', 'error', 'width'],
-        rows: [...ofDemo, ...ofMusic, ...ofHealth, ...ofJoins].filter(isAsInDemo).map(detailRow),
+        rows: [...demoRows, ...musicRows, ...healthRows, ...joinRows].filter(hasDemoBudget).map(detailRow),
       },
-      await step(departments.name, () => dominantCell(departments, RHOS.slice(1), fewer)),
+      await step(departments.name, () => dominantCell(departments, RHOS.slice(1), fewerDraws)),
     ],
   };
 };

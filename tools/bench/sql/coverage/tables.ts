@@ -23,7 +23,7 @@ export interface MeasuredTable {
 }
 
 /** `file` is a Parquet file with the records that the statement reads. */
-const over = (catalogue: Catalogue, file: string): Pick<MeasuredTable, 'catalogue' | 'open'> => ({
+const heldInVaults = (catalogue: Catalogue, file: string): Pick<MeasuredTable, 'catalogue' | 'open'> => ({
   catalogue,
   open: async (ending) => groupOf(catalogue, ending.use(await LocalSnapshot.open(file)), 1),
 });
@@ -38,53 +38,70 @@ export const written = async (db: DuckDBConnection, file: string, query: string)
 const MONTH = "date_trunc('month', purchase_day)";
 const YEAR = "purchase_day BETWEEN '2017-01-01' AND '2017-12-31'";
 const FORMS = [
-  ['sales by month', MONTH, 'sum(spend)'],
-  ['baskets by month', MONTH, 'count(DISTINCT basket)'],
-  ['sales by age', 'age_band', 'sum(spend)'],
-  ['mean price by month', MONTH, 'avg(spend)'],
+  { title: 'sales by month', key: MONTH, value: 'sum(spend)' },
+  { title: 'baskets by month', key: MONTH, value: 'count(DISTINCT basket)' },
+  { title: 'sales by age', key: 'age_band', value: 'sum(spend)' },
+  { title: 'mean price by month', key: MONTH, value: 'avg(spend)' },
 ] as const;
 
-/** The demo's report, and its largest other categories in four forms by turns. */
-export const demoTables = async (db: DuckDBConnection, folder: string, count: number) => {
-  await db.run(purchaseTable(await prepareData()));
-  const listed = async (query: string) => (await db.runAndReadAll(query)).getRows().map(([value]) => String(value));
-  const valuesOf = (column: string) =>
-    listed(`SELECT DISTINCT ${column} FROM retail.purchase WHERE ${column} <> 'unknown' ORDER BY 1`);
-  const categories = await listed(
-    `SELECT category FROM retail.purchase WHERE category <> 'COFFEE' GROUP BY 1 ORDER BY sum(spend) DESC LIMIT ${count}`,
-  );
-  const lists = {
-    category: ['COFFEE', ...categories],
-    brand: await valuesOf('brand'),
-    age_band: await valuesOf('age_band'),
-    age_group: [...(await valuesOf('age_group')), 'unknown'],
-  };
-  const catalogue = aSqlCatalogue({ lists });
-  const snapshotOf = (category: string) =>
-    written(
-      db,
-      join(folder, `${lists.category.indexOf(category)}.parquet`),
-      `SELECT subject, purchase_day, basket::BIGINT AS basket, category::VARCHAR AS category, brand, age_band, age_group, quantity::BIGINT AS quantity, spend
-       FROM retail.purchase WHERE category = '${category}'`,
-    );
-  const ofCategories: MeasuredTable[] = [];
-  for (const [i, category] of categories.entries()) {
-    const [form, key, value] = FORMS[i % FORMS.length]!;
-    const sql = `SELECT ${key}, ${value} FROM retail.purchase WHERE category = '${category}' AND ${YEAR} GROUP BY 1`;
-    ofCategories.push({ name: `${category}: ${form}`, sql, ...over(catalogue, await snapshotOf(category)) });
-  }
-  const sql = readFileSync(REPORT_FILE, 'utf8');
-  const byDepartment = await written(
+const firstColumnOf = async (db: DuckDBConnection, query: string): Promise<string[]> =>
+  (await db.runAndReadAll(query)).getRows().map(([value]) => String(value));
+
+const knownValuesOf = (db: DuckDBConnection, column: string): Promise<string[]> =>
+  firstColumnOf(db, `SELECT DISTINCT ${column} FROM retail.purchase WHERE ${column} <> 'unknown' ORDER BY 1`);
+
+const purchasesSql = (category: string): string =>
+  `SELECT subject, purchase_day, basket::BIGINT AS basket, category::VARCHAR AS category, brand, age_band, age_group, quantity::BIGINT AS quantity, spend
+       FROM retail.purchase WHERE category = '${category}'`;
+
+const departmentTable = async (db: DuckDBConnection, folder: string): Promise<MeasuredTable> => {
+  const file = await written(
     db,
     join(folder, 'departments.parquet'),
     'SELECT subject, department::VARCHAR AS department, sum(spend)::BIGINT AS spend FROM retail.purchase GROUP BY ALL',
   );
-  const departments = {
+  const catalogue = aSqlCatalogue({ lists: { department: await knownValuesOf(db, 'department') } });
+  return {
     name: 'sales by department',
     sql: 'SELECT department, sum(spend) FROM retail.purchase GROUP BY 1',
-    ...over(aSqlCatalogue({ lists: { department: await valuesOf('department') } }), byDepartment),
+    ...heldInVaults(catalogue, file),
   };
-  return { report: { name: 'coffee', sql, ...over(catalogue, await snapshotOf('COFFEE')) }, ofCategories, departments };
+};
+
+interface DemoTables {
+  /** The demo's own report, on coffee. */
+  readonly report: MeasuredTable;
+  /** The largest other categories, which take the four `FORMS` by turns. */
+  readonly ofCategories: readonly MeasuredTable[];
+  readonly departments: MeasuredTable;
+}
+
+export const demoTables = async (db: DuckDBConnection, folder: string, count: number): Promise<DemoTables> => {
+  await db.run(purchaseTable(await prepareData()));
+  const categories = await firstColumnOf(
+    db,
+    `SELECT category FROM retail.purchase WHERE category <> 'COFFEE' GROUP BY 1 ORDER BY sum(spend) DESC LIMIT ${count}`,
+  );
+  const lists = {
+    category: ['COFFEE', ...categories],
+    brand: await knownValuesOf(db, 'brand'),
+    age_band: await knownValuesOf(db, 'age_band'),
+    age_group: [...(await knownValuesOf(db, 'age_group')), 'unknown'],
+  };
+  const catalogue = aSqlCatalogue({ lists });
+  const snapshotOf = (category: string): Promise<string> =>
+    written(db, join(folder, `${lists.category.indexOf(category)}.parquet`), purchasesSql(category));
+
+  const ofCategories: MeasuredTable[] = [];
+  for (const [i, category] of categories.entries()) {
+    const { title, key, value } = FORMS[i % FORMS.length]!;
+    const sql = `SELECT ${key}, ${value} FROM retail.purchase WHERE category = '${category}' AND ${YEAR} GROUP BY 1`;
+    ofCategories.push({ name: `${category}: ${title}`, sql, ...heldInVaults(catalogue, await snapshotOf(category)) });
+  }
+  const sql = readFileSync(REPORT_FILE, 'utf8');
+  const departments = await departmentTable(db, folder);
+  const report = { name: 'coffee', sql, ...heldInVaults(catalogue, await snapshotOf('COFFEE')) };
+  return { report, ofCategories, departments };
 };
 
 /**
@@ -101,7 +118,8 @@ export const joinedTables = async (db: DuckDBConnection): Promise<MeasuredTable[
     spend: Number(spend),
   }));
   const { chance, pick } = seededRandom(1);
-  const members = [...new Map(purchases.map(({ subject, email }) => [subject, email]))]
+  const emailByHousehold = new Map(purchases.map(({ subject, email }) => [subject, email]));
+  const members = [...emailByHousehold]
     .filter(() => chance(2 / 3))
     .map(([subject, email]) => ({ vault: 'club/main', subject, email, arm: pick(ARMS) }));
   const catalogue = joinCatalogue();
@@ -134,7 +152,7 @@ export const musicTables = async (db: DuckDBConnection, folder: string): Promise
     'orders by month': `SELECT ${MONTH}, count(*) ${from} GROUP BY 1`,
     'mean order by month': `SELECT ${MONTH}, avg(spend) ${from} GROUP BY 1`,
     'all sales': `SELECT sum(spend) ${from}`,
-  }).map(([name, sql]) => ({ name, sql, ...over(catalogue, snapshot) }));
+  }).map(([name, sql]) => ({ name, sql, ...heldInVaults(catalogue, snapshot) }));
 };
 
 /** flchain: lab values of 7,874 people of Olmsted County (Dispenzieri and others 2012). */
@@ -155,5 +173,5 @@ export const healthTables = async (db: DuckDBConnection, folder: string): Promis
     'deviation of creatinine': 'SELECT stddev(creatinine - 10) FROM patient',
     'deviation of age': 'SELECT stddev(age - 65) FROM patient',
     'slope of kappa on age': 'SELECT regr_slope(kappa - 140, age - 65) FROM patient',
-  }).map(([name, sql]) => ({ name, sql, ...over(catalogue, snapshot) }));
+  }).map(([name, sql]) => ({ name, sql, ...heldInVaults(catalogue, snapshot) }));
 };

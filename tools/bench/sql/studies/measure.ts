@@ -22,10 +22,13 @@ export interface Score {
   /** A number that is not shown has an infinite error. */
   readonly error: number;
   readonly width: number;
-  /** These count numbers: the true ones, and the shown ones with and without a property. */
+  /** The count of true numbers, times the runs. */
   readonly cells: number;
+  /** The count of numbers that the runs showed. */
   readonly shown: number;
+  /** The count of shown numbers whose confidence interval holds the truth. */
   readonly covered: number;
+  /** The count of shown numbers whose confidence interval is finite. */
   readonly bounded: number;
   /** The share of the runs in which the second Task was not paid. */
   readonly unpaid: number;
@@ -34,6 +37,8 @@ export interface Score {
 }
 
 const VAULTS = ['north', 'south'];
+/** Four for each doubling, from 1 to about 28 million. */
+const CANDIDATE_BOUNDS = Array.from({ length: 100 }, (_, step) => 2 ** (step / 4));
 
 /**
  * The median relative error of a total under the best fixed bound. That bound is chosen from the
@@ -43,9 +48,9 @@ const bestFixedError = async (db: DuckDBConnection, column: string, rho: number)
   const rows = (await db.runAndReadAll(`SELECT sum(${column})::DOUBLE FROM t GROUP BY id`)).getRows();
   const amounts = rows.map(([amount]) => Number(amount));
   const truth = total(amounts);
-  const errors = Array.from({ length: 100 }, (_, step) => {
-    const bound = 2 ** (step / 4);
+  const errors = CANDIDATE_BOUNDS.map((bound) => {
     const bias = total(amounts.map((amount) => Math.max(-bound, Math.min(amount, bound)))) - truth;
+    // Each Vault adds Gaussian noise with a variance of bound^2 / (2 rho).
     const deviation = bound * Math.sqrt(VAULTS.length / (2 * rho));
     return median(stratifiedNormals(1).map((z) => Math.abs((bias + deviation * z) / truth)));
   });
@@ -55,27 +60,39 @@ const bestFixedError = async (db: DuckDBConnection, column: string, rho: number)
 /** Undefined for a run that was refused. */
 type Rows = StatementResult['rows'] | undefined;
 
-const scoreOf = async (db: DuckDBConnection, text: string, runs: readonly Rows[]) => {
+interface ShownNumber {
+  readonly value: number;
+  readonly low: number;
+  readonly high: number;
+  readonly truth: number;
+}
+
+/** A row has its keys first and its number last. */
+const keyOf = (row: readonly unknown[]): string => row.slice(0, -1).join();
+
+/** A cell that has no true row has the truth 0. */
+const shownNumbers = (rows: StatementResult['rows'], truths: ReadonlyMap<string, number>): ShownNumber[] =>
+  rows.flatMap((row) => {
+    const { text, interval } = row.at(-1)!;
+    if (text === null || !interval) return [];
+    const key = keyOf(row.map((cell) => cell.text));
+    return [{ ...interval, value: Number(text), truth: truths.get(key) ?? 0 }];
+  });
+
+const scoreOf = async (
+  db: DuckDBConnection,
+  text: string,
+  runs: readonly Rows[],
+): Promise<Omit<Score, 'set' | 'question'>> => {
   const exact = (await db.runAndReadAll(text)).getRows();
-  const truths = new Map(exact.map((row) => [row.slice(0, -1).join(), Number(String(row.at(-1)))]));
-  const shown = runs
-    .flatMap((rows) => rows ?? [])
-    .flatMap((row) => {
-      const { text: value, interval } = row.at(-1)!;
-      const truth =
-        truths.get(
-          row
-            .slice(0, -1)
-            .map((key) => key.text)
-            .join(),
-        ) ?? 0;
-      return value !== null && interval ? [{ ...interval, value: Number(value), truth }] : [];
-    });
+  const truths = new Map(exact.map((row) => [keyOf(row), Number(String(row.at(-1)))]));
+  const shown = runs.flatMap((rows) => shownNumbers(rows ?? [], truths));
   const cells = truths.size * runs.length;
   const errors = shown.filter(({ truth }) => truth !== 0).map(({ value, truth }) => Math.abs(value / truth - 1));
+  const errorsWithMisses = Array.from({ length: cells }, (_, i) => errors[i] ?? Infinity);
   const widths = shown.map(({ low, high, truth }) => (high - low) / Math.abs(truth));
   return {
-    error: median(Array.from({ length: cells }, (_, i) => errors[i] ?? Infinity)),
+    error: median(errorsWithMisses),
     width: widths.length > 0 ? median(widths) : Infinity,
     unpaid: runs.filter((rows) => !rows).length / runs.length,
     cells,
@@ -101,7 +118,12 @@ export interface Setup {
  * Answers the question `runs` times. The group keeps the exact sums of each bound, so most runs
  * only draw noise.
  */
-const askedOften = async (records: FileRecords, text: string, options: AskOptions, { policy, runs }: Setup) => {
+const askedOften = async (
+  records: FileRecords,
+  text: string,
+  options: AskOptions,
+  { policy, runs }: Setup,
+): Promise<{ answers: Rows[]; rho: number }> => {
   const postgres = await loadPostgres();
   const { preparation } = await new Trial(records, policy).quote({ text, name: 'question' }, options);
   return records.withSnapshots(preparation.report, async (snapshots) => {

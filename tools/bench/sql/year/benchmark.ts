@@ -13,7 +13,7 @@ import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
-import { LocalSnapshot } from '@scs/trial';
+import { LocalSnapshot, type LocalGroup } from '@scs/trial';
 import { step } from '../../../scripts/host/progress.ts';
 import { withDuckDb } from '../../../demo/data.ts';
 import { compared, coverageOf, type Compared } from '../../../../test/sql/coverage.ts';
@@ -24,7 +24,7 @@ import type { BenchReport } from '../../report.ts';
 import { WEEKS_A_QUARTER, yearOfQuestions, type Batch } from './workload.ts';
 
 /** Each of the 2,469 households counts this many times. */
-const TIMES = 40;
+const HOUSEHOLD_COPIES = 40;
 const SIZE_BAND = 2;
 /** A person's rho of 0.5 a year, over all three Vaults, returns in quarters. */
 const POLICY = {
@@ -34,13 +34,14 @@ const POLICY = {
     subjectLimitMicroRho: { ...aPolicy().privacy.subjectLimitMicroRho, analytics: 125_000n },
   },
 };
-const USEFUL = 0.05;
+/** An answer is useful up to this relative error. */
+const USEFUL_ERROR = 0.05;
 /** Older Tasks are dropped, to keep the search for stored answers short. */
 const KEPT_TASKS = 150;
 const REFUSALS = new Set(['AccuracyUnreachable', 'BudgetExhausted', 'BudgetTooSmall']);
 
-/** `toCome` counts the quarter's questions from this one on. */
-type Spending = (toCome: number) => AskOptions;
+/** `questionsLeft` counts the quarter's questions from this one on. */
+type Spending = (questionsLeft: number) => AskOptions;
 
 const WAYS: Readonly<Record<string, Spending>> = {
   '10 % each': () => ({ budget: 10 }),
@@ -55,26 +56,33 @@ interface Outcome {
   readonly answer: { readonly error: number; readonly numbers: readonly Compared[] } | undefined;
 }
 
+/** One way to spend the budget, with a submitter of its own and its outcomes so far. */
 interface Way {
   readonly name: string;
   readonly options: Spending;
-  toCome: number;
+  questionsLeft: number;
   readonly submitter: Submitter;
   readonly outcomes: Outcome[];
 }
 
-/** The length of the error over that of the truth. A suppressed cell counts as zero. */
-const errorOf = (numbers: readonly Compared[], { rows }: StatementResult): number => {
-  const squares = (values: readonly number[]): number => Math.hypot(...values) ** 2;
-  const trueSquares = squares(rows.map((row) => Number(row.at(-1)!.text)));
-  const suppressed = Math.max(0, trueSquares - squares(numbers.map(({ truth }) => truth)));
-  return Math.sqrt((squares(numbers.map(({ value, truth }) => value - truth)) + suppressed) / trueSquares);
+const sumOfSquares = (values: readonly number[]): number => Math.hypot(...values) ** 2;
+
+/** The L2 norm of the error over that of the truth. A suppressed cell counts as zero. */
+const errorOf = (shown: readonly Compared[], trueResult: StatementResult): number => {
+  const trueSquares = sumOfSquares(trueResult.rows.map((row) => Number(row.at(-1)!.text)));
+  const suppressedSquares = Math.max(0, trueSquares - sumOfSquares(shown.map(({ truth }) => truth)));
+  const errorSquares = sumOfSquares(shown.map(({ value, truth }) => value - truth));
+  return Math.sqrt((errorSquares + suppressedSquares) / trueSquares);
 };
 
 /** Undefined if the question is refused. */
-const resultOf = async ({ submitter, options, toCome }: Way, report: Report, vaults: TaskRunner) => {
+const resultOf = async (
+  { submitter, options, questionsLeft }: Way,
+  report: Report,
+  vaults: TaskRunner,
+): Promise<StatementResult | undefined> => {
   try {
-    const { preparation, runner, obstacle } = await submitter.quote(report, options(toCome), vaults);
+    const { preparation, runner, obstacle } = await submitter.quote(report, options(questionsLeft), vaults);
     if (obstacle) throw obstacle;
     return (await ask(preparation, runner, await loadPostgres())).statements[0]!.result;
   } catch (error) {
@@ -83,28 +91,51 @@ const resultOf = async ({ submitter, options, toCome }: Way, report: Report, vau
   }
 };
 
+interface Question {
+  readonly text: string;
+  readonly report: Report;
+  readonly isChart: boolean;
+}
+
+/** Adds an outcome to each way. The truth is computed only if one of them gets an answer. */
+const askQuestion = async (
+  group: LocalGroup,
+  { text, report, isChart }: Question,
+  ways: readonly Way[],
+): Promise<void> => {
+  let truth: StatementResult | undefined;
+  for (const way of ways) {
+    const vaults = group.runner({ seed: `${way.name} ${text}`, noise: 'normal' });
+    const result = await resultOf(way, report, vaults);
+    let answer: Outcome['answer'];
+    if (result) {
+      truth ??= (await group.truth(report, await loadPostgres()))[0]!;
+      const numbers = compared(result, truth);
+      answer = { error: errorOf(numbers, truth), numbers };
+    }
+    way.outcomes.push({ isChart, isPaid: vaults.requests.length > 0, answer });
+    way.questionsLeft--;
+    way.submitter.tasks.splice(KEPT_TASKS);
+  }
+};
+
 /** All ways ask the batch in turn, so that they share its snapshot and its exact sums. */
-const askBatch = async (db: DuckDBConnection, catalogue: Catalogue, batch: Batch, ways: readonly Way[]) => {
+const askBatch = async (
+  db: DuckDBConnection,
+  catalogue: Catalogue,
+  batch: Batch,
+  ways: readonly Way[],
+): Promise<void> => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'scs-year-'));
   const file = join(folder.path, 'records.parquet');
   await db.run(`COPY (SELECT dense_rank() OVER (ORDER BY subject) AS subject, COLUMNS(* EXCLUDE subject) AS 'raw.\\0'
     FROM purchase WHERE ${batch.where} ORDER BY 1) TO '${file}'`);
   using snapshot = await LocalSnapshot.open(file);
-  const group = groupOf(catalogue, multiplied(snapshot, TIMES));
+  const group = groupOf(catalogue, multiplied(snapshot, HOUSEHOLD_COPIES));
   const postgres = await loadPostgres();
   for (const text of batch.questions) {
     const report = planReport({ text, name: 'question' }, catalogue, postgres);
-    let truth: StatementResult | undefined;
-    for (const way of ways) {
-      const vaults = group.runner({ seed: `${way.name} ${text}`, noise: 'normal' });
-      const result = await resultOf(way, report, vaults);
-      if (result) truth ??= (await group.truth(report, postgres))[0];
-      const numbers = result && compared(result, truth!);
-      const answer = numbers && { error: errorOf(numbers, truth!), numbers };
-      way.outcomes.push({ isChart: batch.isChart, isPaid: vaults.requests.length > 0, answer });
-      way.toCome--;
-      way.submitter.tasks.splice(KEPT_TASKS);
-    }
+    await askQuestion(group, { text, report, isChart: batch.isChart }, ways);
   }
 };
 
@@ -115,7 +146,7 @@ const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 
 const rowOf = ({ name, outcomes }: Way): string[] => {
   const answers = outcomes.flatMap(({ answer }) => answer ?? []);
-  const useful = outcomes.filter(({ answer }) => answer && answer.error <= USEFUL);
+  const useful = outcomes.filter(({ answer }) => answer && answer.error <= USEFUL_ERROR);
   const counts = [
     useful,
     useful.filter(({ isChart }) => isChart),
@@ -140,14 +171,14 @@ export const sqlYear = (weeks: number): Promise<BenchReport> =>
       options,
       submitter: new Submitter(POLICY, SIZE_BAND),
       outcomes: [],
-      toCome: 0,
+      questionsLeft: 0,
     }));
     const quarters = Math.ceil(weeks / WEEKS_A_QUARTER);
     for (let quarter = 0; quarter < quarters; quarter++) {
       const due = batches.filter(({ week }) => Math.floor(week / WEEKS_A_QUARTER) === quarter);
       for (const way of ways) {
         way.submitter.spent = 0;
-        way.toCome = due.flatMap(({ questions }) => questions).length;
+        way.questionsLeft = due.flatMap(({ questions }) => questions).length;
       }
       await step(`Quarter ${quarter + 1}`, async () => {
         for (const batch of due.filter(({ week }) => week < weeks)) await askBatch(db, catalogue, batch, ways);

@@ -27,14 +27,18 @@ const MONTH_STARTS = [0, 4, 8, 13, 17, 21, 26, 30, 34, 39, 43, 47, 52];
 
 const SALES = 'sum(spend)';
 const BASKETS = 'count(DISTINCT basket)';
-const CHARTS: readonly (readonly [value: string, key?: string])[] = [
-  [SALES],
-  ...['department', 'brand', 'age_band', 'income_band', 'household_size', 'category'].map(
-    (key) => [SALES, key] as const,
-  ),
-  [BASKETS],
-  [BASKETS, 'age_band'],
-  ['count(DISTINCT subject)', 'age_band'],
+const LISTED_COLUMNS = ['department', 'category', 'brand', 'age_band', 'income_band', 'household_size'];
+const CHARTS: readonly { readonly value: string; readonly key?: string }[] = [
+  { value: SALES },
+  { value: SALES, key: 'department' },
+  { value: SALES, key: 'brand' },
+  { value: SALES, key: 'age_band' },
+  { value: SALES, key: 'income_band' },
+  { value: SALES, key: 'household_size' },
+  { value: SALES, key: 'category' },
+  { value: BASKETS },
+  { value: BASKETS, key: 'age_band' },
+  { value: 'count(DISTINCT subject)', key: 'age_band' },
 ];
 const DRILL_KEYS = ["date_trunc('week', purchase_day)", 'age_band', 'income_band', 'brand'];
 
@@ -46,24 +50,43 @@ const questionOf = (where: string, value: string, key?: string): string =>
 const inWeeks = (first: number, end: number): string =>
   `purchase_day BETWEEN '${formatDay(FIRST_MONDAY + 7 * first)}' AND '${formatDay(FIRST_MONDAY + 7 * end - 1)}'`;
 
+const chartsOfWeek = (week: number): Batch => {
+  const where = inWeeks(week, week + 1);
+  return { week, isChart: true, where, questions: CHARTS.map(({ value, key }) => questionOf(where, value, key)) };
+};
+
+interface Category {
+  readonly name: string;
+  readonly sales: number;
+}
+
+/** Returns the first category at which the running total of sales reaches `amount`. */
+const categoryAt = (categories: readonly Category[], amount: number): Category | undefined => {
+  let runningTotal = 0;
+  for (const category of categories) {
+    runningTotal += category.sales;
+    if (runningTotal >= amount) return category;
+  }
+  return undefined;
+};
+
 /** A drill-down reads the last month or three, of a category that is drawn by its sales. */
-const drillDowns = (categories: readonly { name: string; sales: number }[]): Batch[] => {
+const drillDowns = (categories: readonly Category[]): Batch[] => {
   const { int } = seededRandom(1);
   const totalSales = categories.reduce((sum, { sales }) => sum + sales, 0);
   return Array.from({ length: DRILL_DOWNS }, (_, i) => {
     const month = Math.floor((i * 12) / DRILL_DOWNS);
-    const first = MONTH_STARTS[Math.max(0, month - 2 * int(0, 1))]!;
+    const earlierMonths = 2 * int(0, 1);
+    const first = MONTH_STARTS[Math.max(0, month - earlierMonths)]!;
     const end = MONTH_STARTS[month + 1]!;
-    let remainingDraw = int(1, totalSales);
-    const { name } = categories.find(({ sales }) => (remainingDraw -= sales) <= 0)!;
+    const { name } = categoryAt(categories, int(1, totalSales))!;
     const where = `category = ${quoteLiteral(name)} AND ${inWeeks(first, end)}`;
     const key = DRILL_KEYS[int(0, DRILL_KEYS.length - 1)];
     return { week: end - 1, isChart: false, where, questions: [questionOf(where, SALES, key)] };
   });
 };
 
-/** Creates the table `purchase`, and returns its catalogue and the year's questions in order. */
-export const yearOfQuestions = async (db: DuckDBConnection): Promise<{ catalogue: Catalogue; batches: Batch[] }> => {
+const createPurchaseTable = async (db: DuckDBConnection): Promise<void> => {
   const { raw } = await prepareData();
   await db.run(`CREATE TABLE purchase AS
     SELECT household_id AS subject, transaction_timestamp::DATE AS purchase_day, basket_id::BIGINT AS basket,
@@ -75,20 +98,35 @@ export const yearOfQuestions = async (db: DuckDBConnection): Promise<{ catalogue
     LEFT JOIN '${raw}/products.parquet' USING (product_id)
     LEFT JOIN '${raw}/demographics.parquet' USING (household_id)
     ORDER BY purchase_day`);
-  const rowsOf = async (query: string) => (await db.runAndReadAll(query)).getRows();
+};
+
+/** Returns the largest categories, and renames all the rest to 'other'. */
+const keepLargestCategories = async (db: DuckDBConnection): Promise<Category[]> => {
   const largest = `SELECT category, sum(spend) FROM purchase WHERE category IS NOT NULL GROUP BY 1 ORDER BY 2 DESC LIMIT ${CATEGORIES}`;
-  const categories = (await rowsOf(largest)).map(([name, sales]) => ({ name: String(name), sales: Number(sales) }));
+  const rows = (await db.runAndReadAll(largest)).getRows();
+  const categories = rows.map(([name, sales]) => ({ name: String(name), sales: Number(sales) }));
   const names = categories.map(({ name }) => quoteLiteral(name)).join(', ');
   await db.run(`UPDATE purchase SET category = 'other' WHERE category IS NULL OR category NOT IN (${names})`);
+  return categories;
+};
+
+const valueLists = async (db: DuckDBConnection): Promise<Record<string, string[]>> => {
   const lists: Record<string, string[]> = {};
-  for (const column of ['department', 'category', 'brand', 'age_band', 'income_band', 'household_size']) {
-    const values = await rowsOf(`SELECT DISTINCT ${column} FROM purchase WHERE ${column} IS NOT NULL ORDER BY 1`);
-    lists[column] = values.map(([value]) => String(value));
+  for (const column of LISTED_COLUMNS) {
+    const values = await db.runAndReadAll(
+      `SELECT DISTINCT ${column} FROM purchase WHERE ${column} IS NOT NULL ORDER BY 1`,
+    );
+    lists[column] = values.getRows().map(([value]) => String(value));
   }
-  const charts = Array.from({ length: WEEKS }, (_, week): Batch => {
-    const where = inWeeks(week, week + 1);
-    return { week, isChart: true, where, questions: CHARTS.map(([value, key]) => questionOf(where, value, key)) };
-  });
+  return lists;
+};
+
+/** Creates the table `purchase`, and returns its catalogue and the year's questions in order. */
+export const yearOfQuestions = async (db: DuckDBConnection): Promise<{ catalogue: Catalogue; batches: Batch[] }> => {
+  await createPurchaseTable(db);
+  const categories = await keepLargestCategories(db);
+  const lists = await valueLists(db);
+  const charts = Array.from({ length: WEEKS }, (_, week) => chartsOfWeek(week));
   const batches = [...charts, ...drillDowns(categories)].toSorted((a, b) => a.week - b.week);
   return { catalogue: aSqlCatalogue({ lists }), batches };
 };
