@@ -104,9 +104,10 @@ const meanAndWorst = (shares: readonly number[]): string => `${percent(mean(shar
 
 /** Larger data sets get half of the runs. */
 const MANY_PEOPLE = 20_000;
+const runsForManyPeople = (runs: number): number => Math.max(1, Math.floor(runs / 2));
 
 const studyRow = async ({ set, about, kind }: Model, study: LoadedStudy, runs: number): Promise<string[]> => {
-  const { fits, terms } = await resampledFits(study, study.rows.length > MANY_PEOPLE ? runs / 2 : runs);
+  const { fits, terms } = await resampledFits(study, study.rows.length > MANY_PEOPLE ? runsForManyPeople(runs) : runs);
   const exposure = terms[0]!;
   const mostShifted = terms.toSorted((a, b) => Math.abs(b.shift) - Math.abs(a.shift))[0]!;
   return [
@@ -165,7 +166,7 @@ export const adjusted = async (runs: number, cases: number): Promise<BenchReport
   return {
     name: 'adjusted',
     work: [
-      `Each model is fitted ${runs} times to resampled people, or ${runs / 2} times above 20,000 people. The real rounds run at rho ${HALF_YEAR_RHO} in each of three Vaults, with normal noise of the samplers' variance. Ranges reach from 0 to a round number.`,
+      `Each model is fitted ${runs} times to resampled people, or ${runsForManyPeople(runs)} times above 20,000 people. The real rounds run at rho ${HALF_YEAR_RHO} in each of three Vaults, with normal noise of the samplers' variance. Ranges reach from 0 to a round number.`,
     ],
     tables,
   };

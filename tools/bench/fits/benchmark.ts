@@ -94,7 +94,7 @@ const sampledRows = async (
       `${population.name}: ${name}`,
       people.toLocaleString('en-US'),
       percent(fitted.filter(({ trusted }) => trusted).length, fitted.length),
-      percent(bounded, Math.floor(runs * truths.length)),
+      percent(bounded, runs * truths.length),
       percent(holding, bounded),
       ratioRangeText(widthRatios),
     ];
@@ -130,20 +130,21 @@ export const fits = async ({ runs, people: sizes, generated }: Size): Promise<Be
   const peers = await step('statsmodels and lifelines fit the populations', () =>
     peerFits(allPopulations.map((one) => ({ kind: one.design.training.kind, rows: one.rows, times: timesOf(one) }))),
   );
+  const slowRuns = Math.max(1, Math.floor(runs / 4));
   const sampled: string[][] = [];
   const agreement: string[][] = [];
   for (const [i, population] of allPopulations.entries()) {
     agreement.push(...(await agreementRows(population, peers[i]!)));
     for (const people of sizes) {
       const isSlow = people > 10_000 && population.design.training.kind !== 'survival';
-      const measure = (): Promise<string[][]> => sampledRows(population, peers[i]!, people, isSlow ? runs / 4 : runs);
+      const measure = (): Promise<string[][]> => sampledRows(population, peers[i]!, people, isSlow ? slowRuns : runs);
       sampled.push(...(await step(`${population.name}, ${people} people`, measure)));
     }
   }
   return {
     name: 'fits',
     work: [
-      `Each row draws ${runs} samples with replacement from a population, or ${runs / 4} for a regression of 50,000 people. The real rounds fit each sample at rho ${RHO} in each of three Vaults, with normal noise of the samplers' variance. The truth is the fit of ${PEERS.join(' and ')} to the whole population.`,
+      `Each row draws ${runs} samples with replacement from a population, or ${slowRuns} for a regression of 50,000 people. The real rounds fit each sample at rho ${RHO} in each of three Vaults, with normal noise of the samplers' variance. The truth is the fit of ${PEERS.join(' and ')} to the whole population.`,
       "Coverage counts only the intervals that are bounded. A width is the median over the samples, over the peer's without noise at that size, and the table has the least and the greatest of a row's numbers. statsmodels uses robust standard errors (HC0).",
       'flchain is from Dispenzieri and others 2012. Its regressions explain kappa and death by age, sex and creatinine, with creatinine cut at 2.2 and kappa at 4.5. With outliers, the ranges reach to 11 and 21.',
     ],

@@ -133,10 +133,11 @@ export const sums = async (lengths: readonly number[], repeats: number, hasPeers
       milliseconds(setupMs),
     ]);
   }
+  const rounds = repeats === 1 ? 'one round' : `${repeats} rounds`;
   return {
     name: 'sums',
     work: [
-      `${SLICES} slices agree on keys, commit to numbers of 20 bits, and mask them for an open set. The aggregator adds, checks, unmasks and proves, and the submitter checks the proof. Flower (${FLOWER}) runs its SecAgg+ workflow on the same numbers with the same threshold, and proves nothing. Both run in one process, without network, signatures or seals around their messages. Times are CPU time: the median of five rounds, and one round of the longest.`,
+      `${SLICES} slices agree on keys, commit to numbers of 20 bits, and mask them for an open set. The aggregator adds, checks, unmasks and proves, and the submitter checks the proof. Flower (${FLOWER}) runs its SecAgg+ workflow on the same numbers with the same threshold, and proves nothing. Both run in one process, without network, signatures or seals around their messages. Times are CPU time: the median of ${rounds}, and one round above 1,000 numbers.`,
     ],
     tables: [
       {

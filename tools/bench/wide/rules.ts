@@ -205,12 +205,8 @@ const masksRow = (members: number): string[] => {
   const addends = secrets.map(() => ({ output: masked.masks, masked: withPackedShares(masked) }));
   const unmaskingStart = processorMs();
   if (!unmask(addBlinded(output, output), addends, keys)) throw new Error('the keys unlock too few shares');
-  return [
-    digits(members, 1),
-    seconds(maskingMs),
-    kibibytes(encodeCanonical(masked).length),
-    seconds(processorMs() - unmaskingStart),
-  ];
+  const unmaskingMs = processorMs() - unmaskingStart;
+  return [digits(members, 1), seconds(maskingMs), kibibytes(encodeCanonical(masked).length), seconds(unmaskingMs)];
 };
 
 /** `fewer` and `most` are numbers of Vaults. `hasChips` adds cases with hardware attestations. */
