@@ -1,9 +1,11 @@
 /** The steps by which `VaultStore.open` brings a database up to date, also after a crash. */
+import type { RecordColumn } from '@scs/ingest/staging';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { RECEIPT_DOMAIN } from '@scs/protocol/task';
 import type { JournalCopy } from '../journal/copy.ts';
+import type { AcceptedKeys } from './accepted-keys.ts';
 import { ColumnsMissing } from './attachments/copied-receipt.ts';
-import type { Database } from './database/database.ts';
+import type { Database, Sql } from './database/database.ts';
 import { removeIncoming } from './database/files.ts';
 import { addDomain, loadSavedCatalogue, migrate } from './database/schema.ts';
 import { joinGroup } from './group.ts';
@@ -12,11 +14,11 @@ import type { ReplayedRecords } from './journaling/replay.ts';
 import { assertNoCopyNeeded, moveCopy, syncAtStartup } from './journaling/sync.ts';
 import { loadOrCreateVaultKeys, type VaultKeys } from './keys.ts';
 import type { RecordSchema } from './record-schema.ts';
-import type { StoreOptions } from './store-options.ts';
+import type { StoreFolders, StoreOptions } from './store-options.ts';
 import type { StoreVolume } from './store-volume.ts';
 import { removeOrphanedDocuments } from './subjects/document-rows.ts';
 import { journalMissingAliases, useNaming } from './subjects/naming.ts';
-import type { VaultStore } from './vault-store.ts';
+import type { Suspensions } from './suspensions.ts';
 
 /** Migrates the database, binds it to its Vault and group, and returns its catalogue and keys. */
 export const prepareDatabase = async (
@@ -32,9 +34,24 @@ export const prepareDatabase = async (
   return { catalogue, keys };
 };
 
+/** The public members of `VaultStore` that its start uses. */
+interface StartingStore {
+  readonly database: Database;
+  readonly keys: VaultKeys;
+  readonly folders: StoreFolders;
+  readonly domains: readonly string[];
+  readonly acceptedKeys: AcceptedKeys;
+  readonly suspensions: Suspensions;
+  columnsOf(domain: string): readonly RecordColumn[];
+  write(step: string, work: (sql: Sql) => Promise<void>): Promise<void>;
+  resumeImport(): Promise<void>;
+  finishErasures(): Promise<void>;
+  deleteDiscardedFiles(): Promise<void>;
+}
+
 /** A store that serves nobody yet, with the private parts that its start needs. */
 interface Startup {
-  readonly store: VaultStore;
+  readonly store: StartingStore;
   readonly options: StoreOptions;
   readonly schema: RecordSchema;
   readonly volume: StoreVolume;
