@@ -18,8 +18,8 @@ const SHARED_WORKERS = {
 };
 
 /**
- * One project a kind of test, so that `make` can run them apart and count them together. Times are
- * for what hangs, on the slowest machine.
+ * Defines the project for one kind of test, so that `make` can run the kinds apart and count them
+ * together. The timeouts only catch tests that hang, so they allow for the slowest machine.
  */
 const project = (name: keyof typeof FILES, timeoutMs: number, more: object = {}) => ({
   test: {
@@ -37,19 +37,20 @@ const project = (name: keyof typeof FILES, timeoutMs: number, more: object = {})
 
 export default defineConfig({
   test: {
-    // by default one core is left idle: of two, that is half
+    // Vitest leaves one core idle by default, which is half of a machine with two cores.
     maxWorkers: '100%',
     sequence: { sequencer: LongestFirst },
     projects: [
       project('unit', 600_000, SHARED_WORKERS),
       project('contracts', 600_000, SHARED_WORKERS),
-      // Its files wait for challenge windows and epochs for much of their time.
+      // Integration tests get extra workers, because they spend much of their time waiting for
+      // challenge windows and epochs to end.
       project('integration', 600_000, {
         ...NATIVE_IMPORTS,
         maxWorkers: availableParallelism() + 2,
         sequence: { groupOrder: 1 },
       }),
-      // More questions at once would only make the line of tasks longer.
+      // More concurrent tests would only lengthen the queue of Tasks.
       project('e2e', 1_500_000, { ...NATIVE_IMPORTS, fileParallelism: false, maxConcurrency: 12 }),
     ],
   },

@@ -190,8 +190,9 @@ const registerExists = (aptos: Aptos, register: string): Promise<boolean> =>
   );
 
 /**
- * Begins the order of a new group's log at its genesis (rule N2). It is safe to repeat. A group
- * with certified blocks gets only the empty register, because its masters sign the beginning.
+ * Sets up the register, which is the Move module `order` (rule N2). It is safe to repeat. For a new
+ * group, `start` makes the genesis the register's first head. For a group that has certified blocks
+ * already, `initialize` only creates the empty register, because its masters sign the first head.
  */
 export const startOrder = async (
   aptos: Aptos,
@@ -204,7 +205,7 @@ export const startOrder = async (
   const [certifiedHeight] = await aptos.view<MoveValue[]>({
     payload: { function: `${contract}::committee::highest`, functionArguments: [] },
   });
-  // The view gives an empty list until the order has begun.
+  // `heads` is an empty list until the register has its first head.
   if (!Array.isArray(heads) || heads.length > 0) return;
   const isNewGroup = certifiedHeight === '0';
   if (!isNewGroup && (await registerExists(aptos, register))) return;

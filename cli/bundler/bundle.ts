@@ -27,8 +27,8 @@ const options = {
   logLevel: 'error',
   logOverride: { 'empty-import-meta': 'error' },
   legalComments: 'none',
-  // Names stay, for the stack of a bug report. Comments go, because a single character beyond
-  // Latin-1 would make Node hold the whole file in two bytes for each.
+  // Identifiers are not minified, so that stack traces stay readable. Comments are removed, because
+  // one character beyond Latin-1 would make Node store the whole file with two bytes per character.
   minifyWhitespace: true,
   minifySyntax: true,
   plugins: [embeddedPostgres, leanBundle],
@@ -73,8 +73,8 @@ const compile = async (
 };
 
 /**
- * Bundles an ES module for another's program. It keeps its lines, because Node prints the line that
- * threw an uncaught error.
+ * Bundles an ES module that other programs import. The code is not minified into long lines,
+ * because Node prints the whole line that threw an uncaught error.
  */
 export const bundleModule = async (entry: string): Promise<string> => {
   const { start, files } = await compile({ entryPoints: [entry], minifyWhitespace: false, minifySyntax: false });
@@ -82,8 +82,9 @@ export const bundleModule = async (entry: string): Promise<string> => {
 };
 
 /**
- * Bundles a program that pays for an `import()` only when it runs. The code is valid as an ES
- * module and as CommonJS, because the file's name and folder decide which one Node takes it for.
+ * Bundles a program in chunks, so that the code behind an `import()` is compiled only when that
+ * import runs. The result is valid as an ES module and as CommonJS, because the file's name and
+ * folder decide how Node reads it.
  */
 export const bundleProgram = async (entry: string): Promise<Bundle> => {
   const { start, files, metafile } = await compile({

@@ -10,7 +10,10 @@ import { embeddedPostgres } from '../../packages/planner/postgres-files.ts';
 import { leanBundle } from './lean-bundle.ts';
 import { OLDEST_NODE, olderNodePrelude } from './older-node-prelude.ts';
 
-/** The plugin has PostgreSQL's files already, and hands them to the thread. */
+/**
+ * Makes the thread take PostgreSQL's files from `workerData`. The kubectl plugin embeds these files
+ * already, so the engine's bundle needs no second copy.
+ */
 const handedFiles: Plugin = {
   name: 'handed files',
   setup: (bundle) =>

@@ -1,6 +1,9 @@
 /**
- * Loads rarely needed packages lazily, so that they don't slow every command's start (ADR 0066).
- * Node parses all code that is imported, and it passes over a comment fastest.
+ * Keeps rarely needed code from slowing every command's start (ADR 0066). Node parses the whole
+ * bundle at startup, so this file makes parsing cheaper in two ways:
+ *
+ * - `latePackages` embeds a package as compressed bytes, which are unpacked at its first use;
+ * - `withBytesInComments` moves embedded bytes into comments, which Node skips fastest.
  */
 import { hash } from 'node:crypto';
 import { zstdCompressSync } from 'node:zlib';
@@ -24,9 +27,10 @@ const LATE_PACKAGES = [
 ];
 
 /**
- * Returns a module that unpacks and runs `code` when one of its exports is first read. The bundler
- * copies a module's own properties at once, so its exports lie on the prototype. Only the plugin's
- * `require` has `evaluate`, which keeps compiled code.
+ * Returns the source of a module that unpacks and runs `code` when an export is first read. The
+ * exports are a Proxy on the prototype, because the bundler copies a module's own properties at
+ * import. `require.evaluate` runs code through the cache of code-cache.ts. It exists only in the
+ * kubectl plugin, so the library falls back to `node:vm`.
  */
 const unpackedOnUse = (name: string, code: Uint8Array): string => `
   let real;
@@ -42,7 +46,7 @@ const unpackedOnUse = (name: string, code: Uint8Array): string => `
   module.exports = Object.create(new Proxy({}, { get: (_, key) => (real ??= load())[key] }));`;
 
 /**
- * Bundles each of those packages by itself with `options`, and carries it compressed. `outputs`
+ * Bundles each of LATE_PACKAGES by itself with `options`, and carries it compressed. `outputs`
  * gets the list of each one's files, which the outer bundle's metafile lacks.
  */
 export const latePackages = (options: BuildOptions, outputs: Metafile['outputs']): Plugin => ({

@@ -17,8 +17,8 @@ const COMMANDS_ON_LOCAL_FILES = ['try', 'table', 'import'];
 const KILL_DELAY_MS = 1000;
 
 /**
- * V8 would take a gigabyte to optimize PostgreSQL's WebAssembly, and more time than a report gets
- * back.
+ * Sets V8's flags for the commands that run PostgreSQL as WebAssembly. Optimizing that code would
+ * take a gigabyte of memory, and more time than it saves.
  */
 const tuneV8ForPostgres = (): void => {
   // Load these before the flags change. Node's own modules come compiled, but V8 rejects that code
@@ -26,13 +26,15 @@ const tuneV8ForPostgres = (): void => {
   for (const name of ['assert', 'child_process', 'crypto', 'fs/promises', 'http2', 'https', 'stream/web'])
     process.getBuiltinModule(name);
   setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
-  // Most of what a start allocates stays, so a small young generation would only copy it around.
+  // Grow the young generation quickly. Most objects from startup stay alive, so collections would
+  // only copy them around.
   setFlagsFromString('--semi-space-growth-factor=16');
   // Another V8 may not know these flags, and would complain on standard error.
   if (process.versions.node.startsWith('24.')) {
-    // PostgreSQL's memory would start full collections, and most of its functions never run.
+    // Keep PostgreSQL's memory from triggering full garbage collections. Validate its functions
+    // lazily, because most of them never run.
     setFlagsFromString('--external-memory-accounted-in-global-limit --wasm-lazy-validation');
-    // Most code that is hot during a start is never called again.
+    // Optimize JavaScript later, because most code that is hot at startup is never called again.
     setFlagsFromString('--invocation-count-for-maglev=4000 --invocation-count-for-turbofan=30000');
   }
 };
@@ -55,7 +57,10 @@ const setUpOutput = (): void => {
   console.info = () => undefined;
 };
 
-/** DuckDB can't be interrupted while it plans a statement, and `process.exit` would wait for it. */
+/**
+ * Kills this process by a signal, after a delay. DuckDB can't be interrupted while it plans a
+ * statement, and `process.exit` would wait for it.
+ */
 const killSoon = (): void => {
   setTimeout(() => process.removeAllListeners('SIGINT').kill(process.pid, 'SIGINT'), KILL_DELAY_MS);
 };
@@ -83,8 +88,8 @@ const processIo = (abort: AbortController): ProcessIo => ({
 });
 
 /**
- * An aborted or unanswered call may still hold its socket. So the process waits only for its
- * output, and not even for that if it was interrupted.
+ * Exits once the output is flushed, or at once after an interrupt. The exit is explicit, because an
+ * aborted or unanswered call may still hold a socket that keeps Node running.
  */
 const exitAfterOutput = (exitCode: number, signal: AbortSignal): void => {
   if (signal.aborted) process.exit(EXIT_INTERRUPTED);

@@ -1,6 +1,9 @@
 /**
  * Discloses a challenged result to the masters. The submitter checks the proof of the sum first.
  * Only a wrong result is disclosed, and only on request.
+ *
+ * A result is sealed (encrypted) for its submitter. A disclosure gives each master a secret that
+ * opens only this result, so that the masters can repeat the check.
  */
 import type { Genesis } from '@scs/protocol/governance';
 import { wasDispatched } from '@scs/protocol/task';
@@ -8,7 +11,10 @@ import { checkResult, discloseTo, messageSecret, SealError, unpackSealed } from 
 import { readSeed, ScsError } from '@scs/client/core';
 import { tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 
-/** Returns one entry per master, or undefined if there is nothing to disclose. Throws ScsError. */
+/**
+ * Returns the result's secret, encrypted once for each master, or undefined if the proof holds.
+ * `keys` is the submitter's key folder, and `isAllowed` is the flag --disclose. Throws ScsError.
+ */
 export const disclosureOf = async (
   { bundle }: TaskProof,
   keys: string,
@@ -20,6 +26,7 @@ export const disclosureOf = async (
     throw new ScsError('NotReplayable', 'The task ran before version 3 of the protocol, and its sum has no proof.');
   const secret = await messageSecret(await readSeed(keys, 'result.key'), unpackSealed(bundle.sealed)).catch(
     (cause: unknown) => {
+      // An empty secret opens nothing, so `checkResult` reports DisclosureUnfit.
       if (cause instanceof SealError) return new Uint8Array();
       throw cause;
     },

@@ -1,4 +1,10 @@
-/** Signs an objection to a verified result. */
+/**
+ * Signs an objection to a verified result.
+ *
+ * The signed objection is a Challenge. The challenger puts up a bond, and loses it if the challenge
+ * is unfounded. The target is the whole result, one Vault's part (a slice), one round of a
+ * training, or the sum of the parts (the aggregation).
+ */
 import { randomBytes } from 'node:crypto';
 import { signStatement } from '@scs/protocol/core';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
@@ -114,7 +120,9 @@ const disclosureFor = async (
     ? readProof(kube, holder, invocation.signal)
     : readRound(kube, task, holder, invocation.signal));
   const disclosure = await disclosureOf(proof, keys, genesis, disclose);
-  // A joiner's work is replayed, so it can be doubted although its result opens its commitment.
+  // Without a disclosure the proof holds, so a challenge of the aggregation would lose. A join is
+  // the exception: its proof shows only that the joining enclave committed to this result, and a
+  // challenge replays that enclave's work.
   if (!disclosure && target === 'aggregation' && !task.spec.join)
     throw new ScsError(
       'ProofHolds',

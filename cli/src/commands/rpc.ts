@@ -40,6 +40,7 @@ class Calls implements Disposable {
   readonly #warnings: string[] = [];
   readonly #notes: Note[] = [];
   #client: Client | undefined;
+  /** Keeps the files that a trial has loaded, so that later calls need not read them again. */
   #kept: KeptRecords | undefined;
 
   constructor(invocation: Invocation) {
@@ -61,6 +62,7 @@ class Calls implements Disposable {
     return this.#kept.open(options);
   };
 
+  /** Runs the function `name` of trial-calls.ts. All lines that it prints go to `err`. */
   async #trialCall(
     name: 'report' | 'fit' | 'study',
     params: readonly unknown[],

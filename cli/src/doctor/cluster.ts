@@ -7,11 +7,12 @@ import { attempt } from './attempt.ts';
 import { loadBalancerSupport } from './load-balancers.ts';
 import type { RenderedChart } from './rendered-chart.ts';
 
+/** `doctor` prints the mood 'good' as ok, 'waiting' as a note, and 'bad' as wrong. */
 type Verdict = Omit<HealthStatus, 'name'>;
 
 /**
- * Returns the oldest Kubernetes 1.x that the chart runs on. Custom resources have field selectors
- * from 1.31, and a guest's pod has one size from 1.34.
+ * Returns the oldest Kubernetes 1.x that the chart runs on. Both charts need field selectors on
+ * custom resources (1.31). Pods in confidential VMs also need pod-level resources (1.34).
  */
 const oldestMinorVersion = (chart: RenderedChart | undefined): number => {
   const isEnterpriseChart = chart?.workloads[0]?.kind === 'Deployment';

@@ -1,4 +1,7 @@
-/** Judges the masters and a Vault, for `doctor` and the console. Each reason names a runbook. */
+/**
+ * Judges the health (standing) of the masters and of a Vault, for `doctor` and the console. A
+ * finding's `mood` is its severity, and its `reason` is a heading of docs/troubleshooting.md.
+ */
 import type { HealthStatus, ShownVault } from '@scs/console/api';
 import { admissionProblems } from '../masters/admission.ts';
 import { summarizeGroup } from '../masters/status-table.ts';
@@ -66,6 +69,7 @@ export const groupStanding = (metrics: readonly MasterMetricValues[]): HealthSta
   const mood = perMaster.every((master) => master.mood === 'good') ? 'good' : 'bad';
   const admission = admissionProblems(metrics).map((problem): HealthStatus => ({ ...problem, mood: 'bad' }));
   return [
+    // The first note says whether enough masters take part to decide.
     { name: 'The group', mood, message: notes[0] ?? '' },
     ...perMaster,
     ...admission,

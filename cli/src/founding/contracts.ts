@@ -10,7 +10,10 @@ import type { Invocation } from '../shell/command.ts';
 import { runProgram } from '../shell/programs.ts';
 import { SEATS } from './group-file.ts';
 
-/** This pays for the largest batch, and is well above the level of the alert GasLow. */
+/**
+ * Each master's first gas money, in APT, the coin of the Aptos chain. It pays for the largest
+ * settlement batch, and is well above the level of the alert GasLow.
+ */
 export const APT_PER_MASTER = 5;
 /** The masters' gas, and 1 APT for publishing, which takes less than that. */
 export const FUNDS_TO_PUBLISH = `${SEATS.length * APT_PER_MASTER + 1} APT`;
@@ -30,8 +33,8 @@ const codeIn = (payload: string, name: PackageName) =>
   parseYamlWithSchema(Payload, payload, `The package ${name}`, 'ContractInvalid');
 
 /**
- * Builds a package with the Aptos CLI, which `aptos` runs. Aptos takes only the metadata of its own
- * compiler.
+ * Builds a Move package in a temporary copy of `sources`. The callback `aptos` runs the Aptos CLI.
+ * The kit's precompiled code would not do, because Aptos takes only its own compiler's metadata.
  */
 export const buildForAptos = async (
   aptos: (args: readonly string[]) => Promise<string>,

@@ -1,6 +1,7 @@
 /**
- * Reads the file of `group new`. It is the configuration of a genesis with defaults, and it has
- * names where that has key folders.
+ * Reads the file of `group new`, and expands it into the config of a genesis (genesis/config.ts).
+ * The group's file is shorter: it has presets and defaults, and it gives members by name where the
+ * config gives key folders. docs/reference/group.md describes its fields.
  */
 import { resolve } from 'node:path';
 import * as z from 'zod';
@@ -41,12 +42,18 @@ const PRIVACY = {
 const FEES = { base: 1, perVault: 0.5, perSizeBand: [0.1, 0.25, 0.5, 1], perEpsilon: 4 };
 const NO_FEES = { base: 0, perVault: 0, perSizeBand: [0, 0, 0, 0], perEpsilon: 0 };
 const SHARES = { operators: 4000, executors: 2500, verifiers: 1500, dividends: 1500, treasury: 500 };
-/** A band's price grows as its people do, so that a person in a large Vault earns about as much. */
+/**
+ * A size band is a Vault's rough number of people. Here its price grows with that number, so that a
+ * person earns about as much in a large Vault as in a small Vault.
+ */
 const CONSUMER_FEES = {
   query: { ...FEES, perSizeBand: [1, 16, 128, 1024] },
   shares: { operators: 2500, executors: 1500, verifiers: 750, dividends: 5000, treasury: 250 },
 };
-/** No stake is required, because a newcomer owns no SYM. Collecting once a year loses nothing. */
+/**
+ * This preset requires no stake, because a newcomer owns no SYM. Dividends can be claimed for two
+ * years, so a person who collects once a year loses nothing.
+ */
 const CONSUMER_ECONOMY = {
   dividends: { payout: '91d', claim: '730d' },
   quality: { pot: 10, cap: 0.01, receiptsPerWeek: 10 },
@@ -124,7 +131,9 @@ export const privacyConfigOf = ({ privacy, vaultsPerPerson }: GroupFile['policy'
   if (typeof privacy !== 'string') return { ...privacy, ...(vaultsPerPerson && { vaultsPerPerson }) };
   const preset = PRIVACY[privacy];
   if (vaultsPerPerson === undefined) return preset;
-  // One Task may still take the same share of a Vault's budget, which goes with epsilon squared.
+  // Scale the limit so that one Task may still take the same share of a Vault's budget. That budget
+  // is proportional to 1 / vaultsPerPerson, and a Task's cost to epsilon squared. For example, 12
+  // Vaults in place of 3 halve the epsilon. It is rounded down to three decimals.
   const scale = Math.sqrt(preset.vaultsPerPerson / vaultsPerPerson);
   return { ...preset, vaultsPerPerson, maxEpsilonPerTask: Math.floor(1000 * preset.maxEpsilonPerTask * scale) / 1000 };
 };

@@ -53,6 +53,7 @@ export const manifestText = (objects: readonly object[]): string => `${objects.m
 
 export class GroupFolder {
   readonly path: string;
+  /** The folders that `ensureKeys` has created in this run. */
   readonly #made: string[] = [];
   constructor(path: string) {
     this.path = path;
@@ -71,13 +72,14 @@ export class GroupFolder {
   async ensureKeys(keys: NewKeys): Promise<string> {
     const folder = this.at('keys', keyFolderName(keys.public));
     if (existsSync(folder)) return folder;
+    // `mkdir` returns the topmost folder that it created, or undefined if all existed.
     const parent = await mkdir(dirname(folder), { recursive: true, mode: 0o700 }).catch(unwritable(folder));
     await writeKeyFolder(folder, keys);
     this.#made.push(parent ?? folder);
     return folder;
   }
 
-  /** Removes the keys that this run has made. Nothing may name them yet. */
+  /** Removes the keys that this run has made. Call it only while nothing refers to them. */
   async discardNewKeys(): Promise<void> {
     for (const path of this.#made) await rm(path, { recursive: true, force: true });
   }

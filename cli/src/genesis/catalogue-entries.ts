@@ -39,7 +39,11 @@ export const entriesOf = <T>(
 export const wellFormed = <T>(entries: readonly Entry<T>[]): T[] =>
   entries.flatMap(({ value }) => (value === undefined ? [] : [value]));
 
-/** Omits faults that merely follow from a malformed entry, since that entry is reported already. */
+/**
+ * Formats each fault with the line of its entry. A fault's `missing` is a name that an entry refers
+ * to in vain. If that name belongs to a malformed entry, the fault is left out, because that entry
+ * is reported already.
+ */
 export const describeFaults = (
   faults: readonly CatalogueFault[],
   entries: readonly Entry<unknown>[],

@@ -6,6 +6,9 @@
  *   a change           { kind: catalogue, changes: [...] }, as `group propose -f` takes it
  *
  * All faults of a file are reported at once.
+ *
+ * A domain is a table or a family of tables. A canonical attribute is a field that a Vault stores,
+ * and a query attribute is a column that questions may name.
  */
 import * as z from 'zod';
 import { INTRODUCED_IN, versionHas, type ErrorCode } from '@scs/protocol/core';
@@ -76,8 +79,8 @@ const expandTransitions = (change: CatalogueChange): readonly CatalogueChange[] 
 };
 
 /**
- * Reports new columns whose names are taken. The rules would complain about a move of the other
- * table's column instead, and not name that table.
+ * Reports each new column whose name is taken, and names the table that has it. `tryChanges` would
+ * instead report a wrong change of state of the existing column, without naming its table.
  */
 const takenNames = (base: Catalogue, changes: readonly CatalogueChange[]): readonly CatalogueFault[] =>
   changes.flatMap((change) => {
@@ -119,7 +122,8 @@ export const CATALOGUE_OPTION = {
 
 /**
  * Reads `--catalogue`, if given. A table file changes the group's catalogue, which `base` returns.
- * It stands alone if it describes the root, or if no group is in reach. Throws ScsError.
+ * The file counts as a whole catalogue if it describes the root domain `global`, or if no group is
+ * in reach. Throws ScsError.
  */
 export const catalogueOption = async (
   invocation: Invocation<'catalogue'>,

@@ -34,7 +34,10 @@ const decimal = <T>(parse: (text: string) => T) =>
       return z.NEVER;
     }
   });
-/** Quoted hex, as tools print it, or a plain number that is small enough to be exact. */
+/**
+ * A version of AMD's firmware (trusted computing base). It is written as quoted hex, as tools print
+ * it, or as a plain number that is small enough to be exact.
+ */
 const tcb = z
   .union([z.int().min(0), z.string().regex(/^0x[0-9a-f]{1,16}$/, 'minimumTcb is written in hex, as "0x..."')])
   .transform(BigInt);
@@ -66,11 +69,13 @@ const economy = z.strictObject({
   nodeRewards: z.strictObject({ masters: z.int(), enterprises: z.int() }).exactOptional(),
   dividends: z
     .strictObject({
+      /** A Vault of size band i holds at most 2^subjectBits[i] people (K6). */
       subjectBits: z.array(z.int()).min(1).exactOptional(),
       claim: windowMs.exactOptional(),
       payout: windowMs.exactOptional(),
     })
     .exactOptional(),
+  /** The share of an unaffiliated submitter's fee that enterprises earn as credits (N3). */
   creditBasisPoints: z.int().exactOptional(),
   quality: z
     .strictObject({
@@ -169,6 +174,7 @@ export const GenesisConfig = z.strictObject({
     z.strictObject({
       kind: z.literal('hardware'),
       roots: z.array(path).min(1).max(8),
+      /** Accepts the root of AMD's EPYC Milan, although a published attack forges its reports. */
       allowMilan: z.boolean().optional(),
     }),
   ]),
@@ -189,7 +195,7 @@ export const GenesisConfig = z.strictObject({
       maxEpsilonPerTask: epsilon,
       yearlyLimit: Policy.shape.privacy.shape.yearlyLimit.unwrap().extend({ epsilon }).exactOptional(),
       demo: Policy.shape.privacy.shape.demo,
-      /** For a policy without a yearly limit. */
+      /** A person's budget for each usage. Only a policy without `yearlyLimit` gives it. */
       subjectLimitMicroRho: z.record(z.enum(usages), z.int().min(0).transform(BigInt)).exactOptional(),
       actorShareBasisPoints: z.int().min(0).max(10_000),
       /** The minimum cost of a task, in micro-rho (B4). */

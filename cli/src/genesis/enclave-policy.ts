@@ -1,6 +1,10 @@
 /**
  * Builds the parts of a genesis that say which enclaves the group trusts (rule G7): the roots of
  * their attestations in `enclave`, and the allowed builds and firmware in `policy.enclave`.
+ *
+ * An enclave attests a measurement, which is a digest of the software that it started with. On
+ * hardware it also attests host data: the digest of an initdata file, which pins its images. Milan
+ * and Turin are generations of AMD's processors, and TDX is Intel's kind of enclave.
  */
 import { INTRODUCED_IN, versionHas } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
@@ -28,8 +32,8 @@ const checkVersion = ({ protocolVersion, policy, enterprises }: GenesisConfig): 
 };
 
 /**
- * The protocol version from which Milan needs `allowMilan`. The file of a group that began with an
- * earlier version must still give its genesis.
+ * From this protocol version on, a config that trusts Milan must set `allowMilan`. Earlier versions
+ * are exempt, so that an existing group's config still builds its genesis.
  */
 const MILAN_ON_REQUEST_FROM = 6;
 const checkMilan = ({ protocolVersion, enclave: configured }: GenesisConfig, enclave: Genesis['enclave']): void => {

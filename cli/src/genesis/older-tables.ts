@@ -1,6 +1,7 @@
 /**
- * `table new` knows no group, and writes the settings of the newest protocol. A group below
- * version 8 gets its tables without them.
+ * Adapts a table file to a group below protocol version 8, by removing the column settings that
+ * came with that version (`declaredTypes`). `table new` always writes them, because it does not
+ * know the group. A column's `derivation` says how its value is computed from a stored field.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { DECLARED_KEYS, type ColumnDefinition } from '@scs/protocol/catalogue';
@@ -20,7 +21,8 @@ const olderColumn = (given: ColumnDefinition): ColumnDefinition => {
   if (rule.kind === 'values' && rule.values.includes('')) {
     const values = rule.values.filter((value) => value !== '');
     column.derivation = values.length > 0 ? { ...rule, values } : { kind: 'text', from: rule.from };
-    // An unlisted text is NULL, and Vaults would refuse its row.
+    // The empty text is now unlisted, and reads as NULL. So the column must allow NULL, or Vaults
+    // would refuse such rows.
     delete column.nullable;
   }
   return column;
@@ -32,7 +34,8 @@ const olderColumn = (given: ColumnDefinition): ColumnDefinition => {
  */
 export const olderTables = async (): Promise<TableAdapter> => {
   const { isKeyHeading } = await import('@scs/ingest');
-  // Without the setting `key`, only the type `key` lets a statement count invoices.
+  // A text column such as invoice_id loses its setting `key`. It gets the type `key` instead, so
+  // that a statement can still count invoices.
   const withKeyType = (column: ColumnDefinition): ColumnDefinition =>
     column.key && column.derivation.kind === 'text' && isKeyHeading(column.name)
       ? { ...column, derivation: { kind: 'key', from: column.derivation.from } }

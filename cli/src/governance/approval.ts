@@ -31,8 +31,8 @@ type Approved = Extract<Command, { type: (typeof approvableTypes)[number] }>;
 const PLACEHOLDER_APPROVALS = [0, 1].map((master) => ({ master, signature: '0'.repeat(128) }));
 
 /**
- * Turns the generation of a seat's statement into a bigint. A seat's numbers may exceed JSON's
- * range, so they use the canonical encoding's form, such as "#1".
+ * Parses `terms.generation` in a statement that replaces a master or withdraws a replacement. JSON
+ * has no bigint, so the file writes the number as the canonical encoding does, such as "#1".
  */
 const withGeneration = (content: ApprovalFile): ApprovalFile => {
   if (content.type !== 'master.replace' && content.type !== 'replacement.withdraw') return content;
@@ -96,8 +96,8 @@ export const commandOf = (file: ApprovalFile, genesis: Genesis): Approved => {
 };
 
 /**
- * Returns the command that `decide` submits. An enterprise's appointment of its own agent (`agent
- * appoint`) needs no approval. Throws ScsError.
+ * Returns the command that `decide` submits. An enterprise's appointment of its own agent (`group
+ * appoint-agent`) needs no approval. Throws ScsError.
  */
 export const commandToDecide = (content: unknown, file: string, genesis: Genesis): Command => {
   const { success, data } = Command.safeParse(content);

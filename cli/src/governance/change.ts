@@ -87,8 +87,8 @@ const nextCatalogue = async (
   return { catalogue: tryChanges(catalogue, staged).catalogue, isCurrent };
 };
 /**
- * Lists the domains that get a directly queryable attribute, but have no column in SQL. A canonical
- * attribute is no column, even if it is directly queryable.
+ * Lists the tables (domains) that get a stored field with `directlyQueryable`, but still have no
+ * column in SQL. Despite its name, that setting does not make the field a column.
  */
 const addedWithoutColumns = (base: Catalogue, changes: readonly CatalogueChange[]): readonly string[] => {
   const { catalogue } = tryChanges(base, changes);
@@ -128,6 +128,8 @@ const catalogueChange = async (
 ): Promise<ProposedChange> => {
   const { changes, isWellFormed } = parsed;
   const checkFile = (): Promise<void> => checkCatalogueFile(invocation, file, parsed);
+  // `changes` lacks the malformed entries, so such a file must fail here, with all its faults. The
+  // caller decides when to check a well-formed file.
   if (!isWellFormed) await checkFile();
   if (changes.length > MAX_CATALOGUE_CHANGES)
     throw new ScsError(
@@ -164,7 +166,8 @@ export const changeOf = async (invocation: InvocationOf<typeof CHANGE_OPTIONS>):
   if (fileChange) changes.push(fileChange);
   if (usage !== undefined) changes.push({ change: { kind: 'replenish', usage } });
   if (dismissed !== undefined) changes.push({ change: { kind: 'dismiss', enterprise: dismissed } });
-  // --protocol and --close-epoch count as changes of their own only where they join no other.
+  // A change of the policy absorbs --protocol and --close-epoch, and a change of the catalogue
+  // absorbs --close-epoch. Otherwise each of these options is a change of its own.
   if (policy) {
     const change = {
       ...policy,

@@ -1,4 +1,10 @@
-/** Runs the masters' checks on a machine's attestation report, without a task (rules A2, A5). */
+/**
+ * Runs the masters' checks on a machine's attestation report, without a task (rules A2, A5).
+ *
+ * The guest is the confidential VM that the report describes. Its methods `genuine`, `upToDate` and
+ * `isolated` return a problem's text, or undefined if the check passes. Intel TDX calls a report a
+ * quote. A paravisor is Azure's software between the processor and the guest.
+ */
 import { stat, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import {

@@ -1,6 +1,9 @@
 /**
  * Builds commands that fetch a machine's collateral from AMD's Key Distribution Service or Intel's
  * Provisioning Certification Service.
+ *
+ * Collateral is the certificates, revocation lists and firmware ratings against which an
+ * attestation is checked. Milan, Genoa, Turin and Venice are generations of AMD's processors.
  */
 import {
   isByVlek,

@@ -1,4 +1,9 @@
-/** Writes the folder in which Kata's genpolicy makes the policy for all of SCS's enclaves. */
+/**
+ * Writes the folder in which Kata's genpolicy makes the policy for all of SCS's enclaves.
+ *
+ * Kata Containers runs each enclave in a confidential VM. Its tool genpolicy reads a pod's
+ * manifest, and generates a policy that lets the host start only such pods in the VM.
+ */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileWriteError, readText } from '@scs/client/core';
@@ -11,7 +16,7 @@ export const GENPOLICY = 'genpolicy -y pod.yaml -j . --silent-unsupported-fields
 /** A drop-in of genpolicy's settings is a JSON Patch (RFC 6902). */
 const settingsPatch = (ociVersion: string): readonly object[] => [
   { op: 'replace', path: '/kata_config/oci_version', value: ociVersion },
-  // The host reads a failed container's termination message by this request, and no log.
+  // This request lets the host read a failed container's termination message, but no log.
   { op: 'replace', path: '/request_defaults/GetDiagnosticDataRequest', value: true },
   ...OPEN_PATTERNS.map((value) => ({
     op: 'add',

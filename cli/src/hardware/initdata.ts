@@ -15,7 +15,10 @@ import { checkAnyPolicy, judgePolicy, refusal } from './agent-policy.ts';
  * after it has filled in a missing registry.
  */
 const BY_DIGEST = /^[a-z0-9-]+[.:][a-z0-9.:-]+\/[a-z0-9._/-]+(:[\w.-]+)?@sha256:[0-9a-f]{64}$/;
-/** The way to a private registry. Images are pinned by digest, so neither needs to be trusted. */
+/**
+ * The certificate authorities and the proxy by which a guest reaches a private registry. Neither
+ * needs to be trusted, because images are pinned by digest.
+ */
 interface RegistryAccess {
   /** Certificates in PEM. */
   readonly authorities: readonly string[];
@@ -32,7 +35,10 @@ const accessLines = ({ authorities, proxy }: RegistryAccess): string => {
   return lines;
 };
 
-/** A peer pod starts no agent without this file. Release 4 did not write it. */
+/**
+ * An empty aa.toml. A peer pod, whose guest is a separate VM in a cloud, starts no agent without
+ * this file. Release 4 did not write it.
+ */
 const AGENT_SETTINGS = `"aa.toml" = '''\n'''\n`;
 
 /**

@@ -17,7 +17,8 @@ export const compareGenesis = async (
   genesis: Genesis,
 ): Promise<void> => {
   const digest = genesisDigest(genesis);
-  // The two digests differ once a master was replaced. Only this one covers the current masters.
+  // The two digests are equal until a master is replaced. From then on, only `digestToCompare`
+  // covers the current masters' keys.
   const digestToCompare = invitationDigest(genesis);
   const expected = invocation.text('digest')?.toLowerCase();
   const advice = "Do not join, and tell the group's operator.";
@@ -42,8 +43,8 @@ export const compareGenesis = async (
 };
 
 /**
- * Whether this machine can try the address. Only a pod can try a Service of the cluster, or the way
- * through its proxy, as `doctor` does.
+ * Whether this machine can test a connection to the address. A Service inside the cluster, or an
+ * address behind a proxy, can be tested only from a pod, as `doctor` does.
  */
 const canProbe = (address: string): boolean =>
   !/\.svc[.:]/.test(address) && !proxyFor(new URL(`https://${address}`), process.env);

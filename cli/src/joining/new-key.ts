@@ -76,8 +76,8 @@ export const servedKeys = ({ spec, status }: PermittingVault): ServedKey[] =>
   });
 
 /**
- * A pilot's masters may show false members, so the new key of `name` must not take over what the
- * manifest gives to anybody else.
+ * Checks that the new key of `name` takes over no access that the manifest gives to anybody else.
+ * The list of former keys comes from the masters, and a pilot's masters may show false members.
  */
 const checkReplacesOnlyOwnKey = (replaced: readonly ServedKey[], name: string): void => {
   const hasSeveralKeys = new Set(replaced.map(({ address }) => address)).size > 1;
@@ -118,6 +118,8 @@ export const missingKeyChanges = (
       'WrongKey',
       `This Vault has replaced ${to} already, so nothing was changed. Ask ${name} for a new key.`,
     );
+  // `currentAddress` follows the changes that the Vault has accepted. For example, if the keys were
+  // A, B and then C, and the Vault has accepted A -> B, only B -> C is missing.
   const former = new Set(formerAddressesOf(member, members).map((address) => currentAddress(address, keyChanges)));
   former.delete(to);
   const replaced = servedKeys(vault).filter(({ address }) => former.has(address));

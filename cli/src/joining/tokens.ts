@@ -1,6 +1,9 @@
 /**
- * Issues a service account's tokens. Managed clusters cut a requested token's life to a day or two.
- * The token of a Secret lasts until that Secret is deleted, so there a timer owns the Secret.
+ * Issues a service account's tokens with a chosen lifetime.
+ *
+ * It first tries `kubectl create token`, but managed clusters cut such a token's life to a day or
+ * two (`isCut`). It then uses a token Secret, whose token lasts until the Secret is deleted. A Job
+ * owns that Secret and serves as a timer: Kubernetes deletes both when the Job's TTL ends.
  */
 import * as z from 'zod';
 import { ScsError } from '@scs/client/core';

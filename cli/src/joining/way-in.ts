@@ -116,8 +116,9 @@ const trustCandidates = async (invocation: Invocation<'server' | 'server-ca'>): 
 };
 
 /**
- * Explains failed handshakes, if any met a wrong certificate. Most ways to trust a healthy server
- * fail in that way, so a handshake that broke off may have been the right one.
+ * Returns an error's text if any handshake failed on the certificate. Most trust candidates fail in
+ * that way even with a healthy server. So if another handshake merely broke off, its candidate may
+ * be the right one, and the text advises trying again.
  */
 export const distrustOf = (server: string, problems: readonly string[]): string | undefined => {
   const untrusted = problems.find((problem) => problem.includes('certificate'));

@@ -1,6 +1,9 @@
 /**
  * Formats the masters' metrics as a table: each one's height, the next proposer, and any problems
  * (rules N1, N7).
+ *
+ * A height is the number of a block in the masters' log. The register holds the last decided block.
+ * It is a contract on the chain, or a ConfigMap in a `chainless` group.
  */
 import { alignColumns } from '@scs/runtime';
 import { admissionProblems } from './admission.ts';
@@ -12,10 +15,12 @@ export interface MasterSummary extends CounterSummary {
   readonly master: number;
   /** `fine`, or a heading of docs/troubleshooting.md. */
   readonly condition: string;
+  /** Whether this master carries out the group's decisions. The table shows that as "writes". */
   readonly primary: boolean;
   readonly height?: number;
   /** How many blocks it lags behind another master or its chain node, if more than a few. */
   readonly behind?: number;
+  /** The lowest height whose block is still in its live log. */
   readonly liveFrom?: number;
   readonly archiveBytes?: number;
   /** The height that it has last read in the register. */

@@ -1,5 +1,8 @@
 /**
  * Reads all SYM balances of one account at one ledger version, and formats them (rules K2, K8, G3).
+ *
+ * SYM is the group's token, and the escrow is the deposit that pays for Tasks. Money leaves an
+ * escrow or a stake only after a delay, which ends at `ripensAt`.
  */
 import { formatSym } from '@scs/protocol/core';
 import { stakeRoles } from '@scs/protocol/economy';

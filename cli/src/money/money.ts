@@ -78,7 +78,10 @@ export const openChain = async (
   return { found, ledger: new Ledger(url, found.genesis, invocation) };
 };
 
-/** Opens only the chain. Given the contracts' address, it needs no cluster. */
+/**
+ * Like `openChain`, but with --contract it needs neither a genesis nor a cluster. `found` is absent
+ * if no genesis was read.
+ */
 export const openLedger = async (
   invocation: Invocation<'contract'>,
 ): Promise<{ ledger: Ledger; found?: FoundGenesis }> => {

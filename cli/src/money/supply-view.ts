@@ -4,24 +4,30 @@ import { allocationsOf, chainOf, type Genesis } from '@scs/protocol/governance';
 import { formatChainTime, parseChainInteger, type Ledger, type LedgerPoint } from '@scs/client/cluster';
 import { alignColumns } from '@scs/runtime';
 
-/** All amounts are in base units of SYM. */
+/** All amounts are in base units of SYM, the group's token. */
 export interface SupplyBalances {
   readonly point: LedgerPoint;
   readonly total: bigint;
+  /** The supply with which the group began. */
   readonly genesis: bigint;
   readonly minted: bigint;
   readonly due: bigint;
-  /** Each balance by the contracts' bookkeeping, and the amount that its store really holds. */
+  /** Each purse's balance according to the contracts' bookkeeping. */
   readonly held: Readonly<Record<Purse, bigint>>;
+  /** The coins that each purse really has. */
   readonly stored: Readonly<Record<Purse, bigint>>;
   readonly debts: bigint;
   readonly owedToRewards: bigint;
   readonly owedToDividends: bigint;
-  /** The sum of all claimable balances, and the amount that published roots may still pay. */
+  /** The sum of all accounts' unclaimed rewards. */
   readonly claimable: bigint;
+  /** The dividends that are published as Merkle roots, and may still be claimed. */
   readonly promised: bigint;
 }
-/** The parts of the supply that the contracts hold. */
+/**
+ * The parts of the supply that the contracts hold. `bootstrap` has the minted SYM that waits to be
+ * paid as the nodes' rewards.
+ */
 const purses = ['escrow', 'staking', 'rewards', 'reserve', 'dividends', 'bootstrap'] as const;
 type Purse = (typeof purses)[number];
 

@@ -67,6 +67,7 @@ export const transact = async (
   const seed = await wallet.seed();
   const dryRun = invocation.flag('dry-run');
   const simulated: CallOutcome[] = [];
+  // A single call needs no simulation here, because `ledger.call` simulates before it sends.
   if (dryRun || calls.length > 1) {
     for (const call of calls) simulated.push(await ledger.simulate(seed, call));
   }

@@ -1,6 +1,7 @@
 /**
- * Python's trials and studies. A call's parameters are its frames, and then its options, which are
- * spelled as flags. Each function returns what `-o json` would print, and throws ScsError.
+ * Runs `try`, `fit` and `study` for the Python package. A call's first parameter describes its data
+ * frames, and the others are command-line arguments. Each function returns what `-o json` would
+ * print, and throws ScsError.
  */
 import * as z from 'zod';
 import type { Note } from '@scs/protocol/core';
@@ -30,6 +31,7 @@ const byName = <T extends z.ZodType>(value: T) => z.record(z.string(), value);
 const Frames = z.object({
   // The library checks a lookup's rows.
   lookups: z.custom<NonNullable<AskOptions['lookups']>>(),
+  /** The types of the frames' columns, by file and then by column. */
   types: byName(byName(z.enum(['float', 'text']))),
 });
 
@@ -39,7 +41,7 @@ const Frames = z.object({
  */
 const inputsOf = ({ params: [frames, ...flags], open, onNotes }: TrialCall) => {
   const { lookups, types: typesByFile } = Frames.parse(frames);
-  // A frame has its own missing values, so a text such as null is a value.
+  // A data frame marks missing values itself, so no text, not even "null", counts as missing.
   const mappings = Object.entries(typesByFile).map(([file, types]) => ({ file, types, settings: { missing: [] } }));
   return { flags: flags.map(String), lookups: lookupsOfObjects(lookups), hooks: { mappings, open, onNotes } };
 };

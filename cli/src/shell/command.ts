@@ -125,7 +125,10 @@ export const defineCommand = <O extends Options>(
   command: Declaration<O> & { readonly run: (invocation: InvocationOf<NoInfer<O>>) => Promise<void> },
 ): CliCommand => withHelp(command);
 
-/** Lets shared code read options that a command does not offer. They count as not given. */
+/**
+ * Lets shared code read options that a command does not offer. They count as not given. This only
+ * widens the type: `_absent` names those options for the compiler.
+ */
 export const lacking = <Text extends string, Flag extends string, Absent extends string>(
   invocation: Invocation<Text, Flag>,
   ..._absent: readonly Absent[]

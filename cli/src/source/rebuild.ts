@@ -1,6 +1,9 @@
 /**
  * `verify --rebuild`: builds the commits that a policy names, and compares the images with what
  * enclaves attested (ADR 0052).
+ *
+ * A simulated enclave attests a measurement, which is the digest of its sidecar's program. On
+ * hardware, an enclave attests host data: the digest of an initdata file, which pins its images.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -74,8 +77,8 @@ const pinnedBy = async (hostData: string, { texts }: RebuildContext): Promise<re
 };
 
 /**
- * A clone has only the commits of branches and tags. A fetch by hash could also get a stranger's
- * commit from a fork.
+ * Clones the repository, and checks out the commit. A clone has only the commits of branches and
+ * tags, whereas a fetch by hash could also get a stranger's commit from a fork.
  */
 const checkOutCommit = async (
   repository: string,

@@ -5,6 +5,9 @@
  *   study.yaml                                      the file that was run
  *   tasks/NAME.json                                 each answer with its proof, still sealed
  *   record.json                                     the runs that were paid, and the list of files
+ *
+ * A study is a file of several analyses, called steps. A rehearsal runs it on the user's own files,
+ * and also shows the answers without noise.
  */
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';

@@ -5,6 +5,9 @@
  * 2. each step's Task asked what the study's file says;
  * 3. the total privacy loss follows from the proofs;
  * 4. the report's files follow from the proven results.
+ *
+ * A study is a file of analyses (steps) on one selection of people (the cohort). Its sites are the
+ * cohort's Vaults, and a run is the record of one Task that it has submitted.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -108,6 +111,7 @@ const planAgain = async (saved: SavedStudy, { genesis }: VerifiedProof): Promise
   const path = join(saved.folder, STUDY_COPY);
   const file = readStudy(await readText(path, 'a study'), path);
   const cohort = planCohort({ file, catalogue, postgres: await loadPostgres() });
+  // `asAnswered` gives a step the statement of release 7, if that is the one that its run asked.
   return asAnswered(planSteps(cohort, saved.record.sites), saved.runs);
 };
 
@@ -227,7 +231,7 @@ export const verifyFolder = async (
   const keys = keysIfGiven(settings);
   const keyFolders = keys === undefined ? undefined : { keys, oldKeys };
   const verified = await verifyProofs(settings, saved, keyFolders);
-  // Only a text whose proofs hold is worth planning.
+  // The later stages rely on the proofs.
   if (anyFailed(verified.checks)) return verified;
   const planChecks = await checkAgainstPlan(saved, verified, keyFolders);
   return { ...verified, checks: [...verified.checks, ...planChecks] };

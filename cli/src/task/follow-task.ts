@@ -30,6 +30,7 @@ const stepsOf = ({ history = [], training }: Task['status'] = {}): Step[] => {
 /** Says why the task is paused, or else warns of the Vaults that it lacks. */
 const noteOn = (task: Task): string | undefined => {
   const { status } = task;
+  // A Task pauses for the owners' approval, or until Vaults that missed a round are back.
   const isPaused = waitsForOwners(task) || status?.reason === 'WaitingForReturn';
   return isPaused ? status?.message : coverageWarning(coverageOfStatus(status));
 };
@@ -72,7 +73,11 @@ export const followTaskToEnd = async (invocation: Invocation, read: () => Promis
   throw new ScsError('Interrupted', 'Stopped watching; the task goes on.');
 };
 
-/** Prints each message of the signer once. Throws ScsError unless the task gets its answer. */
+/**
+ * Follows a Task that was applied without a signature. The submitter's controller, the signer,
+ * handles such a Task, and each of its messages is printed once. Throws ScsError unless the Task
+ * gets its answer.
+ */
 export const followUnsignedTask = async (
   { out, signal }: Invocation,
   read: () => Promise<Task | UnsignedTask>,

@@ -58,7 +58,10 @@ const requireAttribute = (
   throw new ScsError('UnknownAttribute', `Domain ${domain.name} has no ${description}. Choose another with --table.`);
 };
 
-/** The condition prefers an attribute that has another source than the grouping. */
+/**
+ * Returns an example condition that selects an attribute's first groups, as few as the catalogue
+ * allows. It prefers an attribute that is derived from another field than `groupBy` is.
+ */
 const groupCondition = (domain: Domain, groupBy: QueryAttribute | undefined): string => {
   const independent = domain.attributes.find(
     (attribute) =>

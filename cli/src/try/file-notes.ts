@@ -1,9 +1,14 @@
-/** Sums up the files that a trial has read, and selects the notes that concern a statement. */
+/**
+ * Sums up the files that a trial has read, and selects the notes that concern a statement.
+ *
+ * A trial answers SQL from local files. A note is a remark on how they were read, such as a guess.
+ * Its `about.columns` names the columns that it concerns.
+ */
 import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
 import { formatNumber } from '@scs/client/sql';
 import type { FileRecords } from '@scs/trial';
 
-/** Such a note on a column says which rows or people count, so it concerns every statement. */
+/** Notes with these codes say which rows or people count, so they concern every statement. */
 const ABOUT_ROWS = new Set<NoteCode>([
   'other-people',
   'deletions-unmapped',
@@ -28,7 +33,8 @@ const askedColumns = ({ notes, files }: FileRecords, statement: string): Readonl
   const personColumns = files.map(({ subject }) => subject);
   const searchedText = folded([statement, ...personColumns].join());
   const isMentioned = (name: string): boolean => searchedText.includes(folded(name));
-  // A note that has both a heading and its name in SQL makes each stand for the other.
+  // A note may list both a column's heading and its name in SQL. If one of its names is mentioned,
+  // all of them count as asked.
   const spellings = notes.map(({ about }) => about.columns ?? []);
   return new Set(spellings.filter((names) => names.some(isMentioned)).flat());
 };

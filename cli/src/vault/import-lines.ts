@@ -9,7 +9,7 @@ const Report = z.object({
   domain: z.string(),
   file: z.string(),
   source: z.string().default(''),
-  /** Set if the Vault lacks this import's rows. `waived` is when its owner gave them up. */
+  /** Set if a restore has lost this import's rows. `waived` is when the owner gave them up. */
   lost: z.object({ id: z.string(), waived: z.string().nullable() }).optional(),
   rows: z.string(),
   stored: z.string(),
@@ -30,6 +30,7 @@ const Report = z.object({
       }),
     )
     .default([]),
+  /** A producer supplies records. `completeness` is the share of their fields that have a value. */
   producers: z.array(z.object({ records: z.coerce.number(), completeness: z.number() })).default([]),
 });
 type Report = z.infer<typeof Report>;

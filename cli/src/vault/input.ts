@@ -14,8 +14,8 @@ export interface VaultCommandInput {
 }
 
 /**
- * The API server's audit log keeps the arguments of an exec, so the name travels as the first line
- * of the input.
+ * Sends the person's name from --subject as the first line of the input. As an argument of
+ * `kubectl exec`, the name would end up in the API server's audit log.
  */
 export const subjectInput = (invocation: Invocation<'subject'>): VaultCommandInput => {
   const subject = invocation.required('subject');

@@ -2,6 +2,9 @@
  * Prints a submitter's request that a Vault's owner approve a statement or a study. The page is a
  * list of facts, each a label with its lines. A fact without lines is not printed. The submitter
  * wrote some of the texts, so each is escaped to stay within its line.
+ *
+ * A request's plan is the form of its SQL that the Vault runs. `statement` is the SQL text, and is
+ * set only if this machine has checked that it fits the plan. Otherwise `problem` may say why not.
  */
 import { percentText } from '@scs/protocol/core';
 import { needsCoins, type Policy } from '@scs/protocol/governance';
@@ -20,8 +23,8 @@ export interface RequestView {
 
 const PRELIMINARY = 'this plan only finds values that the statement needs; its answer takes another approval';
 /**
- * Advice for a text that was not shown. Planning can depend on the day or take long, so the next
- * attempt may end differently.
+ * Advice for a text that could not be checked, and so was not shown. `vault approve` plans the text
+ * again and may then succeed, because planning can depend on the day or take long.
  */
 const PLAN_ONLY = 'add --plan-only, or the approval may allow all of a text that you have not seen';
 
@@ -59,8 +62,9 @@ const lossText = (microRho: bigint, { limit, usage }: VaultBudget, policy: Polic
 };
 
 /**
- * Returns the privacy loss and the earnings. The requesting Task often only finds bounds, so the
- * most that the submitter can spend is shown too.
+ * Returns the privacy loss and the earnings. `cost` is that of the requesting Task, which often is
+ * only a small search for contribution bounds. So `share` is shown too: the most that all of the
+ * submitter's Tasks can spend.
  */
 const costFacts = ({ cost, share, usage }: ReviewedRequest, policy: Policy | undefined): Fact[] => {
   if (!cost) return [];

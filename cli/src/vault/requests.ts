@@ -29,7 +29,10 @@ export const decide = async (invocation: Invocation, vault: string, decision: De
   return StatementRequest.parse(decided);
 };
 
-/** Approves what the review showed: the text's own plan, or else only the plan that was asked. */
+/**
+ * Approves a request. If the review has made a plan from the SQL text (`planned`), the Vault
+ * approves that plan. Otherwise it approves only the plan that the submitter sent.
+ */
 export const approveRequest = (
   invocation: Invocation,
   vault: string,
@@ -38,7 +41,10 @@ export const approveRequest = (
 ): Promise<StatementRequest> =>
   decide(invocation, vault, { kind: 'approve', number, planned, parameters: [...parameters] });
 
-/** Returns the numbers of the approvals that allow a declined statement all the same. */
+/**
+ * Returns the numbers of the approvals that still allow a declined request. Requests are compared
+ * by their patterns: a statement has one pattern, and a study has one for each step.
+ */
 export const stillAllowing = (declined: StatementRequest, requests: readonly StatementRequest[]): number[] => {
   const approvals = requests
     .filter(({ state, submitter }) => state === 'approved' && submitter === declined.submitter)

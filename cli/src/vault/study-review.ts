@@ -1,4 +1,10 @@
-/** Plans a study's file on an owner's machine, for the page that the owner approves. */
+/**
+ * Plans a study's file on an owner's machine, for the page that the owner approves.
+ *
+ * A study is a file of analyses (steps) on one selection of people (the cohort). The page is a list
+ * of labelled facts about it, and the total is the privacy budget that all steps may spend
+ * together.
+ */
 import { hash } from 'node:crypto';
 import { isPilot, PILOT_CAVEAT, type Genesis } from '@scs/protocol/governance';
 import { templateOf, type Decision, type StatementRequest } from '@scs/protocol/rules';
@@ -15,7 +21,7 @@ import { spentOfStudy } from './request-lines.ts';
 
 export interface StudyReview {
   readonly decision: Extract<Decision, { kind: 'study' }>;
-  /** It covers all that the Vault would store: the submitter, the page, the plans and the total. */
+  /** The hash of all that the Vault would store: the submitter, page, plans and total. */
   readonly digest: string;
   readonly facts: readonly Fact[];
 }

@@ -1,6 +1,7 @@
 /**
- * Shows an owner how two catalogues differ. A pilot's owner does not trust the masters, so the
- * voters' sentences are followed by every changed property, including those that no sentence names.
+ * Shows a Vault's owner how two catalogues of tables differ. It first prints the summary in words
+ * that the masters see when they vote. It then lists every changed property, because the summary
+ * leaves some out, and an owner in a pilot does not trust the masters.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { connectionDifference, fullName, tableDifference, type Catalogue } from '@scs/protocol/catalogue';

@@ -2,6 +2,10 @@
  * Tells an owner what an approval allows, from the template that the Vault checks Tasks against.
  * A template is an approved plan in which some parts may vary, such as the constant of a parameter
  * or a contribution bound. So an approval allows more numbers than its statement shows.
+ *
+ * A contribution bound is the most that one person may add to a sum, and larger values are clipped
+ * to it. A Task may count the people above a bound. Such bounds must lie on a fixed grid, and
+ * `oddBounds` lists those of the approved plan that do not. A cell is one group of an answer.
  */
 import { quoteLiteral } from '@scs/protocol/core';
 import {
@@ -89,6 +93,7 @@ export const templateFacts = (request: StatementRequest): Fact[] => {
   const template = templateOf({ ...request, parameters });
   if (!template) return [];
   return [
+    // `terms` is set if the statement only selects rows for another use, such as a fit.
     ['allows', request.terms === undefined ? releasedLines(template, request) : [useOfRows(request.terms)]],
     [isApproved ? 'by parameter' : 'if parameter', parameterLines(template)],
   ];

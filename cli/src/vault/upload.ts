@@ -9,8 +9,9 @@ import { awaitContainer, mayBeStarting } from './starting.ts';
 import { eachLine, type Reached } from './verb.ts';
 
 /**
- * A smaller file is simply sent again. Its digest stays out of the API server's audit log, where it
- * would confirm a guess of a few rows.
+ * Uploads of at least this size can be resumed, and the file's digest identifies them. A smaller
+ * file is sent without its digest. The API server's audit log would keep the digest, and a reader
+ * could use it to confirm a guess of a few rows.
  */
 const RESUMED_FROM_BYTES = 1024 ** 2;
 

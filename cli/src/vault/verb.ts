@@ -1,4 +1,7 @@
-/** Makes a command of the plugin from a verb of the Vault's own program. */
+/**
+ * Defines commands such as `vault backup`. Each runs a verb, which is a subcommand of the Vault's
+ * own program, in the Vault's pod.
+ */
 import { createInterface } from 'node:readline';
 import { UsageError } from '@scs/client/core';
 import {
@@ -60,10 +63,10 @@ const reach = (invocation: Invocation, args: readonly string[]): Reached => {
       read,
     });
   const lines: Reached['lines'] = async () => {
-    const read: string[] = [];
-    const keep = eachLine((line) => read.push(line));
+    const collected: string[] = [];
+    const keep = eachLine((line) => collected.push(line));
     await call([], keep);
-    return read;
+    return collected;
   };
   return { name, call, lines };
 };

@@ -1,4 +1,7 @@
-/** `agent appoint` lets an enterprise set or replace its agent's key (ADR 0032). */
+/**
+ * `group appoint-agent` lets an enterprise set or replace its agent's key (ADR 0032). The agent is
+ * the program that runs the enterprise's Vaults.
+ */
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,9 @@
-/** `table check` shows how a Vault would import a file. The file stays on this machine. */
+/**
+ * `table check` shows how a Vault would import a file. The file stays on this machine.
+ *
+ * A mapping says how the file's columns become the fields of a table. The catalogue lists the
+ * group's tables, and calls each of them a domain.
+ */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import { mergedSettings, tableOfFile, type DryRunResult, type MappingPreset } from '@scs/ingest';

@@ -23,6 +23,7 @@ export interface Group {
 }
 
 export const readGroup = async (given: Invocation, vault: string): Promise<Group> => {
+  // `given` reaches the Vault's cluster, and `invocation` reaches the masters' cluster.
   const invocation = besideVault(given);
   const { genesis } = await findGenesis(invocation, () => connect(invocation));
   const [catalogue, policy, members] = await Promise.all([

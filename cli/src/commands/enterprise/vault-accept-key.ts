@@ -1,4 +1,8 @@
-/** `vault accept-key` lets a submitter's new key take the place of its old one (rule C5). */
+/**
+ * `vault accept-key` lets a submitter's new key take the place of its old one (rule C5).
+ *
+ * Each key is a `Member` of its own. The `successor` of a replaced key is the next key's address.
+ */
 import * as z from 'zod';
 import { GROUP, VaultSpec, VaultStatus, type KeyChange } from '@scs/protocol/resources';
 import { ScsError } from '@scs/client/core';

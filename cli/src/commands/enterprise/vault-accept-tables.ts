@@ -1,4 +1,8 @@
-/** `vault accept-tables` shows a voted change of tables, and pins a Vault to it (rules S1, C5). */
+/**
+ * `vault accept-tables` shows a voted change of tables, and pins a Vault to it (rules S1, C5).
+ *
+ * The catalogue defines the group's tables, and its semantic version is its digest.
+ */
 import * as z from 'zod';
 import { Catalogue, semanticVersion } from '@scs/protocol/catalogue';
 import { HOW_TO_SUPPLY } from '@scs/protocol/resources';
@@ -16,6 +20,13 @@ import { eachLine, vaultName } from '../../vault/verb.ts';
 const POLL_MS = 2000;
 const MAX_POLLS = 150;
 
+/**
+ * A Vault's report on its tables:
+ *
+ * - `served` is the catalogue that it uses;
+ * - `waiting` is the group's changed catalogue, if the owner has yet to accept it;
+ * - `awaited` lists the columns that the owner has yet to import or declare.
+ */
 const VaultTables = z.object({ served: Catalogue, waiting: Catalogue.optional(), awaited: z.array(z.string()) });
 type VaultTables = z.infer<typeof VaultTables>;
 

@@ -5,6 +5,10 @@
  *   -f FILE          approves SQL or a study in advance
  *   -f FILE --print  only prints that approval, as an entry for the Vault's manifest
  *   --renew          plans the approved texts again after an upgrade
+ *
+ * An approval holds a plan, which is the form of the SQL that a Vault runs. A Vault has no planner,
+ * so this command plans the text on the owner's machine. A study is a file of several analyses with
+ * one approval, and its page is the summary that the owner reads.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { usages, type Usage } from '@scs/protocol/governance';
@@ -117,6 +121,8 @@ const approveNumber = async (
 ): Promise<StatementRequest> => {
   const request = findRequest(await listRequests(invocation, vault), parseRequestNumber(numberText));
   const reviewed = await reviewRequest(request, group.catalogue);
+  // `planned` is the plan that this machine made from the request's text. Without it, the Vault
+  // approves only the plan that the submitter sent.
   const { planned: _ofText, ...planOnly } = reviewed;
   const toApprove = invocation.flag('plan-only') ? planOnly : reviewed;
   return approveRequest(invocation, vault, toApprove, invocation.texts('parameter').map(parseParameter));
@@ -143,7 +149,10 @@ const coversPlan = (approval: StatementRequest, sqlPlan: PlannedText['sqlPlan'])
   return isCovered({ ...exact, sqlPlan }, [{ ...exact, parts: partsOf(exact) }]);
 };
 
-/** Gives an approved text the plan of this release, where that has another normal form. */
+/**
+ * Plans an approved text again with this release's planner. Stores the new plan in the Vault if the
+ * approval does not cover it. An approval from the manifest (`entry`) only gets a warning.
+ */
 const renew = async (
   invocation: Invocation,
   vault: string,
@@ -161,6 +170,8 @@ const renew = async (
 
 const renewAll = async (invocation: Invocation, vault: string, { catalogue }: Group): Promise<void> => {
   const requests = await listRequests(invocation, vault);
+  // `isTextChecked` means that an owner made the plan from the text. Any other text is only the
+  // submitter's claim.
   const approved = requests.filter((one) => one.state === 'approved' && one.isTextChecked);
   for (const request of approved) {
     try {

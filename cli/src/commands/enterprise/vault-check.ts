@@ -1,4 +1,7 @@
-/** `vault check` checks the approvals in a manifest, as a pull request needs it (rule C5). */
+/**
+ * `vault check` checks that each approval in a Vault's manifest has the plan that its text gives
+ * (rule C5). It can run without a cluster, for example on a pull request.
+ */
 import * as z from 'zod';
 import { Change, changedPolicy, type Policy } from '@scs/protocol/governance';
 import { GROUP, VaultSpec } from '@scs/protocol/resources';
@@ -52,6 +55,7 @@ const vaultsIn = (text: string, file: string): VaultInFile[] => {
 
 /** Returns the policy after the change that `file` proposes. */
 const votedPolicy = async (before: Policy, file: string): Promise<Policy> => {
+  // The first member of the union `Change` is a change of the policy.
   const change = parseYamlWithSchema(Change.options[0], await readText(file, 'a proposal'), file, 'PolicyInvalid');
   const policy = changedPolicy(before, change);
   if (typeof policy === 'string') throw new ScsError('PolicyInvalid', `${file}: ${policy}.`);

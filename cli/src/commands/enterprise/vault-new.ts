@@ -45,7 +45,10 @@ const submitterOf = ({ err }: Invocation, given: string, members: Members): stri
   return given;
 };
 
-/** Checks that a table was given by the right flag, and with the table that names its people. */
+/**
+ * Checks that a table without people was given by --disclose, and any other table by --table. If
+ * its rows find their person through a foreign key, the parent table must be offered too.
+ */
 const checkOffer = ({ texts }: Invocation<'disclose'>, domain: Domain, wanted: readonly string[]): void => {
   const { name } = domain;
   if (isWithoutPeople(domain) !== texts('disclose').includes(name))
@@ -62,8 +65,8 @@ const checkOffer = ({ texts }: Invocation<'disclose'>, domain: Domain, wanted: r
 const hasTable = (domains: readonly Domain[], name: string): boolean => domains.some((domain) => domain.name === name);
 
 /**
- * Checks that the wanted tables exist and can be offered. A table counts from its vote on, because
- * the Vault waits for the epoch's end by itself.
+ * Checks that the wanted tables exist and can be offered. A table that the masters have voted for
+ * counts too. It comes into force at the end of the epoch, and the Vault waits for that by itself.
  */
 const checkTables = async (
   invocation: Invocation<'disclose'>,
@@ -85,6 +88,10 @@ const checkTables = async (
   invocation.err(`Warning: no cluster shows the catalogue in force. The genesis ${message}`);
 };
 
+/**
+ * Returns the first size band that holds --people. A Vault publishes this rough size in place of
+ * its number of people. The policy has one fee for each band.
+ */
 const sizeBandOf = ({ required }: Invocation<'people'>, policy: Policy): number => {
   const people = Number(required('people'));
   if (!Number.isInteger(people) || people < 1) throw new UsageError('--people takes a whole number, such as 50000.');

@@ -1,5 +1,9 @@
 /**
  * `vault restore` requests a restore by annotating the Vault, and follows it to its end (ADR 0055).
+ *
+ * The enterprise's agent sees the annotation and restarts the Vault's pod. The pod reads a backup
+ * and replays the journal, which has consents, erasures and budget charges, but no records. The
+ * backup `none` (NO_BACKUP) restores from the journal alone.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -84,7 +88,8 @@ const hasNoBackup = ({ reason }: Condition): boolean => reason === 'BackupNotCon
 const allowsRestore = (restorable: Condition, backup: string, newVolume: boolean): boolean => {
   const hasFault = restorable.status === 'False';
   if (backup === NO_BACKUP && (hasNoBackup(restorable) || !hasFault)) return true;
-  // The Vault handles a journal fault itself, unless its volume would be deleted by then.
+  // --new-volume deletes the volume, so the condition must be True. Otherwise a fault of the
+  // journal is let through, because the Vault handles it itself.
   if (newVolume) return restorable.status === 'True';
   return !hasFault || restorable.reason.startsWith('Journal');
 };

@@ -1,4 +1,9 @@
-/** The `vault` commands that an enterprise runs for one data subject (rule C4). */
+/**
+ * The `vault` commands that an enterprise runs for one data subject (rule C4).
+ *
+ * A subject is the person whom records are about. `vault.call` runs the verb in the Vault's pod,
+ * and forwards options such as --usage and --key by itself (vault/verb.ts).
+ */
 import { buffer } from 'node:stream/consumers';
 import { consentKinds } from '@scs/protocol/resources';
 import { confirmLoss } from '../../shell/confirm.ts';

@@ -1,4 +1,9 @@
-/** The `vault` commands that apply to a whole Vault. */
+/**
+ * The `vault` commands that apply to a whole Vault.
+ *
+ * `vault.call` runs the verb in the Vault's pod, and prints the answer. It forwards the command's
+ * options by itself, except --file, --mapping, --subject and --output (vault/verb.ts).
+ */
 import { UsageError } from '@scs/client/core';
 import { readMapping } from '../../import/mapping.ts';
 import { outputOption, type CliCommand } from '../../shell/command.ts';

@@ -1,4 +1,9 @@
-/** `admit` and `dismiss` change the members at once, with two masters' keys (rules N3, N4). */
+/**
+ * `admit` and `dismiss` change the members at once, with two masters' keys (rules N3, N4).
+ *
+ * A change is a proposal. It is `open` until two masters vote yes, and then `accepted` until the
+ * epoch (the group's accounting period) ends. These commands also vote to end the epoch early.
+ */
 import { addressOf } from '@scs/protocol/core';
 import type { Change, Proposal } from '@scs/protocol/governance';
 import { withCurrentMasters } from '@scs/client/cluster';
@@ -18,7 +23,7 @@ import { voter } from './proposals.ts';
 /** Votes yes on these proposals with two masters' keys, and closes the epoch so that they apply. */
 type Enact = (open: readonly Proposal[]) => Promise<void>;
 
-/** Checks the operator's keys before anything is changed. */
+/** Returns the `Enact` function. It checks the operator's keys first, before anything changes. */
 const enactor = async (invocation: Invocation): Promise<Enact> => {
   const { folder, genesis } = await operatorsGroup(invocation);
   await installedGenesis(invocation, genesis);
@@ -104,6 +109,7 @@ const applicationOf = async (
     (change) =>
       change.kind === 'admit' &&
       change.enterprise === actor?.spec.address &&
+      // An actor numbers its signed statements, and the proposal must name the latest.
       change.application === actor.status?.statements,
   );
   if (!actor || !pending)

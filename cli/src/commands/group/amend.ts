@@ -1,4 +1,9 @@
-/** `amend` changes an actor's Kubernetes users, and proposes to change its chips (rules N5, A2). */
+/**
+ * `amend` changes an actor's Kubernetes users, and proposes to change its chips (rules N5, A2).
+ *
+ * An actor is a member of the group. Its users may submit its Tasks, and its chips are the
+ * processors on which its enclaves may run.
+ */
 import { cloudAsChip } from '@scs/protocol/attestation';
 import { signStatement } from '@scs/protocol/core';
 import { Amendment, ChipList, genesisDigest, isListedUser } from '@scs/protocol/governance';
@@ -15,8 +20,8 @@ type Actor = Records['actor'];
 const VALIDITY_MS = 30 * 60_000;
 
 /**
- * Reads the signer's actor record, and checks its certificate. The key signs the whole list, so the
- * entries that stay must not come from one master's word.
+ * Reads the signer's actor record, and checks that two masters have certified it. An amendment
+ * signs the whole new list, so a single master must not be able to slip an entry into the old list.
  */
 const certifiedActor = async (invocation: Invocation, { address, name, genesis }: Signer): Promise<Actor> => {
   const proof = (await readActorStanding(invocation, address))?.proof;
@@ -51,6 +56,8 @@ const amendUsers = async (
     number: (actor.signed?.number ?? 0) + 1,
     expiry: invocation.now().getTime() + VALIDITY_MS,
     kubernetesUsers: users,
+    // A removed user may have kept the key. After a removal, the masters therefore demand the name
+    // of the user who sends the amendment.
     ...(actor.removedUsers && { presenter: await currentUserName(invocation) }),
   };
   const amend = parseWithSchema(Amendment, statement, 'the amendment', 'RegistrationInvalid');

@@ -1,4 +1,9 @@
-/** `group publish` brings a new group's contracts onto its chain (rules G7, K7). */
+/**
+ * `group publish` brings a new group's contracts onto its chain (rules G7, K7).
+ *
+ * The publisher is the Aptos account that owns the contracts, so `contract` is also its address.
+ * Gas is paid in APT, whose base unit is the octa.
+ */
 import type { Account } from '@aptos-labs/ts-sdk';
 import {
   contractGenesisOf,
@@ -59,7 +64,7 @@ const publish = async (
   const unfunded = [];
   for (const { rewardAddress } of genesis.masters)
     if ((await ledger.gasBalance(rewardAddress)) === 0n) unfunded.push(rewardAddress);
-  // Build all packages first: a build may fail, and nobody is asked for coins before that shows.
+  // Build all packages first, so that a failing build shows before the user is asked for coins.
   const missing = [];
   for (const { name, module } of PACKAGES)
     if (!(await publishedModule(aptos, contract, module)))

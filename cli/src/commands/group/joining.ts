@@ -1,6 +1,10 @@
 /**
  * `register`, `join` and `leave` (rules N3, N4). Each is idempotent and does only the missing
  * steps.
+ *
+ * An actor is a member's identity, and its `standing` is the status that the masters show for it. A
+ * submitter or a producer only registers. An enterprise also bonds any stake on the chain, and
+ * needs a vote. It goes through `applied`, `active`, `leaving` and `left`.
  */
 import { parseSym, signStatement, versionHas } from '@scs/protocol/core';
 import { economyOf, stakeRoles } from '@scs/protocol/economy';

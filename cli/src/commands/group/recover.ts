@@ -1,6 +1,11 @@
 /**
  * `recover` lets two of three offline keys appoint the next generation of masters (rule N9). The
  * runbook is in docs/operate/recovery.md.
+ *
+ * The steps are `claim`, `sign` (twice), `open`, `complete` and `finish`. A group without a chain
+ * skips `open` and `complete`. The recovery file holds a `link`, which is a claim with its
+ * signatures. The claim names the new masters and the block after which they go on. `finish`
+ * appends the link to the genesis file, which has one link for each change of masters.
  */
 import { encodeGenesisFile, successionOf } from '@scs/protocol/log';
 import { chainUrlOf, genesisFileOf, readSeed, readText, ScsError, UsageError, writeOutput } from '@scs/client/core';

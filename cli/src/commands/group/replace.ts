@@ -1,6 +1,9 @@
 /**
  * `replace` gives a master's seat to another durable key, with two masters' approval (rules G5,
  * P5). The runbook is in docs/operate/recovery.md.
+ *
+ * A seat is one of the masters' three places. A replacement begins a new generation of masters. The
+ * genesis file records the succession: the `first` genesis, and a link to each later generation.
  */
 import { publicKeyOf } from '@scs/protocol/core';
 import { genesisDigest, signSeat } from '@scs/protocol/governance';

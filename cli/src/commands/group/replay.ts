@@ -1,4 +1,10 @@
-/** `replay` applies a master's log again on this machine, from a certified state on (rule X1). */
+/**
+ * `replay` applies a master's log again on this machine, from a certified state on (rule X1).
+ *
+ * A state is certified if two masters have signed it. The masters' keys may change within a log,
+ * and each change begins a new generation. A handover is recorded in the log, so `afterHandover`
+ * follows it. A recovery by offline keys is not, so `withMastersOf` fetches the new masters.
+ */
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { hex } from '@scs/protocol/core';
@@ -134,7 +140,7 @@ const replayAll = async (invocation: Invocation<'from' | 'file'>, { genesis }: F
     }
 
     let step = replayNext(replayed, line, group);
-    // A recovery leaves no trace in the log before it, so its link has to come from the cluster.
+    // If the block is of an unknown generation, fetch its masters from the cluster and try again.
     if (!step.ok && step.fault.generation !== undefined) {
       group.genesis = await withMastersOf(invocation, group.genesis, step.fault.generation);
       step = replayNext(replayed, line, group);

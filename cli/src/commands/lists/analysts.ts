@@ -1,4 +1,9 @@
-/** The commands that ask questions, and open and check the answers. */
+/**
+ * The commands that ask questions, and open and check the answers.
+ *
+ * `listed` and `common` take a command's name, module and summary. The default help shows only the
+ * `common` commands.
+ */
 import { common, listed, type ListedCommand } from '../../shell/listed-command.ts';
 
 const audience = () => import('../tasks/audience.ts');

@@ -1,4 +1,9 @@
-/** The commands for keys and money, which every role needs. */
+/**
+ * The commands for keys and money, which every role needs.
+ *
+ * `listed` takes a command's name, module and summary. `movedUnder` puts a word before the names,
+ * and `formerly` gives an earlier name. In both cases the old spelling keeps working.
+ */
 import { formerly, listed, movedUnder, type ListedCommand } from '../../shell/listed-command.ts';
 
 const account = () => import('../money/account.ts');

@@ -1,4 +1,9 @@
-/** The commands that found, govern and repair a group. */
+/**
+ * The commands that found, govern and repair a group.
+ *
+ * `listed` and `common` take a command's name, module and summary. The default help shows only the
+ * `common` commands. `movedUnder` puts a word before the names, and the bare names keep working.
+ */
 import { common, listed, movedUnder, type ListedCommand } from '../../shell/listed-command.ts';
 
 const admit = () => import('../group/admit.ts');

@@ -1,4 +1,10 @@
-/** The commands of an enterprise that keeps data in Vaults. */
+/**
+ * The commands of an enterprise that keeps data in Vaults.
+ *
+ * `listed` and `common` take a command's name, module and summary. The default help shows only the
+ * `common` commands. `movedUnder` puts a word before the names, and `formerly` gives an earlier
+ * name. In both cases the old spelling keeps working.
+ */
 import { common, formerly, listed, movedUnder, type ListedCommand } from '../../shell/listed-command.ts';
 
 const agent = () => import('../enterprise/agent.ts');

@@ -42,6 +42,7 @@ const claimCalls = async (
   ledger: Ledger,
   address: string,
 ): Promise<ContractCall[]> => {
+  // `claimable` is all unclaimed rewards, and `funded` is the part that the contract can pay now.
   const { claimable, funded } = await readRewards(ledger, address);
   const claims = await assessedClaims(invocation, ledger, address);
   const invalid = claims?.find(({ state }) => state === 'proof does not fit' || state === 'above the total');

@@ -100,7 +100,11 @@ const audienceOption = (invocation: AudienceInvocation): Audience => {
   return { expiresSeconds: days * DAY_SECONDS, ...(best && { best }) };
 };
 
-/** The epsilon that takes this part of a submitter's budget, or the most that one Task may have. */
+/**
+ * Returns the epsilon that spends `percent` of a submitter's privacy budget, capped at the policy's
+ * limit for one Task. Budgets are counted in rho = epsilon^2 / 2. A person's limit is divided among
+ * the Vaults that may hold that person (the overlap), and a submitter gets a share of each part.
+ */
 const epsilonOfBudget = (percent: number, { tables }: PlannedAudience, policy: Policy): string => {
   const { actorShareBasisPoints, maxEpsilonPerTask } = policy.privacy;
   const largestOverlap = Math.max(...tables.map(({ overlapBound }) => overlapBound));
@@ -142,7 +146,10 @@ const plannedSpec = async (invocation: AudienceInvocation, { catalogue, policy }
   });
 };
 
-/** Resolves the Task with the Vaults that take it, or by the genesis if no cluster shows them. */
+/**
+ * Computes the Task's price and its quorum, which is the number of Vaults that must answer. It goes
+ * by the Vaults that would take the Task, or by the genesis if no cluster shows them.
+ */
 const resolveWithVaults = async (
   invocation: AudienceInvocation,
   planned: TaskSpec,
@@ -214,6 +221,7 @@ const run = async (invocation: AudienceInvocation): Promise<void> => {
   const { genesis } = await findGenesis(invocation, () => connect(invocation));
   const settings = explains ? invocation : withTexts(invocation, { namespace: connect(invocation).namespace });
   const { catalogue, policy } = await rulesInForce(settings, genesis);
+  // The Task is planned under the rules in force, but signed with the unchanged genesis.
   const rules = { ...genesis, catalogue, policy };
   const { spec, resolved } = await quoted(settings, await plannedSpec(settings, rules), rules);
   if (explains) return invocation.out(format === 'json' ? resolvedJson(resolved) : resolvedLines(resolved).join('\n'));

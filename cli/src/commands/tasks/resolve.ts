@@ -64,8 +64,8 @@ const completeManifest = async (
 };
 
 /**
- * Lets the Vaults that the cluster shows decide the price, and the number that `all` stands for.
- * Without them, that number stays unknown.
+ * Prices the task by the Vaults that the cluster shows. Also returns the quorum, which is the
+ * number of Vaults that must answer. The quorum `all` becomes undefined if no Vaults are known.
  */
 const applyVaults = (
   planned: ResolvedTask,
@@ -107,6 +107,8 @@ catalogue and policy are those of that file.`,
     const manifestText = await readManifestFile(invocation);
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
     const manifest = await completeManifest(invocation, manifestText, genesis);
+    // 'stand-in' plans with placeholders for missing contribution bounds, because finding the real
+    // bounds takes a paid Task.
     const { spec, sql } = await planManifest(invocation, manifest, genesis, 'stand-in', options);
     const planned = await resolveSpec(invocation, spec, genesis, options);
 

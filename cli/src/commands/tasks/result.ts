@@ -23,7 +23,7 @@ const save = async (invocation: Invocation, path: string, proof: TaskProof): Pro
     );
 };
 
-/** A saved result never causes a request to a cluster. */
+/** Finds the genesis, if possible. For a saved result (-f), it never asks a cluster. */
 const genesisFor = async (invocation: Invocation<'file'>): Promise<Genesis | undefined> =>
   invocation.text('file') === undefined || hasGenesisOption(invocation) ? tryFindGenesis(invocation) : undefined;
 
@@ -51,11 +51,13 @@ With --keys it is opened, and an answer to SQL keeps its printed numbers.`,
     if (format !== 'model' && (invocation.text('shift-days') ?? invocation.text('item')) !== undefined)
       throw new UsageError('--shift-days and --item go with -o model.');
     const path = invocation.text('save');
+    // --save works without keys, because the saved result stays encrypted.
     const keys = path === undefined ? keysOf(invocation) : keysIfGiven(invocation);
     const proof = await find();
     const record = tryDecodeTaskRecord(proof.bundle.task);
     const incomplete = keys === undefined ? coverageWarning(record && coverageOf(record)) : undefined;
     if (incomplete) invocation.err(incomplete);
+    // `withPrinted` adds the numbers of an SQL answer as they are printed, also encrypted.
     if (path !== undefined) await save(invocation, path, await withPrinted(proof, keys));
     if (keys === undefined) return;
     await printResult(printerOf(invocation, 'result'), proof, {

@@ -1,4 +1,9 @@
-/** `serve` answers clients of PostgreSQL on this machine. */
+/**
+ * `serve` answers clients of PostgreSQL on this machine.
+ *
+ * `lacking` names options that shared code reads but `serve` does not offer. They count as not
+ * given.
+ */
 import { parseSym } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/core';
 import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT } from '@scs/client/sql';

@@ -45,7 +45,10 @@ const showTask = async (invocation: Invocation<'output', 'watch'>, name: string)
 /** Each poll lists all tasks, so a long list is polled less often. */
 const pauseMs = (tasks: number): number => 1_000 + 5 * tasks;
 
-/** Prints the rows that are new or have other news, and then the names of deleted tasks. */
+/**
+ * Prints the rows that are new or have changed, and then the names of deleted tasks. A row's `news`
+ * is a fingerprint of its content, without its age.
+ */
 const printChanges = (out: Invocation['out'], before: readonly ListRow[], after: readonly ListRow[]): void => {
   const earlierNews = new Map(before.map(({ name, news }) => [name, news]));
   const linesBelowHeader = alignColumns(listTable(after)).slice(1);

@@ -1,4 +1,10 @@
-/** `sign` signs a Task manifest, and `submit` also creates the Task. */
+/**
+ * `sign` signs a Task manifest, and `submit` also creates the Task.
+ *
+ * A Task in SQL needs contribution bounds, which limit how much one person adds to a sum. If some
+ * are missing, `MissingBounds` says what happens: 'find' pays a small Task to find them, 'refuse'
+ * fails, and 'stand-in' plans with placeholders.
+ */
 import type { Genesis } from '@scs/protocol/governance';
 import { printYaml, UsageError } from '@scs/client/core';
 import { connect, findGenesis, type KubeAccess } from '@scs/client/cluster';

@@ -66,7 +66,8 @@ In a study's folder it checks every step, and computes the report again. Exit co
         'VerificationFailed',
         `${problems.length} of ${checks.length} checks failed: ${namesOf(problems)}.`,
       );
-    // A folder's report lies in the clear, so valid proofs beside it say nothing about its numbers.
+    // Fail if a study's report files were not compared with the proven results. Anybody can edit
+    // those files, so valid proofs beside them say nothing about their numbers.
     const unchecked = isFolder && checks.find(({ name }) => name === 'files')?.skipped;
     if (unchecked)
       throw new ScsError(

@@ -1,4 +1,9 @@
-/** Prints a Vault's log for people and for spreadsheets. A use is one Task's entry in the log. */
+/**
+ * Prints a Vault's log for people and for spreadsheets. A use is one Task's entry in the log.
+ *
+ * A use's `runs` describes its plan in one line, and `plan` in full. Its openings are the times at
+ * which the Vault handed records to a pod. `microRho` is the privacy budget that it spent.
+ */
 import { textField } from '@scs/client/sql';
 import { needsCoins, type Policy } from '@scs/protocol/governance';
 import { needsRuns, openingLines, spendingText, type ShownUse } from '@scs/console/api';
@@ -39,6 +44,7 @@ const verdictLines = ({ verified, problem }: ShownUse): string[] => {
   return [problem === undefined ? VERDICTS[verified] : `${VERDICTS[verified]}: ${problem}`];
 };
 
+/** Without `showsPlan`, the summary appears only if the statement does not tell all that ran. */
 const planLines = (use: ShownUse, showsPlan: boolean): string[] => {
   if (use.runs === null) return [];
   if (showsPlan) return [use.runs, ...use.plan];

@@ -1,4 +1,9 @@
-/** Reads a Vault's log with the user's own rights, and checks its lines here (ADR 0120). */
+/**
+ * Reads a Vault's log with the user's own rights, and checks its lines here (ADR 0120).
+ *
+ * Each line is a use: the record of one Task that asked the Vault. The Vault and the masters may be
+ * in different clusters. `given` reaches the Vault, and `besideVault(given)` reaches the masters.
+ */
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
@@ -69,7 +74,10 @@ export const addressOf = <Given extends string | undefined>(
   throw new ScsError('ActorUnknown', `No single actor is called ${given}. "kubectl get actors" lists them.`);
 };
 
-/** Checks a line against the Vault's journal and the masters' certificate. */
+/**
+ * Checks a line against the Vault's journal and the masters' certificate. A line that may still
+ * change stays `open`, unless the masters have already contradicted the journal (`difference`).
+ */
 const verdictOf = (
   use: ListedUse,
   proofProblem: ReturnType<typeof useChecker>,

@@ -20,7 +20,11 @@ interface LogContext {
 
 type Description = Pick<ShownUse, 'statement' | 'runs' | 'plan'>;
 
-/** Describes what ran. The SQL text is shown only if this machine finds that it fits the plan. */
+/**
+ * Describes what ran: `runs` in one line, and `plan` in full. `statement` is the SQL text, and is
+ * set only if this machine finds that it fits the plan. A Task that is no plain SQL report, such as
+ * a fit, has its settings as JSON in `terms`.
+ */
 const describe = async (use: ListedUse, catalogue: Catalogue): Promise<Description> => {
   const { sql, sqlPlan, terms, round } = use;
   const task = round === undefined ? use.class : `${use.class}, round ${round}`;
@@ -81,8 +85,8 @@ const percentOf = ({ microRho, limit }: ListedUse, share: number): number | null
 };
 
 /**
- * Prints SQL, and never throws. Lying masters may certify any text, and none may keep an owner from
- * reading the log.
+ * Formats SQL that the masters have certified, and never throws. Lying masters may certify any
+ * text, and a malformed text must not keep an owner from reading the log.
  */
 const certifiedSql = (sql: string, printer: SqlPrinter): string => {
   try {

@@ -1,4 +1,8 @@
-/** Checks that an entry's text says what its plan allows. A Vault has no planner. */
+/**
+ * Checks an entry of a Vault's `spec.approvals`. The entry has a text (SQL or a study) that people
+ * review, and a plan that the Vault enforces. A Vault has no planner and can't tell whether they
+ * agree, so this plans the text again and compares the two plans.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { ruleFor, type ApprovalEntry, type VaultSpec } from '@scs/protocol/resources';
 import { EntryError, planOfEntry, type EntryPlan } from '@scs/proto';
@@ -14,10 +18,12 @@ const statedPlan = (entry: ApprovalEntry): EntryPlan => {
   }
 };
 
+/** Returns the part that says what may be asked: a study's name and steps, or the SQL's plan. */
 const enforcedPart = (plan: EntryPlan) => ('steps' in plan ? [plan.name, plan.steps] : plan.sqlPlan);
 
 /** Says how an entry's stated plan differs from the plan of its text, if it does. */
 const difference = (stated: EntryPlan, recomputed: EntryPlan): string | undefined => {
+  // A plan's `catalogue` has the digest of each table's definition, by the table's name.
   const changed = Object.keys(recomputed.catalogue).filter(
     (table) => table in stated.catalogue && stated.catalogue[table] !== recomputed.catalogue[table],
   );

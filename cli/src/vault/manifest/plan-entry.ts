@@ -1,4 +1,9 @@
-/** Plans the text of an entry of `spec.approvals` without a cluster, to write or to check it. */
+/**
+ * Plans the text of an entry of `spec.approvals` without a cluster, to write or to check it.
+ *
+ * An entry is an approval in a Vault's manifest. Its text is SQL or a study, and its plan is the
+ * form of that text that the Vault enforces.
+ */
 import type { Genesis } from '@scs/protocol/governance';
 import { parameterProblem, type StatementRequest } from '@scs/protocol/rules';
 import type { RulesInForce } from '@scs/client/cluster';
@@ -38,6 +43,8 @@ const planStatements = async (entry: EntryText, name: string, group: GroupRules)
   const planned = plannedForApproval({ text: sql, name }, {}, group.catalogue, await loadPostgres());
   if (!planned) throw invalidEntry(`${name} reads no table, so there is nothing to approve.`);
   const { sqlPlan, catalogue } = planned;
+  // The checks and the page below work on requests, so the entry poses as an approved request. Its
+  // number and time are placeholders.
   const request: StatementRequest = {
     number: 1,
     time: 0,

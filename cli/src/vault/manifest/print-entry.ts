@@ -20,7 +20,7 @@ import { invalidEntry, planEntry, type GroupRules } from './plan-entry.ts';
 /** Normalizes line ends, which git and editors change, so that YAML prints the text as a block. */
 export const asBlock = (text: string): string => `${text.replaceAll(/\r\n?/g, '\n').trimEnd()}\n`;
 
-/** Makes a name from words and the name of a file, as in institute-weekly-report. */
+/** Names an entry after its actor and its file, as in institute-weekly-report. */
 export const entryName = (actor: string, file: string): string => {
   const short = actor.startsWith('0x') ? actor.slice(0, 10) : actor;
   const words = `${short} ${parse(file).name}`.toLowerCase().match(/[a-z0-9]+/g);
@@ -29,7 +29,10 @@ export const entryName = (actor: string, file: string): string => {
 
 type PlannedCohort = ReturnType<typeof planCohort>;
 
-/** Plans the study for two made-up sets of Vaults. If it plans alike, its Vaults don't matter. */
+/**
+ * Whether a study's plans depend on which Vaults it asks, as they do if a formula has the term
+ * `vault`. It finds out by planning the study for two made-up sets of Vaults.
+ */
 const dependsOnVaults = (cohort: PlannedCohort): boolean => {
   const questionsAt = (vaults: readonly string[]): unknown[] =>
     planSteps(cohort, vaults).steps.map(({ question }) => question);
