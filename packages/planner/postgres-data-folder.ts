@@ -1,7 +1,8 @@
 /**
  * Runs initdb, and writes the data folder as a tar file to standard output. PostgreSQL stamps its
  * files with the time and with random bytes, and a release must give the same bytes on every
- * machine (ADR 0051). So this process has neither. The folder holds no secret.
+ * machine (ADR 0051). So this process fixes the clock and the random bytes. The folder holds no
+ * secret.
  */
 import crypto from 'node:crypto';
 
@@ -17,7 +18,7 @@ process.argv.length = 1;
 const { MemoryFS, PGlite } = await import('@electric-sql/pglite');
 const { PGDATA } = PGlite.paths;
 
-/** The planner gives them their meaning. PostgreSQL must only know their names and types. */
+/** The planner implements these aggregates. PostgreSQL only needs their names and types. */
 const SAMPLE_AGGREGATES = ['sample_avg', 'sample_median'];
 const declarationOf = (name: string): string => `CREATE AGGREGATE pg_catalog.${name}(numeric)
   (SFUNC = numeric_avg_accum, STYPE = internal, FINALFUNC = numeric_avg)`;

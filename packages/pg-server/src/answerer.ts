@@ -1,6 +1,7 @@
 /**
- * Gets a question's rows from the session, which reuses stored results and holds the caps. All that
- * the plugin would print beside an answer goes to the client as notices.
+ * Gets a question's rows from the client library's session, which reuses stored results and
+ * enforces the spending caps. The notes that `kubectl symphony` would print beside an answer go to
+ * the PostgreSQL client as notices.
  */
 import { formatSym, textsOf, type Note } from '@scs/protocol/core';
 import type { AskOptions } from '@scs/client';
@@ -48,7 +49,11 @@ const shortText = ({ report }: Question): string => report.source.text.replaceAl
 
 type ReleasedAnswer = Parameters<PostProcessor>[1][number];
 
-/** Leaves out the Task's other tables. Each field of the answer itself can change its numbers. */
+/**
+ * Trims an answer before it is copied to an engine's thread. `release` is the result of the whole
+ * Task, and loses its other tables. The answer keeps all its fields, since each can change its
+ * numbers.
+ */
 const forEngineThread = ({ release: { task, threshold, plan }, ...answer }: ReleasedAnswer) => ({
   ...answer,
   release: { task, threshold, plan },
@@ -196,8 +201,9 @@ export class Answerer {
   }
 
   /**
-   * pandas and dashboards show no notices, so the terminal repeats them all. Those of a stored
-   * answer come once, because a client that timed out first sees its answer as a stored one.
+   * Repeats the notices on the server's terminal, because pandas and dashboards don't show them.
+   * The notices of a stored answer are logged the first time only. They can't be skipped, because a
+   * client that timed out while paying gets its answer as a stored one.
    */
   #logNotices(question: Question, answer: ReportAnswer, notices: readonly Notice[], isPaid: boolean): void {
     const tasks = answer.statements[0]!.answers.map(({ release }) => release.task);

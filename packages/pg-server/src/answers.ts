@@ -63,6 +63,7 @@ export interface Display {
   readonly hidesNoise: boolean;
 }
 
+/** The distance from a value to the farther end of its confidence interval. */
 const farthestEnd = ({ text, interval }: ResultValue): number =>
   interval ? Math.max(interval.high - Number(text), Number(text) - interval.low) : 0;
 
@@ -74,6 +75,7 @@ const errorSentence = ({ name, unit }: ResultColumn, values: readonly ResultValu
 };
 
 const biasSentence = (column: ResultColumn, values: readonly ResultValue[]): string | undefined => {
+  // Despite its name, `noiseOnly` says that the whole column may be biased.
   if (column.noiseOnly) return 'It may be biased.';
   const biasedRows = values.filter((value) => value.mayBeBiased).length;
   if (biasedRows === 0) return undefined;
@@ -113,6 +115,10 @@ const cellOf = ({ text, interval }: ResultValue, isWhole: boolean, end: 'low' | 
   return Number.isFinite(number) ? number.toFixed(figures.decimals) : null;
 };
 
+/**
+ * clipped(x) selects x with each person counted only up to the contribution bound. clipped_low(x)
+ * and clipped_high(x) select the ends of that number's interval.
+ */
 const CLIPPED_ENDS = { clipped: undefined, clipped_low: 'low', clipped_high: 'high' } as const;
 
 export const rowsOf = ({ columns, rows }: StatementResult, { ends, hidesNoise }: Display): Row[] =>

@@ -1,4 +1,9 @@
-/** Carries out the statements of one connection. It knows nothing of the order of messages. */
+/**
+ * Carries out the statements of one connection. It knows nothing of the order of messages.
+ *
+ * As in PostgreSQL, a portal is a statement with bound parameters. It runs once, and `rest` holds
+ * the output that the client has yet to fetch. An engine is an embedded PostgreSQL in a thread.
+ */
 import type { Answerer } from './answerer.ts';
 import type { EnginePool } from './engine-pool.ts';
 import { SIGNALS, type Command, type Description, type Output, type Settings, type Statement } from './engine/calls.ts';

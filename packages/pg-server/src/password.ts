@@ -10,8 +10,8 @@ export const newPassword = (): string => randomBytes(18).toString('hex');
 
 /**
  * Says why a file is unsafe for a password, if it is. This is libpq's rule for a key file. Root may
- * let a group read its file, as Kubernetes does with a mounted Secret. Windows has neither these
- * modes nor a `user`.
+ * let a group read its file, as Kubernetes does with a mounted Secret. `user` is the uid of this
+ * process. It is undefined on Windows, which has no such file modes.
  */
 export const accessProblem = (
   { uid, mode }: Pick<Stats, 'uid' | 'mode'>,

@@ -21,7 +21,7 @@ const capsLine = ({ fee, budget }: Caps): string =>
     : `It pays at most ${formatSym(fee)} SYM, and spends at most ${budget}% of your budget.`;
 
 export interface ServeOptions {
-  /** 0 stands for any free one. */
+  /** 0 stands for any free port. */
   readonly port: number;
   readonly caps: Caps;
   /** Without it, the server makes a new password. */
@@ -33,16 +33,16 @@ export interface ServeOptions {
 }
 
 /** Throws ScsError if it can't start. */
-export const runServer = async (group: Settings, options: ServeOptions): Promise<void> => {
+export const runServer = async (clientSettings: Settings, options: ServeOptions): Promise<void> => {
   const { port, caps, passwordFile } = options;
-  const { signal, err } = group;
-  await readPublicFile(keysOf(group));
+  const { signal, err } = clientSettings;
+  await readPublicFile(keysOf(clientSettings));
   const password = passwordFile === undefined ? newPassword() : await passwordIn(passwordFile);
-  const session = new Session({ ...group, kubeConfig: kubeConfig(group) }, { cap: caps });
+  const session = new Session({ ...clientSettings, kubeConfig: kubeConfig(clientSettings) }, { cap: caps });
   // Optimizing PostgreSQL's code would take more time and memory than small statements get back.
   setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
   await using engines = new EnginePool();
-  const answerer = new Answerer(session, caps, engines, group);
+  const answerer = new Answerer(session, caps, engines, clientSettings);
   await answerer.refresh();
   const { policy } = await session.rules();
   const settings = { ...DEFAULT_SETTINGS };

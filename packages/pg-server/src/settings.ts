@@ -49,10 +49,11 @@ export const durationMs = (text = '0'): number => {
   return Math.round(Number(number) * UNITS_MS[unit]!);
 };
 
+/** Whether the server handles a SET of this name without asking PostgreSQL. */
 export const isOwnSetting = (name: string): boolean =>
   isWithheld(name) || name.startsWith('scs.') || name === 'role' || name === 'session_authorization';
 
-/** The value as it is kept. Throws SqlStateError. */
+/** Validates a setting, and returns its value in canonical form. Throws SqlStateError. */
 export const checkedSetting = (name: string, value: string): string => {
   const invalid = (takes: string): Error => sqlError('invalidParameterValue', `${name} takes ${takes}.`);
   if (name === 'client_encoding') {

@@ -17,7 +17,10 @@ const ALPHABETS = [/\p{sc=Latin}/u, /\p{sc=Cyrillic}/u, /\p{sc=Greek}/u, /\p{sc=
 const EAST_ASIAN = /[\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{scx=Hangul}]/u;
 /** These stand beside Latin letters in ordinary words, as in "B型" and "µg". */
 const MIXES_FREELY = new RegExp(String.raw`${EAST_ASIAN.source}|[\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Common}]`, 'u');
-/** In these scripts nearly every letter resembles a Latin one. In others, a stroke or ring does. */
+/**
+ * Matches the scripts in which nearly every letter resembles a Latin one, and those letters of
+ * other scripts that look like a Latin stroke or ring.
+ */
 const LIKE_LATIN =
   /[\p{sc=Cherokee}\p{sc=Lisu}\p{sc=Coptic}\p{sc=Cans}\p{sc=Tifinagh}\u{10000}-\u{1ffff}\u05d5\u05df\u05e1\u0627\u0647\u0b20\u0d20\u101d\u10e7\u10ff\u1200\u12d0]/u;
 
@@ -44,7 +47,7 @@ const LIKE_ASCII = /[\u2010-\u2013\u2043\u2044\u2212\u2215\u2217\u2223\u2236\ua4
 /** Roman numerals, ligatures, and full-width and mathematical letters. */
 const VARIANT_OF_ASCII =
   /[\u2024\u210a-\u2113\u212f-\u2134\u2160-\u217f\ufb00-\ufb06\uff01-\uff5e\u{1d400}-\u{1d7ff}]/gu;
-/** Such as TNFα, ΔT and μg. */
+/** Matches ordinary words that mix Latin and Greek letters, such as TNFα, ΔT and μg. */
 const WITH_GREEK_SYMBOL = /^(?:[A-Z]+α|[A-Za-zβγδεκλμπστωΔΣΩ]+)$/;
 const WORD = /[\p{L}\p{M}]+/gu;
 
@@ -88,7 +91,7 @@ const markDecomposed = (text: string): string =>
     letter === letter.normalize('NFC') ? letter : markBeyondAscii(letter),
   );
 
-/** For a text in which each character counts: SQL, a name or a value. */
+/** Applies every kind of mark. Use it where each character counts: in SQL, a name or a value. */
 export const markConfusable = (text: string): string => {
   let marked = text.replaceAll(WORD, markMixedScripts);
   marked = markInvisible(markDecomposed(marked));
@@ -97,7 +100,7 @@ export const markConfusable = (text: string): string => {
   return EAST_ASIAN.test(text) ? marked : marked.replaceAll(VARIANT_OF_ASCII, asCodePoints);
 };
 
-/** The same between quotes, where a page would also swallow a second space. */
+/** Marks a quoted text. It also marks repeated spaces, which a web page would collapse. */
 export const markQuoted = (text: string): string => markConfusable(text).replaceAll(/(?<= ) /g, asCodePoints);
 
 /** The ASCII text that this one passes for, as Cyrillic "С50" does. */

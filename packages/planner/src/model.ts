@@ -1,4 +1,11 @@
-/** The parts into which the planner splits a report. */
+/**
+ * The parts into which the planner splits a report, which is a text of SQL statements.
+ *
+ * Each SELECT that aggregates across people is a block. A block has a grouping for each grouping
+ * set, and a grouping has sums, which get noise. A dimension is a GROUP BY key with its possible
+ * values, and a cell is one combination of such values. The client computes the block's measures
+ * from the sums: avg(spend), for example, from a sum and a count.
+ */
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import type { Note } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
@@ -14,19 +21,20 @@ import type { SqlSource } from './refusal.ts';
 import type { RelationTree } from './algebra/relation.ts';
 import type { SqlType } from './algebra/value.ts';
 
-/** One vector over the cells that gets noise of its own. */
+/** A sum or count across people, with a value for each cell. Each sum gets its own noise. */
 export interface PrivateSum extends Readonly<Omit<PresentedSum, 'isGuessed'>>, WithLimit {
+  /** The aggregate that each person contributes, such as sum(spend). */
   readonly of: Contribution;
   readonly unit: string | undefined;
   /** Whether its values have a declared range that may end far above most people. */
   readonly hasWideRange?: boolean;
-  /** Set if its cells are periods, over which heavy people spread more widely than others. */
+  /** Set if its cells are periods. Very active people spread over more of them than others. */
   readonly isOverPeriods?: boolean;
-  /** Whether it adds up distances from the middle of a range, so that its size says nothing. */
+  /** Whether it adds up distances from the middle of a range, such as x - 50 for [0, 100]. */
   readonly isCentred?: boolean;
   /** Set for centred values: the sum of the values themselves, whose histogram shows their size. */
   readonly uncentred?: Pick<PrivateSum, 'of' | 'label' | 'scale' | 'maxNorm' | 'rowLimit'>;
-  /** Set if it counts parts of one: how many make one. */
+  /** Set if decimals were scaled to whole numbers. Dividing the sum by this undoes that. */
   readonly divisor?: number;
 }
 
@@ -46,15 +54,16 @@ export interface Grouping {
   readonly isTopList?: boolean;
   /** For each dimension, its index among the block's keys. */
   readonly keys: readonly number[];
-  /** The first counts people, for suppression. */
+  /** The first sum counts people, so that cells with too few of them can be suppressed. */
   readonly sums: readonly PrivateSum[];
   /** A byte offset in the text. */
   readonly location: number | undefined;
-  /** Set if a join's rows may lack room for some people's events, or a product has a limit. */
+  /** Set if a join keeps only a limited number of each person's rows. */
   readonly clipped?:
     | {
-        /** It has a row for each such person. */
+        /** Has a row for each person who may exceed a limit. */
         readonly relation: RelationTree;
+        /** Each limit, with the table to which it applies. */
         readonly partials: readonly { readonly domain: string; readonly limit: number }[];
         readonly effect?: CutEffect | undefined;
       }
@@ -68,18 +77,23 @@ export interface Block {
   readonly groupings: readonly Grouping[];
   readonly keyCount: number;
   readonly measures: readonly Measure[];
-  /** Sums that must be scaled alike, because the statement computes one number from them. */
+  /**
+   * Sets of indices of sums from which the statement computes one number. Clipping must scale a
+   * person's contributions to them by the same factor.
+   */
   readonly related: (readonly number[])[];
 }
 
+/** A grouping, with the hashes by which the client finds earlier results for it. */
 export interface PrivateAggregate extends Grouping {
   readonly block: Block;
+  /** Whether it runs over a join across Vaults. */
   readonly isJoined: boolean;
-  /** For each sum, its `sharedFactor` in the plan. */
+  /** For each sum, its `sharedFactor` in the plan. Sums with equal numbers are clipped alike. */
   readonly factors: readonly (number | undefined)[];
-  /** Finds an earlier answer to the same question. */
+  /** A hash that is equal for the same question, whatever its bounds and budget. */
   readonly key: string;
-  /** For each sum, finds the histogram of its norms, and so a bound that was found earlier. */
+  /** For each sum, a hash that finds an earlier histogram from which to choose its bound. */
   readonly sumKeys: readonly string[];
 }
 
@@ -100,7 +114,10 @@ export interface OutputColumn {
   readonly key?: { readonly block: Block; readonly index: number } | undefined;
 }
 
-/** A statement as in its presentation, but with references in place of indices. */
+/**
+ * A statement as in its presentation, the stored description from which an answer is printed. It
+ * has references where the presentation has indices.
+ */
 export interface PlannedStatement extends Readonly<
   Omit<PresentedStatement, 'blocks' | 'aggregates' | 'columns' | 'notes'>
 > {
@@ -108,11 +125,14 @@ export interface PlannedStatement extends Readonly<
   readonly blocks: readonly Block[];
   readonly aggregates: readonly PrivateAggregate[];
   readonly columns: readonly OutputColumn[];
-  /** For example that some codes of a list match nothing. */
+  /** Shown before payment: for example, that some codes of a list match nothing. */
   readonly warnings: readonly Note[];
   /** These stay with the stored answer. */
   readonly notes: readonly Note[];
-  /** While any is open, the aggregates hold placeholders and serve only the quote. */
+  /**
+   * Unanswered questions. While there are any, the aggregates hold placeholders, and serve only to
+   * quote a price.
+   */
   readonly preliminary?: readonly PreliminaryQuestion[];
 }
 
@@ -120,7 +140,7 @@ export interface PlannedStatement extends Readonly<
 export interface PreliminaryQuestion {
   readonly id: string;
   readonly purpose: 'keys' | 'subquery';
-  /** Its part of the budget that its statement has left. */
+  /** The fraction of its statement's remaining budget that the question may spend. */
   readonly share: number;
   readonly statement: PlannedStatement;
 }
@@ -130,7 +150,7 @@ export interface ReportJoin {
   /** In the order of the text, each with the Vaults that the text chooses for it. */
   readonly sides: readonly {
     readonly table: Table;
-    /** The tables that its slices join to it. */
+    /** The tables that each Vault joins to `table` by itself, before people are matched. */
     readonly further: readonly Table[];
     readonly vaults: VaultChoice | undefined;
   }[];

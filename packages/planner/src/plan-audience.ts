@@ -60,12 +60,19 @@ const rewritten = (select: SelectStmt, takesBest: boolean): SelectStmt => {
 
 /** Numbers far below 1 / FINEST have a linear scale. */
 const FINEST = 1_000;
-/** A plan's numbers end at 10^18, whose logarithm times this stays within half of the scores. */
+/**
+ * The score's steps for each factor of e. A plan's largest number, 10^18, then moves a score by
+ * less than half of MAX_AUDIENCE_SCORE.
+ */
 const STEPS_PER_E = 10_000_000;
 
 /**
- * Maps any number to a score of the same order, by its signed logarithm. So the key needs no range,
- * and keeps about seven digits. It compares nothing, as a comparison would cut a date (rule S2).
+ * Maps the key x of ORDER BY to a whole score, which is highest for the people who sort first:
+ *
+ * MAX_AUDIENCE_SCORE / 2 ± round(sign(x) * ln(1 + FINEST * |x|) * STEPS_PER_E)
+ *
+ * With the logarithm, the key needs no range, and keeps about seven digits. The expression avoids
+ * comparisons, which could cut a date more finely than the catalogue allows (rule S2).
  */
 const scoreOf = ({ name, type, expression, refusal }: RowColumn): Expression => {
   if (!isNumber(type) && !isDay(type)) throw refusal('SqlInvalid', NEEDS_ONE_KEY);

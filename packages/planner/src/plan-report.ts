@@ -34,6 +34,7 @@ interface ReportPart {
   readonly statement: PlannedStatement;
   readonly blocks: readonly Block[];
   readonly reads: readonly TableRead[];
+  /** Set if the statement matches people across Vaults, by an identifier such as an email. */
   readonly matching: Matching | undefined;
   readonly choices: TableChoices;
   /** The byte of the text at which the statement begins. */
@@ -58,6 +59,7 @@ const planPart = (
   };
 };
 
+/** Rebuilds a statement's aggregates for the tables, or the join's sides, of the whole report. */
 const withAggregatesOver = (over: Over, statement: PlannedStatement): PlannedStatement => ({
   ...statement,
   aggregates: statement.blocks.flatMap((block) => aggregatesOf(over, block)),
@@ -81,7 +83,9 @@ const combineParts = (
   const tables = join?.sides.flatMap(({ table, further }) => [table, ...further]) ?? tablesTogether(reads, catalogue);
   const over = overOf({ tables, join });
 
-  // One statement can put two tables of another on the same side, which changes that one's keys.
+  // A side of a join is a set of tables that a Vault reads together. One statement can merge two
+  // sides of another statement. The hashes of that statement's aggregates must then be computed
+  // again.
   const hasSharedSide = join !== undefined && tables.length > join.sides.length;
   const statements = parts.map(({ statement }) => (hasSharedSide ? withAggregatesOver(over, statement) : statement));
   const aggregates = distinctAggregates(statements);

@@ -63,9 +63,12 @@ export interface PlannedRows extends Pick<SignedText, 'source' | 'today'> {
 }
 
 interface RowsOptions {
-  /** People are matched across Vaults by it. Such rows have columns, but no tables and no plan. */
+  /**
+   * The identifier by which people are matched across Vaults. With it, the result's `tables` and
+   * `plan` are of no use.
+   */
   readonly matchedBy?: Identifier;
-  /** A person may have several rows, and then has the greatest of each integer. */
+  /** Allows a person several rows. The plan merges them by taking the maximum of each integer. */
   readonly mergesRows?: boolean;
   /** Changes the statement before it is planned. It may throw Refusal. */
   readonly rewrite?: (select: SelectStmt) => SelectStmt;
@@ -154,7 +157,8 @@ const planPeople = (select: SelectStmt, context: Context): People => {
   const limit = select.limitCount ?? select.limitOffset;
   if (limit)
     throw new Refusal('SqlMixesPeople', 'LIMIT would choose among people. Choose them with WHERE or HAVING.', limit);
-  // An outer join can leave the selected subject NULL, and such a row is nobody's.
+  // The expression of a subject says whether it is not NULL. An outer join can leave it NULL, and
+  // such a row belongs to nobody.
   const rows = filter(query.relation, subject.value.expression);
   // A caller may use a column many times, and the plan holds its expression once.
   const named = query.columns.map(({ value }, i) => ({ name: `_column${i}`, value: value.expression }));

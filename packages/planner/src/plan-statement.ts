@@ -189,8 +189,10 @@ const withPairedRows = (table: Table): Table => {
 };
 
 /**
- * A join looks a person's single row up through an aggregate, after which its keys can't be counted
- * or joined on. Pairing the rows keeps them. Undefined if the statement is refused that way too.
+ * Plans again with `maxRows: 1` in place of `onePerSubject`. A join normally reads a table of one
+ * row per person through an aggregate, after which its key columns can't be counted or joined on.
+ * With `maxRows: 1` the join pairs the rows directly, and the keys stay usable. Returns undefined
+ * if the statement is refused that way too.
  */
 const planWithPairedRows = (parsed: ParsedStatement, base: BaseContext): StatementWithReads | undefined => {
   if (!base.tables.some(hasKeyInSingleRow)) return undefined;
@@ -207,8 +209,8 @@ const planWithPairedRows = (parsed: ParsedStatement, base: BaseContext): Stateme
 };
 
 /**
- * A statement is a join only if it can't be planned without an identifier, whose name could also be
- * an alias. Throws Refusal.
+ * Plans a statement, within each Vault if possible. Naming an identifier such as `email` does not
+ * prove that it joins across Vaults, since the name could be an alias. Throws Refusal.
  */
 export const planStatement = (parsed: ParsedStatement, base: BaseContext): StatementWithReads => {
   const report: Context['report'] = {};

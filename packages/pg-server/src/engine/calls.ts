@@ -1,4 +1,7 @@
-/** The values that pass between the server and its engines, by structured clone. */
+/**
+ * The values that pass between the server and its engines, by structured clone. An engine is a
+ * thread that runs PGlite, an embedded PostgreSQL, for all connections.
+ */
 import type { CopyStmt } from 'libpg-query';
 import type { Report } from '@scs/client/planner';
 import type { Notice, SQLSTATE } from '../wire/errors.ts';
@@ -9,7 +12,7 @@ export const DATABASE = 'scs';
 /** The OID of the type json. */
 export const JSON_TYPE = 114;
 
-/** By names in lower case. */
+/** A connection's settings, keyed by their names in lower case. */
 export type Settings = Readonly<Record<string, string>>;
 
 /**
@@ -23,7 +26,7 @@ export type Command =
   | { readonly kind: 'empty' | 'query' | 'begin' | 'commit' | 'rollback' | 'discardAll' }
   | { readonly kind: 'savepoint' | 'release' | 'rollbackTo'; readonly name: string }
   | { readonly kind: 'set'; readonly name: string; readonly value: string; readonly isLocal: boolean }
-  /** Without a name, these mean all. */
+  /** RESET, DEALLOCATE and CLOSE without a name apply to all settings, statements or cursors. */
   | { readonly kind: 'reset'; readonly name: string | undefined; readonly isLocal: boolean; readonly tag: string }
   | { readonly kind: 'deallocate' | 'close'; readonly name: string | undefined }
   | {
@@ -34,13 +37,13 @@ export type Command =
       readonly isBinary: boolean;
     }
   | { readonly kind: 'fetch' | 'move'; readonly name: string; readonly count: number }
-  /** The command has no effect where nothing is written. */
+  /** The command is only acknowledged, because it has no effect on a read-only server. */
   | { readonly kind: 'ignored'; readonly tag: string }
   | { readonly kind: 'refused'; readonly state: keyof typeof SQLSTATE; readonly message: string };
 
 export interface Statement {
   readonly text: string;
-  /** The characters before it in the client's message. */
+  /** The number of characters before the statement in the client's message. */
   readonly offset: number;
   readonly command: Command;
 }
@@ -82,7 +85,13 @@ export interface Shape {
   readonly copy?: CopyStmt | undefined;
 }
 
-/** `noise_only` is no end, but says whether the number may be biased. */
+/**
+ * The SQL functions that select something else in place of a noised number:
+ * - `low` and `high`: the ends of its confidence interval;
+ * - `noise_only`: whether it may be biased;
+ * - `clipped`: the number with each person counted only up to the contribution bound;
+ * - `clipped_low` and `clipped_high`: the ends of the clipped number's interval.
+ */
 export const INTERVAL_ENDS = ['low', 'high', 'noise_only', 'clipped', 'clipped_low', 'clipped_high'] as const;
 export type IntervalEnd = (typeof INTERVAL_ENDS)[number];
 
@@ -91,7 +100,7 @@ export interface Question {
   readonly report: Report;
   /** For each column, the end of its interval that it shows in place of its value. */
   readonly ends: readonly (IntervalEnd | undefined)[];
-  /** They say how the question differs from the statement. */
+  /** Tell the client how the question differs from the statement that it sent. */
   readonly notices: readonly Notice[];
 }
 
@@ -100,5 +109,8 @@ export type Outcome =
   | { readonly kind: 'answered'; readonly output: Output; readonly changed?: Settings }
   | { readonly kind: 'ask' | 'explain'; readonly question: Question; readonly shape: Shape };
 
-/** A function that acts on another connection raises a notice with this code and that pid. */
+/**
+ * pg_cancel_backend() and pg_terminate_backend() reach the server by raising a notice. The notice
+ * has one of these codes, and its message is the pid of the target connection.
+ */
 export const SIGNALS = { SC002: 'cancel', SC003: 'terminate' } as const;

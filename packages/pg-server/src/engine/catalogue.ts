@@ -51,7 +51,11 @@ export const tableNamed = (
   return schemas.flatMap((schema) => candidates.filter((table) => placeOf(table).schema === schema))[0];
 };
 
-/** PGlite has one process. Our connections come in as settings, and signals leave as notices. */
+/**
+ * Replaces PostgreSQL's functions and view for connections, because PGlite knows only its one
+ * process. The replacements read the server's connections from the settings scs.pid and
+ * scs.activity. To cancel or end a connection, they raise a notice on which the server acts.
+ */
 const CONNECTIONS = `
   ALTER FUNCTION pg_backend_pid RENAME TO engine_pid;
   CREATE FUNCTION pg_catalog.pg_backend_pid() RETURNS integer STABLE RETURN current_setting('scs.pid')::integer;
@@ -71,9 +75,10 @@ const CONNECTIONS = `
     .join('\n')}`;
 
 /**
- * PGlite has logged in as the superuser, so set_config() could go back to that. No check of a
- * statement sees a call inside a text, as in query_to_xml(). Within a function of another role,
- * PostgreSQL itself refuses every change of role. The names refused here are those of `isWithheld`.
+ * Wraps set_config(), so that a client can't switch back to the superuser as which PGlite logged
+ * in. Checking the statement would miss a call inside a string, as in query_to_xml(). So the
+ * wrapper is SECURITY DEFINER, within which PostgreSQL itself refuses every change of role. The
+ * wrapper also refuses the settings that `isWithheld` names.
  */
 const SET_CONFIG = `
   CREATE ROLE settings;
@@ -96,8 +101,10 @@ const STATISTICS = String.raw`
   END $$;`;
 
 /**
- * The functions lie in pg_catalog, so that they are found under any search_path. Each must read its
- * argument, or PostgreSQL plans the statement without the table.
+ * Prepares a new database. low(), high() and the like are stubs that let PostgreSQL type a
+ * statement; interval-ends.ts gives them their meaning. They lie in pg_catalog, so that they are
+ * found under any search_path. Each must read its argument, or PostgreSQL plans the statement
+ * without the table.
  */
 const SETUP = `
   SET allow_system_table_mods = on;

@@ -48,6 +48,7 @@ const fetchCommand = ({ direction, howMany = 0n, portalname, ismove }: FetchStmt
     ? { kind: ismove ? 'move' : 'fetch', name: portalname!, count: Math.min(Number(howMany), ALL_ROWS) }
     : unsupported('A cursor only moves forward here.');
 
+/** Accepts a query unless it holds another kind of statement, SELECT INTO or a row lock. */
 const queryCommand = (node: Node): Command => {
   const keys = new Set(walk(node).flatMap((part) => Object.keys(part)));
   const isOtherStatement = (key: string): boolean => /^(?!Select|Explain|Copy|DeclareCursor)\w+Stmt$/.test(key);
@@ -84,6 +85,7 @@ const commandOf = (node: Node, postgres: Postgres): Command => {
 export const splitStatements = (text: string, postgres: Postgres): Statement[] => {
   try {
     const bytes = Buffer.from(text);
+    // The parser gives locations in bytes, whereas `offset` counts characters.
     let countedBytes = 0;
     let offset = 0;
     return (text.trim() === '' ? [] : postgres.parse(text)).map(({ stmt, stmt_location: start = 0, stmt_len }) => {

@@ -46,6 +46,7 @@ const REPLY = {
   rowDescription: 'T',
 };
 const DATA = new Set([REPLY.dataRow, REPLY.copyOut, REPLY.copyData, REPLY.copyDone]);
+/** Every successful exchange has at least one message of these types. */
 const ANSWERS = new Set([
   REPLY.commandComplete,
   REPLY.emptyQuery,

@@ -121,7 +121,9 @@ export class Engine {
     return { sql: isPlain ? sql : this.#postgres.deparse(node), node, choices };
   }
 
-  /** Answers what is free, and plans what is not. */
+  /**
+   * Answers a statement that needs no private rows. Plans any other as a question to the Vaults.
+   */
   run(given: Query): Outcome {
     const plain = this.#withoutChoices(given.sql);
     const node = plain.node!;
@@ -141,7 +143,10 @@ export class Engine {
     }
   }
 
-  /** EXPLAIN starts no scan, so a probe that reads no row finds out if there is one. */
+  /**
+   * Throws PostgreSQL's refusal if an explained query scans a private table. EXPLAIN itself starts
+   * no scan, so the query is run with LIMIT 0.
+   */
   #probeIfExplain(node: Node, { parameters }: Query): void {
     const explained = as('ExplainStmt', node)?.query;
     if (!explained) return;

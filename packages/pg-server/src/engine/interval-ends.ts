@@ -36,7 +36,10 @@ const passedColumns = (name: string, selected: string, subqueryColumns: readonly
   return [{ name, end: subqueryColumns.find((column) => column.name === selected)?.end }];
 };
 
-/** A tool sorts by its first measure, even if that is an end. The number itself decides then. */
+/**
+ * Replaces ORDER BY low(x) by ORDER BY x. Dashboards sort by their first measure, even if that is
+ * an interval's end.
+ */
 const takeFromOrderBy = ({ sortClause = [] }: SelectStmt): void => {
   for (const item of sortClause.map((node) => as('SortBy', node)!))
     if (endOf(item.node)) item.node = argumentOf(item.node);

@@ -18,7 +18,7 @@ export interface Request {
 export interface Reply {
   readonly value?: unknown;
   readonly error?: Diagnostic;
-  /** The engine has failed, or holds memory that only its end gives back. */
+  /** The thread must end: its engine has failed, or holds too much memory that it can't free. */
   readonly isSpent: boolean;
 }
 

@@ -27,9 +27,9 @@ import { columnsNamedIn, groups, isAggregate, layersOf, onlySource, parsedSelect
 
 /** The answer to a statement that needs no private row. */
 export interface MetadataAnswer {
-  /** It gives the rows. Without it, there are none. */
+  /** The query that gives the answer's rows. Without it, the answer is empty. */
   readonly select?: SelectStmt;
-  /** It says what the rows are, unless they are the true answer. */
+  /** Tells the client what the rows stand for. Absent if they are the statement's true answer. */
   readonly notice?: Notice;
 }
 
@@ -45,8 +45,11 @@ export const isEmpty = (select: SelectStmt, database: Database): boolean => {
   const index = layers.findIndex(({ limitCount }) => isZero(limitCount));
   const makesRows = ({ targetList, groupClause, havingClause, sortClause }: SelectStmt): boolean =>
     Boolean(groupClause ?? havingClause) || walk([targetList, sortClause]).some((node) => isAggregate(node, postgres));
+  // A LIMIT 0 empties the result, unless a layer around it makes a row of nothing, as count(*)
+  // does.
   if (index >= 0 && !layers.slice(0, index).some(makesRows)) return true;
-  // A false condition removes every scan from a plan, except for those in WITH.
+  // PostgreSQL drops the scans under a false condition, so such a statement has succeeded and does
+  // not get here. Only scans in WITH stay, so for those the plan is inspected.
   if (findAll('CommonTableExpr', select).length === 0) return false;
   const [plan] = database.query(`EXPLAIN (FORMAT JSON) ${postgres.deparse({ SelectStmt: select })}`).rows[0]!;
   return (JSON.parse(plan!) as [{ Plan: Record<string, unknown> }])[0].Plan['One-Time Filter'] === 'false';
@@ -75,7 +78,7 @@ const possibleValues = (
   };
 };
 
-/** Whether the layer gives the column's name to nothing but that column. */
+/** Whether each output of the layer that is called `name` is that input column, unchanged. */
 const handsOn = (layer: SelectStmt, name: string): boolean =>
   targetsOf(layer).every(
     (target) => outputName(target) !== name || lastName(as('ColumnRef', target.val)?.fields) === name,
@@ -124,7 +127,10 @@ const isPreview = (select: SelectStmt, postgres: Postgres): boolean => {
   return layers.some(({ limitCount }) => limitCount);
 };
 
-/** The innermost layer that merges rows must use one column, which reaches it unchanged. */
+/**
+ * Recognizes a statement that lists one column's values. Its innermost layer that merges rows must
+ * use only that column, and the layers within must pass the column on unchanged.
+ */
 const listingIn = (select: SelectStmt, table: Table, postgres: Postgres): Listing | undefined => {
   const layers = layersOf(select);
   const lister = layers.findLast((layer) => mergesRows(layer, postgres));

@@ -40,13 +40,15 @@ const STATES: Readonly<Record<RefusalCode, keyof typeof SQLSTATE>> = {
 const SERIES_REFUSALS: ReadonlySet<string> = new Set<RefusalCode>(['SqlCellsUnknown', 'SqlTooFine']);
 
 export interface Draft {
-  /** It is changed in place. */
+  /** Planning changes this tree in place. */
   readonly select: SelectStmt;
+  /** The arguments `vaults =>` and `events =>` that were taken out of the SELECT's tables. */
   readonly choices: TableChoices;
   /** The client's text, if the SELECT is all of it and has not been changed yet. */
   readonly text: string | undefined;
   /** The tables that it reads, each with the days that its Vaults say they cover. */
   readonly tables: readonly { readonly table: Table; readonly period: Period | undefined }[];
+  /** Whether the statement may be adapted, as the setting scs.adapt says. */
   readonly adapts: boolean;
 }
 
@@ -61,7 +63,8 @@ export const takeChoicesOf: typeof takeChoices = (tree) => {
 
 /**
  * Rewrites each mention of the table into a name that the planner finds. Tools also name the
- * database, or rely on search_path. The planner knows only domains.
+ * database, or rely on search_path. The planner knows only the catalogue's names (domains), such as
+ * retail.purchase.
  */
 const nameDomain = (select: SelectStmt, table: Table, tables: readonly Table[]): void => {
   const { schema, relation } = placeOf(table);
@@ -90,7 +93,10 @@ const refusalOf = ({ code, reason, position, message }: SqlError, ownText: strin
   return new SqlStateError({ ...diagnostic, position: charactersBefore + 1 });
 };
 
-/** Changes a refused SELECT into the nearest that can be asked. Without a notice, there is none. */
+/**
+ * Changes a refused SELECT into the nearest that can be asked, and returns notices of the changes.
+ * No notice means that nothing was changed.
+ */
 const adapt = ({ select, tables }: Draft, { code }: Pick<SqlError, 'code'>, postgres: Postgres): Notice[] => {
   const idioms = [...adaptTimeBuckets(select, postgres), ...adaptDistinctCounts(select, postgres)];
   if (idioms.length === 0 && !SERIES_REFUSALS.has(code)) return [];
@@ -102,7 +108,8 @@ const planOrAdapt = (draft: Draft, plan: () => Question['report'], postgres: Pos
   if (!draft.adapts) return { report: plan(), notices: [] };
   try {
     const report = plan();
-    // The days that the Vaults state cost nothing, unlike a search for them.
+    // A search for the values of a GROUP BY key is a paid Task of its own. Limiting the series to
+    // the days that the Vaults say they cover can avoid it.
     const needsSearch = preliminariesOf(report).some(({ purpose }) => purpose === 'keys');
     const notices = needsSearch ? adapt(draft, { code: 'SqlCellsUnknown' }, postgres) : [];
     return { report: notices.length > 0 ? plan() : report, notices };

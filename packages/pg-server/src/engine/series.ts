@@ -23,6 +23,7 @@ import {
   valuesOf,
 } from './trees.ts';
 
+/** The fewest days that each period of date_trunc can have. */
 const SHORTEST_DAYS: Readonly<Record<string, number>> = { day: 1, week: 7, month: 28, quarter: 90, year: 365 };
 /** A range that reaches one of these days counts as open. */
 const EARLIEST = parseDay('1970-01-01')!;
@@ -135,6 +136,11 @@ interface SeriesEnd {
   readonly dropsPiece: boolean;
 }
 
+/**
+ * Chooses the first day of the series, given its first period. An open start moves to the start of
+ * that period. A start that leaves fewer than `minimumDays` of the period moves to the next period.
+ * `seriesEnd` mirrors this.
+ */
 const seriesStart = (askedDay: number, period: DayRange, minimumDays: number): SeriesEnd => {
   if (askedDay === EARLIEST) return { day: period.first, dropsPiece: false };
   const dropsPiece = askedDay > period.first && period.last - askedDay + 1 < minimumDays;
@@ -154,8 +160,9 @@ const addBetween = ({ layers, column, postgres }: Series, first: number, last: n
 };
 
 /**
- * Adds a first and a last day to the series' WHERE. An open end comes from the Vaults' period. A
- * given end loses a piece that is too short.
+ * Adds a first and a last day to the series' WHERE. An open end is taken from `stated`, the days
+ * that the Vaults say they cover. A partial week or month at a given end is dropped if it has fewer
+ * days than the column allows.
  */
 const limitDays = (series: Series, stated: Period | undefined): Notice[] => {
   const keys = periodKeysOf(series);

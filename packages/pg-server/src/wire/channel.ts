@@ -76,7 +76,10 @@ export class Channel {
     return held.subarray(0, count);
   }
 
-  /** The first message of a connection has no type. The length is checked before a body is read. */
+  /**
+   * Reads a length and a body, without a type byte, as in a connection's first message. The length
+   * is checked before the body is read.
+   */
   async receiveBody(maxBytes: number): Promise<Buffer> {
     const lengthField = await this.#take(LENGTH_BYTES);
     const length = lengthField.readInt32BE() - LENGTH_BYTES;
@@ -101,14 +104,16 @@ export class Channel {
     for (const { length } of frames) this.#outputBytes += length;
   }
 
-  /** Writes what was sent. The wait for the client comes with the next flush or message. */
+  /**
+   * Writes the queued frames without waiting. The next `flush` or `receive` waits for the client.
+   */
   push(): void {
     if (this.#socket.writable && this.#outputBytes > 0) this.#socket.write(Buffer.concat(this.#output));
     this.#output = [];
     this.#outputBytes = 0;
   }
 
-  /** Writes what was sent, as fast as the client takes it. */
+  /** Writes the queued frames, and waits whenever the client is slow to take them. */
   async flush(): Promise<void> {
     const bytes = Buffer.concat(this.#output);
     this.#output = [];
@@ -123,7 +128,8 @@ export class Channel {
         if (!hasRoom) await this.#drained();
       }
     } finally {
-      // A last error can only follow whole frames.
+      // After an abort, the unwritten bytes are queued again. Otherwise the error that `close`
+      // sends would land in the middle of a frame.
       if (at < bytes.length) this.send(bytes.subarray(at));
     }
   }

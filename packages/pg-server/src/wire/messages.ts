@@ -19,7 +19,10 @@ export interface Field {
   readonly modifier: number;
 }
 
-/** 0 is text and 1 is binary. None stands for text, and a single one holds for all values. */
+/**
+ * Each value's format: 0 is text and 1 is binary. An empty list means text for all values, and a
+ * single format holds for all.
+ */
 export type Formats = readonly number[];
 
 /** The client's own bytes. Only PostgreSQL decodes them. */

@@ -1,13 +1,17 @@
 /**
- * Repeats each row once for every possible match in a bridge table. The matches lie side by side in
- * the row's linked columns, and each copy picks its own. So no value decides the number of rows.
+ * Repeats each row once for every possible match in a bridge table, which stores a many-to-many
+ * link such as that of films to actors. The scan reads the matches as side-by-side columns, and the
+ * nth copy of a row picks the nth match. So the number of rows never depends on the data.
  */
 import type { Expression } from '@scs/protocol/sql';
 import { ANYBODY, factsOf, type PersonRelation } from './relation.ts';
 import { anyOf } from './value-set.ts';
 import { call, column } from './value.ts';
 
-/** A product with `paired` has each row twice: beside the person's one empty row, and alone. */
+/**
+ * Doubles each row. ANYBODY has one row without columns for each person. A product with it gives
+ * each row once with the column `paired` true, and once more with `paired` false.
+ */
 const doubled = (rows: PersonRelation, paired: string): PersonRelation => ({
   operator: { op: 'product', on: [], limit: 1, paired },
   inputs: [rows, ANYBODY],
@@ -27,7 +31,7 @@ export const copiesOf = (rows: PersonRelation, least: number) => {
 
 export interface Choice {
   readonly bits: readonly Expression[];
-  /** One for each copy. A copy beyond them gets any. */
+  /** The value for each copy, by its number. A surplus copy gets an arbitrary option. */
   readonly options: readonly Expression[];
 }
 

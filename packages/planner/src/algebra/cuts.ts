@@ -33,6 +33,8 @@ const onlyLosesRows = (
       return onlyLosesRows(left, isUncut) && isRightSafe(operator.paired === undefined);
     case 'join':
     case 'pairing': {
+      // A join is an inner one if a later filter requires its `matched` flag. A pairing of the kind
+      // `first` never counts as inner, because a cut can change which row comes first.
       const isInner = required.includes(operator.matched) && (operator.op === 'join' || operator.kind !== 'first');
       return onlyLosesRows(left, isUncut, required) && isRightSafe(isInner);
     }
@@ -46,6 +48,7 @@ const onlyLosesRows = (
  * row or change one, as under NOT EXISTS.
  */
 const effectOf = (relation: PersonRelation, cuts: readonly EventCut[]): CutEffect | undefined => {
+  // A limit cuts nothing if the tables' declared row limits (`most`) stay within it.
   const cutOperators = new Set(cuts.filter(({ limit, most }) => most > limit).map(({ rows }) => rows.operator));
   if (cutOperators.size === 0) return 'none';
   const isUncut: (one: PersonRelation) => boolean = remembered(

@@ -11,12 +11,13 @@ import type { ValueSet } from './value-set.ts';
 import { call, constant, decimalText, literal, operandsOf, type Value } from './value.ts';
 
 /**
- * A declared range is searched if it ends at this many times its start, and at this or more. In
- * sql-studies, flchain's means have the same error with 4, and 2.5 to 5 times as much with 64.
+ * A range is wide if its largest magnitude is at least this many times its smallest, which counts
+ * as 1 or more. In the sql-studies benchmark, means over the flchain data have the same error with
+ * a factor of 4, and 2.5 to 5 times as much with 64.
  */
 export const WIDE_RANGE = 16;
 
-/** The widest range that counts. Half of it, squared, is the largest number of a plan. */
+/** A wider range is ignored. Half of this width, squared, is the largest number of a plan. */
 const MAX_WIDTH = 2e9;
 
 const hasRange = ({ type, low, high }: ValueSet): boolean =>
@@ -26,8 +27,8 @@ const declaresRanges = ({ inputs, facts }: PersonRelation): boolean =>
   inputs.length === 0 ? [...facts.values()].some(hasRange) : inputs.some(declaresRanges);
 
 /**
- * Whether the set is bounded, and a scanned table declares a range. A table that declares no range
- * keeps the sums that it had, so that its stored answers count.
+ * Whether the set is bounded, and a scanned table declares a range. Sums over tables without a
+ * declared range stay uncentred, so that their stored answers still match.
  */
 export const isDeclaredRange = (set: ValueSet, relation: PersonRelation): boolean =>
   hasRange(set) && declaresRanges(relation);
@@ -39,8 +40,8 @@ const hasOwnLimit = (of: Expression): boolean => {
 };
 
 /**
- * Whether the user has subtracted a middle. In [0, 100], sum(x - 50) has the same key as the sum
- * behind avg(x), but can't move its middle.
+ * Whether the user has subtracted a middle. In [0, 100], sum(x - 50) hashes like the centred sum
+ * behind avg(x). But its 50 is part of the question, and must not move with a smaller bound.
  */
 const isCentredByHand = (of: Expression, { low, high }: ValueSet): boolean => {
   if (of.op !== 'subtract') return false;
@@ -49,7 +50,10 @@ const isCentredByHand = (of: Expression, { low, high }: ValueSet): boolean => {
   return subtrahend!.op === 'constant' && (isAroundZero || minuend!.op === 'multiply');
 };
 
-/** Whether most values may lie far below the range's end. A limit by `least` is the user's. */
+/**
+ * Whether most values may lie far below the range's end, so that a smaller bound is worth searching
+ * for. A range that the user has limited or centred by hand is taken as it is.
+ */
 export const isWideRange = (of: Expression, set: ValueSet, relation: PersonRelation): boolean => {
   if (!isDeclaredRange(set, relation)) return false;
   const largestMagnitude = Math.max(-set.low, set.high);

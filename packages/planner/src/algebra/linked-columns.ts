@@ -16,7 +16,10 @@ export interface Linked {
   readonly relation: PersonRelation;
   /** In `relation`, each linked column has this prefix before its own name. */
   readonly prefix: string;
-  /** Whether a key can be NULL for want of a match, while the columns keep their values. */
+  /**
+   * Whether an outer join can make the link's key NULL. The linked columns keep their values in
+   * such rows, so the caller must also test the key.
+   */
   readonly isMasked: boolean;
 }
 
@@ -65,7 +68,8 @@ const widened = (request: Request, prefix: string, operator: Operator, below?: L
 
 const readAtScan = (request: Request, operator: Extract<Operator, { op: 'scan' }>): Linked | undefined => {
   const { keyNames, link } = request;
-  // The keys may be linked columns themselves. Then all must have come along the same path.
+  // A linked column's name begins with the path of links that leads to it. The keys may be linked
+  // columns themselves, and must then all begin with the same path.
   const path = keyNames[0]!.slice(0, -link.columns[0]!.length);
   if (link.columns.some((name, i) => keyNames[i] !== path + name)) return undefined;
   const prefix = path + linkedName([link]);
@@ -78,7 +82,8 @@ const carryThroughProject = (request: Request, operator: Extract<Operator, { op:
   const values = keyNames.map((name) => operator.columns.find((one) => one.name === name)?.value);
   if (!values.every((value) => value !== undefined)) return undefined;
 
-  // Behind a bridge table, the link is followed from each of the matches that a copy picks among.
+  // After a join to a bridge table, a key is a CASE that picks one of several matches (copies.ts).
+  // The link is followed from each of these options. An ordinary key has one option.
   const choices = values.map(choiceIn);
   const { bits, options } = choices[0]!;
   if (choices.some((choice) => choice.options.length !== options.length)) return undefined;

@@ -4,6 +4,9 @@
  * - the rows are unique by columns that are fixed, which means that a person has one value in them;
  * - the inputs have one row, and the operator adds none;
  * - a condition keeps one row number, as in row_number() OVER (PARTITION BY subject) = 1.
+ *
+ * A `join` looks up at most one right row for each left row. A `product` or a `pairing` can match
+ * several. A product with `paired` also keeps each left row once more, beside NULLs.
  */
 import type { Expression } from '@scs/protocol/sql';
 import { isDoubled } from './copies.ts';

@@ -1,10 +1,13 @@
-/** Finds how many digits after the point a number can have, so that a join can count those. */
+/**
+ * Finds how many digits after the point a number can have. A join across Vaults adds only whole
+ * numbers, so it scales a decimal by that many digits: 1.25 becomes 125.
+ */
 import type { Expression } from '@scs/protocol/sql';
 import { valuesOf } from './facts.ts';
 import type { PersonRelation } from './relation.ts';
 import { column } from './value.ts';
 
-/** A Vault carries 12 digits, so this leaves a person amounts up to a million. */
+/** A Vault sends numbers of 12 digits, so six places leave room for amounts up to a million. */
 export const MAX_JOINED_PLACES = 6;
 
 export const placesOfConstant = (value: unknown): number => String(value).split('.')[1]?.length ?? 0;

@@ -74,9 +74,11 @@ const neededEqualities = (
 };
 
 /**
- * Prepares `right` for products with `left`, which gains a column for each key. The expressions
- * `values` of the right side become the columns `carried`. The equalities `further` apply before a
- * limit, and the caller must still state them as conditions.
+ * Prepares `right` for products with `left`, which gains a column for each key.
+ * - The equalities `tying` always become keys of the product.
+ * - The equalities `further` may become keys, so that they apply before a limit. The caller must
+ *   still state them as conditions.
+ * - The expressions `values` of the right side become the columns `carried`.
  */
 export const factorOf = (
   left: PersonRelation,
@@ -124,7 +126,10 @@ const possibleRows = ({ relation: { uniqueBy, facts }, on }: Factor): number => 
 const isUniqueOn = ({ uniqueBy }: PersonRelation, { on }: Factor): boolean =>
   uniqueBy?.every((name) => on.some(({ left }) => left === name)) ?? false;
 
-/** A left side with one row for each match needs no limit, if the masters can see that. */
+/**
+ * Groups a left side that is unique on the keys. Such a side needs no limit, but the masters, who
+ * check the plan, accept only an aggregate as proof of uniqueness.
+ */
 const leftSide = (rows: PersonRelation, factor: Factor): PersonRelation => {
   if (!isUniqueOn(rows, factor) || isGrouped(rows)) return rows;
   return regrouped({ ...rows, uniqueBy: [...new Set(sideOf('left', factor.on))] });
@@ -193,7 +198,10 @@ const boundedSides = (rows: PersonRelation, factor: Factor): BoundedSides => {
   return withLimit(rows, factor, possibleRows(factor));
 };
 
-/** Every pair. With `paired`, each row of `rows` stands once more, beside NULLs. */
+/**
+ * Pairs each row with the factor's rows that have equal keys. With `paired`, each row of `rows`
+ * appears once more, beside NULLs, and the column of that name is false only there.
+ */
 export const product = (rows: PersonRelation, factor: Factor, paired?: string): PersonRelation => {
   const { left, right, on, limit, cuts } = boundedSides(rows, factor);
   const operator = {
@@ -279,6 +287,7 @@ export const leftProduct = (left: PersonRelation, factor: Factor, condition: Exp
   return { relation: filter(product(relation, factor, paired), kept), matched };
 };
 
+/** A limit on how many of a person's rows (events) a join keeps from the table `domain`. */
 export interface EventCut {
   readonly domain: string;
   readonly limit: number;
@@ -293,7 +302,10 @@ export interface Overflow extends EventCut {
   readonly relation: PersonRelation;
 }
 
-/** A value that is no key may be computed, and an aggregate can't group by that. */
+/**
+ * Counts a person's rows with equal keys. A value whose type is not `key` may be computed, and an
+ * aggregate can't group by that, so a window counts instead.
+ */
 const countedBy = (rows: PersonRelation, keys: readonly Expression[]): Counted => {
   if (keys.some((key) => valuesOf(key, rows.facts).type !== 'key')) return overEqualKeys(rows, 'count', keys);
   const { relation } = aggregate(rows, keys, [{ name: '_rows', fn: 'count' }], undefined);

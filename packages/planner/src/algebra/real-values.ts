@@ -1,4 +1,7 @@
-/** The bounds of exp, ln, log, sqrt and power. They allow for the executor's last digits. */
+/**
+ * Finds the range of the results of exp, ln, log, sqrt and power. Each range is widened a little,
+ * because the executor's last digits may differ from JavaScript's.
+ */
 import type { RealFunction } from '@scs/protocol/sql';
 import { anyOf, type ValueSet } from './value-set.ts';
 
@@ -15,8 +18,8 @@ const RELATIVE_MARGIN_IN_MILLIONTHS = 1e-5;
 const MILLION = 1e6;
 
 /**
- * Moves a bound outward: down for `direction` -1, and up for 1. The executor gives a small whole
- * result exactly, so such a bound adds no cell.
+ * Moves a bound outward: down for `direction` -1, and up for 1. A small whole bound stays, because
+ * the executor gives such a result exactly. Widening it could add a needless group to a GROUP BY.
  */
 const widened = (bound: number, direction: -1 | 1): number => {
   const whole = Math.round(bound);
@@ -62,6 +65,7 @@ export const realValues = (op: RealFunction, a: ValueSet, b: ValueSet): ValueSet
     case 'ln':
       return spanning(positiveEnds(a).map(Math.log), nullable || a.low <= 0);
     case 'log': {
+      // In log(a, b), `a` is the base.
       if (a.low < 2) return anyOf('decimal', true);
       const results = positiveEnds(a).flatMap((base) => positiveEnds(b).map((x) => Math.log(x) / Math.log(base)));
       return spanning(results, nullable || b.low <= 0);

@@ -25,7 +25,10 @@ export interface Ordering {
   readonly nullsFirst: boolean;
 }
 
-/** The joiner's `pair`, before a join is split. */
+/**
+ * A join across Vaults by any condition. Splitting the statement turns it into the joiner's `pair`.
+ * The kind `first` is a left join that keeps only the first match by `order`.
+ */
 interface Pairing {
   readonly op: 'pairing';
   readonly kind: 'inner' | 'left' | 'first';
@@ -54,7 +57,7 @@ export interface TableUse {
   readonly domain: string;
   /** The Vaults whose rows it has, if it names them. */
   readonly vaults: readonly string[] | undefined;
-  /** The most groups that a person's row carries, if it says so. */
+  /** The limit on a person's groups that `events =>` in FROM sets, if any. */
   readonly events: number | undefined;
   /** Whether its rows have the column `SUBJECT`. */
   readonly hasSubject?: boolean;
@@ -234,11 +237,14 @@ export const aggregate = (
 /** One row for each subject who has any. */
 export const subjectsIn = (rows: PersonRelation): PersonRelation => aggregate(rows, [], [], undefined).relation;
 
-/** Whether the masters can see from the operators that `uniqueBy` holds. */
+/** Whether the operators prove `uniqueBy`, as the masters require when they check a plan. */
 export const isGrouped = ({ operator, inputs: [input] }: PersonRelation): boolean =>
   operator.op === 'aggregate' || operator.op === 'anybody' || (input !== undefined && isGrouped(input));
 
-/** The same rows from an aggregate, if no two of a subject agree in the keys. */
+/**
+ * Passes the rows through an aggregate, which proves that they are unique by the keys. The rows
+ * stay the same, provided that no two rows of a subject agree in the keys.
+ */
 export const groupedBy = (input: PersonRelation, keys: readonly string[]): PersonRelation => {
   const aggregates = input.columns
     .filter((name) => !keys.includes(name))
@@ -247,8 +253,8 @@ export const groupedBy = (input: PersonRelation, keys: readonly string[]): Perso
 };
 
 /**
- * The same rows from an aggregate. The catalogue only claims that a table has one row for each
- * subject, and a slice's work must not rest on a claim.
+ * Enforces `uniqueBy` with an aggregate, unless there is one. The catalogue only claims that a
+ * table has one row for each subject, and a slice's work must not rest on a claim.
  */
 export const regrouped = (input: PersonRelation): PersonRelation =>
   isGrouped(input) ? input : groupedBy(input, input.uniqueBy ?? []);

@@ -1,6 +1,7 @@
 /**
- * Finds the most that a person can add who keeps to the tables' row limits. Some exceed those,
- * so nothing here may change a plan's rows or cells. It only serves bounds and intervals.
+ * Finds the most that a person can add to a sum within the tables' declared row limits. Some people
+ * exceed those limits, so nothing here may change a plan's rows or cells. The results serve only
+ * contribution bounds and confidence intervals.
  *
  * For example, with at most 20 rows a person and spend in [0, 50], sum(spend) lies in [0, 1000].
  */
@@ -75,7 +76,7 @@ const limitsOf = (relation: PersonRelation): Limits => {
 /** The most rows of a person in one Vault. Infinite if the tables declare no limit. */
 export const mostRows = (relation: PersonRelation): number => limitsOf(relation).rows;
 
-/** The largest norm of one person's contribution, within the row limits. */
+/** The largest L2 norm of one person's contributions to all cells, within the row limits. */
 export const largestNorm = (of: Contribution, relation: PersonRelation): number => {
   const input = limitsOf(relation);
   // A person adds 1 to as many cells as they have rows, at most.

@@ -1,4 +1,8 @@
-/** Finds the tables under a relation, and follows the key `SUBJECT` through it. */
+/**
+ * Finds the tables under a relation, and follows the key `SUBJECT` through it. In a join across
+ * Vaults, that column stands for the person within one Vault, so that a Vault's tables can be
+ * joined on it.
+ */
 import { withLinkedColumns, type Table } from '@scs/protocol/sql';
 import { SUBJECT, type PersonRelation, type RelationTree } from './relation.ts';
 import { column, TRUE } from './value.ts';
@@ -42,7 +46,11 @@ export const isSubjectKey = ({ operator, inputs }: PersonRelation, name: string)
 
 const rewritten = new WeakMap<RelationTree, RelationTree>();
 
-/** Every operator of a slice stays within one subject, so the key `SUBJECT` is a constant there. */
+/**
+ * Replaces the scanned column `SUBJECT` by a constant, for the part of a join that runs in a
+ * Vault's slices. Every operator there stays within one subject, so the key need not tell any
+ * apart.
+ */
 export const withConstantSubject = (tree: RelationTree): RelationTree => {
   const { operator, inputs } = tree;
   if (operator.op === 'scan' && operator.columns.includes(SUBJECT)) {

@@ -15,8 +15,9 @@ const NUMBER_TYPES = ['integer', 'bigint', 'numeric', 'float8'] as const;
 const DAY_TYPES = ['date', 'timestamp', 'timestamptz'] as const;
 
 /**
- * The day types hold midnights and `interval` holds whole days, so a plan computes them as dates.
- * These two hold microseconds. To PostgreSQL they are other names of `timestamp` and `interval`.
+ * INSTANT and DURATION are a timestamp and an interval that hold microseconds. In contrast, the
+ * DAY_TYPES hold only midnights and `interval` only whole days, so a plan computes those in days.
+ * To PostgreSQL, these two are just other names of `timestamp` and `interval`.
  */
 export const INSTANT = 'timestamp(6)';
 export const DURATION = 'interval(6)';

@@ -1,11 +1,11 @@
-/** The relation `window`, and what is known of its rows. */
+/** Builds the operator for window functions, and derives the values that its columns can take. */
 import type { Expression, WindowFunction } from '@scs/protocol/sql';
 import { valuesOf, type Facts } from './facts.ts';
 import { groupedBy, sumValues, type Ordering, type PersonRelation } from './relation.ts';
 import { anyOf, within, type ValueSet } from './value-set.ts';
 import { column, columnsIn, keyOf, withOrigin } from './value.ts';
 
-/** The rows of a window, beside the subject. */
+/** A window's PARTITION BY and ORDER BY. Every window is also partitioned by the subject. */
 export interface Sorting {
   readonly partition: readonly Expression[];
   readonly order: readonly Ordering[];
@@ -53,7 +53,7 @@ export const windowed = (
 
 const KEEP_THEIR_ROWS = new Set(['filter', 'project', 'window', 'join']);
 
-/** The partition of a row number of which the conditions keep a single value. */
+/** Finds a row_number() that a filter pins to one value, and returns its partition's columns. */
 const singledOutBy = (relation: PersonRelation): readonly string[] | undefined => {
   const isPinnedRowNumber = ({ fn, name }: WindowFunction): boolean => {
     const set = fn === 'rowNumber' ? relation.facts.get(keyOf(column(name))) : undefined;
@@ -68,12 +68,12 @@ const singledOutBy = (relation: PersonRelation): readonly string[] | undefined =
 };
 
 /**
- * After DISTINCT ON or `row_number = 1`, a partition has one row. A join needs an aggregate to know
- * that, so this gives the same rows as one. `keys` are further columns to group by, since a key
- * can't be aggregated. Any other relation stays as it is.
+ * Marks the rows as unique after DISTINCT ON or `row_number = 1`, where each partition has one row.
+ * A join accepts only an aggregate as proof, so the rows are grouped by the partition. `keys` are
+ * further columns to group by, since a key can't be aggregated. Any other relation stays as it is.
  */
 export const asUnique = (relation: PersonRelation, keys: readonly string[] = []): PersonRelation => {
-  // Across Vaults, a person has a first row in each.
+  // `fixed` is set only in a join across Vaults, where a person has a first row in each Vault.
   const partition = relation.fixed ? undefined : singledOutBy(relation);
   return partition ? groupedBy(relation, [...partition, ...keys]) : relation;
 };

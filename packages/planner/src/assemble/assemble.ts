@@ -18,6 +18,7 @@
  *
  * The plan of a join across Vaults has a side for each table, and a joiner. A side lists the
  * partial aggregates that it sends as `carries`, and the joiner reads them as `carried` relations.
+ * A domain is a table's name. A plan or a side names one table as `domain`, and others as `tables`.
  */
 import { hash } from 'node:crypto';
 import {
@@ -47,6 +48,7 @@ type WithoutInput<S> = S extends Statement ? Omit<S, 'input' | 'clipped'> : neve
 export interface DraftStatement {
   readonly relation: RelationTree;
   readonly statement: WithoutInput<Statement>;
+  /** Counts the people whose rows a join's limit may have cut. `relation` has a row for each. */
   readonly clipped?: { readonly relation: RelationTree; readonly weight: number } | undefined;
 }
 

@@ -58,14 +58,17 @@ const originAt = (plan: SignedPlan, path: PlanPath): number | undefined => {
   return origin;
 };
 
-/** Bounds and weights are chosen later, so sizes are checked with the longest. */
+/** Bounds (`length`) and weights are chosen later, so sizes are checked with the longest values. */
 const LONGEST_PARAMETERS = { length: '1000000000000000000', weight: MAX_WEIGHT };
 /** Room for the terms of a Task beside its text and its plan. */
 const MAX_OTHER_TERMS_BYTES = 2048;
 
 const noKey = (): string => '0'.repeat(64);
 
-/** The plan as the masters would resolve it, but for keys of hashes. Throws PlanError. */
+/**
+ * Checks and resolves the plan as the masters would, but with zeros as the keys of hashed columns.
+ * Throws PlanError.
+ */
 export const resolvedPlan = (plan: ReportPlan, known: readonly Table[]): ResolvedSql | ResolvedJoin => {
   const tables = withLinkedColumns(known, isJoin(plan) ? plan.sides : [plan]);
   if (isJoin(plan)) return resolveJoin(plan, tables, noKey);
@@ -97,6 +100,7 @@ const hintFor = ({ detail }: PlanError, plan: SignedPlan, tables: readonly Table
 const asRefusal = (error: unknown, plan: SignedPlan, tables: readonly Table[]): unknown => {
   if (!(error instanceof PlanError)) return error;
   const message = sentencesOf(error, tables) + hintFor(error, plan, tables);
+  // `joinedKey` makes plan-statement.ts try another way to join tables of one row per person.
   const mayBeJoinedKey = error.code === 'KeyMisused' || error.detail?.kind === 'groupedByCondition';
   const detail = mayBeJoinedKey ? ({ kind: 'joinedKey' } as const) : undefined;
   return new Refusal(REFUSAL_CODES[error.code], message, originAt(plan, error.path), detail);

@@ -124,7 +124,10 @@ const neededInOrder = (relations: readonly Listed[], readers: readonly Reader[])
   return order;
 };
 
-/** The smallest list for these readers. Its form follows from them alone. */
+/**
+ * Keeps only the relations and columns that the readers need. The result's order depends only on
+ * the readers, and not on the order of the given list.
+ */
 export const narrowedTo = <R extends Listed>(relations: readonly R[], readers: readonly Reader[]): Narrowed<R> => {
   const order = neededInOrder(relations, readers);
   const indexOf = (former: number): number => order.indexOf(former);

@@ -1,6 +1,6 @@
 /**
- * Whether a signed plan follows from the SQL text beside it. Bounds, keys and shares of the budget
- * are the submitter's choice.
+ * Checks that a signed plan follows from the SQL text beside it. Contribution bounds, the group
+ * keys found by a search and shares of the budget are the submitter's choice, and are not compared.
  */
 import { decodeReportPlan, PlanError, searchesKeys, type ReportPlan, type Table } from '@scs/protocol/sql';
 import { statementKey, sumKey } from './assemble.ts';
@@ -18,6 +18,9 @@ const mismatchOf = (plan: ReportPlan, report: Report): string | undefined => {
     const isWanted = plan.statements.every((statement) => wanted.has(searchKeyOf(plan, statement)));
     return isWanted ? undefined : 'the plan searches for keys that the SQL text does not need';
   }
+  // A statement of the kind `sums` answers an aggregate. One of the kind `lengths` asks for
+  // histograms, from which contribution bounds are chosen. Both are compared with the text by their
+  // hashes.
   const aggregates = withKeysOf(report, plan).statements.flatMap((statement) => statement.aggregates);
   const keys = new Set(aggregates.map(({ key }) => key));
   const sumKeys = new Set(aggregates.flatMap((aggregate) => aggregate.sumKeys));

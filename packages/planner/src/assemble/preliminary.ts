@@ -4,6 +4,7 @@
  *
  * For example, WHERE spend > (SELECT avg(spend) FROM purchase) needs the noised mean first. Such an
  * answer is called a finding. It is written into the text, which is then planned again.
+ * A block is a SELECT that aggregates across people, and its cells are its groups.
  */
 import { hash } from 'node:crypto';
 import type { SelectStmt } from 'libpg-query';
@@ -19,7 +20,9 @@ const SUBQUERY_SHARE = 1 / 3;
 /** A question's id has so many hexadecimal digits of its hash. */
 const ID_LENGTH = 12;
 
-/** The columns of a finding's rows. */
+/**
+ * The columns of a finding's rows: each group key, each key's GROUPING() flag, and each measure.
+ */
 const columnsOf = (block: Block): OutputColumn[] => [
   ...['key', 'grouped'].flatMap((name) =>
     Array.from({ length: block.keyCount }, (_, i) => ({ name: `${name}${i}`, measures: [], direct: true })),
@@ -85,7 +88,7 @@ const subqueryNote = ({ rows, intervals }: Finding): Note => {
 };
 
 export class PreliminaryQuestions implements Preliminaries {
-  /** The unanswered ones by their ids. Each may hold placeholders for those before it. */
+  /** The unanswered questions by their ids. Each may hold placeholders for earlier answers. */
   readonly open = new Map<string, PreliminaryQuestion>();
   readonly notes: Note[] = [];
   mayBeBiased = false;
@@ -115,7 +118,10 @@ export class PreliminaryQuestions implements Preliminaries {
     return json;
   }
 
-  /** Leaves out the answered blocks. One that a column shows is asked again, for its interval. */
+  /**
+   * Returns the blocks that the statement must still ask, and its SELECT adjusted to them. An
+   * answered block is left out, unless a column shows it and so needs its confidence interval.
+   */
   remaining(
     allBlocks: readonly Block[],
     select: SelectStmt,

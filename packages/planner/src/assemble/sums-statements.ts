@@ -1,4 +1,7 @@
-/** The private aggregates of a report, as they go into a plan once bounds and budget are chosen. */
+/**
+ * Turns a report's groupings into the `sums` statements of a plan. Each sum has a contribution
+ * bound (`length`), to which a person's values are clipped, and a share of the budget (`weight`).
+ */
 import type { Sum, Table } from '@scs/protocol/sql';
 import {
   assemble,
@@ -13,18 +16,19 @@ import type { Block, Grouping, PrivateAggregate, PrivateSum, Report } from '../m
 import { hasPeriods } from '../formats/periods.ts';
 import { withOrigin } from '../algebra/value.ts';
 
-/** Finding a bound below this would cost more than it saves. */
+/** If no person can add more than this, searching for a smaller bound costs more than it saves. */
 const MAX_KNOWN_BOUND = 1.5;
 
 export const hasKnownBound = ({ maxNorm, isCentred = false }: PrivateSum): boolean =>
   isCentred || maxNorm <= MAX_KNOWN_BOUND;
 
-/** The sum whose histogram shows the size of this one. */
+/** The sum whose histogram shows this sum's size. For the centred sum(x - 50), it is sum(x). */
 export const sizedAs = (sum: PrivateSum): NonNullable<PrivateSum['uncentred']> => sum.uncentred ?? sum;
 
 /**
- * For each sum, the id of the group of sums with which it is scaled, or undefined if it is alone. A
- * sum with a known bound is never scaled.
+ * Finds the sums that clipping must scale by one factor, by merging the `related` sets that
+ * overlap. Returns the id of each sum's group, or undefined if it is alone. A sum with a known
+ * bound is never scaled, and so joins no group.
  */
 const sharedFactors = ({ sums }: Grouping, { related }: Block): (number | undefined)[] => {
   let groups = sums.map((_, index) => index);
@@ -35,6 +39,13 @@ const sharedFactors = ({ sums }: Grouping, { related }: Block): (number | undefi
   return groups.map((group) => (groups.indexOf(group) === groups.lastIndexOf(group) ? undefined : group));
 };
 
+/**
+ * Builds a grouping's statement. The defaults are placeholders, which suffice for hashing it. The
+ * last three parameters give budget to measurements beside the sums:
+ * - `scaledDown`: how many people were clipped in these sums;
+ * - `clippedWeight`: how many people exceed a join's limit on rows;
+ * - `losses`: how much clipping took from each cell of a sum.
+ */
 export const sumsStatement = (
   { relation, dimensions, sums, location, factors, clipped }: Grouping & Pick<PrivateAggregate, 'factors'>,
   parameters: readonly Pick<Sum, 'length' | 'weight'>[] = sums.map(() => ({ length: '1', weight: 1 })),
@@ -63,6 +74,7 @@ export const sumsStatement = (
   };
 };
 
+/** Maps the first table of each side of a join to that side's other tables. */
 export const furtherOf = (sides: readonly (readonly [Table, ...Table[]])[]): NonNullable<JoinedDomains['further']> =>
   new Map(sides.map(([first, ...others]) => [first.name, others.map(({ name }) => name)]));
 
@@ -91,7 +103,11 @@ export const aggregateOf = (over: Over, block: Block, grouping: Grouping): Priva
 export const aggregatesOf = (over: Over, block: Block): PrivateAggregate[] =>
   block.groupings.map((grouping) => aggregateOf(over, block, grouping));
 
-/** One aggregate in place of several with its key. A range is searched only if all allow it. */
+/**
+ * Merges aggregates that ask the same question. It prefers one that shows sum 0, the count of
+ * people. A sum's range counts as wide, and so gets a search for a smaller bound, only if all
+ * agree.
+ */
 const servingAll = (equal: readonly PrivateAggregate[]): PrivateAggregate => {
   const chosen = equal.find((aggregate) => isMeasured(aggregate, 0)) ?? equal[0]!;
   if (equal.length === 1) return chosen;

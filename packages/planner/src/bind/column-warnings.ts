@@ -1,6 +1,7 @@
 /**
- * Warns of two mistakes that nobody can see in a group's answer: a sum over several currencies, and
- * a pattern on a text that is cut. It goes by the columns' own names, and follows no alias.
+ * Warns of two mistakes that don't show in an aggregated answer: a sum over several currencies, and
+ * a LIKE pattern on a text of which only the beginning is read. Columns are recognized by their own
+ * names, and aliases are not followed.
  */
 import type { A_Expr, SelectStmt } from 'libpg-query';
 import { mayBeMoney, namesCurrency } from '@scs/protocol/catalogue';
@@ -25,7 +26,10 @@ const hasCurrencies = ({ name, values, attribute }: TableColumn): boolean => {
 const keepsSeveral = ({ kind, name, rexpr }: A_Expr): boolean =>
   lastName(name) === '<>' || (kind === 'AEXPR_IN' && (as('List', rexpr)?.items?.length ?? 0) > 1);
 
-/** Any use counts, except a condition that leaves several currencies. */
+/**
+ * Whether the statement takes the currency column into account. Any mention counts, except in a
+ * condition that leaves several currencies, such as IS NOT NULL, <> or IN with several values.
+ */
 const heeds = (select: SelectStmt, currency: TableColumn): boolean => {
   const wheres = [select, ...findAll('SelectStmt', select)].map(({ whereClause }) => whereClause);
   const loose = [findAll('NullTest', wheres), findAll('A_Expr', wheres).filter(keepsSeveral)];

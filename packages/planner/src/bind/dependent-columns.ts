@@ -1,6 +1,7 @@
 /**
  * Finds the columns that have one value in each group, because GROUP BY holds their table's key.
- * PostgreSQL wants that very column. The SQL standard also follows equalities, and so does this.
+ * PostgreSQL requires the key itself in GROUP BY. Like the SQL standard, this file also accepts a
+ * column that is equal to the key.
  *
  * For example, after orders o JOIN items i ON i.order_id = o.id, GROUP BY i.order_id determines
  * o.id, and so every column of orders. Such a rule is called a functional dependency.
@@ -77,7 +78,7 @@ const fingerprintOf = ({ type, expression }: Value): string => `${type} ${keyOf(
 export const dependsOn = (grouped: readonly Value[], select: SelectStmt, scope: Scope): ((value: Value) => boolean) => {
   const known = new Set(grouped.map(fingerprintOf));
   const isKnown = (value: Value): boolean => known.has(fingerprintOf(value));
-  // A key holds within one Vault.
+  // A key is unique only within one Vault, so it determines nothing in a join across Vaults.
   if (scope.context.report.matching) return isKnown;
   const dependencies = [
     ...fromItems(select.fromClause).flatMap((item) => keyDependencies(item, scope)),

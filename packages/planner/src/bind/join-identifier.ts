@@ -108,7 +108,10 @@ export const tablesOfSides = (statements: readonly JoinedStatement[]): Side[] =>
   return groups.map((group) => sideOf(group, identifier, reads));
 };
 
-/** A plan tells Vaults apart by their names, so a table may be read with several lists. */
+/**
+ * Merges the `vaults =>` of all reads of one side. Lists of names may differ, because a plan can
+ * tell Vaults apart by name. All other choices must be equal. Throws Refusal.
+ */
 const choiceOf = (reads: Matching['reads']): VaultChoice | undefined => {
   const lists = reads.map(({ choice }) => onlyNames(choice));
   if (lists.every((names) => names !== undefined)) return { names: [...new Set(lists.flat())].toSorted() };

@@ -17,7 +17,7 @@ export interface Binding {
   readonly name: string;
   readonly value: Value;
   readonly table?: string | undefined;
-  /** JOIN ... USING leaves each side's own column to qualified names. */
+  /** Set for each side's own column of JOIN ... USING, which only a qualified name finds. */
   readonly qualifiedOnly?: boolean;
   /** After GROUP BY, the column has no single value. */
   readonly ungrouped?: boolean;
@@ -70,7 +70,7 @@ export interface Matching {
   readonly hasSubject: boolean;
 }
 
-/** The planner's way to answers that earlier Tasks must give. */
+/** Gives the planner answers that an earlier Task must find, such as a subquery across people. */
 export interface Preliminaries {
   /** Undefined while the question is open. */
   answerTo(block: Block, purpose: PreliminaryQuestion['purpose'], share: number): Finding | undefined;
@@ -88,14 +88,16 @@ export interface Context {
   readonly postgres: Postgres;
   readonly tables: readonly Table[];
   /**
-   * The first table that the statement reads, once it has named one, and each mention of a table.
-   * With `matching`, values of the type `subject` stand for the identifier.
+   * Collects what the statement reads: `table` is its first table, and `reads` has each mention of
+   * a table. `matching` is set in a join across Vaults, where values of the type `subject` stand
+   * for the identifier.
    */
   readonly report: { table?: Table; reads?: readonly TableRead[]; readonly matching?: Matching };
   readonly choices: TableChoices;
   /**
-   * Whether a table of the statement has a declaration that needs version 6. Joins of other tables
-   * keep release 5's plans, which their group's masters and their Vaults' approvals may require.
+   * Whether a table of the statement declares a subject column, a key or links, which need protocol
+   * version 6. Joins of other tables keep release 5's plans, which their group's masters and their
+   * Vaults' approvals may require.
    */
   readonly hasDeclaredKeys: boolean;
   /** The SELECT whose rows are shown. */
@@ -124,7 +126,7 @@ export interface Scope {
   readonly computed?: (node: Node) => Value | undefined;
 }
 
-/** The subject of a note on a value. It is empty for a computed value, which has no column. */
+/** Names the column that a note is about. It is empty for a computed value, which has no column. */
 export const aboutColumn = (source: Value['source']): NoteSubject => (source ? { columns: [source.name] } : {});
 
 /** Whether a text or a number is declared as a key. Such a key is unique only within its Vault. */

@@ -50,7 +50,10 @@ const withNamedQuery = (context: Context, query: NamedQuery): Context => ({
   named: new Map(context.named).set(query.definition.ctename!, query),
 });
 
-/** The query's own name stands for public rows that may hold any noise of the statement. */
+/**
+ * Plans a recursive query of WITH, which must be public. Noise can't be traced through the
+ * recursion, so each noised column counts as depending on all of the statement's measures.
+ */
 const planRecursive = (definition: CommonTableExpr, body: SelectStmt, context: Context): Query => {
   const itself: NamedQuery = { definition, context, plan: () => ({ kind: 'public', select: body, columns: [] }) };
   const query = context.planQuery(body, withNamedQuery(context, itself));
@@ -158,7 +161,7 @@ export const columnsOf = ({ columns }: Table): Binding[] =>
     return { name: source.name, value: { expression: expressionOf(source), type, unit: source.unit, source } };
   });
 
-/** It is no column of any table, so it can be joined with itself alone. */
+/** The subject in a join across Vaults. It has no `source`, so it can be joined only to itself. */
 const SUBJECT_KEY: Value = { expression: column(SUBJECT), type: 'key' };
 
 const personColumn = ({ subject }: Table, value: Value): Binding =>

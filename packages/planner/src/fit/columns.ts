@@ -137,6 +137,7 @@ export const amountColumn = (column: RowColumn): EncodedColumn => {
   return numberColumn({ ...column, values: { ...values, low: 0 } });
 };
 
+/** A Poisson model's label. Whole counts up to RANGE_PARTS are passed on without scaling. */
 export const countColumn = (column: RowColumn): EncodedColumn => {
   if (column.type === 'boolean') return binaryColumn(column);
   const amount = amountColumn(column);
@@ -145,8 +146,8 @@ export const countColumn = (column: RowColumn): EncodedColumn => {
 };
 
 /**
- * Suggests a comparison that makes the column a condition. A list may have its "yes" in any place,
- * and a comparison with its "no" would turn every sign.
+ * Suggests, for an error message, a comparison that makes the column a condition. It prefers a
+ * value that means "yes", because comparing with "no" would flip every sign of the model.
  */
 const exampleComparison = ({ type, values: { points = [], low } }: RowColumn): string => {
   if (type !== 'text') return isNumber(type) && low <= 0 ? '> 0' : '> ...';
@@ -185,7 +186,10 @@ export const groupColumn = (column: RowColumn): EncodedColumn => {
   return { description, integers: [call('case', ...cases, integer(0))] };
 };
 
-/** The shortest round step that reaches `end`. Each divides `STEP_PARTS` into an exact decimal. */
+/**
+ * Chooses the shortest round time step of which MAX_TIME_STEPS reach `end`. With these steps,
+ * STEP_PARTS / step is an exact decimal.
+ */
 const stepFor = (end: number, isWhole: boolean): number => {
   const power = 10 ** Math.floor(Math.log10(end / MAX_TIME_STEPS));
   const steps = [1, 2, 2.5, 5, 10].map((digits) => Number(decimalText(digits * power)));
@@ -193,8 +197,8 @@ const stepFor = (end: number, isWhole: boolean): number => {
 };
 
 /**
- * Counts a time in parts of a step, from 1 for the time zero. A negative time becomes 0, and a time
- * from `end` on becomes the end of the last step.
+ * Encodes a time as 1 + ceil(time / step * STEP_PARTS), so the time zero becomes 1. A negative time
+ * becomes 0, and a time from `end` on becomes the end of the last step.
  */
 const encodedTime = (time: Expression, end: number, step: number, stepCount: number): Expression => {
   const isNegative = call('lt', time, integer(0));

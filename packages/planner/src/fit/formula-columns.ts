@@ -50,6 +50,7 @@ export const formulaColumns = (
       ? categoryColumn(named(rows, name), categories.get(name))
       : featureColumn(named(rows, name));
   });
+  // An interaction is recorded once: the later of its two features names the earlier.
   return encoded.map(({ description, integers }, i) => {
     const interacts = encoded
       .filter(

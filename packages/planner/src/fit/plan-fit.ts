@@ -1,4 +1,7 @@
-/** Plans a fit from its statement and the catalogue alone (ADR 0122). */
+/**
+ * Plans a fit, such as a regression or survival curves, from its statement and the catalogue alone
+ * (ADR 0122). The statement selects one row per person, whose columns are encoded as integers.
+ */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { explain } from '@scs/protocol/core';
 import { FitSpec, MAX_FEATURES } from '@scs/protocol/plan';
@@ -52,7 +55,10 @@ const withRolesOfFormula = (fit: FitSpec, prefix: string): FitSpec => {
   return { ...fit, ...roles };
 };
 
-/** Picks the options that say what is fitted. `prefix` stands before a name. Throws UsageError. */
+/**
+ * Validates the options that say what is fitted. Messages put `prefix` before an option's name.
+ * Throws UsageError.
+ */
 export const fitSpecOf = (options: FitSpec, prefix = 'option '): FitSpec => {
   const given = Object.entries(options).filter(([name, value]) => value !== undefined && name !== 'columns');
   const { data, error } = FitSpec.safeParse(Object.fromEntries(given));

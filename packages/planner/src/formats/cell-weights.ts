@@ -30,7 +30,7 @@ export const weightsAlong = (
 export const weightAt = (weights: CellWeights | undefined, cell: number): number =>
   weights ? weights.factors[Math.floor(cell / weights.stride) % weights.factors.length]! : 1;
 
-/** The part of the noise that remains in a typical cell after the division. */
+/** The share of the noise that remains after the division: the root mean square of 1 / weight. */
 export const noiseKept = (weights: CellWeights | undefined): number =>
   weights ? Math.hypot(...weights.factors.map((factor) => 1 / factor)) / Math.sqrt(weights.factors.length) : 1;
 

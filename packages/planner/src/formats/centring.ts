@@ -1,12 +1,14 @@
 /**
  * Noise grows with the most that one person adds, so a value with a range is added up around the
- * middle of that range (ADR 0114). Stored presentations rely on these numbers, which never change.
+ * middle of that range (ADR 0114). Stored results rely on these formulas, which must never change.
  *
- * A Task may clip the values to a narrower range, by a lower bound around that range's middle:
+ * A Task may clip the values to a narrower range, by a smaller bound around that range's middle.
+ * From [0, 100] to [0, 24], for example:
  *
  *   sum(visits - 50), bound 50   becomes   sum(visits - coalesce(12, 50)), bound 12
  *
- * The planner folds constants, so that form marks the change and keeps the statement's own number.
+ * The coalesce gives the new middle and records the old one. It can serve as a mark, because the
+ * planner folds any coalesce of constants that a user writes.
  */
 import type { Contribution, Expression } from '@scs/protocol/sql';
 
@@ -16,11 +18,11 @@ export interface ValueRange {
 }
 
 export interface Centring {
-  /** It is subtracted from each value. */
+  /** The middle of the range, which is subtracted from each value. */
   readonly middle: number;
-  /** No value lies further from the middle. */
+  /** Half of the range's width. */
   readonly reach: number;
-  /** It is subtracted from each square of such a difference, and no square lies further from it. */
+  /** The middle of [0, reach²], which is subtracted from each squared distance from `middle`. */
   readonly middleOfSquares: number;
 }
 
@@ -118,7 +120,10 @@ interface CentredMeasure {
   readonly ranges?: readonly ValueRange[] | undefined;
 }
 
-/** Undefined unless the sum at `index` has one value's centred values, or their squares. */
+/**
+ * Finds the sums of the mean or deviation to which the sum at `index` belongs. Undefined unless
+ * that sum adds up one argument's centred values, or their squares.
+ */
 export const momentsAt = (measures: readonly CentredMeasure[], index: number): Moments | undefined => {
   // A measure's first sum is its count. A deviation has one sum more than a mean, and is preferred.
   const [fullest] = measures

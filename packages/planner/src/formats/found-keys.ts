@@ -1,4 +1,7 @@
-/** The cells of a free text whose values the statement does not name (ADR 0115). */
+/**
+ * Builds the cells (groups) for GROUP BY over a free text, whose values neither the catalogue nor
+ * the statement lists (ADR 0115). An earlier Task searches for the frequent values, called keys.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { Dimension, Expression } from '@scs/protocol/sql';
 
@@ -35,7 +38,10 @@ export const foundKeysIn = (dimension: Dimension): FoundKeys | undefined => {
 /** Placeholders that stand for the keys until a search has found them. */
 export const standInKeys = (count: number): string[] => Array.from({ length: count }, (_, i) => `(key ${i + 1})`);
 
-/** The cells of a text's common values. Their order tells them from keys that a search found. */
+/**
+ * The dimension for values that the catalogue declares as common, and that need no search. NULL and
+ * OTHER_KEY swap places, so that `foundKeysIn` does not take it for the result of a search.
+ */
 export const commonDimension = (common: FoundKeys): Dimension => ({
   ...dimensionWith(common),
   cells: [...common.keys, null, OTHER_KEY],

@@ -12,7 +12,10 @@ export const ModelTerm = z.union([
 ]);
 export type ModelTerm = z.infer<typeof ModelTerm>;
 
-/** The products grow with the square of the terms, and all share one budget. */
+/**
+ * The most terms of a lookalike model. It sums the product of each pair of terms, and all those
+ * sums share one budget.
+ */
 export const MAX_JOINED_TERMS = 16;
 
 /** The label and the terms of a lookalike model. Its Task stores them (ADR 0126). */

@@ -9,11 +9,14 @@
  *   blocks          measure 0 is the mean of the sums 1 and 2
  *   columns         brand shows key 0, and avg shows measure 0
  *   postProcessing  SELECT key0 AS brand, value0 AS avg FROM json_to_recordset($1) ...
+ *
+ * Flags such as `refinesCells` turn on a later release's way of estimating. A result that was
+ * stored without a flag is still estimated in the old way.
  */
 import * as z from 'zod';
 import { LookalikeDesign } from './model-file.ts';
 
-/** The newest format. Format 2 adds `lookalike`, 3 is planner 4's, and 4 planner 5's. */
+/** The newest format. `formatOf` shows the field that calls for each format. */
 export const PRESENTATION_FORMAT = 4;
 export const MAX_SEALED_LENGTH = 64 * 1024;
 
@@ -23,7 +26,7 @@ export const extendedNumber = z.union([z.number(), z.enum(['Infinity', '-Infinit
 const list = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
 
 export const Statistic = z.discriminatedUnion('kind', [
-  /** The interval of a sample's mean also holds the error of sampling. */
+  /** For `sampleMean`, the confidence interval covers the sampling error as well as the noise. */
   z.strictObject({ kind: z.enum(['count', 'sum', 'mean', 'sampleMean']) }),
   z.strictObject({ kind: z.enum(['variance', 'deviation', 'covariance']), sample: z.boolean() }),
   z.strictObject({ kind: z.enum(['correlation', 'slope', 'intercept']) }),
@@ -54,9 +57,9 @@ export const PresentedMeasure = z.strictObject({
   whole: z.boolean(),
   /** Set if its sums are centred, as centring.ts says: the range of each argument. */
   ranges: list(z.strictObject({ low: z.number(), high: z.number() })).optional(),
-  /** The values that the statement allows it. */
+  /** The range in which the measure's true value must lie. */
   possible: z.strictObject({ low: extendedNumber, high: extendedNumber }).optional(),
-  /** Set if the statistic of its sums is so many times the measure. */
+  /** Set if the values were scaled to whole numbers. Dividing the statistic by this undoes that. */
   divisor: z.number().positive().optional(),
 });
 export type PresentedMeasure = z.infer<typeof PresentedMeasure>;
@@ -71,22 +74,26 @@ export const PresentedSum = z.strictObject({
   /** The most that one row adds, if the statement or the table limits it. */
   rowLimit: z.number().positive().optional(),
   /**
-   * Set if row limits bound a person's `norm`, where each table lies in one Vault. The sum reads so
-   * many `tables`, whose highest limit is `rows`.
+   * Set if the tables' declared row limits bound a person's contribution, provided that each table
+   * lies in one Vault. `norm` is that bound, `rows` the highest limit, and `tables` the number of
+   * scans.
    */
   declared: z.strictObject({ norm: z.number().positive(), rows: index, tables: index }).optional(),
   /** One person can move the sum by this many bounds. It is above 1 only in a join. */
   sensitivity: z.number(),
-  /** Set for the squares of a sample: the index of the sum whose bound, squared, is theirs. */
+  /** Set for a sample's sum of squares. Its bound is the squared bound of the sum at this index. */
   squaresOf: index.optional(),
-  /** Set if its bound is that of the sum `count`, times the most that one row adds. */
+  /** Set if its bound is that of the sum at index `count`, times the `most` that one row adds. */
   perRow: z.strictObject({ count: index, most: z.number() }).optional(),
   /** Whether its bound is a constant, which releases 4 and 5 took where noise hid all people. */
   isGuessed: z.boolean(),
 });
 export type PresentedSum = z.infer<typeof PresentedSum>;
 
-/** A join's limit on events cuts nobody who keeps to the row limits, or can only remove rows. */
+/**
+ * The effect of a join's limit on a person's rows. With `none`, it cuts nobody who keeps to the
+ * tables' row limits. With `fewerRows`, it can remove rows, but never add or change one.
+ */
 const CutEffect = z.enum(['none', 'fewerRows']);
 export type CutEffect = z.infer<typeof CutEffect>;
 
@@ -99,7 +106,10 @@ const PresentedAggregate = z.strictObject({
   sums: list(PresentedSum),
   /** Set if its cells are only the first found keys, which take the place of a LIMIT. */
   isTopList: z.boolean().optional(),
-  /** Whether its correction allows for heavy people in many cells, as release 6's did not. */
+  /**
+   * Whether the correction for clipping allows for very active people spreading over more periods
+   * than others. Release 6's did not.
+   */
   allowsForSpread: z.boolean().optional(),
   /** In a join, how many events of each table a person's row has room for. */
   clipped: z
@@ -143,15 +153,21 @@ export const PresentedStatement = z.strictObject({
   unlimitedPostProcessing: PostProcessing,
   /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses again. */
   aggregatesChosenRows: z.boolean(),
-  /** Whether faint cells are hidden, and totals add up (ADR 0098). Release 4 did neither. */
+  /**
+   * Whether cells that may be empty are hidden, and totals add up (ADR 0098). Release 4 did
+   * neither.
+   */
   refinesCells: z.boolean().optional(),
   /** Whether intervals allow for suppression and bias, as those of release 5 did not. */
   allowsForSelection: z.boolean().optional(),
-  /** Whether it has bounds and clipped values, and keeps within its people. Release 6 did not. */
+  /**
+   * Whether the answer shows contribution bounds and clipped values, and clamps each estimate to
+   * its known range. Release 6 did not.
+   */
   statesBounds: z.boolean().optional(),
   /** Set if its sums are the moments of a lookalike model, which is printed in their place. */
   lookalike: LookalikeDesign.optional(),
-  /** They say what preliminary Tasks decided. */
+  /** Notes that are printed with the answer, such as what a preliminary Task found. */
   notes: list(z.string()).optional(),
   /** Set if the error of a preliminary Task may bias all its numbers. */
   mayBeBiased: z.boolean().optional(),

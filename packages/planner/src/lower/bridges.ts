@@ -1,5 +1,6 @@
 /**
- * Joins with a bridge table, in which a row has several matches. The join is planned once for each
+ * Joins with a bridge table, which stores a many-to-many link such as that of films to actors. A
+ * row has several matches there, up to a declared number. The join is planned once for each
  * possible match, as if that were the only one, and the outcomes are then combined.
  */
 import { MAX_MATCHES } from '@scs/protocol/catalogue';
@@ -33,7 +34,10 @@ class Combination {
   }
 }
 
-/** Calls `follow` once for each combination of its choices. Empty if it finds no link. */
+/**
+ * Calls `follow` once for each combination of matches. `follow` plans the join, and calls `choose`
+ * at each link that it follows. The result is empty if `follow` finds no link.
+ */
 export const forEachMatch = <Outcome>(follow: (choose: ChooseMatch) => Outcome | undefined, at: object): Outcome[] => {
   const outcomes: Outcome[] = [];
   // Only a call of `follow` shows how many combinations there are.

@@ -1,4 +1,9 @@
-/** The casts that a plan computes itself. `evaluate` takes all others. */
+/**
+ * Translates the casts that a plan computes itself. All others go to `evaluate`, where PostgreSQL
+ * computes the cast for each possible value. Free text (`isOpenValue`) has no list of values, so it
+ * can't go there. `INSTANT` is a timestamp with a time of day, whereas the `isDay` types hold only
+ * midnights.
+ */
 import type { Node, TypeCast } from 'libpg-query';
 import { noteOf } from '@scs/protocol/core';
 import { as, lastName } from '../postgres/syntax-tree.ts';
@@ -31,6 +36,7 @@ const TIMESTAMP_DIGITS = 6;
 const withDigits = (time: Value, digits: number, { context }: Scope): Value => {
   if (digits >= TIMESTAMP_DIGITS) return time;
   const columns = time.source ? [time.source] : context.tables.flatMap((table) => table.columns);
+  // A `minimumDays` above 0 means that the catalogue hides the column's time of day.
   if (columns.every(({ type, minimumDays }) => type !== 'timestamp' || minimumDays === 0))
     return { expression: roundedTime(time.expression, digits), type: INSTANT };
   context.warnings.push(

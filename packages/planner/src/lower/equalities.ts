@@ -15,7 +15,7 @@ import {
 export const isOver = (node: Node, bindings: readonly Binding[]): boolean =>
   bindsAll(node, bindings) && bindsAny(node, bindings);
 
-/** Whether the node has no subquery, and names columns of `own` that `other` lacks, and no more. */
+/** A stricter `isOver`: no column may also be found in `other`, and the node has no subquery. */
 export const isOnlyOver = (node: Node, own: readonly Binding[], other: readonly Binding[]): boolean => {
   const references = findOwn('ColumnRef', node);
   const isPlain = references.length > 0 && findOwn('SubLink', node).length === 0;
@@ -70,6 +70,9 @@ const factored = (node: Node): Node[] => {
   return [...common, { BoolExpr: { ...junction, args } }];
 };
 
-/** The conditions of WHERE or ON that must all hold. */
+/**
+ * Splits WHERE or ON into conditions that must all hold. Common equalities are taken out of an OR
+ * only if a table declares keys, because statements over other tables must keep release 5's plans.
+ */
 export const conditionsOf = (node: Node | undefined, context: Context): Node[] =>
   context.hasDeclaredKeys ? conjuncts(node).flatMap(factored) : conjuncts(node);

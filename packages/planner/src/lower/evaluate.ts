@@ -57,7 +57,10 @@ const TYPES_BY_OID: Readonly<Record<number, SqlType>> = {
 /** A CASE of a plan has at most this many branches. */
 const MAX_BRANCHES = 128;
 
-/** A refusal that knowing the values of an expression would lift, if they are at most `most`. */
+/**
+ * A refusal that a caller can overcome by finding the values of `needed.expression`, provided that
+ * there are at most `needed.most`.
+ */
 export class UnknownValues extends Refusal {
   readonly needed: Pick<Scope, 'bindings'> & { readonly expression: Expression; readonly most: number };
   constructor({ code, message, location }: Refusal, needed: UnknownValues['needed']) {
@@ -66,6 +69,7 @@ export class UnknownValues extends Refusal {
   }
 }
 
+/** Reads an interval as its months and a rest, which is in days if whole, or else microseconds. */
 const intervalOf = (text: string, postgres: Postgres, at: object): Value => {
   const parts = `SELECT extract(year FROM i) * 12 + extract(month FROM i), extract(day FROM i), (extract(epoch FROM i - date_trunc('month', i)) * 1000000)::bigint, i = date_trunc('day', i)`;
   const [months, days, micros, isWholeDays] = queryAt(
@@ -117,6 +121,8 @@ const tabulate = (
   postgres: Postgres,
   at: object,
 ): Value[] => {
+  // Parameter $1 holds the samples of v0, and so on. Each becomes a table of values (v0) and their
+  // positions (n0). The tables' cross join gives the combinations.
   const lists = variables.map(
     ({ type }, i) =>
       `(SELECT v::${sqlTypeName(type)} AS v${i}, n AS n${i} FROM json_array_elements_text($${i + 1}) WITH ORDINALITY t(v, n)) t${i}`,

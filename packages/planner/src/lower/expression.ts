@@ -58,7 +58,10 @@ const translateConstant = (node: Node, { isnull, ival, sval, boolval }: A_Const,
   return sval ? literal(sval.sval ?? '', 'unknown', node) : evaluate(node, scope);
 };
 
-/** Unifies the alternatives of CASE and the like. They may all be the subject or NULL. */
+/**
+ * Converts the alternatives of CASE and the like to one type. They may also all be subjects or
+ * NULL. A subject's expression is the condition that it is not NULL, so NULL then becomes FALSE.
+ */
 const alternatives = (
   values: readonly Value[],
   scope: Scope,
@@ -82,7 +85,10 @@ const alternatives = (
   };
 };
 
-/** A branch may use that its conditions leave few values, as in WHEN n < 5 THEN n::text. */
+/**
+ * Translates the result of a CASE branch. If that is refused, it tries again assuming the branch's
+ * conditions, which may leave few enough values, as in WHEN n < 5 THEN n::text.
+ */
 const translateBranch = (result: Node, earlier: readonly Expression[], when: Expression, scope: Scope): Value => {
   try {
     return underGuard(scope, { holds: when, fail: earlier }, () => translateExpression(result, scope));
@@ -120,7 +126,7 @@ const translateChoice = (
   const values = args.map((argument) => translateExpression(argument, scope));
   const { expressions, result } = alternatives(values, scope, node);
   if (op !== 'coalesce') warnOfFilledNull(op, args, expressions, scope);
-  // A coalesce of one argument is kept for the weights of cells.
+  // cell-weights.ts uses a coalesce of one argument as its mark, so a user's is unwrapped.
   if (op === 'coalesce' && expressions.length === 1) return { ...result, expression: expressions[0]! };
   return { ...result, expression: result.type === 'subject' ? or(...expressions) : call(op, ...expressions) };
 };

@@ -1,4 +1,7 @@
-/** Warns where `least` or `greatest` turns a missing value into its limit, as in PostgreSQL. */
+/**
+ * Warns where `least` or `greatest` turns a missing value into its limit. As in PostgreSQL, they
+ * skip NULLs, so least(age, 90) is 90 for an unknown age.
+ */
 import type { Node } from 'libpg-query';
 import { noteOf } from '@scs/protocol/core';
 import type { Expression } from '@scs/protocol/sql';
@@ -6,13 +9,16 @@ import { as, findAll, namesOf } from '../postgres/syntax-tree.ts';
 import { assuming, unless, valuesOf, type Facts } from '../algebra/facts.ts';
 import type { Scope } from '../bind/scope.ts';
 
-/** A value counts only where `holds` is true, and none of `fail` is. */
+/**
+ * The conditions under which a value is used, as in a CASE branch or under FILTER: `holds` is true,
+ * and none of `fail` is. A guard that rules NULL out prevents the warning.
+ */
 interface Guard {
   readonly holds: Expression;
   readonly fail: readonly Expression[];
 }
 
-/** Guards stay out of the scope's facts, because those decide the plan. */
+/** Guards are kept apart from the relation's facts, because adding facts could change the plan. */
 const guardsOf = new WeakMap<Scope, readonly Guard[]>();
 
 /** Runs `translate` while the guard applies to the scope. */

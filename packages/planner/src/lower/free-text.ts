@@ -122,7 +122,10 @@ export const freeTextFunction = (node: Node, scope: Scope): Value | undefined =>
   );
 };
 
-/** A slice maps one character at a time, so a Greek word has no final sigma there. */
+/**
+ * Lowers a pattern one character at a time, as the executor lowers the text. On a whole word,
+ * toLowerCase() would write a Greek final sigma, which would then not match.
+ */
 const lowered = (text: string): string =>
   text.replaceAll(/./gsu, (one) => String.fromCodePoint(one.toLowerCase().codePointAt(0)!));
 

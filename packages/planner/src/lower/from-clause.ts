@@ -1,4 +1,12 @@
-/** FROM over private rows: its tables, its joins, and the public tables that they look up. */
+/**
+ * Translates a FROM clause over private rows. Each item is one of three kinds:
+ * - private rows, which belong to people and have a relation in the plan;
+ * - a public table, such as VALUES, which becomes a lookup of constants;
+ * - a linked table, a Vault's table without people, which is read along a foreign key.
+ *
+ * `report.matching` is set in a join across Vaults. `hasDeclaredKeys` allows rewrites that
+ * statements over other tables don't get, because they must keep release 5's plans.
+ */
 import type { JoinExpr, Node, SelectStmt } from 'libpg-query';
 import { joinLateral } from './federated-joins.ts';
 import { findOwn, namesOf } from '../postgres/syntax-tree.ts';
@@ -14,7 +22,10 @@ import { isLateral, planSource, readsPrivateRows } from '../bind/sources.ts';
 import { and, isNumber, onlyIf, or, TRUE, widerType } from '../algebra/value.ts';
 import { applyConditions, joinPrivate, type JoinRequest, type JoinResult } from './subject-joins.ts';
 
-/** A side without a relation has no people. A public table of one row has constant values. */
+/**
+ * One side of a join. Private rows have a `relation`, and a public or linked table has `table`. The
+ * bindings of a public table with one row are constants.
+ */
 interface JoinOperand {
   readonly relation: PersonRelation | undefined;
   readonly bindings: readonly Binding[];

@@ -1,4 +1,7 @@
-/** The functions that a plan computes itself. `evaluate` takes all others. */
+/**
+ * Translates the SQL functions that a plan computes itself. All others go to `evaluate`, where
+ * PostgreSQL computes the function for each possible value of its arguments.
+ */
 import type { FuncCall, Node } from 'libpg-query';
 import { dateParts, periods, type Expression, type RealFunction } from '@scs/protocol/sql';
 import { inWholeNumbers } from './integer-division.ts';
@@ -72,8 +75,8 @@ export const toDigits = (op: 'round' | 'trunc', value: Expression, digits: numbe
 };
 
 /**
- * Computes floor((x + 0.5) / 2) + ceil((x - 0.5) / 2). This form has no comparison, which a date
- * with a `finest` would not allow.
+ * Computes floor((x + 0.5) / 2) + ceil((x - 0.5) / 2). This form avoids comparisons, which are not
+ * allowed if x comes from a date whose granularity the catalogue limits (`finest`).
  */
 const roundedHalfToEven = (value: Expression): Expression => {
   const half = constant('decimal', '0.5');
@@ -172,7 +175,10 @@ const logarithm: Translation = (args, scope, at) => {
   return result && { ...result, type: value.type === 'numeric' ? 'numeric' : 'float8' };
 };
 
-/** For few known values `evaluate` comes first, because its table of results also gives cells. */
+/**
+ * For these functions `evaluate` is tried first. It works if the arguments have few known values,
+ * and lists the results, which GROUP BY needs.
+ */
 const REAL_FUNCTIONS = new Map<string, Translation>([
   ['exp', real('exp', 1)],
   ['ln', real('ln', 1)],

@@ -41,7 +41,7 @@ const hasUnnegatedIn = (node: Node | undefined, location: number): boolean => {
 
 /** Whether the statement treats NULL and false alike where it has this IN. */
 const asksOnlyIfTrue = ({ location }: SubLink, { outermost }: Context): boolean => {
-  // The planner's own IN is a filter (`group-results.ts`).
+  // An IN without a location comes from group-results.ts, which always puts it into WHERE.
   if (location === undefined) return true;
   return twoValuedConditions(outermost).some((node) => hasUnnegatedIn(node, location));
 };
@@ -70,6 +70,8 @@ export const ofLinkedTables = (subquery: SubLink, select: SelectStmt, scope: Sco
     return onlyIf(first.matched, first.values[0]!);
   }
   const outcomes = matches.map(({ matched, values, used }) => {
+    // `matched` includes the equalities of the `used` keys. Unless those are all of IN's, the
+    // values are compared here.
     const compared = used.length === tested.length ? [] : tested;
     return and(
       call('same', matched, TRUE),

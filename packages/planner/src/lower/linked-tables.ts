@@ -36,8 +36,9 @@ interface Followed {
 
 /** An item of FROM that reads only tables without people. */
 export interface LinkedTable {
-  /** Only their names count until the table is joined. */
+  /** The table's columns. Until `follow` gives their values, they serve only to resolve names. */
   readonly bindings: readonly Binding[];
+  /** The error to throw if no link leads to the table. */
   readonly refusal: Refusal;
   /** Adds the columns to the scope's relation. Undefined unless the keys hold a link. */
   readonly follow: (scope: Scope, keys: readonly Key[], choose: ChooseMatch) => Followed | undefined;
@@ -80,7 +81,8 @@ const followLink = (table: Table, scope: Scope, keys: readonly Key[], choose: Ch
     if (!used) continue;
     const { steps } = candidate;
     const expressions = used.map(({ value }) => value.expression);
-    // A choice for a link that leads nowhere would repeat the outcomes of the next link.
+    // Test the link before calling `choose`. Each call multiplies the combinations that are
+    // planned, so a call for an unusable link would repeat the next link's matches.
     if (!withLinked(scope.relation, expressions, steps[0]!, wanted)) continue;
     const linked = withLinked(scope.relation, expressions, steps[choose(steps.length)]!, wanted);
     if (!linked) continue;
@@ -98,7 +100,10 @@ const followLink = (table: Table, scope: Scope, keys: readonly Key[], choose: Ch
 const bindingOf = (node: Node, bindings: readonly Binding[]): Binding | undefined =>
   'ColumnRef' in node ? findBinding(node.ColumnRef, bindings) : undefined;
 
-/** Follows a link that `given` or the conditions hold. `matched` includes all of `given`. */
+/**
+ * Joins the table along a link whose columns are equated by `given` or by the conditions. `matched`
+ * includes every equality of `given`. Undefined if they cover no link.
+ */
 const tryJoin = (
   scope: Scope,
   table: LinkedTable,

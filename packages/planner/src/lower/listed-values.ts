@@ -42,8 +42,9 @@ const matchesNothingText = (column: TableColumn, unlisted: readonly string[]): s
 };
 
 /**
- * The items that the value can equal. A published list of codes has some that no Vault has, and
- * these get a warning. If no item remains, it is a mistake, and is refused before anything is paid.
+ * Drops the items of an IN list or equality that the value's column does not list. Some unlisted
+ * items only get a warning, because a published list of codes may have some that no Vault has. If
+ * no item remains, the statement is refused before anything is paid. `places` has each item's node.
  */
 export const listedItems = (
   { source }: Value,
@@ -61,7 +62,8 @@ export const listedItems = (
   const [first] = unlisted;
   if (first === undefined) return items;
   const kept = items.filter((item) => unlistedText(item) === undefined);
-  // A subquery's placeholder or noised result is no misspelling.
+  // `mayBeBiased` is set once the statement uses a subquery across people. An unlisted number may
+  // then be that subquery's noised result or its placeholder, and not a misspelling.
   if (context.preliminary?.mayBeBiased && source.type !== 'text') return kept;
   if (kept.some(({ expression }) => constantIn(expression) !== null)) {
     context.warnings.push(

@@ -47,7 +47,7 @@ import {
 export interface PublicTable {
   readonly item: Node;
   readonly context: Context;
-  /** Their values are those of the first row. */
+  /** The table's columns, with the values of its first row. */
   readonly bindings: readonly Binding[];
   readonly rowCount: number;
 }
@@ -96,8 +96,8 @@ export const publicTable = (item: Node, context: Context): PublicTable => {
 };
 
 /**
- * Refuses a text against a lookup of numbers. A file's codes are numbers if all of them look so,
- * and the usual advice would not help there.
+ * Refuses to compare a text with a lookup's numbers. A file's codes are read as numbers if all of
+ * them look like numbers. The usual advice, to put the value in quotes, would not help there.
  */
 export const checkKeyTypes = (tested: Value, [key]: readonly Value[], at: object): void => {
   if (tested.type !== 'text' || !key || !isNumber(key.type)) return;

@@ -54,7 +54,10 @@ const rightOperand = (left: Value, operator: string, node: Node, scope: Scope): 
   return evaluateSql(operator === '<=' || operator === '>' ? day : `${day} + 1`, postgres, node)[0]!;
 };
 
-/** `time + n * interval '1 month'`. Only a constant interval has months, so it is one step. */
+/**
+ * Translates `time ± n * interval '1 month'` into one addMonths. The product can't be translated by
+ * itself, because only a constant interval can have months.
+ */
 const movedByMonths = (time: Value, operator: string, node: Node, scope: Scope): Value | undefined => {
   const product = binaryOperation(node);
   const moves = (operator === '+' || operator === '-') && (isDay(time.type) || time.type === INSTANT);
@@ -78,7 +81,7 @@ const signed = (operator: string, value: Value): Value | undefined => {
 
 const isListedText = (value: Value, scope: Scope): boolean => value.type === 'text' && !isOpenValue(value, scope);
 
-/** Undefined if it orders a listed text against a literal. */
+/** Translates a comparison. Ordering a listed text against a literal is left to `evaluate`. */
 const comparison = (operator: string, left: Value, right: Value, scope: Scope, at: Node): Value | undefined => {
   if (operator !== '=' && operator !== '<>') {
     const leftConstant = constantIn(left.expression);
@@ -175,7 +178,7 @@ const distinctFrom = (node: Node, { kind, lexpr, rexpr }: A_Expr, scope: Scope):
 
 const nullIf = (node: Node, { lexpr, rexpr }: A_Expr, scope: Scope): Value => {
   const [left, right] = unify([translate(lexpr!, scope), translate(rexpr!, scope)], scope, node) as [Value, Value];
-  // A divisor is guarded against zero out of habit, also if its list of numbers has none.
+  // People write NULLIF(x, 0) out of habit. If x's listed values lack 0, no test is needed.
   const isNeverZero = isNumber(left.type) && left.source?.values?.includes('0') === false;
   if (constantIn(right.expression) === '0' && isNeverZero) return left;
   const isEqual = compare('=', left, right, scope, node);

@@ -1,4 +1,8 @@
-/** Comparisons and arithmetic of the person's part, with PostgreSQL's rules for types. */
+/**
+ * Translates comparisons and arithmetic on one person's rows, with PostgreSQL's rules for types. A
+ * string literal or NULL has the type `unknown` until it meets another value. INSTANT and DURATION
+ * are a timestamp and an interval in microseconds, and `timed` converts days to those.
+ */
 import type { Node } from 'libpg-query';
 import { noteOf, quoteLiteral } from '@scs/protocol/core';
 import { parseDay, type Expression, type FunctionName } from '@scs/protocol/sql';
@@ -177,7 +181,8 @@ const THIRTY_DAYS =
   "In a comparison of intervals, a month has 30 days and a year 360, as in PostgreSQL. For the calendar's, write later < earlier + interval '1 year'.";
 
 export const compare = (operator: string, left: Value, right: Value, scope: Scope, at: object): Expression => {
-  // A row is of one person, so two subjects are equal unless one is NULL.
+  // A row belongs to one person, so two subjects are equal unless one is NULL. A subject's
+  // expression is the condition that it is not NULL.
   if (operator === '=' && left.type === 'subject' && right.type === 'subject')
     return and(left.expression, right.expression);
 

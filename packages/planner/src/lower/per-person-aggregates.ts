@@ -1,4 +1,8 @@
-/** Aggregates over the rows of one person: GROUP BY subject, and windows partitioned by subject. */
+/**
+ * Translates aggregates over the rows of one person: under GROUP BY subject, and in windows
+ * partitioned by subject. A plan can't name a person, so the expression of a `subject` value is
+ * only the condition that it is not NULL.
+ */
 import type { CaseWhen, FuncCall, Node } from 'libpg-query';
 import type { Aggregate, Expression } from '@scs/protocol/sql';
 import type { Postgres } from '../postgres/postgres.ts';
@@ -42,8 +46,9 @@ export const aggregateCalls = (tree: unknown, postgres: Postgres): FuncCall[] =>
 export interface AggregateInput {
   /** Absent for count(*), and for a count of subjects. */
   readonly value: Value | undefined;
+  /** Whether the argument is the subject itself, as in count(DISTINCT subject). */
   readonly isSubject: boolean;
-  /** Whether the argument pairs the value with the subject, so that no two people share one. */
+  /** Whether no two people share a value: the argument is a key, or is paired with the subject. */
   readonly isPerSubject: boolean;
   readonly filter: Expression;
 }
@@ -174,6 +179,7 @@ export const decompose = (functionCall: FuncCall, scope: Scope): Decomposed => {
   const part = (fn: Part['fn']): Part =>
     withOrigin({ fn, ...(value && { value: value.expression }), ...filterField(filter) }, functionCall.location);
   if (name === 'count') {
+    // Within one person, count(DISTINCT subject) is 0 or 1.
     const isPresence = isSubject && functionCall.agg_distinct;
     return {
       parts: [part(functionCall.agg_distinct && value ? 'countDistinct' : 'count')],
@@ -235,6 +241,7 @@ export const separatesPeople = (value: Value, scope: Scope): boolean =>
   isDeclaredKey(value, scope) ||
   (value.type === 'subject' && isAlwaysTrue(value.expression, scope.relation.facts));
 
+/** Whether the value is left out of a person's group keys, as a subject or a constant is. */
 const isFixed = ({ type, expression }: Value): boolean => type === 'subject' || expression.op === 'constant';
 
 /** A column after GROUP BY, and the expression over the ungrouped rows that it holds. */

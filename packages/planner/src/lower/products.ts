@@ -37,7 +37,10 @@ import { compare, condition, unify } from './operators.ts';
 import { aggregateCalls, aggregatesOfCalls } from './per-person-aggregates.ts';
 import { checkSamePerson, type Pair } from './same-person.ts';
 
-/** The condition that a subject is not NULL. A table's own key is compared by the product. */
+/**
+ * The condition that a subject is not NULL. Across Vaults, the subject is a key without a `source`.
+ * A table's own key column needs no such test, because the product compares it.
+ */
 const isPresent = ({ type, expression, source }: Value, { facts }: PersonRelation): Expression => {
   if (type === 'subject') return expression;
   return !source && valuesOf(expression, facts).nullable ? isNotNull(expression) : TRUE;
@@ -56,7 +59,10 @@ const equalityOf = (pair: Pair, leftScope: Scope, rightScope: Scope, at: object)
   return { left, right };
 };
 
-/** The equalities that a product applies before its limit. */
+/**
+ * The equalities that a product applies before it limits a row's matches. `tying` compare keys.
+ * `further` compare other values, and apply that early only if a table declares keys.
+ */
 const earlyEqualities = (
   pairs: readonly Pair[],
   left: Scope,

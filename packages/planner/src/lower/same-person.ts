@@ -1,4 +1,10 @@
-/** Checks that a join or a subquery ties its two sides to the same person. */
+/**
+ * Checks that a join or a subquery ties its two sides to the same person. An equality does so if it
+ * compares one of these:
+ * - subjects, or values of the type `key`, each of which belongs to one person (`identifies`);
+ * - texts or numbers that the catalogue declares as such a key (`isDeclaredKey`);
+ * - the columns of a link, which is a declared foreign key, to a table of people.
+ */
 import { identifies, misusedIdentity, type Value } from '../algebra/value.ts';
 import { linksOfValue, tableOfValue } from '../bind/links.ts';
 import { isDeclaredKey, type Scope } from '../bind/scope.ts';
@@ -22,7 +28,11 @@ const areKeysOfTwoTables = ({ left, right }: Pair, { context }: Scope): boolean 
   return leftTable !== undefined && rightTable !== undefined && leftTable !== rightTable;
 };
 
-/** Whether the pair is part of a whole key, by which both sides name one row of a person. */
+/**
+ * Whether both sides refer to the same row of a table of people, and this pair is part of that
+ * reference. `pairs` must equate all columns of both links. A table's own key counts as a link to
+ * itself.
+ */
 const isAlongLink = (pair: Pair, pairs: readonly Pair[], { context }: Scope): boolean => {
   const isColumn = (other: Pair, side: keyof Pair, name: string | undefined): boolean =>
     other[side].source?.name === name && tableOfValue(other[side], context) === tableOfValue(pair[side], context);
@@ -45,8 +55,8 @@ const areOneDeclaredKey = ({ left, right }: Pair, scope: Scope): boolean =>
   isDeclaredKey(left, scope) && isDeclaredKey(right, scope) && left.source?.name === right.source?.name;
 
 /**
- * Whether some pair makes both sides the same person. A link holds within one Vault, and across
- * Vaults its plain numbers would match others too.
+ * Whether some pair makes both sides the same person. A link does not count in a join across Vaults
+ * (`matching`), because another Vault may use the same number for somebody else.
  */
 export const tiesPerson = (pairs: readonly Pair[], scope: Scope): boolean =>
   pairs.some(

@@ -1,9 +1,10 @@
 /**
- * Joins that only ask whether a row exists. A join that multiplies rows is expensive and has a
- * limit, but analysts write it, as in a self-join for "bought X and Y". Where a SELECT ignores
- * duplicates, a table of which it uses only the subject and keys can be reduced to its distinct
- * rows first. Where rows would still multiply, any table can, and a column that is only compared
- * once is needed only for its least or greatest value.
+ * Rewrites joins that only ask whether a row exists, such as a self-join for "bought X and Y". A
+ * join that multiplies rows is expensive, and limits each row's matches. If a SELECT ignores
+ * duplicates, its tables can be reduced to their distinct rows first:
+ * 1. Each table of which it uses only the subject and keys is reduced.
+ * 2. If two tables still have several rows per person, they are reduced with their other columns
+ *    too. A column that is used in just one inequality keeps only its least or greatest value.
  */
 import type { ColumnRef, JoinExpr, Node, SelectStmt } from 'libpg-query';
 import {
@@ -181,6 +182,7 @@ export const withSemiJoins = (select: SelectStmt, context: Context): SelectStmt 
     joinsIn(select.fromClause!).every(isPlain) &&
     ignoresDuplicates(select, context);
   if (!applies) return select;
+  // With declared keys, the join may need no limit that can cut rows. Then it stays as written.
   const mayHaveKeys = context.hasDeclaredKeys && !context.report.matching;
   if (mayHaveKeys && overflowsIn(fromScope(select, context).scope.relation).length === 0) return select;
 

@@ -1,4 +1,10 @@
-/** Joins two relations of private rows. Every join stays within one person. */
+/**
+ * Joins two relations of private rows. Every join stays within one person. A pair is an equality
+ * between a value of each side. `joinPrivate` picks the plan's operator:
+ * - `join`, if one side has at most one row for each match;
+ * - a product, if several rows can match several within a Vault;
+ * - a pairing in the joiner, which matches people across Vaults (`report.matching`).
+ */
 import type { Node } from 'libpg-query';
 import type { Expression } from '@scs/protocol/sql';
 import { sideOf } from '../algebra/product.ts';
@@ -52,6 +58,7 @@ const keyPairs = (relation: PersonRelation, pairs: readonly Pair[]): Pair[] | un
   return found?.every((pair) => pair !== undefined) ? found : undefined;
 };
 
+/** The key that the catalogue declares for the rows, if their side of the pairs covers it. */
 const keyOfSide = (rows: PersonRelation, pairs: readonly Pair[], side: keyof Pair): readonly string[] | undefined =>
   keyAmong(rows, expressionsOf(sideOf(side, pairs)));
 
@@ -90,6 +97,7 @@ export const joinOnPairs = (
   const results = wanted.map((value, i) => carriedValue(value, joined.carried[i]!, joined.matched));
   const compared = results.slice(values.length);
   const equalities = others.map((pair, i) => {
+    // A subject's expression says whether it is not NULL. The join matches the person already.
     if (pair.left.type === 'subject' && pair.right.expression === TRUE) return pair.left.expression;
     return compare('=', pair.left, compared[i]!, scope, at);
   });
@@ -225,8 +233,8 @@ const narrowed = (side: Scope, other: Scope, conditions: readonly Node[]): Scope
 };
 
 /**
- * Joins by a product. A limit counts only the rows that are left, so each side's own conditions
- * come first.
+ * Joins by a product, which may limit each row's matches. Each side's own conditions are applied
+ * first, so that rows which fail them don't use up the limit.
  */
 const joinByProduct = ({ kind, left, right, pairs, conditions, later, at }: EquiJoin): JoinResult => {
   const all = [...conditions, ...later];

@@ -54,6 +54,9 @@ export const checkWidth = (link: SubLink, width: number): void => {
   throw new Refusal('SqlInvalid', `The subquery must select ${columns}.`, link.subselect);
 };
 
+/**
+ * The pairs that become join keys. Subjects need none, because every join stays within a person.
+ */
 export const keyPairs = (pairs: readonly Pair[]): Pair[] => pairs.filter(({ right }) => right.type !== 'subject');
 /** The condition that the subjects on one side of the pairs are not NULL. */
 export const subjectsPresent = (pairs: readonly Pair[], side: keyof Pair): Expression =>

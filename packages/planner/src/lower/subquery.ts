@@ -1,4 +1,11 @@
-/** IN, EXISTS and scalar subqueries in the person's part. Each becomes a join on the subject. */
+/**
+ * Translates IN, EXISTS and scalar subqueries in an expression over one person's rows. A subquery
+ * over that person's rows becomes a join on the subject. A public subquery becomes constants, and
+ * one over tables without people follows a foreign key.
+ *
+ * The parser calls a subquery a SubLink. ANY_SUBLINK is IN, whose left side is `testexpr`, and
+ * EXPR_SUBLINK is a scalar subquery.
+ */
 import type { ColumnRef, Node, SelectStmt, SubLink } from 'libpg-query';
 import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
 import { allOf, as, binaryOperation, findOwn, lastName, targetsOf } from '../postgres/syntax-tree.ts';
@@ -190,8 +197,9 @@ const byEqualities = (link: SubLink, scope: Scope): Value => {
 };
 
 /**
- * A subquery that equalities and extremes don't answer needs pairs of rows. The joiner can also
- * find a first row under any condition, though that needs single events.
+ * Translates a subquery, by `byEqualities` if possible. If its conditions are too complex for that,
+ * each outer row is paired with the subquery's rows. Across Vaults, the joiner finds the first
+ * matching row instead, for which the Vaults must send it single events.
  */
 export const translateSubquery = (link: SubLink, scope: Scope): Value => {
   const { context, relation } = scope;

@@ -108,7 +108,10 @@ export const roundedTime = (time: Expression, digits: number): Expression => {
   return call('add', time, call('subtract', roundedRest, rest));
 };
 
-/** The months of `age`. A month is whole only when its first time of day has come again. */
+/**
+ * The whole months of age(to, from). The last month counts only once the starting time of day is
+ * reached: from 5 January at 10:00 to 5 February at 09:00 is 0 months.
+ */
 export const monthsBetweenTimes = (to: Value, from: Value): Expression => {
   const end = timed(to).expression;
   const start = timed(from).expression;

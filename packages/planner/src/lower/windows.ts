@@ -174,7 +174,8 @@ const lagOrLead = (functionCall: FuncCall, sorting: Sorting, scope: Scope): Lowe
 const firstOrLastValue = (functionCall: FuncCall, sorting: Sorting, frame: Frame, scope: Scope): Lowered => {
   const value = pickedValue(checkedArguments(functionCall, ONE_ARGUMENT)[0]!, scope);
   const fn = functionName(functionCall) === 'first_value' ? 'first' : 'last';
-  // Such a frame ends with the rows that tie with the current one, so these are the partition.
+  // If the wanted end of the frame is CURRENT ROW under RANGE or GROUPS, the value comes from the
+  // rows that tie with the current row. So the keys of ORDER BY join the partition.
   const endsWithPeers = frame.peers && frame[fn === 'first' ? 'start' : 'end'] === 0;
   const ofPeers = { partition: [...sorting.partition, ...sorting.order.map((key) => key.value)], order: [] };
   return {
@@ -235,7 +236,7 @@ const isOfAllRows = (functionCall: FuncCall, window: WindowDef, scope: Scope): b
   !((window.frameOptions ?? 0) & FRAME.explicit) &&
   checkedPartition(functionCall, window, { ...scope }).every(({ type }) => type === 'subject');
 
-/** A window that `withWindows` has not computed. */
+/** Translates a window that `withWindows` has left. Only an aggregate of all rows is accepted. */
 export const translateWindow = (functionCall: FuncCall, scope: Scope): Value => {
   if (isOfAllRows(functionCall, functionCall.over!, scope))
     return joinAggregates(scope, { ...scope }, [], [functionCall])[0]!;
@@ -244,7 +245,10 @@ export const translateWindow = (functionCall: FuncCall, scope: Scope): Value => 
   throw new Refusal('SqlInvalid', message, functionCall);
 };
 
-/** The window with the clauses that it takes from those of WINDOW. */
+/**
+ * Resolves a window against the WINDOW clause. `name` is the w of `OVER w`, which is taken as it
+ * is. `refname` is the w of `OVER (w ORDER BY ...)`, which the window extends.
+ */
 const definitionOf = (window: WindowDef, name: string | undefined, named: readonly WindowDef[]): WindowDef => {
   const wanted = name ?? window.refname;
   if (wanted === undefined) return window;

@@ -1,6 +1,7 @@
 /**
- * Chooses the columns of a lookup that go into the signed text. The whole group can read that text,
- * so a column leaves the submitter's machine only if the statement names it.
+ * Chooses the columns of a lookup that go into the signed text. A lookup is a table that the
+ * submitter supplies, called `kinds` in the examples. All companies of the group can read the
+ * signed text, so a column leaves the submitter's machine only if the statement names it.
  */
 import type { JoinExpr, Node, SelectStmt, WithClause } from 'libpg-query';
 import { as, findAll, findOwn, namesOf, outputName, tableName, targetsOf } from '../postgres/syntax-tree.ts';

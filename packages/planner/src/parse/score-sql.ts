@@ -38,7 +38,8 @@ const treeSql = (tree: ModelTree, terms: readonly ModelTerm[], named: Naming): s
   const yes = treeSql(tree.yes, terms, named);
   const no = treeSql(tree.no, terms, named);
   const [low, high] = 'range' in term ? term.range : [0, 1];
-  // Only a split beyond the range can tell a value from its clamped self.
+  // A term is clamped to its range, so a split outside of the range always goes one way. A split
+  // inside of it gives the same outcome without clamping.
   if (tree.above < low) return yes;
   if (tree.above >= high) return no;
   const test = 'value' in term ? `= ${quoteLiteral(term.value)}` : `> ${numberSql(tree.above)}`;
@@ -48,7 +49,7 @@ const treeSql = (tree: ModelTree, terms: readonly ModelTerm[], named: Naming): s
 const lastTermOf = (tree: ModelTree): number =>
   typeof tree === 'number' ? 0 : Math.max(tree.term, lastTermOf(tree.no), lastTermOf(tree.yes));
 
-/** Whether the model's numbers belong to its terms, which the file's schema can't say. */
+/** Whether the coefficients or trees match the list of terms, which the schema can't check. */
 export const fitsItsTerms = (model: FittedModel): boolean =>
   model.kind === 'trees'
     ? model.trees.every((tree) => lastTermOf(tree) < model.terms.length)

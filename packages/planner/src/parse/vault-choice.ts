@@ -5,7 +5,10 @@ import { MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
 import { as, integerNode, nameNodes, namesOf, rewrite } from '../postgres/syntax-tree.ts';
 import { Refusal } from '../refusal.ts';
 
-/** `events` is the most groups that a person's row carries, or the most rows that a row meets. */
+/**
+ * The arguments of a table in FROM. `events` limits a join: across Vaults, the groups of rows that
+ * are sent for one person, and within a Vault, the matches of one row.
+ */
 export type TableChoice = VaultChoice & { readonly events?: number };
 
 /** Trees are copied as they are rewritten, so a table is found by its `location`. */

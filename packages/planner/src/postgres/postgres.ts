@@ -82,7 +82,8 @@ const startParser = async (): Promise<Pick<Postgres, 'parse' | 'scan' | 'deparse
       unambiguous(node, (name) => QuoteUtils.quoteIdentifier(name)),
       { pretty: false },
     );
-    // Stored presentations hold the plain text, so it stays wherever it is right.
+    // `exact` has the parentheses and quotes that the deparser would drop. Stored results hold the
+    // plain text, so that is kept wherever both mean the same.
     const start = 'SelectStmt' in node ? '' : 'SELECT ';
     return plain === exact || haveSameTree(start + plain, start + exact, { parse }) ? plain : exact;
   };
@@ -122,7 +123,8 @@ const startServer = async (): Promise<Pick<Postgres, 'query' | 'exchange' | 'fun
       return database.execProtocolRawSync(bytes);
     } finally {
       stopTimers();
-      // PGlite keeps every message until the next `execProtocol`. It ignores this request to end.
+      // PGlite keeps every message until the next `execProtocol`. This call only frees them,
+      // because PGlite ignores the request to end.
       void database.execProtocol(serialize.end(), { syncToFs: false, throwOnError: false });
     }
   };

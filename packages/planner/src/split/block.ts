@@ -4,6 +4,10 @@
  * 1. Its groups become public cells (key-cells.ts).
  * 2. Its aggregates become sums (statistics-to-sums.ts), with a grouping for each grouping set.
  * 3. The SELECT goes on over a table of the noised cells (cell-table.ts).
+ *
+ * A key is an expression of GROUP BY, and its dimension lists its possible values. A cell is one
+ * combination of such values. A free text has no list, so an earlier Task may have to search for
+ * its values.
  */
 import type { FuncCall, SelectStmt } from 'libpg-query';
 import { cellCount, MAX_DIMENSIONS, MAX_SQL_OUTPUT_VALUES, type Dimension } from '@scs/protocol/sql';
@@ -21,6 +25,7 @@ import { inWholeNumbers } from './federated/whole-numbers.ts';
 import { selectOverCells } from './cell-table.ts';
 import { dimensionOf, narrowed, withLimitedKeys, type Aggregation, type LimitedAggregation } from './key-cells.ts';
 
+/** Builds the cells and sums of one grouping set. `keys` has the indices of the set's keys. */
 const groupingOf = (
   keys: readonly number[],
   allDimensions: readonly Dimension[],
@@ -41,7 +46,7 @@ const groupingOf = (
     const message = `GROUP BY gives ${product} = ${cells} cells, and a Task returns ${MAX_SQL_OUTPUT_VALUES} numbers. List the values that you need in WHERE, or group more coarsely.`;
     throw new Refusal('SqlTooManyCells', message, at);
   }
-  // A person counts at most once in each cell.
+  // A person adds at most 1 to each cell, so their L2 norm is at most the root of the cell count.
   const bounded = sums.map((sum) =>
     sum.of.fn === 'people' ? { ...sum, maxNorm: Math.min(sum.maxNorm, Math.sqrt(cells)) } : sum,
   );
@@ -53,6 +58,7 @@ const groupingOf = (
     location: locationOf(at),
   };
   if (scope.context.report.matching) return inWholeNumbers(splitFederatedJoin(grouping, scope.relation));
+  // A join may limit a row's matches. `clipped` then counts the people who exceed the limit.
   const overflows = overflowsIn(scope.relation);
   if (overflows.length === 0) return grouping;
   return { ...grouping, clipped: { relation: anyOverflow(overflows), ...describedCuts(scope.relation, overflows) } };
@@ -106,11 +112,13 @@ const blockOf = (groupings: readonly Grouping[], keyCount: number, { measures }:
   groupings,
   keyCount,
   measures,
-  // In a sample each person keeps their weight, and only a value above the bound is cut to it.
+  // Clipping scales a person's part in all sums of one measure alike. A sample's mean is exempt:
+  // each person still counts once, and only a value above the bound is cut to it.
   related: measures.filter(({ statistic }) => statistic.kind !== 'sampleMean').map(({ sums }) => sums),
 });
 
 export const planBlock = (select: SelectStmt, scope: Scope, aggregation: Aggregation): PublicQuery => {
+  // `limits` has a condition for each key that leaves it few values, and `narrowed` applies those.
   const limited = withLimitedKeys(aggregation, select, scope);
   const { targets, keys, sets, calls, limits, labels } = limited;
   const cells = cellsOfKeys(limited, scope);

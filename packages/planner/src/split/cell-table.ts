@@ -64,11 +64,14 @@ interface CellTable {
   readonly keys: readonly GroupKey[];
   /** The indices of the keys that are free texts. */
   readonly freeTexts: readonly number[];
-  /** The SQL of each label that was taken out of GROUP BY, by its fingerprint. */
+  /**
+   * A label is a key that depends on another, as a product's name does on its number, and was taken
+   * out of GROUP BY. This maps each label's fingerprint to SQL that computes it from the cells.
+   */
   readonly labels: ReadonlyMap<string, string>;
   /** The index of each aggregate's measure. */
   readonly measureOf: ReadonlyMap<FuncCall, number>;
-  /** The calls that give an interval. Their measures count days. */
+  /** The calls whose result has the SQL type interval. Their measures count days. */
   readonly ofIntervals: ReadonlySet<FuncCall>;
 }
 
@@ -119,7 +122,10 @@ const overCells = (
   };
 };
 
-/** Only a number can show its confidence interval, so a shown interval gets a column of days. */
+/**
+ * Adds a column of days for each selected aggregate of the SQL type interval, because only a number
+ * can show a confidence interval.
+ */
 const dayColumns = (targets: readonly Target[], { measureOf, ofIntervals }: CellTable): Node[] =>
   targets.flatMap(({ name, node }) => {
     const call = as('FuncCall', node);
@@ -131,7 +137,8 @@ const dayColumns = (targets: readonly Target[], { measureOf, ofIntervals }: Cell
 const afterGrouping = (select: SelectStmt, { groupings }: Block): SelectStmt => {
   const { whereClause: _where, groupClause: _group, groupDistinct: _distinct, ...rest } = select;
   if (!groupings.some(({ isTopList }) => isTopList)) return rest;
-  // A top list has no further keys to cut, and each row that it cut would be missing from all.
+  // A top list has only as many keys as its LIMIT, beside the rows for NULL and for all other
+  // values. A row that the LIMIT cut would be counted nowhere, so the LIMIT is dropped.
   const { limitCount: _count, limitOption: _option, ...unlimited } = rest;
   return unlimited;
 };

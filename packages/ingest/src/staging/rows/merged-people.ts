@@ -1,4 +1,7 @@
-/** Looks for signs that one name in a file stands for several people. */
+/**
+ * Looks for signs that one name in a file stands for several people. A name is a value of the
+ * column that identifies the person, such as a customer number.
+ */
 import { quoteLiteral } from '@scs/protocol/core';
 import { problemOf } from '../../fields.ts';
 import { isScopeHeading, partialKeyNote } from '../../guess/person-key.ts';
@@ -12,9 +15,12 @@ import type { ImportNote } from '../../import-note.ts';
 import type { Sql } from '../database/sql.ts';
 import type { FileTable, TableColumn } from '../file-table.ts';
 
-/** A file of purchases repeats a pair of shop and customer early, which saves reading it all. */
+/**
+ * Uniqueness is tested on this many rows first. A file of purchases repeats a pair of shop and
+ * customer early, so the rest of it need not be read.
+ */
 const FIRST_ROWS = 20_000;
-/** Fewer repeated names are likelier to be people who changed their shop. */
+/** A warning needs this many repeats. Fewer are likelier to be people who changed their shop. */
 const MIN_REPEATS = { rows: 20, share: 0.1 };
 const COMPARED_NAMES = 10;
 
@@ -28,6 +34,7 @@ export const partialKeyNotes = async (
   person: TableColumn,
 ): Promise<ImportNote[]> => {
   if (person.expression) return [];
+  // A scope is a readable column, such as the shop, within which the names might be unique.
   const scopes = columns.filter((one) => one.name !== person.name && isScopeHeading(one.name) && !problemOf(one));
   for (const scope of scopes) {
     const counted = async (limit: string) => {
@@ -46,8 +53,9 @@ export const partialKeyNotes = async (
 };
 
 /**
- * Warns of subjects with many rows whose names are placeholders. An import's report outlives an
- * erasure, so it names only the usual placeholders.
+ * Warns of subjects with many rows whose names are placeholders, such as "guest" or "0". An
+ * import's report is kept after a person's erasure, so the warning quotes only well-known
+ * placeholders, and never a name that could be a person's.
  */
 export const stagedPlaceholderNotes = async (sql: Sql, column: string): Promise<ImportNote[]> => {
   const isUsual = `regexp_matches(subject, ${quoteLiteral(PLACEHOLDER_NAME)}, 'i')`;

@@ -6,11 +6,15 @@ import { attributesOf, wholeKeySql } from './staged-rows.ts';
 import type { StagedFile } from '../stage.ts';
 import type { Sql } from '../database/sql.ts';
 
+/** Says what an import does with a row that repeats a key with other values. */
 export type ChangeRule = NonNullable<Mapping['changed']>;
 /**
- * Creates the table `repeats` (number, differs) of the rows that another row of the file makes
- * needless. A deletion voids the rows before it. `rows` has `number`, `deleted` and the columns of
- * `key` and `values`. Returns the first row that differs from the one which stays.
+ * Creates the table `repeats`, which lists the rows that another row of the file makes needless. A
+ * row is needless if it repeats the key of the row that stays, or if a later row deletes its key.
+ * The table has the row's `number`, and `differs`: whether its values differ from those that stay.
+ *
+ * `rows` is SQL for a table with `number`, `deleted` and the columns that `key` and `values` list.
+ * Returns the number of the first row that differs.
  */
 export const findRepeats = async (
   sql: Sql,
@@ -35,7 +39,11 @@ export const findRepeats = async (
   return row!['first'] === null ? undefined : Number(row!['first']);
 };
 
-/** Counts the staged rows that an import would drop as repeats within the file, for a check. */
+/**
+ * Counts the staged rows that an import would drop as repeats within the file, for a dry run.
+ * `shared` is the number of the first such row whose values differ from those of the row that
+ * stays.
+ */
 export const repeatedKeys = async (
   sql: Sql,
   staged: StagedFile,

@@ -39,7 +39,7 @@ const DATE_START = /^\d+-\d+-/;
 const WITHOUT_OFFSET = /^[\d :.T]*$|now|today|tomorrow|yesterday/i;
 /** Matches an interval with hours, minutes or seconds, such as '3 h' or '01:30'. */
 const SHORTER_THAN_DAYS = /\d *(h|min|s)|:/i;
-/** Messages call an instant so if it comes from no column. */
+/** The name in messages for an instant that comes from no column. */
 const UNNAMED = 'The time';
 
 /** From this time on the first clock, the second is so many minutes ahead. */
@@ -52,6 +52,10 @@ const knownOffsets = new Map<string, readonly Offset[]>();
 /**
  * Selects the first offset and each change of it. The query finds the days on which either zone
  * changes its clock, and tries each quarter of an hour around them.
+ *
+ * In the SQL, `d` is a day and `t` a time on the clock of `from`. `ahead` gives how far the clock
+ * of `to` is ahead at a time. `ownChange` holds if the day before `d` did not last 24 hours in a
+ * zone.
  */
 const offsetsSql = (from: string, to: string): string => {
   const ahead = (time: string): string =>
@@ -196,6 +200,8 @@ const durations: Rule = (node, typing) => {
   const type = typeAmong(operands, typing);
   const zone = type?.timeZone;
   if (!zone) return undefined;
+  // `mayListOffsets` says whether the plan may hold a CASE of offsets, as at the top of this file.
+  // Without one, a difference is taken on the stored clock. Hours are always added on that clock.
   const subtractsTimes = isDifference(node, typing);
   const staysOnClock = subtractsTimes ? !typing.mayListOffsets : hasIntervalShorterThanDays(operands, typing);
   if (staysOnClock && changesClock(zone, typing, node))

@@ -22,8 +22,8 @@ export const folded = (name: string): string => {
 };
 
 /**
- * Finds the catalogue's table for a name in FROM. Another schema may have a namesake, so only
- * `public` is left out.
+ * Finds the catalogue's table for a name in FROM. The schema `public` may be dropped from the name.
+ * Any other schema must match, because two schemas can have tables of the same name.
  */
 export const tableFor = (range: RangeVar, tables: readonly Table[]): { name: string; table: Table } | undefined => {
   const { schemaname: schema, relname = '' } = range;

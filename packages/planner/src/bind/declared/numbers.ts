@@ -1,4 +1,7 @@
-/** A plan has integers of 64 bits and decimals. These rules add PostgreSQL's other numbers. */
+/**
+ * Rewrites expressions so that numbers behave as their types do in the owner's PostgreSQL. A plan
+ * itself has only 64-bit integers and decimals. Each rule returns a new node, or undefined.
+ */
 import type { Node } from 'libpg-query';
 import { as } from '../../postgres/syntax-tree.ts';
 import {
@@ -24,7 +27,10 @@ const fractions: Rule = (node, { types }) => {
   return decimals.length > 0 ? withOperands(node, decimals, (operand) => castNode(operand, 'numeric')) : undefined;
 };
 
-/** The sum of a bigint is a numeric, but that of an integer divides without a fraction. */
+/**
+ * Casts the argument of sum() to integer if the statement has a division. The planner would take
+ * the column for a bigint, whose sum divides with a fraction. The sum of an integer does not.
+ */
 const wholeSums: Rule = (node, typing) => {
   const operands = calledIn(node) === 'sum' && typing.divides ? operandsOf(node) : [];
   if (typeAmong(operands, typing)?.sqlType !== 'integer') return undefined;
@@ -38,7 +44,11 @@ const roundedFloats: Rule = (node, typing) => {
   return withOperands(node, operands, (operand) => castNode(operand, 'float8'));
 };
 
-/** The real 0.1 is a little above 0.1. It is stored as 0.1, so the constant moves down instead. */
+/**
+ * Adjusts a constant that is compared with a column of the type real. In PostgreSQL, the real 0.1
+ * is a little above the constant 0.1. A Vault stores exactly 0.1, so the constant moves down by
+ * LEAST_STEP to give the same outcome. It moves up where the real is below it.
+ */
 const besideReal = (operand: Node): Node => {
   const written = Number(as('A_Const', operand)?.fval?.fval);
   const side = Math.sign(Math.fround(written) - written);

@@ -220,7 +220,10 @@ const outputFor = (node: Node, outputs: readonly Output[]): Output | undefined =
 const isEmptyNode = (node: Node): boolean => Object.keys(node).length === 0;
 const hasPlainDistinct = ({ distinctClause = [] }: SelectStmt): boolean => distinctClause.some(isEmptyNode);
 
-/** The select list may keep a citext's spelling, so a key that names it needs its own lower(). */
+/**
+ * Returns the lower-case expression for a sort or DISTINCT ON key that names a citext output. The
+ * select list keeps such a column as it is spelled (`asSpelled`), so the key needs its own lower().
+ */
 const caselessKey = (node: Node, { select, outputs }: Rewritten): Node | undefined => {
   if (select.larg || select.groupClause || hasPlainDistinct(select)) return undefined;
   const named = outputFor(node, outputs)?.node;

@@ -53,7 +53,10 @@ const collatorOf = (collation: string): Intl.Collator => {
   return new Intl.Collator([language, 'en'], { numeric: NUMERIC_OPTION.test(collation) });
 };
 
-/** Whether bytes and collation put each value on the same side of each limit, or of each other. */
+/**
+ * Whether ordering by bytes agrees with the collation. `limits` are the constants with which the
+ * values are compared. Without any, the values are compared with each other.
+ */
 const ordersAlike = (collation: string, values: readonly string[], limits: readonly string[]): boolean => {
   const collator = collatorOf(collation);
   const agree = (a: string, b: string): boolean =>
@@ -120,7 +123,7 @@ const byteOrder: Rule = (node) => {
 };
 
 const spellings = new WeakMap<Node, Node>();
-/** A citext column as it is stored, where the statement needs more than its lower case. */
+/** Undoes the lower() that `citextColumns` put around a column. Any other node stays as it is. */
 export const asSpelled = (node: Node): Node => spellings.get(node) ?? node;
 
 const hasOneSpellingEach = ({ values }: Typed): boolean =>

@@ -21,13 +21,16 @@ export interface Typing {
   readonly warnings: Note[];
   /** The zone of the statement's tables, which takes the place of a session's. */
   readonly timeZone: string | undefined;
-  /** A join across Vaults has no room for a zone's offsets, and `finest` forbids them. */
+  /**
+   * Whether a time may be moved between zones by a CASE over their clock changes. A join across
+   * Vaults has no room for such a CASE, and a column's `finest` granularity forbids it.
+   */
   readonly mayListOffsets: boolean;
   /** Whether the statement has a division. */
   readonly divides: boolean;
 }
 
-/** Gets a node whose operands are rewritten already. Undefined leaves it as it is. */
+/** Rewrites a node whose operands are rewritten already, or returns undefined to leave it. */
 export type Rule = (node: Node, typing: Typing) => Node | undefined;
 
 /** These functions give a value of their first argument, from some row. */
@@ -78,7 +81,7 @@ export const comparedIn = (node: Node): Node[] => {
   return isOrdering(node) || /^(=|<>)$/.test(operatorIn(node)) ? operandsOf(node) : [];
 };
 
-/** The operands of which the node gives one. */
+/** The operands from which the node picks its result, as CASE, coalesce and max do. */
 export const alternativesIn = (node: Node): Node[] => {
   if ('CaseExpr' in node)
     return [
@@ -106,7 +109,10 @@ const numberAmong = (nodes: readonly Node[], { types }: Typing): Typed | undefin
   return all.every((type) => type?.sqlType === 'integer') ? all[0] : undefined;
 };
 
-/** Whether it subtracts a time from an instant, and no interval. A table has no intervals. */
+/**
+ * Whether the node subtracts a time, rather than an interval. A column on the right counts as a
+ * time, because tables have no intervals.
+ */
 export const isDifference = (node: Node, { types }: Typing): boolean => {
   const [, right] = operatorIn(node) === '-' ? operandsOf(node) : [];
   if (!right) return false;
