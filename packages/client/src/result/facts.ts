@@ -5,6 +5,7 @@ import { vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { coverageOf, unansweredWarning, type Coverage, type TaskRecord, type TaskResult } from '@scs/protocol/task';
 
 export interface ResultFacts {
+  /** Set if the group's genesis has the pilot profile. */
   readonly profile?: TaskRecord['profile'];
   readonly plan?: Plan | undefined;
   /** The text of the Task's choice of Vaults, if it made one. */

@@ -23,8 +23,8 @@ export interface OpenedProof {
 /** `keys` is the submitter's key folder. Throws ScsError. */
 export const openProof = async ({ task, bundle }: TaskProof, keys: string): Promise<OpenedProof> => {
   const record = tryDecodeTaskRecord(bundle.task);
-  const { result: handed, envelopeDigest } = task.status ?? {};
-  if (!envelopeDigest || blobDigest(bundle.sealed) !== handed?.digest)
+  const { result: publishedResult, envelopeDigest } = task.status ?? {};
+  if (!envelopeDigest || blobDigest(bundle.sealed) !== publishedResult?.digest)
     throw new ScsError(
       'ResultMismatch',
       'The sealed result is not the one that the status names. See kubectl symphony verify.',
@@ -32,6 +32,7 @@ export const openProof = async ({ task, bundle }: TaskProof, keys: string): Prom
   const seed = await readSeed(keys, 'result.key');
   const result = await openResult(bundle.sealed, seed, envelopeDigest);
   if (record?.rejection) throw new ScsError(record.rejection.code, explain(record.rejection));
+  // If the Vaults masked their outputs, the aggregator has proven their sum (rule M3).
   const problem = record?.masked && (numbersProblem(record, result) ?? shapeProblem(record, result));
   if (problem)
     throw new ScsError(

@@ -21,7 +21,7 @@ export const decodeSavedResult = ({ training, ...saved }: SavedResult): TaskProo
 });
 
 const MAX_PROOF_READS = 23;
-/** The proof mostly follows within milliseconds. All waits together take about ten seconds. */
+/** The proof usually follows the status within milliseconds. All waits total about ten seconds. */
 const retryMs = (tries: number): number => Math.min(500, 25 * 2 ** tries);
 
 /**
@@ -80,7 +80,9 @@ const readTraining = async (kube: KubeAccess, parent: Task, signal: AbortSignal)
 /** Whether the proof has yet to catch up with the Task's status. */
 const isBehind = ({ status }: Task, { task, batch, settlement }: ProofBundle): boolean => {
   const record = tryDecodeTaskRecord(task);
-  // The pages of a wide task are written before its head. Otherwise the record's check reports it.
+  // A task with many Vaults keeps its record's `lists` in separate pages, which are written before
+  // the rest, so the two may briefly disagree. Waiting helps no other record that fails to decode,
+  // and verification reports it.
   if (!record) return task.lists !== undefined;
   if (record.state !== status?.state) return true;
   const isProvisional = record.readyAt === undefined;

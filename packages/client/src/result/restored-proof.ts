@@ -1,6 +1,7 @@
 /**
  * Reads a result that was restored from a backup of the cluster. A restored Task has a new uid, and
- * the masters reject it, because a signature serves once. Its ConfigMap still has the whole proof.
+ * the masters reject it, because a signature can be used only once. The restored ConfigMap of its
+ * result still has the whole proof.
  */
 import { formatSym } from '@scs/protocol/core';
 import { trainingOf } from '@scs/protocol/plan';

@@ -40,6 +40,7 @@ export const readSavedResult = async (path: string): Promise<SavedResult> => {
   if (!task || !map)
     throw new ScsError(CODE, `${path} is no saved result: it lacks the ${task ? "result's ConfigMap" : 'Task'}.`);
   const saved = { task: taskFrom(task, path), files: configMapFiles(map), printed };
+  // Each earlier round has a Task and a ConfigMap. The one Task beyond those is the parent.
   const parent = saved.task.spec.round && tasks[maps.length];
   if (!parent) return saved;
   const earlier = maps.map((files, i) => ({ task: taskFrom(tasks[i], path), files: configMapFiles(files) }));

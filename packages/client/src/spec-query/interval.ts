@@ -86,8 +86,13 @@ export interface NoiseParameters extends Pick<Plan, 'cellsPerSubject' | 'epsilon
 export type AdditiveMeasure = Extract<PlanMeasure, { kind: 'sum' | 'mean' }>;
 export type QuantileMeasure = Extract<PlanMeasure, { kind: 'quantile' }>;
 
+/** Returns the half width of a sum of `draws` Gaussian draws, each with the given variance. */
 const gaussianHalfWidth = ({ numerator, denominator }: ReturnType<typeof vectorVariance>, draws: number): number =>
   Math.ceil(Z * Math.sqrt((draws * Number(numerator)) / Number(denominator)));
+/**
+ * Returns the half width where each Vault adds only a share of Gaussian noise (`noiseShares`).
+ * `bound` is the most that one subject adds to a cell.
+ */
 const sharedHalfWidth = (bound: bigint, of: NoiseParameters): number =>
   gaussianHalfWidth(cellsVariance(bound, of.cellsPerSubject, epsilonShare(of)), noiseDraws(of));
 
@@ -99,6 +104,7 @@ export const countHalfWidth = (of: NoiseParameters): number =>
 /** The half width of a sum's interval, in the attribute's units. */
 export const sumHalfWidth = (measure: AdditiveMeasure, of: NoiseParameters): number => {
   if (of.noiseShares) return sharedHalfWidth(measureBound(measure), of);
+  // `noiseHalfWidth` uses only the ratio of its first two arguments, which is the Laplace scale.
   const { numerator, denominator } = measureScale(measure, of);
   return noiseHalfWidth(Number(numerator), Number(denominator), of.vaults);
 };
@@ -108,6 +114,9 @@ export const vectorHalfWidth = (vector: Pick<PlanVector, 'bound' | 'microRho'>, 
 
 /**
  * The number of subjects by which noise may move a quantile's rank, wherever on the grid it lies.
+ *
+ * For rank q, the error is (1 - q) times the noise of the bins below the quantile, minus q times
+ * the noise of those above. Its variance is largest if all bins but one have the larger weight.
  */
 export const rankHalfWidth = ({ rank, grid }: QuantileMeasure, of: NoiseParameters): number => {
   const below = rank.numerator / rank.denominator;

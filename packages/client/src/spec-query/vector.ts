@@ -34,6 +34,10 @@ export const clippingNote = (bound: number, plan: Pick<Plan, 'compute'> | undefi
     : `each subject's numbers are clipped to length ${bound} if they are longer, and the interval is of those clipped numbers`;
 };
 
+/**
+ * Returns each sum with its 95 % interval, cut to the values that the subjects could add up to.
+ * Returns no sums if the vector is absent or suppressed.
+ */
 export const vectorSums = (result: TaskResult, plan?: Plan): VectorSum[] => {
   const { vector, cells } = result;
   if (!vector?.values) return [];

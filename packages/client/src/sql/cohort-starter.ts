@@ -14,9 +14,9 @@ import { ScsError } from '../errors.ts';
 interface Characteristic {
   readonly label: string;
   readonly aggregate: string;
-  /** The most noised sums that it adds to the rows before it. */
+  /** The most noised sums that this row needs in addition to those of the rows before it. */
   readonly sums: number;
-  /** A difference is shown only if its interval holds the error of sampling. */
+  /** Whether the groups' difference is shown. Its interval must then include the sampling error. */
   readonly isCompared: boolean;
 }
 
@@ -77,6 +77,7 @@ const MAX_NAME_BYTES = 63;
 const aliasOf = (label: string, row: number): string =>
   Buffer.byteLength(label) > MAX_NAME_BYTES ? `row_${row + 1}` : quoteIdentifier(label);
 
+/** Writes one row of VALUES. The aliases `a` and `b` are the first and the second group. */
 const rowText = ({ label, isCompared }: Characteristic, row: number): string => {
   const name = aliasOf(label, row);
   const difference = isCompared ? `b.${name} - a.${name}` : 'NULL';
@@ -101,7 +102,7 @@ const findCohort = (tables: readonly Table[], domain: string | undefined): { tab
 const chooseRows = (columns: readonly TableColumn[], quoted: Quoter): { rows: Characteristic[]; leftOut: string[] } => {
   const rows = [PEOPLE];
   const leftOut: string[] = [];
-  // A mean takes the room of three medians, so means give way before any column does.
+  // A mean needs three sums and a median only one, so all means are dropped before any column is.
   const hasMeans = fitOneStatement([PEOPLE, ...columns.flatMap((column) => characteristicsOf(column, quoted, true))]);
   for (const column of columns) {
     const columnRows = characteristicsOf(column, quoted, hasMeans);

@@ -1,6 +1,7 @@
 /**
- * Anybody can seal a result to another's key. Its reader then gets the signer's SQL text and column
- * names, which are checked against the plan first (ADR 0105).
+ * Anybody can sign a Task whose result is sealed to another party's key. The reader then sees SQL
+ * text and column names that the signer chose, so this file checks them against the plan that ran
+ * (ADR 0105).
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { noteOf, type Note } from '@scs/protocol/core';
@@ -21,7 +22,10 @@ const isSignedWith = async ({ spec }: SignedTask, keys: string): Promise<boolean
 
 /**
  * Warns if another key signed the Task, and its text can't be shown to match its plan. `keys` is
- * the reader's key folder. A Task without a presentation is planned again to be read.
+ * the reader's key folder.
+ *
+ * The column names come from the Task's presentation, an annotation that says how to print the
+ * result. A Task without one needs no warning, because reading it plans its text again.
  */
 export const uncheckedWarning = async (
   task: SignedTask,
@@ -38,7 +42,10 @@ export const uncheckedWarning = async (
   );
 };
 
-/** Puts the warning first, and the plan in the place of each statement's text, title and model. */
+/**
+ * Puts the warning first and shows the plan instead of each statement's SQL text. Drops the titles
+ * and lookalike models, which are unchecked too.
+ */
 export const withPlanForText = (answer: PrintableAnswer, { spec }: SignedTask, warning: Note): PrintableAnswer => {
   const { summary, lines } = describePlan(spec.sqlPlan ?? '');
   const sql = [summary, ...lines].map((line) => `-- ${line}`).join('\n');

@@ -20,13 +20,16 @@ const Value = z.object({
   mayBeBiased: z.boolean().optional(),
   isWithheld: z.boolean().optional(),
 });
-/** A stored format: later releases may only add optional fields. */
 const names = z.array(z.string()).exactOptional();
 const NoteKind = z.object({
   code: z.string(),
   about: z.object({ table: z.string().exactOptional(), columns: names, terms: names, sites: names }),
 });
 
+/**
+ * The printed rows and notes of each table. Files store this format, so later releases may only add
+ * optional fields.
+ */
 const Printed = z.array(
   z.object({
     rows: z.array(z.array(Value.extend({ clipped: Value.optional() }))),

@@ -1,4 +1,7 @@
-/** Plans the signed text of a Task again, with the planner of this release. */
+/**
+ * Plans the signed text of a Task again, with the planner of this release. If the signed plan
+ * follows from the text, this yields the presentation, which says how to print the result.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { vaultChoiceText, type TaskSpec, type VaultChoice } from '@scs/protocol/resources';
@@ -26,10 +29,14 @@ export interface Replanned {
 }
 
 const OTHER_VAULTS = 'the SQL text chooses other Vaults';
+/** Whether the Task asks the Vaults that its text chooses. True if the text chooses none. */
 const asksChosen = ({ coordination }: TaskSpec, chosen: VaultChoice | undefined): boolean =>
   !chosen || vaultChoiceText(chosen) === vaultChoiceText(coordination.vaults);
 
-/** Compares normal forms, which outlast small changes of the planner. Throws PlanError. */
+/**
+ * Checks the signed plan of a model fit or an audience against the new plan. `hasSumsOf` compares
+ * normal forms, which outlast small changes of the planner. Throws PlanError.
+ */
 const replannedRows = (spec: TaskSpec, { sqlPlan, vaults }: Pick<PlannedAudience, 'sqlPlan' | 'vaults'>): Replanned => {
   if (!asksChosen(spec, vaults)) return { problem: OTHER_VAULTS };
   const signed = questionOf(spec, '');
@@ -50,6 +57,7 @@ export const replan = async (spec: TaskSpec, catalogue: Catalogue): Promise<Repl
         return { problem: 'the fit has other columns than the SQL text' };
       return replannedRows(spec, { sqlPlan: encodeSqlPlan(plan), vaults });
     }
+    // If the text has an open preliminary question, the Task answers that question instead.
     const report = nextToAsk(planReport(source, catalogue, postgres));
     const isChosen = report.join
       ? report.join.namedVaults.every((name) => spec.join?.vaults.some(({ vault }) => vault === name))

@@ -1,4 +1,8 @@
-/** The SQL of the four usual joins. starters.ts chooses the tables and columns that fill it in. */
+/**
+ * The SQL of four common joins, as statements for a user to begin with. They read retailers'
+ * purchases, and most also an advertiser's contacts with people. starters.ts chooses the tables and
+ * columns that fill them in.
+ */
 import { quoteLiteral } from '@scs/protocol/core';
 import type { TableColumn } from '@scs/protocol/sql';
 
@@ -112,6 +116,12 @@ GROUP BY 1 ORDER BY 1;`,
   ];
 };
 
+/**
+ * Compares the people who got a campaign with those who were held out, in three steps:
+ * - `member` has each person of the campaign, with their group and first contact;
+ * - `person` adds whether they bought within the window, and how much they spent;
+ * - `arm` averages both numbers for each group.
+ */
 const lift = (need: Need, { id, purchases, follows, spend }: Names): string[] => {
   const arm = need('arm');
   const heldOut = need('heldOut');

@@ -20,7 +20,10 @@ export const JOIN_STARTERS = Object.keys(JOIN_QUESTIONS) as JoinStarter[];
 
 export interface OfferedTable {
   readonly table: Table;
-  /** Undefined where no cluster shows them. `partners` tells that a Vault takes part in joins. */
+  /**
+   * The Vaults that offer the table, or undefined where no cluster shows them. A Vault that takes
+   * part in joins has `partners`.
+   */
   readonly vaults: readonly { readonly vault: string; readonly partners?: readonly string[] }[] | undefined;
 }
 
@@ -73,14 +76,16 @@ interface Starter {
   readonly doubts: readonly string[];
 }
 
+/** Returns the text columns that can be grouped by and whose values the catalogue lists. */
 const listsIn = (table: Table): TableColumn[] =>
   ofType(table, 'text').filter(({ groupable, values }) => groupable && values);
+/** Finds the experiment's arm: the column that says whether a person is in the control group. */
 const armIn = (table: Table): TableColumn | undefined =>
   listsIn(table).find(({ values }) => values?.some((value) => HELD_OUT.test(value)));
 
 /**
- * The column's last value besides its `otherwise`. Campaigns are mostly listed by age, and a row
- * keeps the purchases that follow the newest.
+ * Returns the column's last listed value, apart from the catch-all `otherwise`. This is usually the
+ * newest campaign. A join keeps only a person's latest purchases, which follow that campaign.
  */
 const lastListed = ({ values, attribute: { derivation } }: TableColumn): string =>
   values!.findLast((value) => !('otherwise' in derivation) || value !== derivation.otherwise) ?? values![0]!;

@@ -1,4 +1,9 @@
-/** Reads a SQL Task that has run, by the presentation that it carries (ADR 0093). */
+/**
+ * Turns a SQL Task that has run into its answer. The Task carries a presentation: an annotation
+ * that says how to compute and print the rows from its noised sums (ADR 0093).
+ *
+ * "Release 4" is a version of this product, whereas a variable `release` is a Task's opened result.
+ */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Task, TaskSpec } from '@scs/protocol/resources';
 import { searchesKeys } from '@scs/protocol/sql';
@@ -78,7 +83,10 @@ export const answerOfTask = async (presentation: Presentation, release: Released
 
 const FIRST_FORMAT_WITH_PRINTED = 3;
 
-/** Whether an earlier release may have printed the result otherwise. */
+/**
+ * Whether an earlier version may have printed other numbers for this result. This holds for every
+ * proof from a saved file, where `printed` is a text or null, and for old presentation formats.
+ */
 const mayBeOlder = ({ printed }: TaskProof, presentation: Presentation): boolean =>
   printed !== undefined || formatOf(presentation) < FIRST_FORMAT_WITH_PRINTED;
 

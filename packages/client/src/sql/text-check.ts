@@ -1,4 +1,7 @@
-/** Checks that a Task's plan and its presentation follow from its SQL text (ADR 0093). */
+/**
+ * Checks that a Task's plan and its presentation follow from its SQL text, by planning the text
+ * again (ADR 0093). The presentation is the annotation that says how to print the result.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Task } from '@scs/protocol/resources';
@@ -40,6 +43,7 @@ export const sqlCheck = async (
   }
   const { problem, presentation } = await replan(task.spec, catalogue);
   if (!presentation) return { ...LINE, problem };
+  // Planning does not yield the design of a lookalike model, so that is copied from the Task.
   const planned = withDesignOf(carried.presentation, presentation);
   const isSame = isDeepStrictEqual(plannedParts(planned), plannedParts(carried.presentation));
   return { ...LINE, problem: isSame ? undefined : 'the presentation prints something else than the SQL text asks' };

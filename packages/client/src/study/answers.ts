@@ -1,6 +1,9 @@
 /**
  * Computes a study's result from the proofs of its Tasks. It asks no cluster, so `verify` gets the
  * same result from a folder.
+ *
+ * A `Run` records one Task of the study. Its `answers` identifies the question that it answers, and
+ * is absent if it only found bounds or keys. Runs with the same `attempt` work towards one answer.
  */
 import * as z from 'zod';
 import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
@@ -60,7 +63,10 @@ export const runsAnswering = (study: PlannedStudy, step: PlannedStep, runs: read
 export const openRun = async (proof: TaskProof, folders: KeyFolders): Promise<OpenedProof> =>
   openProof(proof, await requireFolderFor(proof.task, folders));
 
-/** After an edit that needs no other sums, such as a new ORDER BY, the new text presents them. */
+/**
+ * Opens a step's report. If its text was edited in a way that needs no other sums, such as a new
+ * ORDER BY, the Task's sums are presented by the new text.
+ */
 const reportAnswerOf = async (
   { catalogue }: PlannedStudy,
   report: Report,
@@ -128,7 +134,10 @@ const inStudy = (given: StepAnswer): StepAnswer => {
   return given.kind === 'sql' ? { ...given, answer: statementInStudy(given.answer) } : given;
 };
 
-/** Warns of main terms that noise hides. A rehearsal judges this by its fit without noise. */
+/**
+ * Warns of main terms that noise hides. Skips a rehearsal, a run on local files, because that
+ * judges them by its fit without noise.
+ */
 const inconclusiveWarnings = ({ fit, statistics, withoutNoise }: FitAnswer): Note[] => {
   const { trusted, coefficients, hiddenByNoise = [] } = statistics;
   if (withoutNoise || !trusted) return [];

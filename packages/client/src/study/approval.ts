@@ -1,4 +1,8 @@
-/** Foretells whether the owners' approvals cover a study's open steps and its total. */
+/**
+ * Predicts whether the owners' approvals cover a study's open steps and its total budget. An
+ * `Order` is an answer that is still to be paid for. An `OwnRule` is a Vault's note to this
+ * submitter, whose `statements` are the owners' decisions on single statements and on studies.
+ */
 import { standingOf } from '@scs/protocol/rules';
 import { ScsError } from '../errors.ts';
 import { inOneLine, type OwnRule } from '../permissions/own-rules.ts';
@@ -72,7 +76,9 @@ const obstacleIn = (quote: StudyQuote, { vault, statements }: OwnRule, now: numb
   return approvedTotalObstacle(quote, vault, countedInTotal, Number(approval.study.microRho));
 };
 
-/** Goes by the notes that the Vaults have sealed to the submitter. */
+/**
+ * Checks each Vault that takes only approved statements, by the note it sealed to the submitter.
+ */
 export const approvalObstacles = (quote: StudyQuote, rules: readonly OwnRule[], now: Date): ScsError[] =>
   rules
     .filter(({ rule }) => rule.statements === 'approved')

@@ -1,4 +1,8 @@
-/** Applies the file's expectations to its steps. */
+/**
+ * Applies a study's expectations to its steps. They are rough figures from the file, such as `{
+ * died: 7%, age: 61+-12 }`. A step's "need" is the factor by which they scale its claim on the
+ * budget.
+ */
 import type { FitSpec } from '@scs/protocol/plan';
 import { termName } from '@scs/statistics/fit';
 import { isBinary, type Cohort } from '../cohort/columns.ts';
@@ -15,8 +19,8 @@ import {
 import type { StepSpec, StudySpec } from './schema.ts';
 
 /**
- * Returns whether the cohort or a comparison has `expect`. No file of release 7 has these fields,
- * so each of those keeps its shares.
+ * Whether the cohort or a comparison has `expect`. Release 7 lacked these fields, so a file of that
+ * release keeps its shares of the budget.
  */
 export const statesExpectations = ({ cohort, steps }: StudySpec): boolean =>
   cohort.expect !== undefined ||
@@ -51,7 +55,10 @@ export const forForecast = ({ kind, columns = [] }: FitSpec, expected: Expectati
   return Object.fromEntries(Object.entries(expected).filter(([name]) => names.includes(name)));
 };
 
-/** The cohort's columns that a fit has as its outcome and its exposure. */
+/**
+ * Finds the cohort's columns that are a fit's outcome and exposure. The outcome is the fit's last
+ * column. The exposure is its first column without `step`, which marks a survival time.
+ */
 export const rolesIn = (fit: FitSpec, { columns }: Cohort) => {
   const find = (name = '') =>
     columns.find((one) => one.name === name) ?? columns.find((one) => one.name === name.toLowerCase());

@@ -14,8 +14,8 @@ import type { Spending } from './result.ts';
 import { microRhoOf } from './runs.ts';
 
 /**
- * Counts the Vaults that the study asks or has asked. Where no cluster shows the Vaults, they have
- * no names.
+ * Counts the Vaults that the study asks or has asked. Where no cluster shows the Vaults, they all
+ * have the empty name, so the longest list gives their number.
  */
 const vaultCountOf = (quote: StudyQuote): number => {
   const asked = ordersOf(quote).map(({ context }) => context.vaults.map(({ vault }) => vault));

@@ -50,7 +50,11 @@ export const flowOf = (criteria: readonly Criterion[], { counts, deviation, thre
   };
 };
 
-/** Grouping by person shows the planner that nobody counts twice, so no Task must seek a bound. */
+/**
+ * Writes the statement that counts people by `criteria_met`, the number of criteria that they meet
+ * before the first that they fail. The inner GROUP BY shows the planner that nobody counts twice,
+ * so no Task must search for a contribution bound.
+ */
 const flowSql = (rows: string, subject: string, criteria: readonly Criterion[]): string => {
   if (criteria.length === 0) return `SELECT count(DISTINCT ${subject}) AS people FROM (${rows}) people`;
   const cases = criteria.map(({ condition }, i) => `WHEN (${condition}) IS NOT TRUE THEN ${i}`);

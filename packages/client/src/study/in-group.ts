@@ -199,6 +199,7 @@ export class GroupStudy {
       runs,
       rules: await ownRulesIn(context.vaults, keysIfGiven(this.#settings)),
       now: this.#settings.now(),
+      // The feature `leftOutCounts` came with protocol version 8.
       isBelowVersion8: !(await groupHas(this.#kube && this.#settings, genesis, 'leftOutCounts')),
     });
     return { study, context, runs };
@@ -248,7 +249,10 @@ export class GroupStudy {
     return checkEscrow(url ? new Ledger(url, genesis, this.#settings) : undefined, { submitter, price, locked });
   }
 
-  /** The report needs every step, so an earlier one that does not open must stop the payments. */
+  /**
+   * Checks that the keys can open the results of earlier runs. The report needs every step, so a
+   * result that does not open must stop further payments.
+   */
   async #reportObstacles(standing: Standing, earlier: readonly Task[]): Promise<ScsError[]> {
     const keys = keysIfGiven(this.#settings);
     if (keys === undefined || !this.#kube) return [];
@@ -300,7 +304,8 @@ export class GroupStudy {
   }
 
   /**
-   * Waits for the Tasks that an earlier command left running. A failed one's step is open again.
+   * Waits for the Tasks that an earlier command left running. If a Task fails, its step counts as
+   * unanswered again.
    */
   async #awaitRunning(standing: Standing): Promise<void> {
     const kube = connect(this.#settings);

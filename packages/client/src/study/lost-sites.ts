@@ -1,4 +1,7 @@
-/** A study keeps the sites with which it began, and stops when one no longer takes its Tasks. */
+/**
+ * A study keeps the sites (Vaults) with which it began, and stops when one of them no longer takes
+ * its Tasks.
+ */
 import { missingText, type Coverage } from '@scs/protocol/task';
 import { ScsError } from '../errors.ts';
 import type { VaultAvailability } from '../task/vault-availability.ts';
@@ -9,8 +12,9 @@ import type { Run } from './runs.ts';
 export type LostSites = Coverage['missing'];
 
 /**
- * Returns the study's sites. New Vaults are taken in until something is paid. `runs` are the
- * cohort's, oldest first.
+ * Returns the study's sites. Once a run is paid, its sites stay. Until then they are the `serving`
+ * Vaults, unless a site of the last run has left, which must not shrink the study unnoticed. `runs`
+ * are the cohort's, oldest first.
  */
 export const sitesOf = (runs: readonly Run[], serving: readonly string[]): readonly string[] => {
   const paid = runs.findLast(({ microRho }) => microRho > 0);

@@ -1,4 +1,7 @@
-/** The statements by which a rehearsal finds a study's sizes and expectations in its files. */
+/**
+ * A rehearsal runs a study on local files. This file plans the statements by which it counts the
+ * people there, and finds rounded figures for the study's field `expect`.
+ */
 import { decimalText, isNumber, type PlannedRows } from '@scs/planner';
 import type { BaselineVariable } from '@scs/statistics/cohort';
 import { termName } from '@scs/statistics/fit';
@@ -41,7 +44,7 @@ const meanFigure = (
   deviation: number,
   { low, high }: { low: number; high: number },
 ): string | undefined => {
-  // Rounding must be fine beside the deviation, and keep the mean inside the range.
+  // The mean's rounding step must be small against the deviation and the distance to either end.
   const scale = Math.min(deviation, mean - low, high - mean);
   if (!(scale > 0)) return undefined;
   const meanStep = secondDigitOf(scale);

@@ -93,7 +93,8 @@ export const studyToApprove = (
     name,
     microRho: String(microRho),
     page: withMarksFact(page.map(([heading, lines]) => [heading, lines.map(inOneLine)])),
-    // A regression stands under both revisions, so the approval holds under either protocol.
+    // A regression is listed with the sums of both its revisions, so that the approval holds under
+    // either version of the protocol.
     steps: [
       ...steps.map((step) => ({ name: step.name, ...step.question })),
       ...steps.flatMap((step) => (step.revisedQuestion ? { name: step.name, ...step.revisedQuestion } : [])),

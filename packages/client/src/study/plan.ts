@@ -62,11 +62,17 @@ interface Asked {
   readonly vaults: VaultChoice | undefined;
   /** The form in which a Vault compares it with its approvals. */
   readonly question: { readonly sqlPlan: string; readonly terms?: string };
-  /** A regression's question with the sums of revision 2. The group and its owners decide. */
+  /**
+   * A regression's question with the extra sums of revision 2. The group's protocol version and the
+   * owners' approvals decide which of the two is asked.
+   */
   readonly revisedQuestion?: Asked['question'];
   /** Its need for budget, where a comparison of risks has 1. */
   readonly weight: number;
-  /** Only an effect has it: the factor on `weight` that follows from the file's expectations. */
+  /**
+   * The factor on `weight` that follows from the file's expectations. It is set only for a step
+   * that estimates an effect: a comparison or a fit.
+   */
   readonly need?: number | undefined;
   /** The outcome and the exposure of an effect. */
   readonly mainColumns?: readonly string[];
@@ -108,7 +114,10 @@ export interface PlannedStudy extends PlannedCohort {
   readonly steps: readonly PlannedStep[];
 }
 
-/** Without a day, the planner's advice would be to write current_date. */
+/**
+ * Stands in for today, which a study must not depend on. Without any day, the planner would advise
+ * the user to write current_date.
+ */
 const ANY_DAY = '2000-01-01';
 /** Throws ScsError if the statement depends on the current date. */
 const checkUndated = <Planned extends Pick<Report, 'today'>>(planned: Planned): Planned => {
@@ -198,7 +207,8 @@ const planSql = (cohort: PlannedCohort, sql: string, path: Path): Asked & Method
   const written = withCohortIfRead(sql);
   const prefixLength = written.length - sql.length;
   const textBefore = (position: number): string => sql.slice(0, Math.max(0, position - prefixLength));
-  // Plan the text as written to locate a refusal. The text that is asked ignores its layout.
+  // The text is first planned as written, so that an error points to its line in the file. The Task
+  // asks `piece`, the same text on one line and without comments.
   atField(file, path, () => reportOf(cohort, written), textBefore);
   const planned = reportOf(cohort, withCohortIfRead(piece));
   const { statements, join } = planned.report;

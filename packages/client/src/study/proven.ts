@@ -1,4 +1,7 @@
-/** Reads a study's spending from what the masters certified, because nobody signs its record. */
+/**
+ * Checks a study's record of its spending against the proofs of its Tasks. The record lists the
+ * study's runs, one for each Task. Nobody signs it, whereas the masters certify the proofs.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { decodeRecord } from '@scs/protocol/log';
@@ -62,6 +65,7 @@ const chargedVaults = (proof: TaskProof): string[] => {
 };
 
 const sitesProblem = (proof: TaskProof, sites: readonly string[]): string | undefined => {
+  // The survivors are the Vaults whose outputs are in the result.
   const answered = recordsOfRounds(proof).at(-1)?.survivors ?? [];
   const absent = sites.find((site) => !answered.includes(site));
   if (absent !== undefined) return `lacks the answer of ${JSON.stringify(absent)}`;

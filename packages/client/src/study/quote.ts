@@ -1,4 +1,10 @@
-/** Prices all steps of a study, and finds all that would stop one of them. It pays nothing. */
+/**
+ * Prices all steps of a study, and finds all that would stop one of them. It pays nothing.
+ *
+ * A step's share is its part of the submitter's budget, in percent. A `Run` is a Task that exists
+ * already, and a `RunNote` is the annotation that ties a Task to its step. `site` names one Vault
+ * for a step that asks each Vault alone, and is undefined otherwise.
+ */
 import { formatEpsilon, type Note } from '@scs/protocol/core';
 import type { SqlSource } from '@scs/planner';
 import type { AskOptions, FitOptions } from '../api/options.ts';
@@ -216,7 +222,8 @@ const orderFor = async (standing: Standing, step: PlannedStep, note: RunNote, qu
     tasks,
     precision,
     assumes: assumes && messageIn('study', assumes),
-    // The study as a whole is held against the approvals, and against the budget that is left.
+    // These two are dropped, because approvals and remaining budget are checked for the whole
+    // study.
     warnings: warnings.filter(({ code }) => code !== 'approval-lacking').map(noteInStudy),
     obstacle: obstacle?.code === 'BudgetExhausted' ? undefined : obstacle,
   };

@@ -24,6 +24,7 @@ interface History {
   readonly runs: readonly Run[];
   readonly rules: readonly Pick<OwnRule, 'statements'>[];
   readonly now: Date;
+  /** Whether the group's protocol version is below 8. */
   readonly isBelowVersion8: boolean;
 }
 

@@ -16,7 +16,10 @@ export interface FlowStage {
   readonly remaining: Estimate | null;
 }
 
-/** Its intervals cover the noise, and the people of suppressed counts. */
+/**
+ * The flow chart of the cohort's selection. Its intervals allow for the noise, and for the people
+ * in suppressed counts.
+ */
 export interface Flow {
   readonly kind: 'flow';
   /** The consenting people of the cohort's statement, before any criterion. */
@@ -30,7 +33,10 @@ export interface Flow {
   readonly methods: readonly string[];
 }
 
-/** Only a rehearsal has `truth`. The answers of SQL and of fits hold their own. */
+/**
+ * `truth` is the answer without noise, which only a rehearsal on local files knows. The answers of
+ * SQL and of fits carry their truth inside `answer`.
+ */
 export type StepAnswer =
   | { readonly kind: 'flow'; readonly answer: Flow; readonly truth?: Flow | undefined }
   /** For `sites`, each group is a Vault, and all standardised differences are null. */
@@ -57,7 +63,7 @@ export type StepResult = StepAnswer & {
   readonly sql: string;
   readonly spent: Spending;
   readonly tasks: readonly string[];
-  /** All that its reader must see, those of `answer` included. */
+  /** All warnings about the step, including those of `answer`. */
   readonly warnings: readonly Note[];
 };
 
@@ -66,23 +72,27 @@ export interface PaidRun {
   readonly step: string;
   readonly task: string;
   readonly rho: number;
+  /** A Task is `replaced` if it did not fail, but no current step uses it. */
   readonly outcome: 'used' | 'failed' | 'replaced';
 }
 
 /** The side of "no effect" on which a 95 % interval lies. */
 export type Conclusion = 'higher' | 'lower' | 'inconclusive';
 
-/** Counts the runs whose conclusion is the one without noise. */
+/** Says how often repeated rehearsals reach the same conclusion as the analysis without noise. */
 export interface Repeats {
   readonly runs: number;
   readonly effects: readonly {
     readonly step: string;
+    /** The name of the effect. */
     readonly of: string;
     readonly conclusion: Conclusion;
+    /** The number of runs that reached `conclusion`, which is the conclusion without noise. */
     readonly kept: number;
     /** The runs without an interval, or with a fit that is not trusted. None counts as kept. */
     readonly failed: number;
   }[];
+  /** The number of runs in which every effect kept its conclusion. */
   readonly allKept: number;
 }
 

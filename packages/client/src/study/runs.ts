@@ -27,19 +27,22 @@ const RunNote = z.object({
   step: z.string(),
   /** Set if the step asks each Vault alone. */
   site: z.string().optional(),
-  /** The Tasks with the same value work towards one answer, as by finding its bounds. */
+  /**
+   * Tasks with the same value work towards one answer: they find its bounds or keys, or give it.
+   */
   attempt: z.string(),
   /** Every step's share at that time, in percent. */
   shares: z.array(z.tuple([z.string(), z.number().positive()])),
-  /** The cohort's tables and choice of Vaults, and the Vaults that this gave. */
+  /** A digest of the cohort's tables, its choice of Vaults and the usage (`cohortKeyOf`). */
   cohort: z.string(),
+  /** The Vaults that the cohort's choice gave. */
   sites: z.array(z.string()),
   /** Absent in the notes of release 7. */
   format: z.int().optional(),
 });
 export type RunNote = z.infer<typeof RunNote>;
 
-/** A stored format: later releases may only add optional fields. */
+/** One Task of a study. This is a stored format: later releases may only add optional fields. */
 export const Run = RunNote.extend({
   task: z.string().regex(/^[a-z\d][a-z\d.-]*$/),
   created: z.string(),
@@ -49,14 +52,17 @@ export const Run = RunNote.extend({
   /** The most that it took from each Vault's budget, or may still take. */
   microRho: z.int().min(0),
   vaults: z.array(z.string()),
-  /** Absent if it only found bounds or keys. */
+  /**
+   * Identifies the question that the Task answers, by the digests of its text and plan, its usage
+   * and its choice of Vaults. Absent if it only found bounds or keys.
+   */
   answers: z.object({ text: z.string(), plan: z.string(), usage: z.string(), choice: z.string() }).optional(),
 });
 export type Run = z.infer<typeof Run>;
 
 export const digestOf = (...parts: readonly unknown[]): string => hash('sha256', JSON.stringify(parts)).slice(0, 32);
 
-/** Either revision answers a step, so an upgrade of the group opens no step again. */
+/** Omits the revision of a fit's method, so that a step stays answered after a group's upgrade. */
 const FitTerms = z.object({ fit: FitSpec.omit({ revision: true }) });
 
 interface QuestionDigests {
@@ -78,8 +84,8 @@ const digestsOfReport = (sql: string, keys: readonly (string | undefined)[]): Qu
 });
 
 /**
- * Identifies a step's question in two ways. The text's digest outlasts an upgrade of the planner,
- * and the plan's an edit of no effect.
+ * Identifies a step's question in two ways. The text's digest still matches after an upgrade of the
+ * planner. The plan's digest still matches after an edit that needs no other sums.
  */
 export const digestsOf = (step: PlannedStep): QuestionDigests => {
   const { source, question } = step;
@@ -138,7 +144,10 @@ export const chargeOf = (task: Task, others: readonly Task[], least: bigint): nu
   return Number(total(rounds.map((index) => atLeast(roundRho(training.value, index, totalMicroRho)))));
 };
 
-/** The charge of one Task or round. A round of `spec.train` is unknown here, and counts as zero. */
+/**
+ * Like `chargeOf`, but also takes a single round of a fit, and returns only that round's charge.
+ * The charge of a round of `spec.train` is unknown here, and counts as zero.
+ */
 export const ownChargeOf = (task: Task, least: bigint): number => {
   const { round, fit, privacy } = task.spec;
   if (!round) return chargeOf(task, [], least);
@@ -216,7 +225,10 @@ export const cohortKeyOf = ({ rows, choice, file }: PlannedCohort): string =>
 
 export const shareOf = ({ shares, step }: RunNote): number => new Map(shares).get(step) ?? 0;
 
-/** A share that was copied from the rounded figure of --explain is no edit. */
+/**
+ * A run still answers a step if it had this part of the share that the file states, because the
+ * user may have copied the rounded figure of --explain.
+ */
 const SAME_SHARE = 0.99;
 
 /** The choices of Vaults that a Task of this step may have, as texts. */

@@ -29,12 +29,13 @@ export const sharesOf = (claims: readonly Claim[], total: number, spent: number)
   return claims.map(({ settled, weight }) => settled ?? inHundredths(PROPOSED_PART * perWeight * weight));
 };
 
-/** One hopeless step must not take all: beside it, another effect keeps a fiftieth as much. */
+/** Limits the ratio between two effects' weights, so that one hopeless step can't take it all. */
 const MAX_WEIGHT_RATIO = 50;
 
 /**
- * Redistributes the weight of the steps that have a `need`, so that noise widens their intervals
- * about equally. Descriptive steps have no sampling error to compare with, and keep theirs.
+ * Redistributes the weight among the steps that estimate an effect, so that noise widens their
+ * intervals about equally. These steps have a `need`, a factor on their weight, and their total
+ * weight stays the same. Descriptive steps have no sampling error to compare with, and keep theirs.
  */
 export const weightsByNeed = (
   steps: readonly { readonly weight: number; readonly need?: number | undefined }[],

@@ -14,8 +14,9 @@ const tokensOf = (text: string, postgres: Postgres) => {
 };
 
 /**
- * The piece in one line, without comments and a final semicolon. It can't reach beyond the
- * parentheses around it, so it means what an owner reads. Throws ScsError.
+ * Returns a statement or a condition on one line, without comments and a final semicolon. Its
+ * parentheses must match, so that it can't break out of those that are put around it, and means
+ * what an owner reads. Throws ScsError.
  */
 export const pieceOf = (text: string, postgres: Postgres): string => {
   const scanned = tokensOf(text, postgres);
@@ -32,7 +33,8 @@ export const pieceOf = (text: string, postgres: Postgres): string => {
     const space = i > 0 && start > tokens[i - 1]!.end ? ' ' : '';
     return space + bytes.toString('utf8', start, end);
   });
-  // A text that continues on the next line can hold a comment, which would read like a condition.
+  // PostgreSQL continues a quoted text across lines, with comments in between. Printed on one line,
+  // such a comment would read like a condition.
   if (words.some((word) => /[\r\n]/.test(word))) throw invalid('Write each quoted text on one line.');
   return words.join('');
 };

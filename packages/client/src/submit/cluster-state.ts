@@ -42,8 +42,9 @@ export const vaultRequirementsOf = (spec: TaskSpec, plan: Plan | undefined): Vau
 });
 
 /**
- * Estimates the budget that the Vaults have left for the task. `shown` has the odometers of each
- * domain that the plan reads. With `vaults`, only those count that the task would ask.
+ * Estimates the budget that the Vaults have left for the task. `shown` has a list of odometers, the
+ * public records of each Vault's spending, for each domain (table) that the plan reads. If `vaults`
+ * is given, only the Vaults that accept the task count.
  */
 export const budgetFrom = (
   shown: readonly (readonly PublicOdometer[])[],
@@ -58,13 +59,17 @@ export const budgetFrom = (
   const isAsked = ({ vault }: PublicOdometer): boolean => (plan.vault ?? vault) === vault && (able?.has(vault) ?? true);
   const asked = shown.map((odometers) => odometers.filter(isAsked));
   const tightest = tightestOdometers(asked, plan.usage, { limit, share }, submitter);
-  // A Domain shows only so many odometers, and the other Vaults are taken to have no less.
+  // A Domain shows a limited number of odometers. The other Vaults are assumed to have at least as
+  // much left, so they count towards the quorum.
   const unshown = able ? able.size - tightest.length : 0;
   const quorum = Math.max(1, spec.coordination.quorum - unshown);
   return { ...estimateBudget(tightest, plan, quorum, submitter), actorShare: share };
 };
 
-/** A list for each domain. The Vaults of a join differ in their domain, and make one list. */
+/**
+ * Reads one list of entries for each domain. For a join it returns a single list, in which each
+ * member Vault has the entries of its own side's domain.
+ */
 const inEachDomain = async <T extends { readonly vault: string }>(
   { join }: Pick<TaskSpec, 'join'>,
   domains: readonly string[],

@@ -157,8 +157,8 @@ const distinctErrors = (errors: readonly ExpectedError[]): ExpectedError[] => {
 };
 
 /**
- * Returns nothing for a training, which has its own forecast. `subjectsAtMost` comes from the size
- * bands, if they are known.
+ * Returns nothing for a SQL report or a training, which have their own forecasts. `subjectsAtMost`
+ * comes from the Vaults' size bands, if they are known.
  */
 export const expectedError = (plan: Plan, sum: NoisedSum, subjectsAtMost = 0): NoiseForecast => {
   if (reportOf(plan) || trainingOf(plan.compute)) return { errors: [], warnings: [] };

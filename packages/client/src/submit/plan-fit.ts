@@ -25,6 +25,7 @@ export const planManifestFit = async (
   const vaults = coordination.vaults && vaultChoiceText(coordination.vaults);
   const options = { ...fit, usage, maxFee, vaults, epsilon: privacy.epsilon, fresh: true };
   const quoteWith = async (kube: Parameters<typeof quoteInGroup>[3]['kube']) => {
+    // Without a cluster, `groupHas` gets no settings, and goes by the genesis.
     const hasWeightedFits =
       fit.method !== undefined || (await groupHas(kube && settings, rules.genesis, 'weightedFits'));
     const hasRevisedFits =

@@ -166,7 +166,7 @@ const withBoundsFound = async (
   if (!runner || missingBounds === 'refuse')
     throw new ScsError('BoundsUnknown', missingBoundsText(preparation, price, runner !== undefined, missingBounds));
   const obstacle = obstacleTo(plannedRequests(preparation), quoteContext);
-  // The budget that the Vaults show lacks what a resumed report has spent already.
+  // A resumed report has paid a part already. The check would count that part a second time.
   if (obstacle && !runner.isResuming) throw forManifest(obstacle);
   settings.err(earlierTasksNotice(preparation, price));
   const { bounded } = await findBounds(preparation, runner);
@@ -254,7 +254,8 @@ const fetchQuoteContext = async (planning: Planning, report: Report, terms: Term
   const { settings, userSettings, policy, options } = planning;
   const quoteWith = (kube?: KubeAccess): Promise<QuoteContext> => reportQuoteContext(report, policy, terms, kube);
   if (isOffline(userSettings)) return quoteWith();
-  // A plan that must come out the same again can't do without a cluster that is slow.
+  // With `earlierTasks`, planning again must give the same plan. So a slow cluster is waited for,
+  // and is not replaced by assumed Vaults.
   if (options.earlierTasks) return quoteWith(connect(settings));
   return (await tryCluster(settings, quoteWith)) ?? quoteWith();
 };
@@ -291,7 +292,8 @@ const prepareReport = async (
 ): Promise<Preparation> => {
   const { settings, genesis, missingBounds, options } = planning;
   const budgetRequest = budgetRequestOf(planning, spec, quoteContext);
-  // Without a runner, nothing shows whether a Vault takes only approved statements.
+  // Measuring what clipping takes from each cell needs a newer protocol. It stays off without a
+  // runner, because nothing then shows whether a Vault takes only approved statements.
   const cellLossesInGroup = runner ? groupHas(settings, genesis, 'cellLosses') : Promise.resolve(false);
   const hasCellLosses = await (options.earlierTasks ? cellLossesInGroup : cellLossesInGroup.catch(withoutFeature));
   const setting = {
@@ -302,7 +304,7 @@ const prepareReport = async (
   return prepare(report, budgetRequest, setting, runner ?? { stored: () => Promise.resolve([]) });
 };
 
-/** Only a preview plans with stand-ins. */
+/** Whether the Task will be signed. Only a preview plans with stand-ins for missing bounds. */
 const willSign = ({ missingBounds }: Planning): boolean => missingBounds !== 'stand-in';
 
 const withNewPlan = async (planning: Planning, unplanned: TaskSpec, report: Report): Promise<PlannedManifest> => {

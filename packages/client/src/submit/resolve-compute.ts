@@ -49,7 +49,7 @@ const modelAfterZeros = (training: PlanTraining, model: ModelState | undefined, 
   return next;
 };
 
-/** Throws ScsError for a module that the slices would refuse. */
+/** Throws ScsError for a WebAssembly module that the slices, which run it, would refuse. */
 export const checkModule = ({ module: code }: TaskSpec, compute: PlanCompute): void => {
   const { program } = compute;
   if (program.kind !== 'module' || code === undefined) return;
@@ -74,7 +74,10 @@ const inputLines = (input: PlanInput, place: number, describe: DescribePredicate
   return [[name, `${input.column}, clipped to ${input.low}..${input.high}`]];
 };
 
-/** A plan encodes a rule on a kept feature as a feature with that single condition. */
+/**
+ * Whether the feature reads a kept feature, which an earlier task left in the Vaults. A plan
+ * encodes a rule on a kept feature as a feature with that single condition.
+ */
 const readsKept = ({ where }: PlanFeature): boolean =>
   where.flat().some(({ column }) => column.startsWith(keptColumn('')));
 

@@ -67,7 +67,7 @@ export interface ExpectedAccuracy {
   readonly vaults: number;
   /** Set if the cluster shows that the Vaults will share their noise. */
   readonly noiseShares?: NoiseShares | undefined;
-  /** Set if no cluster shows the Vaults, and so many might share it. */
+  /** Set if no cluster shows the Vaults, and the policy would let this many share their noise. */
   readonly mayShareNoise?: true;
   readonly errors: readonly ExpectedError[];
   readonly privacyLoss: PrivacyLoss;
@@ -228,8 +228,8 @@ const canShareNoise = (plan: Plan, count: number, policy: Policy): boolean => {
 };
 
 /**
- * Predicts the errors and the privacy loss. With unknown shares, the error is that of whole noise,
- * and the loss that of shared noise.
+ * Predicts the errors and the privacy loss. If it is unknown whether the Vaults share their noise,
+ * each figure takes its worse case: the error assumes that they don't, and the loss that they do.
  */
 const expectedOf = (
   plan: Plan,
@@ -263,6 +263,7 @@ export const withAvailability = (
   quorum: number,
 ): ResolvedTask => {
   const { plan, policy, submitter, affiliation } = resolved;
+  // `able` Vaults accept the task. `asked` are those of them that also have the budget for it.
   const { able, asked } = availability;
   const answering = asked.length >= quorum ? asked : able;
   const bands = answering.map(({ sizeBand }) => sizeBand);

@@ -1,6 +1,9 @@
 /**
- * Reads one line under `columns` or `fields` of a table file, such as `age: { type: integer }`.
- * Each function throws LineFault. The texts beside the readers are examples for its message.
+ * Reads one line under `columns` or `fields` of a table file, such as `age: { type: integer }`. A
+ * field is a stored value, and a column is derived from a field for queries.
+ *
+ * Each function throws LineFault. A text such as 'from: age' that is passed to a reader is the
+ * example in its error message. `within` validates a value against a schema.
  */
 import {
   ColumnDefinition,

@@ -101,6 +101,7 @@ interface Reading {
 }
 /** `item` is the value of the setting that chose the reader, and `from` is the field's name. */
 type Reader = (item: Item, settings: Settings, from: string) => Reading;
+/** The further settings of a column whose values form a fixed set of groups. */
 const GROUPED = ['groupable', 'finest'];
 
 /** Reads a list of texts or of numbers. Without a `type`, the way they are written decides. */

@@ -43,10 +43,13 @@ const KEYS = [
 const ROWS = ['one-per-subject', 'many', 'without-people'] as const;
 
 export interface TableFile {
-  /** One change for each table, families first. They are incomplete unless `isWellFormed`. */
+  /**
+   * One change for each table, with a family such as `study` before its table `study.patient`. The
+   * list is incomplete unless `isWellFormed`.
+   */
   readonly changes: readonly Extract<CatalogueChange, { kind: 'setTable' }>[];
   readonly isWellFormed: boolean;
-  /** Lists the file's own faults and, given the base catalogue, those of the outcome. */
+  /** Lists the file's own faults. Given a base, it adds those of the resulting catalogue. */
   readonly faultsOn: (base: Catalogue | undefined) => readonly string[];
 }
 

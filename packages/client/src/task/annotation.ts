@@ -5,6 +5,9 @@
  *   {"format":1,"planner":2,"content":"<JSON, compressed by Brotli, in base64>","signature":"..."}
  *
  * The key that signed the Task signs the other three fields, with the Task's terms and nonce.
+ *
+ *
+ * The presentation itself says how to compute and print the rows of an answer from its noised sums.
  */
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { encodeCanonical, parseJsonAs, sign, unlessMalformed, utf8, verifySignature } from '@scs/protocol/core';
@@ -21,6 +24,7 @@ export const PRESENTATION = `${GROUP}/presentation`;
 const MAX_ANNOTATION_BYTES = 256 * 1024;
 /** A presentation gets this many of them, and its sealed histograms up to 66 KiB more. */
 const MAX_CONTENT_LENGTH = 128 * 1024;
+/** The room that is left for a manifest's own annotations. */
 export const MAX_OWN_ANNOTATION_BYTES = 56 * 1024;
 const MAX_JSON_BYTES = 16 * 1024 * 1024;
 const BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } };

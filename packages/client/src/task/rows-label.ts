@@ -10,7 +10,10 @@ import type { KubeAccess, TaskSelection } from '../kube/client.ts';
 export const ROWS_LABEL = `${GROUP}/rows`;
 /** No question looks for this value. */
 export const OF_NO_USE = 'none';
-/** A few needless Tasks cost less than their labels, and many labels would hold up the question. */
+/**
+ * A question sets labels only if at least `least` are due, because listing a few needless Tasks is
+ * cheaper than labelling them. It sets at most `most`, so that it is not held up for long.
+ */
 export const LABELLED_AT_ONCE = { least: 20, most: 100, parallel: 10 } as const;
 
 export type TaskAccess = Pick<KubeAccess, 'namespace' | 'tasks' | 'labelTask'>;

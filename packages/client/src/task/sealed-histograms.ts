@@ -44,8 +44,9 @@ const unsealed = async (text: string, resultSeed: string): Promise<PlanHistogram
 };
 
 /**
- * The sealed histograms of a manifest that is signed again with its plan. An edit may have changed
- * the result key, so they are sealed again, and that takes `resultSeed`. Throws ScsError.
+ * Returns the sealed histograms for a manifest that is signed again with its plan. If its old
+ * signature fails, an edit may have changed the result key. The histograms are then opened with
+ * `resultSeed` and sealed again. Throws ScsError.
  */
 export const keptHistograms = async (
   earlier: Pick<Task, 'metadata' | 'spec'>,

@@ -47,9 +47,9 @@ type Manifest = z.infer<typeof Manifest> & { readonly places: YamlPositions };
 
 export interface CompletedSpec {
   readonly spec: TaskSpec;
-  /** Present if the spec is a report in SQL. */
+  /** Says how to print the result. Present if the spec is a report in SQL. */
   readonly presentation?: Presentation | undefined;
-  /** They are sealed into the presentation. */
+  /** The histograms from which the plan's bounds were chosen. The presentation has them sealed. */
   readonly histograms?: PlanHistograms | undefined;
 }
 
@@ -125,6 +125,11 @@ const asGiven = ({ metadata, spec }: Manifest, written: TaskSpec): Pick<Task, 'm
   spec: TaskSpec.safeParse({ ...written, authorization: spec['authorization'] }).data ?? written,
 });
 
+/**
+ * Returns the presentation of a Task with SQL. A report keeps any lookalike model's design from the
+ * manifest's earlier annotation, because planning does not yield it. A fit or an audience gets an
+ * empty presentation.
+ */
 const presentationToSign = ({ spec, presentation }: CompletedSpec, manifest: Manifest): Presentation | undefined => {
   const earlier = manifest.metadata.annotations?.[PRESENTATION] ?? '';
   if (presentation) return withDesignOf(unverifiedPresentation(earlier), presentation);

@@ -77,13 +77,14 @@ const exclusionReasonOf = (
   const { actors, active, programs } = slots[0]!;
   if (submitter !== undefined && actors && !actors.includes(submitter)) return 'ActorNotPermitted';
   if (active === false) return 'EnterpriseNotActive';
-  // The masters list programs beside actors from the version that also brings kept features.
+  // Slots list `programs` from the protocol version that introduced kept features. So a slot with
+  // `actors` but without `programs` shows that an older version is in force.
   if (keepsFeatures && actors && !programs) return OLD_VERSION;
   if (program === undefined || !programs) return undefined;
   return programs.includes('all') || programs.includes(program) ? undefined : NO_PROGRAM;
 };
 
-/** The most Vaults that a choice can ask, in a domain with that many places. */
+/** The most Vaults that a choice can ask, in a domain that has room for `places` Vaults. */
 export const mostVaults = ({ names, largest = Infinity }: VaultChoice = {}, places: number): number =>
   Math.min(places, largest, names?.length ?? Infinity);
 
@@ -162,7 +163,7 @@ export const availabilityOf = (
   const { choice } = asking;
   const { accepting, excluded } = splitByAcceptance(chosenSlots(choice, serving), domains, asking);
   const able = largestVaults(choice, accepting);
-  // The largest are chosen among those that take the task, so a result lacks none of the others.
+  // `largest` chooses only among accepting Vaults, so the excluded ones don't count as missing.
   const unable = choice?.largest !== undefined && able.length > 0 ? [] : excluded;
   const exhausted = new Set(budget?.vaults.filter(({ tasks }) => tasks === 0n).map(({ vault }) => vault));
   return {

@@ -16,6 +16,11 @@
  * - settlement.json: the task's Merkle path {index, count, path} in its batch, once settled.
  *
  * JSON files and leaves use the canonical encoding.
+ *
+ *
+ * A leaf is an entry of the masters' state, with the certificate that proves it. The survivors are
+ * the Vaults whose outputs are in the result. A wide task has so many Vaults that its record is
+ * stored in pieces.
  */
 import * as z from 'zod';
 import { Catalogue, semanticVersion } from '@scs/protocol/catalogue';

@@ -1,4 +1,7 @@
-/** Checks of a join (rule J4). No arithmetic ties its numbers to the Vaults' releases. */
+/**
+ * Checks of a join (rule J4). The joiner is the enclave that matches the Vaults' rows. Unlike a
+ * sum, its result can't be checked by arithmetic, so it rests on attestation and on any replay.
+ */
 import { JOIN, joinedCommitment, type TaskRecord, type TaskResult } from '@scs/protocol/task';
 import { check, skipCheck, type ProofCheck } from './check.ts';
 import { mismatchProblem, type VerifyContext } from './context.ts';
@@ -8,7 +11,7 @@ export const joinedProblem = ({ joined }: TaskRecord, result: TaskResult): strin
     ? undefined
     : 'the result is not the one that the joiner committed to';
 
-/** A join that nobody has challenged has no such line. */
+/** Reports the replay that a challenge of the join caused. Without one, there is no check. */
 const replayChecks = ({ reviews }: TaskRecord): readonly ProofCheck[] => {
   const review = reviews?.find(({ step }) => step === JOIN);
   if (!review) return [];

@@ -2,6 +2,8 @@
  * Checks of the request: manifest, record, history, envelope, plan and Vaults (rules N5, N6, T2,
  * E1, E2, S6, M4). Each check states a claim, and its function returns a problem, or undefined if
  * the claim holds. A leaf is an entry of the masters' state, with the certificate that proves it.
+ * The envelope is the certified order that the Vaults carry out. A record has a part for each
+ * Vault, and its survivors are the Vaults whose outputs are in the result.
  */
 import {
   addressOf,
@@ -238,7 +240,8 @@ const resolutionProblem = (
   const attributesOf = (vault: string): typeof ownAttributes =>
     vault === certified.plan?.vault ? ownAttributes : undefined;
   const policy = policyOf(context, Number(envelope().policyVersion));
-  // A later version refuses some plans and allows others, and the masters accepted this one.
+  // Protocol versions differ in which plans they allow. The masters accepted this plan, so it is
+  // enough that one of these two versions resolves it.
   for (const protocol of [INTRODUCED_IN.sqlReports, NEWEST_PROTOCOL]) {
     const resolved = resolveTerms(task.spec, catalogue, policy, certified.epoch, attributesOf, protocol);
     if (!resolved.ok) continue;

@@ -1,5 +1,6 @@
 /**
  * Checks of a training: each round, the links between rounds, and each model update (rules I1, I2).
+ * A round's evidence has `next`, the sealed model for the following round, if the training goes on.
  */
 import { isCanonicallyEqual, parseSym } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';

@@ -1,4 +1,8 @@
-/** Checks of the sum (rules M2, M3). They are arithmetic, so they don't rely on any enclave. */
+/**
+ * Checks of the sum (rules M2, M3). Each Vault's output is hidden by masks that cancel out in the
+ * total, and the Vault signs a commitment to it. Commitments can be added up, so these checks are
+ * arithmetic and rely on no enclave. A join has other checks, in join.ts.
+ */
 import {
   masksProblem,
   releasedSum,

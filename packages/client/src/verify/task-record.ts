@@ -1,5 +1,7 @@
 /**
- * Decodes a task's record from a leaf. Even a certified record is validated like untrusted input.
+ * Decodes a task's record from a leaf, an entry of the masters' certified state. Even a certified
+ * record is validated like untrusted input. A wide task has so many Vaults that its leaf holds only
+ * the record's head, and `parts.json` holds the long lists.
  */
 import * as z from 'zod';
 import { decodeCanonical, fromHex, hex, rejectionCodes, unlessMalformed, type Rejection } from '@scs/protocol/core';

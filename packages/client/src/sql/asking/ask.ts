@@ -1,13 +1,14 @@
 /**
  * Asks a planned report, and prints nothing. These are the steps:
  *
- *   stored/      reuse what earlier Tasks have released
- *   keys/        find the values of free text, by private partition selection
- *   bounds/      choose each sum's contribution bound, from a histogram that a first Task buys
- *   budget/      split the budget among the sums, and spend only what the target error takes
+ * - stored/: reuse what earlier Tasks have released;
+ * - keys/: find the values of free text, by private partition selection;
+ * - bounds/: choose each sum's contribution bound, from a histogram that a first Task buys;
+ * - budget/: split the budget among the sums, and spend only what the target error takes.
  *
  * `@scs/statistics/answer` then estimates the true values, and gives their confidence intervals.
- * `prepare` is free. Each preliminary question is asked first, as a report of its own.
+ * `prepare` is free. Each preliminary question is asked first, as a report of its own. Budgets are
+ * in rho, the privacy cost that adds up over Tasks. A `release` is a Task's opened result.
  */
 import {
   printableStatement,
@@ -59,7 +60,11 @@ const answerPreliminary = async (
   return prepare(answered, left, preparation.setting, runner);
 };
 
-/** Gives each preliminary question its budget, and the report the rest. Throws ScsError. */
+/**
+ * Prepares each preliminary question with its share of the budget, and the report with the rest.
+ * Such a question asks for a key's values or a subquery's rows, without which the report can't be
+ * planned. Throws ScsError.
+ */
 export const prepare = async (
   report: Report,
   budgetRequest: BudgetRequest,

@@ -60,8 +60,8 @@ export const termsOf = (
 });
 
 /**
- * Divides the remaining budget among `--questions`. Where no budget is left, the question is
- * refused for that reason, or is stored.
+ * Divides the remaining budget among `--questions`. If none is left, `most` stands in for it,
+ * because the question is then either refused for lack of budget or answered by a stored result.
  */
 const pacingOf = (questions: number | undefined, most: number, { leftRho }: QuoteContext): Target['pacing'] => {
   if (questions === undefined) return undefined;
@@ -71,8 +71,9 @@ const pacingOf = (questions: number | undefined, most: number, { leftRho }: Quot
 };
 
 /**
- * The first Task may be charged `leastCharge` although it spends less, and that must fit under
- * budget pacing's cap too. The answer takes all of the returned rho but `BOUND_SEARCH.share`.
+ * Returns the rho that a question may plan with, so that its two Tasks stay under the pacing `cap`.
+ * The Task that finds bounds spends `BOUND_SEARCH.share` of that rho, but is charged at least
+ * `leastCharge`. The answering Task spends the rest, which must thus fit into `cap - leastCharge`.
  */
 const rhoUnderCap = (cap: number, leastCharge: number): number => {
   const affordsTwoTasks = cap >= 2 * leastCharge;

@@ -48,6 +48,7 @@ export interface Connection extends Waiting {
 
 interface Opened {
   readonly release: ReleasedTask;
+  /** The Vaults whose outputs are in the result. */
   readonly vaults: readonly string[];
   /** The plan with its columns as the catalogue defined them then. */
   readonly resolved: ResolvedSql | ResolvedJoin | undefined;
@@ -227,7 +228,8 @@ export const runTask = async (submission: Submission, connection: Connection, po
   try {
     return await waitForResult(created, connection);
   } catch (error) {
-    // The request stays with the owners. The Task would be paid for when nobody waits for it.
+    // The owners keep the request for approval. The Task is deleted, because it would otherwise run
+    // and be paid for when nobody waits for its answer.
     if (error instanceof ScsError && error.code === 'ApprovalPending') await creator.deleteTask(created);
     throw error;
   }

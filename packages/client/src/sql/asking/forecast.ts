@@ -43,8 +43,9 @@ export type ColumnForecast = StatementForecast['columns'][number];
 const DROWNING_ERROR = 1;
 
 /**
- * Guesses the relative error of a typical cell from the number of people alone. A person is taken
- * to spread over the root of the cells, unless each is in one.
+ * Guesses the relative error of a typical cell from the number of people alone. It assumes that a
+ * person adds to sqrt(cells) cells, unless each person can be in only one. A contribution of norm 1
+ * that is spread evenly over k cells adds sqrt(k) to their total.
  */
 const guessedRelativeError = (cells: number, { sum, rho }: SumBudget, people: number, draws: number): number => {
   const isInOneCell = sum.maxNorm <= 1;
@@ -71,7 +72,7 @@ const expectedPeople = (
 ): ExpectedPeople | undefined => {
   const histograms = histogramsOf(aggregate, preparation).values();
   const seen = Math.max(0, ...histograms.map((histogram) => visiblePart(histogram).people));
-  // A histogram that noise hides says less than the size bands do.
+  // If noise hides everybody in the histograms, the Vaults' published size bands give the count.
   const count = seen || population;
   if (count === undefined) return undefined;
   return { count, text: `${seen ? 'about' : 'at most'} ${Math.round(count).toLocaleString('en-US')} people` };
@@ -104,7 +105,8 @@ const noiseWarnings = (
 
 const suppressionWarnings = (aggregate: PrivateAggregate, threshold: number, people: ExpectedPeople): Note[] => {
   const cells = cellsIn(aggregate);
-  // A person who is in the root of the cells counts as the root of that in all of them together.
+  // Sum 0 counts people. A person in k cells counts 1 / sqrt(k) in each, so sqrt(k) in total. With
+  // the assumed k = sqrt(cells), that total is cells^0.25.
   const weightPerPerson = aggregate.sums[0]!.maxNorm <= 1 ? 1 : cells ** 0.25;
   const filled = Math.floor((people.count * weightPerPerson) / threshold);
   const advice = cells > 1 ? ' Use coarser cells.' : '';
@@ -122,7 +124,10 @@ const sizeWarnings = (budget: AggregateBudget, preparation: Preparation, populat
   ];
 };
 
-/** A centred sum's label names the middle of the declared range, which clipping moves. */
+/**
+ * Returns the sum's label. The label of a centred sum names the middle of the declared range, which
+ * is subtracted from each value. A narrower bound moves that middle, so the label then omits it.
+ */
 const labelOf = ({ label, isCentred, maxNorm }: PrivateSum, bound = 0): string =>
   isCentred && bound < maxNorm ? `centred ${withoutMiddles(label)}` : label;
 
@@ -155,6 +160,7 @@ const errorsOfAsked = (
   const sizes = expectedSizes(aggregate, preparation);
   return aggregate.sums.map((sum, i) => {
     const sumBudget = budget.sums[i]!;
+    // A sum with a `leader` derives its bound from the sum at that index.
     const isBoundKnown = budget.sums[sumBudget.leader ?? i]!.source !== 'unknown';
     const bound = isBoundKnown ? sumBudget.bound : undefined;
     const budgetedWidth = halfWidthOf(sumBudget, preparation.setting);

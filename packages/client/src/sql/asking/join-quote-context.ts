@@ -12,6 +12,7 @@ import { quoteContextOf, slotsOf, type PublishedOffers, type QuoteContext, type 
 /** One side of a join: its tables, its choice of Vaults, and the Vaults that offer them. */
 interface Side {
   readonly table: Table;
+  /** The other tables that each Vault of this side joins to `table`. */
   readonly further: readonly Table[];
   readonly choice: VaultChoice | undefined;
   /** A slot is one Vault's published offer. */
@@ -37,6 +38,7 @@ const readSides = ({ sides }: ReportJoin, { vaults, joined }: Terms, kube?: Publ
   });
 };
 
+/** Says why the slot's Vault won't match its people by `identifier` with `others`, if it won't. */
 const refusalOf = (
   { vault, matching }: PublishedSlot,
   identifier: string,
@@ -48,6 +50,7 @@ const refusalOf = (
  * The chosen Vaults that accept this query. Throws ScsError if none does, or a named one does not.
  */
 const acceptingSlots = ({ table, choice, slots, slotsByTable }: Side, { usage, submitter }: Terms): PublishedSlot[] => {
+  // `agreeingVaults` picks the largest Vaults later, once it knows which have partners.
   const { largest: _, ...fitting } = choice ?? {};
   const asking = { class: 'query' as const, usage, submitter, choice: fitting, vault: undefined, program: undefined };
   const { able, unable } = availabilityOf(asking, [slots, ...slotsByTable])!;
@@ -72,7 +75,8 @@ const candidatesAmong = (
     otherSides.every((side) => side.some((other) => permitEachOther(slot, other, identifier))),
   );
   if (partnered.length > 0) return partnered;
-  // Where none has a partner, the refusal of one of them tells what is missing.
+  // No slot has partners, so the join will be refused. Slots that at least offer the identifier are
+  // preferred, because their refusal names the partner that is not permitted.
   const offeringIdentifier = slots.filter((slot) => !refusalOf(slot, identifier, []));
   return offeringIdentifier.length > 0 ? offeringIdentifier : slots;
 };

@@ -9,7 +9,10 @@ export interface StatedPeriod {
   readonly last: string;
 }
 
-/** The facts about the rows of a scan under its filters. Undefined for any other relation. */
+/**
+ * Returns the values that each column can have in a scan of `table`, given the scan's filters.
+ * Returns undefined for any other relation.
+ */
 const scannedFacts = ({ operator, inputs: [input] }: RelationTree, table: Table): Facts | undefined => {
   if (operator.op === 'scan') return (operator.table ?? table.name) === table.name ? scan(table).facts : undefined;
   if (operator.op !== 'filter' || !input) return undefined;

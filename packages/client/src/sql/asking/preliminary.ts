@@ -8,7 +8,7 @@ import type { StatementResult } from '@scs/statistics/answer';
 import { planReport, textWithFinding, type Finding, type PreliminaryQuestion, type Report } from '@scs/planner';
 import { loadPostgres } from '@scs/planner/postgres';
 
-/** Noise lifts one empty bin in 30,000 by so many deviations. */
+/** Noise lifts about one empty bin in 30,000 by this many standard deviations. */
 const MIN_DEVIATIONS = 4;
 
 /** The bins in a key's column whose people stand out from the noise, and always the fullest bin. */

@@ -61,8 +61,8 @@ export interface Preparation extends Question, Knowledge {
   /** The Task that must come first, if any bound is missing. */
   readonly bounds: TaskRequest | undefined;
   /**
-   * Set while keys are missing. The report has stand-ins for them, and its budget lacks the
-   * search's.
+   * Set while the values (keys) of a free text in GROUP BY are still to be found. `report` then has
+   * placeholders for them, and `budgetRequest` excludes the cost of the search.
    */
   readonly search?: readonly Search[];
   /** Set while preliminary questions are open. All else is then prepared with placeholders. */
@@ -152,7 +152,10 @@ const spendingLimits = (report: Report, rho: number, basis: Basis): AggregateBud
   });
 };
 
-/** The most rho of each sum after a first Task. Empty if the user wants to spend little. */
+/**
+ * Returns, by the key of a sum, the most rho that the first Task leaves for it. The map is empty if
+ * the user named an accuracy or paces the budget, and so wants to spend little.
+ */
 const spendableBySum = (limits: readonly AggregateBudget[], { within, target }: BudgetRequest): Map<string, number> => {
   const spendable = new Map<string, number>();
   const isFrugal = within !== undefined || target?.isRequired === true || target?.pacing !== undefined;
@@ -258,6 +261,7 @@ export const prepareKeys = async (question: Question, runner: Pick<TaskRunner, '
   const forKeys = search[0]!.rho * search.length;
   const afterSearch = await prepareWith({ ...budgetRequest, rho: rho - forKeys, maxRho: maxRho - forKeys });
   if (search.some(isOpen)) return { ...afterSearch, search };
-  // The first answer had only what its search left, and must be good enough for the same question.
+  // All keys are stored. The stored answer was bought with the budget left after their search, so
+  // it is looked up under that smaller budget. If a new answer is needed, it gets the whole budget.
   return afterSearch.budgets.length === 0 ? afterSearch : prepareWith(budgetRequest);
 };

@@ -1,4 +1,10 @@
-/** Reads a table's Vaults, the budget that is left, and prices from the policy and the cluster. */
+/**
+ * Gathers what a quote needs from the policy and the cluster: a table's Vaults, the remaining
+ * budget and the prices. It then prices Tasks, and says why they would fail.
+ *
+ * Budgets are in rho, the privacy cost that adds up over Tasks. An odometer is the public record of
+ * the rho spent in a Vault. A size band is the public range of a Vault's number of people.
+ */
 import { formatSym, noteOf, rhoOfEpsilon, type Note } from '@scs/protocol/core';
 import { overlapOf, type Policy, type Usage } from '@scs/protocol/governance';
 import { noiseDraws, type NoiseShares } from '@scs/protocol/plan';
@@ -93,8 +99,9 @@ export interface QuoteContext {
 export const domainObject = ({ name }: Pick<Table, 'name'>): string => name.replaceAll('_', '-');
 
 /**
- * Reads the slots, or published offers, of each table and of those that its columns link to. If
- * these are several lists, another comes first: a slot for each Vault that serves any of `tables`.
+ * Reads one list of slots, which are Vaults' published offers, for each of `tables` and for each
+ * table that their columns link to. If that makes several lists, an extra list is put first. It has
+ * one slot for each Vault that serves any of `tables`.
  */
 export const slotsOf = async (
   tables: readonly Table[],
@@ -170,6 +177,7 @@ export const quoteContextOf = async (
 ): Promise<QuoteContext> => {
   const { usage, submitter, affiliation, vaults: choice } = terms;
   const tables = [table, ...further];
+  // A table's `overlapBound` is the most Vaults in which it can hold the same person.
   const overlaps = tables.map((one) => one.overlapBound);
   const places = Math.max(...overlaps);
   // A Vault has one account for a usage, and each of its domains shows it.
@@ -203,7 +211,10 @@ export const quoteContextOf = async (
   };
 };
 
-/** A context assumes an older protocol until its caller has learned the group's. */
+/**
+ * Records whether the group's protocol can release what clipping took from each cell. A new context
+ * assumes that it can't, until the caller has learned the protocol version.
+ */
 export const withCellLosses = (context: QuoteContext, hasCellLosses = true): QuoteContext => ({
   ...context,
   setting: { ...context.setting, hasCellLosses },
@@ -243,8 +254,9 @@ export const percentOfEpoch = (rho: number, { epochRho }: QuoteContext): string 
   `${Number(((100 * rho) / epochRho).toPrecision(3))}%`;
 
 /**
- * A join's result is complete without the Vaults that it lacks, so only its quote can name them.
- * Any other asker may want to wait for an owner's permission, as after a change of keys.
+ * Warns of Vaults that can't answer. For a join it names them all, because the result will count as
+ * complete without them. Otherwise it names only those that don't permit the submitter, who may
+ * want to wait for that permission, for example after a change of keys.
  */
 const lackWarnings = ({ able, unable }: VaultAvailability, isJoined: boolean): Note[] => {
   const named = isJoined ? unable : unable.filter(({ reason }) => reason === 'ActorNotPermitted');
@@ -268,7 +280,10 @@ export const leftOutWarnings = ({ terms, availability, quorum, absent, ruleWarni
   return [...warnings, ...ruleWarnings];
 };
 
-/** The joiner's work grows with the Vaults, which the planner did not know. */
+/**
+ * Says why the join is too large for the joiner, which matches the Vaults' rows. The planner could
+ * not check this, because the work grows with the number of Vaults.
+ */
 const joinerProblem = ({ plan }: TaskRequest, { joinedTables = [], terms }: QuoteContext): string | undefined => {
   if (!terms.joined) return undefined;
   try {

@@ -1,4 +1,11 @@
-/** Gathers answered statements and their Tasks into the form that is printed. */
+/**
+ * Gathers a report's answered statements and their Tasks into the form that is printed.
+ *
+ * - A `release` is the opened result of one Task. Its field `task` is that Task's name.
+ * - A `ReleasedAnswer` is the part of a release that has the noised sums of one aggregate.
+ * - An `AnsweredStatement` has one such answer for each aggregate, and the rows computed from them.
+ * - The `ReportAnswer` has all statements.
+ */
 import { isJoin, searchesKeys, tablesIn } from '@scs/protocol/sql';
 import { plainSum, type PrintableAggregate } from '@scs/statistics/answer';
 import { withoutFindings } from '@scs/planner';
@@ -18,6 +25,7 @@ export interface ReportAnswer extends PrintableAnswer {
 const isAmong = ({ task }: ReleasedTask, releases: readonly ReleasedTask[]): boolean =>
   releases.some((release) => release.task === task);
 
+/** Infers the purpose from the plan. A `lengths` statement asks for histograms to choose bounds. */
 const purposeOf = ({ statements }: ReleasedTask['plan']): PrintableTask['purpose'] => {
   if (statements.some(searchesKeys)) return 'keys';
   return statements[0]?.kind === 'lengths' ? 'bounds' : 'answer';
@@ -36,31 +44,41 @@ const printableTask = (release: ReleasedTask, paid: readonly ReleasedTask[]): Pr
   };
 };
 
+/** Returns the keys of GROUP BY with their values, if the statement has exactly one grouping. */
 const groupByOf = ({ statement: { aggregates } }: AnsweredStatement): GroupKey[] | undefined => {
   const [only, ...others] = aggregates;
   if (!only || others.length > 0) return undefined;
   return only.keys.map((key, i) => ({ key, values: only.dimensions[i]!.cells }));
 };
 
-/** Clipped values are named as `--bound` takes them, and their squares follow from that. */
+/**
+ * Returns the label and the contribution bound of each sum.
+ *
+ * A Task may add up values around the middle of their range: values clipped to 0..80 become
+ * -40..40, under the bound 40. `plainSum` undoes this, and gives the label and the bound (80) as
+ * `--bound` takes them. The bound of a sum of squares follows from that of its values, so such a
+ * sum keeps the Task's own label and bound.
+ */
 const boundsOf = (aggregate: PrintableAggregate, answer: ReleasedAnswer): PrintableTable['bounds'] =>
   aggregate.sums.map(({ label }, index) => {
-    const { sum, bound } = plainSum(aggregate, answer, index);
-    return sum.squaresOf === undefined ? { sum: sum.label, bound } : { sum: label, bound: answer.bounds[index]! };
+    const { sum: uncentred, bound } = plainSum(aggregate, answer, index);
+    return uncentred.squaresOf === undefined
+      ? { sum: uncentred.label, bound }
+      : { sum: label, bound: answer.bounds[index]! };
   });
 
-const printableTable = (answered: AnsweredStatement, paid: readonly ReleasedTask[]): PrintableTable => {
-  const { statement, answers, result } = answered;
+const printableTable = (answeredStatement: AnsweredStatement, paid: readonly ReleasedTask[]): PrintableTable => {
+  const { statement, answers, result } = answeredStatement;
   return {
     title: statement.title,
     sql: withoutFindings(statement.text),
     lookalike: statement.lookalike,
     result,
-    groupBy: groupByOf(answered),
+    groupBy: groupByOf(answeredStatement),
     bounds: statement.aggregates.flatMap((aggregate, i) => boundsOf(aggregate, answers[i]!)),
     intervalsCover: intervalsCover(statement),
-    notes: statementNotes(answered).concat(answered.missedTarget ?? []),
-    tasks: releasesOf([answered]).map((release) => printableTask(release, paid)),
+    notes: statementNotes(answeredStatement).concat(answeredStatement.missedTarget ?? []),
+    tasks: releasesOf([answeredStatement]).map((release) => printableTask(release, paid)),
   };
 };
 

@@ -23,7 +23,10 @@ export interface TaskRequest {
 
 /** The opened result of a Task. */
 export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'histograms'> {
-  /** Set if it was just run before the answer. A preliminary Task's plan does not show that. */
+  /**
+   * Set for a Task that has just run ahead of the answering one. The plan alone does not show that
+   * a Task answered a preliminary question.
+   */
   readonly purpose?: TaskRequest['purpose'];
   /** The names of a join's Vaults. */
   readonly joined?: readonly string[] | undefined;

@@ -1,4 +1,10 @@
-/** The Tasks that a prepared report takes. */
+/**
+ * Builds the requests for the Tasks of a prepared report, both to run them and to quote them.
+ *
+ * Budgets are in rho, the privacy cost that adds up over Tasks. `within` is the absolute error that
+ * the user asked for, and `pricing` is set for a target error in percent. A preparation's `bounds`
+ * is the request for the Task that finds missing contribution bounds.
+ */
 import { overOf } from '@scs/planner';
 import { ScsError } from '../../errors.ts';
 import { unknownSums } from './bounds/search.ts';
@@ -70,7 +76,10 @@ export const requestFor = (preparation: Preparation): TaskRequest | undefined =>
   return histograms.flat().some(Boolean) ? { ...request, histograms } : request;
 };
 
-/** The answering Task in a quote. If its cost depends on earlier Tasks, it gets all they leave. */
+/**
+ * Returns the answering Task for a quote. If its cost depends on the results of earlier Tasks, it
+ * is quoted with all the budget that they leave.
+ */
 const plannedAnswer = (preparation: Preparation): TaskRequest | undefined => {
   const { search, preliminary, bounds, budgetRequest } = preparation;
   const { within, rho, maxRho } = budgetRequest;

@@ -38,7 +38,10 @@ const widthOf = ({ interval }: ShownValue): number => {
   return high - low;
 };
 
-/** Whether the clipped values say far more than the estimates, in half of the rows or more. */
+/**
+ * Whether to show a column's clipped values beside its estimates, which add back what clipping
+ * took. They are shown if their intervals are far narrower in at least half of the rows.
+ */
 export const showsClipped = ({ rows }: StatementResult, column: number): boolean => {
   const values = rows.map((row) => row[column]!).filter(({ clipped }) => clipped);
   const wider = values.filter((value) => widthOf(value) > NOTABLE.wider * widthOf(value.clipped!));
@@ -49,8 +52,8 @@ export const CLIPPED_COLUMN =
   'A column "clipped" counts each person only up to the bound. Its interval rests on no model.';
 
 /**
- * Returns a line for each bound, with the columns that have it. Most sums have such a line, so it
- * is no note, which programs would raise as a warning.
+ * Returns a line for each bound, with the columns that have it. These lines are not notes, because
+ * most sums have one, and programs would raise a note as a warning.
  */
 export const boundLines = ({ columns, rows }: StatementResult): string[] => {
   const named = distinctNames(columns)

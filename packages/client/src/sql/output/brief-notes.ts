@@ -16,11 +16,11 @@ interface Subject {
 }
 
 interface Rule {
-  /** Overrides the severity. */
+  /** Whether the note is shown, whatever its severity. */
   readonly shows?: boolean;
-  /** It is left out beside any of these, which say more. */
+  /** The note is left out if a note with one of these codes is present, which says more. */
   readonly unless?: readonly NoteCode[];
-  /** For a note that has none of its own. Without any, it keeps its text. */
+  /** Gives the brief wording if the note has no advice itself. With neither, its text is shown. */
   readonly advice?: (subject: Subject) => Partial<Advice> | undefined;
 }
 
@@ -30,7 +30,7 @@ const saying = (fault: string, remedy: Advice['remedy']): Rule => ({ advice: () 
 const naming = (fault: (names: string) => string, remedy: Advice['remedy']): Rule => ({
   advice: ({ names }) => (names === '' ? undefined : { fault: fault(names), remedy }),
 });
-/** For a code whose notes have another cause when they name a column. */
+/** Rewords only the notes that name no column. The code's other notes have a different cause. */
 const unlessNamed = (fault: string, remedy: Advice['remedy']): Rule => ({
   advice: ({ names }) => (names === '' ? { fault, remedy } : undefined),
 });

@@ -26,7 +26,7 @@ export const biasNotes = ({ scaling, scaledDown, columns }: StatementResult): No
   return [scaling?.withoutEstimate.includes('guessed') ? withAdvice(note, fault, MORE_BUDGET) : note];
 };
 
-/** One note for all numbers that are marked by themselves. */
+/** Returns one note for the columns in which individual values are marked as possibly biased. */
 export const unevenNotes = ({ columns, rows }: StatementResult): Note[] => {
   const names = columns.filter((_, i) => rows.some((row) => row[i]!.mayBeBiased)).map(({ name }) => name);
   if (names.length === 0) return [];

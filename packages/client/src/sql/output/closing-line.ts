@@ -41,7 +41,10 @@ export const clippingOfFit = (notes: readonly Note[]): string[] => {
   ];
 };
 
-/** Prices add up. Each loss has its own delta, so the losses stay apart. */
+/**
+ * Says what the Tasks cost. Prices are added up, but privacy losses are listed one by one, because
+ * each has its own delta.
+ */
 const paidSentences = (paid: readonly PrintableTask[]): string[] => {
   const main = paid.findLast(({ purpose }) => purpose === 'answer') ?? paid.at(-1);
   if (!main) return [];

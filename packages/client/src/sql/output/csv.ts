@@ -1,6 +1,6 @@
 /**
- * An answer as CSV (RFC 4180). Each row also says what is missing and clipped, so that it says
- * so wherever it goes. An empty line separates the statements of a report.
+ * Writes an answer as CSV (RFC 4180). Each row repeats what is missing and clipped, so that a
+ * copied row keeps its caveats. An empty line separates the statements of a report.
  */
 import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statistics/answer';
 import { withoutFormulas } from '@scs/runtime';

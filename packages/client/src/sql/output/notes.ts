@@ -57,7 +57,10 @@ const suppressionNote = ({ statement, answers, result }: AnsweredStatement): Not
   return [noteOf('cells-suppressed', `${text} Totals and ranks leave them out.`, { columns })];
 };
 
-/** Such as "the latest 16 events of retail.purchase". Undefined if rows have room for all. */
+/**
+ * Says how many of a person's events a join keeps, such as "the latest 16 events of
+ * retail.purchase". Returns undefined if it keeps them all.
+ */
 export const carriedText = ({ aggregates }: PrintableStatement): string | undefined => {
   const partials = aggregates.flatMap(({ clipped }) => clipped?.partials ?? []);
   const parts = new Set(
@@ -197,6 +200,10 @@ export const guessedWarning = (guessed: readonly string[]): Note[] => {
   return [noteOf('bound-guessed', text, { columns: guessed })];
 };
 
+/**
+ * Returns the labels of the sums whose bound is a guess, because no bin of their histogram stood
+ * out from the noise (`isFaint`).
+ */
 const sumsWithGuessedBound = ({ statement, answers }: AnsweredStatement): string[] =>
   statement.aggregates.flatMap(({ sums }, i) =>
     sums.flatMap((sum, index) => {

@@ -38,7 +38,7 @@ export interface PrintableTable {
   /** Undefined unless all cells come from one grouping. */
   readonly groupBy: readonly GroupKey[] | undefined;
   readonly bounds: readonly { readonly sum: string; readonly bound: number }[];
-  /** Absent means noise. */
+  /** The errors that the confidence intervals allow for. The default is 'noise'. */
   readonly intervalsCover?: Statement['intervalsCover'];
   readonly notes: readonly Note[];
   /** The Tasks that hold its numbers. */
@@ -46,6 +46,7 @@ export interface PrintableTable {
 }
 
 export interface PrintableTrial {
+  /** Whether the trial ran on invented data. */
   readonly dummyData: boolean;
   readonly runs: number | undefined;
   /** The share of a submitter's budget that a group would take, such as "10%". */
@@ -55,7 +56,7 @@ export interface PrintableTrial {
 }
 
 export interface PrintableAnswer {
-  /** Set if no group gave the answer. */
+  /** Set if the answer comes from a trial on the user's machine, and not from a group's Vaults. */
   readonly trial?: PrintableTrial;
   /** A reader must see these before any number. */
   readonly warnings: readonly Note[];

@@ -1,4 +1,7 @@
-/** The sentences about ranks and top lists that can't be trusted (ADR 0098). */
+/**
+ * Writes the notes about ranks and top lists that can't be trusted (ADR 0098). A top list is the
+ * result of ORDER BY with LIMIT. A rival is another group that may rank above a shown row.
+ */
 import { MORE_BUDGET, noteOf, withAdvice, type Advice, type Note } from '@scs/protocol/core';
 import type { StatementResult } from '@scs/statistics/answer';
 import { plainText } from './values.ts';

@@ -28,8 +28,8 @@ interface ShownVault extends Pick<
   readonly partners?: readonly string[];
 }
 
-const shownVault = (place: PublishedSlot, policy: Policy | undefined): ShownVault => {
-  const { vault, state, sizeBand, period, usages, labels, matching, unsupplied } = place;
+const shownVault = (slot: PublishedSlot, policy: Policy | undefined): ShownVault => {
+  const { vault, state, sizeBand, period, usages, labels, matching, unsupplied } = slot;
   const maxSubjects = policy && sizeBand !== undefined ? bandSubjects(policy, sizeBand) : undefined;
   return {
     vault,
@@ -44,14 +44,18 @@ const shownVault = (place: PublishedSlot, policy: Policy | undefined): ShownVaul
   };
 };
 
-/** A Vault may name a field by its short name. One that names no fields may have all. */
+/**
+ * Whether the Vault's published offer (its slot) includes the field, by its full or its short name.
+ * A Vault that lists no fields may have them all.
+ */
 const hasField = ({ fields, matching }: PublishedSlot, field: string): boolean =>
   !fields ||
   fields.some((name) => name === field || field.endsWith(`.${name}`)) ||
   matching?.identifiers.includes(field) === true;
 
-const withHeldColumns = (table: Table, places: readonly PublishedSlot[]): Pick<ShownTable, 'table' | 'absent'> => {
-  const isHeld = (field: string): boolean => places.length === 0 || places.some((place) => hasField(place, field));
+/** Keeps the columns that some Vault has, and names the others in `absent`. */
+const withHeldColumns = (table: Table, slots: readonly PublishedSlot[]): Pick<ShownTable, 'table' | 'absent'> => {
+  const isHeld = (field: string): boolean => slots.length === 0 || slots.some((slot) => hasField(slot, field));
   const columns = table.columns.filter(({ attribute }) => attribute.crossDomain ?? isHeld(attribute.derivation.from));
   const identifiers = table.identifiers?.filter(({ column }) => isHeld(column));
   const held = new Set<object>([...columns, ...(identifiers ?? [])]);
@@ -61,10 +65,10 @@ const withHeldColumns = (table: Table, places: readonly PublishedSlot[]): Pick<S
 
 export const shownTable = (
   table: Table,
-  places: readonly PublishedSlot[] | undefined,
+  slots: readonly PublishedSlot[] | undefined,
   { catalogue, policy }: { readonly catalogue: Catalogue; readonly policy?: Policy },
 ): ShownTable => {
-  const present = places?.filter(({ state }) => state !== 'Gone');
+  const present = slots?.filter(({ state }) => state !== 'Gone');
   const bounded = policy ? { ...table, overlapBound: overlapOf(policy, table.overlapBound) } : table;
   const joins = (connectedTables(catalogue).find((set) => set.includes(table.name)) ?? []).filter(
     (name) => name !== table.name && tableOf(catalogue, name)?.columns.length,
@@ -72,7 +76,7 @@ export const shownTable = (
   return {
     ...withHeldColumns(bounded, present ?? []),
     ...(joins.length > 0 && { joins }),
-    vaults: present?.map((place) => shownVault(place, policy)),
+    vaults: present?.map((slot) => shownVault(slot, policy)),
   };
 };
 

@@ -56,6 +56,7 @@ const intervalText = ({ value, low, high, decimals }: Figures): string => {
 const markedInterval = (column: ResultColumn, value: ResultValue): string => {
   const { text, interval } = value;
   if (text === null || !interval) return '';
+  // An interval is open on the side of a possible bias. `unbiased` holds if there is no bias.
   const otherwise = interval.unbiased ? ` (else ${intervalText(figuresOf(text, interval.unbiased))})` : '';
   const bias = mayBeBiased(column, value) ? `, may be biased${otherwise}` : '';
   return `${intervalText(figuresOf(text, interval))}${bias}${isMarked(value) ? ' *' : ''}`;
@@ -135,7 +136,10 @@ export const headingOf = ({ title, text }: { readonly title: string | undefined;
   return `-- ${line.slice(0, MAX_HEADING - '...'.length)}...`;
 };
 
-/** Nothing in a table shows that it lacks rows or has wrong ones, so each table says that. */
+/**
+ * These notes are repeated under each table that they concern, because nothing else shows that the
+ * table lacks rows or has wrong ones.
+ */
 const ABOUT_ROWS = new Set<NoteCode>([
   'cells-suppressed',
   'column-withheld',

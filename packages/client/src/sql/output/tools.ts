@@ -4,7 +4,7 @@
  */
 import type { Advice, Note } from '@scs/protocol/core';
 
-/** `command` is one that asks, such as `sql`, `try` or `fit`. */
+/** `command` stands for any command that asks a question, such as `sql`, `try` or `fit`. */
 export type Tool = 'command' | 'result' | 'study' | 'console';
 
 interface Vocabulary {
@@ -24,7 +24,7 @@ const VOCABULARIES: Readonly<Record<Tool, Vocabulary>> = {
     lacks: [],
     moreBudget: (share) => (share ? `For less noise, try --budget ${share}.` : 'Give a larger --budget.'),
   },
-  // It only opens a result, so each remedy takes a new Task.
+  // `result` only opens a result, so each remedy needs another command that runs a new Task.
   result: {
     names: { fresh: 'sql --fresh', usage: 'sql --usage', budget: 'sql --budget', until: 'fit --until' },
     lacks: [],

@@ -26,7 +26,10 @@ export const typeName = (column: ResultColumn): 'boolean' | 'date' | 'number' | 
 export const isMarked = ({ interval, mostlyNoise }: ResultValue): boolean =>
   mostlyNoise ?? (interval !== undefined && isMostlyNoise(interval));
 
-/** A bias is either that of a whole column, or of this number alone. */
+/**
+ * Whether the whole column or this one number may be biased. Despite its name, `noiseOnly` is the
+ * column's flag for a possible bias.
+ */
 export const mayBeBiased = (column: ResultColumn, value: ResultValue): boolean =>
   column.noiseOnly === true || value.mayBeBiased === true;
 
@@ -72,6 +75,7 @@ export const figuresOf = (text: string, interval: ShownInterval): Figures => {
   };
 };
 
+/** Rounds the clipped number, to which no estimate of the clipping's loss was added back. */
 export const clippedFigures = ({ clipped }: ResultValue): Figures | undefined =>
   clipped?.interval && clipped.text !== null ? figuresOf(clipped.text, clipped.interval) : undefined;
 

@@ -64,6 +64,8 @@ const choiceAt = (population: Population, bound: number, { cells, noiseShare, ma
   const medianOf = (read: (loss: Loss) => number): number => quantilesOf(losses, read)(MEDIAN);
   const lostShareAt = lostShares(losses);
   const addedShare = lostShareAt(MEDIAN);
+  // This estimates a typical cell after clipping. `kept` adds up people's clipped norms, and
+  // `alignment` turns that into the norm of the whole table. It is 1 if all add to the same cells.
   const alignment = cells === 1 ? 1 : BOUND_CHOICE.alignment;
   const clippedCell = (alignment * medianOf(({ kept }) => kept)) / Math.sqrt(cells);
 
@@ -114,6 +116,7 @@ export const boundChoices = (
   const population = power === 2 ? squaredPopulation(ofNorms) : ofNorms;
   const binsAbove = BOUND_CHOICE.binsAbove[sum.scale === 'square' ? 'square' : 'linear'];
   const shape = { cells, noiseShare: noiseKept(histogram.weights), maySpread };
+  // The candidates run from the fullest bin to just above the last that stands out from the noise.
   const choices = histogram.edges
     .slice(population.mode, population.last + binsAbove + 1)
     .map((edge) => choiceAt(population, edge ** power, shape));
@@ -137,7 +140,7 @@ export const expectedHalfWidth = ({ bound, noiseFactor, doubtHalfWidth }: BoundC
 export const chooseBound = (histogram: NormHistogram, sum: SumLimits, cells: number, noise: number): BoundChoice =>
   boundChoices(histogram, sum, cells).toSorted((a, b) => expectedError(a, noise) - expectedError(b, noise))[0]!;
 
-/** The squares in a narrower range would vanish in a plan's six places. */
+/** A plan's numbers have six decimal places, too few for the squares in a narrower range. */
 const NARROWEST_RANGE = 0.1;
 
 interface RangeUse {
@@ -158,7 +161,12 @@ export const distanceFromMiddle = (range: ValueRange, size: number): number => {
   return Math.min(reach, hasOneSign ? Math.abs(size - Math.abs(middle)) : size + Math.abs(middle));
 };
 
-/** The bound of a plain sum that has as much noise as these centred sums have together. */
+/**
+ * Returns the bound of a plain sum that has as much noise as the centred sums have together. Each
+ * term is one sum's bound times that sum's effect on the statistic. A mean has terms for the values
+ * and the count. A variance has terms for the squares, the values and the count. `reach`, half the
+ * range's width, bounds the values, and `middleOfSquares` bounds the squares.
+ */
 const equivalentBound = (range: ValueRange, mean: number, power: 1 | 2): number => {
   const { reach, middleOfSquares } = centringOf(range);
   const distance = distanceFromMiddle(range, mean);
@@ -206,14 +214,16 @@ export const choiceNear = (
   boundChoices(histogram, sum, cells).find((choice) => Math.abs(choice.bound / bound - 1) < ROUNDING_TOLERANCE);
 
 /**
- * The bound of the count that suppresses. A person in 16 cells has the norm 4, and
- * counts a quarter in each under the bound 1. Undefined if noise hides everybody.
+ * Chooses the bound for the count of people that decides which cells are suppressed. A person in 16
+ * cells has the norm 4, and counts a quarter in each under the bound 1. Returns undefined if noise
+ * hides everybody.
  */
 export const peopleBound = ({ values, deviation, edges }: NormHistogram): number | undefined => {
   const counts = values.map(Number);
   const visible = visibleBins(counts, deviation);
   if (!visible) return undefined;
-  // A person has norm^2 entries. That would magnify a bin's noise, so a deviation is taken off.
+  // A person has an entry in norm^2 cells. This factor magnifies the bin's noise too, so one
+  // standard deviation is taken off the bin's count first.
   const bins = typicalNorms(edges)
     .map((norm, bin) => ({ norm, entries: Math.max(0, counts[bin]! - deviation) * norm ** 2 }))
     .slice(visible.first, visible.last + 1);
@@ -221,7 +231,8 @@ export const peopleBound = ({ values, deviation, edges }: NormHistogram): number
   if (totalEntries === 0) return undefined;
   const countedShare = (bound: number): number =>
     total(bins.map(({ norm, entries }) => entries * Math.min(1, bound / norm))) / totalEntries;
-  // The cell's distance from the minimum, over the noise.
+  // Take a cell with `wantedCell` times the minimum of people. The margin is how far its clipped
+  // count lies above that minimum, relative to the noise, which grows with the bound.
   const margin = (bound: number): number => (BOUND_CHOICE.wantedCell * countedShare(bound) - 1) / bound;
   return edges.toSorted((a, b) => margin(b) - margin(a))[0];
 };

@@ -1,8 +1,11 @@
 /**
- * Finds the weights under which a dominant cell would not drown the others (ADR 0099). A cell's
- * weight is the root of how many times less a person adds to it than to the largest cell. That
- * gives the least squared error over all cells where people are in all of them. A cell that is
- * small because few people are in it keeps the weight 1, since a larger one would scale them down.
+ * Finds the weights under which a dominant cell would not drown the others (ADR 0099). All cells of
+ * a sum get the same noise. So a small cell is multiplied by a weight before the noise is added,
+ * and divided by it afterwards.
+ *
+ * If a person adds n times less to a cell than to the largest, its weight is sqrt(n). This gives
+ * the least squared error over all cells where people are in all of them. A cell that is small
+ * because few people are in it keeps the weight 1, since a larger weight would get them clipped.
  */
 import { isJoin, parseDay, type Constant, type Dimension, type ReportPlan } from '@scs/protocol/sql';
 import { CELL_WEIGHTS } from '@scs/statistics/tuning';
@@ -21,7 +24,7 @@ export interface Part {
 
 /**
  * Whether the dimension is a text column, so that its cells can have weights. A plan can look up
- * texts only, and writes numbers and dates as texts too.
+ * weights only by text. It writes numbers and dates as strings too, so these are ruled out here.
  */
 export const isListed = ({ value, cells }: Dimension): boolean =>
   value.op === 'column' &&
@@ -36,6 +39,7 @@ export const partsAlong = (
 ): Part[] => {
   const { values, deviation } = sums[index]!;
   const { cells } = dimensions[dimension]!;
+  // The cells form one flat list, in which this dimension's value changes every `stride` cells.
   const { stride } = weightsAlong(dimensions, dimension, []);
   const shownCells = [...values.keys()].filter((cell) => values[cell] !== null);
   const byValue = Map.groupBy(shownCells, (cell) => Math.floor(cell / stride) % cells.length);
@@ -64,6 +68,7 @@ export const factorsFor = (parts: readonly Part[]): number[] | undefined => {
   const medianFactor = shown.map(factorOf).toSorted((a, b) => a - b)[shown.length >> 1]!;
   const norm = (factor: (part: Part) => number): number =>
     Math.hypot(...shown.map((part) => factor(part) * part.amount));
+  // Weights raise the bound, and so the noise. The median cell must gain clearly more than that.
   const boundGrowth = norm(factorOf) / norm(() => 1);
   if (!(medianFactor / boundGrowth >= CELL_WEIGHTS.worthwhile)) return undefined;
   return parts.map((part) => (part.people > 0 ? factorOf(part) : medianFactor));

@@ -1,4 +1,10 @@
-/** Finds the histograms from which bounds are chosen: in stored Tasks, or by a first Task. */
+/**
+ * Finds the histograms from which contribution bounds are chosen: in stored Tasks, or by a first
+ * Task. A histogram counts people by their norm, the length of what they add to a sum's cells.
+ *
+ * Sum 0 of an aggregate counts its people. Unless the statement shows that count (`isMeasured`), it
+ * only decides which cells are suppressed.
+ */
 import { boundOnGrid } from '@scs/protocol/rules';
 import type { ReportPlan } from '@scs/protocol/sql';
 import { histogramEdges, populationOf, type NormHistogram } from '@scs/statistics/answer';
@@ -16,7 +22,10 @@ import { cellsIn, unitNoise, type Setting } from './sum-bound.ts';
 export const unknownSums = ({ aggregate, sums }: AggregateBudget): string[] =>
   aggregate.sumKeys.filter((_, i) => sums[i]!.source === 'unknown');
 
-/** The keys of the sums of unknown bound that may have weights wherever the report has them. */
+/**
+ * Returns the keys of the sums of unknown bound whose cells may be weighted (dominant-cell.ts).
+ * Every aggregate that has the sum must allow it.
+ */
 export const weighableSums = (budgets: readonly AggregateBudget[]): Set<string> => {
   const unweighable = budgets.flatMap(({ aggregate }) =>
     aggregate.sumKeys.filter((_, i) => !mayHaveWeights(aggregate, i)),
@@ -34,6 +43,8 @@ const noiseOfNewSearch = (budgets: readonly AggregateBudget[], draws: number): M
   for (const budget of budgets) {
     const keys = unknownSums(budget);
     const noise = unitNoise((BOUND_SEARCH.share * rhoOf([budget])) / keys.length, draws);
+    // In a join, one person can move a row to another bin. Two bins then change by 1 each, which
+    // takes sqrt(2) times the noise.
     for (const key of keys) noises.set(key, budget.aggregate.isJoined ? Math.SQRT2 * noise : noise);
   }
   return noises;
@@ -106,14 +117,18 @@ const budgetWeightOf = (key: string, budget: AggregateBudget, needs: SearchNeeds
   if (unknownKeys.includes(key)) return main;
   if (pricing?.toSize.has(key)) {
     if (unknownSums(budget).length === 0) return main;
-    // A size must be clear only where a question may be refused by it.
+    // This histogram only shows the sum's size. It needs the main weight only if that size may lead
+    // to a refusal of the question.
     return pricing.isRequired || pricing.pacing ? main : side;
   }
   const isPeopleCount = key === budget.aggregate.sumKeys[0];
   return isPeopleCount && wantsPeopleNorms(budget) && !measuredKeys.includes(key) ? side : 0;
 };
 
-/** The plan that asks for the missing histograms, if any. `weights` go by the key of a sum. */
+/**
+ * Builds the plan that asks for the missing histograms, if any. `weights` has the weights of cells
+ * by the key of a sum. They are unrelated to a histogram's `weight`, its part of the budget.
+ */
 export const normsPlan = (
   over: Over,
   budgets: readonly AggregateBudget[],

@@ -60,11 +60,14 @@ export interface KnownBounds {
 }
 
 export interface Setting {
-  /** The noise equals that of this many Vaults, each with its whole. Shared noise lowers it. */
+  /** The total noise equals this many full draws: one per Vault, or fewer with shared noise. */
   readonly draws: number;
   /** Cells with fewer people than this are suppressed. */
   readonly threshold: number;
-  /** An approval takes no weights of cells, and counts people only above the bounds of its grid. */
+  /**
+   * Set if owners must approve the question. Cells then get no weights, and bounds are moved onto
+   * the fixed grid of values that approvals allow.
+   */
   readonly needsApproval?: boolean;
   /** Set where no first Task may run, so that declared ranges are the bounds. */
   readonly keepsRanges?: boolean;
@@ -77,7 +80,15 @@ export interface SumBudget {
   /** The rho that it costs a person in each Vault. */
   readonly rho: number;
   readonly bound: number;
-  /** An `unknown` bound is not found yet, and is a placeholder for the quote. */
+  /**
+   * Where the bound comes from:
+   * - `statement`: the statement's own limits, or the rule for a count that only suppresses;
+   * - `given`: the user;
+   * - `found`: a histogram;
+   * - `unknown`: nowhere yet, so it is a placeholder for the quote;
+   * - `squared`: the bound of `leader`, whose values this sum squares;
+   * - `perRow`: the bound of `leader`, which counts rows, times the most that one row adds.
+   */
   readonly source: 'statement' | 'given' | 'found' | 'unknown' | 'squared' | 'perRow';
   /** Set if the bound was found: what the histogram says about the answer under it. */
   readonly choice?: BoundChoice | undefined;
@@ -171,8 +182,8 @@ const clippingLimit = ({ sums }: PrivateAggregate, { squares, declared }: Moment
 };
 
 /**
- * The bound of a sum of centred values, or of their squares. A mean and a deviation clip their
- * values at one limit. An approval fixes the middle.
+ * Returns the bound of a sum of centred values, or of their squares. Both sums clip the values at
+ * the same limit. An approval fixes the range's middle, so the declared range then stays.
  */
 const centredBound = (bounding: Bounding, index: number, moments: Moments): SumBound => {
   const { aggregate, setting } = bounding;
@@ -200,8 +211,9 @@ const centredBound = (bounding: Bounding, index: number, moments: Moments): SumB
 };
 
 /**
- * Whether the row limit is worth its noise beside the `found` bound. This goes by the budget that
- * the question may spend, because pricing would otherwise save by clipping.
+ * Whether to prefer the bound that the table's declared row limit implies to the one `found` in the
+ * histogram. The row limit clips nobody who keeps to it, but may mean more noise. The noise is
+ * judged at the most that the question may spend, because pricing would otherwise save by clipping.
  */
 const prefersRowLimit = (bounding: Bounding, index: number, histogram: NormHistogram, found: BoundChoice): boolean => {
   const { aggregate, known, setting } = bounding;
@@ -248,7 +260,10 @@ const ownBound = (bounding: Bounding, index: number): SumBound => {
   };
 };
 
-/** A count that only suppresses takes a higher bound as long as its noise lifts no empty cell. */
+/**
+ * Bounds a count of people that is not shown, and only decides which cells are suppressed. The
+ * bound is raised as long as its noise is unlikely to lift an empty cell above the threshold.
+ */
 const suppressionBound = ({ sum, histogram, noise }: SumFacts, { threshold }: Setting): SumBound => {
   const harmless = threshold / (BOUND_CHOICE.suppressionMargin * noise);
   const byHistogram = histogram && peopleBound(histogram);
@@ -289,6 +304,7 @@ export const boundOf = (bounding: Bounding, index: number): SumBound => {
 /** Whether `--bound` may name the sum. */
 export const takesBound = (aggregate: PrivateAggregate, index: number): boolean => {
   const sum = aggregate.sums[index]!;
+  // A centred sum without `uncentred` adds up squares, whose bound follows from their values'.
   const isFixed = mayNarrowRange(aggregate, index) ? sum.isCentred && !sum.uncentred : hasKnownBound(sum) || sum.perRow;
   return !isFixed && isMeasured(aggregate, index);
 };

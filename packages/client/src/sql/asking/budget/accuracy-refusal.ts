@@ -1,6 +1,9 @@
 /**
  * Refuses a question whose limit can't buy a useful answer, or the accuracy that it must have. A
  * `limit` is the budget that one aggregate may take at most.
+ *
+ * An error is the half width of the 95 % interval, as a share of a typical cell. `pricing` has the
+ * target error: `isRequired` says that the user named it, and `pacing` is set with `--questions`.
  */
 import { populationOf } from '@scs/statistics/answer';
 import { total, Z95 } from '@scs/statistics/numbers';
@@ -16,7 +19,10 @@ import { isEarlierBlurred, type Pricing } from './target-error.ts';
 
 const OTHER_WAYS = 'coarser cells or a longer period';
 
-/** The error above which the aggregate is refused. */
+/**
+ * Returns the error above which the aggregate is refused. While a histogram is missing, the error
+ * is only a forecast from earlier results. If those are too noisy, nothing is refused yet.
+ */
 const allowedError = (limit: AggregateBudget, pricing: Pricing, knowledge: Knowledge): number => {
   const { error, toSize, isRequired } = pricing;
   const awaitingHistogram = [...limit.aggregate.sumKeys.entries()].filter(
@@ -33,7 +39,8 @@ const adviceFor = (limit: AggregateBudget, pricing: Pricing, preparation: Prepar
   if (errorAt(aggregate, pricing.epochRho, preparation) === undefined)
     return 'The Vaults hold too few people for it. It needs a larger --budget or coarser cells.';
   const needed = rhoForError(aggregate, pricing.error, pricing.epochRho, preparation);
-  // The aggregate keeps its part of the report's budget, and new bounds may be due.
+  // This scales the aggregate's need up to the whole report, adds the share of a new search for
+  // bounds, and expresses it as a part of the submitter's budget (`epochRho`).
   const budget = (preparation.budgetRequest.rho * needed) / limit.rho / (1 - BOUND_SEARCH.share) / pricing.epochRho;
   return needed < pricing.epochRho && budget < 1
     ? `About --budget ${percent(budget)} would give ±${percent(pricing.error)}. It needs less with ${OTHER_WAYS}.`
@@ -49,11 +56,12 @@ const isNoise = ({ aggregate, sums }: AggregateBudget, index: number, basis: Bas
   const histogram = known.histograms.get(aggregate.sumKeys[index]!);
   if (!histogram) return undefined;
   const { sum, rho, bound, source } = sums[index]!;
-  // A histogram that only sizes a sum is too cheap to show that nobody is there. It can only
-  // object.
+  // With a bound from the statement, the histogram is too cheap to prove that nobody is there. It
+  // can only prevent a refusal, by a bin that stands out: `isAllNoise` needs a found bound too.
   if (source === 'statement') return histogram.values.every((people) => people! < Z95 * histogram.deviation);
   const { smooth, oddsOfNobody = 0 } = populationOf(histogram, sizedAs(sum));
   const meanAmount = total(smooth.map(({ amount }) => amount)) / smooth.length;
+  // Under Zipf's law, the k-th cell is 1/k of the largest. n cells total about 1 + ln(n) times it.
   const largestCell = meanAmount / (1 + Math.log(cellsIn(aggregate)));
   const halfWidth = Z95 * unitNoise(rho, setting.draws) * sum.sensitivity * bound;
   return oddsOfNobody > ALL_NOISE.odds || halfWidth > largestCell;

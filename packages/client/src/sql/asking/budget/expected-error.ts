@@ -1,6 +1,9 @@
 /**
  * Predicts the error of an aggregate as a share of its typical cell (ADR 0097). An error is the
  * half width of the 95 % interval. The typical cell is the root mean square of the cells.
+ *
+ * A histogram counts people by their norm, the length of what they add to all cells. Its `amount`
+ * is the sum of those norms. A centred sum adds up distances from the middle of the values' range.
  */
 import { total, Z95, type Interval } from '@scs/statistics/numbers';
 import {
@@ -42,7 +45,9 @@ export const visiblePart = ({ values, edges, deviation }: NormHistogram): { peop
 
 /**
  * How many times larger than expected the cells may well be. The guess from a histogram alone is
- * cautious, which is right for a price and wrong for a refusal.
+ * cautious, which is right for a price and wrong for a refusal. The factor is the ratio of two
+ * guesses of a cell: bestAlignment * amount / sqrt(cells) at best, and amount / cells^spread in
+ * `cellSizeFrom`.
  */
 export const bestCaseFactor = (aggregate: PrivateAggregate, { earlier }: Knowledge): number =>
   aggregate.sumKeys.some((key) => earlier.get(key)?.cellSize !== undefined)
@@ -108,6 +113,7 @@ const expectedSumError = (
 ): number | undefined => {
   const budget = budgets[index]!;
   const { sum, source, choice } = budget;
+  // A faint histogram has no bin that stands out from the noise.
   if (choice?.isFaint) return Infinity;
   const size = sizes[index];
   if (size === undefined || source === 'unknown' || source === 'squared' || sum.of.fn === 'histogram') return undefined;
@@ -191,8 +197,9 @@ export const storedHalfWidth = (aggregate: PrivateAggregate, index: number, answ
 };
 
 /**
- * The errors of a stored answer. With the earlier results that it was priced by, a sum counts as
- * being as large as was expected then, if it turned out smaller.
+ * Returns the errors of a stored answer. `pricedBy` has the earlier results from which its budget
+ * was chosen. If it is given, a sum that turned out smaller than expected has its error measured
+ * against the expected size.
  */
 export const storedErrors = (
   aggregate: PrivateAggregate,
@@ -225,7 +232,10 @@ export const worstError = ({ block }: PrivateAggregate, errors: SumErrors): numb
   return Number.isNaN(worst) ? undefined : worst;
 };
 
-/** The error if each of these people added the whole bound, evenly to all cells. None is less. */
+/**
+ * Returns the smallest possible error, which occurs if each of these people adds the whole bound,
+ * spread evenly over all cells.
+ */
 export const leastError = (aggregate: PrivateAggregate, rho: number, people: number, { draws }: Setting): number =>
   (Z95 * unitNoise(rho, draws) * Math.sqrt(cellsIn(aggregate))) / people;
 

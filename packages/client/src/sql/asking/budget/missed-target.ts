@@ -19,7 +19,8 @@ interface RelativeError {
   /** Zero where it is not known. */
   readonly error: number;
   /**
-   * The error without the allowance for hidden outliers, which a clearer histogram ends at once.
+   * The error without the allowance for hidden outliers. A clearer histogram removes that
+   * allowance, so the advised budget is computed from this error.
    */
   readonly lasting?: number;
 }
@@ -37,7 +38,7 @@ const reportRhoBehind = (budget: AggregateBudget, { report }: Preparation): numb
 };
 
 const describeMiss = ({ error, lasting = error }: RelativeError, reportRho: number, pricing: Pricing): MissText => {
-  // Noise falls with the root of the budget, and relative to the answer with its people.
+  // Dividing the error by `factor` takes factor^2 times the budget, or `factor` times the people.
   const factor = Math.max(lasting / pricing.error, TARGET_ERROR.missed);
   const neededShare = roundedUp((factor ** 2 * reportRho) / pricing.epochRho);
   const morePeople = `${roundedUp(factor)} times the people`;

@@ -20,7 +20,7 @@ import { BUDGET_SPLIT } from '@scs/statistics/tuning';
 import { boundOf, cellsIn, type KnownBounds, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
 import { sumsWithLosses } from './cell-losses.ts';
 
-/** From nine cells on, the bound 1 could count a person as a third or less. */
+/** A person in nine cells has the norm 3, and the bound 1 would count them as a third in each. */
 const MANY_CELLS_NORM = 3;
 
 /** The bounds of a budget are chosen from these. */
@@ -34,9 +34,14 @@ export interface AggregateBudget {
   /** The rho of its sums and counts together. */
   readonly rho: number;
   readonly sums: readonly SumBudget[];
-  /** The rho for counting who is clipped. Zero if nobody can be. */
+  /**
+   * The rho for counting the people whom a contribution bound clips. Zero if it can clip nobody.
+   */
   readonly scaledDown: number;
-  /** The rho for counting who has more events than a join's row carries. Zero if nobody can. */
+  /**
+   * The rho for counting the people with more events than a join's row carries. Zero if nobody can
+   * have more. Despite its name, this is not about contribution bounds.
+   */
   readonly clipped: number;
   /** The rho for measuring what clipping takes from each cell, by the index of the sum. */
   readonly losses: readonly { readonly sum: number; readonly rho: number }[];
@@ -59,8 +64,9 @@ export const scaledSums = ({ sums }: Pick<AggregateBudget, 'sums'>): number[] =>
   sums.flatMap(({ source, sum }, i) => (source === 'statement' || (source === 'squared' && sum.isCentred) ? [] : [i]));
 
 /**
- * The counts of people who are clipped. The first is over all sums. Beside a bound without a
- * histogram, a second is over the sums with one, and shows whether the data have outgrown that.
+ * Plans up to two counts of clipped people, which share the rho `scaledDown`. The first covers all
+ * sums that may clip. If only some of their bounds came from histograms, a second covers just those
+ * sums. It shows whether the data have outgrown the histograms.
  */
 const scaledDownCounts = ({
   aggregate: { factors },
@@ -102,7 +108,10 @@ const scaledDownShare = ({ sums }: PrivateAggregate): number => {
   return hasOwnSquares ? BUDGET_SPLIT.clippedPeopleWithSquares : BUDGET_SPLIT.clippedPeople;
 };
 
-/** Returns the rho of each sum, and the total of those that the statement shows. */
+/**
+ * Returns the rho of each sum, and the total of those that the statement shows. A sum that is not
+ * shown (`isMeasured`) is the count of people that suppresses cells.
+ */
 const rhosOfSums = (aggregate: PrivateAggregate, wanted: readonly number[]): { rhos: number[]; shownRho: number } => {
   // A sample's squares only widen an interval, so they get a share of their values' rho.
   const ownRhos = aggregate.sums.map(({ squaresOf }, index) =>

@@ -1,10 +1,11 @@
 /**
- * Lets a question spend what an error in percent takes, up to a limit. Each aggregate is
- * priced alone, within its share of the limit.
+ * Chooses the budget, in rho, that a question needs for a target error in percent. This is called
+ * pricing. Each aggregate is priced alone, within its `limit`: the budget that it may take at most.
+ * A first Task may buy histograms, which give the sums' bounds and show how large the sums are.
  *
- *   storedForTarget  finds a stored answer that is good enough
- *   pricingFor       decides what the first Task buys, from earlier results and size bands
- *   pricedBudgets    prices the answer, from all that is known by then
+ * - `storedForTarget` finds a stored answer that is good enough.
+ * - `pricingFor` decides what the first Task buys, from earlier results and size bands.
+ * - `pricedBudgets` prices the answer, from all that is known by then.
  */
 import { total } from '@scs/statistics/numbers';
 import { isMeasured, isOfPlainSums, type PrivateAggregate, type Report } from '@scs/planner';
@@ -29,11 +30,16 @@ export interface Target {
   readonly error: number;
   /** Whether the user named it. A question that can't reach it is then refused. */
   readonly isRequired: boolean;
-  /** Set with `--questions`. Each is a rho. */
+  /**
+   * Set with `--questions`. `evenShare` is the remaining rho divided by `questions`, and `cap` is
+   * the most rho that one question may take.
+   */
   readonly pacing?: { readonly questions: number; readonly evenShare: number; readonly cap: number } | undefined;
   /** The policy charges a Task at least this rho. */
   readonly leastCharge: number;
+  /** The rho that one submitter may spend in a Vault until budgets come back. */
   readonly epochRho: number;
+  /** The most rho that one Task may cost. */
   readonly taskRho: number;
   /** The range that the Vaults' size bands allow, if they are known. */
   readonly people: { readonly fewest: number; readonly most: number } | undefined;
@@ -103,7 +109,8 @@ export const storedForTarget = async (
   const asAccurateAs = (budget: AggregateBudget): Promise<ReleasedAnswer | undefined> =>
     storedAnswer(history.tasks, budget, basis.setting.draws);
   const newest = await asAccurateAs(evenBudget(aggregate, NEGLIGIBLE_RHO, basis));
-  // The even share changes with every question, and must not make an answer cost again.
+  // The even share changes with every question. Any stored answer is accepted here, so that a
+  // larger share does not make the user pay for the same question again.
   if (pacing && !isRequired) return newest;
   const isPriced = pricedAmong(history.report, target).has(aggregate.key);
   if (!isPriced) return pacing && newest ? newest : asAccurateAs(limit);
@@ -129,7 +136,7 @@ const priceOf = (target: Pricing, limit: AggregateBudget, knowledge: Knowledge):
   return Math.max(affordable, neededToBeUseful, leastRhoOf(limit));
 };
 
-/** The part of a limit that is an even share. Without `--questions` it is all. */
+/** Scales an aggregate's limit from the pacing cap down to the even share, if there is pacing. */
 const evenShareOf = ({ pacing }: Target, limit: number): number =>
   pacing ? limit * Math.min(1, pacing.evenShare / pacing.cap) : limit;
 
@@ -163,7 +170,10 @@ const sumsToSize = (target: Target, limit: AggregateBudget, knowledge: Knowledge
   });
 };
 
-/** The budget whose `BOUND_SEARCH.share` shows the earlier results' people clearly. */
+/**
+ * Returns the budget whose `BOUND_SEARCH.share` buys histograms with little noise, relative to the
+ * people in earlier results. A noise with the standard deviation s costs rho = draws / (2 s^2).
+ */
 const rhoForHistograms = ({ sumKeys }: PrivateAggregate, { earlier, setting }: Knowledge): number => {
   const histograms = sumKeys.flatMap((key) => earlier.get(key)?.histogram ?? []);
   const noises = histograms.map((histogram) => TARGET_ERROR.histogramNoise * visiblePart(histogram).people);

@@ -2,6 +2,9 @@
  * Reads fingerprints and texts from the noised sums of their bits (ADR 0115). Each person adds to
  * the sum of a set bit, and subtracts from that of a clear one. So the signs of the sums spell the
  * commonest value: 41, -38, 2, 40 reads 1011, and its third bit is weak.
+ *
+ * A fingerprint is a short hash of a text that also gives its length. A sketch spreads the texts
+ * over buckets by their fingerprints, and adds up the fingerprints' bits in each bucket.
  */
 import { isUtf8 } from 'node:buffer';
 import {
@@ -15,7 +18,7 @@ import {
 const BITS = 8 * FINGERPRINT_BYTES;
 /** A fingerprint is taken if each of its bits stands out by so many deviations on average. */
 const LEAST_STRENGTH = 1.5;
-/** So many of the weakest bits are also tried the other way round. */
+/** This many of the weakest bits are also tried flipped, in every combination. */
 const DOUBTED = { fingerprint: 3, text: 8 };
 const MAX_PASSES = 12;
 
@@ -55,7 +58,7 @@ interface Candidate {
   amount: number;
 }
 
-/** Takes out of the buckets what is still left there of the candidate. */
+/** Subtracts the candidate's remaining amount from its buckets, and adds that to `amount`. */
 const takeOut = (candidate: Candidate): void => {
   const { signs, buckets } = candidate;
   const left = buckets.reduce((sum, bucket) => sum + amountIn(bucket, signs), 0) / buckets.length;

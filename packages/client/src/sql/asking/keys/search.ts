@@ -1,6 +1,7 @@
 /**
- * Finds the common values of free texts in two Tasks (ADR 0115). The first finds their
- * fingerprints, and the second spells them. Both are kept like bounds, so asking again is free.
+ * Finds the common values of free texts in two Tasks (ADR 0115). The first, the sketch, finds their
+ * fingerprints: short hashes that also give a text's length. The second, the spelling, finds the
+ * bytes of those texts. decode.ts reads both results. Later questions reuse them for free.
  */
 import {
   FINGERPRINT_BYTES,
@@ -29,7 +30,7 @@ import { commonFingerprints, spelledTexts } from './decode.ts';
 
 /** The parts of a search's budget. A text has more bits than its fingerprint. */
 const SHARES = { sketch: 0.4, spelling: 0.6 };
-/** A stored search is used unless a new one would have less than half its noise. */
+/** A stored search is reused if it had this share of a new one's budget, so twice its noise. */
 const STALE_BUDGET = 1 / 4;
 const MAX_SEARCHES = 8;
 
@@ -49,7 +50,10 @@ export const isOpen = ({ found }: Search): boolean => !found?.keys;
 const isPrime = (number: number): boolean =>
   Array.from({ length: number - 2 }, (_, i) => i + 2).every((divisor) => number % divisor !== 0);
 
-/** The bytes of the output that each of so many searches has. One number counts the people. */
+/**
+ * Returns how many bytes each search can read, if `searches` of them share one Task's output. Each
+ * bit takes one number of the output, and one more number counts the people.
+ */
 const bytesPerSearch = (searches: number): number => Math.floor((MAX_SQL_OUTPUT_VALUES / searches - 1) / 8);
 
 /**
@@ -96,7 +100,7 @@ const sketchRequest = (report: Report, allSearches: readonly Search[]): TaskRequ
   );
 };
 
-/** A number below 256 is a fingerprint of that length. */
+/** Two made-up fingerprints. A fingerprint below 256 stands for a text of that many bytes. */
 const LONGEST_TEXT = 255;
 const ONE_BYTE_TEXT = 1;
 
@@ -105,9 +109,9 @@ const spellingRequest = (report: Report, allSearches: readonly Search[]): TaskRe
   if (open.length === 0) return undefined;
   const bytes = bytesPerSearch(open.length);
   const drafts = open.map(({ found, relation, text: value }) => {
-    // Until the fingerprints are known, the longest text stands in, since it costs a slice most.
+    // Until the fingerprints are known, the longest text stands in, since it takes the most work.
     const wanted = commonestThatFit(found?.fingerprints ?? [Math.min(LONGEST_TEXT, bytes)], bytes);
-    // A sum has a byte at least, also where only the empty text was found.
+    // A spelling must have at least one byte, even if only the empty text was found.
     const filler = wanted.some((one) => lengthInFingerprint(one) > 0) ? [] : [ONE_BYTE_TEXT];
     return searchStatement(relation, [{ fn: 'spelling', value, fingerprints: [...filler, ...wanted] }]);
   });

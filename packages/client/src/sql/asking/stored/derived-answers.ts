@@ -36,9 +36,11 @@ import type { History, ReleasedAnswer } from './reuse.ts';
 /** The half width that intervals may have: in the unit of each sum, or as a share of its cells. */
 type Accuracy = { readonly within: number } | { readonly error: number };
 
-/** For each sum of the new question, the stored one, and for each of its cells, the stored ones. */
+/** Says how a new question follows from a stored table. */
 interface Derivation {
+  /** For each wanted sum, the index of the stored sum. */
   readonly sums: readonly number[];
+  /** For each wanted cell, the indices of the stored cells that add up to it. */
   readonly members: readonly (readonly number[])[];
 }
 
@@ -77,6 +79,7 @@ const isAdditive = (wanted: PrivateAggregate, index: number): boolean =>
 
 /** For each wanted sum, the index of the stored one. Undefined unless all can be taken. */
 const matchingSums = (wanted: PrivateAggregate, stored: SumsStatement): number[] | undefined => {
+  // A stored sum may have weighted cells or a narrowed range. Both are undone for the comparison.
   const unweighted = stored.sums.map(({ of }) => withoutWeights(of, stored.dimensions).of);
   const indices = wanted.sums.map(({ of, hasWideRange }) =>
     unweighted.findIndex((one) => isDeepStrictEqual(hasWideRange ? asDeclared(one) : one, of)),
@@ -113,6 +116,7 @@ const rolledUp = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivation: 
   // A suppressed cell may hide this many people. The first sum is their noised count.
   const hiddenPeople = release.threshold + Z95 * stored.sums[0]!.deviation;
   const isInManyCells = !hasOneRowPerSubject(wanted.relation as PersonRelation);
+  // A person who is counted once in each of n cells has the norm sqrt(n).
   const maxNorms = wanted.sums.map(({ of, maxNorm }) =>
     of.fn === 'people' && isInManyCells ? Math.sqrt(cellCount(planned)) : maxNorm,
   );
@@ -159,8 +163,8 @@ export const derivedAnswer = async (
     if (!stored) continue;
     const answer = rolledUp(wanted, stored, derivation);
     if (!isAccurate(wanted, answer, accuracy)) continue;
-    // The count of people clipped has shown that the data did not outgrow their bounds. It
-    // says no more if it also holds the people of sums that the question leaves out.
+    // `scaledDown` counts the clipped people of all stored sums, and has just shown that the data
+    // did not outgrow their bounds. It is dropped if the question takes only some of those sums.
     if (answer.sums.length === stored.sums.length) return answer;
     return { ...answer, scaledDown: undefined, scaledDownUnderFound: undefined };
   }

@@ -30,7 +30,7 @@ import type { History } from './reuse.ts';
 
 /** The records of a table that a statement reads. */
 interface Rows {
-  /** Undefined for the domain of a stored plan. */
+  /** Undefined if a stored plan scans its main table, `plan.domain`. */
   readonly table: string | undefined;
   /** All conditions but those on days. */
   readonly conditions: readonly Expression[];
@@ -162,8 +162,8 @@ const choiceIn = (condition: Expression): { by: Expression; values: readonly Con
 };
 
 /**
- * Scales a stored histogram to the people of the picked values. The table's people stand in for the
- * question's, so only their number changes.
+ * Scales a stored histogram to the number of people who have the picked values. Its shape stays,
+ * because they are assumed to contribute like all others. `growth` allows for the period's length.
  */
 const scaledHistogram = (
   picked: readonly Part[],
@@ -173,7 +173,8 @@ const scaledHistogram = (
 ): NormHistogram => {
   const counted = (parts: readonly Part[]): number => total(parts.map(({ people }) => people));
   const allPeople = visiblePart(histogram).people;
-  // Somebody in k cells counts in each as the bound over the root of k, if that is below one.
+  // Under the bound b, a person in k cells counts b / sqrt(k) in each, if that is below 1. All
+  // cells then count b * sqrt(k) per person. Dividing by b^2 gives the correction, sqrt(k) / b.
   const undercount = Math.max(1, counted(stored.parts) / allPeople / stored.peopleBound ** 2);
   const share = growth * Math.min(1, (undercount * counted(picked)) / allPeople);
   return { ...histogram, weights: undefined, values: histogram.values.map((people) => share * people!) };

@@ -34,8 +34,8 @@ export const typicalCell = ({ sums, weights }: AggregateAnswer, index: number): 
 const DAY = /"(\d{4}-\d\d-\d\d)"/g;
 
 /**
- * The plan's text with relative dates, which is the same for another period. Days count in whole
- * weeks from the plan's first, so that all months are equally long.
+ * Returns the plan's shape: its text with each date replaced by the rounded number of weeks since
+ * its earliest date. So the same question has the same shape for January and for February.
  */
 const shapeOf = (plan: ReportPlan): string => {
   const text = encodeSqlPlan(plan);
@@ -51,7 +51,7 @@ export const shapesIn = readOnce((plan: ReportPlan): string[] =>
   ),
 );
 
-/** The earlier results in a result, in the order of its shapes. */
+/** Returns one entry for each sum and histogram of a Task's result, in the order of `shapesIn`. */
 const resultsOf = readOnce((release: ReleasedTask): EarlierResult[] => {
   const histograms = histogramsByIndex(release).map((histogram) => ({ histogram }));
   return release.plan.statements.flatMap((statement, place): EarlierResult[] => {
@@ -65,8 +65,8 @@ const resultsOf = readOnce((release: ReleasedTask): EarlierResult[] => {
 });
 
 /**
- * Opens a Task, unless it is running or can't be read. Another question's Task only saves budget,
- * so no question waits for one or fails by one.
+ * Opens a Task, unless it is running or can't be read. The result of another question only helps to
+ * save budget, so this question neither waits for it nor fails because of it.
  */
 const openIfAtHand = async ({ isRunning, open }: StoredTask): Promise<ReleasedTask | undefined> => {
   try {

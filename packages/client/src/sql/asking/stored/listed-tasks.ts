@@ -1,4 +1,7 @@
-/** Lists and labels the earlier Tasks that may help with a question. */
+/**
+ * Lists and labels the earlier Tasks that may help with a question. The label is a digest of the
+ * Task's table and conditions (row-labels.ts), so that a question need not list all Tasks.
+ */
 import type { Task } from '@scs/protocol/resources';
 import { decodeReportPlan, PlanError, type ReportPlan } from '@scs/protocol/sql';
 import type { Report } from '@scs/planner';
@@ -38,7 +41,8 @@ export const listTasks = async (kube: TaskAccess, submitter: string, report?: Re
 
 /**
  * Yields each Task whose label must change, with its new label. Only a question's newest result
- * tells anything about other periods, so older ones are labelled for their own period.
+ * tells anything about other periods, so older ones are labelled for their own period. Tasks ask
+ * the same question if they have the same shape, which is their plan with relative dates.
  */
 function* dueLabels(newestFirst: readonly Task[], isUsable: (task: Task) => boolean): Generator<[Task, string]> {
   const shapes = new Set<string>();

@@ -1,4 +1,10 @@
-/** Finds answers and bounds in the submitter's earlier Tasks, so that asking again is free. */
+/**
+ * Finds answers and bounds in the submitter's earlier Tasks, so that asking again is free.
+ *
+ * A `release` is a Task's opened result. In its plan, a `sums` statement answers an aggregate, and
+ * a `lengths` statement has the histograms from which bounds are chosen. A planned sum's `length`
+ * is its contribution bound.
+ */
 import type { Note } from '@scs/protocol/core';
 import { noiseDraws } from '@scs/protocol/plan';
 import { isJoin, readAnswers, type ReportPlan, type SumsStatement } from '@scs/protocol/sql';
@@ -42,7 +48,7 @@ export interface History {
   readonly tasks: readonly StoredTask[];
 }
 
-/** Each aggregate looks through all stored Tasks, so what is read from one is kept with it. */
+/** Memoizes `read` for each source, because every aggregate looks through all stored Tasks. */
 export const readOnce = <Source extends object, Value>(read: (source: Source) => Value): typeof read => {
   const known = new WeakMap<Source, Value>();
   return (source) => {
@@ -57,6 +63,7 @@ export const aggregateKeys = readOnce((plan: ReportPlan) =>
   plan.statements.map((statement) => (statement.kind === 'sums' ? statementKey(plan, statement) : undefined)),
 );
 
+/** Splits a result's numbers by statement. With shared noise, there are fewer draws than Vaults. */
 export const answersOf = (release: ReleasedTask): ReturnType<typeof readAnswers> =>
   readAnswers(release.plan, { ...release, vaults: noiseDraws(release) });
 
@@ -122,12 +129,18 @@ export const histogramsIn = (release: ReleasedTask): Map<string, NormHistogram> 
   return new Map(histogramsByIndex(release).map((histogram, i) => [keys[i]!, inWholePeople(histogram)]));
 };
 
-/** The first answer spent a part of the same budget on bounds, and weights are rounded. */
+/**
+ * A stored answer counts as equally accurate if it had this share of the budget. The rest went to
+ * its search for bounds, and 0.01 allows for rounded weights.
+ */
 const SAME_BUDGET = 1 - BOUND_SEARCH.share - 0.01;
 /** Budgets are rounded, so a stored half width may exceed the wanted one by this factor. */
 const WITHIN_TOLERANCE = 1.001;
 
-/** Whether the stored statement has the bounds that are fixed, and counts whom the others clip. */
+/**
+ * Whether the stored statement has every bound that the user or the statement fixes, and counted
+ * the clipped people of each sum that may have clipped any.
+ */
 const hasFittingBounds = (stored: SumsStatement, wanted: AggregateBudget): boolean =>
   wanted.sums.every(({ sum, bound, source }, i) => {
     const { length: storedBound } = stored.sums[i]!;

@@ -8,9 +8,12 @@ import { isJoin, isKeyBits, tablesIn, type Expression, type ReportPlan, type Sql
 import { assemble, columnsIn, distinctAggregates, overOf, sumsStatement, type Report } from '@scs/planner';
 import { conditionsOf } from './derived-answers.ts';
 
-/** A label covers this many of a plan's terms at most, which keeps a question's subsets few. */
+/**
+ * A term is a table's name or one condition. A label covers at most this many terms, which keeps a
+ * question's subsets few.
+ */
 const MAX_TERMS = 4;
-/** The values travel in a URL, and proxies commonly allow 8 KiB. */
+/** The most label values in a selector. It travels in a URL, and proxies commonly allow 8 KiB. */
 const MAX_VALUES = 600;
 /** Twelve terms would have more subsets than `MAX_VALUES`. */
 const MAX_QUESTION_TERMS = 11;
