@@ -1,7 +1,10 @@
 /**
  * Compiles, publishes and initialises the SCS contracts on the embedded devnet
- * (docs/reference/contracts.md). The compiler is for development only; on an Aptos network the
- * package is built and published by the Aptos CLI, then `initializeScs` follows.
+ * (docs/reference/contracts.md). There are two Move packages: `scs` holds the contracts, and
+ * `order` holds the register, which records the latest block of the masters' log.
+ *
+ * The compiler is for development only. On an Aptos network, the Aptos CLI builds and publishes the
+ * package, and `initializeScs` follows.
  */
 import { hash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
@@ -27,8 +30,9 @@ const codeOf = (compiled: CompiledPackage) => ({
 type NamedAddresses = Readonly<Record<string, string>>;
 
 /**
- * The digests of the register of releases 2 to 6, with names in place of its addresses: under the
- * contracts' own account, and under another. Published code can't change, so groups still run it.
+ * The hashes of the register's bytecode in releases 2 to 6, with each address replaced by its name.
+ * One hash is for a register in the contracts' own account, and one for a register in another
+ * account. Published code can't change, so groups still run this code.
  */
 const RELEASED_REGISTERS = new Set([
   'b3ba4ed21469f2789756b04c65d054580b01d36a8e3b10271673c9c9b1c5f7a6',
@@ -82,8 +86,9 @@ export const publishScs = async (input: {
 };
 
 /**
- * Publishes the log's register for the contracts at `contract`, and begins a new group's order
- * (rule N2). It is safe to repeat. Returns the publishing transaction if this call sent one.
+ * Publishes the register for the contracts at `contract`. A new group's register then starts at the
+ * log's genesis (rule N2). The call is safe to repeat, and returns the publishing transaction if it
+ * sent one.
  */
 export const publishRegister = async (input: {
   aptos: Aptos;

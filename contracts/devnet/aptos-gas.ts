@@ -1,6 +1,7 @@
 /**
- * Estimates what Aptos would count against its limits on execution and IO, by its gas schedule of
- * v1.48 (ADR 0108). The VM has Aptos' prices for instructions and natives, and its own for storage.
+ * Estimates how much of Aptos' limits on execution and IO a call would use, by the gas schedule of
+ * v1.48 (ADR 0108). The devnet's VM charges Aptos' prices for instructions and native functions,
+ * but its own prices for storage. The estimate therefore swaps the storage charges.
  */
 import { bytesOf } from './bytes.ts';
 import { overlay, type Overlay } from './state/overlay.ts';
@@ -13,7 +14,10 @@ export interface AptosGas {
   readonly io: number;
 }
 
-/** An overlay that also keeps the size of each entry that a call read from below. */
+/**
+ * A buffer for one call's writes, on top of the state `below`. `reads` has the size of each entry
+ * that the call read from that state, or undefined if the entry did not exist.
+ */
 export type WatchedState = Overlay & { readonly reads: ReadonlyMap<string, number | undefined> };
 export const watched = (below: Overlay['read']): WatchedState => {
   const reads = new Map<string, number | undefined>();
@@ -33,7 +37,7 @@ const APTOS = {
   read: { base: 3_023_850, perByte: 1_510 },
   write: { base: 895_680, perByte: 890 },
 };
-/** In VM gas. The VM prices a new table item as a change. */
+/** The VM's storage prices, in VM gas. The VM prices a new table item as a change. */
 const VM = {
   read: { base: 1_000, perByte: 3 },
   create: { base: 10_000, perByte: 50 },

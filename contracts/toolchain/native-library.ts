@@ -1,11 +1,12 @@
+/**
+ * Loads the Move compiler and VM through koffi, which calls C functions. Both are shared libraries
+ * in the npm package `@initia/builder.js` (licence BUSL-1.1: development and tests only, see
+ * NOTICE).
+ */
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import koffi from 'koffi';
 
-/**
- * Loads the Move compiler and VM, which are shared libraries in the npm package
- * `@initia/builder.js` (licence BUSL-1.1: development and tests only, see NOTICE).
- */
 const suffixes: Readonly<Record<string, string>> = {
   'linux-x64': 'x86_64.so',
   'linux-arm64': 'aarch64.so',
@@ -35,7 +36,10 @@ export type ByteSliceView = { is_nil: boolean; ptr: Uint8Array; len: number };
 /** Bytes that the library lends to a callback. */
 export type U8SliceView = { is_none: boolean; ptr: unknown; len: number | bigint };
 
-/** These are anonymous, as koffi's names are process-wide and test runners reload modules. */
+/**
+ * The C layouts of the types above. They are declared without a name, because koffi's names are
+ * process-wide and test runners reload modules.
+ */
 export const UnmanagedVectorType = koffi.struct({ is_none: 'bool', ptr: 'uint8_t*', len: 'size_t', cap: 'size_t' });
 export const ByteSliceViewType = koffi.struct({ is_nil: 'bool', ptr: 'const uint8_t*', len: 'size_t' });
 export const U8SliceViewType = koffi.struct({ is_none: 'bool', ptr: 'const uint8_t*', len: 'size_t' });

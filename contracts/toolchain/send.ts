@@ -10,7 +10,10 @@ import type {
 
 type Build = (options: InputGenerateTransactionOptions) => Promise<SimpleTransaction>;
 
-/** Storage is priced in coins, so a transaction over the gas limit can fit at a higher price. */
+/**
+ * How often the gas price is doubled if a simulation runs out of gas. Storage is priced in coins,
+ * so it takes fewer gas units at a higher price.
+ */
 const MAX_DOUBLINGS = 3;
 
 const simulated = async (aptos: Aptos, signer: Account, build: Build): Promise<UserTransactionResponse> => {

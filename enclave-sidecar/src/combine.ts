@@ -1,6 +1,7 @@
 /**
- * Builds the result from the slices' noised outputs (rules S5, S8, B7, M2). Outputs are added
- * element by element, and cells below the minimum are suppressed. All functions are pure.
+ * Builds a task's result from the noised outputs of its slices, one from each Vault (rules S5, S8,
+ * B7, M2). The outputs are added element by element. A cell (one group of the answer) is suppressed
+ * if it has too few subjects. All functions are pure.
  */
 import {
   hasThreshold,
@@ -16,8 +17,9 @@ import { suppressCells } from '@scs/protocol/sql';
 import type { SliceOutput, TaskResult } from '@scs/protocol/task';
 
 /**
- * Suppression tests the noisy sum, so it reveals no more than that sum would (S5). Up to
- * `overlapBound` Vaults may count the same subject, so the minimum is multiplied by it (B1).
+ * The least noisy count that a result may show. Up to `overlapBound` Vaults may count the same
+ * subject, so the plan's minimum is multiplied by that bound (B1). Suppression tests the noisy sum,
+ * so it reveals no more than that sum would (S5).
  */
 export const minShownCount = ({ minimumResultCardinality, overlapBound }: Plan): bigint =>
   BigInt(minimumResultCardinality) * BigInt(overlapBound);
@@ -32,8 +34,9 @@ export const sumOutputs = (outputs: readonly SliceOutput[]): readonly bigint[] =
   addNumbers(outputs.map(({ cells }) => cells));
 
 /**
- * Returns a measure's value in a cell: a grid value for a quantile, otherwise the sum. For a mean,
- * the reader divides that sum by the count.
+ * Returns a measure's value in a cell. The measure has `width` sums for each cell, from `offset`
+ * on. For a quantile they are a histogram, which selects a value of the measure's grid. Any other
+ * measure gives its sum, which the reader of a mean divides by the count.
  */
 const measureValue = (sums: readonly bigint[], cell: number, { measure, offset, width }: OutputPart): bigint => {
   const numbers = sums.slice(offset + cell * width, offset + (cell + 1) * width);
@@ -49,8 +52,9 @@ const measureValue = (sums: readonly bigint[], cell: number, { measure, offset, 
 const isElementSuppressed = (plan: Plan, vector: PlanVector, index: number, sum: bigint): boolean => {
   const { program } = plan.compute!;
   const feature = program.kind === 'features' ? program.features[index] : undefined;
-  // A feature without a condition describes all who take part, whose count has been tested.
+  // A feature without a condition covers all participants, and the caller has tested their count.
   if (feature?.where.length === 0 && feature.kind !== 'column') return false;
+  // One subject adds at most 1 under a rule, and at most `most` to a feature.
   const maxOfProgram = program.kind === 'rule' ? 1 : (feature?.most ?? Infinity);
   const maxContribution = Math.min(vector.bound, maxOfProgram);
   const magnitude = program.kind === 'module' && sum < 0n ? -sum : sum;
@@ -64,7 +68,7 @@ const isElementSuppressed = (plan: Plan, vector: PlanVector, index: number, sum:
 const suppressVector = (plan: Plan, vector: PlanVector, sums: readonly bigint[]): NonNullable<TaskResult['vector']> => {
   if (isSuppressed(sums[0]!, plan)) return vector;
   const elements = sums.slice(1);
-  // The sums of a round are steps of a model over all its subjects, and `verify` needs every one.
+  // A round of training sums over all its subjects, and the command `verify` needs every element.
   if (plan.compute!.round) return { ...vector, values: elements };
   const values = elements.map((sum, index) => (isElementSuppressed(plan, vector, index, sum) ? null : sum));
   return values.every((value) => value === null) ? vector : { ...vector, values };

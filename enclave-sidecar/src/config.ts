@@ -32,6 +32,7 @@ const Environment = z
     SCS_FRESH_PROCESSES: z.literal('true').optional(),
     /** Set in a reader slice, which fetches its tasks from its Vault. */
     SCS_PARSE: z.literal('true').optional(),
+    /** Whom the enclave works for: a Vault as `namespace/name`, or an enterprise as its address. */
     SCS_SUBJECT: z.string().regex(/^([a-z0-9-]{1,63}\/[a-z0-9.-]{1,63}|0x[0-9a-f]{64})$/),
     SCS_MASTERS: z
       .string()

@@ -1,6 +1,10 @@
 /**
- * Runs the enclaves of a process. They share its connections. Each has keys of its own, which are
- * made for its task and wiped when that ends (rules A1, A2).
+ * Sets up the sidecar's process for its role, and runs one enclave for each task. The enclaves
+ * share the process's connections. Each has keys of its own, which are made for its task and wiped
+ * when the task ends (rules A1, A2).
+ *
+ * A slice computes one Vault's part of a task, and a helper takes over some of that work. An
+ * aggregator combines the slices' outputs. A review repeats a step that was challenged.
  */
 import { randomInt } from 'node:crypto';
 import type { Logger } from 'pino';
@@ -31,8 +35,9 @@ import { ExecutorQueue } from './slice/work-queue.ts';
 import type { Turns } from './warm/turns.ts';
 
 /**
- * A sidecar that exits before its pod is restarted, and would then displace its own replacement. So
- * it lingers until the executor has exited and the kubelet stops it.
+ * How long a finished sidecar waits for the executor to exit, after which the kubelet stops the
+ * sidecar. If the sidecar exited first, it would be restarted, and would displace the enclave that
+ * has replaced it.
  */
 const LINGER_MS = 60_000;
 
@@ -145,7 +150,10 @@ export interface Enclaves extends AsyncDisposable {
   readonly run: (task: string, signal: AbortSignal) => Promise<EnclaveEnding>;
 }
 
-/** Prepares all that needs no task. Without `turns`, the result serves only one task. */
+/**
+ * Prepares everything that does not depend on a task. A warm pod passes `turns`, through which its
+ * tasks share the executor. Without `turns`, the result serves only one task.
+ */
 export const openEnclaves = async (
   environment: Environment,
   log: Logger,
@@ -202,7 +210,8 @@ export const runEnclave = async (
   log: Logger,
   signal: AbortSignal,
 ): Promise<EnclaveEnding> => {
-  // The parent of a fresh process serves the health endpoints.
+  // Without `SCS_TASK` this is a warm pod's child process, whose parent serves the health
+  // endpoints.
   await using health =
     environment.SCS_TASK === undefined
       ? undefined

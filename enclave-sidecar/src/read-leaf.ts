@@ -1,4 +1,7 @@
-/** Reads the records that a task refers to, such as its module, from the masters' state. */
+/**
+ * Reads the records that a task refers to, such as its module, from the masters' state. The state
+ * is a Merkle tree, so a record with its proof is called a leaf.
+ */
 import type { CertifiedLeaf } from '@scs/protocol/core';
 import { decodeRecord, taskOfLeaf, type TaskReading } from '@scs/protocol/log';
 import type { Plan } from '@scs/protocol/plan';
@@ -38,8 +41,12 @@ export const readLeaf = <T>(
   });
 
 /**
- * Returns the record with the parts of other Vaults, which an enclave does not follow in a wide
- * task. Returns undefined if the signal aborts, as it must once the mask set is replaced.
+ * Returns the task's record with the parts of the Vaults that `reading` names. A wide task asks
+ * many Vaults, so an enclave does not follow their parts and fetches them here.
+ *
+ * The fetched record must have the same state and the same mask set (the slices that mask their
+ * outputs together). So the session's signal must abort when that set is replaced. The result is
+ * then undefined.
  */
 export const withPartsOf = async <T extends TaskRecord>(
   session: LeafReader,

@@ -1,4 +1,8 @@
-/** The extra steps that a slice and an aggregator take in a round of training (rules I2, S5). */
+/**
+ * The extra steps of a task that is one round of a training (rules I2, S5). A slice decrypts the
+ * model that the round starts from. The aggregator updates that model from the noised sums, and
+ * seals it for the next round. `outcomeOf` also builds the result of a sum outside a training.
+ */
 import { decodeRecord } from '@scs/protocol/log';
 import {
   acceptsModel,
@@ -35,7 +39,8 @@ const modelBefore = async (
   keys: ModelKeys,
 ): Promise<ModelState | undefined> => {
   const round = session.view.latest?.spec.round;
-  // The Vault has checked the plan. With another model, a replay would compare two exact sums.
+  // The digest comes from the plan, because the Vault has checked the plan. A replay with another
+  // model would add the same noise, and so reveal the difference between two exact sums.
   const modelDigest = compute?.round?.parameters;
   if (modelDigest === undefined) return undefined;
   if (!round) throw new EnclaveFault('ModelUnfit', 'The plan starts from a model, and the task is no round.');
@@ -44,6 +49,8 @@ const modelBefore = async (
     const sealed = decodeRecord('model', value);
     return sealedModelDigest(sealed) === modelDigest ? sealed : undefined;
   };
+  // The model lies under the training's uid (`round.of`), where each round overwrites it. For a
+  // review, the masters keep a copy under the reviewed task's uid.
   const storedUnder = session.role === 'review' ? session.task : round.of;
   const sealed = await readLeaf(session, `model/${storedUnder}`, matchingModel);
   return sealed && openModel(sealed, round, keys);
@@ -83,8 +90,9 @@ const modelKeysOf = (payloads: readonly Omit<SlicePayload, 'output'>[]): ModelKe
 };
 
 /**
- * Builds a task's result from its sums. For a round it also updates the model, which uses only
- * noised sums and so costs no budget. Returns undefined if the session aborts.
+ * Builds a task's result from the sums of the `survivors`, the Vaults whose outputs were added. For
+ * a round it also updates the model, which uses only noised sums and so costs no budget. Returns
+ * undefined if the session aborts.
  */
 export const outcomeOf = async (
   session: EnclaveSession,

@@ -1,6 +1,7 @@
 /**
- * The state that slices and aggregators share, and their common startup: keys, attestation and
- * enclave.ready (rules A1, A5).
+ * A session is the state of one enclave for one task. This file has the steps that all roles share:
+ * attesting the enclave's keys (rules A1, A5), submitting commands to the masters, and waiting for
+ * changes of the task's record.
  */
 import { setMaxListeners } from 'node:events';
 import type { Attestation, EnclaveIdentity } from '@scs/protocol/attestation';
@@ -36,6 +37,7 @@ export interface EnclaveSession {
   readonly masters: MastersPort;
   readonly tee: Tee;
   readonly keys: EnclaveKeys;
+  /** The latest record of the task that the masters have certified. */
   readonly view: TaskView;
   readonly clock: Clock;
   readonly log: Logger;
@@ -94,8 +96,8 @@ export const runWhile = async <Session extends EnclaveSession, T>(
 
 /**
  * Runs `work` once for each mailbox of the task, until the session's signal aborts. A mailbox is
- * the suffix of the blob names that the aggregator waits for. A new set or a replaced enclave gives
- * a new mailbox, and aborts the work for the old one.
+ * the suffix of the blob names under which the aggregator expects the slices' messages. A new set
+ * of slices or a replaced enclave gives a new mailbox, and aborts the work for the old mailbox.
  */
 export const forEachMailbox = async <Session extends EnclaveSession>(
   session: Session,

@@ -1,6 +1,6 @@
 /**
- * The latest certified record of one task, followed from the masters (rule N6). The masters' client
- * has verified each leaf.
+ * Follows the latest certified record of one task from the masters (rule N6). The record arrives as
+ * a leaf of the masters' state, whose proof their client has already verified.
  */
 import type { CertifiedLeaf } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
@@ -51,7 +51,7 @@ interface TaskFollowOptions extends LeafReader {
   /** A Vault's `namespace/name`, or the address of an aggregator's enterprise. */
   readonly subject: string;
 }
-/** Returns undefined if the signal aborts. */
+/** Returns the policy of that version, or undefined if the signal aborts. */
 export const policyFor = async (
   { policyVersion }: Pick<TaskRecord, 'policyVersion'>,
   following: TaskFollowOptions,
@@ -66,7 +66,11 @@ const acceptLeaf = async (view: TaskView, leaf: CertifiedLeaf, following: TaskFo
   view.take(leaf);
 };
 
-/** In a wide task, an enclave follows its own part and the mask set. */
+/**
+ * Selects what to read of a wide task, which asks so many Vaults that its record is split. An
+ * enclave follows only its own Vault's part, and the set of slices that mask their outputs
+ * together.
+ */
 const readingOf = ({ subject }: TaskFollowOptions): TaskReading => ({
   vaults: [subject],
   attestations: true,

@@ -1,6 +1,6 @@
 /**
- * The reader's models come from the RapidOCR project's wheel on PyPI, into the tools' cache. Prints
- * their folder. Images copy it.
+ * Downloads the OCR models of the receipt reader into the tools' cache, and prints their folder,
+ * which image builds copy. The models come from the RapidOCR project's wheel on PyPI.
  */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';

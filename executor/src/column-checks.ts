@@ -82,8 +82,10 @@ const groupFault = ({ column, cells }: Plan['group'], columns: Columns): Fault =
   return failed('PlanUnfit', 'Without a group column there is one cell.');
 };
 
+/** The kinds of derivation whose stored column holds integers. */
 const STORED_NUMBERS = new Set(['number', 'listedNumbers', 'nullableBoolean', 'timestamp']);
 
+/** Checks the stored column from which a column of the plan's SQL is derived. */
 const sourceFault = ({ derivation }: ColumnSource, columns: Columns): Fault => {
   const column = derivation.from;
   if (STORED_NUMBERS.has(derivation.kind)) return measureFault({ column }, columns);

@@ -1,7 +1,11 @@
 /**
- * The longest that a job takes on one core of the reference machine (rule B4, ADR 0100). The
- * kernel's steps are counted. The time of a step and the times of DuckDB's decoding are measured,
- * on the values that take longest. All are nanoseconds.
+ * Estimates the longest time that a job takes on one core of the reference machine. The executor
+ * delays its answer accordingly, so that the time reveals nothing (rule B4, ADR 0100).
+ *
+ * A job has two parts. The scan decodes the records in batches, through DuckDB or directly from the
+ * files (`isDirect`). The kernel then runs the plan's routines for each person, in memory called
+ * the workspace. The kernel's steps are counted. The time of a step and the times of DuckDB's
+ * decoding are measured, on the values that take longest. The constants are in nanoseconds.
  */
 import { MAX_RANGE_SEGMENTS } from '@scs/proto';
 import { floatingPlaces, patternParts, prefixOf } from '@scs/protocol/sql';
@@ -25,10 +29,12 @@ const NS = {
   uncachedByte: 1,
   /** To wait for the row of one probe of a binary search. */
   miss: 30,
-  /** To find a record's person, to pass a record of another table, and to call one routine. */
+  /** To find a record's person. */
   record: 50,
+  /** To skip a record of another table. */
   otherTable: 5,
   person: 100,
+  /** To call one routine. */
   routine: 40,
   /** Once for each query, and for each of its columns and listed texts. */
   query: 5e6,
@@ -51,8 +57,9 @@ const COLUMN_NS = { integer: 40, day: 25, identifier: 70, hashGroup: 35, listed:
 const JOINED_NS = 70;
 
 /**
- * The times to cut, transform and view one text. They hold for texts that all differ, share a long
- * prefix, and have 128 characters of 4 bytes.
+ * The times to cut one text to its maximum length, to apply a text function to it (a step), and to
+ * turn it into a number (a view). They hold for texts that all differ, share a long prefix, and
+ * have 128 characters of 4 bytes.
  */
 const CUT_NS = 700;
 const STEP_NS: Readonly<Record<TextStep[0], number>> = {
@@ -212,7 +219,7 @@ export const boundOverPeople = (
   return Math.min(...bounds);
 };
 
-/** The time that joins add if a person's keys are random. */
+/** The time of the cache misses in joins' binary searches, if a person's keys are random. */
 export const searchesNs = (program: Program, sizes: RangeSizes, { recordsPerPerson }: RunCapacity): number =>
   program.misses(recordsPerPerson) === 0
     ? 0

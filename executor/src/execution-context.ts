@@ -43,25 +43,29 @@ export interface ExecutionContext {
   readonly memoryBytes: number;
   readonly timeoutMs: number;
   readonly sizes: RangeSizes;
-  /** A slice has none, because it must not tell that a person's vector failed (rule B4). */
+  /**
+   * Hears of each person whose vector could not be computed. A slice leaves it unset, because it
+   * must not reveal such a failure (rule B4).
+   */
   readonly onFailure?: OnFailure;
 }
 
 /** Reads what the program leaves in its memory. */
 export interface Collector<Result> {
   /**
-   * It is called for each eligible subject in ascending order, right after the program ran for
-   * them. The program does not run for a capped person, so its last row is not theirs.
+   * Called for each eligible subject in ascending order, right after the program ran for them.
+   * `place` is their index in that order. A capped person has more records than the plan's cap. The
+   * program does not run for them, so the row in its memory is still an earlier person's.
    */
   readonly afterPerson?: (place: number, isCapped: boolean) => void;
-  /** It is told how many people had more records than the cap. */
+  /** Returns the result after the last person. `capped` is the number of capped people. */
   readonly result: (capped: number) => Result;
 }
 
 /** A compiled plan. It follows from the plan alone. */
 export interface Job<Result = PlanResult> {
   readonly program: Program;
-  /** The longest that `afterPerson` takes on the reference machine, a module aside. */
+  /** The longest that `afterPerson` takes on the reference machine, without a module's time. */
   readonly nsPerPerson?: number;
   /** The most instructions that a module runs for one person. */
   readonly fuel?: number;

@@ -2,6 +2,10 @@
  * Compiles a plan into a job: a program that runs once for each person, and a collector that reads
  * its results. The plan's operators (`sql/`) compute a person's contribution, and the kernel
  * (`kernel/`) bounds it in the way that fits the kind of plan.
+ *
+ * A plan is a SQL report, one Vault's side of a join, a `spec.query`, or a computation by a
+ * built-in program or a submitter's module. A person with more records than the plan's `recordCap`
+ * is capped, and the program skips them.
  */
 import { partialShapes } from '@scs/proto';
 import { reportOf, tablesRead, type Plan } from '@scs/protocol/plan';
@@ -37,7 +41,10 @@ export interface ReportResult extends PlanResult {
   readonly unclipped?: number[][][];
 }
 
-/** The number of capped people in output units. It ends the output if the plan has a record cap. */
+/**
+ * The number of capped people, which ends the output if the plan has a record cap. The output is in
+ * fixed point, where one person counts as `unitsOf('1').bound`.
+ */
 const cappedCount = ({ recordCap }: Plan, people: number): bigint[] =>
   recordCap ? [BigInt(people) * unitsOf('1').bound] : [];
 
@@ -49,7 +56,8 @@ const compileReport = (report: ResolvedSql & PersonPart, keepsUnclipped: boolean
     totals: compile(statement),
     peopleAboveLimit: clippedCounts({ statements: [statement] }).map(compile),
   }));
-  // The output has a statement's count of people above a limit right after its other numbers.
+  // A statement may also count the people who exceed a limit, such as that of a many-to-many join.
+  // The output has that count right after the statement's other numbers.
   const inOutputOrder = compiled.flatMap(({ totals, peopleAboveLimit }) => [totals, ...peopleAboveLimit]);
   const collect: Job<ReportResult>['collect'] = (memory, { plan }) => ({
     result: (capped) => {
@@ -67,7 +75,10 @@ interface ReportOptions {
   readonly keepsUnclipped?: boolean;
 }
 
-/** A report gets the faster operators if a person at the cap then fits into half of a slice. */
+/**
+ * Compiles a SQL report. `hasRoom` selects faster operators that need more memory. They are used if
+ * a person at the record cap then fits into half of a slice's memory.
+ */
 export const reportJob = (
   report: ResolvedSql,
   { recordCap, keepsUnclipped = false }: ReportOptions = {},
@@ -117,7 +128,7 @@ const joinSideJob = (join: ResolvedJoin, domain: string): Job => {
     const keys = new Uint32Array(doubles.buffer);
     return {
       afterPerson: (place, isCapped) => {
-        // A row without an identifier never reaches the joiner.
+        // A capped person's row stays zeros. Without an identifier, it never reaches the joiner.
         if (isCapped) return;
         const firstDouble = place * doublesPerRow;
         const firstUint32 = 2 * firstDouble;
@@ -138,6 +149,7 @@ const queryJob = (plan: Plan): Job => {
   const program = new Program(tablesRead(plan));
   const totals = addQuery(program, plan, queryOperators(plan));
   const collect: Job['collect'] = (memory, { sizes }) => {
+    // `entered[0]` is 1 if the person who has just run was counted in any cell.
     const entered = totals.entered(memory);
     const audience = new Uint8Array(plan.audience ? Math.ceil(sizes.subjects / 8) : 0);
     const result = (): PlanResult => ({ cells: totals.output(memory), audience });

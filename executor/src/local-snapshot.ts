@@ -1,7 +1,7 @@
 /**
- * A snapshot outside a slice, which stays open for any number of plans (ADR 0117). It is a Parquet
- * file whose columns are `subject` and canonical attributes, and all its subjects are eligible.
- * A Vault of several tables has one such file for each.
+ * Runs any number of plans on local files, without an enclave or noise (ADR 0117). The snapshot is
+ * a Parquet file with the column `subject` and the fields that a Vault stores. All its subjects are
+ * eligible. A Vault of several tables has one such file for each table.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -60,7 +60,9 @@ export class LocalSnapshot implements Disposable {
   readonly database: LockedDatabase;
   readonly input: Input;
   readonly #closing: DisposableStack;
+  /** Each statement's unclipped sums from earlier runs, by the keys of `keysOf`. */
   readonly #sums = new Map<string, number[][]>();
+  /** The people's features, kept between the rounds of a training. */
   readonly #rows = new KeptRows();
   #last: Promise<unknown> = Promise.resolve();
 
@@ -126,7 +128,7 @@ export class LocalSnapshot implements Disposable {
     });
   }
 
-  /** For each statement of a plan that searches keys, the people who have each text. */
+  /** Counts the people who have each text, for each statement of a private partition selection. */
   peopleByKey(plan: Plan): Promise<ExecutorOutcome<Map<string, number>[]>> {
     return this.#inTurn(plan, async (given) => {
       const sql = reportOf(plan);

@@ -44,10 +44,10 @@ const CONFIGURATION = {
   disabled_optimizers: [
     // In DuckDB 1.5.5 it gives wrong rows when the arms of a UNION ALL share a join.
     'common_subplan',
-    // It could put the records into a hash table, and not the list that they are joined with.
+    // These two could build a join's hash table from the records instead of from the list.
     'build_side_probe_side',
     'join_order',
-    // It makes a constant of a condition that no record of a file satisfies (rule B4).
+    // It skips a condition that no record of a file satisfies, which timing would show (rule B4).
     'statistics_propagation',
   ].join(),
 };
@@ -118,6 +118,7 @@ export class LockedDatabase implements Disposable {
     );
   }
 
+  /** How many values the SQL function `group_of` has hashed. The timing padding allows for them. */
   get hashedValues(): number {
     return this.#hashedValues;
   }

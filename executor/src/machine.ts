@@ -1,4 +1,7 @@
-/** The clock of the machine, and its speed as measured on public numbers (rule B4, ADR 0100). */
+/**
+ * The machine's clock, and its speed relative to the reference machine. The executor scales its
+ * timing padding by that speed, so the speed is measured without any record (rule B4, ADR 0100).
+ */
 import type { LockedDatabase } from './locked-database.ts';
 
 export interface Machine {
@@ -11,9 +14,10 @@ export interface Machine {
 }
 
 /**
- * WebAssembly is compiled whole and once, before it sees a record. Otherwise one subject's records
- * could decide whether a function is compiled, and how long that takes (B4). A range's buffers
- * start no garbage collection of their own, because run-memory.ts counts them.
+ * The first two flags make V8 compile WebAssembly completely and once, before it sees a record.
+ * Otherwise one subject's records could decide whether a function is compiled, and how long that
+ * takes (B4). With the other two, a range's buffers start no garbage collection of their own,
+ * because run-memory.ts counts them.
  */
 export const EXECUTOR_V8_FLAGS =
   '--no-liftoff --no-wasm-lazy-compilation --external-memory-accounted-in-global-limit --heap-growing-percent=100';
@@ -26,7 +30,10 @@ const PROBE = {
 const PROBE_MS = 3;
 /** The fastest run counts, so that a moment's load makes no task wait. */
 const PROBES = 3;
-/** Lasting load counts up to this factor. Beyond it, a plan that is too slow overruns. */
+/**
+ * Other load stretches the probe's elapsed time, which counts up to this multiple of its CPU time.
+ * Under heavier load, a plan may overrun its padded time.
+ */
 const MAX_LOAD = 1.5;
 /** A measure beyond these limits is more likely a fluke than the machine's speed. */
 const FASTEST = 0.5;

@@ -50,9 +50,11 @@ const programFault = (execution: ExecutionContext): ExecutorOutcome<never> | und
 };
 
 /**
- * Returns the capacity of the run's batches, or undefined if none fits into the memory. A Vault
- * refuses a plan without a cap unless all its records could be one person's. But a task that an
- * earlier release accepted must still be reviewed, so it gets all the room that there is.
+ * Returns the capacity of the run's batches, or undefined if none fits into the memory.
+ *
+ * Without a `recordCap`, all records could be one person's, and a Vault refuses the plan if those
+ * would not fit. But a task that an earlier release accepted must still be reviewed. So for such a
+ * plan, the room for one person is halved until it fits.
  */
 const roomFor = (
   { program }: Job<unknown>,
@@ -97,6 +99,7 @@ const readRecords = async <Result>(
 ): Promise<ExecutorOutcome<Result>> => {
   const { afterPerson, result } = job.collect(run.batch.memory, execution);
   await run.forEachPerson(afterPerson, job.fuel ?? job.nsPerPerson);
+  // `run.capped` counts the people who were skipped for having too many records.
   if (run.capped > 0 && execution.plan.recordCap === undefined)
     return failed('MemoryExceeded', "The slice's memory limit is too small for one person's records.");
   return done(result(run.capped));

@@ -1,6 +1,8 @@
 /**
- * The moment at which the executor hands in its answer (rule B4, ADR 0100). It follows from the
- * plan's worst-case cost, the padded sizes of the files, and the machine's speed.
+ * Timing padding: the executor holds its answer back until a public time, so that the duration
+ * reveals nothing about the records (rule B4, ADR 0100). That time follows from the plan's
+ * worst-case cost, the padded sizes of the files, and the machine's speed. Work that takes longer
+ * is an overrun.
  */
 import { paddedCount } from '@scs/protocol/core';
 import { programMs, type Plan } from '@scs/protocol/plan';
@@ -19,11 +21,14 @@ const HASH_MS = 0.012;
 /** The number of those values is padded to a multiple of this. */
 const HASH_STEP = 2_048;
 
-/** The padded time of a module. It is not scaled, because its limits allow for slow machines. */
+/**
+ * The padded time of a submitter's WebAssembly module. It is not scaled by the machine's speed,
+ * because a module's limits already allow for slow machines.
+ */
 const moduleMs = ({ compute }: Plan, { shareSubjects, bandSubjects = 0 }: PlanInputs): number =>
   compute?.program.kind === 'module' ? programMs(compute.program, shareSubjects ?? bandSubjects) : 0;
 
-/** An answer that waits for no more than this part of the window can still be released in it. */
+/** An answer that is handed in by this fraction of the execution window is still in time. */
 const LAST_RELEASE_FRACTION = 3 / 4;
 
 /**
@@ -68,7 +73,10 @@ const referenceMsOf = ({ execution, job, capacity }: Prepared<unknown>): number 
   return OPENING_MS + worstCaseMs(job, sizes, capacity) + addedNs / 1e6;
 };
 
-/** A file's dictionary decides how many values are hashed. No condition of a plan does. */
+/**
+ * The time to hash the values of hashed attributes. A file's dictionary decides their number, and
+ * no condition of a plan can change it.
+ */
 const hashingMs = (hashedValues: number, slowness: number): number =>
   hashedValues === 0 ? 0 : slowness * HASH_MS * paddedCount(hashedValues, HASH_STEP);
 

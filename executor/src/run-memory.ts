@@ -1,7 +1,10 @@
 /**
- * The memory of the runs of one process. A task's ranges use the same memory in turn, because fresh
- * pages take longer than the kernel's work. V8 frees all else only when it collects the small
- * objects that own it, so a collection is forced before the runs could fill the pod.
+ * Manages the WebAssembly memory of this process's runs. A run computes a plan on one range of
+ * subjects. The next run reuses the memory, because fresh pages cost more time than the
+ * computation.
+ *
+ * V8 frees a run's other buffers only when it collects the small objects that own them. So this
+ * file counts those bytes, and forces a collection before they could fill the pod.
  */
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';

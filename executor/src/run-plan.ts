@@ -47,7 +47,10 @@ const threadsFor = async (files: PlanInputs, maxThreads: number): Promise<number
   return Math.min(maxThreads, Math.ceil(segments.reduce((bytes, { size }) => bytes + size, 0) / BYTES_PER_THREAD));
 };
 
-/** With a pace, an outcome is held until its padded time (rule B4). */
+/**
+ * Turns on timing padding: the outcome is held back until a time that reveals nothing about the
+ * records (rule B4). `onOverrun` is called if the work takes longer.
+ */
 interface Pace {
   readonly machine: Machine;
   readonly onOverrun?: OnOverrun | undefined;
@@ -103,7 +106,7 @@ export const runPlan = async (
     using hold = await beginHold(ready, pace.machine, pace.onOverrun);
     if (hold.publicMs >= limits.timeoutMs) return paddingExceedsTimeout(hold.publicMs, limits.timeoutMs);
     const outcome = await ready.finish().catch(readFault);
-    // The time of closing follows from the memory that was used, so it is held too.
+    // Closing takes longer if more memory was used, so it happens within the padded time.
     close();
     // Wait for the rest of the padded time, or for the timeout if that comes first.
     const remainingMs = hold.end();

@@ -1,6 +1,7 @@
 /**
- * Counts the people who have each value of a free text, without noise. No slice calls it. Operators
- * hold no text, so the people are counted by its hash, and DuckDB then looks up each hash's text.
+ * Counts the people who have each value of a free text, without noise. These are the true counts
+ * behind a search for keys (private partition selection), so no slice calls this. Compiled plans
+ * handle only numbers, so people are counted by the text's hash. DuckDB then looks up the texts.
  */
 import { isKeyBits, MAX_SUBJECT_PAIRS, tablesIn, type ResolvedSql, type Statement } from '@scs/protocol/sql';
 import type { ExecutionContext, Job } from './execution-context.ts';
@@ -17,7 +18,7 @@ import { compileRelation } from './sql/relations.ts';
 import type { TextOrigin } from './sql/values.ts';
 import { wordOf } from './sql/whole.ts';
 
-/** The values that one Vault has beyond its commonest so many are taken to be rare in all. */
+/** Only a Vault's most common values are kept. The rest are assumed to be rare in all Vaults. */
 const MAX_VALUES = 10_000;
 const HASH = { kind: 'hash' } as const;
 const NO_TEXT = -1;
@@ -66,6 +67,7 @@ export const peopleByKeyJob = (plan: ResolvedSql, statement: Statement): Job<Pro
   // `addRows` compiles the operators at once, which tells where the text comes from.
   let origins: readonly TextOrigin[] = [];
   const rowsIn = addRows(program, [HASH_RANGE], 2 * MAX_SUBJECT_PAIRS, (person) => {
+    // For each of the person's rows, output the hash of the searched text, or `NO_TEXT` for NULL.
     const { rows, at } = compileRelation(person, plan, statement.input, [searched]);
     const valuesAt = (index: Word): Word[] => {
       const text = argumentIn(at(index), searched);

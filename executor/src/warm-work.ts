@@ -11,8 +11,9 @@ type Sidecar = ExecutorPorts['enclave'];
 const PAUSE_MS = 100;
 
 /**
- * Restricts the sidecar client to the first task that it offers, if `accepts` that. It waits until
- * there is one, because the previous task's sidecar may still be answering.
+ * Returns a sidecar client that gives work of one task only: the first that the sidecar offers.
+ * Until then it ignores errors, because the previous task's sidecar may still be answering. It
+ * reports the task as over at a later error, at another task's work, or if `accepts` refuses.
  */
 const forOneTask = ({ enclave, sleep, stopped }: ExecutorPorts, accepts: (work: Work) => boolean): Sidecar => {
   let ownTask: string | undefined;
@@ -33,8 +34,9 @@ const forOneTask = ({ enclave, sleep, stopped }: ExecutorPorts, accepts: (work: 
 };
 
 /**
- * Works until this process must make way for a fresh one, to which the sidecar offers any waiting
- * work again. With `alwaysFresh`, every task is treated like a module.
+ * Serves tasks until this process must be replaced. A process that has served a task refuses a
+ * module, and the sidecar offers that work again to the next process. With `alwaysFresh`, every
+ * task gets a process of its own.
  */
 export const workInWarmPod = async (ports: ExecutorPorts, alwaysFresh: boolean): Promise<ExecutorEnding> => {
   for (let tasksServed = 0; ; tasksServed++) {

@@ -1,3 +1,4 @@
+/** Renders transactions, events and values in the format of the Aptos API. */
 import { unlessMalformed } from '@scs/protocol/core';
 import { addressText, hex, sha3 } from '../bytes.ts';
 import type { ExecutedTransaction } from '../execute.ts';
@@ -8,9 +9,9 @@ import { renderSignature } from './render-signature.ts';
 import type { SignedTransaction } from '../transaction.ts';
 import type { RawEvent } from '../vm/vm.ts';
 
-/** Renders transactions, events and values in the format of the Aptos API. */
 export type JsonObject = { readonly [name: string]: Json };
 
+/** Returns a lookup of each struct's fields, from the modules in the state that `read` sees. */
 export const layoutsOf =
   (modules: Modules, read: ReadEntry): Layouts =>
   (type) =>
@@ -81,7 +82,7 @@ export type ExecutionSummary = {
 export const renderExecuted = (
   tx: SignedTransaction,
   executed: ExecutedTransaction,
-  outline: ExecutionSummary,
+  summary: ExecutionSummary,
   modules: Modules,
   read: ReadEntry,
 ): JsonObject => {
@@ -89,16 +90,16 @@ export const renderExecuted = (
   const events = executed.events.map((e) => renderEvent(e, layouts));
   return {
     type: 'user_transaction',
-    version: String(outline.version),
+    version: String(summary.version),
     ...renderRequest(tx, modules, read),
     success: executed.failure === undefined,
-    vm_status: outline.vmStatus,
+    vm_status: summary.vmStatus,
     gas_used: executed.gasUsed.toString(),
     events,
-    timestamp: String(outline.timeUs),
-    state_change_hash: hex(outline.stateRoot),
+    timestamp: String(summary.timeUs),
+    state_change_hash: hex(summary.stateRoot),
     event_root_hash: hex(sha3(Buffer.from(JSON.stringify(events)))),
-    accumulator_root_hash: hex(outline.stateRoot),
+    accumulator_root_hash: hex(summary.stateRoot),
     state_checkpoint_hash: null,
     replay_protection_nonce: null,
   };

@@ -2,7 +2,10 @@ import { addressBytes, bcsString, concat, keyOf } from '../bytes.ts';
 import { MoveTypeError, parseType, type StructType } from '../vm/move-types.ts';
 import { structTagBytes } from '../vm/type-tags.ts';
 
-/** The VM's access paths have an address, one byte for the kind of entry, and then its name. */
+/**
+ * The kinds of state entry. A state key has a 32-byte address, one byte for the kind, and then the
+ * entry's name. The kind's byte is its index in this list.
+ */
 const kinds = ['module', 'checksum', 'resource', 'tableItem', 'tableInfo'] as const;
 export type EntryKind = (typeof kinds)[number];
 

@@ -74,6 +74,8 @@ const queries = {
   latestValue: 'SELECT value FROM state WHERE key = ? ORDER BY version DESC LIMIT 1',
   valueAsOf: 'SELECT value FROM state WHERE key = ? AND version <= ? ORDER BY version DESC LIMIT 1',
   valueWrittenAt: 'SELECT value FROM state WHERE key = ? AND version = ?',
+  // For each key in a range, this takes the newest row up to the given version, unless that row
+  // marks a removal.
   scan: `SELECT key, value FROM state AS s WHERE key >= ? AND key < ? AND value IS NOT NULL
          AND version = (SELECT MAX(version) FROM state AS t WHERE t.key = s.key AND t.version <= ?) ORDER BY key LIMIT ?`,
   insertValue: 'INSERT INTO state (key, version, value) VALUES (?, ?, ?)',

@@ -24,7 +24,10 @@ export type StateAccess = {
 const hostFunctions = ['query', 'account', 'toShare', 'toAmount', 'unbond', 'price'];
 type CallbackStruct = Readonly<Record<string, unknown>>;
 
-/** A one-element in/out parameter. koffi returns a number if the value is small enough. */
+/**
+ * The gas that a call may still use. It is a one-element array, so that the VM can write back how
+ * much is left. koffi returns a number if the value is small enough.
+ */
 export type GasLeft = [bigint | number];
 type Run = (
   vm: unknown,

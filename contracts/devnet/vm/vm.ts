@@ -1,4 +1,8 @@
-/** Runs Move code in the native library libmovevm, which takes and returns its values as BCS. */
+/**
+ * Runs Move code in the native library libmovevm, which takes and returns its values in BCS, Move's
+ * binary encoding. `lend` passes our bytes to the library for one call. `takeBytes` copies bytes
+ * that the library returns, and frees them.
+ */
 import { bcs } from '@mysten/bcs';
 import { emptyVector, lend, openLibrary, type UnmanagedVector } from '../../toolchain/native-library.ts';
 import { bcsBytes, bcsString, bcsVector, concat, u64Bytes } from '../bytes.ts';

@@ -61,7 +61,10 @@ const sumWithoutMasks = async (session: EnclaveSession, record: DispatchedTask):
   return { sum: { numbers, blinding: 0n }, payloads };
 };
 
-/** A result, and what ties it to the slices' outputs. */
+/**
+ * A result, and what ties it to the slices' outputs: `sum` is the proof of a masked sum, and
+ * `joined` is the commitment to a join's result.
+ */
 interface Aggregated extends AggregateOutcome, Pick<AggregateEvidence, 'sum' | 'joined'> {
   readonly slices: readonly SignedSliceEvidence[];
 }
@@ -94,6 +97,7 @@ const sealAndSignResult = async (
       type: 'aggregate.evidence',
       task: record.uid,
       aggregate: { evidence, signature },
+      // In a task with many Vaults (`wide`), each slice's evidence came with its release.
       slices: record.wide ? [] : [...slices],
     },
   };
@@ -144,7 +148,11 @@ const aggregateSet = async (
 
 const setNumberOf = (record: TaskRecord): number => record.maskSet?.number ?? 0;
 
-/** Aggregates each mask set in turn until the session aborts. An unmasked task needs one pass. */
+/**
+ * Aggregates each mask set in turn until the session aborts. A mask set lists the slices of the
+ * `survivors`, the Vaults whose outputs enter the result. When a member fails, the masters may
+ * certify a new set with a higher number. An unmasked task needs one pass.
+ */
 export const aggregate = async (session: EnclaveSession, attestation: Attestation): Promise<void> => {
   if (session.view.latest?.plan?.join)
     return forEachMailbox(session, async (current, record) => {

@@ -1,11 +1,15 @@
 /**
- * Computes the sum of one mask set (rules M2, M3; ADR 0036):
+ * Computes the sum of one mask set, whose members are the slices that mask their outputs together
+ * (rules M2, M3; ADR 0036):
  *
  *   collect masked outputs -> check them -> have the set closed -> collect keys -> unmask
  *
- * Each member hides its output under pair masks, which cancel in the sum, and under an own mask,
- * which the keys remove. A fixed set has no own masks, and so needs only the first two steps. If a
- * member fails, the aggregator reports it to the masters, who certify another set or end the task.
+ * Each member hides its output under pair masks, which cancel in the sum, and under a mask of its
+ * own. Once the masters have closed the set, the members send the keys that remove their own masks.
+ * A fixed set, which no Vault can leave, has only pair masks and needs only the first two steps.
+ *
+ * If a member fails, the aggregator reports it to the masters, who certify another set or end the
+ * task.
  */
 import { decodeCanonical } from '@scs/protocol/core';
 import { State } from '@scs/protocol/log';
@@ -179,6 +183,13 @@ export const reportOnSet = async (
   await submitUntilDecided(session, { type: 'set.report', statement, signature }, isConfirmed);
 };
 
+/**
+ * Turns a failed sum into a finding for the masters. The sum can fail in three ways:
+ *
+ * - uneven: the pair masks don't cancel, and it is not known whose are wrong;
+ * - misfit: some members sent invalid evidence, or data that don't match their commitments;
+ * - disputed: some members disagree about the pair masks between them.
+ */
 const findingOf = (added: Exclude<MaskedSumResult, { kind: 'added' }>, { members }: MaskSet): SetFinding => {
   if (added.kind === 'uneven') return added;
   const vaults = added.members.map((member) => members[member]!.vault);

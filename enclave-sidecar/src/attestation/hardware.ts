@@ -57,7 +57,8 @@ const AGENT_TIMEOUT_MS = 30_000;
 const unusable = (why: string): EnclaveFault =>
   new EnclaveFault('TeeUnknown', `The guest has no configfs-tsm, and its attestation agent ${why}.`);
 const askAgent = async (address: string, data: Uint8Array): Promise<string> => {
-  // The agent pads the data with zeros again, and a TPM's nonce may be shorter than 64 bytes.
+  // Send only the first half if the rest is zeros, because a TPM's nonce may be shorter than 64
+  // bytes. The agent pads the data with zeros again.
   const short = data.subarray(32).some(Boolean) ? data : data.subarray(0, 32);
   const url = `${address}/aa/evidence?runtime_data=${Buffer.from(short).toString('base64url')}&encoding=base64`;
   const answer = await fetch(url, { redirect: 'error', signal: AbortSignal.timeout(AGENT_TIMEOUT_MS) }).catch(() => {
@@ -80,7 +81,10 @@ export interface GuestMachine {
   readonly openEntry: () => Promise<TsmEntry | undefined>;
   /** The URL of the attestation agent. */
   readonly agent: string;
-  /** The folder of collateral. It is read for each report, because Intel's gets renewed. */
+  /**
+   * The folder with the vendor's certificates and other files that verify a report. It is read for
+   * each report, because Intel's files get renewed.
+   */
   readonly collateral: string;
   /** If set, a report of any other technology is rejected. */
   readonly kind?: 'sev-snp' | 'tdx' | undefined;

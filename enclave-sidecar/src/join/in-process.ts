@@ -1,4 +1,7 @@
-/** The slices' and the joiner's steps on given rows, without masters or a network (ADR 0117). */
+/**
+ * Runs a join across Vaults in one process, without masters or a network (ADR 0117). Each Vault's
+ * rows are prepared and encrypted as its slice would do it, and then go through the joiner's code.
+ */
 import { randomBytes } from 'node:crypto';
 import { outputSize, rowLayout, type JoinMember, type ResolvedJoin } from '@scs/protocol/sql';
 import { joinRowBytes, joinSizeClass, pseudonymRanges, type JoinSideSize } from '@scs/protocol/task';
@@ -16,13 +19,17 @@ export interface PaddedRows extends JoinMember {
   readonly padded: IteratorObject<Uint8Array>;
 }
 
+/** Returns the index of the join's side that reads the table `domain`. */
 export const sideIndex = ({ sides }: ResolvedJoin, domain: string): number =>
   sides.findIndex((side) => side.domain === domain);
 
 const subjectsIn = (plan: ResolvedJoin, { domain, rows }: VaultRows): number =>
   rows.reduce((bytes, { length }) => bytes + length, 0) / joinRowBytes(rowLayout(plan, sideIndex(plan, domain)).length);
 
-/** A Vault's rows under their pseudonyms, sorted, and padded in each of `ranges` ranges. */
+/**
+ * Replaces the identifiers in a Vault's rows by pseudonyms under `key`, and sorts the rows. The
+ * pseudonyms are split into `ranges` intervals, and each is padded to the same number of rows.
+ */
 export const paddedRows = (plan: ResolvedJoin, vaultRows: VaultRows, key: Uint8Array, ranges: number): PaddedRows => {
   const { vault, domain, rows } = vaultRows;
   const side = sideIndex(plan, domain);
@@ -30,7 +37,7 @@ export const paddedRows = (plan: ResolvedJoin, vaultRows: VaultRows, key: Uint8A
   return { vault, domain, size, padded: pseudonymousRanges(rows, key, size, rowPooling(partialShapes(plan, side))) };
 };
 
-/** The rows as the joiner reads them. The side brings no noise. */
+/** Encrypts the rows into the parts that the joiner reads. The side's noise is all zeros. */
 export const sealedSide = (plan: ResolvedJoin, { vault, domain, size, padded }: PaddedRows): JoinSide => {
   const key = randomBytes(32);
   const parts = [...sealedParts(padded, key, size)];

@@ -1,6 +1,10 @@
 /**
- * The enclave that replays a joiner in a challenge (rule J4). It joins the rows that the slices'
- * reviewers have computed again, and only its finding leaves it.
+ * The enclave that repeats a join whose result was challenged (rule J4). It joins the rows that the
+ * slices' reviewers have computed again, and compares the result with the first joiner's
+ * commitment, `record.joined`. Only that finding leaves the enclave.
+ *
+ * `session.subject` is the enterprise that hosts this enclave. `reviewAt` gives that enterprise's
+ * running review, or undefined if none is running.
  */
 import { JOIN, reviewAt, type TaskRecord } from '@scs/protocol/task';
 import {
@@ -19,6 +23,7 @@ const replay = async (session: EnclaveSession, record: TaskRecord): Promise<void
   if (outcome?.kind !== 'joined') return;
   const finding = outcome.commitment === record.joined ? 'ReplayMatches' : 'ReplayDiffers';
   session.log.info({ finding }, 'the join was reviewed');
+  // `JOIN` names the joiner's step, in the field where a slice's review names its Vault.
   await reportReplay(session, { task: session.task, vault: JOIN, finding }, (now) => !reviewAt(now, session.subject));
 };
 

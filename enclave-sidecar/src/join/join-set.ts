@@ -1,4 +1,8 @@
-/** The checks and messages that the slices of a join and its joiner share (rules J3, J4). */
+/**
+ * The checks and messages that the enclaves of a join share (rules J3, J4). These enclaves form a
+ * set: its members are the Vaults' slices, and its joiner matches their rows. The set's `mailbox`
+ * is a digest that covers all their keys, and so identifies the set.
+ */
 import * as z from 'zod';
 import { attestationFault } from '@scs/protocol/attestation';
 import {
@@ -51,6 +55,7 @@ const isEnclaveAttested = async (
   const { task, genesis, genesisDigest, keys, log } = session;
   const isThisEnclave = enclave.sealKey === keys.sealKey;
   if (isThisEnclave) return true;
+  // A reviewer is checked under the policy version against which the masters verified it.
   const judged = set.isReplay ? runningReview(record, step)?.judged : undefined;
   const policy = judged ? await policyFor(judged, session) : taskPolicy(session);
   const subject = step === JOIN ? enclave.subject : step;
@@ -74,7 +79,10 @@ export const isAttested = async (joining: Joining): Promise<boolean> => {
   return verdicts.every(Boolean);
 };
 
-/** The padded size of a Vault's rows. The largest size band decides the ranges of all sides. */
+/**
+ * Returns the padded size of a Vault's rows. All Vaults split their pseudonyms into the same number
+ * of ranges, which follows from the largest of their public size bands.
+ */
 export const sizeOf = ({ session, record }: Joining, vault: string, sizeClass: number): JoinSideSize => {
   const maxSubjects = Math.max(...record.parts.map(({ sizeBand }) => bandSubjects(taskPolicy(session), sizeBand)));
   return { sizeClass, ranges: pseudonymRanges(maxSubjects), fields: fieldCount(record.plan!, vault) };
@@ -106,10 +114,14 @@ const hex32 = z.string().regex(/^[0-9a-f]{64}$/);
 const JoinHead = z.strictObject({
   output: SliceOutput,
   evidence: SignedSliceEvidence,
+  /** The Vault's number of eligible subjects, rounded up. */
   sizeClass: z.int().min(1).max(SUBJECT_ID_LIMIT),
   /** The key that decrypts the parts of the rows. */
   key: hex32,
-  /** The only inputs to which this noise may be added. Under version 4 there is none (J6). */
+  /**
+   * A hash of the only inputs to which the noise in `output` may be added. Protocol version 4 has
+   * no binding (J6).
+   */
   binding: hex32.exactOptional(),
   /** The URL of each part, unless the masters hold the parts. */
   urls: z.array(z.url({ protocol: /^https?$/ })).max(MAX_BUCKET_PARTS),

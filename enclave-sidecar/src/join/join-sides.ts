@@ -1,4 +1,7 @@
-/** The joiner's whole computation, apart from how the rows reach it. */
+/**
+ * The joiner's whole computation, apart from how the rows reach it. Each side is one Vault's rows,
+ * sorted by pseudonym and split into the same ranges. The sides are joined one range at a time.
+ */
 import type { Hash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { circuitOf, type ResolvedJoin } from '@scs/protocol/sql';
@@ -11,7 +14,10 @@ import { partReader, type ReadPart } from './sealed-parts.ts';
 
 export interface JoinSide extends JoinedVault {
   readonly size: JoinSideSize;
-  /** The Vault's whole noise for the answer, and then its noised count of capped people. */
+  /**
+   * The Vault's noise for each number of the answer, followed by its noised count of the people who
+   * have more records than the plan's cap.
+   */
   readonly noise: readonly bigint[];
   readonly read: ReadPart;
   /** If given, this hash is updated with exactly the bytes that are joined. */

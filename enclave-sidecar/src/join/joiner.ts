@@ -1,8 +1,13 @@
 /**
- * The joiner's part in a set of a join, in a run as in a replay (rules J3, J4, J6; ADR 0079):
+ * The joiner is the enclave that matches people across Vaults. The Vaults' slices are the members
+ * of its set. It takes these steps, also when a review replays it (rules J3, J4, J6; ADR 0079):
  *
- *   check the enclaves -> collect the heads -> hold them against the releases -> join the rows
- *   -> hold what was read against the Vaults' bindings
+ * 1. It checks the members' attestations.
+ * 2. It collects each member's head: a signed message with the noise, and the key to the rows.
+ * 3. It checks that each head has the output that the member's Vault released.
+ * 4. It joins the rows, and adds the noise.
+ * 5. It checks the bytes that it joined against each Vault's binding, a hash of the only inputs to
+ *    which that Vault's noise may be added.
  */
 import { fromHex } from '@scs/protocol/core';
 import { outputLength } from '@scs/protocol/plan';
@@ -40,7 +45,7 @@ export type JoinOutcome =
       readonly commitment: string;
       readonly slices: readonly SignedSliceEvidence[];
     }
-  /** These members have sent something else than their Vaults released. */
+  /** These members have sent an output that their Vaults did not release, or unsorted rows. */
   | { readonly kind: 'misfit'; readonly vaults: string[] };
 
 /** Waits for a member's head: its signed message with the key and the location of its rows. */
@@ -85,6 +90,7 @@ const sideOf = (joining: Joining, { vault, domain }: Member, head: JoinHead): Re
   const { masters, task, signal } = session;
   mustBePermitted(session, vault, head.urls);
   const size = sizeOf(joining, vault, head.sizeClass);
+  // Small sides are stored at the masters, where blob 0 is the head. Large ones lie in a bucket.
   const sealedPart = (part: number): Promise<Uint8Array | undefined> =>
     passesThroughMasters(size)
       ? masters.getBlob(task, joinBlobName(vault, set.mailbox, part + 1), { signal })

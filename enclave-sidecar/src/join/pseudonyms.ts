@@ -54,7 +54,11 @@ const sourceOf = (subjectRows: readonly Uint8Array[], width: number): Source => 
   return { parts, width, rowBits: 32 - Math.clz32(maxRowsInPart) };
 };
 
-/** Notes and counts each row's range. Rows without an identifier go to the last of `counts`. */
+/**
+ * Writes each row's range into `rowRanges`, and counts the rows of each range. The ranges divide
+ * the values of a pseudonym's most significant word evenly. Rows without an identifier have a key
+ * of zeros, and go to an extra range at the end of `counts`.
+ */
 const assignRanges = (
   rows: Int32Array,
   width: number,
@@ -132,8 +136,9 @@ const pad = (rows: Int32Array, width: number): void => {
 };
 
 /**
- * Yields each range of pseudonyms in the same buffer. Subjects who share an identifier are pooled
- * in ascending order, so the key changes no result.
+ * Yields the padded rows of each range of pseudonyms, always in the same buffer. `pool` merges the
+ * rows of subjects who share an identifier. It gets them in the subjects' order, so no result
+ * depends on `key`.
  */
 export function* pseudonymousRanges(
   subjectRows: readonly Uint8Array[],

@@ -1,4 +1,4 @@
-/** The part of a join's plan that concerns one Vault's rows. */
+/** The layout of one Vault's rows in a join across Vaults, and the memory that the rows need. */
 import { planOfVault, type Plan } from '@scs/protocol/plan';
 import { isJoin, rowLayout, type ResolvedJoin } from '@scs/protocol/sql';
 import { joinRowBytes, joinSizeClass } from '@scs/protocol/task';
@@ -15,23 +15,24 @@ const sideOf = (plan: Plan, vault: string): number =>
 
 export const fieldCount = (plan: Plan, vault: string): number =>
   rowLayout(joinPlanOf(plan), sideOf(plan, vault)).length;
+/** Returns the function that merges the rows of two subjects who share an identifier. */
 export const poolingOf = (plan: Plan, vault: string): PoolRows =>
   rowPooling(partialShapes(joinPlanOf(plan), sideOf(plan, vault)));
 
 /** The overhead per subject: their ID, range and place in the sort, and a share of its buffers. */
 const INDEX_BYTES = 20;
-/** The memory that a slice needs for the rows of so many subjects' size class. */
+/** The memory that a slice needs for its rows, with `subjects` rounded up to a public size. */
 export const sliceBytes = (plan: Plan, vault: string, subjects: number): number =>
   joinSizeClass(subjects) * (joinRowBytes(fieldCount(plan, vault)) + INDEX_BYTES);
 
 const MIB = 1024 * 1024;
-/** A sidecar takes about so much for its program and for messages on their way. */
+/** The approximate memory that the sidecar needs for its own code and for messages in transit. */
 const OWN_BYTES = 160 * MIB;
 
 /**
- * Throws JoinTooLarge if `bytes` don't fit, before the kernel would end the process without a
- * reason. `bytes` must follow from public sizes, so that the failure tells nothing (rule B4). A
- * limit of zero is none.
+ * Throws JoinTooLarge if `bytes` don't fit into memory. Otherwise the system would kill the process
+ * without an explanation. `bytes` must follow from public sizes, so that the failure reveals
+ * nothing (rule B4). A `limit` of zero means that there is no limit.
  */
 export const requireRoom = (bytes: number, limit = process.constrainedMemory()): void => {
   if (limit === 0 || bytes + OWN_BYTES <= limit) return;

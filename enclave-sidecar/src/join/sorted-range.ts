@@ -12,7 +12,10 @@ import { JOIN_KEY_BYTES, joinRowBytes, rangeCapacity, type JoinSideSize } from '
 import type { PoolRows } from '@scs/proto';
 
 export const KEY_WORDS = JOIN_KEY_BYTES / 4;
-/** The joiner compares two little-endian halves of 64 bits, so this word decides first. */
+/**
+ * The index of a key's most significant 32-bit word. It is not 0, because the joiner compares keys
+ * as two little-endian halves of 64 bits.
+ */
 export const LEADING_WORD = 1;
 export const ROWS_AT_ONCE = 1024;
 /** The index of a row's first field, counted in doubles. */
@@ -74,7 +77,8 @@ export class SortedRange {
     const words = this.#words;
     const links = this.#links;
     const width = this.#width;
-    // The multiplication drops the bits that all pseudonyms of a range share.
+    // `#ranges` is a power of two, so the multiplication shifts out the top bits, which all
+    // pseudonyms of a range share. The next bits choose the bucket.
     const bucket = Math.imul(words[from + LEADING_WORD]!, this.#ranges) >>> this.#bucketShift;
     let link = this.#capacity + bucket;
     while (links[link] !== NO_ROW) {

@@ -1,5 +1,10 @@
 /**
  * Builds the message that a slice owes the aggregator at the current stage of its task (rule M3).
+ * The mask set lists the slices that mask their outputs together. The message is:
+ *
+ * - the plain output, in a task without masks;
+ * - the masked output, unless the set is closed;
+ * - the keys that unmask the sum, once the aggregator has all outputs and the set is closed.
  */
 import { encodeCanonical } from '@scs/protocol/core';
 import {
@@ -17,8 +22,9 @@ import { maskTerms } from '@scs/protocol/rules';
 import type { EnclaveSession } from '../session.ts';
 
 /**
- * Whether the output has too little noise to be sent. A share of the noise protects only within a
- * masked sum of at least the quorum (rule B9).
+ * Whether the output has too little noise to be sent. With `sharedNoise`, a Vault may add only a
+ * share of the noise. Such a share protects only within a masked sum over at least a quorum of
+ * Vaults (rule B9).
  */
 const lacksNoise = ({ plan, masked, maskSet, spec }: TaskRecord): boolean =>
   plan?.sharedNoise !== undefined && (!masked || (maskSet?.members.length ?? 0) < spec.coordination.quorum);

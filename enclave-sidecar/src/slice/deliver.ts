@@ -1,6 +1,8 @@
 /**
- * Seals a released output to the aggregator's enclave, and again for each new set or aggregator
- * (rules A2, M3, M4, B6).
+ * Sends a slice's released output to the aggregator, encrypted for that enclave alone (rules A2,
+ * M3, M4, B6). The slice first checks the attestations of the aggregator and of its peers. The
+ * peers are the other members of its mask set, the slices that mask their outputs together. When
+ * the set is closed, the slice sends the keys that unmask the sum in the same way.
  */
 import { attestationFault } from '@scs/protocol/attestation';
 import { digest, utf8 } from '@scs/protocol/core';
@@ -29,8 +31,8 @@ import { storeBlob, taskPolicy, type EnclaveSession } from '../session.ts';
 const MAX_PEERS_CHECKED = 32;
 
 /**
- * Draws the members to check by a secret of this enclave. Nobody can foresee them, and a new set
- * with the same Vaults gives no second draw.
+ * Samples the members to check, by hashing each Vault's name with a secret of this enclave. Nobody
+ * can foresee the sample, and a new set with the same Vaults gives the same sample.
  */
 const peersToCheck = (record: TaskRecord, { keys }: EnclaveSession): MaskSet['members'] => {
   // The members of a closed set were checked while it was open, and may have been replaced since.

@@ -1,12 +1,13 @@
 /**
- * A helper is a further pod of a large Vault's slice or review (ADR 0071):
+ * A helper is an extra pod that counts some ranges of a large Vault's subjects (ADR 0071). It works
+ * for the lead, which is the enclave that the masters have certified for the slice or review:
  *
- *   attest -> wait for the certified enclave -> open at the Vault -> claim a range -> count
- *                                                                         ^             |
- *                                                                         `-- seal the sum to it
+ * 1. It attests itself, waits for a lead, and checks that the lead runs the same program.
+ * 2. It opens the slice's input at the Vault.
+ * 3. It claims a range, counts it, and seals the exact sum to the lead, until no range is left.
  *
  * It adds no noise and tells the masters nothing. It keeps its sums while the slice runs, because a
- * replacement of the certified enclave needs them sealed again.
+ * new lead needs them sealed again.
  */
 import { runningReview, type HelperEnclave, type Review, type TaskRecord, type VaultPart } from '@scs/protocol/task';
 import { attestWithRetry, runWhile, type EnclaveEnding } from '../session.ts';

@@ -1,6 +1,7 @@
 /**
- * Tells the Vault when work on its records fails or overruns (rule B4, ADR 0132). The Vault hears
- * of it before the slice ends or releases, and so before the submitter can act on it.
+ * Tells the Vault when work on its records fails, or overruns its padded time (rule B4, ADR 0132).
+ * Either could reveal something about a record, so the Vault may suspend the submitter. The report
+ * goes out before the slice ends or releases, and so before the submitter can act on the incident.
  */
 import { hostname } from 'node:os';
 import { status } from '@grpc/grpc-js';
@@ -35,6 +36,7 @@ export class IncidentReporter implements WorkObserver {
   readonly #session: EnclaveSession;
   readonly #port: Port;
   readonly #lead: string;
+  /** Whether the executor has begun to read records. Earlier failures are not reported. */
   #hasRead = false;
 
   /** `lead` is the seal key of the slice's certified enclave. */
@@ -44,12 +46,15 @@ export class IncidentReporter implements WorkObserver {
     this.#port = port;
   }
 
+  /** Tells the Vault that the executor has taken work, and begins to read records. */
   onTaken(): void {
     const { role, task } = this.#session;
-    // A review repeats work that has succeeded, and others than the submitter can ask for one.
+    // A review reports nothing. It repeats work that has succeeded, and parties other than the
+    // submitter can ask for it.
     if (role === 'review') return;
     this.#hasRead = true;
-    // A Vault that is away releases nothing either, and the next range tells it again.
+    // A failed call is ignored. An unreachable Vault releases nothing either, and the call is
+    // repeated for the next range.
     this.#port.reportWork({ task, pod: hostname(), lead: this.#lead }, CALL_OPTIONS).catch(() => undefined);
   }
 

@@ -1,6 +1,8 @@
 /**
- * Turns a slice's exact result into what it releases: the noised numbers, and the audience or the
- * features that only the Vault receives (rules B6, B7, T1). This happens once, after all ranges.
+ * Turns a slice's exact result into what it releases (rules B6, B7, T1). This happens once, after
+ * all ranges are counted. The numbers get their noise here. Some plans also give an audience (a bit
+ * for each subject, set if selected) or features (values for each subject), which only the Vault
+ * receives.
  */
 import { fromHex, hex } from '@scs/protocol/core';
 import { featuresToKeep, noiseOfVault, thresholdEpsilon } from '@scs/protocol/plan';
@@ -69,6 +71,8 @@ export interface ReleasedOutput {
 export const outputOf = (input: SnapshotInput, exact: ExactResult, isMasked: boolean): ReleasedOutput => {
   const result = withBestPart(input, exact);
   const output = noisedOutput(input, result.cells);
+  // The output of a join commits to its rows. A masked output gets a commitment that can be added
+  // to those of the other Vaults.
   if (exact.rows) output.rows = exact.rows.digest();
   else if (isMasked) output.additive = true;
   return { output, audience: keptAudience(input, result) };

@@ -1,8 +1,9 @@
 /**
- * Counts a slice's snapshot once, and asks for the release until the Vault has stored an output
- * (rules A3, B3, B6, C2; ADR 0070). When subjects revoke meanwhile, their part is subtracted, and
- * the noise is drawn again from the seed of the shorter list. If revocations keep overtaking the
- * release, the slice asks for a hold, during which the Vault delays them.
+ * Computes a slice's output, and asks the Vault to store and release it (rules A3, B3, B6, C2; ADR
+ * 0070). The snapshot is counted only once. If subjects revoke their consent meanwhile, the Vault
+ * refuses the release. The slice then subtracts their part, draws the noise from the seed for the
+ * shorter list of subjects, and asks again. If that keeps happening, the slice asks for a hold,
+ * during which the Vault delays revocations.
  */
 import type { Attestation } from '@scs/protocol/attestation';
 import { encodeCanonical, paddedDurationMs } from '@scs/protocol/core';
@@ -48,8 +49,8 @@ const PERMANENT_REFUSALS = new Set([
   'TaskStopped',
 ]);
 /**
- * Each correction has fewer subjects than the one before. After so many refused releases only a
- * handful is left, so the hold that ends the race is short.
+ * The slice asks for a hold after this many releases were refused for changed consent. Each retry
+ * has fewer subjects to subtract than the one before, so by then the hold is short.
  */
 const RELEASES_BEFORE_HOLD = 3;
 
@@ -64,9 +65,12 @@ interface Computed extends ReleasedOutput {
 interface Count {
   readonly counter: RangeCounter;
   readonly tally: Tally;
-  /** A subject can notice a hold, so none begins before the count's padded duration (B4). */
+  /**
+   * The earliest time for a hold. A subject can notice a hold, so its start may reveal only the
+   * padded duration of the count (B4).
+   */
   readonly holdsFrom: number;
-  /** The consent commitment of the Vault's attempt that the tally follows. */
+  /** The commitment to the consents that the tally was last corrected for. */
   readonly consent: string;
 }
 
@@ -103,7 +107,8 @@ class SliceCounter {
       const counter = new RangeCounter(this.#vault, opened, this.#folder);
       const tally = await countSnapshot(counter, this.#attestation);
       this.#count = { counter, tally, consent, holdsFrom: began + paddedDurationMs(monotonic(clock) - began) };
-      // A helper that opened later has a shorter list than this one.
+      // A helper pod that opened the slice later has left out subjects who revoked in between. This
+      // enclave's list is then out of date.
       if (opened.eligible.without(tally.counted).size > 0) return undefined;
     }
     const count = this.#count;

@@ -1,5 +1,5 @@
 /**
- * The enclave of a review runs these steps (rules H3, H5):
+ * A review repeats the work of a slice whose result was challenged (rules H3, H5):
  *
  *   attest -> enclave.ready -> open the sealed inputs at the Vault -> count -> add the same noise
  *   -> compare with the released commitments -> sign the finding
@@ -101,7 +101,8 @@ const replay = async (session: SliceSession, record: TaskRecord, ownAttestation:
   const first = await recompute(vault, opened, folder, ownAttestation);
   if (!first) return WITHHELD;
   if (haveSameCommitments(first, evidence)) return { finding: 'ReplayMatches', joinRows: first.joinRows };
-  // A stake is at risk only if the same program gives the same bytes on every run (H3).
+  // The output differs. The enterprise's stake is at risk only if this enclave runs the same
+  // software release as the slice did, and a second replay agrees with the first (H3).
   if (attestedProgram(ownAttestation, record) !== attestedProgram(evidence.attestation, record))
     return { finding: 'ReleaseDiffers' };
   const second = await recompute(vault, opened, folder, ownAttestation);

@@ -1,6 +1,7 @@
 /**
- * Opens what a Vault seals to a slice (rules A2, A3, B6, C5). An input is accepted only if it opens
- * the Vault's own commitments and matches the certified plan.
+ * Decrypts and checks the input that a Vault sends to a slice (rules A2, A3, B6, C5). An input is a
+ * header, followed by a padded file such as the bitmap of eligible subjects. It is accepted only if
+ * it matches the Vault's own commitments and the plan that the masters certified.
  */
 import { equalBytes, paddedFileSize, verifyStatement } from '@scs/protocol/core';
 import { encodePlan, type Plan } from '@scs/protocol/plan';
@@ -30,6 +31,10 @@ export interface ExpectedSlice {
   readonly plan: Plan;
   readonly genesisDigest: string;
 }
+/**
+ * The files that a task reads. Each range of subjects has its records in files called segments.
+ * `linked` has the columns of tables without people.
+ */
 export interface Snapshot {
   readonly commitment: string;
   readonly nonce: string;
@@ -41,6 +46,7 @@ export interface OpenedSnapshot<Input extends CountableInput = CountableInput> {
   readonly snapshot: Snapshot;
   readonly eligible: SubjectSet;
 }
+/** The output that the Vault has stored from an earlier run of this slice. */
 export type StoredInput = Extract<SliceInput, { kind: 'stored' }>;
 
 /** The Vault has refused a call, or has sent what it did not commit to. */
@@ -88,7 +94,7 @@ export const receiveInput = async (
 const rangesProblem = ({ commitment, nonce, ranges, linked }: Snapshot): string | undefined => {
   if (!coversEverybodyOnce(ranges)) return 'ranges that do not cover everybody exactly once';
   if (ranges.some(({ segments }) => segments[0]!.removes)) return 'a range that begins without records';
-  // A whole file is checked against the commitment when it is read.
+  // A snapshot of one file without a digest is checked against the commitment when it is read.
   if (isWholeFile(ranges) && linked.length === 0) return undefined;
   if (snapshotCommitment(nonce, ranges, linked) !== commitment) return 'a snapshot that does not open its commitment';
   return undefined;

@@ -1,10 +1,14 @@
 /**
- * A slice's part in a set of a join, in a run as in a replay (rules J3, J4, J6; ADR 0079, 0103):
+ * Sends a slice's rows to the joiner, the enclave that matches people across Vaults (rules J3, J4,
+ * J6; ADR 0079, 0103). The join's slices are the members of a set. Each takes these steps, also
+ * when a review replays it:
  *
- *   check the enclaves -> agree on the pseudonyms' key -> store the sealed rows
- *   -> exchange their digests -> have the Vault bind the join -> store the head
- *
- * The head is the slice's signed message to the joiner, with the key and the location of the rows.
+ * 1. It checks the attestations of the joiner and the other members.
+ * 2. It agrees with the members on the key that turns identifiers into pseudonyms.
+ * 3. It stores its encrypted rows at the masters or in a bucket.
+ * 4. It exchanges the rows' digests with the members, and has its Vault bind the join. The Vault
+ *    then refuses the use of its noise with any other rows.
+ * 5. It stores the head: its signed message to the joiner, with the rows' key and location.
  */
 import { randomBytes } from 'node:crypto';
 import { guestOf } from '@scs/protocol/attestation';
@@ -55,9 +59,10 @@ const mustBeAccepted = ({ set: { joiner } }: Sending, measurements: readonly str
 };
 
 /**
- * Agrees with the other members on the key of the pseudonyms. A bound join has the same key in
- * every set, or its rows could not be compared. Each Vault's seed gives one share, so no Vault
- * knows the key. Under version 4 the first member makes one for a set.
+ * Agrees with the other members on the key of the pseudonyms. If the Vault binds the join, the key
+ * must stay the same in every set, or the rows' digests would change. Each Vault's seed gives one
+ * share of that key, so no single Vault knows it. Protocol version 4 has no binding, and there the
+ * first member makes a key for each set.
  */
 const pseudonymKey = async (sending: Sending, { bindsJoin, noiseSeed }: JoinInput): Promise<Uint8Array> => {
   if (bindsJoin) {
@@ -70,8 +75,8 @@ const pseudonymKey = async (sending: Sending, { bindsJoin, noiseSeed }: JoinInpu
 
 /**
  * Has the Vault bind its noise to the digests of all members' rows, and returns that binding.
- * Returns undefined if the Vault refuses. That is no fault of this enclave, which must stay: a
- * reviewer that ends would count as its Vault's missed review.
+ * Returns undefined if the Vault refuses. A refusal is not thrown, because that would end this
+ * enclave, and a reviewer that ends counts as a review that its Vault has missed.
  */
 const bindAtVault = async (sending: Sending, ownDigest: Uint8Array): Promise<string | undefined> => {
   const { session, record, set } = sending;

@@ -1,15 +1,15 @@
 /**
- * The enclave of a slice runs these steps (A2, A3, B3, B6):
+ * A slice computes one Vault's part of a task. Its enclave takes these steps (A2, A3, B3, B6):
  *
- *   attest -> enclave.ready -> open at the Vault -> count each range -> add noise -> release
- *                                                                          ^            |
- *                                                     subtract their part -'-- subjects revoked
- *   -> once the masters have decided the release: mask the output and seal it to the aggregator
+ * 1. It attests its keys to the masters (`becomeReady`).
+ * 2. It counts the Vault's records, adds noise, and asks for the output's release (`produce`). If
+ *    the Vault has stored an output of this slice already, the enclave takes that output.
+ * 3. It waits until the masters have decided the release. Nothing goes to the aggregator before.
+ * 4. It masks the output and seals it to the aggregator (`deliver`). The output of a join is noise
+ *    and a digest of rows, and the slice seals those rows as well (`sendRows`).
  *
- * Nothing leaves before the masters have decided the release. If the Vault has already stored an
- * output of this slice, the enclave sends that output and computes nothing. The enclave keeps
- * running until the task moves on, because a replacement aggregator needs the output sealed again.
- * The output of a join is noise and a digest of rows, and the slice seals those rows as well.
+ * The enclave keeps running until the task moves on, because a replacement aggregator needs the
+ * output sealed again (`forEachMailbox`).
  */
 import type { Attestation } from '@scs/protocol/attestation';
 import { sliceEvidenceDigest, type SlicePayload, type TaskRecord, type VaultPart } from '@scs/protocol/task';
@@ -35,7 +35,10 @@ export type { SliceSession };
 const partOf = (record: TaskRecord, vault: string): VaultPart | undefined =>
   record.parts.find((part) => part.vault === vault);
 
-/** Returns the stored output, or undefined if the session's signal aborts. */
+/**
+ * Produces the output, after waiting for this slice's turn if the pod has several tasks. Returns
+ * undefined if the session's signal aborts.
+ */
 const produceInTurn = async (
   session: SliceSession,
   record: TaskRecord,
@@ -81,8 +84,8 @@ const runReady = async (session: SliceSession, attestation: Attestation): Promis
   session.enter('waiting');
   if (!(await view.until(isReleasedAs(subject, payload), signal))) return undefined;
   session.enter('delivering');
-  await forEachMailbox(session, (current, now, mailbox) =>
-    'rows' in payload ? sendRows(current, now, payload) : deliver(current, now, mailbox, payload),
+  await forEachMailbox(session, (current, latest, mailbox) =>
+    'rows' in payload ? sendRows(current, latest, payload) : deliver(current, latest, mailbox, payload),
   );
   return undefined;
 };

@@ -27,6 +27,7 @@ import type { ExecutorQueue } from './work-queue.ts';
 export type VaultPort = Omit<GrpcClient<typeof VaultNode>, 'health'>;
 
 export interface SliceSession extends EnclaveSession {
+  /** The queue through which the slice hands work to its executor. */
   readonly desk: ExecutorQueue;
   /**
    * Waits until this slice alone may use executor and scratch, in a pod that has several tasks.
@@ -68,7 +69,7 @@ const FINAL_FAULTS: ReadonlySet<string> = new Set([
   'NoBucket',
   'ScratchFull',
   'SnapshotReplaced',
-  // To wait would keep a warm pod's turn from other submitters.
+  // Retrying would keep other submitters' tasks from their turn in a warm pod.
   'SubmitterSuspended',
   'TaskChanged',
   'TaskExpired',
@@ -142,19 +143,20 @@ export class VaultLink implements Disposable {
   }
 
   /**
-   * Opens the slice's input. `held` is a snapshot that the slice has already. With `hold`, the
-   * Vault holds revocations back until the release, for a second at most (C2).
+   * Opens the slice's input: a snapshot to count, or an output that the Vault has stored already.
+   * The Vault need not list the ranges of `knownSnapshot` again. With `hold`, the Vault delays
+   * revocations until the release, for a second at most (C2).
    */
-  open(held?: Snapshot, hold = false): Promise<OpenedSnapshot<SnapshotInput> | StoredInput> {
+  open(knownSnapshot?: Snapshot, hold = false): Promise<OpenedSnapshot<SnapshotInput> | StoredInput> {
     const { session, expected, port } = this;
     const { task, keys } = session;
-    const request = { task, sealKey: keys.sealKey, readsRanges: true, held: held?.commitment ?? '', hold };
+    const request = { task, sealKey: keys.sealKey, readsRanges: true, held: knownSnapshot?.commitment ?? '', hold };
     session.enter('opening');
     return this.retry(async (options) => {
       const { input, file } = await this.#receive(port.openSlice(request, options));
       if (input.kind === 'stored') return checkedStored(input, expected);
       if (input.kind !== 'snapshot') throw vaultFault(expected.vault, OTHER_REPLY);
-      return checkedSnapshot(input, file, expected, held);
+      return checkedSnapshot(input, file, expected, knownSnapshot);
     });
   }
 

@@ -1,7 +1,8 @@
 /**
  * Passes work from the slice to its executor, one item at a time. Each item has a round number, and
  * results of other rounds are ignored. An executor that restarts gets its work again. `finish`
- * returns only when the slice is over, because the pod ends when the executor exits.
+ * returns only when there is new work or the slice is over, because the pod ends when the executor
+ * exits.
  */
 import { ChangeNotifier } from '../changes.ts';
 
@@ -62,7 +63,7 @@ export type ExecutorDesk = Pick<ExecutorQueue, 'getWork' | 'finish' | 'withdrawn
 export class ExecutorQueue {
   #state: ExecutorQueueState = { kind: 'idle' };
   #nextRound: number;
-  /** The observer of the last round. It stays when that is withdrawn. */
+  /** The observer of the last round. It still hears of an overrun after the work is withdrawn. */
   #observer: WorkObserver | undefined;
   readonly #changes = new ChangeNotifier();
 

@@ -1,4 +1,7 @@
-/** The tasks of a warm pod, which run side by side in its sidecar's process (ADR 0035). */
+/**
+ * A warm pod stays running to serve many tasks, which its enterprise's agent assigns (ADR 0035).
+ * Each task occupies one of the pod's places until it ends.
+ */
 import type { FreshProcesses } from '@scs/runtime';
 import { faultOf } from '../fault.ts';
 
@@ -10,7 +13,7 @@ export interface ServedTask {
 }
 export interface Places {
   readonly count: number;
-  /** Starts the task if a place is free, and returns all tasks. An empty task starts nothing. */
+  /** Starts the task if a place is free, and returns all tasks. With '' it only lists them. */
   serve(task: string): readonly ServedTask[];
   /** Ends the task, and resolves when its keys and files are gone. */
   leave(task: string): Promise<void>;

@@ -9,10 +9,15 @@ import { ExecutorQueue, type ExecutorDesk } from '../slice/work-queue.ts';
 
 export class Turns implements ExecutorDesk {
   readonly #tidy: () => Promise<void>;
-  /** The queues of the slices that asked for a turn. The first one has it. */
+  /**
+   * The work queues (desks) of the slices that asked for a turn. The first in line has the turn.
+   */
   readonly #line: ExecutorQueue[] = [];
   #current: ExecutorQueue | undefined;
-  /** The queue that the executor last asked for work. A cancelled slice loses its turn earlier. */
+  /**
+   * The queue that the executor last asked for work, which gets the report of an overrun. It can
+   * differ from `#current`, because a cancelled slice loses its turn before the executor stops.
+   */
   #served: ExecutorQueue | undefined;
   readonly #changes = new ChangeNotifier();
 

@@ -69,7 +69,7 @@ export const keepWarm = async (
   const { SCS_ROLE: role, SCS_SUBJECT: subject } = environment;
   const { genesis } = readGenesis(environment.SCS_GENESIS);
   await using health = await startHealth(role, { ...parseHostPort(environment.SCS_HEALTH_LISTEN), logger: log });
-  // Several tasks are in several phases, so the pod reports none of theirs.
+  // Each task has a phase of its own, so `enter` is disabled and the pod reports no task's phase.
   const { places, run } = environment.SCS_FRESH_PROCESSES
     ? inFreshProcesses(environment)
     : await inThisProcess(environment, log, { ...health, enter: () => undefined });

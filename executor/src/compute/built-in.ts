@@ -84,6 +84,7 @@ export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInPro
   const collect: Job['collect'] = (memory, { sizes, files, onFailure }) => {
     const kernelRow = rowIn(memory);
     const output = collectorOf(compute, sizes.subjects, files.parameters ?? [], onFailure);
+    // The guard wipes its scratch arrays before each subject, and turns a failure into zeros.
     const guard = new PersonGuard();
     const rowOf = rowMaker(builtIn, guard.scratch);
     // All subjects use these two arrays in turn.
@@ -91,7 +92,7 @@ export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInPro
     const row = { values: new Int32Array(builtIn.kind === 'score' ? 1 : values.length) };
     return {
       afterPerson: (_, isCapped) => {
-        // The kernel does not run for a capped subject, so its row is still somebody else's.
+        // The kernel skips a subject above the record cap, so its row is still somebody else's.
         if (isCapped) kernelRow.fill(0);
         for (let i = 0; i < values.length; i++) values[i] = kernelRow[1 + i]!;
         const takesPart = kernelRow[0]! | 0;

@@ -1,6 +1,6 @@
 /**
  * Caches the people's features between the rounds of a training, so that the records are read once.
- * Only a trial may do so, because a slice forgets each task.
+ * Only a trial on local files may do so. In a slice each round is a task, and nothing outlasts it.
  */
 import { featuresOf, tablesRead, type Plan, type PlanCompute } from '@scs/protocol/plan';
 import type { PlanResult } from '../execution-context.ts';

@@ -117,7 +117,7 @@ const listRecords = (groups: Int32Array, ends: Int32Array, order: Int32Array): v
 type Compiling = <Module>(compile: () => Module, records: number) => Module;
 let compiling: Compiling = (compile) => compile();
 
-/** A trial sets V8's flags around each compilation. A slice never calls this. */
+/** Lets a local trial set V8's flags around each compilation. A slice never calls this. */
 export const wrapCompiling = (wrapper: Compiling): void => {
   compiling = wrapper;
 };
@@ -128,7 +128,7 @@ export const compileModule = (code: Uint8Array, records: number): object =>
 export class Batch {
   readonly memory: ArrayBuffer;
   readonly columns: readonly BatchColumn[];
-  /** For each record: its person's number in the batch times the tables, plus its table. */
+  /** Each record's group, which is `person * tables + table`. People count from 0 in each batch. */
   readonly groups: Int32Array;
   /** The steps that the routines have counted so far. */
   steps = 0;

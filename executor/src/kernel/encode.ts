@@ -10,8 +10,9 @@ import type { Register } from './words.ts';
 type Code = readonly number[];
 
 /**
- * A subroutine maps words to its `results`. Any other routine takes i32s, such as a person's
- * number, and returns as an f64 the steps that it took.
+ * A routine that is ready to be encoded. With `results`, it is a subroutine that maps i64 arguments
+ * to those results. Without, it is exported: it takes i32s, such as a person's number, and returns
+ * as an f64 the steps (units of cost) that it took.
  */
 export interface Finished {
   readonly routine: Routine;
@@ -38,9 +39,10 @@ const signed = (value: bigint): number[] => {
 };
 
 /**
- * Gives each register a local variable from `first` on. It walks backward, so a register takes one
- * at its last use and frees it where it is computed. Each depth has locals of its own, because a
- * register from outside of a loop is needed in every turn.
+ * Assigns a WebAssembly local to each register, from index `first` on. It walks the code backward,
+ * so a register takes a local at its last use, and frees that local where it is computed. Each
+ * depth of loops has its own free list, because a register from outside of a loop is needed in
+ * every turn.
  */
 class Locals {
   /** The number of locals, with those below `first`. */

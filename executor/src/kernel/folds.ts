@@ -1,6 +1,9 @@
 /**
- * Totals of one person that are the same in any order of the records (rule X3). Operators don't
- * get their arrays, and so can change them in no other way.
+ * A fold is an array of running sums or maxima for one person. Its totals are the same in any order
+ * of the records (rule X3). A plan's operators can change them only through `add`.
+ *
+ * The functions here emit code. A `Word` is a 64-bit expression in that code, and an `Integer` is
+ * one or two words, with the lower first.
  */
 import { addIntegers, precedes, resized, type Integer } from './integers.ts';
 import type { RecordOrder } from './record-order.ts';
@@ -9,7 +12,7 @@ import { fixedSize, type Size } from './sizes.ts';
 import { select, type Word } from './words.ts';
 import type { Workspace } from './workspace.ts';
 
-/** Both are commutative and associative. A sum wraps around, and `max` reads no sign. */
+/** Both are commutative and associative. A sum wraps around, and `max` compares unsigned. */
 const OPERATIONS = {
   sum: addIntegers,
   max: (a: Integer, b: Integer): Integer => {
@@ -22,6 +25,7 @@ export interface FoldShape {
   readonly operation: keyof typeof OPERATIONS;
   /** The width of each total: one or two words. */
   readonly words: number;
+  /** The number of totals, which is 1 by default. */
   readonly places?: Size | number;
 }
 
@@ -39,6 +43,7 @@ export const newFold = (
   order: RecordOrder,
   { operation, words, places = 1 }: FoldShape,
 ): Fold => {
+  // One array for each word of the totals.
   const parts = resized([0], words).map(() =>
     typeof places === 'number' ? workspace.array(fixedSize(places), 8) : workspace.interleaved(places),
   );
@@ -52,6 +57,7 @@ export const newFold = (
       for (const [i, part] of parts.entries()) part.set(index, after[i]!);
     },
     get: (place = 0) => {
+      // Inside a loop, a running total shows which records came earlier.
       order.noteState();
       return read(place);
     },

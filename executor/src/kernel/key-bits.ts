@@ -1,11 +1,12 @@
 /**
- * The sums that find the common values of a free text (protocol/src/sql/key-search.ts). The output
- * is split into runs, which have a total for each bit of some bytes. A text adds an amount to one
- * run: plus for each bit that is set, and minus for each other.
+ * Emits the code for the sums that find the common values of a free text (private partition
+ * selection, protocol/src/sql/key-search.ts). The output is split into sections called runs. Each
+ * row names a run and gives some bytes, and the run has a total for each of their bits. The row
+ * adds an amount to the total of each bit that is set, and subtracts it from the others.
  *
- * A person's texts are counted in each run, and that vector of counts decides the person's clipping
- * factor. The bits of a text have the norm 1, so the vector of bits is no longer than the vector of
- * counts (rule B7).
+ * A person's rows are also counted by run, and that vector of counts decides the person's clipping
+ * factor. The amount is divided by the square root of the run's number of bits, which gives each
+ * row the norm 1. So the vector of bits is no longer than the vector of counts (rule B7).
  */
 import { runsOf, type KeyBits } from '@scs/protocol/sql';
 import { TEXT_WORD_BYTES } from './columns.ts';
@@ -71,8 +72,9 @@ export class KeyBitTotals {
   }
 
   /**
-   * Adds the person's rows, each as so many output units. It adds them up by the value of each
-   * byte, which takes an eighth of the steps that bits would. Returns the reader of the totals.
+   * Adds the person's rows to the totals. `units` is a row's weight after clipping, as a double.
+   * The code keeps a histogram of each byte's values, which takes an eighth of the steps that
+   * single bits would. Returns a function that reads the bits' totals from the memory.
    */
   add(units: Word): (memory: ArrayBuffer) => bigint[] {
     const routine = this.#routine;

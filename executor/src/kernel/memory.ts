@@ -1,5 +1,7 @@
 /**
- * Loads and stores. Only the kernel has them, and it checks each index that an operator computed.
+ * Builds the loads and stores of a compiled plan. A `Word` is a 64-bit expression in the compiled
+ * code. Only the trusted kernel uses this file, and it checks each index that a plan's operator
+ * computed. The memory has three parts:
  *
  *   regions     public tables, totals and the kernel's own scratch, at fixed addresses
  *   workspace   the arrays of one person's operators (workspace.ts)
@@ -31,7 +33,7 @@ export const wipe = (address: Word, bytes: Word): Access => ({
   args: [address, 0, bytes],
 });
 
-/** Addresses that count from one base. */
+/** Builds accesses relative to one base. `base` is called only when the code is encoded. */
 export class Addresses {
   readonly #base: () => number;
   readonly #instructions = new Map<number, Instruction>();
@@ -49,6 +51,7 @@ export class Addresses {
   }
 
   #access(opcode: number, args: readonly Word[]): Access {
+    // The opcode is followed by an alignment hint of 0, and by the base as a constant offset.
     const code = (): number[] => [opcode, 0, ...unsigned(this.#base())];
     const instruction = this.#instructions.get(opcode) ?? { code, conversions: [TO_32_BITS], steps: 3 };
     this.#instructions.set(opcode, instruction);

@@ -51,7 +51,10 @@ export const packFields = (fields: readonly Field[]): PackedKey => {
   return { words, bits: total };
 };
 
-/** A position counts the rows in their sorted order. Only `rowAt` observes the records' order. */
+/**
+ * The result of a sort. A position is an index into the sorted order. `wordsAt` gives the key
+ * there, and `rowAt` the original row. Only `rowAt` can reveal the order in which the rows came.
+ */
 export interface SortedKeys {
   readonly wordsAt: (position: Word) => Word[];
   readonly rowAt: (position: Word) => Word;
@@ -81,7 +84,7 @@ class Items {
     return this.#parts.map((part) => this.#routine.read(part.load(address, WORD_BYTES)));
   }
 
-  /** Reads wherever a word is first needed. It is for an array that is complete. */
+  /** Reads wherever a word is first needed. Use it only after the last write to the array. */
   at(address: Word): Word[] {
     return this.#parts.map((part) => part.load(address, WORD_BYTES));
   }
@@ -149,9 +152,11 @@ export const mergeSort = (
   const even = workspace.reserve(rows, items.bytes);
   const odd = workspace.reserve(rows, items.bytes);
   const arrayAfter = (passes: Word): Word => word.select(word.and(passes, 1), odd, even);
+  // Fill the first array. `order` tracks whether later reads could reveal the records' order.
   const { indexOf, observing } = order.derive(rows, (row, index) =>
     items.set(items.addressOf(even, index), itemOf(keyAt(row), index, itemWords)),
   );
+  // `doublings` is the number of passes: log2 of the rows, rounded up.
   routine.loop(rows.doublings, (pass) =>
     mergeRuns(routine, rows, items, { pass, from: arrayAfter(pass), to: arrayAfter(word.add(pass, 1)) }),
   );

@@ -1,9 +1,13 @@
 /**
- * All that a plan's operators can reach (rules A2, B4, B7). They read one person's columns, and
- * read and write a workspace that is wiped before that person. So even a wrong operator learns
- * nothing of anybody else, and can't touch the totals.
+ * `Person` is the only interface that a plan's operators (filters, joins and so on) get (rules A2,
+ * B4, B7). They read one person's columns, and use a workspace that is wiped before each person. So
+ * even a wrong operator learns nothing of anybody else, and can't touch the totals.
  *
  * The functions here run while a plan is compiled. A `Word` is an expression in the compiled code.
+ *
+ * Two things are called `order`. The batch's `order` is an array that lists the records by person
+ * and table, and its `starts` says where each list begins. A `RecordOrder` tracks, while compiling,
+ * whether an operator's result could depend on the order of the records.
  */
 import type { PublicColumn, ScanColumn } from './columns.ts';
 import { newFold, type Fold, type FoldShape } from './folds.ts';
@@ -20,11 +24,16 @@ export interface Person {
   readonly records: (table: number) => Size;
   /** Both words are 0 for a NULL, and for a row that the person does not have. */
   readonly column: (column: ScanColumn, row: Word) => { readonly number: Word; readonly known: Word };
+  /** Reads the number that stands for one of the plan's own constant texts. */
   readonly publicColumn: (column: PublicColumn, index: Word) => Word;
   readonly array: (size: Size, width: Width) => WorkArray;
   readonly variable: (initial: Word) => Variable;
+  /** Creates running sums or maxima, which don't depend on the records' order. */
   readonly fold: (shape: FoldShape) => Fold;
-  /** Computes a number of 32 bits once for each row. Unlike an array, it observes no order. */
+  /**
+   * Computes a number of 32 bits once for each row. Unlike a write to an array, this does not count
+   * as depending on the records' order.
+   */
   readonly computed: (rows: Size, numberAt: (row: Word) => Word) => (row: Word) => Word;
   readonly sort: (rows: Size, keyAt: (row: Word) => PackedKey) => SortedKeys;
   readonly loop: (size: Size, build: (index: Word) => void) => void;

@@ -1,6 +1,10 @@
 /**
- * A compiled plan: routines that each run once for every person. It is built from the plan alone,
- * and tells its steps and its memory before any record is read (rule B4).
+ * A compiled plan: WebAssembly functions (routines) that each run once for every person. It is
+ * built from the plan alone, so its steps (units of time) and its memory are known before any
+ * record is read (rule B4).
+ *
+ * A region is memory at a fixed address, for constants, addresses and totals. A workspace holds a
+ * routine's arrays for the current person.
  */
 import { unsigned } from '@scs/protocol/plan';
 import { widthOf, type PublicColumn, type ScanColumn } from './columns.ts';
@@ -76,7 +80,7 @@ export class Program implements Layout, Linker {
     return this.#routines.reduce((sum, { misses }) => sum + misses(records), 0);
   }
 
-  /** The bytes of each routine's workspace for that person. The routines share one place. */
+  /** The bytes of each routine's workspace for that person. All routines reuse the same memory. */
   workspaces(records: number): readonly number[] {
     return this.#routines.map(({ workspace }) => workspace(records));
   }

@@ -1,6 +1,10 @@
 /**
- * The contribution bounds of `spec.query` (rules S8, B7). A person enters only the first
- * `cellsPerSubject` of the cells in which they have records, and their totals there are clamped.
+ * Emits the code that enforces the contribution bounds of `spec.query` (rules S8, B7). A cell is
+ * one group of the answer. A person enters only the first `cellsPerSubject` of the cells in which
+ * they have records, and their totals there are clamped.
+ *
+ * A `Word` is a 64-bit expression in the emitted code. That code has no branches, so it visits
+ * every cell and multiplies each amount by a flag.
  */
 import { outputLength, outputParts, type OutputPart, type Plan } from '@scs/protocol/plan';
 import { addIntegers } from './integers.ts';
@@ -19,7 +23,7 @@ export type QueryOperators = (
 
 export interface QueryTotals {
   readonly output: Output;
-  /** Its one number is 1 if the last person entered a cell, and else 0. */
+  /** Returns an array of one number, which is 1 if the last person entered a cell, and else 0. */
   readonly entered: (memory: ArrayBuffer) => Float64Array;
 }
 
@@ -29,6 +33,7 @@ interface BinEntry {
   readonly amount: Word;
 }
 
+/** A count adds 1, a quantile adds 1 to the total's bin, and other measures the clamped total. */
 const entryOf = ({ measure }: OutputPart, total: Word): BinEntry => {
   if (!measure) return { bin: 0, amount: 1 };
   if (measure.kind !== 'quantile') return { bin: 0, amount: greatest(measure.low, least(measure.high, total)) };

@@ -74,7 +74,10 @@ export class RecordOrder {
     });
   }
 
-  /** Like `loop`, for a `store` that writes at its index. */
+  /**
+   * Builds a loop in which `store` writes a number for each row at its `index`. Later reads of
+   * those numbers must go through the result, which tracks whether they observe the order.
+   */
   derive(size: Size, store: (row: Word, index: Word) => void): Derived {
     // The numbers outlast the turn of any loop around this one.
     this.noteState();

@@ -1,6 +1,10 @@
 /**
- * One function of a program: instructions, and loops whose lengths are sizes. It has no other
- * control flow, so its steps follow from the person's numbers of records alone (rule B4).
+ * Builds one function of a compiled plan. The function has only instructions, and loops whose
+ * length (a `Size`) depends on no value. So its steps, the units of its running time, follow from
+ * the person's numbers of records alone (rule B4).
+ *
+ * Callers describe values as expression trees (`Word`). `operand` emits a tree's instructions, and
+ * returns a constant or the register that holds the result.
  */
 import { PlanError } from '@scs/protocol/sql';
 import type { Access, Region } from './memory.ts';
@@ -44,6 +48,7 @@ const LOOP_STEPS = 30;
 export const ownSteps = (block: Block): number =>
   block.reduce((sum, line) => sum + ('body' in line ? LOOP_STEPS : line.instruction.steps), TURN_STEPS);
 
+/** The cache misses of one turn through a block. Each `UNCACHED` instruction marks one miss. */
 export const ownMisses = (block: Block): number =>
   block.filter((line) => 'instruction' in line && line.instruction === UNCACHED).length;
 
@@ -92,7 +97,7 @@ export class Routine {
     if (typeof word !== 'object') return BigInt.asIntN(64, BigInt(word));
     const operand = this.#operands.get(word) ?? this.#compute(word);
     this.#operands.set(word, operand);
-    // Its local variable may by now hold another word, even one of the kernel's totals.
+    // After its loop, a register's local variable may hold another word, even a kernel's total.
     if (typeof operand === 'object' && this.#scopes[operand.scope.depth] !== operand.scope)
       throw new RangeError('a word is used outside of its loop');
     return operand;

@@ -1,6 +1,7 @@
 /**
- * Takes a person's rows out of the kernel, for a fit, an audience, a module or a join (rule B7).
- * The noise of those rests on each column's range, so no operator is trusted to keep it.
+ * Emits the code that copies a person's rows into memory where JavaScript reads them, for a model,
+ * an audience, a module or a join (rule B7). The noise for those is calibrated to each column's
+ * range. So every value is clamped here, and the plan's operators need not be trusted to do it.
  */
 import type { Person } from './person.ts';
 import type { Program } from './program.ts';
@@ -17,7 +18,7 @@ export type RowOperators = (person: Person) => {
   readonly valuesAt: (row: Word) => readonly Word[];
 };
 
-/** The last person's number of rows, and then their values, row by row. */
+/** Gives a view of the last person's output: the number of rows, then the values row by row. */
 export type PersonRows = (memory: ArrayBuffer) => Float64Array;
 
 /**
@@ -46,7 +47,8 @@ export const addRows = (
 };
 
 /**
- * Like `addRows` for exactly one row, so that no value of an earlier person stays in the output.
+ * Like `addRows` for exactly one row, without the leading count. Every person who runs overwrites
+ * the whole row, so no value of an earlier person stays in the output.
  */
 export const addRow = (
   program: Program,

@@ -1,6 +1,10 @@
 /**
- * The length of a loop or of an array (rule B4). A size follows from constants and from the
- * person's numbers of records, and never from a value. It never falls as those numbers rise.
+ * The length of a loop or of an array in a compiled plan (rule B4). A size follows from constants
+ * and from the person's numbers of records, and never from a value. It never falls as those numbers
+ * rise.
+ *
+ * A size has two forms. `word` is the expression that the compiled code evaluates for each person.
+ * `at` computes the length in advance, to predict time and memory.
  */
 import { add, greatest, leadingZeros, least, multiply, subtract, type Word } from './words.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Sorts a person's records by content, before any operator runs (rules B7, X3). The key has every
- * bit of the columns whose order operators could observe, so they can't tell tied records apart.
+ * Emits the code that sorts a person's records by content, so that no result depends on the order
+ * of a file (rules B7, X3). It runs before the plan's operators. The sort key has every bit of the
+ * columns whose order operators could observe, so they can't tell tied records apart.
  */
 import { bitsOf, type ScanColumn } from './columns.ts';
 import { INDEX_BITS, packFields, type PackedKey } from './merge-sort.ts';
@@ -37,7 +38,7 @@ const packKey = (person: Person, key: readonly ScanColumn[], row: Word): PackedK
   return packFields(fields);
 };
 
-/** Emits the code that reorders the person's part of the batch's `order` by one key. */
+/** Emits the code that sorts the person's list of record numbers by one key. No record moves. */
 const sortByKey = (layout: Layout, key: readonly ScanColumn[], person: Person, routine: Routine): void => {
   const { table } = key[0]!;
   const rows = person.records(table);

@@ -1,13 +1,18 @@
 /**
- * Clips each person's vectors of a statement, and adds them up (rule B7). Sizes and contribution
- * bounds come from the signed statement, as those of the noise do. Entries are cut to whole output
- * units, and scaled toward zero by a factor in fixed point, so the output is exact.
+ * Clips each person's vectors of a SQL statement, and adds them up (rule B7). Each contribution
+ * (such as a count or a sum) gives a person one vector, with a place for each cell and bin. Sizes
+ * and contribution bounds come from the signed statement, as those of the noise do.
+ *
+ * Output units are a value times a power of two, which `unitsOf` chooses from the bound. Entries
+ * are cut to whole units, and scaled toward zero by a factor in fixed point, so the output is
+ * exact.
  *
  * The functions here emit the code of a routine, which does this for each person:
  *
  *   merge their rows into vectors -> measure each norm -> clip and sum, or count in a histogram
  *
- * Doubles without a sign are ordered as their bits are, so `least` and `isLess` also compare them.
+ * A `Word` is a 64-bit expression in that code, and may hold a double. Doubles without a sign are
+ * ordered as their bits are, so `least` and `isLess` also compare them.
  */
 import {
   binCount,
@@ -46,7 +51,10 @@ export interface StatementTotals {
   readonly unclipped: (memory: ArrayBuffer) => number[][];
 }
 
-/** The factor that leaves a vector as it is. A bound has at most 25 bits in output units. */
+/**
+ * Clipping factors are fixed-point numbers in which this value means 1. A bound has at most 25 bits
+ * in output units, so its product with a factor fits a double's 53 bits.
+ */
 const FULL_FACTOR = 2 ** 28;
 /** One person in output units. */
 const PERSON = unitsOf('1').bound;
@@ -70,11 +78,11 @@ interface Target {
 interface Merged {
   readonly contribution: Contribution;
   readonly vector: PersonVector;
-  /** Set in a search for keys. The vector then only counts the texts. */
+  /** Set in a private partition selection, which sums texts' bits. The vector then counts texts. */
   readonly bits: KeyBitTotals | undefined;
   /** Everybody's sums before clipping, if they were asked for. */
   readonly unclipped: Region | undefined;
-  /** As `Entry.usesRow`. */
+  /** Set if the entries compute with their row's index, and so can see the rows' order. */
   readonly usesRow: boolean | undefined;
 }
 
@@ -149,8 +157,9 @@ const addScaled = ({ program, routine }: Target, { vector, bits, multiplier }: M
 };
 
 /**
- * The factor that measures how much clipping took: 2 * lost - kept. As 0 <= lost <= kept, it is at
- * most `kept` in size.
+ * Returns the factor for a sum that measures how much clipping took. `kept` is the clipping factor,
+ * and `lost` is 1 - kept, but at most `kept`. The result 2 * lost - kept lies between -kept and
+ * kept, so the bound of the clipped sum also holds for this sum.
  */
 const centredLossFactor = (kept: Word): Word => {
   const lost = least(double.subtract(double.of(FULL_FACTOR), kept), kept);
@@ -165,7 +174,10 @@ const countClipped = ({ program, routine }: Target, factors: readonly Word[]): O
   return (memory) => [count.words(memory)[0]! * PERSON];
 };
 
-/** Emits the code that clips each vector to its bound, and adds it to the totals. */
+/**
+ * Emits the code that clips each vector to its bound (`length`), and adds it to the totals. Each
+ * counter in `scaledDown` counts the people who were clipped in any of the sums that it lists.
+ */
 const clippedSums = (
   target: Target,
   { sums, scaledDown, losses = [] }: SumsStatement,

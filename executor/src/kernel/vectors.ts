@@ -1,9 +1,11 @@
 /**
- * Merges one person's rows into a vector, and measures its norm (rule B7). Operators may name any
- * place and any value in a row. Rows with one place are always added up before the norm is taken,
- * and a place outside of the vector is dropped.
+ * Merges one person's rows into a vector, and measures its norm (rule B7). Each row gives a value
+ * and a place, which is an index into the vector. The plan's operators are not trusted with either.
+ * So rows with the same place are always added up before the norm is taken, and a place outside of
+ * the vector is dropped.
  *
- * The methods compute nothing themselves. They emit the code that the routine runs for each person.
+ * The methods emit the code that the routine runs for each person. A `Word` is a 64-bit expression
+ * in that code, and a `Region` is an array of words at a fixed address.
  */
 import { DECIMAL_ONE } from '@scs/protocol/sql';
 import { addIntegers, toDouble, type Integer } from './integers.ts';
@@ -19,7 +21,10 @@ export interface Entry {
   readonly value: Integer;
   /** Set if the value counts billionths. */
   readonly isDecimal?: boolean;
-  /** Set if it computes with its row. It gets another loop than the entries that see no order. */
+  /**
+   * Set if the entry computes with its row's index, and so can see the rows' order. Such entries
+   * are merged in a loop of their own.
+   */
   readonly usesRow?: boolean;
   /** For a search of keys: the bytes whose bits the row adds (key-bits.ts). */
   readonly bytes?: readonly Word[];
@@ -40,7 +45,7 @@ export class PersonVector {
   readonly #rows: Size;
   /** The person's sum in each place, in one or two words. They are zeros between two people. */
   readonly #sums: readonly Region[];
-  /** The places of the first rows. */
+  /** The place of each of the first `size` rows. With few rows, only these places are visited. */
   readonly #places: Region;
   /** The merged entries, as doubles. */
   readonly #entries: Region;
@@ -66,9 +71,9 @@ export class PersonVector {
   }
 
   /**
-   * Clears the sums, and keeps `convert` of each as an entry, a whole number in a double. Returns
-   * the entries' L2 norm. It is too large by at most a millionth times the square root of their
-   * count.
+   * Turns each sum into an entry by `convert`, and clears the sums. An entry is a whole number in a
+   * double. Returns the entries' L2 norm, rounded up. Its relative error is of the order of a
+   * millionth times the square root of the number of entries.
    */
   finish(convert: (sum: Word, place: Word) => Word): Word {
     const routine = this.#routine;

@@ -1,6 +1,9 @@
 /**
- * The arrays of one routine (rules A2, B4). They are wiped before each person. Each has one spare
- * item at its end, to which any index outside of it leads. So no array shows another's contents.
+ * Lays out the temporary arrays of one routine of a compiled plan (rules A2, B4). The methods emit
+ * code, and a `Word` is a 64-bit expression in that code.
+ *
+ * The arrays are wiped before each person. Each has one spare item at its end, and any index out of
+ * bounds leads to that item. So no array shows another's contents.
  */
 import { Addresses, wipe, type Width } from './memory.ts';
 import type { Routine } from './routine.ts';
@@ -12,7 +15,7 @@ export interface WorkArray {
   readonly set: (index: Word, value: Word) => void;
   /** Reads at this point of the program. */
   readonly get: (index: Word) => Word;
-  /** Reads wherever the word is first needed. It is for arrays that are complete. */
+  /** Reads wherever the word is first needed. Use it only after the last write to the array. */
   readonly at: (index: Word) => Word;
 }
 
@@ -30,7 +33,11 @@ export class Workspace {
   readonly #reserved: Size[] = [];
   /** The interleaved arrays that are reserved, and not yet in use. */
   readonly #unused = new Map<Size, WorkArray[]>();
-  /** Each index depends on this 0, so that no load moves into the prologue, before the stores. */
+  /**
+   * A register that is always 0, and belongs to the routine's body. The routine computes each
+   * expression as early as its inputs allow. Every index depends on this register, so that no load
+   * moves into the prologue, ahead of the stores.
+   */
   readonly #afterPrologue: Register;
   #end: Word = 0;
 
@@ -40,7 +47,7 @@ export class Workspace {
     this.#afterPrologue = routine.register(DEPTH.body, true);
   }
 
-  /** Unchecked loads and stores, so many words behind an address. */
+  /** Returns unchecked loads and stores that add an offset of `words` words to each address. */
   addresses(words = 0): Addresses {
     this.#addresses[words] ??= new Addresses(() => this.#base() + WORD_BYTES * words);
     return this.#addresses[words];
@@ -64,7 +71,10 @@ export class Workspace {
     return this.#arrayAt(this.reserve(items, width), items, width, width, this.addresses());
   }
 
-  /** An array of words. Those of one size lie item by item, so that they share cache misses. */
+  /**
+   * Returns an array of words. Up to eight arrays of the same size are interleaved, so that their
+   * items at one index lie together and share cache misses.
+   */
   interleaved(items: Size): WorkArray {
     if (!this.#unused.get(items)?.length) {
       const start = this.reserve(items, LINE_BYTES);
@@ -86,7 +96,7 @@ export class Workspace {
     };
   }
 
-  /** Emits the code that wipes all arrays. Call it after the last. `base` is their address. */
+  /** Emits the code that wipes all arrays from address `base` on. Call it once all are reserved. */
   wipeInPrologue(base: Word): void {
     if (this.#reserved.length === 0) return;
     this.#routine.assign(this.#afterPrologue, 0, DEPTH.prologue);

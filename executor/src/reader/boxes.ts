@@ -1,6 +1,7 @@
 /**
- * Finds the text on a page, at any angle. The network marks the core of each line (Liao et al.
- * 2020, Differentiable Binarization).
+ * Finds the lines of text on a page, at any angle. A neural network marks each line's core, which
+ * is a shrunken version of its area (Liao et al. 2020, Differentiable Binarization). This file fits
+ * a rotated box around each core.
  */
 import type { Models } from './models.ts';
 import { resampleBox, sumOf, type Box, type Picture } from './picture.ts';
@@ -8,8 +9,9 @@ import { resampleBox, sumOf, type Box, type Picture } from './picture.ts';
 /** Sizes are in the network's pixels. The first pass is coarse, and aims at this area. */
 const FIRST_AREA = 450_000;
 const MAX_AREA = 6_000_000;
+/** The first pass also aims at this length for the page's shorter side, or more. */
 const NARROWEST = 416;
-/** Lower text gets a second, finer pass, which enlarges it to CLEAR_HEIGHT. */
+/** Text below this height gets a second, finer pass, which enlarges it to CLEAR_HEIGHT. */
 const SMALL_HEIGHT = 13;
 const CLEAR_HEIGHT = 20;
 /** A long page is processed in overlapping tiles, which bounds the memory. */
@@ -108,7 +110,7 @@ interface OrientedCore {
   readonly points: readonly number[];
   /** Twice the angle of its long axis. Doubling makes both directions of an axis equal. */
   readonly doubledAngle: number;
-  /** Its say in the page's angle, which grows with its length. */
+  /** The core's weight in the page's mean angle. It grows with the core's length. */
   readonly weight: number;
   readonly isLong: boolean;
 }

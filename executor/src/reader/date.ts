@@ -166,7 +166,7 @@ const candidatesIn = (row: TextRow, rowIndex: number, receiptOrder: DateOrder): 
 
 const disputes = (rival: Candidate, winner: Candidate): boolean => {
   const daysLater = (Date.parse(winner.value) - Date.parse(rival.value)) / DAY_MS;
-  // A date that shortly follows another may be the day to pay, in words that no table has.
+  // A winner that falls shortly after a clear rival may be a due date that `ANOTHER_DAY` missed.
   if (rival.isClear && daysLater > 0 && daysLater <= MAX_DAYS_TO_PAY) return true;
   return daysLater !== 0 && rival.rowIndex !== winner.rowIndex && rival.score >= winner.score - CLOSE_SCORE;
 };

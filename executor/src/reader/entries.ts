@@ -1,7 +1,10 @@
 /** Splits a receipt's rows into amounts and a label, and classifies each by its words. */
 import type { TextRow } from './rows.ts';
 
-/** The words that give a row its role. The first match wins. Add new languages here. */
+/**
+ * The words that give a row its role. The first match wins, so a role can appear twice. An `aside`
+ * is only information, such as savings or loyalty points. Add new languages here.
+ */
 const WORDS = [
   ['heading', /\b(descr?\w*|item|product|artikel|qty|menge)\b.*\b(price|amount|amt|total|preis)\b(?!.*\d)/],
   [

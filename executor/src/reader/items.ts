@@ -32,7 +32,10 @@ export interface Items {
   readonly items: readonly Item[];
   /** The cents of discounts and returned deposits that belong to no item. */
   readonly takenOff: number;
-  /** Names stand above the first price and below the last, so they may be shifted by one. */
+  /**
+   * Set if every item took its name from the row above, and a name was left over at the end. The
+   * names may then belong to the prices above them instead.
+   */
   readonly mayBeShifted: boolean;
 }
 

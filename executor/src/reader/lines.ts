@@ -19,7 +19,7 @@ const DIRECTION_WIDTH = 4 * LINE_HEIGHT;
 const MIN_CONFIDENCE = 0.5;
 /** The alphabet's entry for a step without a character. */
 const BLANK = 0;
-/** So many lines vote on the orientation, each cut to a width of so many times its height. */
+/** Up to `count` lines vote on the orientation, each cut to `length` times its height. */
 const VOTERS = { count: 12, length: 5 };
 /** A vote decides if it lies further than this from a tie. */
 const CLEAR_LEAD = 0.25;

@@ -34,6 +34,8 @@ export const greyAt = ({ width, height, grey }: Picture, atX: number, atY: numbe
  * Resamples the box to a picture of this size. Downscaling averages pixels to keep thin strokes.
  */
 export const resampleBox = (picture: Picture, box: Box, width: number, height: number): Picture => {
+  // Each output pixel averages `samples` by `samples` points. `u` and `v` are a point's offsets
+  // from the box's centre, along its width and its height.
   const samples = Math.min(4, Math.max(1, Math.round(box.height / height)));
   const cos = Math.cos(box.angle);
   const sin = Math.sin(box.angle);

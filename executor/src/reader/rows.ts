@@ -10,7 +10,7 @@ export interface TextRow {
   readonly height: number;
 }
 
-/** At a distance of so many line heights, a line's say in another's slope drops to a quarter. */
+/** At a distance of this many line heights, a line's weight in `slopeAt` drops to a quarter. */
 const SLOPE_REACH = 4;
 /** Lines of one row lie less than so many line heights above one another. */
 const MAX_ROW_DISTANCE = 0.55;
@@ -33,7 +33,7 @@ const rotateUpright = (lines: readonly TextLine[]): readonly TextLine[] => {
   }));
 };
 
-/** The paper's slope at a line: a mean of all lines' slopes, in which long and near ones lead. */
+/** The paper's slope at a line: the mean of all slopes, weighted toward long and near lines. */
 const slopeAt = (line: TextLine, lines: readonly TextLine[]): number => {
   const weight = (other: TextLine): number => {
     const length = other.width / other.height;

@@ -1,11 +1,15 @@
-/** The memory of a run. It follows from the program and the range's padded sizes (rule B4). */
+/**
+ * Chooses how many records a run decodes at once (a batch), so that it fits into memory. The choice
+ * follows only from the compiled plan and from the rounded-up numbers of records and subjects, so
+ * it reveals no value (rule B4).
+ */
 import { paddedCount } from '@scs/protocol/core';
 import { batchBytes, type Capacity } from '../kernel/batch.ts';
 import type { Program } from '../kernel/program.ts';
 import type { RangeSizes } from './files.ts';
 import { rankingBytes } from './text-ranks.ts';
 
-/** The memory that a slice gives the kernel. Its container has as much again for all else. */
+/** The memory for running a plan in a slice. The container has as much again for all else. */
 export const SLICE_MEMORY_BYTES = 512 * 1024 ** 2;
 /** Addresses are signed numbers of 32 bits. */
 const MAX_MEMORY_BYTES = 2 ** 31 - 1;
@@ -68,8 +72,9 @@ export const capacityOf = (
 };
 
 /**
- * The most batches that so many records can need. Any two in a row hold more than one could. Each
- * batch may decode all records, because a small segment has everybody in one row group.
+ * The most batches that so many records can need. A batch ends only when the next person does not
+ * fit. So it lacks at most one person's records, and any two batches in a row exceed one batch's
+ * capacity. Each batch may decode all records, because a small file has everybody in one row group.
  */
 export const mostBatches = (records: number, capacity: Capacity): number => {
   if (records <= capacity.records) return 1;

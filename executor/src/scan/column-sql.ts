@@ -1,6 +1,10 @@
 /**
- * The SQL that decodes a column (rules S1, X3). Each expression reads one cell of one record, and
- * none can fail. Column names are quoted, and every text of a plan is a parameter.
+ * Builds the DuckDB expressions that turn stored columns into the numbers that a compiled plan
+ * reads (rules S1, X3). A text first goes through steps, such as `lower`, and then a view makes a
+ * number of it, such as its length. A key is a column such as a visit's ID.
+ *
+ * Each expression reads one cell of one record, and none can fail. Column names are quoted, and
+ * every text of a plan is a parameter or is written in hexadecimal.
  */
 import { hash } from 'node:crypto';
 import { quoteIdentifier } from '@scs/protocol/core';
@@ -17,7 +21,10 @@ import { SqlParameters, type Columns } from '../statement.ts';
 import { GROUP_OF } from './hash-groups.ts';
 import { INLINE_BYTES } from './vectors.ts';
 
-/** A search of so many texts takes less time than a join, also in a file without a dictionary. */
+/**
+ * A list of up to this many texts is searched, and a longer one is joined. For so few, the search
+ * is faster even in a file without a dictionary.
+ */
 export const MAX_SEARCHED = 4;
 
 /** Keys are ordered by so many of their bytes, and then by their MD5 digest. */
@@ -52,7 +59,10 @@ const bigintSql = (cell: string, type: string | undefined): string => {
   return `CAST(${bounded} AS BIGINT)`;
 };
 
-/** Five bytes: four of the text's MD5 digest, and its length (255 at most) XOR the fourth. */
+/**
+ * A number of five bytes. The first four begin the text's MD5 digest. The fifth is the text's
+ * length (255 at most) XOR the fourth byte.
+ */
 const fingerprintSql = (text: string): string => {
   const digest = `CAST('0x' || left(md5(${text}), 8) AS BIGINT)`;
   return `256 * ${digest} + xor(least(strlen(${text}), 255), ${digest} & 255)`;
@@ -66,7 +76,11 @@ const textWordSql = (text: string, index: number): string => {
   return `CAST('0x' || hex(${bytes}) AS BIGINT)`;
 };
 
-/** SQL that parses the text `t` as a number: its syntax, its whole part and its fraction. */
+/**
+ * SQL that parses the text `t` as a number. `NUMBER` is the accepted syntax, `UNITS` the whole part
+ * and `FRACTION` the rest: '-12.5' gives -12 and -0.5. Only a text with an exponent is read as one
+ * double. Any other is split at its point, which keeps the whole part exact.
+ */
 const NUMBER = String.raw` *[+-]?(\d{1,18}(\.\d{0,20})?|\.\d{1,20})([eE][+-]?\d{1,2})? *`;
 const DOUBLE = 'TRY_CAST(t AS DOUBLE)';
 const HAS_EXPONENT = "contains(t, 'e') OR contains(t, 'E')";
@@ -98,7 +112,7 @@ const regexOf = (part: PatternPart): string => {
  * has the same salt.
  */
 export const saltOf = ({ columns, publicColumns }: Program): string => {
-  // Row numbers are integers, and a plan has the same salt with and without them.
+  // Integer columns are left out, so that the row numbers of linked tables don't change the salt.
   const names = [...columns].flatMap(([name, { column }]) => (column.kind === 'integer' ? [] : name));
   return hash('sha256', JSON.stringify([...names, ...publicColumns.keys()]), 'base64url').slice(0, 16);
 };
@@ -193,7 +207,7 @@ export class ColumnSql {
   #keyView(cell: string, isNumber: boolean, view: TextView): string {
     const text = `CAST(${cell} AS VARCHAR)`;
     if (view.kind !== 'rank') return this.view(text, view);
-    // With this added, every number has twenty digits.
+    // Adding 2^65 gives every 64-bit number twenty digits, so the texts sort as the numbers do.
     if (isNumber) return `encode(CAST(CAST(${cell} AS HUGEINT) + ${2n ** 65n} AS VARCHAR))`;
     const cut = `encode(${text})[1:${ORDERED_KEY_BYTES}] || unhex(md5(${text}))`;
     return `if(strlen(${text}) <= ${ORDERED_KEY_BYTES}, encode(${text}), ${cut})`;

@@ -1,4 +1,10 @@
-/** Decodes a range in DuckDB, for the plans that need its functions of texts. */
+/**
+ * Decodes the records of one range of subjects through DuckDB, into a batch's columns. It serves
+ * the runs that the direct reader can't, such as plans with text functions.
+ *
+ * A subject's place is their index among the eligible subjects. Each query gives a record's subject
+ * in the column `NUMBER`, and `placeOfNumber` maps that number to the place.
+ */
 import type { DuckDBVector } from '@duckdb/node-api';
 import { quoteIdentifier } from '@scs/protocol/core';
 import { TABLE_COLUMN } from '@scs/protocol/sql';
@@ -18,7 +24,10 @@ interface TableScan {
   readonly outputs: readonly { readonly target: BatchColumn; readonly vectorIndex: number }[];
 }
 
-/** Writes each record's entry of `Batch.groups`: its person in the batch * tables + its table. */
+/**
+ * Writes each record's entry of `Batch.groups`, which is `person * tables + table`. `offset` adds
+ * the table, and makes people count from the batch's first place.
+ */
 const copyGroups = (
   numbers: Int32Array,
   places: Int32Array,
@@ -63,7 +72,7 @@ export const engineReader = async (
       target,
       expression: sql.column(target.column, types, asNumbers),
     }));
-    // Both parts of a text's identity come from one expression.
+    // Select each expression once. The views `identity` and `identityEnd` share theirs.
     const selected = [NUMBER, ...new Set(columns.map(({ expression }) => expression))];
     const rows = `(${recordsSql(places, sql.parameters)}) r`;
     const from = [rows, ...sql.joins, whereTableIn([tables[table]!], sql.parameters)].join(' ');

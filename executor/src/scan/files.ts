@@ -1,15 +1,16 @@
-/** The files of one range of a snapshot. */
+/** The Parquet files for one range of a snapshot's subjects. Its records lie in segment files. */
 import type { OpenedSegment } from '@scs/proto';
 import type { LockedDatabase } from '../locked-database.ts';
 import type { Columns } from '../statement.ts';
 import { readFooter, type Footer } from './parquet/footer.ts';
 
 export interface Input {
-  /** The first segment, and those that follow it. */
+  /** The path of the first segment. */
   readonly snapshot: string;
   readonly laterSegments?: readonly OpenedSegment[];
-  /** The columns of tables without people that the segments' row numbers lead to. */
+  /** One file for each column of a linked table without people. Records refer to it by row. */
   readonly linked?: readonly { readonly name: string; readonly path: string }[];
+  /** The path of the file that lists the subjects whose records may be used. */
   readonly eligible: string;
 }
 

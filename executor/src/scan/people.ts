@@ -1,8 +1,12 @@
 /**
- * Finds the records of the eligible subjects. Nothing of a plan is computed on any other (rule A2).
- * A subject's place counts the eligible ones before it. A query gives each record a number that
- * leads to this place: the place itself after a join, or else the subject's index in a bit mask.
- * The eligible subjects 10, 11 and 14 have the mask 11001, and the numbers 0, 1 and 4.
+ * Builds the SQL that selects the records of the eligible subjects, so that nothing of a plan is
+ * computed on anybody else's (rule A2). It tests a bit mask if the subjects' IDs are numbers that
+ * lie close together, and otherwise joins the list of eligible subjects.
+ *
+ * A subject's place is their index among the eligible subjects. The query gives each record a
+ * number, which `placeOfNumber` maps to that place. After a join, the number is the place itself.
+ * With a mask, it is the index of the subject's bit. For example, the subjects 10, 11 and 14 have
+ * the mask 11001, the numbers 0, 1 and 4, and the places 0, 1 and 2.
  */
 import { rangeRowsSql } from '@scs/proto';
 import type { ExecutionContext } from '../execution-context.ts';
@@ -30,6 +34,7 @@ const peopleByJoin = ({ files, sizes }: ExecutionContext): People => ({
     const text = (value: string): string => parameters.add(value);
     const numbered = `SELECT subject, CAST(row_number() OVER (ORDER BY subject) - 1 AS INTEGER) AS ${NUMBER}
       FROM (SELECT DISTINCT subject FROM read_parquet(${text(files.eligible)}))`;
+    // The -1 keeps the list of NOT IN from being empty.
     return `SELECT * FROM (${rangeRowsSql(segmentsOf(files), text)}) JOIN (${numbered}) USING (subject)
       WHERE ${NUMBER} >= ${first} AND ${NUMBER} < ${end} AND ${NUMBER} NOT IN (${[-1, ...skipped].join()})`;
   },
@@ -85,7 +90,8 @@ const peopleByBitMask = async (
     const bits = Buffer.from(digits.subarray(start, numberOfPlace[end]));
     for (const place of skipped) bits[numberOfPlace[place]! - start] = DIGIT_ZERO;
     const isWanted = isInMaskSql(bits, least + BigInt(start), parameters);
-    // DuckDB moves a condition that could fail into a scan only if it stands right beside it.
+    // The condition goes into each file's own SELECT. DuckDB pushes a condition that could fail
+    // down into a scan only if it stands right beside that scan.
     const rows = rangeRowsSql(segmentsOf(files), text, isWanted);
     return `SELECT *, CAST(subject - ${least} AS INTEGER) AS ${NUMBER} FROM (${rows})`;
   };

@@ -1,4 +1,8 @@
-/** Decodes a range into batches of whole people, and runs a program for each person (rule B4). */
+/**
+ * Decodes the records of one range of subjects into batches of whole people, and runs a compiled
+ * plan for each person (rule B4). A subject's place is their index among the eligible subjects.
+ * Public texts are the constants of the plan, which are decoded once beforehand.
+ */
 import { setImmediate } from 'node:timers/promises';
 import { BLOB, type DuckDBVector } from '@duckdb/node-api';
 import type { Collector, ExecutionContext } from '../execution-context.ts';
@@ -17,7 +21,7 @@ import { copyDigests, copyHalves, copyInline, copyKnown, numbersOf } from './vec
 
 type AfterPerson = Collector<unknown>['afterPerson'];
 
-/** Timers run after so many steps, so that a cancelled task stops. */
+/** The run yields to the event loop after this many steps, so that a cancelled task can stop. */
 const STEPS_PER_TURN = 100_000_000;
 
 type Target = Pick<BatchColumn, 'numbers' | 'known'> & { readonly column: ScanColumn | PublicColumn };

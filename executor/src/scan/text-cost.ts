@@ -1,7 +1,11 @@
 /**
- * The time to read the stored texts of a range, on the reference machine (rule B4). A text can have
- * thousands of bytes, and few do. So each kind of text has an allowance, within which no value
- * changes this time. Beyond it, the time doubles when the texts of all records together do.
+ * Estimates the time to read a range's stored texts on the reference machine, for the timing
+ * padding (rule B4). A text can have thousands of bytes, but few do, and the estimate must not
+ * reveal their exact size. So each kind of text has an allowance, within which no value changes the
+ * estimate. If all texts together exceed the allowance, it is doubled until they fit.
+ *
+ * A listed column is looked up in a list of the plan's texts. A free text or a key (such as a
+ * visit's ID) is read through views, each of which turns it into a number.
  */
 import type { ExecutionContext } from '../execution-context.ts';
 import type { ScanColumn } from '../kernel/columns.ts';
@@ -60,6 +64,7 @@ export const textsNs = (program: Program, execution: ExecutionContext, capacity:
   const { records } = paddedSizes(execution.sizes);
   const rowGroups = footers.segments.flatMap((segment) => segment.rowGroups);
   const columns = scannedColumns(program).filter(({ kind, from }) => kind === 'text' || types.get(from) !== 'BIGINT');
+  // All lists of one stored column share a read, so `readingsOf` keeps one of them.
   const listedColumns = readingsOf(columns.filter(({ kind }) => kind === 'listed'));
   const textColumns = freeTextsAndKeys(columns);
 

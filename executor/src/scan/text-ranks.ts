@@ -31,7 +31,10 @@ export const rankingBytes = ({ columns, publicColumns }: Program, records: numbe
 };
 
 export class TextRanks {
-  /** Each text's length in bytes, and then its bytes. Zeros fill its last entry up. */
+  /**
+   * All kept texts. Each has an int32 with its length in bytes, and then its bytes, padded with
+   * zeros to whole int32s. A text's place is the index of its length.
+   */
   readonly #pool: Int32Array;
   /** Two more views of the pool's memory. */
   readonly #bytes: Uint8Array;
@@ -58,6 +61,7 @@ export class TextRanks {
       // A NULL counts as an empty text.
       const length = known[at + i]! * items[4 * i]!;
       const entries = (length + 3) >> 2;
+      // Clear the last entry first, because the text may fill only a part of it.
       pool[place + entries] = 0;
       pool[place] = length;
       if (length > INLINE_BYTES) this.#bytes.set(vector.getItemBytes(i)!, 4 * (place + 1));

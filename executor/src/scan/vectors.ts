@@ -19,7 +19,7 @@ export const withVectors = (chunk: DuckDBDataChunk, take: (vectors: readonly Duc
   for (const vector of vectors) free(itemsOf(vector));
 };
 
-/** The vector's items as so many numbers of 32 bits each. */
+/** Returns a view of the vector's memory, in which each item takes `perItem` int32s. */
 export const numbersOf = (vector: DuckDBVector, perItem: number): Int32Array => {
   const view = itemsOf(vector);
   if (!ArrayBuffer.isView(view) || view.byteLength !== 4 * perItem * vector.itemCount)
@@ -47,19 +47,22 @@ export const copyHalves = (vector: DuckDBVector, half: number, into: Int32Array,
   }
 };
 
-/** A BLOB of at most so many bytes stands in its vector, behind its length and before zeros. */
+/**
+ * A BLOB of up to this many bytes lies inline in its vector, as four int32s: its length, and then
+ * its bytes padded with zeros.
+ */
 export const INLINE_BYTES = 12;
 
 /**
- * Copies `count` numbers of each inline BLOB, from the number `first` on. The byte 0xff fills a
- * short one up. No UTF-8 text has that byte, so different texts stay different.
+ * Copies `count` of the three int32s that hold each inline BLOB's bytes, from index `first` on. A
+ * short BLOB is padded with 0xff. No UTF-8 text has that byte, so different texts stay different.
  */
 export const copyInline = (vector: DuckDBVector, first: number, count: number, into: Int32Array, at: number): void => {
   const numbers = numbersOf(vector, 4);
   for (let from = 0, to = count * at; from < numbers.length; from += 4)
     for (let part = first; part < first + count; part++) {
       const bytes = Math.max(0, Math.min(numbers[from]! - 4 * part, 4));
-      // One shift by 32 bits would shift by none.
+      // Shift by 8 * bytes in two halves, because JavaScript treats a shift by 32 as a shift by 0.
       into[to++] = numbers[from + 1 + part]! | ((-1 << (4 * bytes)) << (4 * bytes));
     }
 };
@@ -72,8 +75,9 @@ const mixed = (number: number): number => {
 };
 
 /**
- * Folds a key into 64 bits, by a Feistel network. It resists no attack, and need not: a plan can
- * neither name a key nor compute one. The key is an inline BLOB: four numbers from `from` on.
+ * Hashes a key, such as a visit's ID, into 64 bits by a Feistel network. The key is an inline BLOB:
+ * four numbers from `from` on. The hash need not resist attacks, because a plan can neither name a
+ * key nor compute one.
  */
 export const foldKey = (numbers: Int32Array, from: number, into: Int32Array, to: number): void => {
   let left = numbers[from + 1]!;

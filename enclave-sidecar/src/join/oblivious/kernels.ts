@@ -37,7 +37,10 @@ const DOUBLE_BYTES = 8;
 /** A SIMD vector holds two doubles. */
 const VECTOR_BYTES = 16;
 export const REGISTER_BYTES = DOUBLE_BYTES * BATCH;
-/** The two halves of a key are little-endian, so this byte is the last to decide the order. */
+/**
+ * The byte of a key that holds the Vault's index. Both halves of a key are little-endian, so it is
+ * the least significant byte, and one person's rows sort next to each other.
+ */
 const MEMBER_BYTE = 8;
 /** A step is the index of a kernel and four arguments, each of 32 bits. */
 export const STEP_WORDS = 5;
@@ -118,7 +121,8 @@ const ARITHMETIC = {
   tally: tally(),
 } satisfies Record<string, WasmFunction>;
 
-// Readers fill a register from a batch of rows. Each row begins with the mask that `link` wrote.
+// Readers fill a register from a batch of merged rows. By then, `link` has replaced each row's
+// first 8 bytes by a mask that says whether the row before belongs to the same person.
 
 /** The last parameter of every kernel is the batch's first row. `forEachRow` moves it on. */
 const BATCH_ROW = PARAMS[4];
@@ -150,7 +154,10 @@ const pick = (stride: number): WasmFunction => {
   };
 };
 
-/** Copies `source` at each person's last row, which alone has all their fields, and else zero. */
+/**
+ * Copies `source` at each person's last row, and writes zero at all other rows. Only at the last
+ * row has `pick` seen the person's fields from all Vaults.
+ */
 const atLastRow = (stride: number): WasmFunction => {
   const [target, source] = PARAMS;
   const isNextSamePerson = i64.load(get(BATCH_ROW), stride);

@@ -1,10 +1,14 @@
 /**
- * Joins the Vaults' sorted rows, one range of pseudonyms after the other (ADR 0079):
+ * Joins the Vaults' sorted rows so that no memory access depends on who matches (ADR 0079). Each
+ * Vault is one side. For each range of pseudonyms, the WebAssembly of `kernels.ts` does this:
  *
- *   spread each Vault's rows -> merge them as a tree -> link a person's rows -> run the program
+ * 1. `spread` copies each side's rows into one array, at a common width.
+ * 2. `merge` combines the sides in pairs, until a person's rows lie next to each other.
+ * 3. `link` marks each row that belongs to the same person as the row before.
+ * 4. `run` evaluates the program on each batch of rows, and adds to the totals.
  *
- * This file only copies whole ranges and passes public numbers to `kernels.ts`. It reads no row,
- * and no total before the noise is in it.
+ * This file only copies whole ranges and passes public numbers. It reads no row, and no total
+ * before the noise is in it.
  */
 import { joinRowBytes, rangeCapacity, type JoinSideSize } from '@scs/protocol/task';
 import { requireRoom } from '../side.ts';
@@ -18,8 +22,9 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a +
 const EXACT_BITS = 52;
 
 /**
- * In a merge with unsorted rows, one person of another side could change many matches. Only a
- * broken slice sends such rows, and the error depends on no other side's.
+ * A side's rows are out of order, which only a broken slice causes. They are refused, because one
+ * person of another side could then change many matches. The error does not depend on the other
+ * sides' rows.
  */
 export class RowsUnsorted extends Error {
   readonly side: number;
@@ -127,7 +132,7 @@ export class ObliviousJoin implements Disposable {
       kernels.run(steps.start, steps.end, batch);
   }
 
-  /** Returns the output's numbers with this noise added. Any numbers beyond them pass through. */
+  /** Returns the totals with `noise` added. Entries of `noise` beyond the totals are appended. */
   finish(noise: readonly bigint[]): bigint[] {
     // A broken slice could choose a noise so large that a double would round the others' away.
     // So the kernel adds only the noise's low bits, and the rest is added as a bigint.

@@ -1,8 +1,13 @@
 /**
- * Turns a join's circuit into the steps that the joiner runs on every batch of rows. The steps also
- * bound each person's part and add the parts up, as the executor's kernel does for a report
- * within one Vault (rule B7). Totals are whole numbers below 2^53, so no order of rows changes
- * them.
+ * Turns a join's circuit into the steps that the joiner runs on every batch of rows. The circuit
+ * computes each person's vectors. Further steps clip each vector to a bound on its L2 norm, and add
+ * the vectors up, as the executor does for a report within one Vault (rule B7).
+ *
+ * Totals are counted in output units: a value times a power of two that `unitsOf` chooses from the
+ * bound. They are whole numbers below 2^53, so no order of rows changes them.
+ *
+ * A person has one row for each Vault that holds them. `pick` carries their fields on to the last
+ * of those rows, and `atLastRow` is zero at the others, so that the person counts once.
  */
 import {
   DECIMAL_ONE,
@@ -19,7 +24,10 @@ import {
 import { joinRowBytes } from '@scs/protocol/task';
 import { KERNELS, REGISTER_BYTES, STEP_WORDS, type Kernel } from './kernels.ts';
 
-/** A number for each row. It has a register from the step that writes it to the last that reads. */
+/**
+ * A number for each row of a batch. It occupies a register (an array at `address`) from the step
+ * that writes it until `lastStep`, the last step that reads it.
+ */
 interface Value {
   readonly constant?: number;
   lastStep: number;
@@ -32,9 +40,15 @@ export const TOTAL_BYTES = 16;
 const ALIGNMENT_BYTES = 64;
 /** One person in output units. */
 const PERSON = Number(unitsOf('1').bound);
-/** The factor that leaves a vector as it is. A bound has at most 25 bits in output units. */
+/**
+ * Clipping factors are fixed-point numbers in which this value means 1. A bound has at most 25 bits
+ * in output units, so its product with a factor fits a double's 53 bits.
+ */
 const FULL_FACTOR = 2 ** 28;
-/** Adding 2^13 large squares loses 2^-40 of their sum at most, which this margin covers. */
+/**
+ * Shrinks a clipping factor slightly, so that rounding can't leave a vector above its bound. Adding
+ * 2^13 large squares loses at most 2^-40 of their sum.
+ */
 const BELOW_ONE = 1 - 2 ** -38;
 
 /** Collects a program's steps. Each is a call of a kernel (kernels.ts) on values or numbers. */
@@ -137,7 +151,10 @@ const scaleVector = (steps: Steps, vector: readonly Value[], decimalBound: strin
   return { entries, factor: steps.emit('select', exceedsBound, factorIfClipped, steps.constant(FULL_FACTOR)) };
 };
 
-/** Adds the steps that clip each person's vectors, sum them, and count who was clipped. */
+/**
+ * Adds the steps that clip each person's vectors and sum them. A sum's `length` is its bound. Each
+ * counter in `scaledDown` counts the people who were clipped in any of the sums that it lists.
+ */
 const tallySums = ({ sums, scaledDown }: SumsStatement, { steps, vectors, offsets, person }: TallyInput): void => {
   const full = steps.constant(FULL_FACTOR);
   const scaled = sums.map(({ length }, sum) => scaleVector(steps, vectors[sum]!, length));

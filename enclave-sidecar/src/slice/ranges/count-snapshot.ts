@@ -1,7 +1,7 @@
 /**
- * Counts all ranges of a snapshot, with whichever helpers there are (ADR 0071). The enclave need
- * not know how many those are. It takes ranges from the Vault as they do, and in the end it counts
- * by itself every range whose helper stays silent.
+ * Counts all ranges of subjects in a snapshot (ADR 0071). A large Vault's slice may have helper
+ * pods, and this enclave need not know how many. It claims ranges from the Vault as the helpers do,
+ * and the Vault passes their sums on. In the end it counts every range whose helper stays silent.
  */
 import type { Attestation } from '@scs/protocol/attestation';
 import { MAX_SUBJECTS_READ, type SubjectSet } from '@scs/protocol/task';
@@ -11,7 +11,10 @@ import type { RangeCounter } from './range-counter.ts';
 import { openRangeSum } from './sealed-sums.ts';
 import { Tally } from './tally.ts';
 
-/** A helper has this long for its last ranges, plus so many times the slowest range's time here. */
+/**
+ * The wait for the helpers' last sums is `PATIENCE_MS`, plus `PATIENCE_RANGES` times the duration
+ * of the slowest range that this enclave has counted.
+ */
 const PATIENCE_MS = 3_000;
 const PATIENCE_RANGES = 3;
 const CALL_TIMEOUT_MS = 30_000;
@@ -105,7 +108,10 @@ export const countSnapshot = async (counter: RangeCounter, ownAttestation: Attes
   return tally;
 };
 
-/** Takes the part of every counted subject who is not eligible any more out of the tally (C2). */
+/**
+ * Takes the part of every counted subject who is not eligible any more out of the tally (C2).
+ * `isNewAttempt` says that the Vault's consent commitment has changed since the tally was updated.
+ */
 export const subtractRevoked = async (
   counter: RangeCounter,
   tally: Tally,

@@ -1,6 +1,7 @@
 /**
- * Brings a range's segments into scratch, from the Vault or its bucket (rules A2, A3). They are
- * decrypted and hashed as they arrive, so the sidecar holds a chunk at a time.
+ * Downloads the segments (encrypted Parquet files) of one range of subjects into the pod's scratch
+ * volume, from the Vault or its bucket (rules A2, A3). They are decrypted and hashed as they
+ * arrive, so the sidecar holds one chunk at a time.
  */
 import { createHash } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
@@ -107,7 +108,10 @@ export class RangeFetcher {
     return files.map(({ path, removes }) => ({ path, removes }));
   }
 
-  /** Fetches the linked files that the plan reads. The snapshot may have those of other plans. */
+  /**
+   * Fetches the linked files that the plan reads. Each is a column of a table without people. The
+   * snapshot may also list files that only other plans read.
+   */
   async fetchLinked(folder: string): Promise<{ readonly name: string; readonly path: string }[]> {
     const { expected, session } = this.#vault;
     const { ranges, linked } = this.#snapshot;

@@ -1,6 +1,8 @@
 /**
- * Has the executor count some subjects: those of a range, or those who have revoked (rules A2, C2).
- * Scratch holds the range that is being counted, the next one, and the plan's linked files.
+ * Has the executor count some subjects, which means running the plan on their records without noise
+ * (rules A2, C2). They are either one range of the snapshot, or subjects who have revoked their
+ * consent and must be subtracted. The scratch volume holds the range that is being counted, the
+ * next range, and the plan's linked files (columns of tables without people).
  */
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -31,9 +33,10 @@ const MAX_ROUND_BYTES = 48 * 1024 * 1024;
  */
 const SUBJECT_STEP = 16;
 /**
- * Returns the number of subjects for which a module's time is padded. Subjects who have revoked
- * have no share of the size band, and a Vault can have outgrown its band. The exact number must not
- * show then (B4).
+ * Returns the number of subjects for which the time of a submitter's module is padded. Normally
+ * that is `shareOfBand`, this run's share of the Vault's public size band. The share is too small
+ * if the Vault has outgrown its band, and is zero for subjects who have revoked. The real number is
+ * then rounded up, so that the time does not reveal it (B4).
  */
 export const heldSubjects = (shareOfBand: number, subjects: number): number =>
   subjects <= shareOfBand ? shareOfBand : paddedCount(subjects, SUBJECT_STEP);
@@ -116,6 +119,7 @@ export class RangeCounter {
     const rounds: ExactSum[] = [];
     for (let from = 0; from === 0 || from < subjects.length; from += subjectsPerRound)
       rounds.push(await this.#run(folder, segments, subjects.subarray(from, from + subjectsPerRound), 0));
+    // The executor returns a join's rows in the field `features`.
     const rows = rounds.map(({ features }) => features);
     const cells = addNumbers(rounds.map((round) => round.cells));
     return { ...rounds[0]!, subjects, cells, features: rows.length === 1 ? rows[0]! : Buffer.concat(rows) };

@@ -1,7 +1,8 @@
 /**
- * A helper's exact sum goes only to the certified enclave of its slice, and that enclave takes sums
- * only from helpers that run its own program (rules A1, A2; ADR 0071). Each checks the other's
- * attestation itself, because the Vault carries the sums and the masters never see a helper.
+ * Passes the exact sum of a range from a helper pod to the lead, the enclave that the masters have
+ * certified for the slice. The lead takes sums only from helpers that run its own program (rules
+ * A1, A2; ADR 0071). Each checks the other's attestation itself, because the Vault carries the sums
+ * and the masters never see a helper.
  */
 import { attestationFault, guestOf, type Attestation } from '@scs/protocol/attestation';
 import { verifyStatement } from '@scs/protocol/core';
@@ -24,7 +25,10 @@ import type { Snapshot } from '../sealed-input.ts';
 import type { VaultLink } from '../vault-link.ts';
 import type { RangeSum } from './tally.ts';
 
-/** Identifies the attested program. On hardware, the host data pin its images. */
+/**
+ * Identifies the attested program. On hardware, the host data pin its container images. For an
+ * unreadable report, this returns the sentence that says why.
+ */
 export const attestedProgram = (attestation: Attestation, record: TaskRecord): string => {
   const guest = guestOf(attestation, periodOf(record));
   return typeof guest === 'string' ? guest : `${guest.measurement} ${guest.hostData}`;
@@ -35,6 +39,7 @@ export const isPeer = async (session: EnclaveSession, own: Attestation, peer: He
   const { task, role, subject, genesis, genesisDigest } = session;
   const record = session.view.latest!;
   const review = role === 'review' ? runningReview(record, subject) : undefined;
+  // In a review, use the policy version and the time against which the masters verified the lead.
   const judged = review?.judged;
   const signedChips = (review ?? record.parts.find(({ vault }) => vault === subject))?.enclave?.signedChips;
   const policy = judged ? await policyFor(judged, session) : taskPolicy(session);
@@ -62,6 +67,7 @@ export const signRangeSum = (
     vault,
     snapshotCommitment: snapshot.commitment,
     range,
+    // The bitmap begins at the range's first ID.
     subjects: base64(SubjectSet.of(subjects.map((id) => id - from)).bytes),
     cells: [...cells],
     audience: base64(audience),

@@ -9,11 +9,13 @@ import { EnclaveFault } from '../../fault.ts';
 import { fieldCount } from '../../join/side.ts';
 import { SubjectRows } from '../../join/subject-rows.ts';
 
-/** The executor's result for `subjects`, whose IDs ascend. `PlanResult` describes the rest. */
+/** The executor's result for `subjects`, whose IDs ascend. */
 export interface ExactSum {
   readonly subjects: Uint32Array;
   readonly cells: readonly bigint[];
+  /** A bit for each of `subjects`, if the plan leaves an audience or features in the Vault. */
   readonly audience: Uint8Array;
+  /** A row for each of `subjects`, if the plan has any: their features, score or row of a join. */
   readonly features: Uint8Array;
   /** The digest of the executor. */
   readonly program: string;
@@ -22,7 +24,7 @@ export interface RangeSum extends ExactSum {
   readonly range: number;
 }
 export interface ExactResult extends Omit<ExactSum, 'subjects'> {
-  /** A join has rows, and its cells are zeros but for the count of capped people. */
+  /** Set for a join. Its cells are zeros, except for the count of people above the record cap. */
   readonly rows?: SubjectRows;
 }
 

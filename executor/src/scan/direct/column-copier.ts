@@ -9,7 +9,10 @@ import type { Chunk } from '../parquet/footer.ts';
 import { PageReader } from '../parquet/pages.ts';
 import type { Conversion } from './conversions.ts';
 
-/** A column to fill. Its arrays must lie in the same memory as the buffers. */
+/**
+ * A column to fill: `numbers` gets each row's value in `width` bytes, and `known` gets 0 for NULL
+ * and else 1. Both arrays must lie in the same memory as the buffers.
+ */
 export interface Target extends Omit<BatchColumn, 'column'> {
   /** Turns the source's number into this column's. Such a column is NULL where that gives 0. */
   readonly translation?: Int32Array;
@@ -42,7 +45,10 @@ export class ColumnCopier {
     this.#pages = new PageReader(buffers);
   }
 
-  /** Fills the targets from `at` on. `rows` is one of the buffers, and ascends. */
+  /**
+   * Copies the chunk's `rows` into the targets, from index `at` on. `rows` must ascend, and must
+   * lie in the buffers' memory.
+   */
   copy(chunk: Chunk, { convert, targets }: Source, rows: Int32Array, at: number): void {
     if (targets.some(({ known }) => at + rows.length > known.length)) throw new RangeError('the rows have no room');
     // The first entry is that of NULL, and takes one int32 or two.

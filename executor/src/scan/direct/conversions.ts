@@ -1,6 +1,9 @@
 /**
- * Turns a page's values into the kernel's numbers (rules S1, X3). The numbers equal those that
- * column-sql.ts gives, bit for bit, so a review may take either way.
+ * Turns the values of a Parquet page into the numbers that a compiled plan reads (rules S1, X3).
+ * They equal those of DuckDB's path (column-sql.ts) bit for bit, so a replay may use either path.
+ *
+ * `pairs` has two int32s for each value. For an integer they are its lower and upper half. For a
+ * text or a UUID they are its length and its offset in the page.
  */
 import { hash } from 'node:crypto';
 import type { Decoding } from '../../kernel/columns.ts';
@@ -39,9 +42,9 @@ const identifierHalves =
     }
   };
 
-/** The first so many of four bytes, with zeros behind them. */
+/** Reads a little-endian int32 at `at`, and zeroes all but its first `bytes` bytes. */
 const wordOf = (view: DataView, at: number, bytes: number): number => {
-  // One shift by 32 bits would shift by none.
+  // Shift by 8 * bytes in two halves, because JavaScript treats a shift by 32 as a shift by 0.
   const shift = 4 * Math.max(0, Math.min(bytes, 4));
   return view.getInt32(at, true) & ~((-1 << shift) << shift);
 };

@@ -1,6 +1,7 @@
 /**
- * The longest that the direct reader takes on the reference machine, in nanoseconds (rule B4).
- * The benchmark `decoding` checks each weight. text-cost.ts adds the time of the texts' bytes.
+ * The longest time to decode a range straight from its Parquet pages, in nanoseconds on the
+ * reference machine. The timing padding rests on it (rule B4). The benchmark `decoding` checks each
+ * weight, and text-cost.ts adds the time of the texts' bytes.
  */
 import type { ScanColumn } from '../../kernel/columns.ts';
 import type { Program } from '../../kernel/program.ts';
@@ -11,18 +12,19 @@ import { scannedColumns } from '../reader.ts';
 const NS = {
   /** To find a record's person, and to list the record. */
   record: 30,
-  /** For each record and each of several tables. */
+  /** To test a record for one table, if the plan reads several. */
   table: 4,
   /** To read and index an eligible subject. */
   subject: 40,
   /** To pass a NULL in a column of another table. */
   otherColumn: 2,
-  /** For each record and each list of its column. */
+  /** To translate a record's text into its position in one of the plan's lists. */
   list: 4,
   /** To open a column in the most segments that a range can have, and for each listed text. */
   column: 4e6,
   listedText: 2_500,
 };
+/** The time to decode one value, by the kind of column. `hashGroup` is never read directly. */
 const VALUE_NS = { integer: 25, day: 20, identifier: 40, hashGroup: Infinity, listed: 15, text: 25, key: 25 };
 
 const sumOf = <T>(items: readonly T[], nsOf: (item: T) => number): number =>
@@ -39,8 +41,8 @@ export const readingsOf = (columns: readonly ScanColumn[]): readonly ScanColumn[
 };
 
 /**
- * The time to decode one record of a table. Tables can share a row group. Each then reads its
- * columns in the rows of the others too.
+ * The time to decode one record of `table`. Tables can share a row group, so the other tables'
+ * reads also pass over this record. Those cost in full if `table` reads the same stored column.
  */
 const recordNs = (columns: readonly ScanColumn[], table: number): number => {
   const tableColumns = columns.filter((column) => column.table === table);

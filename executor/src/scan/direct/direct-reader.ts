@@ -1,12 +1,15 @@
 /**
- * Copies records from the pages of their segments into a batch, without DuckDB. Only those of
- * eligible subjects reach the batch (rule A2). The files may have any order.
+ * Copies records from the pages of their Parquet files (segments) into a batch, without DuckDB.
+ * Only those of eligible subjects reach the batch (rule A2). The files may have any order.
  *
  * For each row group, the reader:
  * 1. fills the buffers `people` and `tables` with each row's subject and table;
  * 2. lists each table's rows whose subject is wanted;
  * 3. copies those rows of each column.
- * Both buffers count from 1, because 0 stands for a subject or a table that takes no part.
+ *
+ * A subject's place is their index among the eligible subjects. `people` holds that place plus 1,
+ * and `tables` the table's index plus 1, because 0 means that the row takes no part. `loops` are
+ * WebAssembly functions, which take a count first and arrays as addresses.
  */
 import { setImmediate } from 'node:timers/promises';
 import { paddedCount } from '@scs/protocol/core';
@@ -69,6 +72,7 @@ export class DirectReader implements RangeReader {
       targets: [{ width: 4, numbers: buffers.people, known }],
     };
     const rows = mostRows(footers.segments.flatMap(({ rowGroups }) => rowGroups));
+    // Fill `allRows` with 0, 1, 2 and so on.
     buffers.loops.ascend(rows, buffers.allRows.byteOffset, 0);
     if (types.has(TABLE_COLUMN))
       this.#tables = listedSource(TABLE_COLUMN, [{ width: 4, numbers: buffers.tables, known, texts: program.tables }]);
@@ -113,7 +117,7 @@ export class DirectReader implements RangeReader {
     const { footers, database } = this.#execution;
     const { people } = this.#buffers;
     const isWanted = this.#markWanted(places);
-    // The newest segment comes first, so that a tombstone hides the segments before it.
+    // A segment with `removes` lists subjects whose older records are void, so the newest is first.
     for (const { rowGroups, removes } of footers.segments.toReversed())
       for (const group of rowGroups) {
         await setImmediate();
@@ -143,6 +147,9 @@ export class DirectReader implements RangeReader {
     this.#copier.copy(chunks.get(source.from)!, source, this.#buffers.allRows.subarray(0, rows), 0);
   }
 
+  /**
+   * Lists the rows of `table` whose subject is wanted. The loop writes their count to `results`.
+   */
   #wantedRows({ rows }: RowGroup, table: number): Int32Array {
     const { loops, people, isWanted, tables, chosenRows, results } = this.#buffers;
     const wanted = [people.byteOffset, isWanted.byteOffset, tables.byteOffset, table + 1] as const;

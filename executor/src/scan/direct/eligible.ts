@@ -1,4 +1,7 @@
-/** The eligible subjects of a range (rule A2). A subject's place counts those before it. */
+/**
+ * Looks subjects up in the list of those whose records may be used (rule A2). A subject's place is
+ * their index in the sorted list. IDs have 64 bits, and are kept as two int32s, lower half first.
+ */
 import type { Buffers } from '../parquet/buffers.ts';
 import type { Footer } from '../parquet/footer.ts';
 import { PageReader, type Values } from '../parquet/pages.ts';
@@ -16,7 +19,10 @@ const ascends = (halves: Int32Array): boolean => {
   return true;
 };
 
-/** Copies the value of each code but NULL, and returns the end of those in `into`. */
+/**
+ * Appends the values of a page's rows to `into` from `start` on, and returns the new end. A row's
+ * code is 0 for NULL, which is skipped, and else 1 plus its value's index in `pairs`.
+ */
 const copyPresent = (codes: Int32Array, pairs: Int32Array, into: Int32Array, start: number): number => {
   let end = start;
   for (let row = 0; row < codes.length; row++) {

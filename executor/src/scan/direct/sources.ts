@@ -1,4 +1,8 @@
-/** Decides whether a run reads its segments directly, and how each column is then filled. */
+/**
+ * Decides whether a run can read its Parquet files (segments) without DuckDB, and builds the
+ * sources for such a run. A source reads one stored column, and fills one or more target columns. A
+ * listed column gives a text's position in one of the plan's lists, counted from 1.
+ */
 import { TABLE_COLUMN } from '@scs/protocol/sql';
 import type { ExecutionContext } from '../../execution-context.ts';
 import type { BatchColumn } from '../../kernel/batch.ts';
@@ -42,6 +46,7 @@ export const canReadDirectly = (program: Program, { columns: types, footers }: E
   if ((types.get(TABLE_COLUMN) ?? 'VARCHAR') !== 'VARCHAR') return false;
   if (!hasReadable(footers.eligible, 'subject', types)) return false;
   for (const file of footers.segments) {
+    // A segment with `removes` has no records, and only lists subjects.
     const names = file.removes ? ['subject'] : namesReadFrom(file, program, types);
     if (!names.every((name) => hasReadable(file, name, types))) return false;
   }
@@ -58,6 +63,7 @@ export const listedSource = (
 ): Source => {
   const index = new TextIndex(lists.flatMap(({ texts }) => texts));
   const targets = lists.map(({ texts, width, numbers, known }): Target => {
+    // Maps a text's position among all lists to its position in this list, or to 0.
     const translation = new Int32Array(index.places.size + 1);
     for (const [i, text] of texts.entries()) translation[index.places.get(text)!] = i + 1;
     return { width, numbers, known, translation };

@@ -1,4 +1,7 @@
-/** Finds stored texts in a public list, without making strings of them. */
+/**
+ * Finds the texts of a Parquet page in a list that the plan gives. It compares their bytes, without
+ * making strings of them. A text's place is its position among the list's distinct texts.
+ */
 import { randomInt } from 'node:crypto';
 import type { Values } from '../parquet/pages.ts';
 
@@ -29,7 +32,7 @@ export class TextIndex {
     }
   }
 
-  /** Writes each value's place, or 0. */
+  /** Writes each value's place, or 0 if it is not listed. `pairs` has its length and its offset. */
   find({ count, pairs, page: { bytes } }: Values, into: Int32Array): void {
     for (let i = 0; i < count; i++) into[i] = this.#slots[this.#slotOf(bytes, pairs[2 * i + 1]!, pairs[2 * i]!)]!;
   }

@@ -1,4 +1,11 @@
-/** The longest that `fill.ts` takes on the reference machine, in nanoseconds (rule B4). */
+/**
+ * The longest time to fill a plan's linked columns (`fill.ts`), in nanoseconds on the reference
+ * machine. The timing padding rests on it (rule B4).
+ *
+ * A linked column comes from a table without people, to which a record refers by row number. A
+ * lookup follows that number through its `hops`, which are files that give the row number in the
+ * next table. It then reads the file `values`, unless the plan only asks whether a row exists.
+ */
 import { paddedCount } from '@scs/protocol/core';
 import type { ScanColumn } from '../../kernel/columns.ts';
 import type { Lookup, SizedFile } from './lookups.ts';
@@ -15,7 +22,7 @@ const NS = {
 
 const ROW_STEP = 2_048;
 const MIN_FILE_BYTES = 2 ** 20;
-/** A row takes at most 9 bytes in one pass, so these fit into a core's own cache of 256 KiB. */
+/** A row takes at most 9 bytes in one pass, so this many rows fit a core's cache of 256 KiB. */
 const CACHED_ROWS = 2 ** 14;
 
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);

@@ -1,4 +1,8 @@
-/** Reads the types and sizes of a plan's linked files, before any record. */
+/**
+ * Reads the types and sizes of a plan's linked files, before any record is read. A linked file has
+ * one column of a table without people, as row numbers and values. A record refers to such a table
+ * by row number, and a link follows one or more of these references (its steps) to a field.
+ */
 import { quoteIdentifier } from '@scs/protocol/core';
 import { linkedSources } from '@scs/protocol/plan';
 import { linkedField, linkedFiles, ROW_FIELD, rowField, valueFile, type LinkedSize } from '@scs/protocol/sql';
@@ -17,21 +21,23 @@ export interface OpenedLinks {
   readonly sizes: ReadonlyMap<string, LinkedSize>;
 }
 
+/** Gives a file's highest row number plus 1, and its uncompressed bytes. */
 const SIZE_SQL = `SELECT 1 + max(${ROW}), (SELECT sum(total_uncompressed_size) FROM parquet_metadata($1)) FROM read_parquet($1)`;
 
 /**
- * Returns undefined unless the snapshot has all row numbers and files that the plan needs. The
- * linked columns must then be in the segments themselves.
+ * Adds the linked columns' types to the `stored` ones, and measures the files. Returns undefined if
+ * the plan has no links, or if the snapshot lacks a row number or a file that they need. The
+ * records' own files must then contain the linked columns.
  */
 export const openLinks = async (
   { database, plan, files }: Pick<ExecutionContext, 'database' | 'plan' | 'files'>,
   stored: Columns,
 ): Promise<OpenedLinks | undefined> => {
-  const paths = linkedSources(plan);
-  if (paths.length === 0 || paths.some(({ steps }) => stored.get(rowField(steps[0]!)) !== 'BIGINT')) return undefined;
+  const links = linkedSources(plan);
+  if (links.length === 0 || links.some(({ steps }) => stored.get(rowField(steps[0]!)) !== 'BIGINT')) return undefined;
   const sizes = new Map<string, LinkedSize>();
   const types = new Map<string, string | undefined>();
-  for (const { name } of linkedFiles(paths)) {
+  for (const { name } of linkedFiles(links)) {
     const path = linkedPath(files, name);
     if (!path) return undefined;
     const [[rows, bytes] = []] = await database.rows({ sql: SIZE_SQL, parameters: [path] });
@@ -39,10 +45,11 @@ export const openLinks = async (
     types.set(name, (await database.columns(path)).get('value'));
   }
   const columns = new Map(stored);
-  for (const path of paths) {
-    const file = valueFile(path);
+  for (const link of links) {
+    const file = valueFile(link);
+    // A link without a file of values only asks whether a row exists, and gives 0 or 1.
     const type = file ? types.get(file.name) : 'BIGINT';
-    if (type) columns.set(linkedField(path), type);
+    if (type) columns.set(linkedField(link), type);
   }
   return { columns, sizes };
 };
@@ -51,10 +58,10 @@ export const openLinks = async (
 export const linkedValuesSql = (
   { plan, files }: Pick<ExecutionContext, 'plan' | 'files'>,
   from: string,
-  text: (value: string) => string,
+  addParameter: (value: string) => string,
 ): string | undefined => {
-  const source = linkedSources(plan).find((path) => linkedField(path) === from);
+  const source = linkedSources(plan).find((link) => linkedField(link) === from);
   const file = source && valueFile(source);
   const path = file && linkedPath(files, file.name);
-  return path && `SELECT value AS ${quoteIdentifier(from)} FROM read_parquet(${text(path)})`;
+  return path && `SELECT value AS ${quoteIdentifier(from)} FROM read_parquet(${addParameter(path)})`;
 };
