@@ -1,4 +1,7 @@
-/** The privacy budget and its return, which the header shows on every screen. */
+/**
+ * The header's display of the user's privacy budget: how much is left, and when it is replenished.
+ * The page calls a replenishment a "return", and a usage such as analytics a "purpose".
+ */
 import type { OwnBudget } from '../src/api.ts';
 import { capitalizeFirst, formatCount, formatMinute } from './format.ts';
 import { Meter } from './parts.tsx';
@@ -24,6 +27,7 @@ export const Budget = ({ tasks }: { readonly tasks: TaskListState }) => {
   if (problem) return <p class="own-budget quiet">The budget is not known.</p>;
   // The purpose of the last question is most likely that of the next.
   const featured = value?.usages.find(({ usage }) => usage === (newest?.usage ?? 'analytics')) ?? value?.usages[0];
+  // The server lists the Vault with the least budget left first.
   const [tightest] = featured?.vaults ?? [];
   if (!value || !featured || !tightest) return null;
   return (

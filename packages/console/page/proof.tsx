@@ -1,4 +1,7 @@
-/** The checks of a result's proof. */
+/**
+ * Shows the checks of a result's proof, which the console's server runs. A check's `mood` is its
+ * outcome: `good` if it holds, `bad` if it failed, and `idle` if it was skipped.
+ */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ProofView, StatusTone, TaskName } from '../src/api.ts';
@@ -17,6 +20,10 @@ const tallyText = (checks: ProofView['checks']): string => {
   const skipped = idle.length > 0 ? `; ${idle.length} could not be made` : '';
   return `${good.length} of ${formatCount(checks.length, 'check')} hold${skipped}.`;
 };
+/**
+ * Sums up the checks, and adds a caveat if the enclaves are simulated. A pilot, which is a group
+ * without enclave hardware, brings its own caveat in `pilot`.
+ */
 export const verdictOf = ({ checks, simulated, pilot }: ProofView, caveat = 'The enclaves are simulated.'): string =>
   simulated ? `${tallyText(checks)} ${pilot ?? caveat}` : tallyText(checks);
 const hasFailed = (checks: ProofView['checks']): boolean => checks.some(({ mood }) => mood === 'bad');

@@ -19,7 +19,8 @@ const takeToken = (): void => {
 };
 takeToken();
 /**
- * The token is read once, because this page's revisions are valid for only one run of the plugin.
+ * The token is read only once, so that this page never talks to a later run of the plugin. The
+ * revision numbers of the task list are valid for one run only.
  */
 const authorization = `Bearer ${localStorage.getItem('token') ?? ''}`;
 
@@ -115,8 +116,9 @@ export interface Around {
   readonly tasks: TaskListState;
 }
 /**
- * Where the kubeconfig's context names no namespace, takes that of the submitter's last task. The
- * answer is settled once the list of tasks has arrived or failed.
+ * Returns the namespace for a new question. If the session's namespace is just `default`, the
+ * namespace of the user's latest task is used. `isSettled` is false while that choice still waits
+ * for the list of tasks.
  */
 export const defaultNamespace = ({ session, tasks }: Around): { namespace: string; isSettled: boolean } => {
   const { namespace } = session;

@@ -1,4 +1,8 @@
-/** The screen for one question: its answer first, and then proof, fee and history, folded. */
+/**
+ * The screen for one Task: its answer first, and then proof, fee and history, folded. One question
+ * may take several Tasks. Those with `prepares` first find its GROUP BY keys or contribution
+ * bounds. The question's `lead` is the Task that answers, or else the newest.
+ */
 import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { HealthStatus, TaskName, TaskRow, TaskView } from '../src/api.ts';
@@ -159,6 +163,7 @@ export const TaskPage = ({ named, session, tasks }: Around & { readonly named: T
     [tasks.rows],
   );
   const headingRow = task.value?.row ?? listedRow;
+  // The heading links to the lead only if it is another Task than this one.
   const lead = question?.lead === listedRow ? undefined : question?.lead;
   const hasKeys = 'value' in session.actor;
   return (

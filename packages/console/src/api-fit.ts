@@ -5,9 +5,12 @@ export type FitKind = 'linear' | 'logistic' | 'trees' | 'survival' | 'cox' | 'po
 /** The model to fit, and its columns. Fields that the kind does not use are ignored. */
 export interface FitChoice {
   readonly kind: FitKind;
+  /** The column to predict. Survival curves and Cox regression have `time` and `event` instead. */
   readonly label?: string | undefined;
+  /** The column with the time to the event, or for Poisson regression the exposure time. */
   readonly time?: string | undefined;
   readonly event?: string | undefined;
+  /** Each value of this column gets its own survival curve. */
   readonly by?: string | undefined;
   readonly until?: number | undefined;
 }
@@ -23,7 +26,7 @@ export interface FitForecastView {
 }
 
 export interface CurveView {
-  /** The exact curve, which only a study's rehearsal has. */
+  /** The exact curve. It is known only when a study is rehearsed on local files. */
   readonly withoutNoise?: readonly { readonly time: number; readonly value: number }[] | undefined;
   readonly group: string | null;
   readonly points: readonly {
@@ -31,6 +34,7 @@ export interface CurveView {
     readonly value: number;
     readonly low: number;
     readonly high: number;
+    /** The noised number of people still at risk, and the distance to its interval's upper end. */
     readonly atRisk: { readonly value: number; readonly margin: number };
     /** The value with its interval, in the digits that are not noise. */
     readonly text: string;
@@ -48,6 +52,7 @@ export interface EffectsView {
 }
 
 export interface CurvesView {
+  /** The name of the time column, which labels the axis. */
   readonly time: string;
   readonly curves: readonly CurveView[];
 }

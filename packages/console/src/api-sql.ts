@@ -26,14 +26,17 @@ export interface SqlQuestion {
   readonly sql: string;
   readonly namespace: string;
   readonly usage: string;
-  /** In percent of your budget. */
+  /** The privacy budget for this question, in percent of the user's budget. */
   readonly budget: string;
-  /** A share such as `2%`, or a number in the column's unit. */
+  /** The target error: a share such as `2%`, or a number in the column's unit. */
   readonly within: string;
+  /** The number of questions that the remaining budget must last for. */
   readonly questions?: string;
-  /** A choice such as `region=north`. */
+  /** Selects the Vaults to ask, as in `region=north`. */
   readonly vaults?: string;
+  /** The fewest Vaults that must answer. */
   readonly quorum: string;
+  /** Whether to ask again even if the answer is stored. */
   readonly fresh: boolean;
   /** Fits this model to the statement's rows. */
   readonly fit?: FitChoice | undefined;
@@ -46,15 +49,19 @@ export interface SqlRefusal {
 }
 export interface Unit {
   readonly unit?: string | undefined;
-  /** Is set if numbers are hundredths of money: the currency's sign, or empty if it is unknown. */
+  /** Set if the numbers are cents: the currency's symbol, or empty if the currency is unknown. */
   readonly currency?: string | undefined;
 }
 export interface ExpectedError extends Unit {
   readonly column: string;
   /** The sum that has this error, if the column is only computed from it. */
   readonly from?: string | undefined;
-  /** Absent until the bound is found. */
+  /**
+   * Half the width of the 95 % confidence interval. Absent until the contribution bound, the most
+   * that one person may add, is found.
+   */
   readonly halfWidth?: number | undefined;
+  /** The same half width, as a multiple of the contribution bound. */
   readonly timesBound: number;
   /** The error as a share of a typical cell, once its size is known. */
   readonly percent?: number | undefined;
@@ -63,11 +70,13 @@ export interface SqlEstimate {
   readonly price: string;
   /** Whether every answer is stored, so that nothing is paid. */
   readonly stored: boolean;
+  /** Whether other Tasks must run first, for example to find contribution bounds. */
   readonly findsBounds: boolean;
   readonly quorum: number;
   /** Shares of your budget, such as "10%". */
   readonly budget: { readonly takes: string; readonly left: string };
   readonly privacyLoss: { readonly figure: string; readonly meaning: string };
+  /** A cell, which is one group of GROUP BY, shows no numbers if it has fewer people than this. */
   readonly suppressedBelow: number;
   readonly forecast?: FitForecastView;
   /** Why asking would fail. */
@@ -86,8 +95,9 @@ export interface NoisedNumber {
   readonly low?: number | null | undefined;
   readonly high?: number | null | undefined;
   readonly decimals?: number;
+  /** Whether the page marks the number as too noisy to tell from zero. */
   readonly mostlyNoise?: boolean;
-  /** Whether the number may be biased. */
+  /** Whether the number may be biased. Despite its name, this says nothing of the noise's size. */
   readonly noiseOnly?: boolean;
   /** The exact value, which only a trial knows. */
   readonly truth?: number | null | undefined;

@@ -34,7 +34,9 @@ export interface Choices {
   readonly domains: readonly DomainChoice[];
   readonly usages: readonly string[];
   readonly maxEpsilon: string;
+  /** The highest epsilon that a template starts with. The user may raise it to `maxEpsilon`. */
   readonly maxStarterEpsilon: number;
+  /** The fewest people that the policy allows in a group of a result. */
   readonly minimum: number;
 }
 /** The server chooses name and maxFee if they are empty. */
@@ -42,12 +44,18 @@ export interface ConsoleQuestion extends TaskName {
   readonly maxFee: string;
   readonly spec: object;
 }
+/** The privacy budget that is left in the Vaults of one question of the form. */
 export interface BudgetView {
+  /** The number of such questions that the remaining privacy budget allows. */
   readonly tasks: number;
   readonly vaults: readonly { readonly vault: string; readonly left: number; readonly limit: number }[];
-  /** Absent if two masters must approve each replenishment. */
+  /**
+   * The time of the budget's next replenishment. Absent if two masters must approve each
+   * replenishment.
+   */
   readonly returnsAt?: string | undefined;
 }
+/** The user's remaining privacy budget for each usage, such as analytics, for the page's header. */
 export interface OwnBudget {
   readonly usages: readonly {
     readonly usage: string;
@@ -55,7 +63,7 @@ export interface OwnBudget {
     readonly vaults: readonly {
       readonly vault: string;
       readonly percent: number;
-      /** Set if the Vault follows only every nth return. */
+      /** Set to n if the Vault takes part in only every nth replenishment. */
       readonly replenishEvery?: number | undefined;
     }[];
   }[];
@@ -76,7 +84,7 @@ export interface Preview {
   readonly question: ConsoleQuestion;
   readonly yaml: string;
   readonly outlook: ApiReply<QuestionEstimate>;
-  /** The same question in SQL, if it has one. The note says what SQL does otherwise. */
+  /** The same question in SQL, if SQL can ask it. The note says how the two differ. */
   readonly sql?: { readonly text: string; readonly note?: string } | undefined;
 }
 
@@ -103,10 +111,12 @@ export interface TaskChanges {
   readonly revision: number;
   readonly changed: readonly TaskRow[];
   readonly deleted: readonly string[];
+  /** Whether the server has read the whole list of tasks once. */
   readonly listed: boolean;
   readonly problem?: ApiProblem | undefined;
 }
 export type StatusTone = 'good' | 'waiting' | 'bad' | 'idle';
+/** One line of status. Besides health, it serves for steps of a task and checks of a proof. */
 export interface HealthStatus {
   readonly name: string;
   readonly mood: StatusTone;
@@ -126,7 +136,7 @@ export interface TaskView {
   readonly spec: { readonly usage: string; readonly sql?: string | undefined; readonly fit?: FitChoice | undefined };
   /** The plan of another submitter's SQL Task. The page shows it in place of the text. */
   readonly plan?: string | undefined;
-  /** The text of its choice of Vaults. It is empty if all were asked. */
+  /** The task's selection of Vaults, such as `region=north`. It is empty if all were asked. */
   readonly chosen: string;
   readonly yaml: string;
 }
@@ -140,8 +150,12 @@ export interface ChallengesView {
     readonly steps: readonly HealthStatus[];
   }[];
 }
-/** The page chooses `id`, which ends the Challenge's name. Without a Vault, all is reviewed. */
+/**
+ * An objection to a result. The page chooses `id`, which ends the Challenge's name. If `vault` is
+ * empty, the whole result is reviewed.
+ */
 export interface ConsoleChallenge extends TaskName, Readonly<Record<'id' | 'reason' | 'vault' | 'maxBond', string>> {
+  /** Whether the masters may read the result. */
   readonly disclose: boolean;
 }
 
@@ -179,10 +193,13 @@ export interface ResultView {
   };
 }
 export interface ProofView {
+  /**
+   * Whether the user pinned the genesis, the group's founding file, or trusts the cluster's copy.
+   */
   readonly pinned: boolean;
   /** Whether the enclaves are simulated, so that the checks on them prove nothing. */
   readonly simulated: boolean;
-  /** Says what a pilot does not prove. */
+  /** The caveat for a pilot, which is a group without enclave hardware. */
   readonly pilot?: string;
   readonly checks: readonly (HealthStatus & { readonly basis: string; readonly round?: number | undefined })[];
   /** The reason why the chain was not checked. */
@@ -208,7 +225,7 @@ export interface ConsoleApi extends SqlApi {
     readonly namespace: string;
     readonly actor: ApiReply<{ name: string; kind: string }>;
     readonly usages: readonly string[];
-    /** Set by `try`: the line that says what its answers are worth. */
+    /** Set only in the console of `try`, which answers locally: the warning about its answers. */
     readonly trial?: string;
     /** True in a group without a chain, where the page shows no money. */
     readonly chainless?: boolean;

@@ -1,4 +1,8 @@
-/** The privacy budget that a submitter has left, and the time of its return (rules B2, B4). */
+/**
+ * The privacy budget that a submitter has left, and when it is replenished (rules B2, B4). Each
+ * Vault has a limit for each usage, such as analytics, and one submitter may spend only a share of
+ * that limit. An odometer is the public count of the budget that a Vault has spent for one usage.
+ */
 import { usages, type Usage } from '@scs/protocol/governance';
 import { replenishmentTime, vaultLimit } from '@scs/protocol/rules';
 import { tablesOf } from '@scs/protocol/sql';
@@ -36,7 +40,10 @@ const budgetsInTable = (
   }));
 };
 
-/** Lists each Vault once, least budget first. One with several tables counts with the tightest. */
+/**
+ * Lists each Vault once, least budget first. A Vault with several tables is listed with the table
+ * that has the least left.
+ */
 const vaultsFor = (usage: Usage, group: ConsoleGroupView, submitter: string): VaultBudget[] => {
   const perTable = tablesOf(group.genesis.catalogue).flatMap((table) => budgetsInTable(table, usage, group, submitter));
   const ascending = perTable.toSorted((a, b) => a.percent - b.percent);

@@ -21,6 +21,11 @@ type PaidTask = Pick<Bill, 'submitter' | 'usage' | 'kind' | 'charged'> & {
 };
 const MAX_TASKS = 500;
 
+/**
+ * Works out who was paid from a Task's status. Operators are the enterprises whose Vaults
+ * delivered. Executors are those and the aggregator. The verifiers, which are the masters, are left
+ * out.
+ */
 const paidTaskOfBill = (bill: Bill, actors: readonly z.infer<typeof ActorSpec>[]): PaidTask => {
   const operators = bill.vaults.map((vault) => {
     const [namespace] = vault.split('/');
@@ -31,9 +36,10 @@ const paidTaskOfBill = (bill: Bill, actors: readonly z.infer<typeof ActorSpec>[]
 };
 
 /**
- * Reads enough of a task's record to tell who was paid. The head of a wide task tells who was paid,
- * unless the task failed or was challenged. Only then are its parts read, which may take a
- * mebibyte.
+ * Reads enough of a task's record to tell who was paid. A leaf is one entry of the masters'
+ * certified state. A `wide` task asks many Vaults, and its record is spread over several leaves.
+ * Its main leaf is enough unless the task failed or was challenged. Only then are the parts of all
+ * Vaults read, which may take a mebibyte.
  */
 export const readPaidTask = async (
   uid: string,

@@ -29,7 +29,8 @@ const cardView = (card: ModelCard): NonNullable<ResultView['card']> => {
   const { model } = card;
   const facts = factRows({ ...card, warnings: [] });
   const warnings = card.warnings.map(({ message }) => message);
-  // A file for scoring is for one item, which only the command can name.
+  // The format `model` is a file for scoring. For a model of items it covers a single item, which
+  // only the command line can name.
   const formats: ModelFormat[] = model.kind === 'items' ? ['onnx', 'json'] : ['onnx', 'json', 'model'];
   const reach = card.quality?.reach ? [{ title: 'Whom it would reach', table: reachRows(card) }] : [];
   if (model.kind === 'logistic')
@@ -70,6 +71,10 @@ const openModelView = async (sources: ConsoleSources, named: TaskName): Promise<
 };
 
 const FOUND_BOUNDS = 'This task only found the bounds or keys for a question in SQL. Another task has the answer.';
+/**
+ * Opens a result according to its Task's spec: `fit` gives a fitted model, `train` gives a model
+ * card, and other Tasks give tables.
+ */
 export const openResultView = async (sources: ConsoleSources, named: TaskName): Promise<ResultView> => {
   const { session, settings } = sources;
   const [{ train, sqlPlan, query, audience, fit }, { catalogue }] = await Promise.all([
@@ -84,6 +89,7 @@ export const openResultView = async (sources: ConsoleSources, named: TaskName): 
   if (sqlPlan !== undefined && !audience && foundBoundsOnly({ plan: decodeReportPlan(sqlPlan) }))
     return { warnings: [FOUND_BOUNDS], series: [] };
   const opened = await session.open(named.name, named);
+  // A lookalike model is asked as an SQL statement, and is fitted here from that answer.
   const lookalike = lookalikeOf(opened);
   const answer = lookalike ? fitAnswerView(lookalike, settings) : answerView(opened, catalogue, settings.now());
   const view = { warnings: answer.warnings, series: [] };

@@ -21,11 +21,14 @@ const Versioned = z.object({ metadata: z.object({ resourceVersion: z.string() })
 export class TaskFeed {
   readonly #sources: ConsoleSources;
   readonly #tasks = new Map<string, { readonly revision: number; readonly row: TaskRow; readonly bill: Bill }>();
+  /** The revision at which each task was deleted, by uid. */
   readonly #deleted = new Map<string, number>();
   readonly #firstList = Promise.withResolvers<void>();
+  /** Counts this feed's changes. A `version`, in contrast, is a Kubernetes resourceVersion. */
   #revision = 0;
   #listed = false;
   #problem: ApiProblem | undefined;
+  /** The user's address, which tells their own tasks from those of others. */
   #me: string | undefined;
 
   constructor(sources: ConsoleSources) {

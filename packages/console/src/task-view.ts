@@ -29,8 +29,9 @@ const shortened = (line: string): string => (line.length > MAX_ABOUT ? `${line.s
 const describeSql = (sql: string): string => shortened(firstComment(sql) ?? sql.trim().replaceAll(/\s+/g, ' '));
 
 /**
- * Describes the plan of another submitter's SQL. The masters never compare the SQL text with the
- * plan, so only its own submitter sees it.
+ * Describes the plan of another submitter's SQL Task, and returns undefined for any other Task. The
+ * masters never check that the SQL text matches the plan that runs, so the page shows the text only
+ * to its own submitter.
  */
 const foreignPlanOf = (
   { sql, sqlPlan = '', submitter }: TaskSpec,
@@ -41,6 +42,9 @@ const foreignPlanOf = (
 const aboutOf = (spec: TaskSpec, ownAddress: string | undefined): string =>
   spec.sql === undefined ? describeQuestion(spec) : (foreignPlanOf(spec, ownAddress)?.summary ?? describeSql(spec.sql));
 
+/**
+ * Returns a title for each SQL statement, from the annotation that describes the answer's tables.
+ */
 const statementTitles = ({ metadata }: Task): string[] => {
   const statements = unverifiedPresentation(metadata.annotations?.[PRESENTATION] ?? '')?.statements ?? [];
   return statements.map(

@@ -18,7 +18,7 @@ export type ValueLimit = { readonly column: string } & (
   | {
       readonly kind: 'NotListed';
       readonly values: readonly string[];
-      /** The value that a question sees in place of another. */
+      /** The value that a question sees in place of an unlisted one. */
       readonly otherwise: string;
       /** The list is meant to leave values out, so only near misses are reported. */
       readonly isPartial: boolean;
@@ -27,13 +27,14 @@ export type ValueLimit = { readonly column: string } & (
 export interface ImportAttribute {
   readonly name: string;
   readonly type: CanonicalAttribute['type'];
+  /** The digits after the point, for a decimal. */
   readonly places?: number | undefined;
   /** The time zone of its table, which takes precedence over a mapping's. */
   readonly timeZone?: string | undefined;
-  /** The short name from the table's file. */
+  /** The short name from the table's definition, such as `age` for `study.patient.age`. */
   readonly field?: string | undefined;
   readonly identifier?: IdentifierForm | undefined;
-  /** The column of a local attribute (S3). */
+  /** Set for an attribute that only this Vault keeps (S3): the name of its column in the file. */
   readonly local?: string;
   /** Another attribute has superseded it, so no file is expected to have it. */
   readonly isReplaced?: boolean;
@@ -75,7 +76,8 @@ export const importAttributesOf = (catalogue: Catalogue, domain: string): readon
   const lineage = lineageOf(catalogue, domain);
   const allColumns = catalogue.queryAttributes.filter(({ domain: home }) => lineage.includes(home));
   const attributes = recordAttributesOf(catalogue, domain);
-  // In an older table, a column such as `email` stays unread until a mapping names it.
+  // An identifier gets a short name such as `email` only if the table has short names. In an older
+  // table without them, a file's column `email` stays unread until a mapping names it.
   const hasShortNames = attributes.some(({ field }) => field !== undefined);
   return attributes.map(({ name, type, places, field, identifier, tables, state, directlyQueryable }) => {
     const columns = allColumns.filter(({ derivation }) => derivation.from === name);

@@ -33,7 +33,10 @@ export const fullMatchRegex = (pattern: string): RegExp => new RegExp(`^(?:${pat
 const checkedInt64 = (value: bigint): string | undefined =>
   BigInt.asIntN(64, value) === value ? String(value) : undefined;
 
-/** Scales a float to an integer. A remainder beyond the float's own error needs `round`. */
+/**
+ * Multiplies a float by 10 to the `scale`, to get an integer. If a fraction remains that is larger
+ * than floating-point error, the cell is refused unless `round` is set.
+ */
 const floatReader =
   ({ scale = 0, round }: CellReading): CellParser =>
   (text) => {
@@ -68,6 +71,10 @@ const amountReader = (reading: CellReading): CellParser => {
   };
 };
 
+/**
+ * Chooses the parser by the column's DuckDB type. A text may be an amount, or a float as programs
+ * print it. A number that a spreadsheet has shortened, such as 1.23457E+11, is refused.
+ */
 const numberReader = (reading: CellReading, type: string): CellParser => {
   const { scale = 0 } = reading;
   if (type === 'BOOLEAN') return (text) => (text === 'true' ? String(10 ** scale) : '0');
@@ -97,6 +104,7 @@ const dateReader = ({ dateFormat, latestYear }: CellReading, type: string): Cell
   const format = dateFormat ?? COMPACT_DAY;
   const numericFormat = NUMERIC_DATE_FORMATS.get(format);
   if (numericFormat) {
+    // The cell counts units of `unit` milliseconds, and has the value `zero` at the start of 1970.
     const count = fullMatchRegex(COUNT);
     return (text) => {
       if (!count.test(text)) return undefined;

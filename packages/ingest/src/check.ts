@@ -1,6 +1,7 @@
 /**
  * Implements `import --check` for the Vault and the plugin. It takes or proposes a mapping, tries
- * it on the whole file, and stores nothing.
+ * it on the whole file, and stores nothing. A mapping says which of the file's columns fill which
+ * attributes of the table. A row "maps" if its cells pass all checks.
  */
 import { textsOf } from '@scs/protocol/core';
 import type { Mapping, PostgresSource } from '@scs/protocol/resources';
@@ -35,20 +36,18 @@ export interface RejectedRows {
 export interface DryRunResult {
   /** The number of rows that map. */
   readonly rows: number;
-  /**
-   * The number of those rows that repeat a key in the file. `shared` is the first that also has
-   * different values.
-   */
+  /** The number of those rows that an import would drop, because the file repeats their key. */
   readonly duplicates: number;
   /** The column of the key, which the mapping or the table names. */
   readonly key: string;
+  /** The number of the first such row whose values differ from those of the row that stays. */
   readonly shared: number | undefined;
-  /** The first row whose subject has an earlier one, in a table with one row for each. */
+  /** The number of the first row that repeats a person, if the table allows one row per person. */
   readonly secondRow: number | undefined;
   readonly findings: readonly Finding[];
   /** The first records as they are stored, by field name. */
   readonly records: readonly Readonly<Record<string, string | null>>[];
-  /** Sorted by their first row. */
+  /** The rows that do not map, in groups that are sorted by their first row. */
   readonly losses: readonly RejectedRows[];
   readonly unread: readonly string[];
   readonly notes: readonly ImportNote[];
@@ -64,6 +63,7 @@ export interface FileCheck {
   readonly domain: string;
   readonly attributes: readonly ImportAttribute[];
   readonly mapping: Mapping | undefined;
+  /** The settings that the user gave. They override those of the mapping or the proposal. */
   readonly preset?: MappingPreset | undefined;
   /** Receives the outcome as data, before a refusal is thrown. */
   readonly onResult?: (result: DryRunResult & { readonly mapping: Mapping }) => void;
@@ -93,7 +93,7 @@ export const assertLossesAllowed = (
   if (refusal) throw refusal;
 };
 
-/** The file of a check, and how to read the first rows of Parquet, which takes a database. */
+/** The file to check. The caller supplies `sampleParquet`, because that needs a database. */
 export type SampledFile = Pick<
   FileCheck,
   'path' | 'name' | 'format' | 'encoding' | 'preset' | 'sampleParquet' | 'postgres'
@@ -234,7 +234,10 @@ export const aligned = (table: readonly (readonly string[])[]): readonly string[
 export const describeLoss = ({ rows, firstRow, column, expected }: RejectedRows): string =>
   `${rows} rows, first row ${firstRow}: column ${column}: expected ${expected}`;
 
-/** Describes the first row that repeats a key with other values, unless the mapping adds it. */
+/**
+ * Describes the first row that repeats a key with other values. With `changed: add`, such a row is
+ * simply another record.
+ */
 const keyClashOf = ({ key, shared }: DryRunResult, { changed }: Mapping): RowFault | undefined => {
   if (shared === undefined || changed === 'add') return undefined;
   return changed === 'replace' ? lastRowFault(key, shared) : sharedKeyFault(key, shared);

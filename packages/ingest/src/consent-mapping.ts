@@ -8,7 +8,11 @@ import { ImportError } from './import-error.ts';
 import { MARKERS, normalizeName } from './spelling.ts';
 import { importNote, type ImportNote } from './import-note.ts';
 
-/** The columns and purposes of one usage, with the mapping's defaults filled in. */
+/**
+ * Says how to read the consents to one usage, such as marketing, with the mapping's defaults filled
+ * in. `state` and `time` name columns. `purposes` lists the cells of the column `mapping.purpose`
+ * that stand for this usage.
+ */
 export interface UsageReading {
   readonly usage: string;
   readonly purposes: readonly string[] | undefined;
@@ -53,7 +57,7 @@ export const REAL_TIME_EXPECTED =
 const GRANT_TIME_EXPECTED =
   "a time for this grant. Name its column in the mapping's time, or give the time of the export as exportedAt";
 const PLACEHOLDER_YEAR = '(0000|0001|1753|1899|1900|9999)';
-/** Matches what systems write for "no end", in lower case. It means the same in RE2. */
+/** Matches what systems write for "no end", in lower case. It must also work in DuckDB's RE2. */
 export const NO_END = [
   '\\+?inf(inity)?|never|forever|no end|unlimited|indefinite(ly)?|permanent|none|nil|n/?a|nat|[-–—]+',
   '-1|0+(\\.0+)?|99991231(\\d{6})?|9223372036854775807',
@@ -120,6 +124,7 @@ export const consentFieldsOf = (mapping: ConsentMapping): readonly ImportField[]
   const parts = [...columns]
     .filter((from) => from !== undefined)
     .map((from): ImportField => {
+      // Any value of `optional` lets the file lack the column.
       const optional = required.includes(from) ? undefined : 'local';
       return { name: from, from, kind: 'part', markers: EMPTY_CELLS, optional };
     });
@@ -134,7 +139,10 @@ export const columnsNamed = (mapping: ConsentMapping, field: 'state' | 'time'): 
   ];
   return [...new Set(columns)].join(' or ') || `(${field})`;
 };
-/** Says where a grant lacks its time. Without any column of times, that is the state's column. */
+/**
+ * Returns the column and the message for a grant that has no time. If the mapping names no column
+ * of times, the state's column is reported.
+ */
 export const untimedGrant = (mapping: ConsentMapping): { readonly column: string; readonly expected: string } => {
   const readings = usageReadings(mapping);
   const times = readings.flatMap(({ time }) => time);

@@ -15,7 +15,10 @@ const states = (granted: string, revoked: string, ignored = ''): States => ({
   revoked: revoked.split(' '),
   ignored: ignored.split(' ').filter(Boolean),
 });
-/** All states of a system are proposed, because tomorrow's export has those that today's lacks. */
+/**
+ * Each entry has one system's words for granted, revoked and ignored. A proposal lists all of them,
+ * because a later export may have states that this one lacks.
+ */
 const VOCABULARIES: readonly States[] = [
   states('granted', 'revoked'),
   states('SUBSCRIBED', 'UNSUBSCRIBED', 'NEVER_SUBSCRIBED'),
@@ -90,7 +93,8 @@ const statesIn = (column: Column): States => {
   const granted = cells.filter((cell) => meaningOf(cell) === 'granted');
   const revoked = cells.filter((cell) => meaningOf(cell) === 'revoked');
   const ignored = cells.filter((cell) => meaningOf(cell) === 'ignored');
-  // Not having opted out is no consent, unless the enterprise says so.
+  // In a column such as opt_out, "true" revokes. "false" is ignored, because not having opted out
+  // is no consent unless the enterprise says so.
   return booleanPair && NEGATED.test(column.bare)
     ? { granted: [], revoked: granted, ignored: revoked }
     : { granted, revoked, ignored };
@@ -118,7 +122,8 @@ const proposeTimeFormat = (
   timeZone: string | undefined,
   ask: Ask,
 ): Pick<ConsentMapping, 'timeFormat' | 'timeZone'> => {
-  // A format fits if it puts every time between 1973 (1e11 ms) and 2286 (1e13 ms).
+  // A format fits if it puts every time between 1973 (1e11 ms) and 2286 (1e13 ms). The format
+  // `undefined` stands for ISO 8601.
   const fitting = [undefined, ...TIME_FORMATS].filter((format) =>
     cells.map(timeReader(format)).every((time) => time && time.about > 1e11 && time.about < 1e13),
   );

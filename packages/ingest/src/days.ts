@@ -56,9 +56,9 @@ const regexOfFormat = (format: string): RegExp => {
 };
 
 /**
- * Returns a parser that gives YYYY-MM-DD, or undefined for an invalid date. A year of two digits is
- * the last such year up to `latestYear`. Throws ImportError MappingInvalid for a directive that
- * only a Vault supports.
+ * Returns a parser that gives YYYY-MM-DD, or undefined for an invalid date. A year of two digits
+ * falls in the hundred years that end with `latestYear`: by default, 68 is 2068 and 69 is 1969.
+ * Throws ImportError MappingInvalid for a directive that only a Vault supports.
  */
 export const dayReader = (format: string, latestYear = 2068): ((text: string) => string | undefined) => {
   const pattern = regexOfFormat(format);

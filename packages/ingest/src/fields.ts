@@ -21,8 +21,9 @@ export interface ImportField extends CellFormat, Partial<IdentifierReading> {
   /** The places of a decimal, which is read as an integer with this scale. */
   readonly places?: number | undefined;
   /**
-   * A `name` is a subject or a key, a `part` is a further key column, and a `time` is a consent's
-   * timestamp, and a `filter` decides whether the row is read.
+   * The attribute's type, or else the field's role. A `name` is a subject (the person) or a key. A
+   * `part` is other text, such as a further key column. An `address` names the data's producer, a
+   * `time` is a consent's timestamp, and a `filter` decides whether the row is read.
    */
   readonly kind: Exclude<ImportAttribute['type'], 'decimal'> | 'name' | 'part' | 'address' | 'time' | 'filter';
   /** The values of a filter in lower case, and whether they keep a row or leave it out. */
@@ -31,15 +32,19 @@ export interface ImportField extends CellFormat, Partial<IdentifierReading> {
   readonly deleted?: Mapping['deleted'];
   /** It is part of the table's key, so no row may lack its value. */
   readonly isRequired?: boolean;
-  /** The table's file asks for the column, and the mapping does not name it. */
+  /** The table's definition asks for the column, and the mapping does not name it. */
   readonly isUnmapped?: boolean;
-  /** Its place in the link through which a row finds its person. */
+  /** The column's index in the foreign key that leads from a row to its person. */
   readonly placeInLink?: number;
-  /** The reason why a file may lack the column. */
+  /**
+   * Set if a file may lack the column, to the reason: the mapping does not name the attribute
+   * (`unmapped`), only this Vault keeps it (`local`), another attribute has superseded it
+   * (`replaced`), or the column is the producer's default one (`default`).
+   */
   readonly optional?: 'unmapped' | 'local' | 'replaced' | 'default' | undefined;
   /** The strings that mark a missing value. */
   readonly markers: readonly string[];
-  /** These cells are read as other texts, and all others as they are. */
+  /** Translates the listed cells and keeps all others. With `values`, other cells are rejected. */
   readonly replacements?: CellFormat['values'];
   /** Strings that may mean a missing value, but are stored. */
   readonly doubtful?: readonly string[];
@@ -119,7 +124,10 @@ export const staysVerbatim = (mapping: Partial<Mapping> | undefined, entry: Mapp
 const commonMarkers = (mapping: Mapping | undefined): string[] =>
   mapping?.missing ? ['', ...mapping.missing.map(normalizeName)] : ['', ...MARKERS, ...DOUBTFUL_MARKERS];
 
-/** Free text keeps a doubtful marker such as NA, unless a list of missing values settles it. */
+/**
+ * Returns the texts that mark an attribute's value as missing. In free text, a doubtful marker such
+ * as NA is stored as text, unless the mapping lists it as missing.
+ */
 const attributeMarkers = (
   { type }: ImportAttribute,
   entry: MappingEntry | undefined,
@@ -215,8 +223,9 @@ export const fieldsOf = (
 };
 
 /**
- * Whether a date with any offset has its day in the mapping's time zone, as a timestamp has. The
- * attributes of older catalogues keep such a day as written, as their stored records do.
+ * Whether a date that is written with an offset such as -05:00 is converted to the field's time
+ * zone, as a timestamp is. Attributes of older catalogues have no short name (`of.field`). They
+ * keep such a day as written, to agree with their stored records.
  */
 export const movesEveryOffset = ({ of, timeZone }: ImportField): boolean =>
   timeZone !== undefined && of?.field !== undefined;
@@ -312,7 +321,8 @@ const closestColumns = <C extends FileColumn>(
   const find = columnFinder(columns);
   const matches = fields.map((field) => namesOf(field).map(find).find(Boolean));
   const unmapped = matches.filter((_, i) => fields[i]?.optional === 'unmapped');
-  // "Tax %" would do for `tax`, but not in a table that has `tax_pct`.
+  // Among attributes that the mapping does not name, a column goes to the closest name. "Tax %"
+  // matches `tax`, unless the table also has `tax_pct`.
   const isTaken = (match: ColumnMatch<C>): boolean =>
     unmapped.includes(match) &&
     unmapped.some((other) => other && other.distance < match.distance && other.columns[0] === match.columns[0]);
@@ -358,7 +368,10 @@ export const matchColumns = <C extends FileColumn>(
   return matched;
 };
 
-/** Returns the type as which a field reads its column. A key keeps the spelling that it has had. */
+/**
+ * Returns the DuckDB type as which a field reads its column. Fields of dates and times read Spark's
+ * INT96 timestamps as instants. Other fields don't, so that the text of a key stays the same.
+ */
 export const typeFor = ({ kind }: ImportField, { type, isInt96 }: FileColumn): string =>
   isInt96 && (kind === 'date' || kind === 'timestamp' || kind === 'time') ? INSTANT_TYPE : type;
 /** Returns why no import can read the column. It continues the sentence "column x ...". */
@@ -367,7 +380,9 @@ export const problemOf = ({ type, problem }: FileColumn): string | undefined => 
     [...TEXT_TYPES, 'BOOLEAN'].includes(type) || [isInteger, hasFractions, isTime].some((has) => has(type));
   return problem ?? (isRead ? undefined : `has the type ${type.slice(0, 40)}, which a Vault can't store`);
 };
-/** Returns the columns that no field reads. A structure's fields stand for it. */
+/**
+ * Returns the columns that no field reads. A structure is left out in favour of its inner columns.
+ */
 export const unreadColumns = <C extends FileColumn>(columns: readonly C[], matched: readonly (C | undefined)[]): C[] =>
   columns.filter(
     (column) =>

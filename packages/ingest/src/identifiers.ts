@@ -1,7 +1,9 @@
 /**
  * Turns an e-mail address, a phone number or a shared code into the digest by which joins match a
  * person: the first half of the SHA-256 of its normal form, written as a UUID. Stored digests and
- * the partners' own hashes depend on these rules (ADR 0080, 0107).
+ * the partners' own hashes depend on these rules (ADR 0080, 0107). The normal form follows one of
+ * three conventions: `uid2` (Unified ID 2.0), `google` or `meta`. If a file's cells are hashes
+ * already, the mapping's `hashed` says by which convention.
  */
 import { hash } from 'node:crypto';
 import type { IdentifierForm } from '@scs/protocol/catalogue';
@@ -63,7 +65,10 @@ const MAILBOXES = 'none no na null unknown test guest noemail no-email no_email 
 const HOSTS = 'none.com no.com na.com unknown.com test.com noemail.com nomail.com email.com example.com example.org';
 const NUMBERS = ['10000000000', '11111111111', '11234567890', '15555555555', '19999999999'];
 let placeholders: ReadonlySet<string> | undefined;
-/** The digests of what tills and forms write for nobody. They also find those that come hashed. */
+/**
+ * Returns the digests of what tills and forms write for an unknown person, such as none@none.com.
+ * Comparing digests also finds the placeholders in a file that is already hashed.
+ */
 export const placeholderDigests = (): ReadonlySet<string> => {
   if (placeholders) return placeholders;
   const words = PLACEHOLDER_WORDS.flatMap((word) => [word, word.toLowerCase(), word.toUpperCase()]);
@@ -141,7 +146,7 @@ export const otherRulesNote = (column: string, { identifier, hashed }: Identifie
   })`column ${column} is hashed by the rules of ${hashed}, and the catalogue's are those of ${normalization}: addresses at ${[...hosts].join(' or ')} with a dot or a plus will match nobody`;
 };
 
-/** An identifier that more subjects of one file have is a placeholder, not a household. */
+/** If more people of one file share an identifier, it is a placeholder and not a household's. */
 export const MAX_SHARING_SUBJECTS = 100;
 export const sharedIdentifierFault = (column: string, row: bigint | number): RowFault => ({
   column,

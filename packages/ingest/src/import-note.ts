@@ -1,4 +1,7 @@
-/** A note on an import also has a form without counts, for a Vault's log. */
+/**
+ * Notes on an import. Each has a `text` for the Vault's owner, and a `logged` form without counts,
+ * because more people can read a Vault's log.
+ */
 import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
 import { sentence, type Sentence, type SentencePart } from './progress.ts';
 
@@ -6,7 +9,10 @@ export interface ImportNote extends Note, Sentence {
   /** The names of a workbook's sheets, with commas between them. */
   readonly sheets?: string;
 }
-/** Returns a template tag like `sentence`. `column` is the heading in the file. */
+/**
+ * Returns a template tag that builds a note. The logged form leaves out each interpolated number:
+ * `${3} rows are rounded` is logged as "rows are rounded". `column` is the heading in the file.
+ */
 export const importNote =
   (code: NoteCode, { column, ...more }: { readonly column?: string; readonly sheets?: string } = {}) =>
   (words: TemplateStringsArray, ...parts: readonly SentencePart[]): ImportNote => {

@@ -72,9 +72,9 @@ const tables = (): PhoneTables => {
 };
 
 /**
- * A number that matches `possible` and not `prefixed` is in its normal form. Both patterns come
- * from the library's tables, and mean the same in RE2. They spare most numbers its parser, which
- * takes several times as long.
+ * Returns two patterns for a fast path, since the library's parser takes several times as long. A
+ * number that matches `possible` and not `prefixed` is already in its normal form. Both patterns
+ * come from the library's tables, and mean the same in DuckDB's RE2.
  */
 export const plainPhonePatterns = (): { readonly possible: string; readonly prefixed: string } => tables().patterns;
 const isPlain = (number: string): boolean => tables().possible.test(number) && !tables().prefixed.test(number);
@@ -138,7 +138,8 @@ const digitsOf = (text: string): string =>
     .replace(NUMBER_AS_FLOAT, '$1')
     .replaceAll(SEPARATOR, '');
 const read = (digits: string, countryCode: number | undefined): string | undefined => {
-  // The library would drop an extension, and so make one person of all behind a switchboard.
+  // A number with an extension is refused. The library would drop the extension, and everybody
+  // behind one switchboard would become one person.
   if (!/^\+?\d{4,20}$/.test(digits)) return undefined;
   if (countryCode !== undefined && !digits.startsWith('+')) return readDialled(digits, String(countryCode));
   return hasCallingCode(digits) ? readInternational(digits.replace(/^(\+|00)/, '')) : undefined;

@@ -1,6 +1,8 @@
 /**
- * Proposes a mapping from a sample of a file, for a table that exists. It reads the evidence as the
- * inference of a new table does, by the code in `guess/`. Anything ambiguous becomes a question.
+ * Proposes a mapping from a sample of a file to a table that exists. It first finds the columns of
+ * the subject (the person), the key and each attribute, and then the format of their cells. The
+ * code in `guess/` is shared with the inference of new tables. The user's own settings, the
+ * `preset`, override guesses, and anything ambiguous becomes a question.
  */
 import { domainNamed, namesItsPerson, type Catalogue } from '@scs/protocol/catalogue';
 import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
@@ -26,6 +28,7 @@ import { offsetPatterns } from './spelling.ts';
 /** The columns of a file that can be read. */
 export interface FileEvidence {
   readonly path: string;
+  /** The conventions of the whole file, such as its decimal mark and its order of day and month. */
   readonly habits: Habits;
   readonly columns: readonly Omit<SampledColumn, 'words'>[];
 }
@@ -33,7 +36,7 @@ export interface ProposalTarget {
   readonly attributes: readonly ImportAttribute[];
   readonly catalogue: Catalogue;
   readonly domain: string;
-  /** Each read of such a source replaces all its records, so they need no key. */
+  /** Set for a PostgreSQL source. Each read replaces all its records, so they need no key. */
   readonly postgres?: PostgresSource | undefined;
 }
 export interface MappingProposal {
@@ -187,6 +190,7 @@ interface ColumnRoles {
 const assignRoles = ({ path, columns }: FileEvidence, target: ProposalTarget, preset: MappingPreset): ColumnRoles => {
   const table = domainNamed(target.catalogue, target.domain);
   const hasSubject = !table || namesItsPerson(table);
+  // `rows` is set if the table has one row per person, or is not about people.
   const needsKey = !target.postgres && table?.rows === undefined && !table?.key && preset.key === undefined;
   const pool = new ColumnPool(columns.map((column) => ({ ...column, words: wordsOf(column.name) })));
 

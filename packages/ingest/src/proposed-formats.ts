@@ -94,7 +94,11 @@ export const mayHold = (attribute: ImportAttribute, column: SampledColumn): bool
   return bestFormatOf(attribute, column) !== undefined;
 };
 
-/** Returns the reading that inference gives the column, if that suits the attribute. */
+/**
+ * Returns the format that the column would get if a new table were inferred from the file, or
+ * undefined if that does not suit the attribute. In a `Reading`, `spelling` has the settings for
+ * the mapping, and `doubts` has notes on what was guessed.
+ */
 const inferredReading = (
   { name, type }: ImportAttribute,
   { profile }: SampledColumn,
@@ -114,7 +118,10 @@ const inferredReading = (
   return { ...reading, doubts: [...reading.doubts, ...missingCodeNotes(written, numbers)] };
 };
 
-/** If inference fails, some cells may be wrong, so the format that reads most is proposed. */
+/**
+ * Proposes a column's format. A few wrong cells can make `inferredReading` fail, so the fallback is
+ * the format that parses the most cells.
+ */
 export const proposeReading = (attribute: ImportAttribute, column: SampledColumn, written: WrittenColumn): Reading => {
   const inferred = inferredReading(attribute, column, written);
   if (inferred) return inferred;

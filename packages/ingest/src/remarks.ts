@@ -9,7 +9,7 @@ import { type FileColumn, type ImportField, movesEveryOffset } from './fields.ts
 import type { CellNote } from './notes.ts';
 import { normalizeName, offsetPatterns } from './spelling.ts';
 
-/** Matches a final abbreviation such as CET or IST, which names no zone for certain. */
+/** Matches a final abbreviation such as CET or IST, which may be ambiguous. GMT does not match. */
 const NAMED_ZONE = '[A-Z]([A-LN-Z]T|[A-Z]{2}T)$';
 
 /** The cells that match `pattern` are counted in `note`. */
@@ -18,7 +18,12 @@ interface NotedCells {
   readonly pattern: string;
 }
 
-/** Finds the texts that have an offset or a zone, but are not converted to a local time zone. */
+/**
+ * Returns a pattern for the cells that have an offset or a zone but are stored as written, and the
+ * note that reports them. `utc` matches times in UTC, and `other` those with another offset. If the
+ * field has a time zone, timestamps of both kinds are converted to it, and so are dates in UTC.
+ * Dates with another offset are converted only if `movesEveryOffset` holds.
+ */
 export const unmovedInstants = (field: ImportField, type: string): NotedCells | undefined => {
   if (type !== 'VARCHAR' || field.values?.length) return undefined;
   const { utc, other } = offsetPatterns(field.dateFormat);

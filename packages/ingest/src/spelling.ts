@@ -104,7 +104,10 @@ export const NEGATIVE = '[-−(]';
  */
 const ambiguous = (marks: string): string => `[^0-9]*[1-9][0-9]{0,2}[${marks}][0-9]{3}[^0-9]*`;
 export const AMBIGUOUS = ambiguous('.,');
-/** Three places are usual in a decimal column, so only a comma leaves a doubt there. */
+/**
+ * Matches the numbers that are ambiguous in this column. A decimal column, which has `places`,
+ * often has three places. There `1.250` is accepted, and only `1,250` is ambiguous.
+ */
 export const ambiguousPattern = ({ places }: { readonly places?: number | undefined }): string =>
   places === undefined ? AMBIGUOUS : ambiguous(',');
 /** The spellings of a boolean, in lower case. */
@@ -131,14 +134,18 @@ export const NUMERIC_OFFSET = '([+-])([0-9]{2}):?([0-9]{2})?$';
 /** Finds a time other than midnight in the text of a date. */
 export const TIME_OF_DAY = '[T ](0?0:[0:.]*[1-9]|0?[1-9]:|[12][0-9]:)';
 export const COMPACT_DAY = '%Y%m%d';
-/** Removes the offset from the end of a format. Even a literal one matches all offsets. */
+/**
+ * Removes a final %z, %Z or literal offset such as +01:00 from a format. Parsers treat all three
+ * alike, and accept any offset in the cell.
+ */
 export const withoutOffset = (format: string): string => format.replace(/ ?(%[zZ]|(?<=%[SMfgp] ?)[+-]\d\d:?\d\d)$/, '');
 /** Matches the end of a time of day: `:30`, `213000` or `PM`. */
 const END_OF_TIME = '(:[0-9.]+|[0-9]{6}|[AaPp][Mm]) ?';
 /**
- * Returns patterns that find, among the texts of a format, the instants in UTC and those with
- * another offset. The first have their day in the mapping's time zone. The others were written
- * where they happened, and keep their day.
+ * Returns patterns for the cells of a date format that are in UTC (`utc`), and for those with
+ * another offset (`other`). A pattern is absent if the format has no such cells. Without a format,
+ * ISO 8601 applies. The two are told apart because a time with another offset was written where it
+ * happened, so its day may be kept as written.
  */
 export const offsetPatterns = (format: string | undefined): { readonly utc?: string; readonly other?: string } => {
   if (format !== undefined) {
@@ -162,7 +169,10 @@ export const formsOf = (format: string): readonly string[] =>
   withoutOffset(format) === format
     ? [...new Set([format, format.replace(/[.,]%[fgn]/, ''), dayFormatOf(format)])]
     : [format];
-/** The days that databases and spreadsheets write where there is none: their limits and zeros. */
+/**
+ * The days that databases and spreadsheets write for "no date": all days until `upTo`, all days
+ * since `from`, and the `others`.
+ */
 export const PLACEHOLDER_DAYS = {
   upTo: '1901-01-01',
   from: '2099-01-01',

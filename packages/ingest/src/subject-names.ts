@@ -1,14 +1,15 @@
 /**
  * The normal form of a person's name, so that all its spellings are one subject (rules B5, C4).
  * E-mail addresses and phone numbers follow "Normalization and Encoding" of Unified ID 2.0. Stored
- * names and hashes depend on these rules (ADR 0073, 0107).
+ * names and hashes depend on these rules (ADR 0073, 0107). A "name" is whatever identifies the
+ * person in a Vault: an e-mail address, a phone number, a hash or a code.
  */
 import type { SubjectNaming } from '@scs/protocol/resources';
 import { formerPhoneNumber } from './legacy/former-phone-numbers.ts';
 import { readPhoneNumber } from './phone-numbers.ts';
 import { normalizeName } from './spelling.ts';
 
-/** Names these rules. A Vault that last ran under others reads its subjects' names again. */
+/** The version of these rules. After it changes, a Vault reads its subjects' names again. */
 export const NAMING_RULES = '2, libphonenumber-js 1.13.18';
 /** A Vault that does not say how its subjects are named treats the names as codes. */
 export const CODES: SubjectNaming = { kind: 'code' };
@@ -79,7 +80,7 @@ export const describeSubjects = ({ kind, countryCode }: SubjectNaming): string =
   return `${descriptions[kind]}, as the Vault's spec.subjects says`;
 };
 
-/** Returns the kind that a name looks like. Digits alone may be a code, so they count as one. */
+/** Returns the kind that a name looks like. A phone number without a plus is taken for a code. */
 export const guessSubjectKind = (text: string): SubjectNaming['kind'] => {
   const name = asSeen(normalizeName(text));
   if (normalizeUid2Email(name) !== undefined) return 'email';

@@ -8,7 +8,11 @@ import type { ImportAttribute } from './attributes.ts';
 import { fieldsOf, type ImportField } from './fields.ts';
 import { ImportError } from './import-error.ts';
 
-/** Makes each column of the table's key a part of the record's key, for a mapping without one. */
+/**
+ * Turns the columns of the table's key into the fields `key`, `key/0`, `key/1` and so on, as if the
+ * mapping had named them in `key` and `keyWith`. The first has the kind `name`, unless it is a date
+ * or a timestamp, whose column types that kind can't read.
+ */
 const asKeyFields = (keyColumns: readonly ImportField[]): ImportField[] =>
   keyColumns.map(({ from, markers, kind }, i) => {
     if (i > 0) return { name: `key/${i - 1}`, from, markers, kind: 'part' };
@@ -17,8 +21,9 @@ const asKeyFields = (keyColumns: readonly ImportField[]): ImportField[] =>
   });
 
 /**
- * Like `fieldsOf`. A table whose rows don't name their person has no field `subject`, and a file
- * must have the columns of its table's key and of the link to its person.
+ * Returns the fields, which are the values to read from each row. It adjusts those of `fieldsOf` to
+ * the table. A table whose rows don't name their person has no field `subject`. A file must have
+ * the columns of the table's key and of the `owner` link, the foreign key that leads to the person.
  */
 export const tableFieldsOf = (
   catalogue: Catalogue,
@@ -40,6 +45,8 @@ export const tableFieldsOf = (
         : `${table} is a table without people, and is disclosed; a file that names people belongs in another table`,
     );
 
+  // Naming any key makes `fieldsOf` add the field `key`. If the mapping has no key of its own, the
+  // table's whole key replaces that field below.
   const baseFields = fieldsOf(table, attributes, { ...mapping, key: mapping.key ?? domain.key?.[0] });
   const fieldsCalled = (columns: readonly string[] = []): readonly ImportField[] =>
     storedFields(catalogue, table, columns).flatMap((name) => baseFields.find(({ of }) => of?.name === name) ?? []);

@@ -1,4 +1,8 @@
-/** Chooses the charts that fit a table, and arranges its rows for one. It needs no browser. */
+/**
+ * Chooses the charts that fit a table, and arranges its rows for one. It needs no browser. A chart
+ * draws one column of noised numbers, the measure. In sales by month and region, sales are the
+ * measure, the month is the key along the axis, and each region is a group.
+ */
 import type { AnswerColumn, AnswerTable, NoisedNumber } from '../../src/api-sql.ts';
 import { dimensionsOf, type Dimension, type Dimensions } from './dimensions.ts';
 import { errorText, isMeasure, isNoised, NO_VALUE, numberWriter } from './values.ts';
@@ -80,6 +84,7 @@ const largest = (dimension: Dimension, points: readonly Point[], most: number): 
   return { ...dimension, labels: dimension.labels.filter((label) => kept.has(label)) };
 };
 
+/** The labels of catch-all rows, which `bySize` puts last whatever their size. */
 const LEFTOVERS = new Set(['(other)', NO_VALUE]);
 const TIERS = { clear: 0, noise: 1, suppressed: 2, leftover: 3 };
 const tierOf = (label: string, numbers: readonly NoisedNumber[]): number => {
@@ -214,7 +219,10 @@ export const figureOf = (table: AnswerTable, index: number, kind: ChartKind): Fi
   return { kind, measure, key, group, points, notes };
 };
 
-/** Returns the value to draw, or undefined for a number that noise leaves unbounded. */
+/**
+ * Returns the value to draw, or undefined if both ends of its confidence interval are open (null).
+ * Such a number is still drawn if it may be biased (`noiseOnly`) and is not mostly noise.
+ */
 export const drawnValue = ({ number }: Pick<Point, 'number'>): number | undefined => {
   if (!number) return undefined;
   const isUnbounded = number.low === null && number.high === null;

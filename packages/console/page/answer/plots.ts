@@ -1,6 +1,8 @@
 /**
  * The four kinds of chart, as options for Observable Plot. Each works out its margins and axes, and
- * then lists its marks from back to front. All lengths are in pixels.
+ * then lists its marks from back to front. All lengths are in pixels. A `Point` is one row of the
+ * table. Its `key` is its label along the axis, such as a month, and its `group` is its series,
+ * such as a region. A row of too few people is `suppressed` and has no number.
  */
 import * as Plot from '@observablehq/plot';
 import { drawnValue, runsOf, type ChartKind, type Figure, type Point } from './figure.ts';
@@ -134,7 +136,10 @@ const histogram = (figure: Figure, width: number): Plot.PlotOptions => {
   };
 };
 
-/** A line's figure has only points with a place. */
+/**
+ * Returns a point's position on an axis of numbers or of time. `figureOf` drops the points without
+ * a position from a line chart.
+ */
 const placeOf = ({ place }: Point): number => place!;
 
 interface PlaceRange {
@@ -160,7 +165,10 @@ const placeAxis = (
   return { ...labelled, tickFormat };
 };
 
-/** Returns the suppressed points that get a cross. Thousands need only as many as have room. */
+/**
+ * Returns the suppressed points that are marked with a cross. There may be thousands, so each group
+ * keeps one point per `CROSS_PX` of the width.
+ */
 const crossedPoints = (points: readonly Point[], { first, last }: PlaceRange, width: number): Point[] => {
   const bySlot = new Map<string, Point>();
   for (const point of points.filter(({ suppressed }) => suppressed)) {

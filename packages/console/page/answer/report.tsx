@@ -18,7 +18,10 @@ interface WarningsProps {
   readonly verdict: AnswerView['verdict'];
   readonly said?: string | undefined;
 }
-/** `said` is a warning that the page shows already. */
+/**
+ * Lists the warnings except `said`, which the page shows already. `verdict` is the index of the
+ * warning that says not to trust a fitted model.
+ */
 export const Warnings = ({ warnings, verdict, said }: WarningsProps) => (
   <>
     {warnings.map(

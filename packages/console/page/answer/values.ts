@@ -1,4 +1,8 @@
-/** Writes an answer's values for people: money, dates, and numbers with their intervals. */
+/**
+ * Writes an answer's values for people: money, dates, and numbers with their intervals. A column
+ * holds money if its `currency` is defined. Its values are then in cents, and `currency` is a
+ * symbol such as "$", or empty if the currency is unknown.
+ */
 import type { AnswerColumn, AnswerTable, AnswerValue, NoisedNumber, Unit } from '../../src/api-sql.ts';
 import { capitalizeFirst, humanize } from '../format.ts';
 
@@ -7,7 +11,7 @@ export const isNoised = (value: AnswerValue | undefined): value is NoisedNumber 
 export const isMeasure = ({ noised, type }: AnswerColumn): boolean => noised && type === 'number';
 
 const formats = new Map<string, Intl.NumberFormat>();
-/** Formats a number. Money comes in hundredths, and is written in whole units with its sign. */
+/** Formats a number. Money is converted from cents, and gets its currency symbol. */
 const formatValue = (value: number, { currency }: Unit, options: Intl.NumberFormatOptions): string => {
   const key = JSON.stringify(options);
   if (!formats.has(key)) formats.set(key, new Intl.NumberFormat('en', { signDisplay: 'negative', ...options }));
@@ -41,8 +45,8 @@ const unitText = ({ unit, currency }: Unit): string | undefined =>
   currency === undefined ? unit : currency || `× 100 ${unit}`;
 const CURRENCY_WORDS: Readonly<Record<string, string>> = { $: 'dollars', '€': 'euros' };
 /**
- * Returns a column's heading with its unit. Money is shown in whole units with its sign, so "cents"
- * in its name is replaced.
+ * Returns a column's heading with its unit. Money in a known currency is not shown in cents, so
+ * "cents" in its name becomes a word such as "dollars".
  */
 export const headingOf = (column: AnswerColumn): string => {
   const name = humanize(column.name);
@@ -63,6 +67,7 @@ const needsCents = (value: AnswerValue | undefined): boolean => {
 export interface NumberWriter {
   readonly value: (number: NoisedNumber) => string;
   readonly interval: (number: NoisedNumber) => string;
+  /** Writes the value without noise, which only a local trial (`try`) knows. */
   readonly truth: (number: NoisedNumber) => string;
 }
 /** Returns the formatters for a column's noised numbers. Intervals are rounded outward. */
@@ -77,6 +82,7 @@ export const numberWriter = ({ columns, rows }: AnswerTable, index: number): Num
       roundingMode: rounding,
     });
   };
+  // An end is null if it is open, and undefined if the number has no confidence interval.
   const ends = (number: NoisedNumber): string => {
     const { low, high } = number;
     if (low === undefined || high === undefined) return '';

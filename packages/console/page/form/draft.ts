@@ -1,4 +1,9 @@
-/** The form's state, which is called a draft, and its conversion to a task spec and back. */
+/**
+ * The form's state, which is called a draft, and its conversion to a task spec and back. A domain
+ * is a table or a family of tables, and its attributes are the columns. A bucket is one of an
+ * attribute's listed values, such as coffee. An audience is a list of selected people that stays in
+ * their Vault.
+ */
 import type { AttributeChoice, Choices, DomainChoice } from '../../src/api.ts';
 import type { SqlQuestion } from '../../src/api-sql.ts';
 
@@ -22,7 +27,11 @@ export interface DraftCondition {
 }
 type WorkField = 'groupBy' | 'measured' | 'records' | 'keepDays';
 type TaskField = 'epsilon' | 'minimum' | 'name' | 'maxFee';
-/** The fields that hold the text of an input. */
+/**
+ * The fields that hold the text of an input. `measured` is the attribute to average, and `minimum`
+ * is the smallest group to show. `records` is the fewest records that make a person eligible, or
+ * for a model the most records that a feature counts.
+ */
 export type TypedField = WorkField | TaskField | Exclude<keyof SqlQuestion, 'sql' | 'fit' | 'fresh'>;
 export interface QuestionDraft extends Readonly<Record<TypedField, string>> {
   readonly template: Template['name'];
@@ -43,13 +52,18 @@ const MODEL_DEFAULTS = { features: 8, records: 30, epsilon: 1 };
 
 const DAY_SECONDS = 86_400;
 const daysAgo = (days: number): string => new Date(Date.now() - days * DAY_SECONDS * 1000).toISOString().slice(0, 10);
-/** Returns a default condition. `finest` is the fewest days or buckets that one may name. */
+/**
+ * Returns a default condition. `finest` is the fewest days or buckets that a condition may name.
+ */
 export const conditionOn = ({ name, kind, buckets, finest }: AttributeChoice): DraftCondition =>
   kind === 'day'
     ? { attribute: name, from: daysAgo(Math.max(finest, DEFAULTS.periodDays)), until: daysAgo(0) }
     : { attribute: name, in: buckets.slice(0, finest) };
 
-/** A default model predicts the topic's first buckets from the buckets that follow them. */
+/**
+ * Returns the conditions of a default question, which are all on the attribute `topic`. A default
+ * model predicts its first buckets from the buckets that follow them.
+ */
 const defaultConditions = (
   topic: AttributeChoice | undefined,
   trainsModel: boolean,

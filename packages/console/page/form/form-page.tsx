@@ -53,7 +53,8 @@ const domainNamed = (name: string, { choices, defaultDomain }: ComposerProps): D
   choices.domains.find((domain) => domain.name === name) ?? defaultDomain;
 
 const changedDraft = (last: QuestionDraft, to: Partial<QuestionDraft>, props: ComposerProps): QuestionDraft => {
-  // A name that is taken belongs to the earlier version of the question.
+  // If a Task already has the draft's name, the changed question needs another name. An empty name
+  // lets the server choose it.
   const isNameTaken = props.tasks.rows.some(({ name }) => name === last.name);
   const changed = { ...last, name: isNameTaken ? '' : last.name, ...to };
   if (!to.template && !to.domain) return changed;

@@ -9,8 +9,8 @@ import { MonthChart } from './month-chart.tsx';
 import { IfMoney, useHasMoney } from '../has-money.ts';
 
 /**
- * Formats a percentage to one decimal, after dropping floating-point error. Callers round so that
- * it never shows less as used, or more as left, than there is.
+ * Formats a percentage to one decimal. Rounding to four decimals first drops floating-point error.
+ * Callers round used budget up and remaining budget down, so that it never looks better than it is.
  */
 const percent = (value: number, round: (n: number) => number): string =>
   `${number(round(Math.round(value * 1e4) / 1e3) / 10)} %`;

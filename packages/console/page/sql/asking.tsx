@@ -13,7 +13,7 @@ import { ProblemNotice } from '../trouble.tsx';
 import { useHasMoney } from '../has-money.ts';
 
 interface AskingOptions {
-  /** An empty namespace stands for the default. */
+  /** The question as it stands on the screen. An empty namespace stands for the default. */
   readonly typed: SqlQuestion;
   /** The id of the last question that was asked. */
   readonly asked: string;
@@ -63,6 +63,7 @@ export const useAsking = (around: Around, { typed, asked, change, isOutdated = f
   const question = { ...typed, namespace: typed.namespace.trim() || namespace };
   const [sending, setSending] = useState(false);
   const [problem, setProblem] = useState<ApiProblem>();
+  // `asking` is the server's state of the last question. It is null if the id is unknown there.
   const asking = useApi('asking', { id: asked }, { everyMs: 300, until: (one) => !one || 'outcome' in one });
   const isUnderWay = sending || (Boolean(asking.value) && !asking.value?.outcome);
   const isBusy = isUnderWay || asking.pending;
@@ -73,6 +74,7 @@ export const useAsking = (around: Around, { typed, asked, change, isOutdated = f
   const isReady = hasKeys && !isBusy && isQuoteCurrent && estimate !== undefined && !estimate.obstacle;
 
   const answerFrame = useRef<HTMLDivElement>(null);
+  // This is true from asking until the outcome arrives, so that only a new answer is scrolled to.
   const isAwaited = useRef(false);
   const ask = async (): Promise<void> => {
     if (!isReady) return;

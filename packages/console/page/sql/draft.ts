@@ -21,6 +21,7 @@ export const EMPTY_SETTINGS: SqlSettings = {
 };
 const EMPTY = { ...EMPTY_SETTINGS, name: '', asked: '' };
 
+/** Returns a first statement that counts people. The column `subject` identifies the person. */
 const starterOf = (tables: readonly TableView[]): string => {
   const table = tables.find(({ columns }) => columns.some(({ name }) => name === 'subject'));
   if (!table) return '';
@@ -32,7 +33,8 @@ const starterOf = (tables: readonly TableView[]): string => {
 export const firstDraft = (tables: readonly TableView[]): SqlDraft => ({ ...EMPTY, sql: starterOf(tables) });
 
 /**
- * Normalizes line ends. The editor counts one character for each, and so must refusals' positions.
+ * Turns every line end into `\n`. The editor counts a line end as one character, so with `\r\n` the
+ * position of an error from the server would point to the wrong place.
  */
 export const withPlainLines = (sql: string): string => sql.replaceAll(/\r\n?/g, '\n');
 

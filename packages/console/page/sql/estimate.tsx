@@ -10,6 +10,11 @@ import { useHasMoney } from '../has-money.ts';
 
 const MAX_UNFOLDED_STATEMENTS = 2;
 
+/**
+ * Describes a column's expected error, which is half the width of its confidence interval. While
+ * the contribution bound is unknown, the error is given as a multiple of it (`timesBound`). If the
+ * column is computed from sums, `from` names the sum that has this error.
+ */
 const expectedText = (error: ExpectedError): string => {
   const { from, halfWidth, timesBound, percent } = error;
   const size =
@@ -81,6 +86,10 @@ export const Estimate = (estimate: SqlEstimate & { readonly isBrief?: boolean })
   );
 };
 
+/**
+ * Returns the placeholder of the budget field, which says what applies while the field is empty.
+ * That depends on the target error `within`, which is a share such as 2% or a plain number.
+ */
 const budgetHint = ({ within, fit }: SettingsProps['question']): string => {
   if (fit) return 'default';
   if (!within) return 'as needed';

@@ -5,6 +5,7 @@
 import type { ShownUse } from './shown-use.ts';
 import type { ApiReply, HealthStatus } from '../api.ts';
 
+/** A submitter's request that the Vault's owners approve a statement or a study. */
 export interface RequestCard {
   readonly number: number;
   readonly submitter: string;
@@ -17,7 +18,7 @@ export interface RequestCard {
   readonly isStudy: boolean;
   readonly plan: readonly string[];
   readonly facts: readonly (readonly [name: string, value: string])[];
-  /** The columns whose constants an approval can leave open. */
+  /** The columns for which the owner may also approve other values than those in the statement. */
   readonly parameters: readonly string[];
 }
 
@@ -27,6 +28,7 @@ export interface StudyPage extends Pick<RequestCard, 'facts'> {
   readonly heading: string;
 }
 
+/** The people whom a Task has selected, and the offer that the Vault shows to them. */
 export interface AudienceCard {
   readonly task: string;
   readonly name: string;
@@ -44,11 +46,13 @@ export interface UsageBudget {
 
 export interface Overview {
   readonly months: readonly string[];
+  /** The number of Tasks that asked this Vault. */
   readonly uses: number;
   readonly answered: number;
   readonly turnedAway: number;
   /** The names of the submitters who are suspended. */
   readonly suspended: readonly string[];
+  /** Sentences about changed tables that need the owner's attention. */
   readonly tableNotices: readonly string[];
   readonly earned: string;
   readonly earnedByMonth: readonly string[];

@@ -28,13 +28,17 @@ const budgetOf = (odometer: Odometer, { submitters }: VaultSummary, nameOf: Name
     const taken = vaultPercent(odometer.actors.find(({ actor }) => actor === address)?.taken ?? '0');
     const permitted = submitters.find((one) => one.address === address);
     const allowed = permitted ? Math.min(submitterShare, permitted.budgetPercent ?? 100) : 0;
+    // A submitter is limited both by its own allowance and by the rest of the Vault's budget.
     const left = Math.max(0, Math.min(allowed - taken, 100 - used));
     return { name: nameOf(address), used: percentOf(taken, submitterShare), left: percentOf(left, submitterShare) };
   });
   return { usage: odometer.usage, used, submitters: rows.toSorted((a, b) => b.used - a.used) };
 };
 
-/** Each table shows the Vault's account for a usage, against its own limit. The tightest counts. */
+/**
+ * Returns the Vault's odometer with the lowest limit for a usage. Each table publishes the same
+ * spending, but against its own limit.
+ */
 const tightestOdometer = (odometers: readonly Odometer[], vault: string, usage: string): Odometer | undefined =>
   odometers
     .filter((odometer) => odometer.vault === vault && odometer.usage === usage)

@@ -55,7 +55,10 @@ const backupOf = async (sources: ConsoleSources, vault: VaultAccess): Promise<He
     : read.value;
 };
 
-/** The last review of each request. An approval applies to it, and a text is planned only once. */
+/**
+ * Keeps the last review of each request for approval. An approval then applies to the review that
+ * the page was sent, and an unchanged statement is not planned again at each poll.
+ */
 class RequestReviews {
   readonly #byNumber = new Map<number, { readonly cacheKey: string; readonly reviewed: ReviewedRequest }>();
   readonly #view: () => Promise<VaultView>;
@@ -65,10 +68,10 @@ class RequestReviews {
   }
 
   async review(asked: StatementRequest): Promise<ReviewedRequest> {
-    const group = await this.#view();
-    const cacheKey = JSON.stringify([asked, group.semanticVersion]);
+    const vaultView = await this.#view();
+    const cacheKey = JSON.stringify([asked, vaultView.semanticVersion]);
     const cached = this.#byNumber.get(asked.number);
-    const reviewed = cached?.cacheKey === cacheKey ? cached.reviewed : await group.review(asked);
+    const reviewed = cached?.cacheKey === cacheKey ? cached.reviewed : await vaultView.review(asked);
     this.#byNumber.set(asked.number, { cacheKey, reviewed });
     return reviewed;
   }
@@ -115,9 +118,9 @@ const routesOf = (sources: ConsoleSources, vault: VaultAccess): RoutesOf<OwnerAp
         .map(({ address }) => ({ address, name: nameOf(address) }));
     },
     'owner/requests': async () => {
-      const [group, requests] = await Promise.all([view(), vault.requests()]);
+      const [vaultView, requests] = await Promise.all([view(), vault.requests()]);
       const cards = [];
-      for (const asked of shownRequests(requests, now)) cards.push(group.card(await reviews.review(asked)));
+      for (const asked of shownRequests(requests, now)) cards.push(vaultView.card(await reviews.review(asked)));
       return cards;
     },
     'owner/approve': async (input) => {
@@ -129,11 +132,11 @@ const routesOf = (sources: ConsoleSources, vault: VaultAccess): RoutesOf<OwnerAp
     },
     'owner/review-study': async (input) => {
       const { submitter, ...source } = request(StudyToReview, input);
-      const group = await view();
-      const { decision, facts } = await group.reviewStudy(source, submitter);
+      const vaultView = await view();
+      const { decision, facts } = await vaultView.reviewStudy(source, submitter);
       const id = randomUUID();
       reviewedStudies.set(id, decision);
-      const heading = `The study ${decision.study.name} of ${group.nameOf(submitter)}, for ${sources.kube.namespace}/${vault.name}`;
+      const heading = `The study ${decision.study.name} of ${vaultView.nameOf(submitter)}, for ${sources.kube.namespace}/${vault.name}`;
       return { review: id, heading, facts };
     },
     'owner/approve-study': async (input) => {

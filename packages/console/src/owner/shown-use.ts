@@ -13,13 +13,16 @@ export interface ShownUse {
   readonly usage: string;
   /** The text without comments, if this machine's planner finds that it is what ran. */
   readonly statement: string | null;
-  /** The description of the plan, in one line and in full. */
+  /** A description in one line of what the Task runs. */
   readonly runs: string | null;
+  /** The full description of the plan. */
   readonly plan: readonly string[];
   readonly tables: readonly string[];
   /** As `table.column`. Null if they are not known. */
   readonly columns: readonly string[] | null;
+  /** The other Vaults of a join. */
   readonly partners: readonly string[];
+  /** The privacy budget that the Task took, in millionths of rho, the unit of privacy loss. */
   readonly microRho: string;
   /** The part of this Vault's budget for the usage. */
   readonly budgetPercent: number | null;
@@ -47,8 +50,9 @@ export const openingLines = ({ openings }: ShownUse): string[] =>
   openings.map(({ time, by }) => `${time.slice(0, 19)}Z by a ${by}`);
 
 /**
- * Whether to show `runs`. The statement of a fit or an audience only selects rows. `runs` then says
- * what they are for.
+ * Whether `runs` must be shown because the statement is missing or does not tell everything. The
+ * statement of a fit or an audience only selects rows. `runs` then begins with the Task's class,
+ * and says what the rows are for.
  */
 export const needsRuns = ({ statement, runs, class: kind }: ShownUse): boolean =>
   statement === null || runs?.startsWith(`${kind}`) === true;

@@ -7,6 +7,10 @@ import { maxStarterEpsilon } from '@scs/client/sql';
 import type { AttributeChoice, Choices } from '../api.ts';
 import type { ConsoleGroupView } from '../in-force.ts';
 
+/**
+ * Describes a column for the form. An `aggregate` column holds a day or a number. Any other has a
+ * list of values, its buckets. `finest` is the fewest days or buckets that a condition may name.
+ */
 const attributeOf = ({ name, description, derivation, granularity, groupable }: QueryAttribute): AttributeChoice => ({
   name,
   description,
@@ -16,7 +20,11 @@ const attributeOf = ({ name, description, derivation, granularity, groupable }: 
   groupable: groupable && groupNames(derivation).length <= MAX_CELLS,
 });
 
-/** Domains with more Vaults come first. */
+/**
+ * Offers the domains that are about people, those with more Vaults first. A domain is a table or a
+ * family of tables, and a family is offered only if Vaults serve it. Each domain has the attributes
+ * of its lineage: its own and its ancestors'.
+ */
 export const choicesOf = ({ genesis: { catalogue, policy }, domains }: ConsoleGroupView): Choices => {
   const vaultsIn = (name: string): number => domains.find(({ spec }) => spec.name === name)?.status.vaults ?? 0;
   const usable = catalogue.queryAttributes.filter(

@@ -15,6 +15,7 @@ const noiseOf = ({ expected, forecast }: ResolvedTask): QuestionEstimate['noise'
   return [{ figure, meaning: 'are needed for a model close to one without noise' }];
 };
 
+/** Says which Vaults accept a task and which would be asked. Undefined if no Vault is known. */
 type Availability = ReturnType<typeof availabilityOf>;
 
 /** Prices the task by the sizes of the Vaults that it would ask, if enough of them are known. */
@@ -49,6 +50,8 @@ export const estimateQuestion = (written: TaskSpec, asksAll: boolean, group: Con
   const domainStatuses = domainsRead(planned.plan).map(
     (name) => domains.find((domain) => domain.spec.name === name)?.status ?? {},
   );
+  // Each table that the task reads publishes its Vaults (`places`) and the budget that each of them
+  // has spent (`odometers`).
   const odometers = domainStatuses.map((status) => status.odometers ?? []);
   const places = domainStatuses.map((status) => status.places ?? []);
   const vaults = availabilityOf(
@@ -57,6 +60,8 @@ export const estimateQuestion = (written: TaskSpec, asksAll: boolean, group: Con
     budgetFrom(odometers, written, planned),
   );
 
+  // The quorum is the number of Vaults that must answer. If no Vault is known, their number is
+  // guessed from the enterprises in the genesis, the group's founding file.
   const fullQuorum = vaults ? quorumOfAll(vaults) : vaultsByGenesis(genesis, written);
   const quorum = asksAll ? fullQuorum : written.coordination.quorum;
   const spec = withQuorum(written, quorum);

@@ -58,8 +58,14 @@ const nameOf = (spec: TaskSpec): string =>
 const yamlOf = ({ namespace, name, maxFee, spec }: ConsoleQuestion): string =>
   printYaml({ apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace }, spec: { ...spec, maxFee } });
 
+/**
+ * Validates and estimates the form's question, and fills in its name, highest fee and quorum, which
+ * is the number of Vaults that must answer. It submits nothing.
+ */
 export const previewOf = async (sources: ConsoleSources, group: ConsoleGroupView, input: unknown): Promise<Preview> => {
   const draft = parse(Draft, input);
+  // The form may say `quorum: all`, but a Task needs a number. The number is 1 until the estimate
+  // has counted the Vaults.
   const asksAll = asksAllVaults(draft.spec);
   const terms = {
     ...(!group.problem && { deadlineSeconds: longestDeadline(group.genesis.policy) }),
@@ -93,6 +99,7 @@ export const previewOf = async (sources: ConsoleSources, group: ConsoleGroupView
   };
 };
 
+/** Signs and creates the Task. If the same question already has that name, this succeeds too. */
 export const submitOnce = async (sources: ConsoleSources, input: unknown): Promise<TaskName> => {
   const question = parse(QuestionInput, input);
   const { namespace, name } = question;

@@ -1,6 +1,6 @@
 /**
- * The fields `series` and `privacyLoss` of /api/result. The page draws `answer` and `card`, so
- * these are for programs that read them.
+ * Builds the fields `series` and `privacyLoss` of /api/result, for results that are not of SQL.
+ * They are for other programs, because the page itself draws the fields `answer` and `card`.
  */
 import { personLossText } from '@scs/protocol/privacy';
 import type { MeasureDisplay } from '@scs/client/query';
@@ -39,6 +39,7 @@ const countSeries = ({ cells, halfWidth95: width }: PrintedResult): ChartSeries 
   range: INTERVAL,
   points: cells.map(({ label, count }) => {
     if (count === undefined) return { label };
+    // Noise can make a count negative, so the count and its interval are raised to at least zero.
     const { value, low, high } = nearestPossible(count, plusOrMinus(count, width));
     return { label, value, from: low, to: high };
   }),

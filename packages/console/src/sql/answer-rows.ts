@@ -73,8 +73,9 @@ const cellNumberOf = ({ values }: AnswerRow, keyColumns: readonly KeyColumn[]): 
 };
 
 /**
- * Where the rows are the statement's cells, the suppressed cells join them: at their places if the
- * rows are in the order of the cells, and otherwise at the end.
+ * Returns the result's rows. A row is added for each suppressed cell if the result has one row for
+ * every other cell and shows all keys. The added rows go to their places if the result is in the
+ * order of the cells, and otherwise to the end.
  */
 export const answerRowsOf = ({ groupBy, result }: PrintableTable): AnswerRow[] => {
   const { columns, rows, suppressed, cells } = result;

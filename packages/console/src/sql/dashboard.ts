@@ -39,8 +39,8 @@ const periodText = ({ first, last }: Choice): string => {
 };
 
 /**
- * Adds the period's condition to each table that has a date. The period is written in before
- * planning, because a series may take its days from it.
+ * Adds the period's condition to each table that has a date. This happens before planning, because
+ * a statement that groups by date may take its range of days from that condition.
  */
 const withinPeriod = async (planner: Planner, sql: string, choice: Choice): Promise<string> => {
   const [postgres, quoted] = await Promise.all([loadPostgres(), nameQuoter()]);

@@ -26,6 +26,7 @@ import { costView, notesView, originOf, warningTexts, withFieldNames } from './s
 const rowsOf = (columns: readonly { readonly cells: readonly string[] }[]): TextTable =>
   columns[0]?.cells.map((_, row) => columns.map(({ cells }) => cells[row] ?? '')) ?? [];
 
+/** Presents a fit's quote. A fit whose result is stored costs no money and no budget (`rho`). */
 export const fitEstimateView = (quote: FitQuote): SqlEstimate => {
   const { forecast, warnings, cost, storedIn, isJoinStored } = quote;
   const isStored = isJoinStored ?? storedIn !== undefined;
@@ -69,7 +70,11 @@ export const RATIOS: Partial<Record<string, EffectsView['measure']>> = {
   poisson: 'rate ratio',
 };
 
-/** An intercept is no effect, and would dwarf the others. */
+/**
+ * Returns the coefficients or their ratios for a forest plot, or undefined if none has a bounded
+ * interval. The intercept is left out, because it is no feature's effect and would dwarf the
+ * others.
+ */
 export const effectsOf = ({ fit: { kind }, statistics }: FitAnswer): EffectsView | undefined => {
   const hasIntercept = kind !== 'cox';
   const effects = statistics.coefficients.slice(hasIntercept ? 1 : 0).map((coefficient) => {

@@ -42,8 +42,9 @@ const signsIn = (text: string): string[] => CURRENCIES.flatMap(([sign, words]) =
 
 export type UnitReader = (unit: string | undefined) => Unit;
 /**
- * Cents are money. The currency is the one in the unit, as in "EUR cents", or else the only one
- * that the descriptions of the domain's amounts name.
+ * Returns a function that finds the currency of a unit that ends in "cents". A unit such as "EUR
+ * cents" names it. For plain "cents", the descriptions of the tables' money columns must name
+ * exactly one currency. An unknown currency is the empty string.
  */
 export const unitsIn = (catalogue: Catalogue, ...domains: readonly string[]): UnitReader => {
   const lineage = domains.flatMap((domain) => lineageOf(catalogue, domain));
@@ -84,6 +85,7 @@ export const tableView = ({ table, vaults, rules }: ShownTable, quoted: (name: s
   rules,
 });
 
+/** Returns example statements for the usual joins, except those that these tables don't allow. */
 export const joinStarterViews = (
   catalogue: Catalogue,
   tables: readonly ShownTable[],
@@ -98,7 +100,7 @@ export const joinStarterViews = (
     }
   });
 
-/** The library's messages name the command's flags, and the page has fields for them. */
+/** Replaces the command-line flags in a message by the names of the page's fields. */
 export const withFieldNames = (message: string): string => messageIn('console', message);
 
 export const warningTexts = (warnings: readonly Note[]): string[] =>
@@ -143,6 +145,7 @@ export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate =>
   };
 };
 
+/** The page always shows the `brief` notes and those on `clipping`, and shows `all` on request. */
 export const notesView = (
   brief: readonly Note[],
   clipping: readonly string[],
@@ -156,7 +159,10 @@ export const notesView = (
   };
 };
 
-/** A reader must still see that an answer is old or provisional. */
+/**
+ * Splits the notes on an answer's Tasks into `costs`, which the page folds away, and `origin`,
+ * which stays visible. A reader must always see that an answer is old or provisional.
+ */
 export const originOf = (answer: PrintableAnswer, now: Date): Pick<AnswerView, 'origin' | 'costs'> => {
   const notes = taskNotes(answer, now, { namesFlags: false });
   const costs = textsOf(notes.filter(({ code }) => code === 'task-cost'));
@@ -165,7 +171,10 @@ export const originOf = (answer: PrintableAnswer, now: Date): Pick<AnswerView, '
   return { origin: [...stored, ...textsOf(notes.filter(({ code }) => code !== 'task-cost'))], costs };
 };
 
-/** Adds a column "x clipped" for each column x whose intervals are far wider than when clipped. */
+/**
+ * Adds a column "x clipped" for each column x whose intervals are far wider than when clipped. A
+ * clipped value counts each person only up to the contribution bound.
+ */
 const withClippedColumns = (result: PrintableTable['result']): PrintableTable['result'] => {
   const { columns, rows } = result;
   const wideIndexes = [...columns.keys()].filter((i) => showsClipped(result, i));

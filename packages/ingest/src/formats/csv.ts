@@ -112,8 +112,9 @@ const endOfHeaders = (text: string, end: number, delimiter: string): number => {
   return [second, third].find((row) => row?.cells.some((cell) => /^\{["']ImportId["']/.test(cell)))?.end ?? end;
 };
 /**
- * R's write.table quotes a name before each row, and gives those no heading. Among commas, such a
- * row could as well have a number with a decimal comma.
+ * Whether each row begins with a quoted name that has no heading, as R's write.table writes it. In
+ * a comma-separated file this is never assumed, since the extra cell could come from a decimal
+ * comma.
  */
 const hasRowNames = (text: string, { cells, end }: ParsedRow, delimiter: string): boolean =>
   delimiter !== ',' &&
@@ -141,7 +142,10 @@ const headerCandidates = (text: string, delimiters: readonly string[]): HeaderCa
   return candidates;
 };
 
-/** `widest` is the most cells that any candidate has. */
+/**
+ * Whether a line has the width of the table below it, unlike a title above the header. `widest` is
+ * the most cells that any candidate has.
+ */
 const isAsWideAsTable = (text: string, { cells, end, delimiter }: HeaderCandidate, widest: number): boolean => {
   const below = firstRows(text, end, delimiter, 1)[0] ?? cells;
   const isMostlyFilled = cells.filter((cell) => !isBlank(cell)).length * 2 > cells.length;
@@ -172,7 +176,10 @@ const findHeader = (
     .toSorted((a, b) => b.score - a.score || a.linesAbove - b.linesAbove || b.cells.length - a.cells.length)[0];
 };
 
-/** One wanted name is not enough in a line that also has a number or an e-mail address. */
+/**
+ * Throws unless the header has a wanted name. `score` counts those names. A line that also has a
+ * number or an e-mail address may be a record, so it needs two.
+ */
 const assertHasWantedNames = ({ cells, delimiter, score }: ScoredHeader, wanted: readonly string[]): void => {
   const looksLikeRecord = cells.some((cell) => /^\d|@/.test(cell));
   const namesNeeded = looksLikeRecord ? 2 : 1;

@@ -132,7 +132,7 @@ export const inspectParquet = async (path: string): Promise<ParquetFacts> => {
   return { description, notes: [], columns };
 };
 
-/** The characters that text does not have, but nearly every hash. */
+/** Matches control characters. Text has none, while the bytes of nearly every hash include some. */
 export const CONTROL_CHARACTER = '[\\x00-\\x08\\x0e-\\x1f]';
 const SHORTEST_ID = 8;
 /**

@@ -20,7 +20,7 @@ export interface FileRows {
 export interface UnreadableCell {
   readonly problem: string;
 }
-/** A cell of a format that knows types, but not for whole columns. */
+/** A cell of JSON or Excel, where each cell has a type but a column has none. */
 export type TypedCell = string | number | boolean | Date | UnreadableCell | undefined;
 export interface TypedRow {
   readonly cells: readonly TypedCell[];
@@ -40,7 +40,8 @@ const widened = (before: string | undefined, next: string): string => {
 const textOf = (cell: TypedCell): string => {
   if (cell instanceof Date) return cell.toISOString().slice(0, 19).replace('T00:00:00', '').replace('T', ' ');
   if (cell === undefined || typeof cell === 'object') return '';
-  // Among texts, 1.234 could be taken for a thousand. A fourth place rules that out.
+  // The number 1.234 is written as 1.2340. In a column of text, its point could otherwise be taken
+  // for a thousands separator.
   return typeof cell === 'number' ? String(cell).replace(/^-?[1-9]\d{0,2}\.\d{3}$/, '$&0') : String(cell);
 };
 

@@ -1,13 +1,19 @@
-/** Surveys and registers write a missing number as -99 or 999, which parses like any other. */
+/**
+ * Finds numbers that probably stand for a missing value. Surveys and registers write codes such as
+ * -99 or 999, which parse like any other number.
+ */
 import { noteOf, type Note } from '@scs/protocol/core';
 import { rowsOf, type CountedValue } from './profile.ts';
 import { settingText } from './settings.ts';
 
 /** Matches the usual codes: -1 to -9, 7 to 9, and numbers such as 97, 999, -77, 888 and 99.9. */
 const CODE = /^(-\d|[789]|-?(9+[6-9]|7{2,}|8{2,}|9{2,}\.9+))$/;
-/** A code lies at least this many of the usual steps away from the other numbers. */
+/**
+ * A number stands apart if it lies so many steps outside the range of the usual numbers, which are
+ * those that don't match `CODE`. A step is the average distance between neighbouring usual numbers.
+ */
 const MIN_STEPS = 3;
-/** These limits are relative to the rows of an average usual number. */
+/** Limits on a suspect's rows, as multiples of the rows that a usual number has on average. */
 const RARE_BELOW = 0.1;
 const FREQUENT_ABOVE = 2;
 

@@ -1,6 +1,7 @@
 /**
- * Finds the column that names the person. Only a heading can say so, because an order's number is
- * as distinct as a person's. A wrong choice protects the wrong unit, so a doubt is a question.
+ * Finds the column that names the person, also called the subject. The guess rests on headings,
+ * because by their values an order's id and a person's id look alike. With the wrong column,
+ * privacy would protect orders instead of people, so any doubt becomes a question for the user.
  */
 import { basename } from 'node:path';
 import { sqlNameOf, wordsOf } from '../column-names.ts';
@@ -9,9 +10,15 @@ import { examplesOf, isPresent, type Sketch } from './profile.ts';
 
 interface SketchedColumn {
   readonly heading: string;
+  /**
+   * Counts from a sample. `rows` counts the filled cells. `distinct` counts the different cells of
+   * each file and adds them up, while `variety` counts them across all files.
+   */
   readonly profile: Sketch;
 }
-/** `isDoubt` says that some columns may name the person. */
+/**
+ * With a question, `isDoubt` is true if there are several candidates, and false if there is none.
+ */
 export type SubjectGuess<C> = { readonly column: C } | { readonly question: string; readonly isDoubt: boolean };
 
 export const PERSON =
@@ -69,6 +76,9 @@ const SERIAL = /^(\p{L}+[-_]?|0(?=\d{5}))\d+$/u;
 /** A link looks like Patient/7. */
 const ADDRESS_HASH_OR_LINK = /\S@\S|[\da-f-]{24}|^\p{L}+\/\S*\d/iu;
 
+/**
+ * Whether the cells look like ids: serial numbers with one prefix, or addresses, hashes or links.
+ */
 const hasReferences = (profile: Sketch): boolean => {
   const cells = examplesOf(profile).filter(isPresent);
   const prefixes = new Set(cells.map((cell) => SERIAL.exec(cell)?.[1]));

@@ -44,7 +44,10 @@ export const personKeyOf = (table: string, key: readonly string[], chosen?: stri
   return isPeople ? { scope, person } : undefined;
 };
 
-/** The same key under the names of a foreign key. Undefined if that lacks a part. */
+/**
+ * Translates a person's key to the columns of a table that refers to it. The foreign key's
+ * `columns[i]` refers to `to[i]`. Undefined if the foreign key lacks a part of the person's key.
+ */
 export const referringKey = (
   { scope, person }: PersonKey,
   { columns, to }: { readonly columns: readonly string[]; readonly to: readonly string[] },

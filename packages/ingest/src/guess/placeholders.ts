@@ -13,14 +13,20 @@ export interface CountedName {
 export const PLACEHOLDER_NAME =
   '^([0-]+(\\.0)?|-\\d{1,4}|9{4,}|(guest|gast|anon|anonymous|unknown|undefined|walk.?in|cash|no.?reply|no.?e?mail)(@.*)?|\\(not set\\))$';
 const USUAL = new RegExp(PLACEHOLDER_NAME, 'i');
-/** Ids may count from 0, so even a usual placeholder must stand out from the people. */
+/** A real person may have the id 0, so even a name that matches `USUAL` needs this many rows. */
 export const MIN_PLACEHOLDER_ROWS = 20;
-/** How many times a person's rows a placeholder must have: with a usual name, or any other. */
+/**
+ * A placeholder must have so many times the rows of a real person. The factor is lower for a name
+ * that matches `USUAL`.
+ */
 const TIMES_THE_NEXT = { usual: 2, other: 10 };
-/** Where names are of no help, a wholesale customer is likelier below this share of the rows. */
+/**
+ * A name that does not match `USUAL` also needs this share of all rows. With less, it is more
+ * likely a wholesale customer.
+ */
 const MIN_SHARE = 0.05;
 
-/** A whole key such as 2/0 ends with the customer's number. */
+/** Tests only the last part of a combined key such as 2/0, which is customer 0 of shop 2. */
 const isUsual = ({ name }: CountedName): boolean => USUAL.test(name.split('/').at(-1)!);
 const standsOut = ({ rows }: CountedName, other: CountedName | undefined, times: number): boolean =>
   rows >= Math.max(MIN_PLACEHOLDER_ROWS, times * (other?.rows ?? 1));
@@ -34,7 +40,10 @@ export const usualPlaceholdersAmong = (heaviest: readonly CountedName[]): Counte
   return heaviest.filter((one) => isUsual(one) && standsOut(one, person, TIMES_THE_NEXT.usual));
 };
 
-/** Like `usualPlaceholdersAmong`, and adds any other name with a crowd's share of `total` rows. */
+/**
+ * Like `usualPlaceholdersAmong`. It adds the most frequent other name, if that has a large share of
+ * the `total` rows and far more rows than the next.
+ */
 export const placeholdersAmong = (heaviest: readonly CountedName[], total: number): CountedName[] => {
   const [first, second] = heaviest.filter((one) => !isUsual(one));
   const isCrowd = first && second && first.rows >= MIN_SHARE * total && standsOut(first, second, TIMES_THE_NEXT.other);

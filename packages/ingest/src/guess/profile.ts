@@ -12,7 +12,10 @@ export interface CountedValue {
   readonly rowsByFile: readonly number[];
   /** At least so many people have the value. */
   readonly people: number;
-  /** The hashes of one or two of them. */
+  /**
+   * The least and the greatest hash of the people who have the value. Both are equal for one
+   * person.
+   */
   readonly persons: readonly bigint[];
 }
 /**
@@ -31,11 +34,14 @@ export interface Sketch {
   readonly rows: number;
   /** The number of different cells, summed over the files. */
   readonly distinct: number;
-  /** The number of different cells in all files together, or at least as many as a list holds. */
+  /**
+   * The number of different cells in all files together. Counting may stop once it exceeds the most
+   * values that a catalogue can list for a column (`MAX_LISTED_VALUES`).
+   */
   readonly variety: number;
 }
 export interface Profile extends Sketch {
-  /** The commonest values. A list that a catalogue can hold is complete. */
+  /** The commonest values. If the column has at most `MAX_LISTED_VALUES`, these are all of them. */
   readonly values: readonly CountedValue[];
   /** Whether two people of one file have the same cell. */
   readonly isShared: boolean;

@@ -6,7 +6,7 @@ import { AMBIGUOUS, dayFormatOf, DOUBTFUL_MARKERS, isAmount, MARKERS } from '../
 import { isMarker, isPresent } from './profile.ts';
 import { settingText, type MappingPreset, type Spelling } from './settings.ts';
 
-/** The evidence of a whole file, which settles what one column leaves open. */
+/** The conventions of a whole file. They decide where one column's cells allow two readings. */
 export interface Habits {
   readonly hasDecimalComma: boolean;
   readonly isDayFirst: boolean;
@@ -25,6 +25,7 @@ export interface WrittenColumn {
   readonly given: Spelling;
 }
 export interface Reading {
+  /** The settings that a mapping needs to parse the column, such as `decimal` or `dateFormat`. */
   readonly spelling: Spelling;
   /** Notes on what had to be guessed. They continue the sentence "column x ...". */
   readonly doubts: readonly Note[];
@@ -81,7 +82,10 @@ const PRODUCT_FORMATS = [
 ];
 /** The common ways to write a date that is not in ISO's form, most likely first. */
 export const DATE_FORMATS = [...TIMES.flatMap((time) => DAYS.map((day) => day + time)), ...PRODUCT_FORMATS];
-/** Each of those has two numbers, or a long one. This spares most texts the trial of them all. */
+/**
+ * A date in any of `DATE_FORMATS` has two numbers, or one of five digits or more. This quick test
+ * saves trying every format on other texts.
+ */
 const MAY_BE_DATE = /\d\D+\d|\d{5}/;
 const CLOCK = /\d+:[\d:.]+|(?<=[ -])\d\d?\.\d\d\.[\d.]+/;
 export const MAX_PLACES = 6;
@@ -114,7 +118,10 @@ export const habitsOf = (
   };
 };
 
-/** In a column that is no text, markers such as "?" are missing values of that column alone. */
+/**
+ * Lists markers such as "?" as missing values of this column, unless the whole file's markers
+ * include them. It is meant for numbers, dates and booleans, where a marker can't be real text.
+ */
 export const markedReading = ({ cells, habits, given }: WrittenColumn): Reading => {
   const newMarkers = cells.filter((cell) => isMarker(cell) && !habits.markers.includes(cell)).toSorted();
   const missing = [...(given.missing ?? []), ...newMarkers];
@@ -253,7 +260,7 @@ const fittingFormats = (cells: readonly string[]): string[] => {
   return Array.from(Map.groupBy(readable, dayFormatOf).values(), ([simplest]) => simplest!);
 };
 
-// ISO's form would take PM for a time zone.
+/** Excludes times that end in AM or PM, which the ISO parser would take for a time zone. */
 const areIsoDates = (cells: readonly string[]): boolean =>
   cells.every(cellReader({ kind: 'date' })) && !cells.some((cell) => / [AP]M$/i.test(cell));
 

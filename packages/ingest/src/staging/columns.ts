@@ -1,6 +1,8 @@
 /**
  * SQL that parses a field's cells, with the checks in the order in which they apply. Nothing is
  * truncated or guessed. A decimal is rounded to its places, and an amount if the mapping says so.
+ * Throughout, `cell` is an SQL expression and `type` is its DuckDB type. A number is stored as an
+ * integer, multiplied by 10 to the field's `scale`: with scale 2, 4.99 becomes 499.
  */
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import {
@@ -162,6 +164,11 @@ export const isInexactSql = (field: ImportField, cell: string, type: string): st
 export const currencySql = (cell: string): string =>
   `CASE WHEN try_cast(${cell} AS DOUBLE) IS NULL THEN regexp_extract(${cell}, ${quoteLiteral(CURRENCY_SIGN)}) END`;
 
+/**
+ * Reads a cell as text. The kind `name` is a person's id or a key, which must be present and must
+ * not have lost digits. A `part` is other text such as a further key column, and may have a
+ * fraction. An `address` is that of the data's producer.
+ */
 const textReader = ({ kind }: ImportField, cell: string, type: string): FieldReader => {
   const value = asText(cell, type);
   const missing: CellCheck = { reason: 'Missing', wrong: `${cell} IS NULL`, says: NOT_MISSING };
@@ -180,6 +187,7 @@ const textReader = ({ kind }: ImportField, cell: string, type: string): FieldRea
     checks.push({ reason: 'TypeInvalid', wrong, says: NOT_ROUNDED });
   }
   const max = kind === 'name' ? MAX_NAME_LENGTH : MAX_TEXT_LENGTH;
+  // In DuckDB, `strlen` counts bytes and `length` counts characters.
   checks.push({ reason: 'TooLong', wrong: `strlen(${value}) > ${max} AND length(${value}) > ${max}` });
   return { value, checks };
 };

@@ -1,6 +1,7 @@
 /**
- * Counts the values that questions will not see as they are stored
- * (`packages/ingest/src/findings.ts`).
+ * Counts the values that questions will not see as the file has them: those outside a column's
+ * range or list (its limits), and those that lose precision. `../findings.ts` writes the messages.
+ * The table `checked` has all rows of the file, and `staged` has the valid ones.
  */
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import {
@@ -48,6 +49,8 @@ export const findingOf = async (
     const outside = `(FROM ${from} WHERE ${column} NOT BETWEEN ${stored(limit.low)} AND ${stored(limit.high)})`;
     return limitFinding(limit, attribute, await tallyOf(sql, outside, column));
   }
+  // A partial list is meant to leave values out. Only near misses count then, such as "Coffee" for
+  // the listed "coffee".
   const folded = `regexp_replace(lower(value), ${quoteLiteral(NEGLIGIBLE)}, '', 'g')`;
   const isNear = limit.isPartial ? `${folded} IN ${listSql(limit.values.map(foldValue).map(quoteLiteral))}` : 'true';
   const isUnlisted = `value NOT IN ${listSql(limit.values.map(stored))} AND ${isNear}`;
@@ -71,6 +74,7 @@ const mayExceedSql = (attribute: ImportAttribute, limit: ValueLimit): string => 
 const suspectLimits = async (sql: Sql, attributes: readonly ImportAttribute[]): Promise<ReadonlySet<ValueLimit>> => {
   const limits = attributes.flatMap((attribute) => (attribute.limits ?? []).map((limit) => ({ attribute, limit })));
   if (limits.length <= MAX_NARROW_FIELDS) return new Set(limits.map(({ limit }) => limit));
+  // Each test gives its limit's index or NULL. The query collects the indexes as `place`.
   const tests = limits.map(({ attribute, limit }, i) => `CASE WHEN ${mayExceedSql(attribute, limit)} THEN ${i} END`);
   const rows = await sql.rows(
     `SELECT DISTINCT place FROM (SELECT unnest([${tests.join(', ')}]) AS place FROM staged) WHERE place >= 0`,

@@ -1,7 +1,7 @@
 /**
- * Reads a file's identifiers as digests (ADR 0080). The rules exist once, in JavaScript
- * (`packages/ingest/src/identifiers.ts`). SQL hashes the cells that are plainly in their normal
- * form.
+ * Hashes a file's identifiers, such as e-mail addresses, into the digests by which joins match
+ * people (ADR 0080). SQL hashes the cells that are plainly in their normal form. All other cells,
+ * called doubtful, go through JavaScript, because only `../identifiers.ts` has the rules.
  */
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import {
@@ -20,8 +20,9 @@ import { isPlainPhoneSql, needsNormalizingSql } from './name-sql.ts';
 import { asText, cellOf, readField, regexMatchSql, type FieldReader } from './columns.ts';
 
 /**
- * The temporary table of each identifier's distinct cells, with their digests or problems. `former`
- * is release 4's digest if that was another, and empty if that release stored none.
+ * The temporary table of each identifier's distinct cells. `written` is the cell, and `says` tells
+ * what was expected if the cell is invalid. `former` is the digest by the rules of release 4. It is
+ * NULL if that equals `digest`, and empty if that release stored none.
  */
 const DIGESTS = 'digests';
 const CELLS_PER_PAGE = 50_000;
@@ -85,7 +86,7 @@ export interface IdentifierInput {
 export interface DigestReader extends FieldReader {
   /** Brings the digests beside the cells. */
   readonly join: string;
-  /** The SQL expression of release 4's digest, if that is another for any cell. */
+  /** The SQL expression of release 4's digest. Undefined if no cell's digest has changed since. */
   readonly former: string | undefined;
 }
 
@@ -166,12 +167,14 @@ export const digestReaders = async (
 };
 
 /**
- * Throws ImportError if an identifier in `staged` stands for a crowd. Silently dropping it would
- * let one subject's records decide whether the others match (B7).
+ * Throws ImportError if too many people in `staged`, the file's valid rows, share an identifier.
+ * Silently dropping it would let one subject's records decide whether the others match (B7).
  */
 export const assertNoSharedIdentifier = async (sql: Sql, fields: readonly ImportField[]): Promise<void> => {
   for (const { name, from } of fields.filter(({ identifier }) => identifier)) {
     const digest = quoteIdentifier(name);
+    // The inner query has one row per digest and person, so the outer one counts people. `first` is
+    // the number of the first row with the digest.
     const [crowd] = await sql.rows(
       `SELECT min(first) AS first FROM (SELECT ${digest} AS digest, min(number) AS first FROM staged WHERE ${digest} IS NOT NULL GROUP BY digest, subject)
          GROUP BY digest HAVING count(*) > ${MAX_SHARING_SUBJECTS} ORDER BY 1 LIMIT 1`,

@@ -1,4 +1,7 @@
-/** Counts the values of a file's columns that map to no canonical attribute (rule S3). */
+/**
+ * Counts the filled cells of a file's local attributes, which are the columns that map to no
+ * attribute of the group's catalogue. A Vault may report roughly how complete they are (rule S3).
+ */
 import { LocalAttribute as Schema, type LocalAttribute } from '@scs/protocol/log';
 import type { TableColumn } from './table.ts';
 import type { Sql } from './database/sql.ts';

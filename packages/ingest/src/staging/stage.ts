@@ -31,7 +31,10 @@ export interface StagingRules extends Computing {
   /** Whether unread columns are ignored, counted (S3) or named in a note. */
   readonly others: 'ignore' | 'report' | 'note';
   readonly unmatched: 'refuse' | 'skip';
-  /** The lists and ranges were made from this very file, and inference has noted its doubts. */
+  /**
+   * Skips the warnings about the file's values. It is set if the table's lists and ranges were
+   * inferred from this very file, because the inference has already reported its doubts.
+   */
   readonly skipsFindings?: boolean | undefined;
   readonly csv?: Mapping['csv'];
   readonly sheet?: Mapping['sheet'];
@@ -45,14 +48,17 @@ export interface StagedFile {
    * The fields that the file has. They are the columns of `staged`, along with `number` (from 1).
    */
   readonly fields: readonly ExpectedField[];
-  /** Whether a subject or key was normalized. If so, `originalColumn` names them as written. */
+  /**
+   * Whether a subject or key was normalized. If so, `staged` also has the cells as written, in the
+   * columns that `originalColumn` names.
+   */
   readonly tidied: boolean;
   /** The fields whose columns are computed, each with the mapping's expression. */
   readonly computed: readonly { readonly field: string; readonly sql: string }[];
   readonly losses: readonly RejectedRows[];
   /** The rows that are left out, because their subject is a phone number that can't exist. */
   readonly impossible?: UnmatchedCount;
-  /** The identifiers that release 4 read otherwise in some cell. See `formerColumn`. */
+  /** The identifiers for which release 4 gave some cell another digest. See `formerColumn`. */
   readonly reread: readonly string[];
   readonly unread: readonly string[];
   readonly notes: readonly ImportNote[];
@@ -65,8 +71,9 @@ export interface StagedFile {
 const ATTRIBUTE_NAME = /^[a-z_]+\.[a-z_]+$/;
 
 /**
- * A file is imported only once, so a column that looks like an attribute is rejected rather than
- * skipped. It may be a typo, or belong to a later catalogue.
+ * Notes the columns that are not read. One that is named like an attribute, such as `purchase.day`,
+ * is refused if any field is optional. It may be a typo or belong to a later catalogue, and its
+ * values would be lost because a file is imported only once.
  */
 const unreadNotes = (columns: readonly TableColumn[], { expected }: StagingRules): readonly ImportNote[] => {
   const unread = columns.map(({ name }) => name);
@@ -103,7 +110,7 @@ interface ColumnUse {
   /** The fields that the file has. */
   readonly present: readonly { readonly field: ExpectedField; readonly column: TableColumn }[];
   readonly unread: readonly TableColumn[];
-  /** A file of consents has none. */
+  /** Whether any field fills an attribute (`field.of`). False for a file of consents. */
   readonly hasAttributes: boolean;
 }
 
@@ -178,6 +185,7 @@ const stagedViewSql = ({ hidden, isWhole }: CheckedRows, producer: string | unde
     FROM checked ${isWhole ? '' : 'WHERE wrong IS NULL'}`;
 };
 
+/** Describes each group of rejected rows. Its column `wrong` is an index into `faults`. */
 const lossesOf = ({ rejected, faults }: CheckedRows): RejectedRows[] =>
   rejected.map((row) => {
     const { field, reason, says } = faults[Number(row['wrong'])]!;

@@ -36,6 +36,7 @@ const offsetMicrosSql = (text: string): string => {
   const sign = part(1);
   const hours = part(2);
   const minutes = part(3);
+  // The sign is put before the factor as text. The '0' turns absent minutes into zero.
   return `(${sign} || '60000000')::BIGINT * (60 * ${hours}::BIGINT + ('0' || ${minutes})::BIGINT)`;
 };
 
@@ -84,6 +85,7 @@ export const timestampSql = (field: ImportField, input: CellSql): ParsedSql => {
   if (isTime(type)) return { value: `try_cast(${cell} AS TIMESTAMP)`, isMalformed: 'false' };
   const numericFormat = NUMERIC_DATE_FORMATS.get(field.dateFormat);
   if (numericFormat) {
+    // The cell counts units of `unit` milliseconds, and has the value `zero` at the start of 1970.
     const { zero, unit, instant } = numericFormat;
     const micros = `try(round((try_cast(${text} AS DOUBLE) - ${zero}) * ${unit})::BIGINT * 1000)`;
     const value = instant ? timeInZone(field, `make_timestamptz(${micros})`) : `try(make_timestamp(${micros}))`;
@@ -103,9 +105,9 @@ export const timestampSql = (field: ImportField, input: CellSql): ParsedSql => {
 };
 
 /**
- * An instant in UTC has its day in the mapping's time zone. So has a time with another offset, in
- * the field of a table's file. Any other time has the day as written. `day` and `time` are the cell
- * as written.
+ * Builds the SQL of a cell's day. If the field has a time zone, a time in UTC is converted to it
+ * first. A time with another offset is converted too, except in older catalogues
+ * (`movesEveryOffset`). Any other cell keeps its day. `day` and `time` are the cell as written.
  */
 const localDaySql = (field: ImportField, { text, type }: CellSql, day: string, time: string): string => {
   const { utc, other } = convertibleOffsets(field, type);

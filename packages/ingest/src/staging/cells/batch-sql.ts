@@ -1,7 +1,10 @@
 /**
  * Builds the columns that one batch of fields adds to the nested SELECTs of `checked.ts`. A column
  * is named after its role and the batch's first field, as in "tidy/age". Most cells are plainly
- * spelled: a fast path parses them into "plain/age", and the later layers skip them.
+ * spelled: a fast path parses them into "plain/age", and the later layers skip them. A batch holds
+ * fields that are parsed alike, so its SQL is written once, for the first field. `batch.map`
+ * applies an expression to each member. Within it, `batch.own` reads that member's part of an
+ * earlier column.
  */
 import { quoteIdentifier } from '@scs/protocol/core';
 import { NOT_MISSING, type CellProblem } from '../../fields.ts';
@@ -23,8 +26,12 @@ export interface FieldSql {
   readonly faults: readonly Fault[];
   readonly value: string;
   readonly flags: string;
-  /** The cell as text where it is more precise than its attribute, if it can be. */
+  /**
+   * Gives a text where storing the cell loses precision, and NULL elsewhere. It reads the column
+   * with the role `excess`. Undefined if the field can't lose precision.
+   */
   readonly precise: string | undefined;
+  /** Tests for values that are valid but suspicious, such as the day 1900-01-01. */
   readonly remarks: readonly Remark[];
 }
 
@@ -62,7 +69,8 @@ const unlessPlain = (plain: string | undefined, expression: string): string =>
   plain ? `CASE WHEN ${plain} IS NULL THEN ${expression} END` : expression;
 
 /**
- * Builds the fast path for plainly spelled cells. It excludes markers, which may look plain: -99.
+ * Builds the fast path for plainly spelled cells. It skips the markers of missing values, because
+ * one such as -99 would parse as a number.
  */
 const unmarkedPlainSql = (input: FieldInput): string | undefined => {
   const { field, type } = input;

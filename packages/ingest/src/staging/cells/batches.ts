@@ -9,6 +9,7 @@
 import { cellOf } from '../columns.ts';
 import type { FieldInput } from './inputs.ts';
 
+/** A file with more fields than this counts as wide. */
 export const MAX_NARROW_FIELDS = 32;
 /** Lists cost time for each row, so a file that is known to be longer is better off without. */
 const MAX_ROWS = 250_000n;
@@ -38,7 +39,10 @@ export class Batch {
     return this.#isList ? `list_transform(${cell}, lambda ${cell}, member_place: ${expression})` : expression;
   }
 
-  /** Builds the least of `expression` plus the member's offset. */
+  /**
+   * Builds the minimum, over all members, of `expression` plus that member's offset. `checked.ts`
+   * uses it to find the index of a row's first fault.
+   */
   least(expression: string, offsets: readonly number[]): string {
     if (!this.#isList) return `${expression} + ${offsets[0]}`;
     const withOffset = `${expression} + [${offsets.join(', ')}][member_place]`;
@@ -58,6 +62,7 @@ export class Batch {
 
 /** Returns a text that is equal for the attributes whose SQL differs in their names alone. */
 const batchKeyOf = ({ field, type }: FieldInput): string => {
+  // Only attributes (`of`) share a batch, and not those that need a reader of their own.
   const isAlone = !field.of || field.identifier !== undefined || field.read !== undefined;
   if (isAlone) return field.name;
   // These properties don't affect the shared SQL, so the comparison overwrites them.

@@ -18,6 +18,8 @@ import type { FieldInput } from './inputs.ts';
 import { notNullChecks } from './not-null.ts';
 import { currencyRemark, type Remark } from './remarks.ts';
 
+// Besides its value, a field may have these columns: the cell as written, the cell where storing it
+// loses precision, and an identifier's digest by the rules of release 4.
 export const originalColumn = (field: string): string => quoteIdentifier(`written/${field}`);
 export const preciseColumn = (field: string): string => quoteIdentifier(`precise/${field}`);
 export const formerColumn = (field: string): string => quoteIdentifier(`former/${field}`);
@@ -51,6 +53,7 @@ interface Layout {
   readonly nameFields: readonly FieldSql[];
   /** The fields whose cells may be more precise than is stored. */
   readonly preciseFields: readonly FieldSql[];
+  /** Tests for values that are valid but suspicious, such as the day 1900-01-01. */
   readonly remarks: readonly Remark[];
   readonly isView: boolean;
 }
@@ -135,6 +138,11 @@ const outermostColumns = ({ digests }: Pass, layout: Layout): string[] => [
   ...layout.remarks.map(({ ofRow }, i) => `${ofRow} AS ${remarkColumn(i)}`),
 ];
 
+/**
+ * Builds the statement that creates `checked`. From the innermost outwards, its SELECTs read the
+ * cells, parse the plainly spelled ones, tidy the other texts, flag what tidying found, parse and
+ * check the values, add the remarks, and name the final columns. `number` is the row's number.
+ */
 const createSql = (table: FileTable, pass: Pass, layout: Layout, wrong: FaultsSql): string => {
   const columnsOf = (name: keyof Layers): string[] => layout.batches.flatMap(({ layers }) => layers[name]);
   const layer = (name: keyof Layers, earlier = '*'): string => [earlier, ...columnsOf(name)].join(', ');

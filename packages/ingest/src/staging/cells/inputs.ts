@@ -78,7 +78,10 @@ export const keptRows = (table: FileTable, { where, missing }: Partial<Mapping>)
   return { ...uncounted, source: `(FROM ${table.source} WHERE ${isKeptSql(inputs)})` };
 };
 
-/** The values that mean "not deleted". A flag has a value in every row, and not all may delete. */
+/**
+ * The cells that mean "not deleted" if the mapping lists no values. Without them, a flag that is
+ * filled in every row would delete every row.
+ */
 const UNSET_FLAGS = "'false', 'f', 'no', 'n', '0'";
 /** Builds the condition under which a row is a deletion. */
 export const deletedSql = ({ deleted }: Partial<Mapping>, column = 'deleted'): string => {

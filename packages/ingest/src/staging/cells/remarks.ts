@@ -1,4 +1,8 @@
-/** Finds values that map but may not mean what is stored, in the pass that checks the cells. */
+/**
+ * Builds remarks, which are tests for cells that are valid but may be misread, such as the day
+ * 1900-01-01 or amounts in several currencies. They run in the pass that checks the cells, and lead
+ * to notes for the user.
+ */
 import { quoteLiteral } from '@scs/protocol/core';
 import { cellNote, currenciesNote, type CellNote } from '../../notes.ts';
 import { INSTANT_TYPE, isTime, type ImportField } from '../../fields.ts';
@@ -41,8 +45,9 @@ const hasTimeOfDaySql = (cell: string, type: string): string | undefined => {
 };
 
 /**
- * Builds the SQL of the cell as text where it is more precise than its attribute, if it can be.
- * The times of dates are only counted, so their text is empty.
+ * Builds SQL that is NULL unless storing the cell loses precision. For a decimal with too many
+ * places, it gives the cell as text. For a date with a time of day, it gives an empty text, because
+ * those are only counted. Undefined if neither applies to the field.
  */
 export const tooPreciseSql = (field: ImportField, type: string, value: string): string | undefined => {
   const cell = cellOf(field.name);
@@ -53,7 +58,10 @@ export const tooPreciseSql = (field: ImportField, type: string, value: string): 
   return hasTime === undefined ? undefined : `CASE WHEN ${hasTime} AND ${value} IS NOT NULL THEN '' END`;
 };
 
-/** With more different days in the far future, the dates have been shifted there. */
+/**
+ * De-identified data may have real dates that were shifted into the far future. If a column has
+ * more different days there than this, they don't count as placeholders.
+ */
 const MAX_FUTURE_PLACEHOLDERS = 3;
 /** Counts days such as 1900-01-01 and 9999-12-31, which often stand for "none". */
 const placeholderRemark = (field: ImportField, day: string): Remark => {

@@ -70,7 +70,8 @@ const termOf = (cell: string, { type }: TableColumn, { missing }: Computing, att
   }
   // NA may be real text, but it is no number and no time.
   const numberOrTime = unlessMarker([...MARKERS, ...DOUBTFUL_MARKERS]);
-  // The question mark makes the cast fail on a number with a decimal point.
+  // This turns 1.234,50 into 1234.50. Any other text gets a question mark, so that the later cast
+  // fails on a number with a decimal point.
   const commaNumber = `(CASE WHEN ${regexMatchSql(cell, DECIMAL_COMMA_NUMBER)} THEN translate(${numberOrTime}, ',.', '.') ELSE ${numberOrTime} || '?' END)`;
   return {
     sql: unlessMarker(MARKERS),
@@ -96,7 +97,11 @@ const typeOf = async (sql: Sql, value: string, rows: string): Promise<string> =>
   return String(row!['type']);
 };
 
-/** Reads the list in which an expression's value lies, so that a failure differs from NULL. */
+/**
+ * Returns the SQL of an expression's value and of its failure. `list` holds `try([value])`, which
+ * is NULL if the expression failed and [NULL] if its value is NULL. A float that is not finite
+ * counts as a failure too.
+ */
 const unwrappedSql = (list: string, type: string): Pick<TableColumn, 'sql' | 'failed'> => {
   if (!isFloat(type)) return { sql: `${list}[1]`, failed: `(${list} IS NULL)` };
   const failed = `(${list} IS NULL OR isfinite(${list}[1]) IS FALSE)`;

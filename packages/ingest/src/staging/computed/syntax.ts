@@ -36,6 +36,7 @@ const typeName = ({ id, type_info: size }: z.infer<typeof Type>): string =>
   size ? `${id}(${size.width},${size.scale})` : id;
 
 const withPoint = (unscaled: string, scale: number): string => `${unscaled.slice(0, -scale)}.${unscaled.slice(-scale)}`;
+/** DuckDB gives a decimal as its digits and a scale. The digits 5 with scale 2 become "0.05". */
 const Constant = z.object({ type: Type, value: z.string().optional() }).transform(({ type, value }): Expression => {
   const scale = Number(type.type_info?.scale ?? 0);
   const text =
@@ -97,7 +98,7 @@ const Failure = z.object({ error_message: z.string() });
 const numbersAsText = (_: string, value: unknown, context?: { readonly source?: string }): unknown =>
   typeof value === 'number' ? context?.source : value;
 
-/** A call takes two levels of the tree. */
+/** The deepest nesting of DuckDB's JSON tree. Each nested function call adds two levels. */
 const MAX_DEPTH = 120;
 const isDeeper = (tree: unknown, levels: number): boolean =>
   typeof tree === 'object' &&

@@ -31,7 +31,7 @@ export const kindOf = (type: string): Kind => {
 };
 
 const MAX_WIDTH = 256;
-/** A checked division repeats its divisor, so nested ones double the length. */
+/** `division` writes its divisor twice, so each nested division can double the SQL's length. */
 const MAX_SQL_LENGTH = 100_000;
 
 /** A number loses the trailing zeros of its fraction: 1.50 becomes 1.5, and 17.0 becomes 17. */
@@ -229,8 +229,8 @@ const TRANSLATIONS = new Map([...Object.entries(OPERATORS), ...FUNCTIONS]);
 const WIDER: Readonly<Record<string, string>> = { 'DECIMAL(18,3)': 'DECIMAL(38,10)', FLOAT: 'DOUBLE' };
 
 /**
- * Builds the operand of a cast. DuckDB would read the texts 12.1 and 1_2 as 12, and so make one
- * person of several.
+ * Builds the operand of a cast. A text that is cast to an integer must be a whole number. DuckDB
+ * would read both 12.1 and 1_2 as 12, which could merge the ids of different people.
  */
 const castInput = (term: Term, type: string): string =>
   term.kind === 'text' && isInteger(type)

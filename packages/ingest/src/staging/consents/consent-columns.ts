@@ -1,4 +1,8 @@
-/** Parses and checks the columns of a file of consents: subject, usage, state and time (C4). */
+/**
+ * Parses and checks the columns of a file of consents: subject, usage, state and time (C4).
+ * `offsets` lists the UTC offsets of the file's time zone, and is undefined if no zone was named.
+ * Around a clock change, a local time has two possible offsets, the `least` and the `most`.
+ */
 import { DAY_MS, quoteLiteral } from '@scs/protocol/core';
 import { consentKinds } from '@scs/protocol/resources';
 import { EARLIEST_TIME, REAL_TIME_EXPECTED } from '../../consent-mapping.ts';

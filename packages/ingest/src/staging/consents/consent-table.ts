@@ -64,7 +64,10 @@ const isoTimeOf = (text: string, format: string): string => {
 /** Maps the name of a column in the file to its name and type in the table `exported`. */
 type Cells = ReadonlyMap<string | undefined, { readonly name: string; readonly type: string }>;
 
-/** Gives the first of these columns that a row has filled, as text. `none` matches empty ones. */
+/**
+ * Gives the time in the first of these columns that a row has filled, as text. A cell that matches
+ * the pattern `none`, such as "never", counts as empty.
+ */
 const firstTimeSql = (
   { timeFormat }: ConsentMapping,
   cells: Cells,
@@ -83,7 +86,10 @@ const firstTimeSql = (
   return `coalesce(${[...times, 'NULL::VARCHAR'].join(', ')})`;
 };
 
-/** Gives `granted`, `revoked`, `unknown` for a word that the mapping lacks, or NULL for silence. */
+/**
+ * Gives a row's state: `granted`, `revoked`, `unknown` for a word that the mapping lacks, or NULL
+ * if the row states nothing or its word is ignored.
+ */
 const statedSql = (mapping: ConsentMapping, cells: Cells, column: string | undefined): string => {
   if (column === undefined) return `nullif('${mapping.defaultState ?? ''}', '')`;
   const { granted, revoked, ignored } = statesOf(mapping);
@@ -119,7 +125,8 @@ const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageR
       ${firstTimeSql(mapping, cells, mapping.revokedAt, NO_END)} AS end_text
     FROM exported WHERE ${isOfUsage}`;
 
-  // The instants serve only to judge the bounds. Staging parses and checks the text that is chosen.
+  // The bounds are `validFrom` and `revokedAt`. Times are parsed here only to judge a bound that
+  // the mapping has. Staging later parses and checks the text that is chosen as the row's time.
   const instantOf = (text: string, bound: unknown): string => (bound ? earliestSql(text, offsets) : 'NULL::BIGINT');
   const instants = `SELECT *,
       ${instantOf('start_text', mapping.revokedAt)} AS start_ms,

@@ -26,7 +26,7 @@ export interface Sql {
   sums(sql: string, values: Values, visit: (number: number, sum: bigint) => void): Promise<void>;
   /** Appends complete rows to a table, without parsing or planning a statement. */
   append(table: string, rows: readonly (readonly SqlCell[])[]): Promise<void>;
-  /** Marks a transaction that writes beside the writer. */
+  /** Set in a transaction of the Vault's `writeAside`, during which other writes go on. */
   readonly isAside?: true;
 }
 

@@ -20,13 +20,20 @@ export const linksToSql = ({ fields, key }: Pick<StoredLink, 'fields' | 'key'>, 
     .map((field, i) => `${field} = ${fieldsSql(key, to)[i]}`)
     .join(' AND ');
 
-/** Adds `subject` to the rows. It is NULL unless the row's key leads to exactly one person. */
+/**
+ * Adds `subject`, the person, to the rows `r` by following their link to `parentRows`. The subquery
+ * `p` has each parent key whose rows all belong to one person. For any other key, `subject` is
+ * NULL.
+ */
 export const withOwnersSql = (link: StoredLink, rows: string, parentRows: string): string =>
   `SELECT r.*, p.subject FROM ${rows} r LEFT JOIN (
      SELECT ${fieldsSql(link.key).join(', ')}, min(o.subject) AS subject FROM ${parentRows} o
      GROUP BY ALL HAVING min(o.subject) = max(o.subject)) p ON ${linksToSql(link, 'r', 'p')}`;
 
-/** A bridge table has several rows for a key. A step keeps only the nth, to find one at most. */
+/**
+ * Returns the rows that one step of a path joins. A bridge table, as in a many-to-many relation,
+ * has several rows per key. The step keeps only the nth of them, so the join finds at most one.
+ */
 const stepRowsSql = ({ key, nth }: LinkPath['steps'][number], rows: string): string => {
   if (!nth) return rows;
   const place = `row_number() OVER (PARTITION BY ${fieldsSql(key).join()} ORDER BY ${fieldsSql(nth.order).join()})`;

@@ -1,4 +1,8 @@
-/** Resolves links into row numbers, for a Vault and for a trial. */
+/**
+ * Resolves links (foreign keys) into the numbers of the rows that they lead to, for a Vault and for
+ * a local trial. The links lead to tables without people, such as a list of products. A step is one
+ * such link, and `rowField(step)` names the column that holds its row number.
+ */
 import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { ROW_FIELD, rowField, type LinkedFile, type LinkStep } from '@scs/protocol/sql';
@@ -8,16 +12,19 @@ import { withLinkedSql } from './link-sql.ts';
 
 export const ROW = quoteIdentifier(ROW_FIELD);
 
-/** Returns a subquery of a table without people. Its column `ROW` has different numbers above 0. */
+/** Returns a subquery of a table without people. Its column `ROW` has unique numbers above 0. */
 export type NumberedRows = (table: string) => string;
 
-/** Removes repeated steps, and sorts the others so that their order depends on them alone. */
+/** Removes repeated steps, and sorts the rest so that the order of the input does not matter. */
 export const distinctSteps = (steps: readonly LinkStep[]): LinkStep[] =>
   [...new Map(steps.map((step) => [rowField(step), step]))]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([, step]) => step);
 
-/** The links from a table to tables without people, as far as `fieldsOf` has both their ends. */
+/**
+ * Returns the links from the table `home` to tables without people. A link is left out unless
+ * `fieldsOf` lists its columns in both tables.
+ */
 export const declaredSteps = (
   catalogue: Catalogue,
   home: string,
@@ -41,8 +48,9 @@ export const withRowNumbersSql = (rows: string, steps: readonly LinkStep[], numb
 
 /**
  * Writes one field of a linked table by row number, with NULL for row 0, and returns the number of
- * rows. The file has no dictionary, so its uncompressed size bounds the bytes that a slice must
- * decode (B4).
+ * rows. With `step`, the field is the row number in a further table. The file has no dictionary, so
+ * its uncompressed size bounds the bytes that a slice, the Vault's enclave for a Task, must decode
+ * (B4).
  */
 export const writeLinkedFile = async (
   sql: Sql,

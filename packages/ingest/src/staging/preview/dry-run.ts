@@ -44,7 +44,10 @@ const sampledFile = (run: DryRun) => ({
   sampleParquet: () => withOpenTable(run, {}, firstRows),
 });
 
-/** Builds the SQL of the rows that become records, once `repeatedKeys` has run. */
+/**
+ * Builds the SQL of the rows that become records. `repeatedKeys` must have created the table
+ * `repeats`, which has the `number` of each row that is dropped for repeating a key.
+ */
 export const recordsSql = (rows: string, mapping: Mapping): string =>
   `(FROM ${rows} ANTI JOIN repeats USING (number) WHERE NOT ${deletedSql(mapping)})`;
 
@@ -57,7 +60,8 @@ const dryRunResultOf = async (
   const first = await sql.rows(`SELECT COLUMNS(*)::VARCHAR FROM (FROM ${rows} ORDER BY number LIMIT ${SHOWN_RECORDS})`);
   const keyed = staged.fields.some(({ name }) => name === 'key');
   const repeated = keyed ? await repeatedKeys(sql, staged, rows, mapping) : { duplicates: 0, shared: undefined };
-  // The key's rules decide about its repeats and deletions.
+  // This checks a table that allows one row per person. Rows with the same key count as one,
+  // because the mapping's rules for keys handle them. A mapping with deletions skips the check.
   const distinct = keyed
     ? `(SELECT subject, min(number) AS number FROM ${rows} GROUP BY subject, ${wholeKeySql(staged)})`
     : rows;

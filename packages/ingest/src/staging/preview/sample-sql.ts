@@ -79,7 +79,10 @@ const isVerbatimSql = (files: readonly SourceFile[], columns: readonly SampledCo
 export const valueColumnsSql = (files: readonly SourceFile[], columns: readonly SampledColumn[]): string =>
   `${isVerbatimSql(files, columns)} AS is_verbatim, if(is_verbatim, cell, ${normalizeNameSql('cell')}) AS value`;
 
-/** Builds a row's `name`, and from that column the person's hash and the test that there is one. */
+/**
+ * Builds three SQL expressions. `name` reads the person's id from a row. `person` hashes it, and
+ * `isNamed` tests that it is present. Both expect the first to be selected as the column `name`.
+ */
 export const personSql = (
   files: readonly SourceFile[],
   subject: SourceColumn | undefined,
@@ -118,7 +121,9 @@ export const valueCountsSql = (cells: string, people: string, files: readonly So
 /**
  * Finds the commonest shapes, such as 99.99, each with examples and with its column's totals.
  * Nearly every free text has a shape of its own, and DuckDB can't spill lists of examples to disk.
- * So the commonest shapes are chosen first, and only they get examples.
+ * So the commonest shapes are chosen first, and only they get examples. `counted` has each distinct
+ * value with its shape, `totals` sums up each column, and `commonest` has the chosen shapes. The
+ * examples are the least value, the greatest, and some picked by their hashes.
  */
 export const commonestShapes = (cells: string): RankedQuery => ({
   select: `WITH counted AS MATERIALIZED (SELECT *, hash(${SHAPE}) AS shape FROM (

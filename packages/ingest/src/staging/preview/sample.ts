@@ -43,7 +43,10 @@ const MAX_CELLS = 5_000_000;
 const SAMPLE = 'inference_sample';
 /** Each different cell of each column and file, with its rows and people. */
 const TALLY = 'inference_tally';
-/** A value in one of so many rows is always in a profile, since it may be a code such as -99. */
+/**
+ * In the tally, a value that fills more than one in this many rows ranks first. It may be a code
+ * such as -99, which a profile must not miss.
+ */
 const FREQUENT_ONE_IN = 500;
 
 /** Returns the file's columns, each with its settings. */
@@ -187,8 +190,9 @@ export class Sample implements AsyncDisposable {
   }
 
   /**
-   * Profiles of these columns follow all rows from now on, so they miss no value. Their counts of
-   * people are lower bounds, which tell whether a listable value has `enough` people.
+   * Counts the cells of these columns in the whole files, so that later profiles miss no value.
+   * Their counts of people are then lower bounds. They serve to tell whether a value has `enough`
+   * people to be listed in the catalogue.
    */
   async countAllRows(subject: SampledColumn, columns: readonly SampledColumn[], enough: number): Promise<void> {
     for (const file of this.#files.keys()) {
@@ -208,8 +212,9 @@ export class Sample implements AsyncDisposable {
   }
 
   /**
-   * Counts exactly the people of values just below `enough`. The tally's `seen` is a bitmap of
-   * hashed people, in which two may share a bit.
+   * Counts people exactly for the values whose estimate is below `enough` but at least half of it.
+   * The estimate is the number of bits in the tally's `seen`, and is too low if two people share a
+   * bit.
    */
   async #recounted(column: SampledColumn, values: readonly Row[] = []): Promise<readonly Row[]> {
     if (!this.#tallied || values.length > MAX_LISTED_VALUES) return values;
@@ -226,7 +231,7 @@ export class Sample implements AsyncDisposable {
     return values.map((row) => ({ ...row, ...exact.find(({ digest }) => digest === row['digest']) }));
   }
 
-  /** The people who have most rows, in falling order. It follows the whole files. */
+  /** Returns the `people` names with the most rows in the whole files, in falling order. */
   async mostRowsBy(subject: SampledColumn, people: number): Promise<CountedName[]> {
     const counts = this.#tallied
       ? [`SELECT file, value AS name, n FROM ${TALLY} WHERE place = ${this.#place(subject)}`]
@@ -239,7 +244,8 @@ export class Sample implements AsyncDisposable {
       `SELECT arg_max(name, n) AS spelling, max(n) AS most FROM (${counts.join(' UNION ALL ')}) WHERE ${isPresentSql(this.#files, 'name')}
          GROUP BY lower(name) ORDER BY most DESC, spelling LIMIT ${people}`,
     );
-    // The tally leaves out the people with one row, who may be millions.
+    // The tally leaves out the people with one row, who may be millions. Nameless entries with one
+    // row take their place.
     return Array.from({ length: this.#tallied ? people : rows.length }, (_, i) => ({
       name: (rows[i]?.['spelling'] as string | undefined) ?? '',
       rows: Number(rows[i]?.['most'] ?? 1),
@@ -298,7 +304,10 @@ export class Sample implements AsyncDisposable {
     return `FROM (${source}) WHERE is_verbatim OR ${isPresentSql(this.#files, 'value')}`;
   }
 
-  /** One value more than a list can hold shows that a column has too many. */
+  /**
+   * Builds the query for each column's commonest values. It takes one more than a catalogue can
+   * list, which shows whether a column has too many.
+   */
   #commonestValues(cells: string): RankedQuery {
     const limit = MAX_LISTED_VALUES + 1;
     if (!this.#tallied)
