@@ -43,11 +43,11 @@ export const answerName = (task: string): string => `${task}-result`;
 const printAnswer = async ({ settings, genesis }: Group, step: Step, proof: TaskProof): Promise<Answer> => {
   const options = { keys: keysOf(settings), findGenesis: () => Promise.resolve(genesis) };
   const json = await resultFileOf(proof, { ...options, format: 'json' }, settings.now());
-  // Some models are no table.
+  // Some models cannot be printed as a table. They throw a `Usage` error, and get no CSV file.
   const csv = await resultFileOf(proof, { ...options, format: 'csv' }, settings.now()).catch(ignoring('Usage'));
-  const ofResult = warningsAmong(json.notes);
-  const ofPlan = step.warnings.filter(({ text }) => !ofResult.some((one) => one.text.includes(text)));
-  const warnings = [...ofPlan, ...ofResult];
+  const resultWarnings = warningsAmong(json.notes);
+  const planWarnings = step.warnings.filter(({ text }) => !resultWarnings.some((one) => one.text.includes(text)));
+  const warnings = [...planWarnings, ...resultWarnings];
   const printed = JSON.parse(json.content.toString()) as object;
   const whole = JSON.stringify({ ...printed, signer: { task: step.name, warnings } }, null, 2);
   return {

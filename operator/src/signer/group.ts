@@ -1,4 +1,7 @@
-/** The signer's access to the masters' cluster, where it acts as `kubectl symphony` does. */
+/**
+ * The signer's access to the masters' cluster, where it acts as `kubectl symphony` does. A step is
+ * the signer's record of one Task that it has signed on behalf of a user.
+ */
 import { connect, Kubeconfig, loadGenesis, taskFrom, type KubeAccess } from '@scs/client/cluster';
 import { ignoring, readPublicFile, readSeed, ScsError, type SettingName, type Settings } from '@scs/client/core';
 import { checkResultKey, failedChecks, readProof, verifyProof, type TaskProof } from '@scs/client/tasks';

@@ -1,6 +1,7 @@
 /**
- * The limits of fee and privacy budget. They count what the signer has authorized, because the
- * charge in a status is only one master's word.
+ * Checks the signer's limits on fees and privacy budget. A Task counts with the maximum that the
+ * signer has authorized. The actual charge in its status is not used, because a single master
+ * writes that status and may lie.
  */
 import { ScsError } from '@scs/client/core';
 import { DAY_MS, formatEpsilon, formatSym, parseEpsilon, parseSym, rhoOfEpsilon } from '@scs/protocol/core';
@@ -16,7 +17,10 @@ export interface Spending extends Cost {
 const fitsFee = (costs: readonly Cost[], limit: bigint): boolean =>
   costs.reduce((sum, { maxFee }) => sum + parseSym(maxFee), 0n) <= limit;
 
-/** A Task costs epsilon^2 / 2 of rho, and rho adds up. */
+/**
+ * Epsilons are added up as rho, the unit of privacy budgets: a Task costs epsilon^2 / 2. For
+ * example, four Tasks at epsilon 1 just fit a limit of 2.
+ */
 const fitsEpsilon = (costs: readonly Cost[], limit: bigint): boolean =>
   costs.reduce((sum, { epsilon }) => sum + rhoOfEpsilon(parseEpsilon(epsilon)), 0n) <= rhoOfEpsilon(limit);
 

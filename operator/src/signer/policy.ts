@@ -1,6 +1,8 @@
 /**
- * Decides whether a listed user created a Task. The Task itself proves nothing, because its creator
- * chose all of it but the time. The admission policy must have been in force at that time.
+ * Decides whether a Task was created by one of the users listed in the signer's chart. An admission
+ * policy keeps all others from creating unsigned Tasks. A Task's fields prove nothing, because its
+ * creator chose all of them except the creation time. So the signer checks that the policy was in
+ * force at that time.
  */
 import { ScsError } from '@scs/client/core';
 import { API_VERSION } from '@scs/protocol/resources';
@@ -75,7 +77,8 @@ export const inForceSinceMs = async (installation: Installation): Promise<number
 
 /** Throws ScsError unless a listed user created the Task. */
 export const checkCreator = async (installation: Installation, task: KubeObject): Promise<void> => {
-  // In this order, a policy that changes in between is too young for the Task.
+  // Probe first, and read the policy's age second. If the policy changes in between, it is then
+  // newer than the Task, and the Task is refused.
   await probePolicy(installation);
   if (createdAtMs(task) >= (await inForceSinceMs(installation))) return;
   throw new ScsError(

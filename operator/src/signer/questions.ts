@@ -4,6 +4,10 @@
  *     accept -> sign and record -> send -> wait -> verify -> write the Secret
  *                      ^                             |
  *                      `---- found keys or bounds ---'
+ *
+ * A question is the signer's record of an unsigned Task that a user has applied. Its steps are the
+ * signed Tasks that the signer sends to the masters. Early steps may find the keys of a GROUP BY or
+ * contribution bounds. Only the last step, which has `answers` set, gives the answer.
  */
 import { ScsError } from '@scs/client/core';
 import { questionId } from '@scs/client/submit';
@@ -26,7 +30,7 @@ export interface Signer extends Installation {
   readonly records: Records;
   /** Questions are signed one at a time, so that two can't both take the rest of a day's limit. */
   readonly signing: ConcurrencyLimiter;
-  /** The names of the Tasks that wait for their turn to be checked. */
+  /** The names of old, finished Tasks, which `checkInTurns` rechecks one at a time. */
   readonly finished: Set<string>;
   readonly events: EventRecorder;
   readonly clock: Clock;
@@ -52,12 +56,14 @@ const markSent = ({ records }: Signer, question: Question): Promise<Question> =>
   records.save({ ...question, steps: question.steps.map((step) => ({ ...step, unsent: undefined })) }, question);
 
 /**
- * Records that a listed user asks this question, so that later changes of the policy don't matter.
+ * Checks that a user listed in the signer's chart created the Task, and records that. Later changes
+ * of the admission policy then don't matter.
  */
 const accept = async (signer: Signer, task: AppliedTask, known: Question | undefined): Promise<Question> => {
   const { namespace, name, uid: taskUid } = task.metadata;
   if (known && known.taskUid === taskUid) return known;
-  // A restored Task may be older than the restored policy. It needs no proof if all is paid for.
+  // A Task from a backup may be older than the restored policy, and would fail `checkCreator`. The
+  // check is skipped once the answering step is sent, because nothing more will be paid.
   const isPaid = known?.steps.some(({ answers, unsent }) => answers && unsent === undefined);
   if (!isPaid) await checkCreator(signer, task);
   const question: Question = known ?? {

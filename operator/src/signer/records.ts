@@ -1,6 +1,9 @@
 /**
  * The signer's write-ahead log, with one Secret for each question. Masters have no rights on
  * Secrets, and a record has no owner, so it outlives its Task and the chart's release.
+ *
+ * A question is an unsigned Task that a user has applied. The signer records each Task that it
+ * signs for a question before it sends that Task.
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';

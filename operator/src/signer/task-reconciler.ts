@@ -28,7 +28,10 @@ const pauseMs = ({ phase, latest }: Progress, ageMs: number): number => {
   return Math.min(maxMs, minMs + ageMs / ageDivisor);
 };
 
-/** A finished Task of this age is checked only in turns with all others. */
+/**
+ * A finished Task of this age is not polled. It joins `signer.finished`, whose Tasks are rechecked
+ * one at a time.
+ */
 const OLD_MS = 3_600_000;
 /** Node fires a longer timer at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -103,7 +106,8 @@ const tryToAdvance = async (signer: Signer, name: string, task: AppliedTask): Pr
 };
 
 const deleteExpired = async (signer: Signer, task: AppliedTask, { phase }: Progress): Promise<void> => {
-  // A failure is not verified, so its Task may yet have a result.
+  // The signed Tasks are deleted only after a verified answer. The signer does not verify a
+  // reported failure, so a signed Task that seems to have failed may still have a result.
   if (phase === 'Ready') await deleteSteps(signer, task);
   await signer.cluster.delete(refOf(task), { uid: task.metadata.uid });
 };

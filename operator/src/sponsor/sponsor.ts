@@ -31,7 +31,10 @@ export interface SponsorOptions {
   readonly minimum: bigint;
 }
 
-/** A page signs within a second, so only abandoned transactions are pushed out. */
+/**
+ * Limits the transactions that await a signature. A person's web page signs within a second, so
+ * only abandoned transactions are evicted.
+ */
 const MAX_PREPARED = 256;
 const OUTAGES = new Set(['ChainUnreachable', 'ChainBusy', 'ChainMalformed']);
 

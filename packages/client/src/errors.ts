@@ -18,6 +18,7 @@ export class ConnectionFailure extends ScsError {
 
 /** Too few Vaults can answer, but some can. A study takes no partial answer. */
 export class PartialQuorum extends ScsError {
+  /** The message for a study, without the advice to lower the quorum. */
   readonly inStudy: string;
   constructor(fault: string, answering: number) {
     super('QuorumUnreachable', `${fault} Wait, or ask for a partial answer with a quorum of ${answering} (--quorum).`);
@@ -25,7 +26,10 @@ export class PartialQuorum extends ScsError {
   }
 }
 
-/** For a command that has made the kubeconfig itself. */
+/**
+ * Returns the message without the advice to check the kubeconfig, for a caller that knows the
+ * kubeconfig to be right.
+ */
 export const withoutKubeconfigAdvice = (error: ScsError): string =>
   error instanceof ConnectionFailure ? error.problem : error.message;
 
@@ -34,7 +38,10 @@ export const relayedError = (code: string, message: string): ScsError => new Scs
 
 export const messageOf = (cause: unknown): string => (cause instanceof Error ? cause.message : String(cause));
 
-/** For `catch`: gives undefined for a ScsError with one of the codes, or for any without codes. */
+/**
+ * Returns a `catch` handler that turns a ScsError with one of `codes` into undefined, and rethrows
+ * other errors. If no codes are given, it ignores every ScsError.
+ */
 export const ignoring =
   (...codes: readonly ErrorCode[]) =>
   (cause: unknown): undefined => {

@@ -13,8 +13,9 @@ export interface Rules extends RulesInForce {
 export type RulesReader = (settings: Settings, genesis: Genesis) => Promise<RulesInForce>;
 
 /**
- * Keeps the last policy if the same group seems to have an older one. The policy of the genesis
- * also stands in where only the request for the policy has failed.
+ * Keeps the last known policy if the new reading of the same group has an older version. This
+ * happens when only the request for the policy fails, because the reader then falls back to the
+ * policy of the genesis.
  */
 const withNewerPolicy = (rules: Rules, last: Rules): Rules => {
   const hasGoneBack =

@@ -1,6 +1,13 @@
 /**
  * A submitter's session with one group: it quotes, asks, opens and verifies. The commands, the
  * console, `serve` and the library all ask through it (ADR 0066). Its methods throw ScsError.
+ *
+ * - A report is the planned statements of one SQL text.
+ * - A quote is a question's price and budget. Its `obstacle` is the error that asking would throw.
+ * - An answer is stored if earlier Tasks hold it, and is then free.
+ * - The cap limits what this session may spend, and `Tally` counts against it.
+ * - A fit estimates a model. It is a lookalike if it matches people across Vaults, and then runs as
+ *   one join. Any other fit runs as a training, in rounds.
  */
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import { affiliationInGenesis } from '@scs/protocol/governance';
@@ -62,7 +69,7 @@ export interface SessionOptions {
   readonly cap?: Cap | undefined;
   /** Asks no cluster. Such a session can only quote, from a genesis file. */
   readonly offline?: boolean;
-  /** Reads the rules in force. The plugin's own also heeds --catalogue. */
+  /** Reads the rules in force. The plugin passes a reader that also honours --catalogue. */
   readonly rules?: RulesReader;
   /** Gives the access through which Tasks are created, and stored ones are found. */
   readonly connect?: typeof connect;
@@ -112,7 +119,10 @@ interface GroupAccess {
 
 /** The rules in force are cached for this long. */
 const RULES_MS = 60_000;
-/** A Task that is paid for under outdated rules would not be found again. */
+/**
+ * The rules may be at most this old before a payment. A Task that is planned under outdated rules
+ * would not be found later as a stored answer.
+ */
 const RULES_BEFORE_PAYING_MS = 5_000;
 const versionOf = ({ catalogue, policy }: Rules): string => `${semanticVersion(catalogue)} ${policy.version}`;
 
@@ -135,6 +145,7 @@ const readQuoteContext = async (
   let context = await reportQuoteContext(report, rules.policy, terms, kube);
   context = await withAbsentSites(context, report.tables, rules.catalogue, kube);
   const reachableCluster = kube && rules.isCurrent ? settings : undefined;
+  // With the feature `cellLosses`, a Task can release how much clipping took from each cell.
   const hasCellLosses = await groupHas(reachableCluster, rules.genesis, 'cellLosses').catch(withoutFeature);
   context = withCellLosses(context, hasCellLosses);
   return withOwnRules(context, report, { kube, keys, now: settings.now() });
@@ -204,8 +215,8 @@ export class Session {
       ...rules,
       ...settings,
       kube,
-      // A request that is cut off may still create the Task, and the next question would not see
-      // it in time.
+      // Tasks are created without the caller's abort signal. An aborted request may still create
+      // the Task, and the next question would not see that Task in time.
       creator: this.#connect(this.#settingsIn({ namespace: options.namespace })),
       keys: keysOf(settings),
       opened: this.#opened,

@@ -17,9 +17,12 @@ export interface Settings extends GroupChoice {
   readonly text: (name: SettingName) => string | undefined;
   /** Reads an environment variable. An empty one counts as unset. */
   readonly variable: (name: string) => string | undefined;
-  /** These flags need a cluster, so that `genesis` beside them does not mean offline. */
+  /**
+   * Whether the flag is set. Both flags need a cluster, so with either of them `--genesis` does not
+   * mean offline.
+   */
   readonly flag: (name: 'budget' | 'dry-run') => boolean;
-  /** Is told of warnings and of progress. */
+  /** Receives each line of warnings and progress. */
   readonly err: (line: string) => void;
   readonly now: () => Date;
   readonly signal: AbortSignal;

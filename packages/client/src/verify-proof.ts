@@ -71,7 +71,8 @@ const withSqlCheck = async (
   if (hasBadManifest) return checks;
   const catalogue = catalogueOf(bundle, genesis);
   const place = training ? checks.length : checks.findIndex(({ name }) => name === 'plan') + 1;
-  // Only a fit's parent has the presentation, and only a round's spec is certified.
+  // A fit needs two Tasks here. Its parent has the annotation that says how to print the result,
+  // and its last round has the certified spec.
   const { metadata } = training?.parent ?? task;
   return checks.toSpliced(place, 0, await sqlCheck({ metadata, spec: task.spec }, catalogue));
 };

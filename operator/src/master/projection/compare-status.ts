@@ -35,6 +35,7 @@ const comparablePart = (status: Status): object => {
   const { proof: _proof, conditions, ...rest } = status;
   return { ...rest, ...(conditions && { conditions: conditions.toSorted((a, b) => (a.type < b.type ? -1 : 1)) }) };
 };
+/** Returns `wanted` without those newer fields and conditions that `found` lacks. */
 const withoutMissingNewerFields = (found: Status, wanted: Status): Status => {
   // Older builds give a Task no reason before it has a state.
   const newer = 'state' in wanted ? NEWER_FIELDS : [...NEWER_FIELDS, 'reason'];

@@ -1,5 +1,8 @@
 /**
  * Computes a task's conditions from its certified record alone. Every master therefore writes the
+ *
+ * A part is the record of one Vault's share in the task. A parent is a training, whose rounds run
+ * as tasks of their own. A `chainless` task belongs to a group without a chain, and pays no fee.
  * same conditions and can repair another master's (rules N6, T6).
  */
 import { explain, type Rejection } from '@scs/protocol/core';

@@ -2,6 +2,8 @@
  * Lists the Vaults that hold a domain's slots, for `kubectl get domains` (rule B1). A Vault holds a
  * slot while it serves the domain. A removed Vault keeps it until its spending is replenished.
  * Details are left out where they would make the Kubernetes object too large.
+ *
+ * A slot, which the status calls a place, is one of the limited positions for Vaults in a domain.
  */
 import type { Policy } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';

@@ -27,6 +27,7 @@ const usagesOf = ({ domains }: VaultRecord, domain: string): readonly Usage[] =>
  */
 type Allies = (taker: string) => readonly string[];
 const alliesIn = (state: State, genesis: Genesis): Allies => {
+  // Allies share a limit only from the protocol version that has the feature `lastingShares`.
   if (!has(state, 'lastingShares')) return (taker) => [taker];
   // An actor's side is its own address, its former ones, and that of its enterprise.
   const actorsBySide = new Map<string, string[]>();

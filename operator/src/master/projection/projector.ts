@@ -49,7 +49,10 @@ export interface ProjectorOptions extends Omit<TaskReconcilerOptions, 'genesis' 
   /** How long a follower waits before it checks an object. */
   readonly followMs?: number;
 }
-/** The key `patrol` stands for a tick of the resync queue. */
+/**
+ * The key `patrol` stands for a tick of the resync queue. The others are `task/UID` and
+ * `object/KIND/NAME`.
+ */
 type ProjectionKey = 'patrol' | `task/${string}` | `object/${string}/${string}`;
 
 /** A task has the same key in the work queue and in the log's state. */

@@ -1,6 +1,6 @@
 /**
- * Computes the conditions by which Helm and Flux judge a Task. Their library kstatus takes
- * Reconciling for progress and Stalled for failure. Exactly one of the three is true.
+ * Computes the three conditions by which Helm and Flux judge a Task. Their library kstatus reads
+ * Ready as success, Reconciling as progress and Stalled as failure. Exactly one condition is true.
  */
 import type { Condition, TaskState, TaskStatus } from '@scs/protocol/resources';
 import { coverageOf, coverageWarning, type TaskRecord } from '@scs/protocol/task';
@@ -61,7 +61,10 @@ export const readinessConditions = (record: TaskRecord): Condition[] => {
   });
 };
 
-/** Returns the status of a Task that is not in the log. Only an invalid spec never gets there. */
+/**
+ * Returns the status of a Task that is not in the log. A Task with an invalid spec is Stalled,
+ * because it can never be admitted. Any other Task is Reconciling.
+ */
 export const unadmittedStatus = (why: ConditionReason, createdAt: string | undefined): TaskStatus => {
   const accepted = unadmittedCondition(why, createdAt);
   const trueType = why.reason === 'SpecInvalid' ? 'Stalled' : 'Reconciling';

@@ -19,6 +19,7 @@ const withTimes = (status: TaskStatus, times: ReadonlyMap<string, string | undef
 const timesIn = (status: TaskStatus | undefined) =>
   new Map(status?.vaults?.map(({ vault, releasedAt }) => [vault, releasedAt]));
 
+/** Copies the release times that the Task's current status shows into the wanted status. */
 export const withShownTimes = (wanted: TaskStatus, shown: TaskStatus | undefined): TaskStatus =>
   withTimes(wanted, timesIn(shown));
 

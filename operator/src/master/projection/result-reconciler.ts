@@ -86,8 +86,8 @@ type RepairFailure =
   /** A foreign ConfigMap has the result's name. */
   | 'name-taken'
   /**
-   * This master lacks the sealed result or its block. Another master writes the ConfigMap, or it is
-   * the only copy.
+   * This master lacks the sealed result, its block or the task's record. It leaves the ConfigMap
+   * alone, because another master can write it, or because it holds the only remaining copy.
    */
   | 'lacking'
   /** Somebody wrote a ConfigMap after it was read. */

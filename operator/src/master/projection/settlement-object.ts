@@ -1,7 +1,11 @@
 /**
- * Builds Settlement objects (rules P1, G7). There is one for each batch, from the time its first
- * task waits, and one for every other leaf that goes to the contracts. The state `verifying_inputs`
- * means that a batch is due but not decided: each master is rebuilding it from its own state.
+ * Builds Settlement objects (rules P1, G7). Each shows one leaf, an entry of the certified state
+ * that goes to the contracts. A leaf is a batch of tasks that settle together, or has another kind,
+ * such as node rewards. `record.leaf` names that other kind, while `sources.leaf(key)` returns any
+ * entry with its proof.
+ *
+ * A batch has an object as soon as its first task waits. The state `verifying_inputs` means that a
+ * batch is due but not decided: each master is rebuilding it from its own state.
  */
 import { formatSym, leafKinds, type LeafKind } from '@scs/protocol/core';
 import { batchKey, decodeBatch, decodeDividendRoot, decodeNodeRewards, settlementSums } from '@scs/protocol/economy';

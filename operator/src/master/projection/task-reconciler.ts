@@ -1,4 +1,8 @@
-/** Reconciles one Task's status and result ConfigMap with its decided record (rules N6, T7, T8). */
+/**
+ * Reconciles one Task's status and result ConfigMap with its decided record (rules N6, T7, T8).
+ * `object` is the Task in Kubernetes, and `record` is its entry in the masters' state. A training
+ * is the parent of its rounds, which run as Tasks of their own.
+ */
 import type { Policy } from '@scs/protocol/governance';
 import { API_VERSION, type TaskStatus } from '@scs/protocol/resources';
 import { isTerminal } from '@scs/protocol/rules';
@@ -37,7 +41,7 @@ export interface TaskReconcilerOptions extends ResultReconcilerOptions {
 
 /** A Task that is not in the log after this long gets a condition that says why. */
 const EXPLAIN_AFTER_MS = 5_000;
-/** A flood has thousands of waiting Tasks, so an old one is looked at less often. */
+/** Thousands of Tasks may wait at once, so the pause grows with a Task's age, up to this limit. */
 const MAX_EXPLAIN_PAUSE_MS = 60_000;
 const TRANSIENT_STATES: ReadonlySet<string> = new Set(['resolving', 'verifying']);
 

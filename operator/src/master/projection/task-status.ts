@@ -87,6 +87,7 @@ const suppressionOf = ({ minimumResultCardinality, overlapBound }: Plan): TaskSt
 const resultOf = (record: TaskRecord): TaskStatus['result'] => {
   if (isParent(record) && record.rejection) return undefined;
   const source = isParent(record) ? finalRound(record) : record;
+  // `profile` is set only in a pilot group. `readyAt` is set once the task is ready to be settled.
   const provisional = isParent(record) ? record.state !== 'completed' && !record.profile : record.readyAt === undefined;
   if (source?.sealedResult === undefined) return undefined;
   const result = { configMap: resultName(source.name), digest: source.sealedResult, provisional };
@@ -103,6 +104,7 @@ const MAX_MESSAGE_BYTES = 1024;
 /** Says why a Vault refused, or what it means that the result was made without it. */
 const vaultMessage = ({ state, refusal, enclave }: VaultPart, record: TaskRecord): string | undefined => {
   if (refusal?.message !== undefined) return refusal.message;
+  // `survivors` is set once the masters have decided which Vaults' outputs make up the result.
   if (state !== 'late' || !record.survivors) return undefined;
   const earnings = record.chainless ? '' : ', and earns nothing';
   const budget = enclave

@@ -13,7 +13,7 @@ export type RolloutStep =
   | { readonly kind: 'restart'; readonly master: number }
   | { readonly kind: 'wait'; readonly masters: readonly number[] };
 
-/** A master that fails soon after it became ready has not come back. */
+/** A master has settled once it has been ready for this long. It may still fail before that. */
 export const SETTLE_MS = 10_000;
 
 export interface RolloutHistory {
@@ -32,8 +32,9 @@ const needsRestart = (pod: MasterPod | undefined): boolean => pod !== undefined 
 export const hasMajority = (pods: Pods): boolean => pods.filter(isReady).length >= QUORUM;
 
 /**
- * A group without a majority has nothing to lose, and the upgrade may be its repair. If the
- * majority was lost on the way, the upgrade may be the cause, so one master must run it well.
+ * Whether to restart unready masters without waiting for the others, because the upgrade may repair
+ * a group that has no majority. If the group lost its majority during this rollout, the upgrade may
+ * be the cause. One upgraded master must then have settled first.
  */
 const mayUpgradeRepair = (pods: Pods, hadMajority: boolean): boolean => {
   if (hasMajority(pods)) return false;
@@ -50,8 +51,8 @@ export const decideRollout = (pods: Pods, { hasRestarted, hadMajority }: Rollout
     const awaited = hasRestarted ? unsettled : unready;
     return awaited.length > 0 ? { kind: 'wait', masters: awaited } : { kind: 'done' };
   }
-  // The one master that has not settled may itself go first. A rollback fixes a bad upgrade that
-  // way.
+  // A master may restart if all others have settled, even if it has not settled itself. A rollback
+  // can thus replace the master that a bad upgrade broke.
   const haveOthersSettled = (master: number): boolean => unsettled.every((other) => other === master);
   const restartable = mayUpgradeRepair(pods, hadMajority) ? unready : masters.filter(haveOthersSettled);
   const next = outdated.find((master) => restartable.includes(master));

@@ -5,6 +5,9 @@
  *
  * A leaf is a numbered decision that the masters have certified. It has landed once the contracts
  * have carried it out. The interface `Chain` describes each call.
+ *
+ * A root is the Merkle root of a list of dividends that producers may claim. When a root expires,
+ * its unclaimed rest rolls over: it returns to the dividend pot.
  */
 import { AccountAddress, MoveVector, U64, U8, type MoveValue } from '@aptos-labs/ts-sdk';
 import { stakeRoles, type Equivocation } from '@scs/protocol/economy';

@@ -57,7 +57,7 @@ const MARGIN = { percent: 150n, most: 1_200n };
  * at a higher gas price. One doubling is enough for the largest batch.
  */
 const MAX_DOUBLINGS = 3;
-/** No usable node lags for longer. */
+/** How long a known sequence number overrides a lower one. No usable node lags for longer. */
 const CONFIRMED_MS = 120_000;
 
 export class AptosSender {
@@ -117,7 +117,11 @@ export class AptosSender {
     }
   }
 
-  /** A node may lie, so a number that it has not confirmed for a while is given up. */
+  /**
+   * Adopts `next` as the account's next sequence number. A lower number usually comes from a
+   * lagging node, and is ignored. It is adopted once the higher number has gone unconfirmed for
+   * `CONFIRMED_MS`, because the higher number may have come from a lying node.
+   */
   #noteSequenceNumber(next: bigint): void {
     if (next < this.#sequenceNumber && Date.now() - this.#confirmedAt < CONFIRMED_MS) return;
     this.#sequenceNumber = next;

@@ -5,6 +5,10 @@
  *
  * An idle group reads rarely, and lets the decided reading grow old (ADR 0086). Its last reading is
  * kept as a spare, which goes into the same block as the next task.
+ *
+ * The decided reading is the latest one in the log, and the candidate is the one to propose next.
+ * The economy comprises bonds, minted SYM, and which of the masters' certified decisions (leaves)
+ * the contracts have carried out (landed).
  */
 import type { Genesis } from '@scs/protocol/governance';
 import { Command, type EconomyReading, type State } from '@scs/protocol/log';

@@ -1,7 +1,12 @@
 /**
  * The port to the settlement chain (rules K2, P3, P4). The rules decide what is settled, two
- * masters certify it and the contract checks it again. The submitter can neither change nor repeat
- * it.
+ * masters certify it and the contract checks it again. The master that sends the transaction can
+ * neither change nor repeat the settlement.
+ *
+ * - A leaf is a numbered, certified decision, such as a batch of tasks or a penalty.
+ * - A leaf has landed once the contracts have carried it out.
+ * - A root of dividends is the Merkle root of a list of amounts that producers may claim.
+ * - An expired root rolls over: its unclaimed rest returns to the dividend pot.
  */
 import type { Equivocation } from '@scs/protocol/economy';
 import type { CertifiedLeaf, LeafKind } from '@scs/protocol/core';
@@ -63,7 +68,10 @@ export interface EconomySnapshot {
   readonly bonded: Readonly<Record<string, bigint>>;
   /** For each kind, the last of the consecutive landed leaves from `from`, or `from` - 1. */
   readonly landed: Readonly<Record<LeafKind, bigint>>;
-  /** The end of the consecutive roots from `nextToRollOver` with nothing left, if there are any. */
+  /**
+   * The roots from `nextToRollOver` up to, but excluding, this number have nothing left to claim.
+   * Absent if there are no such roots.
+   */
   readonly rolledOverTo?: bigint;
 }
 

@@ -2,6 +2,8 @@
  * Builds and checks the economy part of `chain.observed` (rules K6, K7, N3, G3). One master reads
  * bonds, minting and landed leaves from the chain, and reports what has changed. The others compare
  * that claim with their own snapshot of the chain.
+ *
+ * A leaf is a numbered, certified decision, and has landed once the contracts have carried it out.
  */
 import { leafKinds, type LeafKind } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';

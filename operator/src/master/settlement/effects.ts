@@ -2,6 +2,9 @@
  * Carries out the log's decisions on the chain (rules P2, P3, P4, K6, K7, G4): it submits batches
  * and leaves, mints what is due and reports double votes. The primary does one item per lane at a
  * time, and a follower takes over after a delay. Every item is idempotent.
+ *
+ * A lane is the queue for one kind of item (`lanes.ts`). An item has landed once the contracts have
+ * carried it out.
  */
 import { backoffMs, errorFields, type Clock, type Logger } from '@scs/runtime';
 import type { Log } from '../log/log.ts';

@@ -37,6 +37,6 @@ export const equivocationIn = (
   const second = voteIn(sides.second, master);
   if (!first || !second) return undefined;
   const found: Equivocation = { master, votes: [first, second] };
-  const then = committeeIn(committee, first.head.generation); // A vote still counts against its author after a recovery.
-  return !then || equivocationFault(found, genesis, then) ? undefined : found;
+  const committeeOfVote = committeeIn(committee, first.head.generation); // A vote still counts against its author after a recovery.
+  return !committeeOfVote || equivocationFault(found, genesis, committeeOfVote) ? undefined : found;
 };

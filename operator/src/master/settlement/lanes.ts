@@ -115,7 +115,10 @@ const minting = (options: LanesOptions): SettlementLane => {
   };
 };
 
-/** Rolls expired roots of dividends over in order (K6). One that is not due waits an epoch. */
+/**
+ * Returns unclaimed dividends to the pot (K6). Dividends are published as numbered Merkle roots,
+ * and this lane takes them in order. A root that has not expired is tried again in the next epoch.
+ */
 export const rollOvers = (chain: Pick<Chain, 'rollOver'>): SettlementLane => {
   let nextRoot = 0n;
   let notDueInEpoch: number | undefined;
@@ -137,7 +140,10 @@ export const rollOvers = (chain: Pick<Chain, 'rollOver'>): SettlementLane => {
   };
 };
 
-/** Every master submits its own proofs. They need no vote, and no other may have them (G4). */
+/**
+ * Reports double votes (G4). Every master submits its own proofs, because a proof needs no
+ * certificate and the other masters might not have it.
+ */
 const accusations = (options: LanesOptions): SettlementLane => {
   const submitted = new Set<string>();
   const nameOf = ({ master, votes }: Equivocation): string => `equivocation/${votes[0].head.generation}/${master}`;

@@ -20,16 +20,22 @@ export interface Statement<R = Row> {
     readonly bound?: string;
   }[];
   readonly rows: readonly R[];
-  /** Only `sample_avg` and `sample_median` hold sampling. Beside other aggregates it is `mixed`. */
+  /**
+   * The errors that the confidence intervals allow for. Only those of `sample_avg` and
+   * `sample_median` include sampling error. A statement with these and other aggregates is `mixed`.
+   */
   readonly intervalsCover: 'noise' | 'sampling and noise' | 'mixed';
   readonly cells: number;
   /** The keys of each cell that is missing from `rows`, because too few people are in it. */
   readonly suppressed: readonly (readonly Key[])[];
-  /** A noised count of the people who added more than a bound. */
+  /** A noised count of the people who added more than a contribution bound, and were clipped. */
   readonly scaledDown: Estimate | null;
   /** In a join, the people who had more events than a row carries. Absent if nobody can. */
   readonly clipped?: Estimate;
-  /** The sums that notably include an estimate for such people: its share, from 0 to 1. */
+  /**
+   * The sums that include a notable estimate of what contribution bounds cut off. `share` is that
+   * estimate's part of the sum, from 0 to 1, and `people` is about how many people were clipped.
+   */
   readonly addedBack: readonly { readonly sum: string; readonly share: number; readonly people: number }[];
   /** For a top list, the indices of the rows that may not belong in it. */
   readonly uncertainRows?: readonly number[];
@@ -40,7 +46,7 @@ export interface Statement<R = Row> {
   readonly notes: readonly string[];
 }
 
-/** For a person who is in all Vaults that answer. */
+/** The differential privacy loss of a person who is in all Vaults that answer. */
 export interface PrivacyLoss {
   readonly epsilon: string;
   readonly delta: number;

@@ -22,12 +22,18 @@ export interface Explanation {
   readonly quorum: number;
   /** In SYM. */
   readonly price: string;
-  /** In each Vault: the most that it costs, your budget, and what is left of that. */
+  /** The privacy budget in each Vault, in rho (zero-concentrated differential privacy). */
   readonly budget: {
+    /** The most that the question costs. */
     readonly rho: number;
+    /** Your whole budget, until budgets are replenished. */
     readonly epochRho: number;
+    /** The part of your budget that is left. */
     readonly leftRho: number;
-    /** Present if the cost depends on the first Task, and earlier answers foretell it. */
+    /**
+     * The likely cost. Present if the cost depends on the first Task, and earlier answers predict
+     * it.
+     */
     readonly likelyRho?: number;
   };
   readonly privacyLoss: PrivacyLoss;

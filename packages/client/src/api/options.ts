@@ -48,20 +48,20 @@ export interface AskOptions extends WaitOptions {
   /** Waits for owners who must approve the statement, in place of throwing `ApprovalPending`. */
   readonly waitForApproval?: boolean | undefined;
   /**
-   * In percent of your budget. Without it, a question spends what an error of 5 %
-   * takes, and at most 10.
+   * The privacy budget to spend, in percent of yours. By default, a question spends enough for an
+   * error of 5 %, but at most 10 % of your budget.
    */
   readonly budget?: number | undefined;
   /** In place of `budget`: the epsilon of the whole report in each Vault, such as '0.5'. */
   readonly epsilon?: string | undefined;
   /**
-   * Spends what this error takes: a number in the unit of the counts and sums, or a share of a
-   * typical cell, such as '2%'. `budget` is then the limit.
+   * The target error: a number in the unit of the counts and sums, or a share of a typical cell,
+   * such as '2%'. The question spends enough to reach it, but at most `budget`.
    */
   readonly within?: number | `${number}%` | undefined;
   /**
-   * How many questions the budget that is left must serve. This one then takes at most four even
-   * shares, and is refused if they can't make it useful.
+   * The number of questions that your remaining budget must serve. This question then takes at most
+   * four times an equal share, and is refused if that is too little for a useful answer.
    */
   readonly questions?: number | undefined;
   /** The most that one person adds to a sum, by the name of the sum or of its column. */

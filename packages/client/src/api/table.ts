@@ -6,17 +6,20 @@ export interface Table {
   readonly description: string;
   /** The most Vaults that hold one person. */
   readonly overlapBound: number;
-  /** Vaults are to hold one row of each subject. */
+  /** Set if each Vault should hold only one row for each person (subject). */
   readonly onePerSubject?: true;
   /** The most rows of one person that answers count. */
   readonly maxRows?: number;
-  /** A statement joins it along a link. Its rows count as disclosed. */
+  /**
+   * Set if the rows belong to no person, and so count as disclosed. A statement joins such a table
+   * along a foreign key.
+   */
   readonly withoutPeople?: true;
   /** The other name of the column `subject`. */
   readonly subject?: string;
   /** The columns in which no two rows of a Vault agree. */
   readonly key?: readonly string[];
-  /** Its foreign keys. A row finds its person through the one with `owner`. */
+  /** The table's foreign keys. The key marked `owner` leads to the person whom a row is about. */
   readonly links?: readonly {
     readonly columns: readonly string[];
     readonly table: string;

@@ -1,6 +1,9 @@
 /**
  * Finds the status of each of an account's dividends on the chain, and builds the calls that
  * collect the open ones (rules K5, K6).
+ *
+ * Dividends are published as numbered Merkle roots. A claim is one leaf of a root, with its path.
+ * The account's owner gets the full amount only with a large enough bond (stake) as a producer.
  */
 import { MoveVector } from '@aptos-labs/ts-sdk';
 import { hex } from '@scs/protocol/core';
@@ -35,6 +38,7 @@ export interface AssessedClaim {
 interface Root {
   readonly root: string;
   readonly count: number;
+  /** The part of the root's total that is not paid out yet. */
   readonly left: bigint;
   /** Whether this owner gets a leaf's full amount (K5). */
   readonly full: boolean;
@@ -54,12 +58,12 @@ const rootOf = async (ledger: Ledger, owner: Owner, number: bigint): Promise<Roo
     ledger.view('dividends::root', [number], owner.point),
     ledger.view('dividends::terms', [number], owner.point),
   ]);
-  const [minimumBond, bondedBy, expiresAt] = terms.map(parseChainInteger) as [bigint, bigint, bigint];
+  const [minimumBond, bondDeadline, expiresAt] = terms.map(parseChainInteger) as [bigint, bigint, bigint];
   return {
     root: String(root).replace(/^0x/, ''),
     count: Number(parseChainInteger(count)),
     left: parseChainInteger(total) - parseChainInteger(paid),
-    full: !owner.expelled && owner.bonded >= minimumBond && (minimumBond === 0n || owner.since <= bondedBy),
+    full: !owner.expelled && owner.bonded >= minimumBond && (minimumBond === 0n || owner.since <= bondDeadline),
     expired: owner.point.seconds >= expiresAt,
   };
 };

@@ -142,7 +142,8 @@ export class Ledger {
   /** Searches the node's history for the first version at which the batch is settled. */
   async #settlingVersion(batch: bigint): Promise<bigint | undefined> {
     const info = await this.#info();
-    // The node goes on pruning meanwhile, and another behind its address may have kept less.
+    // A version in the searched range may turn out to be pruned. The node keeps pruning during the
+    // search, and another node behind the same URL may keep less history.
     let newestPruned = -1n;
     const isSettledAt = async (at: bigint): Promise<boolean> => {
       const next = await unlessStatus(PRUNED, this.#nextBatch(at));

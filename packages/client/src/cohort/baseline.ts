@@ -43,7 +43,10 @@ import {
 const MAX_LEVELS = 30;
 /** A number with more possible values is shown by its median. */
 const MAX_NUMBERED_LEVELS = 6;
-/** So many sums need as much budget as a comparison of risks. */
+/**
+ * A table's `weight` is its need for budget, where a comparison of risks has 1. This many sums make
+ * a weight of 1.
+ */
 const SUMS_PER_WEIGHT = 5;
 /** A forecast assumes so many people in each group, where nothing tells their number. */
 const ASSUMED_GROUP_SIZE = 1000;
@@ -185,6 +188,10 @@ const readTable = (design: TableDesign, statements: readonly AnsweredStatement[]
   };
 };
 
+/**
+ * Forecasts the 95 % margin of a count. The sums share the budget `rho` equally, and `unitNoise`
+ * gives the standard deviation of the noise that `draws` Vaults add to a count.
+ */
 const precisionText = (sumCount: number, groupCount: number, setting: ExpectedSetting): string => {
   const { rho, draws, people = ASSUMED_GROUP_SIZE * groupCount } = setting;
   const margin = Z95 * unitNoise(rho / sumCount, draws);

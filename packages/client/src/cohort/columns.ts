@@ -1,4 +1,7 @@
-/** Finds the columns that a spec names, and writes the statement that reads them by group. */
+/**
+ * Finds the columns that a study's analysis (its spec) names, and writes the statement that reads
+ * them by group. A cohort is the SQL statement that selects the study's people and their columns.
+ */
 import { decimalText, isNumber, pointsOf, toConstant, type PlannedRows, type RowColumn } from '@scs/planner';
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { CohortGroup } from '@scs/statistics/cohort';
@@ -76,8 +79,8 @@ export const groupsOf = (by: RowColumn, reference: string | undefined): Group[] 
 };
 
 /**
- * Writes the cohort as a subquery, grouped by person if necessary. Only a statement that shows one
- * row for each person has its bounds without an earlier Task.
+ * Writes the cohort as a subquery, grouped by person if necessary. With one row for each person,
+ * the contribution bounds follow from the columns' ranges, and no earlier Task has to find them.
  */
 const rowsSql = ({ source, subject, isPerPerson }: Cohort, read: readonly RowColumn[]): string => {
   const rows = `(\n${source.text.trim().replace(/;$/, '')}\n) cohort`;

@@ -1,4 +1,10 @@
-/** Plans the one statement that compares the risks, rates or means of a cohort's groups. */
+/**
+ * Plans the one statement that compares the risks, rates or means of a cohort's groups.
+ *
+ * The sums are centred: they add up each value's distance from the `middle` of its range. One
+ * person then adds at most `reach`, half of the range's width, and the noise grows with `reach`. A
+ * mean may also be winsorised, which clamps its values to a narrower range (`winsorising.ts`).
+ */
 import type { RowColumn } from '@scs/planner';
 import { centringOf } from '@scs/planner/formats';
 import type { Comparison, ComparisonSpec } from '@scs/statistics/cohort';
@@ -36,8 +42,9 @@ const ASSUMED_GROUP_SIZE = 1000;
 const SUMS_OF_RISK = 2;
 
 /**
- * A mean's sums share its budget in proportion to these weights. Squares only set the interval's
- * width. Beside winsorised sums, those of the whole range are a check and a fallback.
+ * A mean's sums share its budget in proportion to these weights. The squares get little, because
+ * they only set the interval's width. A winsorised mean also releases a sum and squares over the
+ * whole range, as a check and a fallback.
  * docs/reference/benchmarks.md has the widths and the coverage under these weights.
  */
 const MEAN_WEIGHTS = { sum: 1, leastCount: 0.2, squares: 0.2, fallbackSum: 0.15, fallbackSquares: 0.03 };
@@ -106,8 +113,9 @@ const groupShares = ({ by, groups }: ComparisonDesign, expected: Expectations): 
 /**
  * Returns the budget weight of each sum of a mean, in the statement's order.
  *
- * The count's noise enters a mean by the mean's distance from the middle of the range. Neyman's
- * allocation gives it a part in that proportion. An unknown mean is taken to lie nearest to zero.
+ * A mean is middle + centredSum / count, so the count's noise matters in proportion to the mean's
+ * distance from the middle. The count's weight is that distance over `reach` (Neyman allocation).
+ * An unknown mean is taken to be the point of the range that is nearest to zero.
  */
 const weightsOfMean = (design: ComparisonDesign, expected: Expectations): number[] => {
   const { middle, reach } = centringOf(rangeOf(design));
@@ -131,6 +139,8 @@ const noiseMarginOfTotal = (
   const { middle, reach } = centringOf(rangeOf(design));
   const meanFromMiddle = moments ? moments.mean - middle : reach;
   const countWeight = weights[0]!;
+  // This is the margin of a sum with weight 1 and bound 1. The centred sum has weight 1 and the
+  // bound `reach`. The count's variance is 1 / countWeight times that of such a unit sum.
   const marginPerUnit = Z95 * unitNoise(rho / total(weights), draws);
   return marginPerUnit * Math.sqrt(reach ** 2 + meanFromMiddle ** 2 / countWeight);
 };
@@ -200,7 +210,10 @@ export const planComparison = (
   return analysisOf(design, cohort, expected, sumWeights);
 };
 
-/** The statement that release 7 asked. Undefined for more than two groups, which it refused. */
+/**
+ * Plans the statement as release 7 of this software did. Returns undefined for more than two
+ * groups, which that release refused.
+ */
 export const planComparisonOfRelease7 = (
   spec: ComparisonSpec,
   cohort: Cohort,

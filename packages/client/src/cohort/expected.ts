@@ -50,8 +50,8 @@ const LEAST_SHARE = 0.005;
 /** Each value's share of the people. The values without a stated share divide the rest equally. */
 export const expectedShares = (column: RowColumn, values: readonly string[], expected: Expectations): number[] => {
   const stated = values.map((value) => {
-    const ofOnes = isBinary(column) && value === '1' ? expectedMoments(column, expected)?.mean : undefined;
-    return statedShare(expected, termName({ column: column.name, value })) ?? ofOnes;
+    const shareOfOnes = isBinary(column) && value === '1' ? expectedMoments(column, expected)?.mean : undefined;
+    return statedShare(expected, termName({ column: column.name, value })) ?? shareOfOnes;
   });
   const known = stated.filter((share) => share !== undefined);
   const defaultShare = Math.max(LEAST_SHARE, (1 - total(known)) / (values.length - known.length));
@@ -85,7 +85,11 @@ export const checkExpectations = (cohort: Cohort, expected: Expectations = {}): 
 export const isLongTailed = ({ mean, deviation }: ExpectedMoments, { low, high }: Interval): boolean =>
   deviation > Math.min(mean - low, high - mean);
 
-/** The variance of a mean's noise over that of its sampling, up to a common factor. */
+/**
+ * A mean's noise variance divided by its sampling variance, up to a factor that all outcomes share.
+ * The sum's noise grows with `reach`, half of the range's width. The count's noise matters by the
+ * mean's distance from the `middle` of the range.
+ */
 const varianceRatio = ({ mean, deviation }: ExpectedMoments, range: Interval): number => {
   const { middle, reach } = centringOf(range);
   return (reach ** 2 + (mean - middle) ** 2) / deviation ** 2;
@@ -94,7 +98,10 @@ const varianceRatio = ({ mean, deviation }: ExpectedMoments, range: Interval): n
 /** The default weights suit a risk of a fifth, which a fit's forecast assumes too. */
 const USUAL_RATIO = varianceRatio({ mean: 0.2, deviation: 0.4 }, { low: 0, high: 1 });
 
-/** How many times the usual budget an outcome needs, for noise to widen its interval as little. */
+/**
+ * Returns the multiple of the usual budget at which noise widens this outcome's interval by the
+ * same factor as it widens that of a risk of a fifth.
+ */
 export const outcomeNeed = (moments: ExpectedMoments | undefined, range: Interval): number =>
   moments ? varianceRatio(moments, range) / USUAL_RATIO : 1;
 
@@ -105,8 +112,9 @@ export const weakestPair = ([reference = 1, ...others]: readonly number[]): [num
 ];
 
 /**
- * How many times the budget of two equal groups these groups need. The noise's variance falls as 1
- * / n^2, and sampling's as 1 / n.
+ * Returns the budget that groups with these shares need, as a multiple of that for two equal
+ * groups. In a group of n people, the noise's variance falls as 1/n^2 and the sampling variance as
+ * 1/n. `ratioOf` divides the two for the difference between groups with the shares a and b.
  */
 export const groupsNeed = (shares: readonly number[]): number => {
   const ratioOf = (a: number, b: number): number => (1 / a ** 2 + 1 / b ** 2) / (1 / a + 1 / b);

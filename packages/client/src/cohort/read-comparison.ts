@@ -1,4 +1,8 @@
-/** Turns a comparison's noised sums into its estimates and warnings. */
+/**
+ * Turns the noised sums of a comparison between a cohort's groups into estimates and warnings. Each
+ * group gets a risk, rate or mean. A contrast is the difference and the ratio of two groups. A
+ * winsorised outcome is clamped to narrower limits, which lowers its noise.
+ */
 import { noteOf, type Note } from '@scs/protocol/core';
 import type { RowColumn } from '@scs/planner';
 import { NOT_NEGATIVE } from '@scs/statistics/answer';
@@ -28,14 +32,14 @@ export interface ComparisonDesign {
   readonly by: RowColumn;
   readonly outcome: RowColumn;
   readonly time: RowColumn | undefined;
-  /** It is 1 unless the measure is a rate. */
+  /** A rate counts the events in this many units of time. It is 1 for other measures. */
   readonly per: number;
   readonly groups: readonly Group[];
   readonly measure: Measure;
   readonly winsorising: Winsorising | undefined;
   /** Whether the statement counts the people who lack a value, as the group NULL. */
   readonly countsLeftOut: boolean;
-  /** Whether the file says what to expect of the outcome. */
+  /** Whether the study's file says what to expect of the outcome. */
   readonly isExpected: boolean;
 }
 
@@ -71,6 +75,7 @@ const chooseLimits = ({ winsorising }: ComparisonDesign, sumsByGroup: readonly (
   return { isExpectationUnmet: true };
 };
 
+/** Returns a function from a normal quantile z to the quotient's interval, times `factor`. */
 const scaledInterval = (quotient: Quotient, factor: number): ScoreInterval | null => {
   const unscaled = scoreInterval(quotient);
   if (!unscaled) return null;
@@ -135,7 +140,10 @@ export const inconclusiveNote = (terms: readonly string[], remedy = 'Give this s
 /** A mean within this part of its range's end suggests many zeros, as a campaign's revenue has. */
 const NEAR_END = 0.01;
 
-/** Expectations set no limits on such an outcome, so they would not lower its noise. */
+/**
+ * Whether the group's mean lies very near an end of the range. A long-tailed outcome is never
+ * winsorised, so advising the user to state expectations would not lower its noise.
+ */
 const seemsLongTailed = ({ values: { low, high } }: RowColumn, { estimate }: ComparedGroup): boolean =>
   estimate !== null && Math.min(estimate.value - low, high - estimate.value) < NEAR_END * (high - low);
 

@@ -65,6 +65,7 @@ const locateCell = ({ statement }: AnsweredStatement, value: string | null): { c
 /** The people and the aggregates of a statement of `groupedSql`. Null for a suppressed group. */
 export const sumsIn = (answered: AnsweredStatement, group: { readonly value: string | null }): ReleasedSum[] | null => {
   const answer = answered.answers[0]!;
+  // A cell in which no sum stands out from the noise is faint, and counts as suppressed.
   const { sums } = withoutFaintCells(answer, levelsOf(answer));
   const { cell, cellCount } = locateCell(answered, group.value);
   const people = sums[0]!.values[cell];

@@ -35,7 +35,10 @@ import {
 import { isKnownSql, levelSql, rangeText } from './columns.ts';
 import { centredSumSql, uncentredSum, sumOfSquaredDeviations, squaresSql } from './sums.ts';
 
-/** A variable's aggregates in one group, and the group's size by all other sums. */
+/**
+ * A variable's aggregates in one group. `size` estimates the group's number of people from other
+ * sums than the variable's own, so its noise is independent.
+ */
 export interface VariableSums {
   readonly sums: readonly ReleasedSum[];
   readonly size: Noised;
@@ -128,7 +131,10 @@ export const sharesVariable = (column: RowColumn, levels: readonly string[]): Va
 
 type Quartiles = Record<'median' | 'lowerQuartile' | 'upperQuartile', Estimate>;
 
-/** The values come from the damped counts, and the intervals from the released ones. */
+/**
+ * Estimates the quartiles from damped counts, in which bins that seem to hold only noise are
+ * shrunk. The confidence intervals come from the counts as they were released.
+ */
 const quartilesOf = ({ values: { type, points } }: RowColumn, histogram: Histogram): Quartiles => {
   const { numbers, edges } = histogram.released;
   const damped = histogram.damped();

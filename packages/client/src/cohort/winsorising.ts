@@ -1,6 +1,9 @@
 /**
  * The noise of a mean grows with its column's range. If a study expects far narrower values, a
  * comparison also releases the winsorised sums (Tukey 1962), and uses them if the data agree.
+ *
+ * Winsorising clamps each value to narrower limits. `whole` is the column with its declared range,
+ * and `limited` is the clamped column. An arm is one of the compared groups.
  */
 import type { RowColumn } from '@scs/planner';
 import { deltaMethod, type Moments, type Noised } from '@scs/statistics/cohort';
@@ -11,20 +14,26 @@ import { sumOfSquaredDeviations, uncentredSum, type Summand } from './sums.ts';
 /** Three deviations on each side hold all but 0.3 % of a normal distribution. */
 const LEAST_DEVIATIONS = 3;
 /**
- * A limit at k deviations shifts a mean by at most 1 / (4k) of them (Scarf 1958). So k grows with
- * the root of the people, as in Catoni (2012), and the bias shrinks with the standard error. With
- * this divisor, it starts to grow at 2,300 people.
+ * A limit at k standard deviations shifts a mean by at most 1 / (4k) standard deviations (Scarf
+ * 1958). So k grows with sqrt(people), as in Catoni (2012), and that bias shrinks with the standard
+ * error. With this divisor, k exceeds `LEAST_DEVIATIONS` from about 2,300 people on.
  */
 const ROOT_PEOPLE_PER_DEVIATION = 16;
 /** The two further sums cost budget, so the limits must leave at most this part of the range. */
 const WORTHWHILE_PART = 0.6;
-/** An arm that lies nearer to a limit has over 2 % of its people beyond it, if they are normal. */
+/**
+ * An arm's mean must lie this many standard deviations inside each limit. Any nearer, over 2 % of
+ * normally distributed values would lie beyond the limit.
+ */
 const LEAST_ROOM_DEVIATIONS = 2;
 /** If less of the expected variance lies within the limits, the tails carry the mean. */
 const LEAST_VARIANCE_KEPT = 0.5;
 /** Noise alone puts an arm's two means this far apart once in 370 answers. */
 const DISAGREEING_DEVIATIONS = 3;
-/** Noise of half the standard error widens an interval by 12 %, which is worth no bias. */
+/**
+ * Noise of half the standard error widens an interval by only 12 %. Up to that much noise,
+ * winsorising is not worth its bias.
+ */
 const SLIGHT_NOISE = 0.5;
 
 export interface Winsorising {
@@ -55,8 +64,8 @@ export const winsorisingOf = (whole: RowColumn, expected: Expectations): Winsori
 };
 
 /**
- * Picks the people and the winsorised sums. An arm's sums are its people, the two of the whole
- * range, and the two within the limits.
+ * Picks the count and the winsorised sums from an arm's sums, which are in this order: people, sum,
+ * squares, winsorised sum, winsorised squares.
  */
 export const limitedSums = ([people, _sum, _squares, ...limited]: readonly Noised[]): Noised[] => [people!, ...limited];
 
@@ -74,15 +83,16 @@ export const isPreciseWithout = ({ whole, expectedVariance }: Winsorising, arm: 
 
 /** Whether an arm's sums show no sign that the limits cut off much. */
 export const fitsLimits = ({ whole, limited, expectedVariance }: Winsorising, arm: readonly Noised[]): boolean => {
+  // Each `.deviation` below is the standard deviation of an estimate's noise.
   const plain = momentsOf(whole, arm).mean;
   const { mean, variance } = momentsOf(limited, limitedSums(arm));
   const meansAgree =
     Math.abs(plain.value - mean.value) <= DISAGREEING_DEVIATIONS * Math.hypot(plain.deviation, mean.deviation);
   const keepsVariance = variance.value + Z95 * variance.deviation >= LEAST_VARIANCE_KEPT * expectedVariance;
-  const deviation = Math.sqrt(Math.max(expectedVariance, variance.value - Z95 * variance.deviation));
+  const spreadOfValues = Math.sqrt(Math.max(expectedVariance, variance.value - Z95 * variance.deviation));
   const room = Math.min(
     limited.values.low > whole.values.low ? mean.value - limited.values.low : Infinity,
     limited.values.high < whole.values.high ? limited.values.high - mean.value : Infinity,
   );
-  return meansAgree && keepsVariance && room >= LEAST_ROOM_DEVIATIONS * deviation;
+  return meansAgree && keepsVariance && room >= LEAST_ROOM_DEVIATIONS * spreadOfValues;
 };

@@ -1,6 +1,9 @@
 /**
- * `fit --clip`: a first Task finds a limit for each number, as it does for a report's means and
- * deviations. The limits then stand in the signed statement, as if the user had written them.
+ * Implements `fit --clip`, which narrows the ranges of a model's numeric columns to lower the
+ * noise.
+ * 1. A first Task, the search, releases a noised histogram of each column's magnitudes.
+ * 2. A limit is chosen for each column from its histogram.
+ * 3. The fit runs on a statement that clips to these limits, as if the user had written them.
  */
 import { formatEpsilon, formatSym, noteOf, parseSym, quoteIdentifier, type Note } from '@scs/protocol/core';
 import {
@@ -60,7 +63,8 @@ const clippableColumns = (rows: PlannedRows, options: FitOptions): RowColumn[] =
 
 /**
  * The search measures a value as `factor * (value - origin)`. The origin is the point of the range
- * that is nearest to zero. The factor stretches a short range, which a report would skip.
+ * that is nearest to zero. The factor is a power of ten that stretches the range to at least twice
+ * `WIDE_RANGE`, because a report seeks no bound within a narrow range.
  */
 const scalingOf = ({ values: { low, high } }: RowColumn): { origin: number; factor: number } => ({
   origin: Math.min(Math.max(0, low), high),
@@ -93,7 +97,10 @@ const clippedStatement = (unclipped: SqlSource, rows: PlannedRows, limits: Limit
   return selectFrom(unclipped, [quoteIdentifier(rows.subject), ...list]);
 };
 
-/** A report of these sums needs bounds, and its search for them gives the histograms. */
+/**
+ * Writes a report that sums each scaled column. Only its first Task runs, which releases the
+ * histograms from which a report would choose its contribution bounds.
+ */
 const searchStatement = (unclipped: SqlSource, columns: readonly RowColumn[]): SqlSource => {
   const sums = columns.map((column, i) => {
     const { origin, factor } = scalingOf(column);
@@ -122,15 +129,16 @@ const findHistograms = async (
     onQuote: undefined,
   };
   const { preparation } = await fitter.quote(search, searchOptions);
-  // With stored histograms the fit may be stored too, and then nothing stands in its way.
+  // `preparation.bounds` is the Task that must still find histograms. Without it, they are stored.
+  // The fit may then be stored and free too, so the quote's obstacle to paying is ignored.
   if (!preparation.bounds) return { bounded: preparation, paid: [] };
   if (obstacle) throw obstacle;
   return fitter.findBounds(search, searchOptions);
 };
 
 /**
- * Chooses a column's limit from its histogram. Undefined where the column keeps its range. Throws
- * ScsError if it has none.
+ * Chooses a column's limit from its histogram. Returns undefined if the column keeps its declared
+ * range. Throws ScsError if no limit is found and that range is unbounded.
  */
 const limitOf = (
   column: RowColumn,

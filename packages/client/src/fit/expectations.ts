@@ -1,6 +1,9 @@
 /**
  * Reads what the analyst expects of a fit's columns, as in `--expect died=7%` or `age=61+-12`, and
  * says what a forecast assumes of the other columns.
+ *
+ * A column with `values` is categorical (listed), and a column with `step` is a survival time. The
+ * last column is the label, which the model predicts.
  */
 import type { FitColumn } from '@scs/protocol/plan';
 import type { FitDesign } from '@scs/planner/formats';
@@ -53,7 +56,7 @@ const shareOf = (expected: Expectations, name: string): number | undefined => {
   throw new UsageError(`--expect ${name} takes a share between 0 and 100%, as in ${name}=7%.`);
 };
 
-/** Shares that were rounded may add up to this. */
+/** Allows for figures that the analyst has rounded: shares may add up to 103 %. */
 const ROUNDED_WHOLE = 1.03;
 
 /** The share of each listed value. The values without a share divide the rest equally. */

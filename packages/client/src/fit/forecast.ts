@@ -36,7 +36,10 @@ const halfWidthsOf = ({ columns, training }: FitDesign, { coefficients, curves }
 /** The subjects that a model needs, for a dozen features in three Vaults. */
 const SUBJECTS_AT_EPSILON_1 = { logistic: 1000, items: 1000, trees: 2000 } as const;
 
-/** A rule of thumb: with so many people, noise hardly weakens a model that only predicts. */
+/**
+ * Returns the number of people at which noise hardly weakens a model that only predicts. This rule
+ * of thumb scales the figures above from 12 features, 3 Vaults and an epsilon of 1.
+ */
 export const subjectsNeededFor = (
   kind: keyof typeof SUBJECTS_AT_EPSILON_1,
   features: number,
@@ -49,18 +52,27 @@ export const subjectsNeededFor = (
   return Math.ceil(Number((atEpsilon1 / epsilon).toPrecision(2)));
 };
 
-/** So many people make every fit precise, and its intervals then shrink by simple laws. */
+/**
+ * The size of the reference simulation, which is large enough to make every fit precise. Widths for
+ * other sizes are scaled from it.
+ */
 const MANY_PEOPLE = 10_000_000;
 /** People are enough if noise at most doubles the width of each interval. */
 const MAX_WIDENING = 2;
-/** However small the noise is, a fit needs so many times the people of the smallest shown cell. */
+/** However small the noise is, a fit needs this multiple of the suppression threshold in people. */
 const MIN_THRESHOLDS = 10;
-/** Real rounds find their basis and steps under noise, which about doubles its variance. */
+/**
+ * The simulation understates the noise variance of a weighted fit, in which unusual people count
+ * less, by about this factor. Real rounds also choose their basis and steps from noised sums.
+ */
 const UNDERSTATED_NOISE = 2;
 
 const addVectors = (a: readonly bigint[], b: readonly bigint[]): bigint[] => a.map((value, i) => value + b[i]!);
 
-/** Fits the strata as if they were so many people, and returns each estimate's half width. */
+/**
+ * Fits the made-up rows as if they were so many people, and returns each estimate's half width. A
+ * stratum is a set of rows that together stand for a share of the people.
+ */
 const simulateWidths = async (
   design: FitDesign,
   strata: readonly Stratum[],
@@ -121,7 +133,7 @@ const enoughPeopleByFormula = async (simulation: Simulation): Promise<number> =>
 
 const peopleNeededIn = async (simulation: Simulation): Promise<number> => {
   const { training } = simulation.design;
-  // Where bounds widen as the people allow, no law says when noise doubles a width.
+  // These fits widen their bounds as the number of people grows, so the formula does not hold.
   const needsSearch = training.weighted || training.kind === 'cox';
   const enough = needsSearch ? await enoughPeopleBySearch(simulation) : await enoughPeopleByFormula(simulation);
   return Number(Math.max(enough, MIN_THRESHOLDS * simulation.noise.threshold).toPrecision(2));

@@ -7,6 +7,10 @@
  *
  * An older method wins where its result is stored, or where the newer lacks an approval or is above
  * the fee limit.
+ *
+ * A weighted method gives unusual people less weight, while the legacy method's noise grows with
+ * the columns' ranges. A fit is stored if an earlier Task holds its result. An approval is the
+ * permission of a Vault's owners to ask a statement.
  */
 import { randomBytes } from 'node:crypto';
 import { formatSym, INTRODUCED_IN, noteOf } from '@scs/protocol/core';
@@ -118,7 +122,10 @@ const withMethodWarning = (quote: TrainingQuote, text: string): TrainingQuote =>
 const missingApprovals = ({ quoteContext: { ruleWarnings = [] } }: TrainingQuote): number =>
   ruleWarnings.filter(({ code }) => code === 'approval-lacking').length;
 
-/** Takes revision 2, unless the fit without its sums is stored, or approved by more owners. */
+/**
+ * Quotes the fit in revision 2. Falls back to the unrevised fit if that is stored, or if more
+ * Vaults have approved it.
+ */
 export const quoteOfRevision = async (
   fit: FitSpec,
   quoteOf: (fit: FitSpec) => Promise<TrainingQuote>,

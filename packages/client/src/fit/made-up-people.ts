@@ -36,8 +36,9 @@ const encodeFraction = (value: number, most = RANGE_PARTS): number =>
 const encodeTime = (steps: number): number => 1 + steps * STEP_PARTS;
 
 /**
- * Draws a listed column as indicators of all values but the first. Each listed value gets at least
- * one row, and the commonest gets those that are left.
+ * Draws `SIMULATIONS` rows of a categorical column, as indicators of all values but the first. Of
+ * three values, the first is [0, 0] and the third is [0, 1]. Each value gets at least one row, and
+ * the commonest value gets the rows that are left.
  */
 const drawIndicators = (shares: readonly number[], seed: number): number[][] => {
   const commonest = shares.indexOf(Math.max(...shares));
@@ -53,7 +54,8 @@ const drawIndicators = (shares: readonly number[], seed: number): number[][] => 
 };
 
 const drawNumbers = ({ mean, deviation }: RelativeMoments, seed: number): number[][] => {
-  // A bell around a skewed column's mean would be cut off, and lose its deviation.
+  // The centre moves two deviations away from the range's ends, at most to its middle. Nearer to an
+  // end, many normal draws would be clamped, and their deviation would come out too small.
   const margin = Math.min(2 * deviation, 0.5);
   const centre = Math.min(Math.max(mean, margin), 1 - margin);
   return stratifiedNormals(seed).map((draw) => [encodeFraction(centre + deviation * draw)]);
@@ -67,7 +69,10 @@ const featureRows = (columns: readonly FitColumn[], expected: Expectations): num
   return range(SIMULATIONS).map((row) => drawsByColumn.flatMap((draws) => draws[row]!));
 };
 
-/** Four equally likely values with mean 0, variance 1, and about a normal draw's mean size. */
+/**
+ * Four equally likely values that approximate a standard normal distribution in its mean, its
+ * variance and its mean absolute value.
+ */
 const NORMAL_QUARTERS = [-1.39, -0.26, 0.26, 1.39];
 
 const normalLabels = ({ mean, deviation }: RelativeMoments, most: number): LabelShare[] =>
@@ -93,6 +98,7 @@ const logNormalLabels = ({ mean, deviation }: RelativeMoments, most: number): La
 
 /** A label that is either 0 or one high value, with about this mean and deviation. */
 const mostlyZeroLabels = ({ mean, deviation }: RelativeMoments, most: number): LabelShare[] => {
+  // This solves share * high = mean and share * high^2 = mean^2 + deviation^2.
   const high = Math.max(encodeFraction(mean + deviation ** 2 / mean, most), 1);
   const share = Math.min((mean * most) / high, 1);
   return [

@@ -28,7 +28,10 @@ const SUPPLY_CHANGED = noteOf(
 
 const LAST_VERSION_OF_LEGACY_CURVES = 6n;
 
-/** Returns a note if the rounds read different Vaults or columns. */
+/**
+ * Returns a note if the rounds read different Vaults or columns. A round's `survivors` are the
+ * Vaults whose outputs it added up, and `vaults` is their number in the last round.
+ */
 const changeBetween = (rounds: readonly TaskRecord[], vaults: number): Note | undefined => {
   if (rounds.some(({ survivors = [] }) => survivors.length > vaults)) return VAULT_LEFT;
   const lacking = rounds.map((round) => coverageOf(round)?.unsupplied);
@@ -44,7 +47,10 @@ const hasLegacyCurves = ({ bundle }: TaskProof): boolean => {
 /** A Vault that released its output has spent privacy, even if the sum left it out. */
 const releasingVaults = ({ parts }: TaskRecord): number => parts.filter(({ release }) => release).length;
 
-/** The part of the budget `microRho` that the rounds took, with those that were paid in vain. */
+/**
+ * Returns the part of the budget `microRho` that the rounds took. A round that an outage ended
+ * after the Vaults had spent budget on it (spent in vain) counts in addition.
+ */
 const spentMicroRho = (proof: TaskProof, training: PlanTraining, roundsDone: number, microRho: bigint): bigint => {
   const indicesInVain = roundsSpentInVain(proof).map((roundNumber) => roundNumber - 1);
   return total([...range(roundsDone), ...indicesInVain].map((index) => roundRho(training, index, microRho)));

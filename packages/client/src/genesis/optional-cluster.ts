@@ -8,7 +8,10 @@ import { findGenesis } from './find-genesis.ts';
 import { connect, type KubeAccess } from '../kube/client.ts';
 
 const SHORT_TIMEOUT_MS = 5_000;
-/** Vaults that don't fit the question are the cluster's answer, and no sign that it is away. */
+/**
+ * These errors mean that the cluster answered, but that its Vaults don't fit the question.
+ * `tryCluster` rethrows them.
+ */
 const ABOUT_VAULTS = /^(ChoiceFitsNoVault|QuorumUnreachable|MatchingNotOffered|PartnerNotPermitted|Usage)$/;
 
 export const hasClusterOption = (settings: Settings): boolean =>

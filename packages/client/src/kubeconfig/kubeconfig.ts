@@ -167,7 +167,8 @@ export const ownKubeConfig = (settings: ClusterChoice): Kubeconfig =>
   settings.kubeConfig ?? new Kubeconfig(settings.text('kubeconfig'), settings.text('context'));
 
 /**
- * The masters' cluster. A member's $KUBECONFIG names its own, so the remembered one comes first.
+ * Returns the kubeconfig of the masters' cluster. The remembered group's file takes precedence,
+ * because a member's $KUBECONFIG points to the member's own cluster.
  */
 export const kubeConfig = (settings: ClusterChoice): Kubeconfig => {
   const remembered = settings.kubeConfig ? undefined : rememberedGroup(settings).kubeconfig;

@@ -63,8 +63,9 @@ const sentences: Record<
 };
 
 /**
- * For each edge, highest first, counts the subjects whose predicted probability is at least that
- * edge.
+ * For each edge between two bands of scores, highest first, counts the subjects who score at least
+ * that edge. An edge is in log-odds times `ONE`, and `chance` is the same as a probability. `no`
+ * and `yes` hold each band's noised count by label, and band i + 1 begins at edge i.
  */
 const reachOf = ({ edges, no, yes }: NonNullable<ModelQuality['bands']>) =>
   edges
@@ -90,6 +91,11 @@ const qualityOf = ({ metric, value, noise, baseline, after, bands }: ModelQualit
   reach: bands && reachOf(bands),
 });
 
+/**
+ * Computes the privacy cost of the rounds that ran. `epsilon` is the Task's setting. The others are
+ * a person's privacy loss: `epsilonAtDelta` in one Vault, `loss` over the Task's Vaults, and
+ * `epsilonAtOverlap` over as many Vaults as may hold one person (`overlapBound`).
+ */
 const privacyOf = ({
   plan: { epsilon, overlapBound },
   training,

@@ -1,6 +1,9 @@
 /**
  * Converts a model into an ONNX graph of standard operators. The graph takes raw features, and
  * clips and scales them itself.
+ *
+ * `onnxOf` converts the model of a training, and `fittedOnnx` that of a SQL fit. A node is written
+ * as [output, operator, inputs, attributes]. The operator Gemm computes A * B + C.
  */
 import { unitsOf, type PlanFeature, type PlanModel, type Tree } from '@scs/protocol/plan';
 import { extentOf, termName } from '@scs/statistics/fit';
@@ -17,6 +20,13 @@ const matrix = (rows: readonly (readonly number[])[]): OnnxTensor => ({
   values: rows.flat(),
 });
 
+/**
+ * The score is the intercept plus each weight times its feature x, scaled to lie from 0 to 1:
+ * - on the linear scale, x / most, where `most` is the feature's upper bound;
+ * - on the log scale, ln(1 + u * x / most) / ln(1 + u), where u is `unitsOf(most)`.
+ *
+ * The graph computes both for every feature, and gives the unused scale a weight of 0.
+ */
 const logistic = (features: readonly PlanFeature[], { intercept, weights }: WeightsOfKind<'logistic'>): Body => ({
   constants: {
     one: vector([1]),
@@ -36,7 +46,11 @@ const logistic = (features: readonly PlanFeature[], { intercept, weights }: Weig
   ],
 });
 
-/** Each split of a tree gives one bit of its leaf's index. The score adds up those leaves. */
+/**
+ * Scores trees that have one split for each level. Split i gives bit i of the leaf's index, so the
+ * outcomes yes, no, yes select leaf 5. All trees' leaves lie in one vector, and `first_leaves` has
+ * each tree's offset in it. The score is the intercept plus the selected leaves.
+ */
 const forest = ({ intercept, trees }: WeightsOfKind<'trees'>): Body => ({
   constants: {
     intercept: vector([intercept]),

@@ -1,6 +1,8 @@
 /**
- * Foretells what the Vaults' rules say to a report, before any Task is made (ADR 0119). A note on
- * an approval may be out of date, so it only warns, and the Vault decides.
+ * Predicts how the Vaults' rules will judge a question, before any Task is made (ADR 0119). A rule
+ * is a limit that a Vault's owner sets for one submitter, and may demand that the owners approve
+ * each statement. The approvals that a Vault has published may be out of date, so a missing
+ * approval only gives a warning here, and the Vault decides.
  */
 import { identifierName } from '@scs/protocol/catalogue';
 import { noteOf, type Note } from '@scs/protocol/core';
@@ -31,7 +33,10 @@ export const readOf = ({ name: table, columns }: Table, column: string): ColumnR
   return { table, column, ...(from !== undefined && { from }) };
 };
 
-/** A linked column stands for the columns that it reads. */
+/**
+ * Returns the reads that a rule must allow for a column. A column that comes through foreign keys
+ * reads both ends of each key, and its source column.
+ */
 const readsBehind = (table: Table, column: string): readonly ColumnRead[] =>
   table.columns.find(({ name }) => name === column)?.reads ?? [readOf(table, column)];
 
@@ -115,7 +120,10 @@ const approvalNotesOf = (rules: readonly OwnRule[], question: PlannedQuestion): 
   });
 };
 
-/** The rho that each Vault's rule still leaves, by the public odometers. */
+/**
+ * Returns the privacy budget, in rho, that is left under each rule that limits it. An odometer is
+ * the public count of a Vault's budget, in millionths of rho.
+ */
 const budgetsLeft = async (
   rules: readonly OwnRule[],
   tables: readonly Table[],

@@ -3,6 +3,9 @@
  * SQL text and a plan. The owners read the text, but only the plan runs. So the text is planned
  * again here, and is shown only if it covers the request's plan. An approval then stands for the
  * text's whole plan: all that any of its Tasks reads and releases.
+ *
+ * A preliminary question is one that must be answered before the rest of a report can be planned.
+ * Its results, the findings, then become part of the text.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { runInNewContext } from 'node:vm';
@@ -37,7 +40,11 @@ import { SqlPrinter } from '../review/sql-printer.ts';
 import { inOneLine } from './own-rules.ts';
 import { pinOf, type PlannedText } from './pin.ts';
 
-/** A centred mean learns its size from a histogram of the values themselves. */
+/**
+ * Returns the histograms that a Task may release besides the aggregate's sums. A centred sum adds
+ * up distances from the middle of a range, so the values' own size needs a histogram of the
+ * uncentred values. The edges and weights here are placeholders.
+ */
 const sizingStatements = ({ relation, dimensions, sums, block }: PrivateAggregate): DraftStatement[] => {
   const histograms = sums.flatMap(({ uncentred }) => (uncentred ? { of: uncentred.of, edges: ['1'], weight: 1 } : []));
   if (histograms.length === 0 || !block.measures.every(isOfPlainSums)) return [];
@@ -138,7 +145,11 @@ type Checked = Pick<ReviewedRequest, 'statement' | 'problem' | 'planned'>;
 
 const PLAN_EXCEEDS_TEXT = 'the plan asks for something that the text does not';
 
-/** A Task that needed no approval may have clipped its values within their declared range. */
+/**
+ * Whether the request is approved already, and its plan follows from the text. This accepts more
+ * than `hasSumsOf`: a Task that needed no approval may have clipped its values within their
+ * declared range, and so have other sums than the text's whole plan.
+ */
 const isApprovedPlanOfText = (
   request: StatementRequest,
   source: SqlSource,
@@ -166,10 +177,15 @@ const checkText = (request: StatementRequest, text: string, catalogue: Catalogue
   const planned = plannedForApproval(source, request, catalogue, postgres);
   if (!planned) return { problem: PLAN_EXCEEDS_TEXT };
 
+  // First, each sum of the request's plan must occur in the text's plan, under any groups and
+  // bounds.
   const requestOfText = { ...request, ...planned, parameters: [], isTextChecked: true };
   const hasSums = hasSumsOf(requestOfText, request) || isApprovedPlanOfText(request, source, catalogue, postgres);
   if (!hasSums) return { problem: PLAN_EXCEEDS_TEXT };
 
+  // Second, approving the text must cover the request's plan in full. This is skipped if the
+  // request is approved, or if an owner's planner has made its plan from the text
+  // (`isTextChecked`).
   const isDecided = request.state === 'approved' || request.isTextChecked;
   if (!isDecided) {
     const approvalOfText = { ...requestOfText, parts: partsOf(requestOfText) };

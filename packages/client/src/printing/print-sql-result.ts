@@ -73,6 +73,8 @@ export const printSqlResult = async (
       "The answer to SQL is read with the group's catalogue. Give its genesis with --genesis FILE.",
     );
   });
+  // There is a warning if another key signed the Task, and its SQL text could not be confirmed to
+  // match the plan that ran. The answer then shows the plan in place of the text.
   const warning = await uncheckedWarning(task, keys, findCatalogue);
   if (foundBoundsOnly(release)) {
     if (warning) {
@@ -83,6 +85,7 @@ export const printSqlResult = async (
     return printNorms(printer, tableFormat(given), release, presentation.histogramLabels);
   }
   const answer = await answerOfProof(proof, presentation, release, keys);
+  // A lookalike is a model that is fitted from a join's answer. It is printed as a fit.
   const fit = warning === undefined && lookalikeOf(answer);
   if (fit) return printFit(printer, given, fit);
   printAnswer(printer, tableFormat(given), warning === undefined ? answer : withPlanForText(answer, task, warning));

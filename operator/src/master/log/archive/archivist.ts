@@ -70,7 +70,8 @@ export class Archivist {
     if (this.#isCheckDue()) await this.#checkNextFile();
     const holes = await this.#fillHoles(signal);
     this.#missing = holes.reduce((sum, { first, last }) => sum + Number(last - first) + 1, 0);
-    // A bucket that was away may have answered "not found" to all three masters.
+    // During an outage, a bucket may have answered "not found" to all three masters. No peer can
+    // fill the resulting holes, so look for the files again.
     if (holes.length > 0 && this.#isCheckDue()) await this.#reconcile();
   }
 

@@ -1,5 +1,10 @@
 /**
  * Builds the next block and gets the second signature for it (N2, N7). This master validates and
+ *
+ * A block draws its commands from three sources:
+ * - waiting commands, which local callers and peers have submitted;
+ * - candidates, which this master derives from its own observations;
+ * - follow-ups, which the rules derive from the state (`rules.next`).
  * signs its own block, and then offers it to both peers. The first valid signature is enough.
  */
 import type { Committee } from '@scs/protocol/core';
@@ -52,7 +57,10 @@ const MAX_UNAVAILABLE_TRIES = 4;
 
 /** The wait for more commands. After a large block, it grows with each command of that block. */
 const LINGER = { maxMs: 400, smallBlockCommands: 4, perExtraCommandMs: 50 } as const;
-/** The distance between blocks under a backlog of tasks. A turn lapses only after two seconds. */
+/**
+ * The pause between blocks while many tasks are running, so that their steps share blocks. It stays
+ * below the two seconds after which a master loses its turn to propose.
+ */
 const PACE = { maxMs: 800, perTaskMs: 100 } as const;
 
 /** A block with this master's signature, as both peers are asked to sign it. */
@@ -152,7 +160,7 @@ export class BlockProposer {
     });
   }
 
-  /** Returns false if the block as a whole was refused. */
+  /** Holds back the command that a refusal names. Returns false if the refusal names none. */
   #dropBlamedCommand(
     { commands }: Block,
     { command: index, code, message }: Extract<BlockVerdict | SignResult, { ok: false }>,

@@ -31,7 +31,11 @@ export interface BlockSignerOptions extends ValidateBlockOptions {
   readonly seed: string;
   /** The chain's time, in seconds. */
   readonly chainTime: () => number;
-  /** Returns the sync state, and rereads the register first unless the log is in sync. */
+  /**
+   * Returns how this master's log compares with the register: `level` means in sync, and `to-begin`
+   * that the register has yet to begin this generation. Rereads the register first unless the log
+   * is in sync.
+   */
   readonly place: () => Promise<SyncState | undefined>;
   /** Returns whether it is that master's turn, or the masters before it let their turns lapse. */
   readonly mayPropose: (master: number) => boolean;

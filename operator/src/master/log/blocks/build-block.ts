@@ -1,4 +1,7 @@
-/** Builds the next block from the waiting commands and all follow-ups that the rules derive. */
+/**
+ * Builds the next block from the waiting commands and the follow-ups. A follow-up is a command that
+ * the rules derive from the state and the time (`rules.next`).
+ */
 import type { Block, Command, State } from '@scs/protocol/log';
 import { bytesOfCommand, commandId } from './command-bytes.ts';
 import { evidenceFor } from '../evidence.ts';
@@ -27,11 +30,13 @@ const sizeOf = (command: Command): number | undefined => {
   }
 };
 
+/** Whether the command moves a batch of finished records from the state into the archive. */
 const forgets = ({ type }: Command): boolean => type === 'records.forget';
 
 /**
- * Resolving a join builds its circuit, which can take a second even where the task is then rejected
- * free of charge. A block with hundreds of them would outlast its signatures, so it takes one.
+ * A block resolves at most one join. Resolving a join builds its circuit, which can take a second
+ * even if the task is then rejected free of charge. With hundreds of joins, a block's signatures
+ * would expire before the block is checked.
  */
 const resolvesJoin = (state: State, command: Command): boolean =>
   command.type === 'task.resolve' && state.get('task', command.uid)?.spec.join !== undefined;
@@ -91,7 +96,8 @@ class BlockDraft {
 
 /** Orders the waiting commands and the follow-ups that are due. Evidence may appear twice. */
 const inBlockOrder = (waiting: readonly Command[], due: readonly Command[]): Command[] => {
-  // Evidence goes first, because no master signs a tick that expires a task with evidence (T5).
+  // A `tick` expires overdue tasks. Evidence goes before it, because no master signs a tick that
+  // expires a task for which it holds evidence (T5).
   const evidence = due.some(({ type }) => type === 'tick') ? waiting.filter(evidenceFor) : [];
   // Only the first command of a block may forget (T9), so other archive batches wait for a later
   // block.

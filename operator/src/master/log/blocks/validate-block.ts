@@ -15,6 +15,7 @@ export type BlockVerdict =
 
 export interface ValidateBlockOptions {
   readonly replica: Pick<Replica, 'evaluate' | 'time'>;
+  /** Checks a block against what this master sees in the cluster and on the chain. */
   readonly witness: Witness;
   /** The allowed clock skew (T5). */
   readonly clockBoundMs: () => number;
@@ -33,8 +34,9 @@ export const validateBlock = async (
   if (!evaluation.ok) return { ok: false, ...evaluation.fault };
   const { evaluated } = evaluation;
   const { block, before, state } = evaluated;
-  const late = timeFault(block.time, replica.time(), arrived, clockBoundMs());
-  if (late) return { ok: false, code: late.code, message: `the block's time is off by ${late.offByMs} ms` };
+  const clockFault = timeFault(block.time, replica.time(), arrived, clockBoundMs());
+  if (clockFault)
+    return { ok: false, code: clockFault.code, message: `the block's time is off by ${clockFault.offByMs} ms` };
   const testimony = await witness.check(block, before, state);
   if (testimony.kind === 'fits') return { ok: true, evaluated };
   const code = testimony.kind === 'refused' ? testimony.code : UNAVAILABLE;

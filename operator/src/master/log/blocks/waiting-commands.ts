@@ -1,6 +1,9 @@
 /**
  * The pool of commands that wait for a block, from local callers and from other masters. Each
  * master has its own limit, so that one cannot crowd out the others.
+ *
+ * A command is disputed if a master's check of a block did not confirm it, for example because that
+ * master's witness (its own view of the cluster and the chain) disagrees.
  */
 import { unlessMalformed } from '@scs/protocol/core';
 import type { Block, Command } from '@scs/protocol/log';
@@ -32,10 +35,12 @@ const TIMEOUT_MS = 9_000;
 const DISPUTED_BACKOFF_MS = 1_000;
 
 export class WaitingCommands {
+  /** This master's index. */
   readonly #own: number;
   readonly #now: () => number;
   /** In the order of arrival. */
   readonly #entries = new Map<string, Entry>();
+  /** The number and size of the waiting commands, by the master that supplied them. */
   readonly #held = new Map<number, { commands: number; bytes: number }>();
   /** The masters that supplied an unconfirmed command, and until when their commands are held. */
   readonly #suspectedUntil = new Map<number, number>();
@@ -91,10 +96,10 @@ export class WaitingCommands {
   }
 
   /**
-   * Returns the commands that may go into the next block. A master that supplied a false command is
-   * held back for a while, and then limited to one command until one is decided. A liar thus cannot
-   * spoil every block, and an honest master is not excluded forever. Evidence is exempt, because
-   * every deadline would wait for it (T5).
+   * Returns the commands that may go into the next block. A peer that supplied a disputed command
+   * is held back for a while. It then gets one command per block until a command of its own is
+   * decided. A faulty peer thus cannot spoil every block, and an honest peer is not excluded
+   * forever. Evidence for a task is exempt, because the task's deadline waits for it (T5).
    */
   ready(): readonly WaitingCommand[] {
     const now = this.#now();

@@ -1,10 +1,13 @@
 /**
- * The register of a group without a chain (rule N2). Its head is the highest signed block in any
- * slot, and among several of that height the one that was written first.
+ * The register of a group without a chain (rule N2). The register fixes the order of the log's
+ * blocks. Each master has a slot, which holds one signed block and which only that master can
+ * write. The head is the highest block in any slot. Among blocks of equal height, the earliest
+ * write wins.
  *
- * A liar can take its own slot back. A master therefore reports a head only once a correct master's
- * slot holds it, and copies it into its own if need be. Anything that the liar writes afterwards is
- * later, and loses. docs/design/agreement.md has the argument.
+ * One master may be faulty (the liar), and withdraw a block by overwriting its own slot. A master
+ * therefore reports a head only once its own slot or two other slots hold that block, and otherwise
+ * copies the block into its own slot first. A rival block that the liar writes afterwards is a
+ * later write, so it loses. docs/design/agreement.md has the argument.
  */
 import { FIRST_GENERATION, QUORUM, type Committee } from '@scs/protocol/core';
 import { BoundedMap, type Clock } from '@scs/runtime';
@@ -35,8 +38,9 @@ export interface ClusterRegisterOptions {
 const MAX_ATTEMPTS = 8;
 const KEPT_SLOTS = 16;
 /**
- * An admission policy has no clock, so this register's time stands still. No signature expires
- * here, and masters keep each block that they have signed until its height is decided.
+ * The time that this register reports. The Kubernetes admission policy that guards the slots has no
+ * clock, so the time stands still. No signature expires here, and masters keep each block that they
+ * have signed until its height is decided.
  */
 const SECONDS = 0n;
 

@@ -1,4 +1,9 @@
-/** Keeps a generation's slots in a ConfigMap, which the masters' chart creates (rule N2). */
+/**
+ * Keeps the register of a group without a chain in a ConfigMap, which the masters' chart creates
+ * for each generation of masters (rule N2). Each master has one key in it, its slot. An admission
+ * policy lets a master write only its own slot, and move itself to the end of the list `writers`.
+ * The log could fork without that policy, so this store regularly probes that it is enforced.
+ */
 import { MASTERS } from '@scs/protocol/core';
 import { monotonic, type Clock } from '@scs/runtime';
 import type { Cluster } from '../../../kube/client.ts';
@@ -29,6 +34,7 @@ const throwAsRefusal = (thrown: unknown): never => {
 
 export class ConfigMapStore implements SlotStore {
   readonly #options: ConfigMapStoreOptions;
+  /** The time of the last probe that found the policy enforced. */
   #guardedAt = -Infinity;
 
   constructor(options: ConfigMapStoreOptions) {
@@ -56,11 +62,15 @@ export class ConfigMapStore implements SlotStore {
     }
   }
 
-  /** Tries a legal write, and the two with which a liar could fork the log, as dry runs. */
+  /**
+   * Tries three writes as dry runs. The legal write must pass. The policy must deny the other two:
+   * a write to another master's slot, and a write that does not list this master last in `writers`.
+   */
   async #probe(configMap: ConfigMap): Promise<void> {
     const { index, clock } = this.#options;
     const other = (index + 1) % MASTERS;
-    // A liar must not guess the text, or its own slot could make the first write a legal one.
+    // The text is random. A faulty master that guessed it could put it into its own slot, and the
+    // write to that slot would then change nothing and be legal.
     const text = crypto.randomUUID();
     const legal = withSlot(configMap.data ?? {}, index, text);
     await Promise.all([

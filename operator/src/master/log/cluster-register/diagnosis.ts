@@ -1,4 +1,7 @@
-/** Tells an operator why a master without a chain can't go by its register (rule N7). */
+/**
+ * Tells an operator why a master in a group without a chain cannot use its register, the ConfigMap
+ * that orders the log (rule N7). `head` is the register's latest block, and `tip` is the log's.
+ */
 import type { Committee } from '@scs/protocol/core';
 import { errorFields, monotonic, type Clock } from '@scs/runtime';
 import { conditionOf, type MasterCondition } from '../condition.ts';

@@ -2,6 +2,9 @@
  * Evicts finished records from a master's memory (T7, ADR 0026). The state keeps each one's digest,
  * so the root and all paths are unchanged. The bytes are read from disk on demand and checked
  * against the digest.
+ *
+ * A wide task, which asks many Vaults, is stored as a head under `task/` and further pieces under
+ * `piece/`. Only the head says whether the task is finished.
  */
 import { hex, RecentCache, sha3, type EvictedValueLoader, type MerkleEntry, type MerkleMap } from '@scs/protocol/core';
 import { State } from '@scs/protocol/log';
@@ -20,8 +23,8 @@ const isDone = (map: MerkleMap, key: string): boolean => {
   return task !== undefined && isFinished(task);
 };
 /**
- * A state that is still being read may lack the head of a piece, so all pieces are evicted. Those
- * of a running task are read from the disk once.
+ * Whether to evict an entry while a state is being loaded or fetched. A piece may arrive before its
+ * task's head, so all pieces are evicted. A running task's pieces are read back from the disk.
  */
 const isEvictedOnArrival = (map: MerkleMap, key: string): boolean => key.startsWith('piece/') || isDone(map, key);
 

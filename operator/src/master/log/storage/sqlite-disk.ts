@@ -166,6 +166,10 @@ class SqliteDisk implements Disk {
   storeVote(vote: StoredVote): void {
     if (!this.#isStored(vote)) this.#insertVote(vote);
   }
+  /**
+   * Returns whether this very vote is stored. Throws `VoteExists` if another vote is stored for its
+   * height, or if the votes of that height have been deleted.
+   */
   #isStored({ generation, height, stateRoot, block }: StoredVote): boolean {
     if (height <= this.votesBelow())
       throw new DiskError(

@@ -1,4 +1,7 @@
-/** Compares this master's log with the register, which determines its next action (N2, N7). */
+/**
+ * Compares this master's log with the register, which fixes the order of blocks. The result
+ * determines the master's next action (N2, N7).
+ */
 import type { Committee } from '@scs/protocol/core';
 import type { AnchorStatement } from '@scs/protocol/log';
 
@@ -28,6 +31,10 @@ export interface LogTip {
   readonly block: string;
 }
 
+/**
+ * `tip` is the last block decided here, and `head` is the register's latest block. A generation is
+ * the masters between two changes of their keys, and `base` is the block after which it starts.
+ */
 export const syncStateOf = (
   tip: LogTip,
   { generation, base }: Committee,

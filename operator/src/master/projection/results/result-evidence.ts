@@ -16,7 +16,10 @@ type BlockSource = (height: bigint) => Promise<Block | undefined>;
 const evidenceText = ({ aggregate, slices }: SignedEvidence): string =>
   fromUtf8(encodeCanonical({ aggregate, slices }));
 
-/** Collects the survivors' evidence from the blocks that decided their releases. */
+/**
+ * Collects the evidence of the survivors, the Vaults whose outputs make up the result, from the
+ * blocks that decided their releases.
+ */
 const releasedEvidence = async (
   record: TaskRecord,
   blockAt: BlockSource,

@@ -39,7 +39,10 @@ export type ResultFiles = Pick<ResultConfigMap, 'data' | 'binaryData'>;
 const MAX_CATALOGUE_BYTES = 400_000;
 /** The catalogue, the sealed result and the task's record may take this much together. */
 const MAX_LARGE_FILES_BYTES = 900_000;
-/** The room for a wide task's installments, and for its files that are too small for pages. */
+/**
+ * A wide task asks many Vaults. This room is kept for the batches that paid it in installments, and
+ * for its files that are too small to move into further ConfigMaps (`result-pages.ts`).
+ */
 const WIDE_FILES_BYTES = 200_000;
 /**
  * Returns the catalogue that resolved the task, unless it is the one in the genesis (S6). It needs

@@ -1,4 +1,9 @@
-/** Turns the answer of a lookalike's join into the fit that is printed, with its model file. */
+/**
+ * Turns the answer of a lookalike's join into the fit that is printed, with its model file. A
+ * lookalike is a linear discriminant over people who are matched across Vaults. It separates those
+ * with the label (`yes`) from the others (`no`). Its inputs are the moments: the noised counts and
+ * sums of its terms (features), and the sums of their products.
+ */
 import { noteOf, type Note } from '@scs/protocol/core';
 import { inner } from '@scs/protocol/plan';
 import type { Estimate } from '@scs/statistics/estimates';
@@ -65,11 +70,13 @@ const statisticsOf = (design: LookalikeDesign, moments: Moments | undefined): Mo
   }
   const { yes, no } = moments;
   const discriminant = discriminantOf(moments);
+  // The discriminant is fitted to terms that are scaled to (x - low) / width. The coefficients and
+  // the intercept are converted back, so that they apply to x itself.
   const extents = terms.map(extentOf);
   const coefficients = discriminant.coefficients.map((scaled, i) => scaled / extents[i]!.width);
   const lows = extents.map(({ low }) => low);
-  const ofYes = meansOf(yes);
-  const ofNo = meansOf(no);
+  const labelledMeans = meansOf(yes);
+  const otherMeans = meansOf(no);
   const problems = problemsOf(design, discriminant);
   return {
     ...NO_INFERENCE,
@@ -81,8 +88,8 @@ const statisticsOf = (design: LookalikeDesign, moments: Moments | undefined): Mo
       terms: terms.map((term, i) => ({
         term: termName(term),
         coefficient: coefficients[i]!,
-        labelled: meanIn(term, ofYes[i]!),
-        others: meanIn(term, ofNo[i]!),
+        labelled: meanIn(term, labelledMeans[i]!),
+        others: meanIn(term, otherMeans[i]!),
       })),
     },
     model: {

@@ -31,8 +31,11 @@ const ASSUMES =
   'the label is true of one person in twenty, the groups lie a standard deviation apart, and each feature varies by a tenth of its range';
 
 /**
- * With so many people, noise is half of the distance between the labelled people and the others,
- * and half of the least variance.
+ * Estimates the number of people at which both hold:
+ * - the noise in the labelled people's means is at most half of their distance from the others;
+ * - the noise in the covariances is at most half of the least variance.
+ *
+ * The noise of all terms together grows with the square root of their number.
  */
 const peopleNeeded = ({ report, budgetRequest, known, setting }: Preparation): number => {
   // The first aggregate has a count and each term's sum. Any further ones have the products.

@@ -1,4 +1,7 @@
-/** Plans a fit whose statement matches people across Vaults, as one join (ADR 0126). */
+/**
+ * Plans a lookalike: a fit whose statement matches people across Vaults (ADR 0126). It runs as one
+ * join, which releases the moments: the sums of the features and of their products.
+ */
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import type { FitSpec } from '@scs/protocol/plan';
 import { tablesOf } from '@scs/protocol/sql';
@@ -99,7 +102,7 @@ export const planLookalike = (
   try {
     return { ...planReport({ name: source.name, text, lookalike }, catalogue, postgres), today: rows.today };
   } catch (error) {
-    // Its place would lie in a text that the user has not seen.
+    // The error's position refers to the generated SQL, which the user has not seen.
     throw error instanceof SqlError ? rows.refusal('SqlUnsupported', error.reason) : error;
   }
 };
