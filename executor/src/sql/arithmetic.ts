@@ -1,4 +1,9 @@
-/** Arithmetic on integers and decimals that saturates, and gives NULL for a division by zero. */
+/**
+ * Arithmetic on integers and decimals that saturates, and gives NULL for a division by zero.
+ *
+ * The functions build code without branches. A number's `low` and `high` are its public range,
+ * `words` are its one or two 64-bit words, and `known` is 0 for NULL.
+ */
 import { DECIMAL_ONE, MAX_MAGNITUDE } from '@scs/protocol/sql';
 import { double, resized, toDouble, word } from '../kernel/for-operators.ts';
 import { quotient, remainder, roundedQuotient } from './division.ts';
@@ -30,7 +35,10 @@ const MAX_PRODUCT = 2n ** 126n;
 export const toDecimal = (value: Value): Value =>
   value.type === 'decimal' ? value : saturated('decimal', times(value, ONE), value.known);
 
-/** A product that is exact up to `limit`, and at least that large wherever the exact one is. */
+/**
+ * Multiplies without overflow. The product is exact if its magnitude is at most `limit`. Otherwise
+ * the result has the right sign and a magnitude of at least `limit`, so it saturates alike.
+ */
 const productUpTo = (a: Whole, b: Whole, limit: bigint): Whole => {
   if (magnitude(a) * magnitude(b) <= MAX_PRODUCT) return times(a, b);
   // The exact product could overflow, so a double says whether it is needed. The factors 2 and 3

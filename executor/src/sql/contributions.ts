@@ -47,7 +47,7 @@ const cellOf = (statement: Statement, { columns }: Row): Word => {
   return word.select(isInside, cell, cellCount(statement));
 };
 
-/** The least number of the value's type that reaches each edge. */
+/** Converts a histogram's edges to the value's type. For integers, the edge 2.5 becomes 3. */
 const edgeNumbers = ({ type }: Value, edges: readonly string[]): readonly bigint[] =>
   edges.map((text) => {
     const edge = parseDecimal(text)!;
@@ -56,7 +56,12 @@ const edgeNumbers = ({ type }: Value, edges: readonly string[]): readonly bigint
     return edge / DECIMAL_ONE + BigInt(roundsUp);
   });
 
-/** The text's run, and the bytes that it adds there (protocol/src/sql/key-search.ts). */
+/**
+ * Returns a text's entry in the search for common texts (protocol/src/sql/key-search.ts). The place
+ * selects a run of sums, which has one sum for each bit of `bytes`:
+ * - a `sketch` adds the text's fingerprint, a short hash, to the run of the fingerprint's bucket;
+ * - a `spelling` adds the text itself to the run of its fingerprint, if the plan lists that.
+ */
 const bitsOf = (contribution: KeyBits, text: Value): Pick<Entry, 'place' | 'bytes'> => {
   const fingerprint = viewOf(text, { kind: 'fingerprint' });
   if (contribution.fn === 'sketch') {

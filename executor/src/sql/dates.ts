@@ -77,7 +77,10 @@ const PARTS: Readonly<Record<DatePart, (day: Word) => Word>> = {
   doy: (day) => add(daysInto('year', day), 1),
 };
 
-/** Wraps a number computed from a date as a value. It is an attribute if the date is one. */
+/**
+ * Wraps a number computed from a date as a value. It inherits `isAttribute`, which marks a table's
+ * column or a period of it. Such a value must be 0 where it is NULL.
+ */
 export const periodOf = ({ known, isAttribute }: Value, type: ColumnType, number: Word, range: Range): Value => ({
   type,
   ...masked(whole([number], range), isAttribute ? known : 1),
@@ -91,7 +94,10 @@ export const dateTrunc = (period: Period, value: Value): Value =>
 export const datePart = (part: DatePart, value: Value): Value =>
   periodOf(value, 'integer', PARTS[part](wordOf(value)), { low: 0n, high: 10_000n });
 
-/** Numbers a day as 32 * month + day of the month. The days then never add up to another month. */
+/**
+ * Numbers a day as 32 * month + days into the month. The difference of two such numbers, divided by
+ * 32, is the number of whole months between the days.
+ */
 const placeInCalendar = (day: Word): Word[] => [add(multiply(monthOf(day), 32), daysInto('month', day))];
 
 /** The whole spans of so many months in PostgreSQL's age(later, earlier). */

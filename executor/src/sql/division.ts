@@ -24,9 +24,10 @@ import {
 const DIGIT_BITS = 46n;
 
 /**
- * Long division of two words below 1.5 * 2^126 by two positive ones, in digits that doubles
- * estimate. A digit may be off by one. The remainder is exact, so the next digit makes up for that,
- * and two comparisons for the last.
+ * Divides a two-word dividend below 1.5 * 2^126 by a positive two-word divisor. This is long
+ * division with three digits of `DIGIT_BITS` bits, each estimated with doubles. An estimate may be
+ * off by one. The remainder is exact, so the next digit makes up for the error. Two comparisons
+ * correct the last digit.
  */
 const longQuotient = (...words: Word[]): Integer => {
   const dividend = words.slice(0, 2);

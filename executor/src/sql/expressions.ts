@@ -50,7 +50,7 @@ const constant = (type: ValueType, value: Constant): Value => {
 /** The text of each code, with NULL first. */
 const textsByCode = ({ texts = [] }: Value): readonly (string | null)[] => [null, ...texts];
 
-/** Gives texts one list, so that their codes compare as they do. */
+/** Recodes listed texts to one sorted list, so that their codes compare as the texts do. */
 const unifyTexts = (values: readonly Value[]): readonly Value[] => {
   const texts = sortedTexts(values.flatMap((value) => value.texts ?? []));
   const codes = codesOf(texts);
@@ -208,7 +208,10 @@ const FUNCTIONS: Readonly<Record<FunctionName, Compile>> = {
   ...TEXT_FUNCTIONS,
 };
 
-/** The value's index among the constants, which may hold NULL. It is their count if it is none. */
+/**
+ * Returns the value's index among the constants, which may include NULL. Returns the number of
+ * constants if none equals the value.
+ */
 export const indexAmong = (given: Value, constants: readonly Constant[]): Word => {
   const value = named(given, constants);
   const indices = new Map(constants.map((one, index) => [one, index]));
@@ -238,7 +241,8 @@ export const compileExpression = (columns: ReadonlyMap<string, Value>, expressio
   if (expression.op === 'constant') return constant(expression.type, expression.value);
   if ('args' in expression) {
     const result = FUNCTIONS[expression.op](expression.args.map((arg) => compileExpression(columns, arg)));
-    // A function may hand back an argument as it is, but its result is no attribute.
+    // `isAttribute` marks a table's column or a period of it, such as a timestamp's date. Other
+    // functions must clear the mark, because they may hand back an argument as it is.
     return expression.op === 'toDate' ? result : { ...result, isAttribute: false };
   }
   const value = compileExpression(columns, expression.value);

@@ -1,6 +1,9 @@
 /**
  * One person's rows of a relation (rule B4). A frame has room for as many rows as the person's
  * records could give. A filter drops none of them, and only clears `live`.
+ *
+ * These functions run while a plan is compiled. A `Word` is a 64-bit expression in the compiled
+ * code, or a plain number if it is a constant. `person` provides arrays, variables and loops.
  */
 import type { Expression } from '@scs/protocol/sql';
 import { fixedSize, resized, word, type Person, type Size, type Word } from '../kernel/for-operators.ts';
@@ -22,7 +25,10 @@ export interface Frame {
   readonly rows: Size;
   /** It only builds expressions, so `at(0)` tells the types and ranges of the columns for free. */
   readonly at: (index: Word) => Row;
-  /** Set if each row is a record in its place, and there is room to fold the rows. */
+  /**
+   * Whether groups and joins may use folds, which are totals that ignore the order of the rows.
+   * This needs spare memory, and row i must be the person's record i.
+   */
   readonly isFoldable?: boolean | undefined;
 }
 
@@ -58,7 +64,7 @@ export const valueArray = (person: Person, size: Size, like: Value): ValueArray 
   };
 };
 
-/** A variable for such values. It begins as NULL. */
+/** A variable for values that have the type and the range of `like`. It begins as NULL. */
 export const valueVariable = (person: Person, like: Value): { get: () => Value; set: (value: Value) => void } => {
   const words = like.words.map(() => person.variable(0));
   const known = person.variable(0);

@@ -5,6 +5,10 @@
  *
  * So for `lower(CASE WHEN c THEN a ELSE b END) LIKE 'x%'`, the scan matches both `lower(a)` and
  * `lower(b)`, and the condition chooses between two flags.
+ *
+ * A free text or a key has `open` set, which lists its origins. An origin is a column or a list of
+ * public texts (`of`), with the functions applied to it (`steps`). A listed text has `texts`
+ * instead, and its number is its place there, from 1 on.
  */
 import {
   DECIMAL_ONE,
@@ -19,15 +23,16 @@ import { lookUp } from './search.ts';
 import { boolean, saturated, sortedTexts, type TextOrigin, type Value } from './values.ts';
 import { literal, masked, minus, ONE_WORD, plus, times, whole, wordOf, type Range, type Whole } from './whole.ts';
 
+/** A pointer has the row in these lower bits, and the origin's index above them. */
 const ROW_BITS = 31;
-/** A function after each of several choices doubles the origins each time. */
+/** Origins can grow exponentially: each `CASE WHEN c THEN f(t) ELSE t END` can double them. */
 const MAX_ORIGINS = 256;
 
 export const pointerRange = (origins: number): Range => ({ low: 0n, high: (BigInt(origins) << BigInt(ROW_BITS)) - 1n });
 const originOf = (text: Value): Word => word.shiftRight(wordOf(text), ROW_BITS);
 const rowOf = (text: Value): Word => word.and(wordOf(text), 2 ** ROW_BITS - 1);
 
-/** A number of the text, or 0 where it is NULL. */
+/** Returns a number that the scan derives from the text, such as its length, or 0 for NULL. */
 export const viewOf = (text: Value, view: TextView, range: Range = ONE_WORD): Whole => {
   const { person, origins } = text.open!;
   const row = origins.length === 1 ? wordOf(text) : rowOf(text);
@@ -71,7 +76,7 @@ export const withSameOrigins = (values: readonly Value[]): readonly Value[] => {
   });
 };
 
-/** A free text as a listed one, which is `UNNAMED_TEXT` unless it is one of the names. */
+/** Converts a free text to a listed text. Any text outside `names` becomes `UNNAMED_TEXT`. */
 export const named = (value: Value, names: readonly Constant[]): Value => {
   if (!value.open) return value;
   const texts = sortedTexts(names.flatMap((name) => (typeof name === 'string' && name !== UNNAMED_TEXT ? [name] : [])));
@@ -94,6 +99,10 @@ const ofText =
     return { ...text!, open: { person, origins: origins.map(({ of, steps }) => ({ of, steps: [...steps, step] })) } };
   };
 
+/**
+ * Parses a text as a decimal. The scan adds `BILLIONTHS_OFFSET` to the fraction to make it
+ * positive, so that 0 can stand for a text that is no number.
+ */
 const toNumber: Compile = ([text]) => {
   const units = viewOf(text!, { kind: 'units' });
   const billionths = viewOf(text!, { kind: 'billionths' }, { low: 0n, high: 2n * BILLIONTHS_OFFSET });

@@ -76,7 +76,10 @@ const countLive = (person: Person, frame: Frame): Word => {
   return count.get();
 };
 
-/** The fields of a slot, which holds a group counted from the last. A slot without one has 0s. */
+/**
+ * Returns a slot's fields. Slot 0 has the last of the `count` groups, slot 1 the group before it,
+ * and so on. A slot without a group has zeros.
+ */
 const slotFields = (groups: Frame, count: Word, slot: number, shape: PartialShape): Word[] => {
   const { columns } = groups.at(word.subtract(count, slot + 1));
   return shape.columns.map((carriedColumn) => {
@@ -86,7 +89,10 @@ const slotFields = (groups: Frame, count: Word, slot: number, shape: PartialShap
   });
 };
 
-/** The number of groups of a partial aggregate, and then its greatest groups. */
+/**
+ * Returns the person's number of groups, and then the fields of the `shape.limit` groups with the
+ * greatest keys. `input` is the index of the relation that gives the groups.
+ */
 export const partialFields = (
   person: Person,
   part: PersonPart,

@@ -3,6 +3,11 @@
  * the left side searches it. Rows are paired whether they are live or not (rule B4).
  *
  * An index counts the rows of a side, a position the sorted right rows, and a place the output.
+ *
+ * A row `exists` unless it is unused room, and is `live` if it has also passed all filters. Its
+ * `ties` are the values that break a later window's ties. A `Join` gives a left row one partner at
+ * most, and a `Product` several. For a left join, a product names a boolean column in `paired`.
+ * Each left row then appears once more beside NULLs, with that column false.
  */
 import { MAX_SUBJECT_PAIRS, type Relation } from '@scs/protocol/sql';
 import { word, type Person, type Size, type Word } from '../kernel/for-operators.ts';
@@ -50,8 +55,8 @@ const indexRightSide = (person: Person, on: Join['on'], { left, right }: Sides, 
 };
 
 /**
- * 1 if the row's values of the join's keys can match. A NULL matches nothing, unless the join says
- * so. A key that is NULL never does.
+ * Returns 1 if a left row's values of `on` can match. A NULL matches only with `orNull`, and never
+ * in a column of the type `key`, such as a visit's number.
  */
 const canMatch = (on: Join['on'], { columns }: Row): Word =>
   all(
@@ -72,7 +77,10 @@ const rowOrNone = (frame: Frame, index: Word): Row => {
   return { ...row, exists, live: all(exists, row.live) };
 };
 
-/** Each row at the first position that has its keys. Tied rows must agree in these columns. */
+/**
+ * Copies the columns `names` of each row to the first sorted position that has the row's sort keys.
+ * Rows with equal sort keys must agree in these columns.
+ */
 const byRank = (person: Person, frame: Frame, sorted: Sorted, names: readonly string[]): Frame => {
   const rowAt = groupedTotals(person, frame, { count: frame.rows, of: sorted.ranks() }, names);
   const copy = rowArray(person, frame.rows, rowAt(0));
@@ -81,9 +89,11 @@ const byRank = (person: Person, frame: Frame, sorted: Sorted, names: readonly st
 };
 
 /**
- * Gives each left row the first right row with its keys, so a second match can't add a row. It
- * observes no order of the left side. With `copied`, it brings only those columns, which the keys
- * and `orderOf` must cover, and observes no order of the right side either.
+ * Gives each left row the first right row with its keys, so a second match can't add a row.
+ *
+ * The kernel sorts a person's records first if the code could observe their order. This function
+ * never causes that sort for the left side. With `copied` it avoids it for the right side too.
+ * Partners then have only those columns, which the keys and `orderOf` must cover.
  */
 const firstPartners = (
   person: Person,
@@ -139,7 +149,7 @@ const keptFirst = ({ live, columns, ties }: Row, isRead: (name: string) => boole
     } else if (value.isAttribute) {
       dates.push(...keys);
     } else {
-      // A computed date is compared by its number first, and only in its turn by being NULL.
+      // A computed date's number is compared with the dates, and its NULL flag with the others.
       dates.push(keys[0]!);
       others.push(...keys.slice(1));
     }

@@ -3,7 +3,10 @@
  */
 import type { Aggregate, Expression, Relation } from '@scs/protocol/sql';
 
-/** The name that stands for a relation's `ties` among its columns. No column has an empty name. */
+/**
+ * Stands among the needed names for a row's `ties`, the values that break the ties of a window's
+ * order. No column has an empty name.
+ */
 export const TIES = '';
 
 const columnsIn = (expression: Expression | undefined): readonly string[] => {

@@ -1,6 +1,8 @@
 /**
- * The inputs of the programs of `spec.compute` and of a training (rules B4, X3). A built-in program
- * takes a row of each subject, and a module its records. Both are 32-bit integers, none missing.
+ * Compiles the inputs of the programs of `spec.compute` and of a training (rules B4, X3). A
+ * built-in program takes one row of features for each subject. A module takes the subject's
+ * records. All values are 32-bit integers. NULL becomes 0 in a feature, and `MISSING`, the least
+ * such integer, in a record. A `Lowering` collects the SQL operators that compute them.
  */
 import { MISSING, type Plan, type PlanFeature, type PlanInput, type PlanPredicate } from '@scs/protocol/plan';
 import { givesRows, type Aggregate, type Expression, type RowsPlan } from '@scs/protocol/sql';
@@ -76,7 +78,10 @@ const groupLookup = (groups: readonly Listing[][], lowering: Lowering): Expressi
   return call('coalesce', { op: 'lookup', value, from, to, type: 'integer' }, placeOfUnlisted);
 };
 
-/** The place of the first group that holds. A hundred lists of one column become one lookup. */
+/**
+ * Returns the index of the first group whose condition a record meets, or `MISSING`. If all groups
+ * only list values of the same column, one lookup replaces their conditions.
+ */
 const groupPlace = (groups: Plan['where'], lowering: Lowering): Expression => {
   if (listsOneColumn(groups)) return groupLookup(groups, lowering);
   const branches = groups.flatMap((anyOf, i) => [lowering.condition([anyOf]), integer(i)]);
@@ -100,7 +105,7 @@ const inputOf = (input: PlanInput, lowering: Lowering): Expression => {
     return call('case', call('isNull', value), integer(MISSING), clamped(value, input.low, input.high));
   }
   const day = call('subtract', lowering.day(input.column), date('1970-01-01'));
-  // `greatest` skips a NULL, which so becomes MISSING.
+  // `greatest` skips NULLs, so a NULL day gives MISSING.
   return call('greatest', startOfStep(day, input.origin, input.step), integer(MISSING));
 };
 

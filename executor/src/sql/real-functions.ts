@@ -2,6 +2,9 @@
  * exp, ln, log, sqrt and power, with the same bits on every machine (rules B4, X3, ADR 0111). A
  * machine's own exp and log may differ in the last bit. So these are series of the operations that
  * IEEE 754 defines exactly, with as many terms for every value.
+ *
+ * A `Word` is a 64-bit expression in the compiled code. Here it mostly holds the bits of a double,
+ * and `of` makes such a word from a constant.
  */
 import { DECIMAL_ONE, MAX_MAGNITUDE } from '@scs/protocol/sql';
 import { double, toDouble, word, type Integer, type Word } from '../kernel/for-operators.ts';
@@ -58,7 +61,8 @@ const ATANH = Array.from({ length: 11 }, (_, i) => 2 / (2 * i + 1));
 /** The logarithm of a double's magnitude. Zero is taken for the least decimal. */
 const logarithmRoutine = (given: Word): Word[] => {
   const x = word.greatest(double.abs(given), of(1e-9));
-  // Split x into m * 2^k with m near 1. A double's exponent begins at bit 52, with a bias of 1023.
+  // Split x into m * 2^k, so that ln x = k ln 2 + ln m. Taking k from x * sqrt(2) puts m between 1
+  // / sqrt(2) and sqrt(2). A double's exponent begins at bit 52, with a bias of 1023.
   const biasedExponent = word.shiftRight(multiply(x, of(Math.SQRT2)), 52);
   const powerOfTwo = word.shiftLeft(biasedExponent, 52);
   const z = divide(subtract(x, powerOfTwo), add(x, powerOfTwo));
@@ -81,7 +85,7 @@ const EXPONENTS = Array.from({ length: 103 }, (_, i) => i - 36);
 /** An exact power of two. JavaScript does not promise that its operator for powers is exact. */
 const twoTo = (exponent: number): number => (exponent < 0 ? 1 / twoTo(-exponent) : Number(1n << BigInt(exponent)));
 
-/** The billionths of a result's last significant digit. */
+/** The place value, in billionths, of the last significant digit of a result near 2^exponent. */
 const lastDigitAt = (exponent: number): bigint =>
   10n ** BigInt(Math.max(0, String(DECIMAL_ONE << BigInt(exponent)).length - SIGNIFICANT_DIGITS));
 

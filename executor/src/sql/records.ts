@@ -1,4 +1,10 @@
-/** A record's columns as values. Each is held to its rule, whatever was stored (rules S1, X3). */
+/**
+ * Reads a record's columns as SQL values. A column's rule says how it derives from a stored field,
+ * and which values it may have. The rule is enforced here, whatever was stored (rules S1, X3).
+ *
+ * `known` is 0 for NULL, and `masked(x, flag)` is x where the flag is 1, and else 0. The decoding
+ * `listed` gives a text's place in a list from 1 on, or 0 if the list lacks the text.
+ */
 import { groupNames, scaledNumber } from '@scs/protocol/catalogue';
 import { DECIMAL_DIGITS, type ColumnSource } from '@scs/protocol/sql';
 import { word, type Decoding, type Person, type Word } from '../kernel/for-operators.ts';
@@ -93,7 +99,8 @@ export const sourceValue = (person: Person, source: ColumnSource, table: number,
   const { derivation: rule, hashKey = '' } = source;
   const { from } = rule;
   const read: Read = (decoding) => person.column({ ...decoding, table, from }, row);
-  // Read as an integer, a link's match would take 64 bits in each sort of the records.
+  // A link without a field asks only whether the linked row exists. Read that as a flag, because an
+  // integer would take 64 bits in each sort of the records.
   if (source.linked && !source.linked.field) return isOneOf(['1'], read);
   switch (rule.kind) {
     case 'number':

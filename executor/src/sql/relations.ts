@@ -1,4 +1,10 @@
-/** Compiles the relations of a checked plan, for one person (rule B4, ADR 0131). */
+/**
+ * Compiles the relations of a checked plan, for one person (rule B4, ADR 0131).
+ *
+ * Each relation becomes a `Frame`, whose `at` builds the expressions of the row at an index. A
+ * filter drops no row, and only clears its flag `live`. A row's `ties` break the ties of a window's
+ * order. The name `TIES` among the needed columns asks for them.
+ */
 import type { ColumnSource, Relation } from '@scs/protocol/sql';
 import type { Person, Word } from '../kernel/for-operators.ts';
 import { compileAggregate } from './groups/aggregate.ts';
@@ -10,6 +16,7 @@ import { sourceValue } from './records.ts';
 import { all } from './whole.ts';
 import { compileWindow } from './windows.ts';
 
+/** The part of a plan that runs on each person's records. */
 export interface PersonPart {
   /** The tables beside the plan's domain. */
   readonly tables?: readonly string[];
@@ -87,6 +94,7 @@ const compileOperator = (
     case 'scan':
       return compileScan(person, part, relation);
     case 'anybody':
+      // One row without columns for each person. A full join begins with it.
       return { rows: ONE_ROW, at: () => ({ columns: new Map(), ties: [], exists: 1, live: 1 }) };
     case 'join':
       return compileJoin(person, relation, { left: frames[relation.left]!, right: frames[relation.right]! });

@@ -19,7 +19,7 @@ import { identityOf, orderOf } from './free-text.ts';
 import type { Value } from './values.ts';
 import { all, any, flag, literal, masked, minus, not, whole, wordOf, ZERO, type Whole } from './whole.ts';
 
-/** A flag as a key. It takes no bit if it is the same in all rows. */
+/** A flag as a key. A plain number is a constant, the same in all rows, and so takes no bit. */
 export const flagKey = (isSet: Word): Whole => (typeof isSet === 'number' ? ZERO : flag(isSet));
 
 /** Keys that bring equal values together. All NULLs are equal. */
@@ -52,10 +52,11 @@ export const leadingBits = (words: readonly Word[], bits: number): Whole =>
 /** A position counts the rows in their sorted order. */
 export interface Sorted {
   /**
-   * The row at a position. Only this member observes the order of the records, and so makes the
-   * kernel sort them first.
+   * The index of the row at a position. Only this member can reveal the order in which the records
+   * were stored, so using it makes the kernel sort the person's records first.
    */
   readonly rowAt: (position: Word) => Word;
+  /** The packed keys of the row at a position. */
   readonly wordsAt: (position: Word) => readonly Word[];
   /** Computes for each row the first position that has its keys. */
   readonly ranks: () => (row: Word) => Whole;
@@ -127,8 +128,9 @@ export const sortRows = (person: Person, rows: Size, keysAt: (row: Word) => read
 };
 
 /**
- * Sorts the rows by place and value. In the result, `isNew` is 1 at one position for each distinct
- * value of a place. The range of the places must begin at 0.
+ * Sorts the rows by place and value, for a distinct count. A place is the number of a row's group,
+ * and its range must begin at 0. In the result, `isNew` is 1 at one position for each distinct
+ * value of a place, other than NULL.
  */
 export const distinctValues = (
   person: Person,

@@ -32,7 +32,7 @@ export interface Value extends Whole {
   readonly texts?: readonly string[] | undefined;
   /** Set for a free text or a key. */
   readonly open?: { readonly person: Person; readonly origins: readonly TextOrigin[] } | undefined;
-  /** Set for a table's column or a period of one. It is 0 where it is NULL. */
+  /** Set for a table's column or a period of it, such as its month. Its NULLs have the number 0. */
   readonly isAttribute?: boolean | undefined;
 }
 

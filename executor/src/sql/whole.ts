@@ -1,6 +1,10 @@
 /**
  * Whole numbers in a known range (rules B4, X3). The range picks one word or two, so that nothing
  * overflows. A flag is a word that is 0 or 1, and conditions are arithmetic with flags.
+ *
+ * A `Word` is a 64-bit expression in the compiled code, or a plain number if it is a constant. An
+ * `Integer` lists its words, the lower one first. `word.isLess` compares with a sign, and
+ * `word.isBelow` without.
  */
 import { addIntegers, resized, word, type Integer, type Word } from '../kernel/for-operators.ts';
 
@@ -60,7 +64,7 @@ export const subtractIntegers = ([a = 0, upperA]: Integer, [b = 0, upperB = 0]: 
   return upperA === undefined ? [lower] : [lower, word.subtract(word.subtract(upperA, upperB), word.isBelow(a, b))];
 };
 
-/** The upper word of the product of two unsigned words. */
+/** The upper word of the product of two unsigned words, by long multiplication of their halves. */
 const upperProduct = (a: Word, b: Word): Word => {
   const lower = (value: Word): Word => word.and(value, HALF_WORD_MASK);
   const upper = (value: Word): Word => word.shiftRight(value, 32);
@@ -132,7 +136,7 @@ export const clamp = (number: Whole, { low, high }: Range): Whole => {
 
 /** No person has more rows. */
 const MAX_ROWS = 2n ** 36n;
-/** The range of a sum of such numbers. */
+/** The range of a sum over one person's rows, if each term lies in the given range. */
 export const totalRange = ({ low, high }: Range): Range => ({
   low: minOf(0n, low * MAX_ROWS),
   high: maxOf(0n, high * MAX_ROWS),

@@ -1,7 +1,10 @@
 /**
- * Compiles a window (rules B4, X3, ADR 0111). Rows that are not live are sorted too, in partitions
- * of their own. The order is total but for rows that nothing tells apart, so no result depends on
- * the order of the files. Each function takes the same steps for a frame of any width.
+ * Compiles SQL's window functions for one person (rules B4, X3, ADR 0111). Rows that a filter has
+ * rejected are not `live`. They are sorted too, in partitions of their own. Only indistinguishable
+ * rows tie in the sort, so no result depends on the order of the files.
+ *
+ * Each function takes the same steps for a window frame of any width. The type `Frame` is no window
+ * frame: it holds all of the person's rows of a relation.
  */
 import type { Relation, WindowFunction } from '@scs/protocol/sql';
 import { word, type Person, type Size, type Word } from '../kernel/for-operators.ts';
@@ -88,8 +91,9 @@ const blockStartAt = ({ partitionAt, peersAt }: SortedRows, frame: FrameBounds, 
 
 /**
  * Returns a function that gives a frame's minimum or maximum. The rows are cut into blocks as wide
- * as a frame. A frame is then the tail of one block and the head of the next, and running extremes
- * from both ends of each block give its own.
+ * as a frame, and running extremes are computed from both ends of each block. A frame is then the
+ * tail of one block and the head of the next. For example, with blocks 0-2 and 3-5, the frame 1-3
+ * combines `tailFrom(1)` and `headTo(3)`.
  */
 const extremesOf = (
   sorted: SortedRows,

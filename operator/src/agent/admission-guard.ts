@@ -41,7 +41,9 @@ interface GuardContext {
 interface Refused {
   readonly object: KubeObject;
   readonly diagnosis: Diagnosis;
+  /** When a caller last asked for the object and was refused. */
   readonly wantedAt: number;
+  /** When the object was last tried, by a caller or by `#recheck`. */
   readonly triedAt: number;
 }
 const RECHECK_MS = 15_000;
@@ -68,7 +70,7 @@ export class AdmissionGuard {
 
   /** Creates an enclave's pod. Throws NotAdmitted. */
   readonly create: Cluster['create'] = async (pod, options) => {
-    // A slice goes on without its helpers, so their fate says nothing of the Vault.
+    // Helper pods only speed a slice up, so their refusal is no trouble of the Vault.
     const refuse = (diagnosis: Diagnosis): never => {
       if (!isHelper(pod)) this.#remember(vaultOfEnclave(pod), pod, diagnosis);
       throw new NotAdmitted(diagnosis);

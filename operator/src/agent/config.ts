@@ -112,17 +112,18 @@ export interface AgentConfig {
   readonly measurement?: string | undefined;
   /** Annotations for Kata, once the initdata has been read. */
   readonly guest?: Readonly<Record<string, string>>;
-  /** The number of recoveries of the group, once the genesis file has been read. */
+  /** How often the group's masters were recovered. Set once the genesis file has been read. */
   readonly recoveries?: number;
   /** Scheduling fields for every pod that the agent creates. */
   readonly placement?: z.infer<typeof Placement>;
   /** The requests and limits that the chart's values add to the agent's own. */
   readonly resources?: z.infer<typeof Resources>;
+  /** The labels and annotations from the chart's values, for the objects that the agent creates. */
   readonly inherited?: Inherited;
   readonly deployment: string;
   readonly healthPort: number;
   readonly sliceMemory: string;
-  /** A slice has a pod for so many subjects of its Vault's size band, up to `mostPods`. */
+  /** A slice gets one pod per `subjectsPerPod` of its Vault's size band, up to `mostPods`. */
   readonly helpers: { readonly subjectsPerPod: number; readonly mostPods: number };
   /** Limits for the pools of warm pods, which start before there is a task. */
   readonly warm: PoolLimits;

@@ -95,6 +95,7 @@ export interface Agent {
   /** The agent's own Deployment. */
   readonly owner: OwnerReference;
   readonly masters: ReturnType<typeof createMasters>;
+  /** The enclave settings of this release, followed by those of earlier releases that can run. */
   readonly releases: Releases;
   readonly policies: PolicyCache;
 }
@@ -134,7 +135,8 @@ export const connectAgent = async (): Promise<Agent> => {
   });
   const releases = await readReleases(cluster, config, owner.uid, identity.genesis);
   const policies = new PolicyCache(identity.genesis, masters);
-  // Without the masters' answer the agent goes by the genesis, until `CHECK_POLICY_KEY` has one.
+  // The policy decides which release's enclaves run. If no master answers, the agent uses the
+  // genesis policy until its periodic check (`CHECK_POLICY_KEY` in reconcilers.ts) succeeds.
   if (releases.length > 1) await policies.learnInForce().catch(() => undefined);
   return { config, identity, cluster, owner, masters, releases, policies };
 };

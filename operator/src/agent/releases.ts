@@ -2,6 +2,10 @@
  * An upgrade brings enclave images that the policy does not allow until the masters have voted
  * (rules A2, X4; ADR 0091). Meanwhile the agent runs those of an earlier release, which it reads
  * from the ReplicaSets of its own Deployment.
+ *
+ * A policy names the enclaves that it allows. In simulation the agent goes by the sidecar's
+ * measurement. On hardware, where `config.guest` is set, it goes by the host data. This is the
+ * SHA-256 of the initdata, the file that configures a Kata guest.
  */
 import { hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -28,7 +32,8 @@ const hostDataOf = (initdata: Uint8Array): string => hash('sha256', initdata, 'h
 /** Returns the settings for enclaves that the policy allows, as far as the agent can tell. */
 export const configUnder = (releases: Releases, policy: Pick<Policy, 'enclave'>): AgentConfig => {
   const [newest] = releases;
-  // A pilot has one release, so a malformed policy can't keep its agent from applying a manifest.
+  // Don't read the policy if there is no choice. A pilot (a group without enclave hardware) always
+  // has one release, so a malformed policy can't keep its agent from applying a manifest.
   if (releases.length === 1 || newest.identity === undefined) return newest.config;
   const allowed = [...policy.enclave.measurements, ...(policy.enclave.hostData ?? [])];
   const allowedRelease = releases.find(({ identity }) => identity !== undefined && allowed.includes(identity));

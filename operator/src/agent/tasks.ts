@@ -19,9 +19,9 @@ const STALE_AFTER_MS = 60_000;
 type Source = Pick<MastersPort, 'watchTasks' | 'getLeaf'>;
 
 /**
- * Drops the other enterprises' Vaults from a wide task that is not dispatched. They matter only for
- * the order of dispatched tasks, and would fill the cache. The agent's own parts are those that it
- * has read whole.
+ * Drops the other enterprises' Vaults from a wide task (a task over many Vaults) that is not
+ * dispatched. They matter only for the order of dispatched tasks, and would fill the cache. The
+ * agent reads only its own Vaults' parts in full, so only those have `reservedMicroRho`.
  */
 const withoutOutline = (record: TaskRecord): TaskRecord => {
   if (!record.wide || record.state === 'dispatched') return record;
@@ -63,7 +63,7 @@ export class CertifiedTasks {
     if (known && (isTerminal(known.record.state) || this.#now() - known.heardAt < STALE_AFTER_MS)) return known;
     const leaf = await this.#masters.getLeaf(`task/${uid}`, { signal, timeoutMs: 10_000 });
     if (leaf) return this.#remember(leaf);
-    // A recovery has lost the task, so no record will ever take it out of its queues.
+    // The masters have lost the task in a recovery, so no update will take it out of its queues.
     if (known && this.#known.get(uid) === known) this.#forget(uid);
     return undefined;
   }

@@ -16,7 +16,10 @@ export interface InformerOptions<T extends KubeObject> extends ObjectSelection, 
   readonly onChange: (change: Change<T>) => void | Promise<void>;
   /** The interval for redelivering everything. The default is 10 minutes. */
   readonly resyncMs?: number;
-  /** A watch this silent is opened again. The default is 120 s, as bookmarks come each minute. */
+  /**
+   * A watch is reopened after this long without an event. The default is 120 s, because bookmarks
+   * come each minute.
+   */
   readonly inactivityMs?: number;
   readonly pageSize?: number;
   readonly maxItems?: number;
@@ -44,7 +47,10 @@ export interface Informer<T extends KubeObject> {
   list(): readonly T[];
   /** Cluster-scoped objects have no namespace. */
   get(namespace: string | undefined, name: string): T | undefined;
-  /** Returns the wall-clock time of the last event or attempt. A restart fixes no API server. */
+  /**
+   * Returns the wall-clock time of the last event or attempt, for the liveness probe. Failed
+   * attempts count too, because restarting this pod would not fix the API server.
+   */
   lastProgressAt(): number;
   /** Resolves when the informer has stopped. No change is delivered afterwards. */
   stop(): Promise<void>;
@@ -203,7 +209,8 @@ class Reflector<T extends KubeObject> {
       }
     } catch (thrown) {
       if (!watch.signal.aborted || this.#stopped()) throw thrown;
-      // A resync is due, or the watch was silent. A healthy one is too, if nothing changes.
+      // The watchdog ended the watch, for a resync or after silence. Neither is a failure: a
+      // healthy watch can be silent if nothing changes.
       this.#failures = 0;
       return;
     } finally {
@@ -226,7 +233,7 @@ class Reflector<T extends KubeObject> {
     this.#failures += 1;
     this.#hasFailedSinceList = true;
     this.#options.observer?.failed(isApiError(thrown) ? thrown.code : 'Unknown');
-    // Only a new list can fix other errors than these.
+    // The watch can resume after a transient or an authorization error. Others need a new list.
     const canResumeWatch = isTransient(thrown) || isApiError(thrown, 'Unauthorized', 'Forbidden');
     if (!canResumeWatch) this.#resourceVersion = undefined;
     // One `Gone` is normal after a compaction, so relist at once.

@@ -12,7 +12,10 @@ export const QUIET_MS = 300_000;
 /** The masters give these commands to themselves, whether or not anybody uses the group. */
 const HOUSEKEEPING: ReadonlySet<Command['type']> = new Set(['tick', 'chain.observed', 'records.forget']);
 
-/** Whether the chain has settled every batch, and has taken every leaf of each kind. */
+/**
+ * Whether the blockchain has caught up with the masters: it has settled every batch of Tasks, and
+ * has taken every leaf (a numbered record for its contracts) of each kind.
+ */
 const hasLandedAll = (state: State): boolean => {
   const { chain, nextBatch } = state.must('meta');
   const { landed, next } = economyIn(state);

@@ -61,7 +61,7 @@ const probeTask = (namespace: string, annotations: Record<string, string>): Task
     maxFee: '0',
     resultKey: '0'.repeat(64),
     deadlineSeconds: 10,
-    // Only a signed Task needs a stamp. The API server does not verify the signature.
+    // Only a signed Task must name its submitter. The API server does not verify the signature.
     authorization: {
       publicKey: '0'.repeat(64),
       nonce: '0'.repeat(32),
@@ -118,7 +118,8 @@ export class AdmissionProbe {
   async #probe(namespace: string): Promise<ConditionReason | undefined> {
     const forged = await this.#dryRunSubmitter(namespace, { [SUBMITTED_BY]: FORGED_SUBMITTER });
     if (forged !== REFUSED) return policyMissing(`A Task with a forged ${SUBMITTED_BY}`, namespace);
-    // A full quota refuses this one. Any refusal will do, since the rules reject an empty name too.
+    // A Task without the annotation must get our name or be refused. Any refusal will do, even that
+    // of a full quota, because the masters' own rules reject an empty name too.
     const nameOrRefusal = await this.#dryRunSubmitter(namespace, {}).catch((thrown: unknown) => {
       if (isApiError(thrown, 'Forbidden') || isDenial(thrown)) return REFUSED;
       throw thrown;

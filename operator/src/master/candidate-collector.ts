@@ -31,6 +31,7 @@ export interface CandidateCollectorOptions {
   readonly mayAdmit: (namespace: string) => boolean;
   /** Returns how many more tasks of the namespace may run. It is negative beyond the limit. */
   readonly roomIn: (namespace: string) => number;
+  /** Whether the Task may have run already, although the state holds no record of it. */
   readonly mayBeForgotten: (object: TaskObject) => boolean;
   readonly wake: () => void;
   readonly clock: Clock;
@@ -44,7 +45,10 @@ const MAX_CANDIDATES = 200;
  * this many of each other namespace. It fills two warm pods of the default size.
  */
 export const MAX_RUNNING_TASKS = 32;
-/** A Task passes that limit this long before its signature expires, and the rules reject it. */
+/**
+ * A Task may exceed `MAX_RUNNING_TASKS` this long before its signature expires, because the rules
+ * would reject it afterwards.
+ */
 const EXPIRING_MS = 60_000;
 /** The submitter chooses the expiry, so such Tasks have a limit too. */
 const MAX_RUNNING_WITH_EXPIRING = 256;
@@ -67,8 +71,9 @@ interface WaitingCandidate<C extends Command = Command> {
 
 interface Admission extends WaitingCandidate<Extract<Command, { type: 'task.admit' }>> {
   /**
-   * Whether the namespace's limit applies. A round has its training's place, and a task that owners
-   * have approved has had its turn.
+   * Whether the namespace's limit applies. It does not apply to a round of a training, because the
+   * training itself counts. Nor does it apply to a task that is admitted a second time after the
+   * Vaults' owners have approved it.
    */
   readonly needsRoom: boolean;
   readonly expiresAt: number;
@@ -80,7 +85,10 @@ interface NamespaceQueue {
   fullAt: number;
 }
 
-/** Whether the task is new or awaits readmission. An evicted one has ended, so no disk is read. */
+/**
+ * Whether the task is new or awaits its second admission. A record that was evicted from memory
+ * belongs to an ended task, so it need not be read from disk.
+ */
 const isToBeAdmitted = (state: State, uid: string): boolean => {
   if (!state.map.has(`task/${uid}`)) return true;
   return !state.map.isEvicted(`task/${uid}`) && awaitsReadmission(state.head(uid));
@@ -192,7 +200,8 @@ export class CandidateCollector implements Candidates {
     const maxAgeMs = this.#options.maxEscrowAgeMs();
     const isFresh = isChainReadingFresh(state, nowMs, maxAgeMs);
     const notBeforeMs = nowMs - maxAgeMs * USABLE_AGE_FRACTION;
-    // The reader's spare reading may be older than a deposit, and no task may be rejected on it.
+    // The spare is the last reading, which had no news. It may predate a deposit, so it is used
+    // only if no waiting task would be rejected for lack of funds.
     if (!isFresh && this.#areAllCovered(state)) reader?.useSpare(notBeforeMs);
     const reading = reader?.candidate();
     // A reading that changes no escrow makes those of the state fresh for the commands after it.

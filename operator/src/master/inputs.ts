@@ -1,4 +1,9 @@
-/** Builds a master's inputs: the Task informers, the chain reader and the admission probe. */
+/**
+ * Builds a master's inputs: the Task informers, the chain reader and the admission probe.
+ *
+ * The primary is the master that carries out side effects first, and the other two are followers.
+ * The witness checks a proposed block against these inputs.
+ */
 import { policyInForce } from '@scs/protocol/rules';
 import { informerMetrics } from '../kube/metrics.ts';
 import { Activity } from './activity.ts';
@@ -25,6 +30,7 @@ export interface MasterInputs {
   readonly objects: TaskObjects;
   /** Undefined in a group without a chain. */
   readonly reader: ChainReader | undefined;
+  /** Collects the commands that this master derives from its inputs. The log proposes them. */
   readonly proposer: CandidateCollector;
   readonly witness: Witness;
   readonly maxEscrowAgeMs: () => number;

@@ -1,6 +1,9 @@
 /**
  * The succession links that this master serves: those in its genesis file, and the one that ends
  * its own generation (rules G5, P5).
+ *
+ * A generation is the masters between two changes of their keys. A link proves such a change, which
+ * is either the replacement of one master or a recovery of the group.
  */
 import { committeeKey } from '@scs/protocol/economy';
 import type { Genesis } from '@scs/protocol/governance';
@@ -15,7 +18,10 @@ import {
 } from '@scs/protocol/log';
 import type { Log } from './log/log.ts';
 
-/** Returns the link for the generation's last block, once that block is certified. */
+/**
+ * Returns the link that hands over to `generation`, the one after this master's. Returns undefined
+ * until the last block of this master's generation is certified.
+ */
 const ownLink = (log: Pick<Log, 'state' | 'leaf'>, generation: bigint): ReplacementLink | undefined => {
   const handover = log.state().get('succession', String(generation));
   const leaf = log.leaf(handoverKey(generation));

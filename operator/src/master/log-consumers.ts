@@ -29,10 +29,13 @@ export interface LogConsumers {
   readonly blobs: Blobs;
   readonly streams: TaskStreams;
   readonly events: EventRecorder;
+  /** Writes the decided state into Kubernetes objects, such as the statuses of Tasks. */
   readonly projector: Projector;
   /** Undefined in a group without a chain. */
   readonly settlement: Settlement | undefined;
+  /** Moves old blocks into the archive. */
   readonly archivist: Archivist;
+  /** The loops that move finished records from the state into the archive, and tend them there. */
   readonly forgetting: readonly { run(signal: AbortSignal): Promise<void> }[];
 }
 export interface LogConsumersOptions extends Omit<MasterOptions, 'peers'> {

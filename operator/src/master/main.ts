@@ -1,7 +1,9 @@
 /**
- * The master's entry point. `main.js log [HEIGHT]` and `main.js state` print those of the running
- * master instead, and `main.js rollout NAMESPACE MARK` restarts the masters after an upgrade.
- * `main.js probe MODE [CHAIN_ID]` tries its connections.
+ * The master's entry point. Without arguments it runs the master. Its other commands are:
+ * - `main.js log [HEIGHT]` prints the running master's log.
+ * - `main.js state` prints the running master's state.
+ * - `main.js rollout NAMESPACE MARK` restarts the masters after an upgrade.
+ * - `main.js probe MODE [CHAIN_ID]` tries the pod's connections.
  */
 import { mkdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';

@@ -1,6 +1,9 @@
 /**
  * Reconciles Registration objects (rules N3, N4). Every master submits each one and writes the
  * outcome. No master trusts an existing status, so a faulty master cannot keep anybody out.
+ *
+ * A Registration holds an actor's signed statement: to join the group, to amend its Kubernetes
+ * users, or to leave. The checks return a `WitnessObjection`, which is undefined if all is well.
  */
 import { addressOf } from '@scs/protocol/core';
 import { Command, type State } from '@scs/protocol/log';
@@ -37,8 +40,9 @@ const checkApplication = (
 };
 
 /**
- * Requires a Registration object. Masters cannot create these, so one master cannot fill the group
- * with actors, and RBAC decides who may use an actor's key to amend it. Throws ApiError.
+ * Objects to a proposed command unless its Registration object exists. Masters cannot create these,
+ * so one master cannot fill the group with actors, and RBAC decides who may use an actor's key to
+ * amend it. Throws ApiError.
  */
 export const witnessRegistration = async (
   { type, statement, signature }: RegisterCommand | Extract<Command, { type: 'actor.amend' }>,
@@ -50,7 +54,8 @@ export const witnessRegistration = async (
     { kind: scpKind('Registration'), name },
     { timeoutMs: 2_000, attempts: 2 },
   );
-  // The API server has checked only the presenter that stands in the object.
+  // The presenter is the Kubernetes user who applies an amendment. The API server has checked only
+  // the object's presenter, so the command must name the same user.
   const isPresented = object?.spec.signature === signature && object.spec.amend?.presenter === spec.amend?.presenter;
   if (!isPresented) return invalid(`there is no Registration ${name}`);
   return spec.register ? checkApplication(spec.register, options) : undefined;

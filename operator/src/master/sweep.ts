@@ -26,9 +26,9 @@ const EVERY_MS = 60_000;
 const FIRST_PAUSE_MS = 1_000;
 
 /**
- * Whether the task's Task, and for a round also its training's, is deleted. The result of a round
- * is kept for as long as its training's Task exists. The cache is not enough, because one lying
- * master could hide a Task from it by `status.forgotten`.
+ * Whether the record's Task object is deleted. For a round of a training, the training's Task must
+ * be deleted too, because the round's result is kept as long as that exists. The cache is not
+ * enough: it omits Tasks with `status.forgotten`, which one lying master could set.
  */
 const isDeleted = async ({ objects }: SweepOptions, { uid, namespace, name, spec }: TaskRecord): Promise<boolean> => {
   const owners = [{ name, uid }];

@@ -1,4 +1,8 @@
-/** Indexes tasks by state. It follows the log's changes, so that nothing has to scan the state. */
+/**
+ * Indexes tasks by state. It follows the log's changes, so that nothing has to scan the state.
+ *
+ * The records of finished tasks are evicted from memory, so reading them takes the disk.
+ */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { awaitedVaults, isTerminal } from '@scs/protocol/rules';
 import { isHeld, type TaskRecord } from '@scs/protocol/task';
@@ -6,7 +10,8 @@ import type { Log } from './log/log.ts';
 
 /**
  * Returns whether a task uses Vaults and pods. A training counts in place of its rounds. A task
- * that waits for owners or for a site's return may do so for days, and does not count.
+ * does not count while it waits for the approval of Vaults' owners (`hold`) or for absent Vaults to
+ * return, which may take days.
  */
 const isRunning = (record: TaskRecord): boolean =>
   ['accepted', 'resolving', 'dispatched'].includes(record.state) &&

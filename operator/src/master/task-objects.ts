@@ -1,6 +1,6 @@
 /**
  * This master's own view of the Task objects, with one informer per listed namespace (rule N5). The
- * API server leaves out the Tasks of forgotten records, however many are kept (T9).
+ * informers leave out forgotten Tasks, whose records have moved into the archive (T9).
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { encodeCanonical, INTRODUCED_IN, versionHas, type ProtocolFeature } from '@scs/protocol/core';
@@ -28,7 +28,10 @@ export interface ObservedTask {
   readonly user: string;
 }
 
-/** Only the signer may write such a Task's status, even if an older master has rejected it. */
+/**
+ * Whether the Task still waits for the signer, the submitter's controller that signs Tasks. Only
+ * the signer may write its status, even if an older master has rejected it.
+ */
 export const isLeftToSigner = ({ spec }: TaskObject): boolean => spec !== undefined && isUnsigned(spec);
 
 interface VersionedField {

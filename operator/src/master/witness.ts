@@ -29,6 +29,7 @@ export interface WitnessOptions {
   readonly accounts: readonly string[];
   /** False until the API server has rejected a forged submitter (N5). */
   readonly mayAdmit: (namespace: string) => boolean;
+  /** Whether the Task may have run already, although the state holds no record of it. */
   readonly mayBeForgotten: (object: TaskObject) => boolean;
   /** Returns whether this master has the blob or can fetch it from a peer. */
   readonly hasBlob: (task: string, name: string) => Promise<boolean>;
@@ -70,7 +71,8 @@ const checkAdmission = async (
 ): Promise<WitnessObjection> => {
   const { uid, namespace, name } = command;
   if (!options.mayAdmit(namespace)) throw new NotYetKnown('admission policies are not seen to be enforced yet');
-  // A task may have been parted from the reading that it was proposed with. It then waits (K2).
+  // The block may lack the chain reading with which this admission was proposed. The task must then
+  // wait for a fresh reading, and not be rejected (K2).
   if (after.head(uid)?.rejection?.code === 'EscrowReadingStale')
     throw new NotYetKnown('the block has no fresh reading of the escrows before it');
   if (!options.tasks.listed(namespace))
@@ -80,7 +82,7 @@ const checkAdmission = async (
   const object = isCached ? cached : await options.tasks.read(namespace, name);
   if (object?.metadata.uid !== uid)
     return { code: 'TaskNotSeen', message: `there is no Task ${namespace}/${name} with uid ${uid}` };
-  // The rules would reject it, and that rejection would replace its status (T9).
+  // The rules would reject a Task that has run already, and so replace its final status (T9).
   if (options.mayBeForgotten(object))
     return { code: 'AlreadyDecided', message: `Task ${namespace}/${name} is as old as tasks that are forgotten` };
   const seen = parseTaskObject(object, before);
@@ -177,7 +179,10 @@ const checkSumFinding = async (
     : { code: 'FindingDiffers', message: `this master finds ${own ?? 'nothing'} of the sum of task ${task}` };
 };
 
-/** Refuses a tick that would expire a task for which this master holds valid evidence (T5). */
+/**
+ * Refuses a tick, the command that applies deadlines, if it would expire a task for which this
+ * master holds valid evidence (T5). `tick` is the command's index in the block.
+ */
 const checkTick = async (
   options: WitnessOptions,
   tick: number,

@@ -8,6 +8,9 @@
  * A value follows from its row alone, so it does not matter who else links to it. No condition of
  * a plan changes which rows are in use, and the arrays' sizes follow from the numbers of rows.
  * The loops over records don't branch on values: `x & -flag` is x if the flag is 1, and else 0.
+ *
+ * A linked column comes from another table through foreign keys, such as a purchase's product
+ * category. Each further foreign key on the way is a hop. Row number 0 means that there is no row.
  */
 import type { DuckDBVector } from '@duckdb/node-api';
 import { quoteIdentifier } from '@scs/protocol/core';
@@ -30,12 +33,18 @@ const ROW_NUMBER = `CAST(r.${ROW} AS INTEGER)`;
 /** Returns `row`, or 0 if it lies beyond the table, so that no row number can fail a Task. */
 const within = (row: number, rows: number): number => row & -Number(row >>> 0 < rows);
 
-/** Marks the records of other tables as NULL, because the scan writes nothing for them. */
+/**
+ * Marks the records of other tables as NULL, because the scan writes nothing for them. A record's
+ * entry in `groups` is `person * tables + table`.
+ */
 const clearOthers = ({ column: { table }, known }: BatchColumn, groups: Int32Array, tables: number): void => {
   for (let i = 0; i < known.length; i++) known[i]! &= Number(groups[i]! % tables === table);
 };
 
-/** Copies each record's first row number into `rows`, with 0 for NULL. */
+/**
+ * Copies each record's row number in the first linked table into `rows`, with 0 for NULL. The
+ * column has 64-bit integers, whose lower halves lie at the even indices.
+ */
 const readStarts = ({ numbers, known }: BatchColumn, rows: Int32Array): void => {
   for (let i = 0; i < rows.length; i++) rows[i] = numbers[2 * i]! & -known[i]!;
 };
@@ -55,8 +64,8 @@ const notePlaces = (rows: Int32Array, places: Int32Array, first: number): void =
 };
 
 /**
- * Writes 1 for each record that has a linked row, and otherwise NULL. This equals the place in a
- * list of the one value 1, which `sql/records.ts` asks for.
+ * Writes 1 for each record that has a linked row, and otherwise NULL. `sql/records.ts` reads this
+ * column as a place in the list `['1']`, counted from 1, so the value and its place are equal.
  */
 const writeFound = (rows: Int32Array, { numbers, known }: BatchColumn): void => {
   // The sign bit of the negated row number is 1 for every row above 0.
@@ -67,8 +76,8 @@ const writeFound = (rows: Int32Array, { numbers, known }: BatchColumn): void => 
 type Values = Pick<BatchColumn, 'numbers' | 'known'>;
 
 /**
- * Gives each record the value at its place. A value has one number or two, so its first and its
- * last are all of them.
+ * Gives each record the value at its place. A value has one or two 32-bit numbers, so copying the
+ * first and the last covers both cases without a branch.
  */
 const gather = (places: Int32Array, from: Values, { width, numbers, known }: BatchColumn): void => {
   // The index of a value's last number: 0 for a width of 4 bytes, and 1 for 8.

@@ -15,8 +15,9 @@ export interface SizedFile extends LinkedSize {
 export interface Lookup {
   /** The row numbers in the first linked table. */
   readonly start: ScanColumn;
+  /** The files that lead from each linked table's row numbers to those of the next table. */
   readonly hops: readonly SizedFile[];
-  /** Without it, the value is 1 if there is a row, and else 0. */
+  /** The file with the field's values. Undefined if the plan only asks whether a row is linked. */
   readonly values: SizedFile | undefined;
   readonly columns: readonly ScanColumn[];
 }
@@ -24,7 +25,8 @@ export interface Lookup {
 const lookupsByProgram = new WeakMap<Program, readonly Lookup[]>();
 
 /**
- * Returns the lookups that `addLookups` made. Linked columns that lie in the segments need none.
+ * Returns the lookups that `addLookups` made. There are none if the linked columns are stored with
+ * the records themselves.
  */
 export const lookupsOf = (program: Program): readonly Lookup[] => lookupsByProgram.get(program) ?? [];
 

@@ -16,21 +16,26 @@ const lengthsOf = ({ rows, subjects, texts }: BufferSizes) => ({
   results: 2,
   /** Packed bits. A loop loads whole words, so it looks a little beyond them. */
   packed: 2 * rows + 4,
+  /** Parquet's definition levels: 1 for a row with a value, and 0 for NULL. */
   levels: rows,
+  /** The place of each row's value among the page's or the dictionary's values, from 1 on. */
   codes: rows,
   /** A page's values, as encodings.ts describes them. */
   pairs: 2 * rows,
   /** The converted values by their codes. */
   entries: 2 * (rows + 1),
+  /** Maps a text's place among all listed texts of a column to its place in one list. */
   translation: texts + 1,
-  /** Each row's place and table plus 1, or 0 if it has none. */
+  /** The index of each row's subject and of its table, each plus 1, or 0 if the row has none. */
   people: rows,
   tables: rows,
-  /** A byte for each row, which nothing reads. */
+  /** Takes the NULL flags of columns whose flags nobody reads, one byte for each row. */
   ignored: rows / 4,
-  /** A byte for each entry of `people`. It is 1 if that subject's records count. */
+  /** A byte for each subject, indexed by the values of `people`. It is 1 if the subject counts. */
   isWanted: (subjects + 1) / 4,
+  /** The row numbers 0, 1, 2 and so on. */
   allRows: rows,
+  /** The numbers of the rows that belong to one table and to a wanted subject. */
   chosenRows: rows,
 });
 type Arrays = Readonly<Record<keyof ReturnType<typeof lengthsOf>, Int32Array>>;

@@ -1,8 +1,11 @@
 /**
- * The loops that run once for each record, in the kernel's branch-free instructions (rule B4). In
- * JavaScript they would be slower, and V8 would compile them for the values that it has seen.
+ * The Parquet reader's loops that run once for each record. They are compiled to WebAssembly from
+ * the kernel's branch-free instructions (rule B4). In JavaScript they would be slower, and V8 would
+ * compile them for the values that it has seen.
  *
- * Each takes a count first. Arrays are addresses, and the caller checks their lengths.
+ * A compiled loop takes the number of turns in place of the `Builder`. Arrays are addresses, and
+ * the caller checks their lengths. The last argument of `get` and `set` is an element's width in
+ * bytes, which is 4 if left out.
  */
 import { compileModule, type Memory } from '../../kernel/batch.ts';
 import { encodeModule } from '../../kernel/encode.ts';
@@ -57,7 +60,8 @@ const LOOPS = {
   ascend: ({ each, set }: Builder, into: Word, first: Word): void => each((i) => set(into, i, add(first, i))),
 
   /**
-   * Unpacks codes of `bits` bits, and adds `offset`. `results` gets their stored sum and maximum.
+   * Unpacks codes of `bits` bits, and adds `offset` to each. `results` gets the sum and the maximum
+   * of the codes without the offset.
    */
   unpack: (
     { each, get, set, variable }: Builder,
@@ -88,19 +92,23 @@ const LOOPS = {
   addDeltas: ({ each, get, set, variable }: Builder, packed: Word, bits: Word, least: Word, into: Word): void => {
     const base = get(least, 0, 8);
     const value = variable(get(into, -1, 8));
-    // One shift by 64 bits would shift by none.
+    // Shift counts wrap at 64, so the mask of 64 bits needs a case of its own.
     const mask = select(isEqual(bits, 64), -1, subtract(shiftLeft(1, bits), 1));
     each((i) => {
       const bit = multiply(i, bits);
       const start = add(packed, shiftRight(bit, 3));
       const lower = shiftRight(get(start, 0, 8), and(bit, 7));
+      // A delta can reach into a ninth byte. That byte moves up by 64 - bit % 8, in two shifts
+      // because the count can be 64.
       const upper = shiftLeft(shiftLeft(get(start, 8, 1), 1), subtract(63, and(bit, 7)));
       value.set(add(value.get(), add(base, and(or(lower, upper), mask))));
       set(into, i, value.get(), 8);
     });
   },
 
-  /** It replaces each level of 1 by the next code. */
+  /**
+   * Replaces each level of 1 by the next code: levels [1, 0, 1] and codes [7, 4] give [7, 0, 4].
+   */
   spread: ({ each, get, set, variable }: Builder, codes: Word, levels: Word): void => {
     const next = variable(0);
     each((row) => {
@@ -129,7 +137,10 @@ const LOOPS = {
       set(known, i, isBelow(0, number), 1);
     }),
 
-  /** It lists the rows of `table` whose person is wanted. `results` gets their number. */
+  /**
+   * Lists the rows of `table` whose person is wanted. `results` gets their number. Every row is
+   * written, and the next row overwrites an unwanted one.
+   */
   choose: (
     { each, get, set, variable }: Builder,
     people: Word,
@@ -147,7 +158,7 @@ const LOOPS = {
     set(results, 0, count.get());
   },
 
-  /** It writes `factor` times each row's number, plus `offset`. */
+  /** Writes `factor * numbers[row] + offset` for each of the listed `rows`. */
   scale: ({ each, get, set }: Builder, rows: Word, numbers: Word, factor: Word, offset: Word, into: Word): void =>
     each((i) => set(into, i, add(multiply(get(numbers, get(rows, i)), factor), offset))),
 };

@@ -1,4 +1,10 @@
-/** GROUP BY within one person. Rows that don't count go the same way, and add nothing (rule B4). */
+/**
+ * Compiles GROUP BY within one person. Filtered rows, which are not `live`, take the same steps as
+ * the others and add nothing (rule B4). There are two methods:
+ * - `foldedGroups` adds each row to its group's folds, which are totals that ignore the order of
+ *   the rows. This spares the kernel a sort of the person's records, but takes more memory.
+ * - `sortedGroups` sorts the rows by their keys, and keeps running totals.
+ */
 import type { Aggregate } from '@scs/protocol/sql';
 import { word, type Person, type Size, type Word } from '../../kernel/for-operators.ts';
 import { extreme } from '../expressions.ts';
@@ -15,7 +21,7 @@ export interface Accumulator {
   readonly result: () => Value;
 }
 
-/** The running sum, least or greatest of such values. A sum does not saturate yet. */
+/** A running sum, minimum or maximum of values such as `like`. The caller saturates a sum. */
 export const accumulator = (person: Person, fn: Reduction, like: Value): Accumulator => {
   const state = valueVariable(person, sameKind(like, whole([0], resultRange(fn, like)), 1));
   return {
@@ -165,6 +171,7 @@ const sortedGroups = (person: Person, input: Frame, { keys, aggregates }: Groupi
  */
 export const compileAggregate = (person: Person, input: Frame, grouping: Grouping, kept = grouping.keys): Frame => {
   const { keys, aggregates } = grouping;
+  // A free text or a key (`open`) is only a pointer, so a fold can't find its minimum or maximum.
   const ordersTexts = aggregates.some((one) => ['min', 'max'].includes(one.fn) && argumentIn(input.at(0), one).open);
   const sparesSort = input.isFoldable && kept.length + aggregates.length <= MAX_FOLDED_COLUMNS;
   const isFolded = !ordersTexts && (keys.length === 0 || sparesSort);

@@ -1,6 +1,7 @@
 /**
- * GROUP BY with the kernel's folds. Each row adds to the totals at its group's place. That observes
- * no order, so the kernel need not sort the records first (rules B4, X3).
+ * Compiles GROUP BY with folds. A fold is an array of totals that the kernel provides, and a place
+ * is a group's index in it. Each row adds to the totals at its group's place. The order of the rows
+ * can't matter, so the kernel need not sort the records first (rules B4, X3).
  */
 import type { Aggregate } from '@scs/protocol/sql';
 import { fixedSize, type Person, type Size, type Word } from '../../kernel/for-operators.ts';
@@ -18,9 +19,12 @@ export interface Places {
 
 export const ONE_PLACE: Places = { count: fixedSize(1), of: () => ZERO };
 
-/** With more columns, the folds of a large person miss the cache, and a sort is faster. */
+/** With more columns, the folds of a person with many rows miss the cache, and a sort is faster. */
 export const MAX_FOLDED_COLUMNS = 4;
-/** Keys of so many bits are their own places. Each place costs every person some steps. */
+/**
+ * Packed keys of up to this many bits serve directly as places. The limit is low, because even an
+ * empty place costs some steps for every person.
+ */
 const MAX_PLACE_BITS = 4;
 
 /** Places each row by its packed keys if they are short, and otherwise by its rank among them. */

@@ -1,4 +1,8 @@
-/** Aggregates of a person's rows by place. The kernel's folds spare them a sort of the records. */
+/**
+ * Aggregates a person's rows with folds. A fold is an array of totals that ignore the order of the
+ * rows, so the kernel need not sort the records. A place is a group's index in that array. The
+ * parameter `like` is a sample that gives the values' type and range.
+ */
 import {
   addIntegers,
   resized,
@@ -15,6 +19,7 @@ export type Reduction = 'sum' | 'min' | 'max';
 
 export const resultRange = (fn: Reduction, like: Value): Range => {
   if (fn === 'sum') return totalRange(like);
+  // A boolean or a listed text is 0 where it is NULL, so its range must include 0.
   return like.type === 'boolean' || like.texts ? spanning(like, ZERO) : like;
 };
 
@@ -32,7 +37,7 @@ export const anyRow = (
   return { add: (isSet, place) => count.add([isSet], place), get: (place) => word.isLess(0, count.get(place)[0]!) };
 };
 
-/** The value in which all rows of a place agree. */
+/** Keeps the value that all rows of a place share. The maximum of equal values is that value. */
 export const commonValue = (person: Person, like: Value, places: Size): Total => {
   const numbers = person.fold({ operation: 'max', words: like.words.length, places });
   const known = typeof like.known === 'number' ? undefined : anyRow(person, places);

@@ -36,7 +36,10 @@ interface CrashContext {
   readonly signal: AbortSignal;
 }
 
-/** Returns the handler of a pod's changes. It needs no Slice, which a cancellation removes. */
+/**
+ * Returns a handler for pod changes that reports each crash once. It reads only the pod, because
+ * cancelling a task removes the Slice.
+ */
 export const crashReporter = ({ report, clock, log, signal }: CrashContext) => {
   const reported = new Map<string, readonly string[]>();
   return async (changed: Pod, isDeleted: boolean): Promise<void> => {

@@ -1,4 +1,9 @@
-/** Decides how many warm pods a pool has. Each Vault has a pool, and so do the aggregators. */
+/**
+ * Decides how many warm pods a pool has. Each Vault has a pool, and so do the aggregators.
+ *
+ * A warm pod is an enclave that starts before there is a task, and has places for several tasks. A
+ * slice is one Vault's part of a task. It must finish within a time window.
+ */
 
 export interface PoolLimits {
   /** The minimum size while tasks arrive occasionally. Zero disables warm pods. */
@@ -45,6 +50,7 @@ export interface PoolBacklog {
   readonly served: number;
   /** Whether the queue waits only for slices that should be short. */
   readonly behindShort: boolean;
+  /** How long after dispatch a task can wait and still have time for a new pod to start. */
   readonly patienceMs: number;
   /** A queue that will be served within this time needs no further pods. */
   readonly soonMs: number;
@@ -54,8 +60,8 @@ const SCALE_UP_AFTER_MS = 10_000;
 /** A queue stalls when the pods serve long tasks, or tasks that wait for another Vault. */
 const STALLED_MS = 30_000;
 /**
- * A short slice that takes longer waits for its Vault, the masters or a crowded node. More pods
- * would share the same means, and start more windows that may pass.
+ * If a short slice takes longer than this, it is waiting for its Vault, the masters or a crowded
+ * node. More pods would share that bottleneck, and start more slices whose windows may expire.
  */
 const CONGESTED_MS = 5_000;
 

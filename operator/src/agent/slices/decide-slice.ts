@@ -2,6 +2,9 @@
  * Decides what to do for a Slice. A slice has a pod while its task is dispatched. If the pod is
  * deleted, evicted or lost with its node, another replaces it. The Vault returns its stored output,
  * so nothing is computed or charged twice (B6).
+ *
+ * A Slice's role is to compute one Vault's part of a task, to aggregate the parts, or to repeat the
+ * work of a challenged task in a review.
  */
 import type { Slice, SliceStatus } from '@scs/protocol/resources';
 import { isTerminal } from '@scs/protocol/rules';

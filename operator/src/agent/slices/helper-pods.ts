@@ -1,6 +1,7 @@
 /**
- * Decides which helpers a large Vault's slice needs (ADR 0071). They take ranges from the Vault as
- * they come, so a helper that is late, missing or replaced only makes the slice slower.
+ * Decides which helpers a large Vault's slice needs (ADR 0071). A helper is an extra pod that
+ * counts the records of some ranges of subjects. The Vault hands out ranges on demand, so a helper
+ * that is late, missing or replaced only makes the slice slower.
  */
 import type { Slice } from '@scs/protocol/resources';
 import { runningReview, type TaskRecord } from '@scs/protocol/task';
@@ -30,7 +31,10 @@ export const isCounting = ({ metadata, spec }: Slice, record: TaskRecord): boole
 };
 
 const attemptOf = ({ metadata }: Pod): number => Number(/-(\d+)$/.exec(metadata.name)?.[1] ?? 0);
-/** A helper that has succeeded has seen the end of the slice before the agent has. */
+/**
+ * Whether the pod needs a replacement. A pod in phase Succeeded needs none: it has seen the end of
+ * the slice before the agent has.
+ */
 const isLost = ({ metadata, status }: Pod): boolean =>
   metadata.deletionTimestamp !== undefined || status?.phase === 'Failed';
 

@@ -1,4 +1,10 @@
-/** Builds the Kubernetes objects of a slice or an aggregator (rules A2, M1, N10). */
+/**
+ * Builds the Kubernetes objects of a slice or an aggregator (rules A2, M1, N10).
+ *
+ * A slice computes one Vault's part of a task. Its pod has an executor, which reads the records,
+ * and a sidecar, which attests and holds the keys. Where `vault` is undefined, the pod combines the
+ * slices' outputs and has only the sidecar.
+ */
 import { digest, utf8 } from '@scs/protocol/core';
 import { API_VERSION, type Slice, type SliceSpec } from '@scs/protocol/resources';
 import type { TaskRecord } from '@scs/protocol/task';
@@ -126,7 +132,7 @@ export const slicePod = (slice: Slice, attempt: number, options: SlicePodOptions
       name: helper ? helperName(slice.metadata.name, { helper, attempt }) : podName(slice.metadata.name, attempt),
       namespace,
       labels: {
-        // The joiner of a review needs the network of an aggregator.
+        // A review without a Vault replays a join, and needs an aggregator's network access.
         ...sliceLabels(vault === undefined ? 'aggregator' : role),
         ...recoveryLabel(config),
         [TASK_LABEL]: taskUid,
@@ -166,7 +172,8 @@ export const slicePodSpec = (assignment: PodAssignment, options: SlicePodOptions
     enableServiceLinks: false,
     restartPolicy: assignment.task === undefined ? 'Never' : 'OnFailure',
     terminationGracePeriodSeconds: 10,
-    // Kata's policy names the user, and one policy serves all enterprises.
+    // OpenShift may assign the user only in simulation. Kata's policy names a fixed user, and one
+    // policy serves all enterprises.
     securityContext: podSecurity(config.isOpenShift && simulated)!,
     ...placementOf(config, 'scs-slice'),
     affinity: affinityOf(assignment, options),

@@ -1,4 +1,10 @@
-/** Creates Slices for tasks and pods for Slices (rules N10, M1). */
+/**
+ * Creates Slices for tasks and pods for Slices (rules N10, M1).
+ *
+ * A Slice stands for one Vault's part of a task, for the task's aggregator, or for a review, which
+ * repeats the work of a challenged task. It runs in a warm pod, which serves many tasks, or in a
+ * dedicated pod. A large Vault's slice also gets helper pods, which share its work.
+ */
 import type { Slice } from '@scs/protocol/resources';
 import { isSliceDue } from '@scs/protocol/rules';
 import { mayAggregate, reviewAt, runningReview, type TaskRecord } from '@scs/protocol/task';

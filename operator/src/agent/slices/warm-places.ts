@@ -1,7 +1,8 @@
 /**
  * Decides which warm pod a task gets. A pod's slices take turns with its executor, and a slice's
- * window runs while it waits for its turn. So a slice waits in a pod behind one other at most, and
- * only if both are short. That follows from certified records, never from a Vault's (rule B4).
+ * time limit runs while it waits for its turn. So a slice waits in a pod behind one other at most,
+ * and only if both are short. Whether a slice is short follows from the task's certified record,
+ * never from the data in the Vault (rule B4).
  */
 import type { Policy } from '@scs/protocol/governance';
 import { bandSubjects } from '@scs/protocol/rules';
@@ -10,7 +11,7 @@ import type { TaskRecord } from '@scs/protocol/task';
 /** The time for which a task still needs its pod's executor. */
 export type TaskLoad = 'none' | 'short' | 'long';
 
-/** In a larger Vault, computing takes longer than waiting for blocks. */
+/** In a larger Vault, computing takes longer than waiting for the masters' decisions. */
 const MAX_SHORT_SUBJECTS = 2 ** 17;
 
 /** One slice computes, while the masters decide the attestation of the next. */
@@ -20,13 +21,14 @@ const MAX_SHORT_AT_ONCE = 2;
 export const loadOf = (record: TaskRecord | undefined, vault: string | undefined, policy: Policy): TaskLoad => {
   const part = record?.parts.find((one) => one.vault === vault);
   if (record?.state !== 'dispatched' || (part?.state !== 'reserved' && part?.state !== 'ready')) return 'none';
-  // The answer of a module is held for as long as the slowest one could take (ADR 0037).
+  // A module's answer is delayed for as long as the slowest module could take (ADR 0037).
   const isModule = record.plan?.compute?.program.kind === 'module';
   return isModule || bandSubjects(policy, part.sizeBand) > MAX_SHORT_SUBJECTS ? 'long' : 'short';
 };
 
 export interface PodPlaces<P> {
   readonly pod: P;
+  /** The most tasks that the pod can have at once. */
   readonly places: number;
   readonly tasks: readonly string[];
 }

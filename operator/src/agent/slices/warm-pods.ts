@@ -35,7 +35,7 @@ export interface WarmContext extends Omit<WarmPodOptions, 'vault' | 'subjects' |
   readonly loadOf: (task: string, vault: string | undefined) => TaskLoad;
   /** How long after dispatch a task can wait and still have time for a new pod to start. */
   readonly patienceMs: number;
-  /** A slice's window. Up to version 3 of the protocol it also runs while the slice is in line. */
+  /** A slice's time limit. Up to protocol version 3 it also runs while the slice is in line. */
   readonly executionMs: number;
   /** Called when a place is free for the task, or when it has failed in its pod. */
   readonly onNews: (task: string) => void;
@@ -47,7 +47,7 @@ export interface WarmContext extends Omit<WarmPodOptions, 'vault' | 'subjects' |
 
 const RECHECK_MS = 60_000;
 const AFTER_FAILURE_MS = 30_000;
-/** A pod that can't start stays so long. It shows the cause, which would stop the next one too. */
+/** How long a pod that can't start is kept. It shows the cause, which would stop a new pod too. */
 const KEEP_UNSTARTED_MS = 5 * 60_000;
 const WHILE_BUSY_MS = 2_000;
 /** If no warm pod is ready by then, the task gets a dedicated pod, whose Slice shows the cause. */
@@ -98,7 +98,7 @@ export class WarmPods {
     const pods = this.#podsOf(vault);
     for (const pod of pods) await this.#discoverTasks(pod, signal);
     const pod = pods.find(({ metadata }) => this.tasksOf(metadata.name).includes(taskUid));
-    // A slice that is released makes room for the next.
+    // A slice that has finished with the pod's executor makes room for the next task.
     if (pod && this.#context.loadOf(taskUid, vault) === 'none') this.#callNext(vault);
     return pod;
   }
@@ -324,6 +324,7 @@ export class WarmPods {
     return resource?.status?.registeredAtHeight !== undefined && resource.metadata.deletionTimestamp === undefined;
   }
 
+  /** Asks a ready pod that has not answered yet for its tasks. The empty task assigns nothing. */
   async #discoverTasks(pod: Pod, signal: AbortSignal): Promise<void> {
     if (this.#workers.placesOf(pod) === undefined && !isPodFinished(pod) && isReady(pod))
       await this.#ask(pod, '', signal);

@@ -10,6 +10,7 @@ import { nameIndex } from '@scs/protocol/rules';
 import { readRecord, type MastersPort } from '@scs/proto';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 
+/** The names that have been looked up. An entry without an address means nobody. */
 export type NamedActors = NonNullable<VaultStatus['actors']>;
 export interface ActorDirectory {
   readonly founders: readonly Pick<Genesis['actors'][number], 'name' | 'address'>[];
@@ -63,7 +64,7 @@ export const namedActors = async (
 
 /**
  * Returns the Vault with addresses in place of names. It leaves out the entries whose names mean
- * nobody, and follows new keys.
+ * nobody. A submitter whose key was replaced in `spec.keyChanges` gets the new address.
  */
 export const withAddresses = (vault: Vault, named: NamedActors): Vault => {
   const addressOf = (actor: string): string | undefined =>

@@ -15,7 +15,10 @@ interface KeyContext {
   readonly events: Pick<EventRecorder, 'record'>;
 }
 
-/** The key that each Vault's pod last named. A missed health check must not cost its last copy. */
+/**
+ * The ID of the wrapping key that each Vault's pod last reported. It is remembered, so that a
+ * missed health check can't lead to a restart of a pod that holds the key's last copy.
+ */
 const neededKeys = new Map<string, { readonly pod: string | undefined; readonly id: string }>();
 
 export const noteNeededKey = ({ metadata }: Vault, pod: Pod, id = ''): void =>
@@ -29,8 +32,9 @@ const isOverwritten = ({ data = {} }: Secret, { metadata }: Vault, pod: Pod | un
 };
 
 /**
- * Makes a key only for a Vault without data. A new key would open nothing, and a tool that restores
- * missing objects would leave it in place. Returns the reason if the Vault must not start again.
+ * Creates the Secret if it is missing, but only for a Vault without data. A new key would not open
+ * existing data, and a tool that restores missing objects would then skip the real Secret. Returns
+ * the reason if the Vault must not start again.
  */
 export const ensureDataKey = async (
   context: KeyContext,

@@ -1,4 +1,10 @@
-/** Computes a Vault's status and decides whether to register it (rules C5, N3). */
+/**
+ * Computes a Vault's status and decides whether to register it (rules C5, N3).
+ *
+ * To register, the agent sends the masters an offer: the Vault's tables and terms. `certified` is
+ * the registration that the masters hold, and equal revisions mean equal offers. `health` is the
+ * Vault's own report, and is undefined while the Vault does not answer.
+ */
 import type { VaultOffer } from '@scs/protocol/log';
 import type { Vault, VaultStatus } from '@scs/protocol/resources';
 import type { Pod } from '../../kube/objects.ts';
@@ -38,6 +44,7 @@ const HEARTBEAT_MS = 60_000;
 /** A loading Vault serves its existing data. New sources are offered once they are loaded. */
 const isLoading = ({ reason }: VaultHealth): boolean => reason === 'Importing' || reason === 'SourceFailed';
 
+/** Whether the Vault reports other sources than those of its present manifest. */
 const lacksSources = ({ vault, health }: Pick<VaultInput, 'vault' | 'health'>): boolean =>
   health?.sources !== undefined && health.sources.digest !== sourcesDigest(vault);
 
@@ -67,7 +74,8 @@ const offerToRegister = (input: JudgedInput): VaultOffer | undefined => {
 };
 
 /**
- * Ignores changes of the sealed rules and the unsupplied columns. They only inform submitters, so a
+ * Whether the masters hold the Vault's present offer. This ignores changes of the encrypted rules
+ * and of the list of columns that the Vault does not supply. Both only inform submitters, so a
  * Vault stays Ready while they are being registered.
  */
 const isRegistered = (input: JudgedInput): boolean => {

@@ -14,9 +14,12 @@ export interface SignedDeclaration {
   readonly signature: string;
 }
 export interface EnforcementReport {
-  /** Empty while the Vault answers no Task. A Vault of release 7 or earlier reports none. */
+  /**
+   * The digest of the spec that the Vault enforces. It is empty while the Vault answers no Task. A
+   * Vault of release 7 or earlier reports none.
+   */
   readonly specDigest?: string | undefined;
-  /** Why it refuses every Task, if that is for its manifest's sake. */
+  /** Why the Vault refuses every Task, if its manifest is the cause. */
   readonly specProblem?: string | undefined;
 }
 interface EnforcementFacts {
@@ -73,6 +76,7 @@ export const whyNotEnforced = (facts: EnforcementFacts, report: EnforcementRepor
   if (report.specDigest === undefined) {
     const podDigest = pod?.metadata.annotations?.[RESTART_DIGEST];
     if (podDigest === formerRestartDigest(spec)) return undefined;
+    // No restart will help: the rollout is stuck, or the present pod still runs the old release.
     if (rolloutProblem || podDigest === restartDigest(spec)) return outdatedVault(rolloutProblem);
   }
   return whySpecDiffers(vault, report, rolloutProblem);

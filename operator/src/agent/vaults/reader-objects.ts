@@ -33,6 +33,7 @@ export const readerStatefulSet = (
     'app.kubernetes.io/component': 'reader',
     'app.kubernetes.io/instance': instance,
   };
+  // The empty task is a placeholder that `asSidecar` removes. Undefined would give a warm pod.
   const pod = slicePodSpec(
     { namespace: config.namespace, role: 'slice', vault: instance, task: '' },
     { config, enterprise: vault.spec.enterprise, simulated },

@@ -1,4 +1,7 @@
-/** Brings the chart's labels and annotations to a Vault's claims and Secrets, made only once. */
+/**
+ * Adds the chart's labels and annotations to a Vault's existing claims and Secrets. Unlike the
+ * Vault's other objects, these are not applied again in each reconcile.
+ */
 import type { Vault } from '@scs/protocol/resources';
 import type { Cluster } from '../../kube/client.ts';
 import { commonMetadata, type Inherited } from '../../kube/inherited.ts';

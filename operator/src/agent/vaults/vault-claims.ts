@@ -2,6 +2,8 @@
  * Creates claims for a Vault's journal and backups if the manifest names no location (rule B8, ADR
  * 0055). They are separate claims because a StatefulSet's claim templates are immutable. For the
  * same reason, a larger size goes to the claims themselves.
+ *
+ * The journal records a Vault's budgets, consents and erasures. Its claim holds a second copy.
  */
 import { VaultSpec, type Vault } from '@scs/protocol/resources';
 import type { Cluster } from '../../kube/client.ts';
@@ -50,7 +52,7 @@ const getClaim = (
     { signal },
   );
 
-/** Returns the name of a claim that a Vault of this name has or has left, if there is one. */
+/** Returns the name of any existing claim of this Vault, or of a deleted Vault of the same name. */
 export const existingClaim = async (
   cluster: Pick<Cluster, 'get'>,
   vault: Vault,

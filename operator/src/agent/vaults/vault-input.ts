@@ -24,14 +24,17 @@ export interface VaultHealth extends EnforcementReport {
   readonly tables?: TablesReport | undefined;
   /** The addresses of the submitters who are suspended. */
   readonly suspended?: readonly string[];
-  /** Names the Secret's key that it needs. It is empty if there is none. */
+  /** The ID of the key in the data key's Secret that the Vault needs. Empty if it needs none. */
   readonly wrappingKeyId?: string;
 }
 export interface VaultInput {
   readonly vault: Vault;
+  /** The address of the agent's own enterprise. */
   readonly enterprise: string;
   readonly pod: Pod | undefined;
+  /** Undefined if the Vault does not answer, or belongs to another enterprise. */
   readonly health: VaultHealth | undefined;
+  /** The Vault's registration, as the masters have signed it. */
   readonly certified: VaultRecord | undefined;
   /** False if no master answers, in which case `certified` is meaningless. */
   readonly mastersReachable: boolean;

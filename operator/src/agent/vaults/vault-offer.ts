@@ -8,7 +8,10 @@ import type { JudgedInput, VaultHealth, VaultInput } from './vault-input.ts';
 
 const MAX_OFFERED_ACTORS = 1000;
 
-/** The reported rules whose actor the manifest has a rule for, if the version can offer them. */
+/**
+ * Returns the encrypted rules that the Vault has reported, for the actors who still have a rule in
+ * the manifest. Returns undefined if there are none, or if the protocol version can't offer them.
+ */
 export const sealedRules = ({ vault, health, protocolVersion = 1 }: VaultInput): VaultOffer['rules'] => {
   const rules = health?.rules?.rules.filter(({ actor }) => vault.spec.rules?.some((rule) => rule.actor === actor));
   return versionHas(protocolVersion, 'sealedRules') && rules?.length ? rules : undefined;
@@ -65,7 +68,10 @@ const publicPrograms = ({ programs }: VaultSpec): Pick<VaultOffer, 'programs'> =
   if (programs?.allow === 'all') return { programs: 'all' };
   return programs?.allow === 'listed' ? { programs: programs.digests ?? [] } : {};
 };
-/** Publishes a Vault's own limit, so that the public odometers match the Vault's (C5, B4). */
+/**
+ * Publishes a Vault's own limit of the privacy budget, so that the masters' public count of that
+ * budget matches the Vault's (C5, B4).
+ */
 const publicLimit = ({
   usage,
   microRho,

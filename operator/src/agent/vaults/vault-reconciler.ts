@@ -34,7 +34,7 @@ export interface VaultContext extends ObjectsContext {
   /** The number of size bands that the policy prices. */
   readonly sizeBands: number;
   readonly now: () => number;
-  /** Gives the Vault its spec. Returns undefined if it does not answer. */
+  /** Sends the Vault its signed spec, and returns its health, or undefined without an answer. */
   readonly healthOf: (
     address: string,
     declared: SignedDeclaration,
@@ -103,6 +103,8 @@ const applyAndObserve = async (
   // masters holds up a rule (C5).
   const health = isOurs ? await declareSpec(context, vault, signal) : undefined;
   if (pod && health) noteNeededKey(vault, pod, health.wrappingKeyId);
+  // `unapplied` says why a part of the manifest has no effect. A Vault without a pod gets its
+  // objects further down, once no refusal of its registration is foreseen (`refusalAhead`).
   let unapplied = isOurs && pod ? await ensureObjects(context, vault, pod, signal) : undefined;
 
   const mastersView = await readMastersView(context, key, signal);

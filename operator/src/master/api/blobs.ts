@@ -29,8 +29,8 @@ const MAX_RESULTS = 16;
 /** Limits concurrent copies per peer. Nobody waits for a slow peer, so there is no backpressure. */
 const MAX_COPYING = 32;
 /**
- * How long a read waits for a missing blob. The aggregator learns of a set when the slices do, so
- * it may ask before they have uploaded.
+ * How long a read waits for a missing blob. The aggregator and the slices learn at the same time
+ * which slices take part, so the aggregator may ask before they have uploaded.
  */
 const AWAITED_MS = 500;
 
@@ -63,7 +63,10 @@ const takesBlob = ({ state, plan }: TaskRecord, name: BlobName): boolean =>
     ? plan?.join !== undefined && (state === 'dispatched' || state === 'challenged')
     : state === 'dispatched';
 
-/** Returns whether the blob is sealed to the current aggregator enclave, for the current set. */
+/**
+ * Returns whether the blob is in the mailbox that the aggregator waits for. The mailbox changes
+ * with the aggregator's enclave, and with the set of slices that mask their outputs together.
+ */
 const isForCurrentMailbox = (record: TaskRecord, name: BlobName | undefined): boolean =>
   name?.kind === 'slice' && name.mailbox === mailboxOf(record);
 

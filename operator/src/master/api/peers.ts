@@ -1,4 +1,8 @@
-/** The Peers service (port 7443) and its client. Masters authenticate each other by certificate. */
+/**
+ * The Peers service (port 7443) and its client. Masters authenticate each other by certificate.
+ * `Peer` in ../log/peers.ts describes the log's calls. Two calls have other names on the wire:
+ * `tell` is `vote`, and `fold` is `archiveBatch`.
+ */
 import { create } from '@bufbuild/protobuf';
 import { status, type ServerWritableStream, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { decodeEntries, encodeEntries, fromHex, hex, MAX_PREFIX_BITS, type MerklePart } from '@scs/protocol/core';

@@ -73,7 +73,8 @@ const MAX_KEY_LENGTH = 256;
 /** Throws CallError unless the caller may read the key. Masters may read all. */
 const requireReadAccess = (identity: string, key: string, view: CertifiedView): void => {
   const enterprise = enterpriseOf(identity);
-  // Enterprises have the key for these marks and could test shop receipts against them (K4).
+  // Marks are keyed digests of shop receipts. Enterprises have the key, and so could test whether a
+  // receipt is among them (K4).
   if (enterprise && key.startsWith('index/marks/')) throw denied('only masters read the marks of receipts');
   const uid = TASK_KEY.exec(key)?.[1];
   const record = uid === undefined ? undefined : view.state().get('task', uid);
@@ -130,6 +131,8 @@ export const mastersService = (
       requireReadAccess(identity, key, view);
       const leaf = view.leaf(key);
       if (!leaf) throw notFound(key);
+      // A task over many Vaults is stored in pieces, and `reading` selects among them. `known` has
+      // the digests of the lists that the caller holds already.
       const pieces = key.startsWith('task/')
         ? piecesToSend(view.state(), key.slice('task/'.length), reading, known)
         : [];

@@ -22,7 +22,8 @@ const enterpriseOf = (command: Command, record: (uid: string) => TaskRecord | un
       return ofVault(command.receipt.task, command.receipt.vault);
     case 'enclave.ready': {
       const { role, task, subject } = command.statement;
-      // The enclave that replays a join has an enterprise as its subject, like an aggregator.
+      // An enclave's `subject` is either a Vault, as `namespace/name`, or an enterprise's address.
+      // An aggregator names an enterprise, and so does a review that replays a join.
       const isOfVault = role === 'slice' || (role === 'review' && subject.includes('/'));
       return isOfVault ? ofVault(task, subject) : subject;
     }

@@ -1,11 +1,11 @@
 /**
- * Implements WatchTasks. Leaves are built when they are sent, so each has the latest certified root
- * and repeated changes are coalesced. A stream queues at most one entry per task, and is closed if
- * its client stops reading.
+ * Implements WatchTasks, which streams leaves: tasks' records with their Merkle proofs. Leaves are
+ * built when they are sent, so each has the latest certified root and repeated changes are
+ * coalesced. A stream queues at most one entry per task, and is closed if its client stops reading.
  *
- * A wide task is one that asks many Vaults. A stream hears of it only when the task moves on, or
- * when a part that its reader named changes. Otherwise each Vault's statement would go to every
- * other.
+ * A wide task asks many Vaults, and has a part for each. A stream gets a wide task only when its
+ * stage (`stageOf`) changes, or the part of a Vault that the client has named. Otherwise each
+ * Vault's step would be sent to every other Vault.
  */
 import { create } from '@bufbuild/protobuf';
 import { status, type ServerWritableStream } from '@grpc/grpc-js';
@@ -40,8 +40,8 @@ const MAX_STREAMS_PER_CALLER = 4_096;
 const MAX_NAMED_VAULTS = 64;
 
 /**
- * A digest of what every reader of a wide task acts on. It leaves out the deadline, which moves
- * with each Vault's step.
+ * A digest of the fields that every reader of a wide task acts on. It drops or summarizes the
+ * fields that list Vaults. It also leaves out the deadline, which moves with each Vault's step.
  */
 const stageOf = (record: TaskRecord): string => {
   const {

@@ -60,6 +60,7 @@ const tasksOf = ({ entries }: ArchiveBatch): string[] =>
   entries.flatMap(({ key }) => (key.startsWith('task/') ? [key.slice('task/'.length)] : []));
 
 export class ArchiveBatches {
+  /** The forgotten tasks whose objects in the cluster are to be compared with their records. */
   readonly checks: CheckQueue;
   readonly #options: ArchiveBatchesOptions;
   readonly #index: BatchIndex;
@@ -139,8 +140,9 @@ export class ArchiveBatches {
   }
 
   /**
-   * Returns the view with those of the items that it has forgotten and this master knows. Rejects
-   * with ArchiveError if a file is gone or damaged, and with the store's errors.
+   * Returns the view with the forgotten `items` put back from the archive. Items that the index
+   * lacks are skipped. Rejects with ArchiveError if a file is gone or damaged, and with the store's
+   * errors.
    */
   async recall(view: CertifiedView, items: Iterable<string>): Promise<CertifiedView> {
     const recalledByKey = new Map<string, { readonly entry: ArchivedEntry; readonly certificate: Certificate }>();

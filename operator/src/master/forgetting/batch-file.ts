@@ -27,8 +27,8 @@ import { entriesOfItem, archiveBatchRoot, forgottenIn } from '@scs/protocol/rule
 import { ArchiveError, framed, orArchiveDamaged, unframed } from '../log/archive/archive-file.ts';
 
 /**
- * An archive batch's values take 2 MiB and one more item, which may be a task over a thousand
- * Vaults.
+ * The largest unpacked file. A batch's values take up to 2 MiB plus one item, but that item may be
+ * a task over a thousand Vaults.
  */
 export const MAX_ARCHIVE_BATCH_BYTES = 32 * 1024 * 1024;
 const HASH_BYTES = 32;
@@ -42,6 +42,7 @@ export interface ArchivedEntry {
 export interface ArchiveBatchId {
   /** Archive batches are numbered from 1. */
   readonly number: number;
+  /** A digest of the entries and of the previous batch's root, so the batches form a hash chain. */
   readonly root: string;
 }
 export interface ArchiveBatch extends ArchiveBatchId {

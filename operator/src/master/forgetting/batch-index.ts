@@ -1,8 +1,10 @@
 /**
- * Records which archive batches this master has, and which of them holds an item (rule T9).
+ * Records which archive batches this master has, and which of them holds an item (rule T9). An
+ * archive batch has the items, such as `task/UID`, that one command took out of the state.
+ *
  * The index shares the live log's SQLite file, so an archive batch is stored in one transaction
- * with the block that made it. It is all that grows on a master's volume with a bucket: some 20
- * bytes for each item.
+ * with the block that made it. If the archive is in a bucket, only this index grows on the master's
+ * volume, by some 20 bytes for each item.
  */
 import { sha3, utf8 } from '@scs/protocol/core';
 import { itemOf } from '@scs/protocol/rules';
@@ -18,7 +20,10 @@ import type { ArchiveBatch, ArchiveBatchId } from './batch-file.ts';
  */
 type BatchState = 'unseen' | 'unfiled' | 'filed' | 'lost';
 
-/** Stored names say `fold` for an archive batch. */
+/**
+ * Stored names say `fold` for an archive batch. `folds` lists the batches, and `folded` maps an
+ * item's hash to the number of its batch.
+ */
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS folds (number INTEGER PRIMARY KEY, root TEXT NOT NULL, state TEXT NOT NULL) STRICT;
   CREATE INDEX IF NOT EXISTS folds_by_state ON folds (state);
@@ -41,6 +46,7 @@ export class BatchIndex {
     const { number, root, previous, entries } = batch;
     this.#file.run('INSERT OR REPLACE INTO folds VALUES (?, ?, ?)', number, root, unfiled ? 'unfiled' : 'filed');
     if (unfiled) this.#file.run('INSERT OR REPLACE INTO unfiled VALUES (?, ?)', number, unfiled);
+    // An item can have several entries. Only the entry whose key names the item is indexed.
     for (const { key } of entries)
       if (itemOf(key) === key) this.#file.run('INSERT OR IGNORE INTO folded VALUES (?, ?)', hashOf(key), number);
     this.expect({ number: number - 1, root: previous });

@@ -25,13 +25,16 @@ interface FinishedItems {
 }
 
 const EVERY_MS = 2_000;
-/** A follower steps in this much later, and items that had to stay are tried again as often. */
+/**
+ * A master other than the primary proposes this much later. It is also the longest pause before the
+ * items that could not be forgotten are tried again.
+ */
 const PATIENCE_MS = 3_600_000;
 const KEYS_PER_TURN = 200;
 
 /**
- * The order in which items are forgotten. A parent goes before its rounds, a batch's tasks stay
- * together, and batches go after them.
+ * Items are forgotten in the order of this rank. A training goes before its rounds, the tasks of
+ * one settlement batch stay together, and all other items go last.
  */
 const rankOf = (state: State, item: string): number => {
   if (!item.startsWith('task/')) return Number.MAX_SAFE_INTEGER;
@@ -102,7 +105,7 @@ export class BatchProposer {
     }
   }
 
-  /** Returns false if a proposal failed. Settlements stay while they have an object. */
+  /** Returns false if a proposal failed. Skips settlements that still have a Kubernetes object. */
   async #forgetAll({ ranks }: FinishedItems, time: number, signal: AbortSignal): Promise<boolean> {
     const { log, genesis } = this.#options;
     let remaining = [...ranks]

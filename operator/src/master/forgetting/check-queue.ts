@@ -1,6 +1,8 @@
 /**
  * The forgotten tasks whose objects in the cluster are to be checked, and when (rule T9). The queue
  * is on disk, because a time to live may end a year after its task was forgotten.
+ *
+ * A task is forgotten once its record has moved from the masters' state into the archive.
  */
 import { textOf, type SqliteFile } from '../log/storage/sqlite-file.ts';
 
@@ -41,6 +43,8 @@ export class CheckQueue {
     const row = this.#file.get('SELECT uid FROM checks WHERE at <= ? ORDER BY at, rowid LIMIT 1', now);
     if (!row) return undefined;
     const uid = textOf(row, 'uid');
+    // Postpone the row, so that the check repeats unless `done` is called. If `add` lowers the time
+    // meanwhile, `done` matches no row and the new check stays.
     const again = Math.ceil(now) + RETRY_MS;
     const write = (sql: string): void => this.#file.transaction(false, () => this.#file.run(sql, again, uid));
     write('UPDATE checks SET at = ? WHERE uid = ?');

@@ -1,7 +1,8 @@
 /**
- * Looks after the Tasks of forgotten records, which no master holds in memory (rules T7, T9, N6).
- * A task is checked when it is forgotten, when its Task changes or expires, and in turns. A check
- * reads the record from the archive and the objects from the API server, and then:
+ * Looks after the Task objects of forgotten records, which have moved from the masters' state into
+ * the archive (rules T7, T9, N6). A task is checked when it is forgotten, when its Task changes or
+ * expires, and periodically. A check reads the record from the archive and the objects from the API
+ * server, and then:
  * - keeps the sealed result in the archive for as long as the Task exists
  * - repairs the result's ConfigMap and the status, and sets `status.forgotten`
  * - deletes the Task if its time to live has ended
@@ -42,7 +43,8 @@ export interface ForgottenTasksOptions extends PassedOn {
 /** The pause between two checks leaves the API server to the running tasks. */
 const PAUSE_MS = { busy: 25, idle: 1_000 } as const;
 /**
- * A check that waits for an archive batch, or for the time of an idle log, is repeated this often.
+ * A check is repeated this often while its task is about to be forgotten, or while the time of an
+ * idle log has yet to reach the Task's expiry.
  */
 const LATER_MS = 60_000;
 
@@ -104,7 +106,8 @@ export class ForgottenTasks {
     const state = liveView.state();
     const item = `task/${uid}`;
     const isForgotten = !state.map.has(item);
-    // Another master may have applied the archive batch a moment earlier.
+    // The task is due to be forgotten, and another master may have got there a moment earlier.
+    // Wait, so as not to undo a true `status.forgotten`.
     if (has(state, 'forgetting') && isForgettable(item, { genesis, state, time: clock.now() }))
       return clock.now() + LATER_MS;
     const view = await archiveBatches.recall(liveView, [item]);

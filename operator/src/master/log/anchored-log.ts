@@ -7,6 +7,9 @@
  * 4. `register-watch` anchors the block in the register on the chain.
  * 5. `voting` collects the votes.
  * 6. `replica` stores the decided block.
+ *
+ * The register accepts one block at each height, and that block is then called anchored. A
+ * generation is the masters between two changes of their keys.
  */
 import type { CertificateVote, Committee, Head, MerklePart } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
@@ -397,7 +400,10 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   condition(): MasterCondition | undefined {
     return this.#health.condition();
   }
-  /** Returns whether it takes part. Conditions take seconds to show, so a start proves nothing. */
+  /**
+   * Returns whether this master takes part. A condition takes seconds to show after a start, so the
+   * master must also have heard a peer and read the register.
+   */
   isReady(): boolean {
     return this.#peerMonitor.hasHeard() && this.#watch.latest() !== undefined && this.condition() === undefined;
   }

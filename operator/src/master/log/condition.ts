@@ -1,4 +1,9 @@
-/** A reason why a master is not taking part normally. docs/troubleshooting.md has each code. */
+/**
+ * A reason why a master is not taking part normally. docs/troubleshooting.md has each code.
+ *
+ * A generation is the masters between two changes of their keys. The register fixes the order of
+ * the log, by accepting one block at each height.
+ */
 import type { State } from '@scs/protocol/log';
 import type { SyncState } from './sync/sync-state.ts';
 

@@ -86,8 +86,8 @@ export class LogHealth {
   }
 
   /**
-   * How many blocks this master is behind, or undefined if that is unknown. The peers' heights
-   * alone count only while the register is away, as they may lag too.
+   * How many blocks this master is behind the register or a peer, or undefined if that is unknown.
+   * Peers may lag too, so their heights suffice only while the register gives no valid reading.
    */
   #lag(): number | undefined {
     const { replica, watch, peers, peerMonitor } = this.#options;

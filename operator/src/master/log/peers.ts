@@ -7,7 +7,8 @@ export interface BlockProposal {
   readonly statement: AnchorStatement;
   readonly signature: string;
   /**
-   * The block's canonical bytes. They are empty for a `begin`, whose block is already certified.
+   * The block's canonical bytes. They are empty if the statement begins a new generation of
+   * masters, because it then names a block that is already certified.
    */
   readonly bytes: Uint8Array;
 }
@@ -45,6 +46,10 @@ export interface Peer {
   last(): Promise<PeerTip>;
   /** Returns the last decided block. The peer keeps its state while `part` is called. */
   snapshot(): Promise<StoredBlock | undefined>;
+  /**
+   * Returns a subtree of the snapshot's state, as its entries or as the hashes of its two halves.
+   * `prefix` has the leading bits of the subtree's hashed keys, such as "01".
+   */
   part(height: bigint, prefix: string): Promise<MerklePart | undefined>;
   /** Yields some certified blocks from a height on. */
   history(from: bigint, signal: AbortSignal): AsyncIterable<StoredBlock>;

@@ -25,7 +25,10 @@ interface ProposalSchedulerOptions {
   readonly signal: AbortSignal;
 }
 
-/** A turn lapses after this time and this many typical anchoring times without a block. */
+/**
+ * A turn lapses after the longer of two times: `ms`, and `anchorings` times as long as the register
+ * typically takes to accept a signed block.
+ */
 const TURN_TIMEOUT = { ms: 2_000, anchorings: 3 } as const;
 /** Undecided commands are forwarded this often, because the other masters may have missed them. */
 const FORWARD_INTERVAL_MS = 500;
@@ -53,6 +56,7 @@ export class ProposalScheduler {
   /** Proposes at once in this master's turn, or later if the others let their turns lapse. */
   proposeIfDue(): void {
     const { index, replica, commands, proposer, watch, peerMonitor } = this.#options;
+    // A block for the next height has both signatures, and the register may still accept it.
     if (watch.expects(replica.height() + 1n)) return;
     const due = proposer.due();
     if (due.length === 0 && commands.size() === 0) return;

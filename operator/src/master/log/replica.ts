@@ -179,8 +179,9 @@ export class Replica {
     const { map } = state;
     const touched = [...map.changedSince(this.#state.map)];
     const isNext = block.height === this.height() + 1n;
-    // The write replaces the old values on disk, and readers of the old state may still need them.
-    // A jump to a snapshot may forget more than fits into memory.
+    // Finished records are evicted from memory, and the write replaces them on disk. Readers of the
+    // old state may still need them, so reload them first. A jump to a snapshot skips the removed
+    // records, because they may not fit into memory.
     for (const key of touched) if (isNext || map.has(key)) this.#state.map.reload(key);
     const changes = touched.values().map((key): StateChange => [key, map.get(key)]);
     const { disk, archiveBatches } = this.#options;
@@ -245,7 +246,10 @@ export class Replica {
     else this.#replay();
   }
 
-  /** Throws unless a recovery begins at the last certified height (N9). */
+  /**
+   * Throws if the head contradicts the generations in the genesis file. This happens if the group
+   * was recovered from an earlier block, or from another state at this height (N9).
+   */
   checkGeneration(head: Head): void {
     const { committee } = this.#options;
     if (head.generation === generationAt(committee, head.height) && generationAfter(committee, head) !== undefined)

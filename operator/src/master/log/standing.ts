@@ -13,13 +13,17 @@ export interface Observation {
   readonly nowMs: number;
 }
 
-/** Every block is in the register before it is decided. */
+/**
+ * A master that has caught up may fall this far behind and still count as current. The register,
+ * which orders the log, accepts every block before the masters decide it.
+ */
 const USUAL_LAG = 1;
-/** A restart or a busy moment passes sooner. */
+/** The group is read-only once it can't decide for this long, which outlasts a restart. */
 const READ_ONLY_AFTER_MS = 10_000;
 /** With these codes a master still signs and votes. */
 const TAKING_PART = new Set(['', 'GasUsedUp', 'ClockWrong']);
 
+/** A block needs a quorum of masters, and one of them must have gas to send it to the chain. */
 const canDecide = (codes: readonly string[]): boolean => {
   const takingPart = codes.filter((code) => TAKING_PART.has(code));
   return takingPart.length >= QUORUM && takingPart.some((code) => code !== 'GasUsedUp');

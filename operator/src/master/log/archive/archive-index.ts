@@ -1,6 +1,7 @@
 /**
- * Records which heights are archived (X1). The index shares the live log's SQLite file, so one
- * transaction both adds a range and deletes its live rows.
+ * Records which heights are archived (X1). A block is live while it is a row of the table `blocks`,
+ * and archived once it is in a file that the table `archive` lists. Both tables share one SQLite
+ * file, so one transaction both adds a range and deletes its live rows.
  */
 import type { Disk } from '../storage/disk.ts';
 import { integerOf, type Row, type SqliteFile, textOf } from '../storage/sqlite-file.ts';
