@@ -11,8 +11,9 @@ import { closeRefusedTunnels } from './refused-tunnels.ts';
 const CONNECT_TIMEOUT_MS = 8_000;
 
 /**
- * grpc-js has no option for a proxy, and exempts every host that merely ends like an entry of
- * no_proxy. It reads its variables in the constructor, so they hold our choice just for that call.
+ * Creates a client with the proxy that `grpcProxyFor` chooses. grpc-js takes a proxy only from the
+ * environment, and exempts every host that merely ends like an entry of no_proxy. It reads the
+ * variables in its constructor, so they are overridden just for that call.
  */
 const newClient = (address: string, credentials: ChannelCredentials, options: ChannelOptions): Client => {
   const proxy = options['grpc.enable_http_proxy'] === 0 ? undefined : grpcProxyFor(address, process.env);

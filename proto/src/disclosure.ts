@@ -35,8 +35,11 @@ const ignoreSealError = (error: unknown): undefined => {
 };
 
 /**
- * Checks that the sealed result has the plan's labels and the sum of the Vaults' releases, or is
- * the one that a joiner committed to.
+ * Opens the sealed result with its disclosed secret, and checks it:
+ * - the result of a join must match the commitment of the enclave that joined the rows;
+ * - any other result must have the plan's labels, and match the sum of the Vaults' commitments.
+ *
+ * Returns 'DisclosureUnfit' if the secret does not open the result.
  */
 export const checkResult = async (
   task: DispatchedTask,

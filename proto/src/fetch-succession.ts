@@ -1,4 +1,7 @@
-/** Fetches the masters' succession links, to build the next genesis file (rules G5, P5). */
+/**
+ * Fetches the masters' succession links, to build the next genesis file (rules G5, P5). A link
+ * proves that one committee of masters follows another.
+ */
 import type { Genesis } from '@scs/protocol/governance';
 import { encodeSuccession, successionOf } from '@scs/protocol/log';
 import { Masters } from './gen/scs/v1/masters_pb.ts';
@@ -55,6 +58,7 @@ export const fetchSuccession = async ({
 };
 
 const keysOf = (genesis: Genesis): string => genesis.masters.map(({ publicKey }) => publicKey).join();
+/** Whether the links of `b` continue those of `a`, or both end at the same masters. */
 const leadsTo = (a: Genesis, b: Genesis): boolean =>
   successionOf(a).links.length < successionOf(b).links.length
     ? longerSuccession(a, encodeSuccession(successionOf(b).links)) !== undefined

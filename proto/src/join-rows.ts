@@ -35,7 +35,8 @@ export const partialShapes = (plan: ResolvedJoin, side: number): readonly Partia
 };
 
 /**
- * Combines two values of a column by its aggregate. NULL is below every value, and yields to any.
+ * Combines two values of a column by its aggregate: max, min, or a sum clamped to its range. NULL
+ * is stored as `ifNull`, which is below every value, so `Math.max` picks the other operand.
  */
 const pooled = ({ fn, low, high, ifNull }: CarriedColumn, a: number, b: number): number => {
   if (fn === 'max' || a === ifNull || b === ifNull) return Math.max(a, b);

@@ -8,8 +8,9 @@ const READ_OPTIONS = { timeoutMs: 8_000 } as const;
 type PolicySource = Pick<MastersPort, 'getLeaf' | 'generation'>;
 
 /**
- * Each version is read once in a generation of masters. After a recovery from an old backup, a new
- * vote can give another policy the same number. Reading throws MastersUnavailable.
+ * Reads each version once per generation of masters. A new generation needs a new read: after a
+ * recovery from an old backup, a vote can give another policy the same number. Reading throws
+ * MastersUnavailable.
  */
 export class PolicyCache {
   readonly #known = new Map<number, Policy>();
@@ -18,6 +19,7 @@ export class PolicyCache {
   readonly #masters: PolicySource;
   readonly #first: PolicyRecord;
   #newest: PolicyRecord;
+  /** The generation in which `#newest` was read. */
   #newestIn = 0n;
 
   constructor(genesis: Genesis, masters: PolicySource) {

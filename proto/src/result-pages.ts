@@ -1,7 +1,8 @@
 /**
- * A ConfigMap holds 1 MiB, and the proof of a wide task has more (ADR 0083). The masters cut its
- * large files into pages, each compressed in a ConfigMap of its own. `pages.json` in the result's
- * ConfigMap counts them. Pages need no digests, because the task's certified head covers each file.
+ * A ConfigMap holds 1 MiB, and the proof of a task over many Vaults can be larger (ADR 0083). So
+ * the masters cut the proof's large files into pages, each compressed in its own ConfigMap.
+ * `pages.json` in the result's ConfigMap counts them. Pages need no digests, because the task's
+ * certified head covers each file.
  */
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import * as z from 'zod';
@@ -12,7 +13,7 @@ export const pagedFiles = ['envelope.leaf', 'evidence.json', 'parts.json'] as co
 export type PagedFile = (typeof pagedFiles)[number];
 /** The files are text, so a compressed page is always smaller than this. */
 const PAGE_BYTES = 1024 * 1024;
-/** A Vault takes at most 128 KiB of evidence from its slice. */
+/** Allows 128 MiB per file, enough for 1,024 Vaults at their limit of 128 KiB of evidence each. */
 const MAX_PAGES = 128;
 const PageIndex = z.partialRecord(z.enum(pagedFiles), z.int().min(1).max(MAX_PAGES));
 

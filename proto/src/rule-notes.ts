@@ -1,6 +1,7 @@
 /**
- * Seals a Vault's note on a rule to its submitter (ADR 0119). The masters know only a submitter's
- * Ed25519 key. It is mapped to X25519 as in RFC 7748, section 4.1, and as libsodium and age do.
+ * Encrypts the note in which a Vault tells a submitter the rule, quotas and approved statements
+ * that apply to that submitter (ADR 0119). The masters know only a submitter's Ed25519 key. It is
+ * mapped to X25519 as in RFC 7748, section 4.1, and as libsodium and age do.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { utf8 } from '@scs/protocol/core';
@@ -8,7 +9,7 @@ import { MAX_SEALED_RULE_LENGTH } from '@scs/protocol/resources';
 import { RuleNote } from '@scs/protocol/rules';
 import { open, packSealed, seal, sealKeyOf, sealPrivateKeyOf, unpackSealed } from './sealing.ts';
 
-/** Everybody sees the length of a note, so it grows in steps. */
+/** Notes are padded to a multiple of this size, because everybody sees their length. */
 const STEP_BYTES = 1024;
 /** The most compressed bytes of a note. Base64 takes a third more, and the seal adds 48 bytes. */
 const MAX_PACKED_BYTES = Math.floor((MAX_SEALED_RULE_LENGTH * 0.75 - 48) / STEP_BYTES) * STEP_BYTES;

@@ -1,4 +1,7 @@
-/** Opens the sealed segments of a snapshot, for the Vault and for a slice (rule A2). */
+/**
+ * Decrypts the segments of a Vault's snapshot, for the Vault and for its enclave, the slice (rule
+ * A2). A segment is a Parquet file. Several segments make up the rows of one range of subjects.
+ */
 import { createDecipheriv } from 'node:crypto';
 import { fromHex } from '@scs/protocol/core';
 import { SEGMENT_TAG_BYTES, type Segment } from '@scs/protocol/task';
@@ -24,6 +27,7 @@ export const openSegment = async function* (
 ): AsyncGenerator<Uint8Array, void> {
   const decipher = createDecipheriv('aes-256-gcm', fromHex(key), NONCE, { authTagLength: SEGMENT_TAG_BYTES });
   const tag: Uint8Array[] = [];
+  // The file has `bytes` of ciphertext and then the tag, within which `left` is negative.
   let left = bytes;
   for await (const chunk of sealed) {
     if (left > 0) yield decipher.update(chunk.subarray(0, left));
@@ -41,6 +45,7 @@ export const openSegment = async function* (
 /** A segment's plaintext in memory-backed scratch. */
 export interface OpenedSegment {
   readonly path: string;
+  /** Marks a tombstone: a list of subjects whose rows in earlier segments are deleted. */
   readonly removes?: boolean | undefined;
 }
 
@@ -66,6 +71,7 @@ export const rangeRowsSql = (
   }
   const rows = `SELECT r.* EXCLUDE (${PLACE}) FROM (${records.join(' UNION ALL BY NAME ')}) r`;
   if (tombstones.length === 0) return rows;
+  // A row `r` is dropped if its subject's latest tombstone `t` comes after the row's segment.
   const latest = `SELECT subject, max(place) AS place FROM (${tombstones.join(' UNION ALL ')}) GROUP BY subject`;
   return `${rows} ANTI JOIN (${latest}) t ON r.subject = t.subject AND r.${PLACE} < t.place`;
 };

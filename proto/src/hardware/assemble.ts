@@ -1,6 +1,7 @@
 /**
  * Builds the log's attestation from a machine's evidence (rule A5): the canonical report and its
- * collateral. Files are identified by content, so one folder serves all machines of a cluster.
+ * collateral, which is the vendor's certificates and signed documents that verify the report. Files
+ * are identified by content, so one folder serves all machines of a cluster.
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -65,7 +66,7 @@ export const revocationListIn = (file: Uint8Array): Buffer => {
   return /^[0-9a-f]+$/i.test(text) ? Buffer.from(text, 'hex') : Buffer.from(file);
 };
 
-/** Returns the matching item that stays valid longest. */
+/** Returns the item that stays valid longest. `until` gives undefined for an unsuitable item. */
 const longestValid = <T>(items: readonly T[], until: (one: T) => number | undefined): T | undefined =>
   items
     .map((one) => ({ one, end: until(one) ?? 0 }))
@@ -77,13 +78,18 @@ export const ANY_TIME = { from: 0, until: Infinity };
 const snpCollateral = (raw: Uint8Array, report: SnpReport, files: Files): string[] => {
   const certificates = files.flatMap(certificatesIn);
   const fitting = certificates.filter((one) => endorsementProblem(one, report, ANY_TIME) === undefined);
-  // VLEKs of two regions differ in their keys alone.
+  // A cloud provider's certificates (VLEKs) for two regions differ only in their keys, so the
+  // report's signature must decide between them.
   const leaf =
     longestValid(fitting, (one) => (verifyReportSignature(one, raw) ? validityOf(one).until : undefined)) ?? fitting[0];
   const issuer = leaf && certificates.find((one) => issuedBy(leaf, one));
   return [leaf, issuer].flatMap((one) => one?.toString() ?? []);
 };
 
+/**
+ * Returns Intel's signing certificate, its firmware ratings (`tcb`) for this model of machine
+ * (`fmspc`), the identity of its quoting enclave (`qe`), and two revocation lists.
+ */
 const tdxCollateral = ({ root, authority, fmspc }: TdxPlatform, files: Files): string[] => {
   const signer = longestValid(files.flatMap(certificatesIn), (one) =>
     isTcbSigner(one, root) ? validityOf(one).until : undefined,

@@ -16,7 +16,7 @@ const u64 = z.int().min(0).transform(BigInt);
 const version = z
   .object({ major: byte, minor: byte, build: byte })
   .transform(({ major, minor, build }) => hexOf([build, minor, major]));
-/** Only Turin has `fmc`. */
+/** Packs the firmware versions (TCB) into 64 bits. Only AMD's Turin layout has `fmc`. */
 const tcb = z
   .object({ fmc: byte.nullish(), bootloader: byte, tee: byte, snp: byte, microcode: byte })
   .transform(({ fmc, bootloader, tee, snp, microcode }) =>

@@ -102,7 +102,10 @@ export const issueCertificate = async (
   };
 };
 
-/** X.509 limits a common name to 64 characters. */
+/**
+ * Cuts the name at 40 characters, so that it stays within X.509's limit of 64 even with the suffix
+ * " authority". `isAuthorityOf` in member-authority.ts expects the same cut.
+ */
 const commonName = (identity: string): string =>
   identity
     .replace('scs://', '')

@@ -1,4 +1,7 @@
-/** A vendor-independent view of the guest that a report describes (rules A2, A5). */
+/**
+ * A vendor-independent view of the guest, the confidential VM that an attestation report describes
+ * (rules A2, A5).
+ */
 import { fromHex, utf8 } from '../core/encoding/bytes.ts';
 import { digest, sha256Hex } from '../core/encoding/hash.ts';
 import type { Genesis } from '../governance/genesis.ts';
@@ -45,7 +48,11 @@ export const asChip = (id: string): string => id.padEnd(128, '0');
 /** An enterprise that runs in a cloud registers this value as one of its chips. */
 export const cloudAsChip = (provider: string): string => asChip(digest('cloud-provider', utf8(provider)));
 
-/** Returns the digest among `listed` of the initdata with which the guest started. */
+/**
+ * Finds in `listed` the digest of the initdata, the configuration with which the guest started.
+ * Under a paravisor, `hostData` is a TPM register (PCR) that was extended once with that digest, so
+ * it equals SHA-256(32 zero bytes || digest).
+ */
 export const listedHostData = ({ hostData, paravisor }: Guest, listed: readonly string[] = []): string | undefined =>
   listed.find((one) => hostData === (paravisor ? sha256Hex(fromHex(one.padStart(128, '0'))) : one));
 

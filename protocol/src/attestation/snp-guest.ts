@@ -26,6 +26,7 @@ const isolationProblem = ({ vmpl, policy }: SnpReport): string | undefined => {
   return (policy & GUEST_POLICY.migration) === 0n ? undefined : 'the guest policy allows migration';
 };
 
+/** Lists the report's four TCBs. A TCB holds the firmware components' versions, one byte each. */
 const tcbsOf = (report: SnpReport): bigint[] => [
   report.reportedTcb,
   report.currentTcb,
@@ -68,6 +69,7 @@ const PLATFORM_FIXES = 0x60n;
 const processorOf = (report: SnpReport): string | undefined => {
   const cpuid = cpuidOf(report);
   if (cpuid === undefined) return undefined;
+  // Each byte is the lowest version of that component among the four TCBs.
   let minimumTcb = 0n;
   for (let shift = 0n; shift < 64n; shift += 8n)
     minimumTcb |= BigInt(Math.min(...tcbsOf(report).map((tcb) => Number((tcb >> shift) & 0xffn)))) << shift;
@@ -75,7 +77,10 @@ const processorOf = (report: SnpReport): string | undefined => {
   return formatAmdProcessor({ cpuid, minimumTcb, mitigations, platformInfo: report.platformInfo & PLATFORM_FIXES });
 };
 
-/** AMD revokes only the keys that sign for chips and clouds. Every VCEK has serial number 0. */
+/**
+ * Checks the collateral's second certificate: AMD's intermediate key, which certifies the keys of
+ * chips (VCEK) or clouds (VLEK). AMD revokes only these keys, and every VCEK has serial number 0.
+ */
 const revocationProblem = ([, pem = '']: readonly string[], revoked: readonly string[] = []): string | undefined => {
   const signer = revoked.length > 0 ? readCertificate(pem) : undefined;
   return signer && revoked.includes(serialOf(signer))
@@ -110,8 +115,8 @@ const chipOf = ({ chipId, keyFlags }: SnpReport): string | undefined =>
   /^0*$/.test(chipId) || (keyFlags & 2) !== 0 ? undefined : chipId;
 
 /**
- * Returns the guest, or a sentence if the report can't be read. Without a period, Turin and VLEKs
- * are not recognized. Never throws.
+ * Returns the guest, or a sentence if the report can't be read. Versions 1 and 2 of the protocol
+ * pass no `period`, and recognize neither Turin processors nor cloud keys (VLEK). Never throws.
  */
 export const snpGuest = (
   { kind, report: digits, collateral }: Attestation,

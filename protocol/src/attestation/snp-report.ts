@@ -113,8 +113,9 @@ export const snpReport = (fields: Partial<SnpReport>): SnpReport => {
 };
 
 /**
- * Returns EAX of CPUID leaf 1 in hex, or undefined for a report of version 2. From the left, its
- * digits are 0, the family above 15 (two), the model's upper, 0, f, its lower, and the stepping.
+ * Returns EAX of CPUID leaf 1 in hex, or undefined for a report of version 2. The digits are
+ * 0FFM0fmS: FF is the family minus 15, Mm is the model, and S is the stepping. So family 19h, model
+ * 11h and stepping 1 give 00a10f11.
  */
 export const cpuidOf = ({ cpuid }: SnpReport): string | undefined => {
   const [family = 0, model = 0, stepping = 0] = fromHex(cpuid);

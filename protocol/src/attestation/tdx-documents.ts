@@ -1,6 +1,8 @@
 /**
  * Reads the TCB info (version 3) and the QE identity (version 2) that version 4 of Intel's
- * Provisioning Certification Service signs.
+ * Provisioning Certification Service signs. The TCB info rates the firmware versions of one model
+ * of machine. The QE identity describes the quoting enclave, which signs a guest's evidence. The
+ * field names are Intel's, and `svn` means security version number.
  */
 import * as z from 'zod';
 import { fromHex, utf8 } from '../core/encoding/bytes.ts';

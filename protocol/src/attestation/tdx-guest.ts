@@ -2,6 +2,9 @@
  * Verifies a TDX guest (rules A2, A5) along this chain, whose root the genesis pins:
  *
  *   quote <- attestation key <- quoting enclave's report <- PCK <- PCK authority <- root
+ *
+ * The quote is the signed evidence about the guest, which Intel calls a trust domain (TD). The PCK
+ * is the key that Intel certifies for one machine.
  */
 import type { Attestation } from './attestation.ts';
 import { concat, hex } from '../core/encoding/bytes.ts';

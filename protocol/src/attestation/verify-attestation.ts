@@ -30,6 +30,7 @@ interface Claim {
   readonly member?: Actor | undefined;
   readonly genesis: Genesis;
   readonly policy: Policy;
+  /** When the vendor's certificates must be valid. Undefined before protocol version 3. */
   readonly period: ValidityPeriod | undefined;
   /** Whether a TDX quote may have a body of type 4. */
   readonly extendedQuotes?: boolean;
@@ -44,6 +45,7 @@ const enclaveKindProblem = ({ kind }: Attestation, genesis: Genesis): string | u
   return kind !== 'simulated' && simulated ? `${kind} hardware, but genesis names simulated enclaves only` : undefined;
 };
 
+/** Reads the processor's own report. `guestOf` adds the evidence of Azure's virtual TPM to it. */
 const machineOf = (
   attestation: Attestation,
   period: ValidityPeriod | undefined,
@@ -107,8 +109,9 @@ const enterpriseInGenesis = ({ actors }: Genesis, subject: string): Actor | unde
 
 const chipRegistered: Check = ({ guest: { chip, cloud }, identity, member, genesis, attestation }) => {
   if (chip === undefined) return 'the chip is masked';
-  // A trusted counter has no identity. It may run on any genuine chip, because its master's
-  // signature identifies it. The chip's own key (VCEK) must sign, and not a cloud provider's.
+  // A claim without an identity is for a master's trusted counter. That enclave may run on any
+  // genuine chip, because its master's signature identifies it. The chip's own key (VCEK) must
+  // sign, and not a cloud provider's.
   if (!identity) return cloud ? 'the report is not signed by a VCEK' : undefined;
   const { subject, signedChips } = identity;
   const actor = member ?? enterpriseInGenesis(genesis, subject);

@@ -1,6 +1,7 @@
 /**
  * Validates a catalogue, so that every task either resolves or is rejected with a reason (rules S1,
- * S2, S4, S7, S8).
+ * S2, S4, S7, S8). A domain is a table or a family of tables. A canonical attribute is a stored
+ * field. A query attribute is a column that derives from such a field, its source.
  */
 import {
   canBeGroupable,
@@ -225,7 +226,10 @@ const canonicalFaults = function* (catalogue: Catalogue, attribute: CanonicalAtt
 
 const hasEnded = ({ state }: QueryAttribute): boolean => state === 'retired' || state === 'superseded';
 
-/** Attributes may have one name only if no table has both. */
+/**
+ * Two query attributes may share a name only if no table has both. The later attribute is then
+ * `qualified`, which means that its full name begins with its domain.
+ */
 const namesakeFaults = function* (catalogue: Catalogue): Faults {
   const byFullName = Map.groupBy(catalogue.queryAttributes, fullName);
   const byName = Map.groupBy(catalogue.queryAttributes, ({ name }) => name);

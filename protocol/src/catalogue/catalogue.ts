@@ -1,6 +1,11 @@
 /**
- * The semantic catalogue (rules S1, S2, S4, S8). The genesis holds the first one. Its digest is the
- * semantic version.
+ * The semantic catalogue is the group's shared schema (rules S1, S2, S4, S8). The genesis holds the
+ * first catalogue, and a catalogue's digest is its semantic version. It has three layers:
+ * - A domain is a table, or a family of tables that inherit its attributes.
+ * - A canonical attribute is a field that Vaults store.
+ * - A query attribute is a column that tasks may ask about. It derives from a field by a rule.
+ *
+ * A subject is a person. A slice is the enclave that runs a task on one Vault's records.
  */
 import * as z from 'zod';
 import { DeclaredType } from './declared-type.ts';
@@ -12,7 +17,10 @@ const tableName = z
   .string()
   .regex(/^[a-z][a-z0-9_]*(\.[a-z][a-z0-9_]*)*$/)
   .max(100);
-/** Whole blocks of scripts, so that masters agree whatever version of Unicode they know. */
+/**
+ * The letters allowed in names. They are fixed ranges of code points, so that masters agree
+ * whatever version of Unicode they know.
+ */
 export const LETTERS = 'a-z\u00c0-\u1fff\u2c00-\u2dff\u3005-\ud7ff\uf900-\ufdcf\uff66-\uffdc\u{10000}-\u{3ffff}';
 const WORD = `[${LETTERS}][${LETTERS}0-9_]*`;
 const name = z
@@ -23,7 +31,7 @@ export const attributeStates = ['proposed', 'registered', 'active', 'deprecated'
 const state = z.enum(attributeStates);
 
 export const KeyColumns = z.array(name).min(1).max(8);
-/** Each match takes its own columns of a scan, which has 64. */
+/** Limits a link's `maxMatches`. Each match needs its own columns, and a scan has only 64. */
 export const MAX_MATCHES = 16;
 /** A foreign key. Its columns meet the key of `table`, in order (ADR 0133). */
 const Link = z.strictObject({
@@ -31,7 +39,10 @@ const Link = z.strictObject({
   table: tableName,
   /** A row belongs to the person of the row that this link leads to. */
   owner: z.literal(true).exactOptional(),
-  /** At most so many rows of a table without people lead to one row, so a join can go back. */
+  /**
+   * For a table without people: the most rows that link to the same row of `table`. With this
+   * limit, a join can follow the link backwards.
+   */
   maxMatches: z.int().min(1).max(MAX_MATCHES).exactOptional(),
 });
 export type Link = z.infer<typeof Link>;
@@ -49,11 +60,14 @@ export const Domain = z.strictObject({
   overlapBound: z.int().min(1).max(1000),
   /** No slice relies on `one-per-subject` (ADR 0109). Rows without people count as disclosed. */
   rows: z.enum(['one-per-subject', 'without-people']).exactOptional(),
-  /** Answers count so many rows of a subject at most. Vaults store more, and no slice reads it. */
+  /**
+   * The most rows of one subject that an answer counts. Vaults may store more rows, and no slice
+   * reads this setting.
+   */
   maxRows: z.int().min(2).max(MAX_ROW_LIMIT).exactOptional(),
-  /** The own name of the person's column. */
+  /** The table's own name for the person's column, such as patient_id. */
   subject: name.exactOptional(),
-  /** No two rows of a Vault are to agree in these columns. No slice relies on it. */
+  /** The primary key, which should be unique within a Vault. No slice relies on that. */
   key: KeyColumns.exactOptional(),
   links: z.array(Link).min(1).max(32).exactOptional(),
   /** Governance lets a plan read these domains of a Vault together with this one (S4). */
@@ -229,7 +243,9 @@ export const MeasureBounds = z
   })
   .refine(({ low, high }) => low < high, 'low must be below high')
   .refine(({ grid = [] }) => grid.every((value, i) => i === 0 || value > grid[i - 1]!), 'grid must ascend');
-/** Each becomes a cell, and a plan has to spell it three times. */
+/**
+ * Limits a column's `common` values. Each becomes a result's cell, and is in a plan three times.
+ */
 export const MAX_COMMON_VALUES = 250;
 export const columnPeriods = ['week', 'month', 'quarter', 'year'] as const;
 export const QueryAttribute = z.strictObject({
@@ -297,7 +313,10 @@ export const lineageOf = ({ domains }: Pick<Catalogue, 'domains'>, of: string): 
   return names;
 };
 
-/** The name of an object that no other of its layer has. Leaves, moves and successors use it. */
+/**
+ * Returns a name that is unique within the object's layer. The masters' state, the change `move`
+ * and the field `successor` refer to objects by this name.
+ */
 export const fullName = (object: {
   readonly name: string;
   readonly domain?: string;

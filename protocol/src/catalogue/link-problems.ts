@@ -24,7 +24,8 @@ type Problems = Generator<string, undefined>;
 const SHARED_KEY = 'the type key is for things of one person; write integer, text or a list';
 
 /**
- * Whether the column is coarser than its stored values. A link compares those, and would show them.
+ * Whether the column shows less detail than its stored values. A link compares the stored values,
+ * so it would reveal that detail.
  */
 const hidesValues = ({ derivation: { kind }, granularity, groupable, crossDomain }: QueryAttribute): boolean => {
   const mergesValues = ['bucket', 'boolean', 'threshold', 'hash'].includes(kind);

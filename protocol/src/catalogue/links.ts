@@ -11,16 +11,20 @@ export const namesItsPerson = (domain: Domain): boolean => !isWithoutPeople(doma
 export const domainNamed = ({ domains }: Pick<Catalogue, 'domains'>, table: string): Domain | undefined =>
   domains.find(({ name }) => name === table);
 
-/** The columns that a link to the table meets. */
+/** The table's primary key. With one row per subject, it defaults to the person's column. */
 export const keyOf = (domain: Domain | undefined): readonly string[] =>
   domain?.key ?? (domain?.rows === 'one-per-subject' ? [SUBJECT] : []);
 
+/** Finds the table's own or inherited column of this name, if new tasks may use it. */
 export const servedColumn = (catalogue: Catalogue, table: string, name: string): QueryAttribute | undefined => {
   const column = queryAttributeOf(catalogue, table, name);
   return column && isServed(column) && lineageOf(catalogue, table).includes(column.domain) ? column : undefined;
 };
 
-/** The table, and then those through which it finds its person. A circle ends the list. */
+/**
+ * Lists the table and those through which it finds its person, such as items and then orders. The
+ * loop also visits the tables that it adds, and the Set stops it at a cycle.
+ */
 export const ownerChainOf = (catalogue: Pick<Catalogue, 'domains'>, first: Domain): readonly Domain[] => {
   const chain = new Set([first]);
   for (const domain of chain) {

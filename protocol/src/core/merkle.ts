@@ -19,6 +19,7 @@ type Hash = string;
 interface Leaf {
   readonly kind: 'leaf';
   readonly key: string;
+  /** The hashed key. Its bits lead from the root to this leaf, and 0 means left. */
   readonly path: Hash;
   value: Uint8Array | { readonly digest: Hash; readonly read: EvictedValueLoader };
   hash: Hash | undefined;
@@ -78,6 +79,7 @@ const insert = (node: Node | undefined, leaf: Leaf, depth: number): Node => {
   if (!node) return leaf;
   if (node.kind === 'leaf') {
     if (node.key === leaf.key) return leaf;
+    // Move the other leaf one level down and try again, until the two paths part.
     return insert(bitAt(node.path, depth) === 0 ? branch(node, undefined) : branch(undefined, node), leaf, depth);
   }
   return bitAt(leaf.path, depth) === 0

@@ -25,7 +25,7 @@ export interface NoteSubject {
 
 /** Tools differ in how they take settings, so each printer words these remedies itself. */
 export type SettingRemedy =
-  /** `share` is such as '26%'. Without it, any larger budget helps. */
+  /** `share` is a percentage, such as '26%'. Without it, any larger budget helps. */
   | { readonly setting: 'budget'; readonly share?: string }
   /** `flags` are those of a command, such as `--bound "sum(spend)=900"`. */
   | { readonly setting: 'bound'; readonly flags: string };
@@ -81,10 +81,7 @@ export const prefixedNote = (prefix: string, note: Note, about: NoteSubject = {}
   ...(note.inStudy !== undefined && { inStudy: `${prefix}${note.inStudy}` }),
 });
 
-/**
- * Leaves out the notes that would repeat a sentence, either an earlier one of theirs or one of
- * `said`.
- */
+/** Drops each note whose text is that of an earlier note, or of a note in `said`. */
 export function distinctNotes<N extends Note>(notes: readonly N[], said: readonly Note[] = []): N[] {
   const seen = new Set(textsOf(said));
   return notes.filter(({ text }) => {

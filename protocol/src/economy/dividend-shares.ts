@@ -1,8 +1,10 @@
 /**
- * Divides a Vault's pot among producers (rule K6, ADR 0034). An amount follows from two numbers:
+ * Divides a Vault's pot of dividends among producers, the accounts that supplied its records (rule
+ * K6, ADR 0034). A subject is a person in those records, and is charged when a task spends some of
+ * their privacy budget. A producer's amount follows from two numbers:
  *
- * - The rate is public if the Vault has no more subjects than its size band says. If it may have
- *   more, a noised count chooses among a few public rates.
+ * - The rate is public if the Vault has no more subjects than its public size band says. If it may
+ *   have more, a noised count chooses among a few public rates.
  * - The count of the producer's charged subjects has noise that grows with how many it brought.
  */
 import { concat, fromHex } from '../core/encoding/bytes.ts';
@@ -23,8 +25,9 @@ export interface ProducerContribution {
   readonly again: bigint;
 }
 export interface DividendPot {
-  /** The sum of all tasks' shares. `total` adds the remainder of earlier roots. */
+  /** The sum of the shares that the tasks set aside for this Vault. */
   readonly amount: bigint;
+  /** The sum to divide: `amount` plus the remainder of earlier payouts. */
   readonly total: bigint;
 }
 export interface VaultPopulation {
@@ -64,7 +67,10 @@ const noiseFor = (account: string, brought: bigint, seed: Uint8Array): bigint =>
  */
 const MIN_SUBJECTS_TO_DEDUCT_DUPLICATES = 64n;
 
-/** Returns a producer's noised claim on the pot, which is never below zero. */
+/**
+ * Returns a producer's noised claim on the pot, which is never below zero. A subject that every
+ * task has charged is worth `pot.amount` points, so the noise is scaled by that factor.
+ */
 export const pointsOf = (
   { account, brought, charged, again }: ProducerContribution,
   pot: DividendPot,

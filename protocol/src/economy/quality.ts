@@ -23,7 +23,10 @@ export const recordScore = (scores: Scores, weights: Economy['quality']['weights
 
 const capped = (amount: bigint, cap: bigint): bigint => (amount < cap ? amount : cap);
 
-/** Fills the pot first from unpromised dividends, and then from at most half of the epoch's own. */
+/**
+ * Funds the pot of quality rewards. It takes first from `surplus`, the dividends that are promised
+ * to nobody, and then at most half of `fees`, the dividends from the epoch's own tasks.
+ */
 export const qualityFunds = (
   pot: bigint,
   surplus: bigint,
@@ -35,7 +38,7 @@ export const qualityFunds = (
 
 /**
  * Divides the amount that a Vault `earned` for its `points` among producers by score, rounding
- * down.
+ * down. In `scores`, each `amount` is a number of points rather than money.
  */
 export const qualityRewards = (
   scores: readonly Transfer[],

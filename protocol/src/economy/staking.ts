@@ -26,8 +26,8 @@ export interface Penalty {
 }
 
 /**
- * Returns the penalty on a stake of `held` base units, rounded up. Each earlier offence raises the
- * level.
+ * Returns the penalty on a stake of `held` base units, rounded up. The level starts at the
+ * offence's number in `offences`, and rises by one for each of the `earlier` offences.
  */
 export const penaltyOf = (held: bigint, offence: Offence, earlier: number): Penalty => {
   const level = Math.min(offences[offence] + earlier, LAST_LEVEL);

@@ -24,12 +24,13 @@ const durationText = (ms: number): string => {
   return ms === length ? unit : `${ms / length} ${unit}s`;
 };
 
+/** One Vault's part of a person's yearly privacy loss, in millionths of rho (zCDP). */
 const yearlyInOneVault = (policy: Policy): bigint =>
   ceilDivide(yearlyMicroRho(policy), BigInt(policy.privacy.vaultsPerPerson ?? 1));
 
 /**
- * Says how well a person's membership can be guessed. This is the worst case, which a partner's
- * join attains with nothing but an address.
+ * Says how well one can guess whether a person is in a Vault. This is the worst case, which a
+ * partner can reach in a join if it knows just the person's address.
  */
 export const oddsSentence = (policy: Policy): string => {
   const percent = bestGuessPercent(yearlyInOneVault(policy));

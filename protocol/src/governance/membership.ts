@@ -96,7 +96,10 @@ export type Amendment = z.infer<typeof Amendment>;
 export const isListedUser = (entries: readonly string[], user: string): boolean =>
   entries.some((entry) => (/[/:]\*$/.test(entry) ? user.startsWith(entry.slice(0, -1)) : entry === user));
 
-/** Each enclave's record holds a copy of the list. So many chips take as much as an attestation. */
+/**
+ * A chip is the ID of a processor on which an enterprise's enclaves may run. The list is limited to
+ * about the size of an attestation, because each enclave's record holds a copy.
+ */
 const MAX_SIGNED_CHIPS = 64;
 export const ChipList = z.strictObject({ number, chips: z.array(Hex(64)).min(1).max(MAX_SIGNED_CHIPS) });
 /** The enterprise signs its chips, so that two masters can't pass their machine off as its own. */

@@ -132,7 +132,8 @@ export const Policy = z.strictObject({
     /** The policy is not meant to protect anybody. It says so to subjects, and has no ceiling. */
     demo: z.boolean().exactOptional(),
     /**
-     * Micro-rho a subject may lose per usage until replenishment, over all Vaults together (B1).
+     * The privacy budget of a subject per usage until replenishment, over all Vaults together (B1).
+     * Micro-rho is millionths of rho, the loss in zero-concentrated differential privacy.
      */
     subjectLimitMicroRho: z.record(z.enum(['personal', 'marketing', 'analytics', 'training']), z.bigint().min(0n)),
     /**
@@ -144,7 +145,7 @@ export const Policy = z.strictObject({
     deltaExponent: z.int().min(3).max(18).exactOptional(),
     /** Without a yearly limit, budgets come back after this many epochs, or else by vote (B2). */
     replenishEpochs: z.int().min(1).max(100_000).optional(),
-    /** The basis points of a Vault's odometer that one actor may use (B4). */
+    /** The share of a Vault's privacy budget that one actor may spend (B4). */
     actorShareBasisPoints: basisPoints,
     /**
      * The limit holds for a person in up to this many Vaults, however many serve (B1). If absent,
@@ -274,7 +275,10 @@ export const FORCED_REPLENISHMENT_PROBLEM =
 
 export const retentionMs = ({ epoch }: Policy): number => epoch.retentionMs ?? 7 * 86_400_000;
 
-/** Returns how many Vaults are taken to hold one person of a domain with that many places (B1). */
+/**
+ * Returns how many Vaults are assumed to hold the same person (B1). `places` is the number of
+ * Vaults that the domain admits.
+ */
 export const overlapOf = (
   { privacy }: { readonly privacy: Pick<Policy['privacy'], 'vaultsPerPerson'> },
   places: number,

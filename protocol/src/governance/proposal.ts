@@ -86,6 +86,10 @@ export interface ProposalVote {
   readonly approve: boolean;
   readonly time: number;
 }
+/**
+ * A proposal is `open` until a majority has `accepted` or `rejected` it, or it has `lapsed` without
+ * one. An accepted proposal is `enacted` for the next epoch, or `refused` if it can't be applied.
+ */
 export const proposalStates = ['open', 'accepted', 'enacted', 'rejected', 'refused', 'lapsed'] as const;
 export interface ProposalRecord {
   readonly proposal: Proposal;
@@ -107,8 +111,9 @@ export interface PolicyRecord {
   readonly epoch: number;
   readonly time: number;
   /**
-   * The sum of all budgets that had begun when it came into force, and each usage's number of
-   * replenishments then (B1). It is absent if it was voted before protocol version 5.
+   * The sum of all privacy budgets that had been granted when this policy came into force, and each
+   * usage's number of replenishments by then (B1). A policy voted before protocol version 5 lacks
+   * this field.
    */
   readonly granted?: { readonly microRho: bigint; readonly replenishments: Readonly<Record<string, number>> };
   /** Under a schedule, the quarters of its first year whose budgets have come and gone (B1). */

@@ -16,9 +16,9 @@ export interface DataFile extends OpenFile, Pick<TablePlace, 'database'> {
   readonly vault: string;
   /** The file's name as SQL can write it. */
   readonly name: string;
-  /** Whether it is all of its Vault, and was not given in a folder. */
+  /** Whether the user gave the table by its own path, rather than within a folder or database. */
   readonly isAlone: boolean;
-  /** Whether its Vault has no other table. */
+  /** Whether its Vault has no other table. Unlike `isAlone`, this can hold within a folder too. */
   readonly isOnly: boolean;
 }
 
@@ -32,6 +32,7 @@ export interface OpenData {
 interface DataOptions extends ReadOptions {
   readonly subject?: string | undefined;
   readonly identifier?: string | undefined;
+  /** The names in the user's SQL statement, which decide which tables are needed. */
   readonly mentions?: Mentions | undefined;
   /** Without it, databases are closed as soon as their tables are copied. */
   readonly connections?: DisposableStack;

@@ -1,4 +1,7 @@
-/** Decides a column's type from its profile. No type makes one value of two different codes. */
+/**
+ * Decides a column's type from its profile, the summary of its values. The type must keep different
+ * codes apart, so the diagnoses 250.1 and 250.10 are not read as numbers.
+ */
 import { noteOf } from '@scs/protocol/core';
 import {
   dateReading,
@@ -41,7 +44,7 @@ const asBoolean = (column: Evidence): InferredColumn | undefined => {
   const cells = column.values.map(({ value }) => value).filter(isPresent);
   const has = (pattern: RegExp): boolean => cells.some((cell) => pattern.test(cell));
   const hasLetters = has(/\p{L}/u);
-  // F without T is a sex.
+  // In a column that has F but no T, the F is taken to mean "female" rather than "false".
   const isSex = has(/^f$/i) && !has(/^t$/i);
   if (!cells.every(isFlag) || !hasLetters || isSex) return undefined;
   const sitesDiffer = hasSynonyms(cells) && !column.written.some((inFile) => hasSynonyms(inFile.cells));
@@ -52,7 +55,10 @@ const asBoolean = (column: Evidence): InferredColumn | undefined => {
   return typedColumn(column, { kind: 'nullableBoolean', from: column.name }, column.written.map(markedReading), notes);
 };
 
-/** Numbers that could be a spreadsheet's days are dates only if the column's name says so. */
+/**
+ * Reads the column as timestamps, or as days (the rule `aggregate`). Excel's serial dates, which
+ * are plain numbers, count as dates only if the column's name suggests a date.
+ */
 const asDate = (column: Evidence): InferredColumn | undefined => {
   const from = column.name;
   const read = (inFile: WrittenColumn): DateReading | undefined => {

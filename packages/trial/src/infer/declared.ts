@@ -11,8 +11,8 @@ import type { Evidence, InferredColumn } from './inferred-column.ts';
 const MAX_DECIMAL = { digits: 17, places: 9 };
 
 /**
- * Chooses the decimal places. A proposal also binds later rows, so it follows the declared `scale`.
- * A trial has all rows, so it needs only the places observed.
+ * Chooses the decimal places. A proposal (`table new`) must also fit future rows, so it follows the
+ * declared `scale`. A trial (`try`) has all rows, so it needs only the `observed` places.
  */
 const placesOf = ({ written, isProposal }: Evidence, scale: number, observed: number): number => {
   // Inference observes at most MAX_PLACES, so at that limit the values may have more.
@@ -40,18 +40,21 @@ const asDeclaredNumber = (
   }
   if (places === 0) return { ...inferred, rule: numberRule, declared: { sqlType }, notes };
   const decimal: InferredColumn = { ...inferred, rule: { ...numberRule, places }, hints: {}, notes };
-  // A column with places is a numeric without saying so.
+  // Decimal places already imply the type numeric, so only another type must be declared.
   return sqlType === 'numeric' ? decimal : { ...decimal, declared: { sqlType } };
 };
 
-/** The type to declare for a column that is stored as text. */
+/**
+ * Returns the type to declare for a column that is stored as text. An enum (a type with `labels`)
+ * and most number types become 'other', because their texts don't sort as their values do.
+ */
 const sqlTypeOfText = (type: DatabaseType): string | undefined => {
   if (type.labels) return 'other';
   if (type.sqlType === 'integer') return undefined;
   return isNumberType(type) ? 'other' : type.sqlType;
 };
 
-/** Numbers that are kept as codes, and an enum with other labels, lose their order. */
+/** Adds the database's type and collation to a column that is stored as text. */
 const asDeclaredText = (inferred: InferredColumn, type: DatabaseType): InferredColumn => {
   const { collation } = type;
   const sqlType = sqlTypeOfText(type);
@@ -62,7 +65,8 @@ const asDeclaredText = (inferred: InferredColumn, type: DatabaseType): InferredC
 
 const asDeclaredTime = (column: Evidence, inferred: InferredColumn, timeZone: string): InferredColumn => {
   const hasInstants = column.written.some(({ type }) => type === INSTANT_TYPE);
-  // Inference takes a column of midnights for days. Later rows or another clock may have times.
+  // Inference reads a column as days (the rule `aggregate`) if all its times are midnight. But
+  // future rows may have other times, and midnight in UTC is not midnight in another zone.
   const laterRowsMayDiffer = column.isProposal && !inferred.hints?.period;
   const needsTime = laterRowsMayDiffer || (hasInstants && timeZone !== 'UTC');
   return {

@@ -14,14 +14,17 @@ import { inferTable, type InferenceOptions, type InferredTable, type RowSource, 
 
 export type { InferenceOptions, InferredTable, TableFiles };
 
-/** A proposal leaves out a table that has nothing but its person and their names. */
+/** Whether inference has kept no column besides the person. Such a table is left out. */
 export const isBare = ({ definition }: InferredTable): boolean =>
   definition.columns.length === 0 && !definition.identifiers;
 
 /** A table lists at most so many joins. It reaches the other tables through those. */
 const MAX_JOINS = 32;
 
-/** Each table may be read with the later ones, and matched with them across Vaults. */
+/**
+ * Allows joins of a table of people with the tables of people that come `later` in the list. The
+ * table's `joins` apply within one Vault, and an identifier's `joins` across Vaults.
+ */
 const withJoins = (table: InferredTable, later: readonly InferredTable[]): InferredTable => {
   const { definition } = table;
   if (isWithoutPeople(definition)) return table;

@@ -4,10 +4,13 @@ import type { Profile, Reading, Spelling, WrittenColumn } from '@scs/ingest';
 import type { ColumnDefinition, DeclaredType, DerivationRule, IdentifierDefinition } from '@scs/protocol/catalogue';
 import type { TableColumn } from '../names/headings.ts';
 
+/** Everything that inference knows of a column: its names, its counted values and the options. */
 export interface Evidence extends TableColumn, Profile {
-  /** There is one for each file. It has no cells if the file lacks the column. */
+  /** The column as each file writes it. An entry has no cells if its file lacks the column. */
   readonly written: readonly (WrittenColumn & { readonly path: string })[];
+  /** A value may become public only if at least this many people have it. */
   readonly minimumPeople: number;
+  /** True if the result is to become public (`table new`), and false in a local trial (`try`). */
   readonly isProposal: boolean;
   /** A statement or a mapping names the column, so it is kept whatever it seems to hold. */
   readonly isWanted: boolean;
@@ -19,7 +22,7 @@ export interface InferredColumn {
   readonly rule?: DerivationRule;
   readonly declared?: DeclaredType;
   readonly hints?: Pick<ColumnDefinition, 'common' | 'long' | 'period' | 'key'>;
-  /** There is one for each file. */
+  /** For each file, the settings that parse the column, such as `decimal` or `dateFormat`. */
   readonly spellings?: readonly Spelling[];
   /** Each continues the sentence "column x ...". */
   readonly notes: readonly Note[];
@@ -38,6 +41,10 @@ export const readingsOf = <R>(
   return readings.length === written.length ? readings : undefined;
 };
 
+/**
+ * Builds the outcome from a rule and one reading per file. A reading says how to parse the file's
+ * cells, and its `doubts` are notes on what had to be guessed.
+ */
 export const typedColumn = (
   { written }: Evidence,
   rule: DerivationRule,

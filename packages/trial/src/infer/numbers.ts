@@ -61,7 +61,8 @@ export const QUANTITY_WORD =
 const meaningsOf = (cell: CountedValue, readings: readonly NumberReading[]): CountedNumber[] => {
   const numberByFile = readings.map((reading, file) => (cell.rowsByFile[file] ? reading.read(cell.value) : undefined));
   const meanings = [...new Set(numberByFile)].filter((number) => number !== undefined);
-  // People are not counted by file, so each of several meanings is sure of only one.
+  // People are not counted by file. So if a cell has several meanings, each meaning is only known
+  // to have at least one person.
   const people = meanings.length > 1 ? 1 : cell.people;
   return meanings.map((number) => {
     const rowsByFile = cell.rowsByFile.map((rows, file) => (numberByFile[file] === number ? rows : 0));
@@ -116,7 +117,9 @@ const codeSignsOf = (column: Evidence, { numbers, places, least, most }: ParsedN
   const example = merged[0]?.join(' and ');
   if (!example) return isCode && places > 0 ? { isCode, reasonForText: 'it seems to hold codes' } : { isCode };
 
-  // Measurements are written as 4 and as 4.0. Only ICD-9's codes of three digits differ that way.
+  // A whole number with two spellings, as 4 and 4.0, suggests measurements. ICD-9 codes are the
+  // exception: 250 and 250.0 are different codes. So within their range of three digits, the column
+  // stays numeric only if all merged cells are whole numbers, and it gets a warning.
   const mayBeIcd = least >= 100 && most < 1000;
   const isRespelled = mayBeIcd ? merged.every(isWhole) : merged.some(isWhole);
   if (hintsAtCodes || !isRespelled) return { isCode, reasonForText: `${example} would become one number` };
@@ -125,7 +128,10 @@ const codeSignsOf = (column: Evidence, { numbers, places, least, most }: ParsedN
   return { isCode, doubt };
 };
 
-/** Walks the numbers in order, and returns the one at which `wanted` people have been seen. */
+/**
+ * Walks the numbers in order, and returns the one at which `wanted` people have been seen. The
+ * count is a lower bound: `persons` holds the hashes of at most two of a value's `people`.
+ */
 const numberReaching = (numbers: readonly CountedNumber[], wanted: number): number | undefined => {
   const met = new Set<bigint>();
   return numbers.find(({ people, persons }) => {
@@ -138,7 +144,8 @@ const numberReaching = (numbers: readonly CountedNumber[], wanted: number): numb
 const rangeProblem = (column: Evidence, { numbers, places, least, most }: ParsedNumbers): string | undefined => {
   const { minimumPeople } = column;
   if (numberReaching(numbers, minimumPeople) === undefined) return `fewer than ${minimumPeople} people have a value`;
-  // A profile has only a part of the rare values.
+  // The inner span leaves out about `minimumPeople` people at each end. A profile may list only a
+  // share of the distinct values, so the number of people to leave out shrinks by that share.
   const profiledShare = Math.min(1, (column.values.length * column.written.length) / column.distinct);
   const extremePeople = Math.ceil(minimumPeople * profiledShare);
   const innerLow = numberReaching(numbers, extremePeople) ?? 0;

@@ -1,4 +1,8 @@
-/** Finds a table's person, and profiles the columns that are needed. */
+/**
+ * Finds the column that names a table's person (the subject), and profiles the needed columns. A
+ * profile counts the rows and people of a column's values. It serves a trial (`try`), which is
+ * local, or a proposal (`table new`), which becomes public.
+ */
 import { prefixedNote, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import { placeholderNotes, placeholdersAmong, type CountedName, type Habits } from '@scs/ingest';
@@ -13,9 +17,11 @@ export interface Profiles extends People {
   readonly habits: readonly Habits[];
   /** The row counts of the people with the most rows, in falling order. */
   readonly heaviest: readonly number[];
-  /** The number of rows that the profiles follow, and whether these are all. */
+  /** The number of rows that were profiled. */
   readonly rows: number;
+  /** Whether all rows were profiled, rather than a sample. */
   readonly isWhole: boolean;
+  /** Whether some sampled rows name no person. */
   readonly hasUnnamedRows: boolean;
 }
 interface Profiling {
@@ -26,7 +32,10 @@ interface Profiling {
   readonly isNeeded: (column: TableColumn) => boolean;
 }
 
-/** Where a heading settles the person, a trial's sample only shows how the file spells values. */
+/**
+ * The size of a trial's sample if the person's column is already known. The sample then only has to
+ * show how the file spells its values.
+ */
 const FEW_ROWS = 10_000;
 
 /** Notes the signs that one name stands for several people. */
@@ -73,7 +82,7 @@ const profileColumns = async (
   { identifier, isProposal, minimumPeople, isNeeded }: Profiling,
 ): Promise<{ columns: Profiles['columns']; heaviest: CountedName[] }> => {
   const others = readable.filter((column) => column.name !== subject.name && isNeeded(column));
-  // Counting all rows leaves out most of the person's values, so their profile comes first.
+  // The person's column is profiled first, because `countAllRows` keeps only its repeated values.
   const subjectIsIdentifier = Boolean(identifier && columnCalled([subject], identifier));
   const identifiers = await sample.profiled(subjectIsIdentifier ? [subject] : []);
 
@@ -84,7 +93,10 @@ const profileColumns = async (
   return { columns, heaviest: await sample.mostRowsBy(subject, minimumPeople) };
 };
 
-/** The `unneeded` columns count too, since the order of day and month may show only there. */
+/**
+ * Finds how each file spells its values. The `unneeded` columns are examined too, since the order
+ * of day and month may show only there.
+ */
 const habitsByFile = async (
   sample: Sample,
   files: readonly SourceFile[],
@@ -112,6 +124,7 @@ export const profilesOf = async (
 
   const { subject } = people;
   const hasOneRowEach = people.hasOneRowEach && heaviest.every(({ rows }) => rows === 1);
+  // LINKED_PERSON is the column that was added to a table whose own rows name no person.
   const namesPerson = subject.heading !== LINKED_PERSON;
   const doubts =
     namesPerson && !hasOneRowEach

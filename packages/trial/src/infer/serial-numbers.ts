@@ -8,9 +8,12 @@ import { personalByContent, personalByHeading } from './personal.ts';
 
 export const KEY_NOTE = noteOf('column-is-key', 'is a key: no two people share a value');
 
-/** Among fewer values, it says little that no two people share one. */
+/** A key needs this many distinct values. Fewer values could be unshared by mere chance. */
 const MIN_VALUES = 200;
-/** If chance should make ten pairs of numbers equal, it makes none only once in 22,000 (e^10). */
+/**
+ * Numbers count as serial if random numbers would collide at least this often. With ten expected
+ * collisions, the chance of seeing none is e^-10, or 1 in 22,000.
+ */
 const MIN_EXPECTED_PAIRS = 10;
 /** A word with a digit, perhaps after a word of letters: "A-17" or "Invoice 17". */
 const CODE = /^(\p{L}+ )?\S*\d\S*$/u;
@@ -27,7 +30,7 @@ const mayBeKey = ({ isShared, isDisclosed, distinct, heading }: Evidence): boole
 
 const namesQuantity = ({ name, heading }: Evidence): boolean => {
   const words = wordsOf(heading);
-  // The word "number" ends the heading of a key, and begins that of a count.
+  // A final "number" is ignored: "invoice number" is a key, while "number of items" is a count.
   const telling = words.at(-1)?.startsWith('num') ? words.slice(0, -1) : words;
   return mayBeMoney(name, false) || telling.some((word) => QUANTITY_WORD.test(word));
 };
@@ -51,7 +54,10 @@ const hasCodes = (column: Evidence): boolean => {
   return !isPersonal && 2 * cells.filter((cell) => CODE.test(cell)).length > cells.length;
 };
 
-/** A letter before some of the numbers has a meaning, as the C of a cancelled invoice. */
+/**
+ * Whether the numbers have different prefixes, which may carry a meaning. For example, a C may mark
+ * the number of a cancelled invoice.
+ */
 export const hasTellingPrefixes = (column: Evidence): boolean => {
   if (!mayBeKey(column) || column.written.length !== 1) return false;
   const prefixes = column.written[0]!.cells.map((cell) => PREFIXED_NUMBER.exec(cell)?.[1]);
@@ -66,7 +72,8 @@ export const hasTellingPrefixes = (column: Evidence): boolean => {
 export const withKeyHint = (column: Evidence, inferred: InferredColumn): InferredColumn => {
   const { rule } = inferred;
   if (!mayBeKey(column)) return inferred;
-  // Measurements that a stray cell has made text differ from person to person too.
+  // Fractions suggest measurements that became text because of a cell such as "pending". Their
+  // values may be unique too, but they are no key.
   const hasFractions = cellsOf(column).some((cell) => FRACTION.test(cell));
   if (rule?.kind === 'text' && !hasFractions && hasCodes(column))
     return { rule, hints: { key: true }, notes: [KEY_NOTE] };

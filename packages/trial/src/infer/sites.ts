@@ -4,7 +4,10 @@ import { foldValue, rowsOf, settingText, type CountedValue } from '@scs/ingest';
 import { haveOtherScales, pairsOf } from '../units/scales.ts';
 import type { Evidence } from './inferred-column.ts';
 
-/** A site that lacks a value with such a share of another site's rows has another word for it. */
+/**
+ * If the values that one site lacks fill at least this share of another site's rows, the two sites
+ * may use different words for the same things.
+ */
 const TELLING_SHARE = 0.2;
 const MAX_EXAMPLES = 3;
 

@@ -49,7 +49,7 @@ export interface InferenceOptions {
 }
 export interface InferredTable {
   readonly definition: TableDefinition;
-  /** There is one for each file. Its attributes are those that an import can't read unaided. */
+  /** One mapping for each file. It lists only the columns that need renaming or settings. */
   readonly mappings: readonly Mapping[];
   /** Whole sentences about what was guessed, left out or not listed. */
   readonly notes: readonly Note[];
@@ -110,7 +110,10 @@ const asIdentifier = ({ name, written, values }: Evidence): Omit<DescribedColumn
   return { identifier: { name, form: { kind } }, spellings, notes };
 };
 
-/** Where no row is a person, the heading `name` is no sign of people's names. */
+/**
+ * Prepares a column of a table without people, whose values count as disclosed. The heading `name`
+ * is replaced, so that inference does not take it for people's names.
+ */
 const asDisclosed = (column: Evidence): Evidence => ({
   ...column,
   isDisclosed: true,
@@ -122,7 +125,8 @@ const inferType = (column: Evidence, { files, withoutPeople, keys = [], retyped 
   const byValues = inferColumn(withoutPeople ? asDisclosed(column) : column);
   const inferred = retyped ? retyped(column.name, byValues) : byValues;
   const timeZone = files.map(({ settings }) => settings.timeZone).find(Boolean);
-  // Both ends of a link need one stored form, so a key gains no places.
+  // A proposal would add the declared decimal places. A key is treated as in a trial instead,
+  // because both ends of a link must be stored alike.
   return asDeclared(keys.includes(column.name) ? { ...column, isProposal: false } : column, inferred, timeZone);
 };
 
@@ -155,7 +159,10 @@ const keptColumns = (
   return [...kept, { ...subject, values: [], name: SUBJECT_AS_KEY, rule, notes: [] }];
 };
 
-/** Finds the columns that have one of their few values in each row, whatever a mapping does. */
+/**
+ * Finds the columns with a list of values that are filled in every row. Columns with settings from
+ * the user's mapping are skipped, since a mapping may turn cells into NULL.
+ */
 const neverNullColumns = (
   { files, withoutPeople }: TableFiles,
   kept: readonly DescribedColumn[],

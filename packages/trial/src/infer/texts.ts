@@ -12,7 +12,7 @@ import { mayBeListed, NAMES, personalByContent, type Personal } from './personal
 import { categoryNotes } from './sites.ts';
 import { strayNote } from './stray-cells.ts';
 
-/** A few codes, such as those of shops, are categories. Many only tell things apart. */
+/** Up to this many codes, such as those of shops, count as categories and may be listed. */
 export const MAX_LISTED_CODES = 500;
 /** A longer list is no set of categories, and a catalogue has room for 32 KiB a column. */
 const MAX_LIST_BYTES = 24_000;
@@ -37,7 +37,8 @@ export const asPersonal = (column: Evidence, { holds, isLeftOut }: Personal): In
   if ((isLeftOut && !isWanted) || longest > MAX_TEXT_LENGTH)
     return { notes: [noteOf('column-left-out', `is left out: it seems to hold ${holds}`)] };
   const values = sortedTexts(column);
-  // A search would miss the names of doctors or artists, and nothing of a trial becomes public.
+  // A trial lists the names in a table without people, such as doctors or artists. Private
+  // partition selection would miss them as free text, and nothing of a trial becomes public.
   const mayList = holds === NAMES && isDisclosed && !isProposal && minimumPeople === 1;
   const isComplete = rowsOf(column.values) === column.rows;
   if (mayList && isComplete && fitsList(values, MAX_LISTED_VALUES) && values.every(mayBeListed))
@@ -77,7 +78,7 @@ export const asFreeText = (column: Evidence, cause: string): InferredColumn => {
     'rare-values-unlisted',
     `lists ${common.length} of its values as common, and keeps the others as text`,
   );
-  // A trial's answer says so where it matters.
+  // Only a proposal gets the note. A trial mentions rare values beside the answers they affect.
   return { rule, hints: { common }, notes: column.isProposal ? [note] : [] };
 };
 

@@ -1,4 +1,7 @@
-/** Copies the columns that could be keys as numbers, so that all rows can be compared quickly. */
+/**
+ * Copies the candidates, which are the columns that could be keys. Each cell is copied as a number,
+ * so that all rows can be compared quickly.
+ */
 import { columnFinder, MARKERS, problemOf } from '@scs/ingest';
 import { asText, deletedSql, keptRows, withFormatErrors } from '@scs/ingest/staging';
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
@@ -11,7 +14,7 @@ import { namedColumns, type NamedColumn } from '../names/link-names.ts';
 export interface Candidate extends DeclaredColumn {
   /** The number of rows with a value. */
   readonly filled: number;
-  /** The number of those whose value ends in `.0`. */
+  /** The number of rows whose value ends in `.0`, as when an integer was exported as a float. */
   readonly floated: number;
   readonly isInteger: boolean;
 }
@@ -57,6 +60,7 @@ const currentRowsSql = ({ table, settings }: DataFile): string => {
   const { key, keyWith = [], changed, deleted } = settings;
   if (key === undefined || changed !== 'replace') return source;
   const cellOf = (name = ''): string => `${columnFinder(table.columns)(name)?.columns[0]?.sql ?? 'NULL'}::VARCHAR`;
+  // From the inside out: number the rows, keep the last row of each key, and drop deletions.
   return `(FROM (FROM (SELECT *, row_number() OVER () AS "link/row" FROM ${source})
     QUALIFY "link/row" = max("link/row") OVER (PARTITION BY ${[key, ...keyWith].map(cellOf).join()}))
     WHERE NOT ${deletedSql(settings, cellOf(deleted?.column))})`;
@@ -120,7 +124,10 @@ export const copyCandidates = async (
   return { name, files, columns, count, rows };
 };
 
-/** Counts the rows that repeat a key within their Vault. If a key has gaps, all rows count. */
+/**
+ * Counts the rows that repeat a key within their Vault. If the key is missing in any row, this
+ * returns the number of all rows, so that the key is rejected.
+ */
 export const repeatsOf = async (
   scratch: Scratch,
   { rows, count }: CopiedTable,

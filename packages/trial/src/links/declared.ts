@@ -1,11 +1,14 @@
-/** Puts the keys that a database declares before those that names suggest. */
+/** Gives the keys that a database declares priority over the keys that column names suggest. */
 import { isPersonHeading } from '@scs/ingest';
 import type { DataFile } from '../import/layout.ts';
 import type { TableColumn } from '../names/headings.ts';
 import { LIKENESS, ROW_NUMBER, thingOf, type NamedColumn, type NamedTable } from '../names/link-names.ts';
 
 export interface DeclaredColumn extends TableColumn, NamedColumn {
-  /** Columns with the same origin are joined by foreign keys. */
+  /**
+   * The `table.column` at which the column's chain of foreign keys ends. Two columns with the same
+   * origin are joined by foreign keys.
+   */
   readonly origin?: string | undefined;
   /** Whether it is a whole primary key. */
   readonly isPrimary?: boolean;
@@ -28,7 +31,8 @@ export const withDeclarations = (files: readonly DataFile[], column: DeclaredCol
   const key = sources.find(({ database, heading }) => database.primaryKey.includes(heading))?.database.primaryKey;
   if (origin === undefined && !key) return column;
   const isPrimary = key?.length === 1;
-  // A primary key such as `pk` names the rows of its table, as `id` does.
+  // A primary key such as `pk` names the rows of its table, as `id` does. So it gets the same empty
+  // `stem`. A stem is the thing that a name refers to, such as "order" for order_id.
   const actsAsId = isPrimary && !column.isKeyLike && !isPersonHeading(column.heading);
   return { ...column, origin, isPrimary, stem: actsAsId ? '' : column.stem, isKeyLike: true };
 };
@@ -57,7 +61,7 @@ export const keysToTry = <C>(table: DeclaringTable<C>, subject: C | undefined, g
   return [...usable(referred), ...usable(meaningful), ...guessed, ...usable(primary)];
 };
 
-/** Each foreign key leads from `columns` of the table `to` those of the target. */
+/** Lists the foreign keys from `table` to `target`. `to` holds the target's columns. */
 export const foreignKeysTo = <C>(table: DeclaringTable<C>, target: DeclaringTable<C>): { columns: C[]; to: C[] }[] =>
   table.files
     .flatMap(({ database }) => database?.foreignKeys ?? [])

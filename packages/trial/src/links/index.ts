@@ -39,16 +39,20 @@ import { findSchema, type FoundTable } from './schema.ts';
 import { mappingNamesPerson, tableRoles, type FilesByTable, type TableRoles } from './table-roles.ts';
 
 export interface DatabaseOptions extends InferenceOptions {
-  /** The tables that their owner declares to have no people. A trial leaves it out, and assumes. */
+  /**
+   * The tables that their owner declares to have no people. A trial omits this option, and then
+   * assumes it of the tables from which no link leads to a person.
+   */
   readonly withoutPeople?: readonly string[] | undefined;
 }
 export interface InferredDatabase {
   readonly tables: readonly (InferredTable & { readonly files: readonly DataFile[] })[];
   readonly notes: readonly Note[];
+  /** The match rate of each link, as in "labs.visit_id to visits 100%". */
   readonly rates: readonly string[];
   /** The notes say why each of these tables is left out. */
   readonly leftOut: readonly string[];
-  /** The people of each Vault whose tables are linked. */
+  /** The number of people in each Vault whose tables are linked. */
   readonly people: ReadonlyMap<string, number>;
 }
 

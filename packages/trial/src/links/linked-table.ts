@@ -1,6 +1,9 @@
 /**
  * Connects a table's person, key and links with the inference of its columns. `toInfer` prepares
  * the table for that inference, and `withLinks` completes the result.
+ *
+ * A table is `owned` if its rows belong to people. It then names the person in its `subject`
+ * column, or reaches the person through its `owner` link.
  */
 import { SUBJECT, type Link } from '@scs/protocol/catalogue';
 import { noteOf, quoteLiteral } from '@scs/protocol/core';
@@ -13,7 +16,8 @@ import { joinSql, linkedPairs, PERSON, type FoundTable } from './schema.ts';
 
 /**
  * Returns SQL for the rows of the table's file number `index`, with the added column PERSON. It has
- * the person to whom the owner link leads. Without such a link, each key counts as a person.
+ * the person to whom the owner link leads. Without such a link, each key counts as a person. In the
+ * SQL, `r` is the file and `p` is the link's target.
  */
 const rowsWithPersonSql = ({ owner, key }: FoundTable, file: DataFile, index: number): string => {
   const columns = owner?.columns ?? key;

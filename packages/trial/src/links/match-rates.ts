@@ -1,4 +1,4 @@
-/** Measures how many rows of each link find a row, in each Vault. */
+/** Measures, for each link (foreign key) and Vault, how many rows find a row at the other end. */
 import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
 import { noteOf, quoteIdentifier, quoteLiteral, type Note } from '@scs/protocol/core';
 import { formatNumber } from '@scs/client/sql';
@@ -23,7 +23,10 @@ interface LinkEnd {
 interface RatedLink {
   readonly from: LinkEnd;
   readonly to: LinkEnd;
-  /** Both ends refer to a third thing, so only a complete miss is suspect. */
+  /**
+   * Set if neither end need have all values, as with the patient ids of visits and of labs. Such a
+   * link gets a warning only if no row matches.
+   */
   readonly isLoose?: boolean;
   /** The search for links has found a match for every row. */
   readonly isComplete?: boolean;
@@ -45,7 +48,10 @@ interface MatchCount {
 /** A complete link is not counted again. This count gives it the rate 100%. */
 const ALL_MATCHED: MatchCount = { vault: '', filled: 1, matched: 1 };
 
-/** Counts the matches in each Vault that has rows at both ends. */
+/**
+ * Counts the matches in each Vault that has rows at both ends. In the SQL, `r` has the referring
+ * rows and `p` the target's distinct keys.
+ */
 const countsOf = async (sql: Sql, { from, to }: RatedLink): Promise<MatchCount[]> => {
   const sourceFields = from.fields.map((field) => `r.${quoteIdentifier(field)}`);
   const keys = to.fields.map(quoteIdentifier);
@@ -96,8 +102,9 @@ const ratesOf = async (sql: Sql, links: readonly RatedLink[]): Promise<MatchRate
 };
 
 /**
- * Links the tables by their person. Each person should be in the table of people. Without one, the
- * tables should share somebody.
+ * Links the tables by their person's column. If exactly one table is named after people, as
+ * `patients` is, it is the home table and should hold every person. Otherwise each table should at
+ * least share somebody with the first table.
  */
 const personLinks = (ends: readonly LinkEnd[], isUsed: (table: string) => boolean): RatedLink[] => {
   const isHome = ({ table }: LinkEnd): boolean =>

@@ -83,7 +83,7 @@ const thingAt = ({ table, column }: Place): string => column.stem || thingOf(tab
 const namesPeople = ({ table, column: { name, stem, isKeyLike } }: Place): boolean => {
   if (!isKeyLike) return false;
   if (stem) return isPersonHeading(name);
-  // A customer's `code` gives way to their customer_id.
+  // A bare key such as customers.code counts only if the table has no key such as customer_id.
   const isBest =
     isSubjectHeading(name) || !table.columns.some((other) => other.isKeyLike && isSubjectHeading(other.name));
   const singularName = table.name.replace('people', 'person').replace(/s$/, '');
@@ -112,8 +112,8 @@ const askedKind = (places: readonly Place[], mentions: Mentions): Place[] => {
 };
 
 /**
- * Where order_id refers to orders.id, an `id` numbers the rows of its table. So does a key where
- * foreign keys are declared.
+ * Whether the table's `id` seems to identify only its own rows. The signs are that the table takes
+ * part in a declared foreign key, or that another table refers to it, as order_id to orders.id.
  */
 const numbersItsRows = (table: CopiedTable, tables: readonly CopiedTable[]): boolean => {
   if (table.columns.some(({ origin }) => origin)) return true;

@@ -11,14 +11,19 @@ import { isOwnName, likeness, LIKENESS, ROW_NUMBER, thingOf } from '../names/lin
 export interface FoundLink {
   readonly columns: readonly Candidate[];
   readonly target: FoundTable;
+  /**
+   * How strongly the names suggest the link: a level of LIKENESS, or DECLARED for a foreign key.
+   */
   readonly likeness: number;
   /** The number of rows that find a row there. */
   readonly matched: number;
   /** The number of those that find another person's row. */
   strays?: number;
+  /** For a link of a bridge table, the most rows that share one value (see bridges.ts). */
   maxMatches?: number;
 }
 export interface FoundTable extends CopiedTable {
+  /** The column that names the person, if the table has one. */
   readonly subject: Candidate | undefined;
   key: readonly Candidate[];
   /** The number of rows that repeat a key. Only a table without people may have some. */
@@ -37,7 +42,7 @@ type PossibleLink = Omit<FoundLink, 'matched'>;
 export const PERSON = '"link/person"';
 /** Published vocabularies repeat a code now and then. */
 const MAX_REPEATED_SHARE = 0.01;
-/** If a larger share of rows lead to other people, the column means that, and is no link. */
+/** A link is dropped if more than this share of its matches lead to another person's row. */
 const MAX_STRAY_SHARE = 0.05;
 /** A key that is named after its table gains this much, which outweighs one step of LIKENESS. */
 const OWN_NAME_BONUS = 1.5;
@@ -48,7 +53,10 @@ export const linkedPairs = (tables: readonly FoundTable[]): Candidate[][] =>
     .flatMap(({ links }) => links)
     .flatMap(({ columns, target }) => columns.map((column, i) => [column, target.key[i]!]));
 
-/** Joins the link's target as `p`. `values` are a Vault's name and the link's columns. */
+/**
+ * Returns SQL that joins a link's target as `p`. `values` are SQL for a Vault's name and for the
+ * link's columns. Throughout this file, `r` is the table that refers to the target.
+ */
 export const joinSql = ({ owned, rows, key }: FoundTable, values: readonly string[]): string => {
   const targetColumns = [`p.${VAULT}`, ...namesSql(key, 'p')];
   const conditions = targetColumns.map((name, i) => `${name} = ${values[i]}`);
@@ -101,7 +109,7 @@ const takeFirstUnique = async (scratch: Scratch, table: FoundTable, keys: readon
 /** `isJoined` says whether the user's statement compares two columns. */
 type IsJoined = (one: Candidate, other: Candidate) => boolean;
 
-/** Whether the link has the table's person exactly where the target's key has the target's. */
+/** Whether the link pairs a person's column only with the other table's person column. */
 const alignsPeople = (table: FoundTable, { columns, target }: PossibleLink): boolean =>
   columns.every((column, i) => (column === table.subject) === (target.key[i] === target.subject));
 
@@ -181,7 +189,10 @@ const linksOf = async (
   return [...byColumns.values()].map((rivals) => rivals[0]!);
 };
 
-/** Gives an owner to each table that links to people, nearest first. */
+/**
+ * Sets `owner` and `owned` on each table whose links lead to people. Each round reaches the tables
+ * that are one link further from a table that names its person.
+ */
 const followLinks = (tables: readonly FoundTable[]): void => {
   const reached = tables
     .filter(({ owned }) => !owned)

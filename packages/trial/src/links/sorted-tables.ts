@@ -36,14 +36,17 @@ export class SortedTables {
     await this.#readFields();
     const laterSegments = [];
     for (const table of tablesRead(plan)) laterSegments.push({ path: await this.#sorted(table, firstSteps) });
+    // A linked file holds one field of a table without people, by row number.
     const linked = [];
     for (const file of linkedFiles(paths)) {
       const path = await this.#once(file.name, (to) => writeLinkedFile(this.#scratch.sql, file, this.#numbered, to));
       linked.push({ name: file.name, path });
     }
     const allRows = laterSegments.map(({ path }) => `FROM ${parquetSql(path)}`).join(' UNION ALL BY NAME ');
-    // The executor takes the types of all columns from the first segment.
+    // The executor reads a list of files (segments), and takes all column types from the first one,
+    // `snapshot`. So that file has every column and no rows, and the tables follow it.
     const snapshot = await this.#fileOf(`FROM (${allRows}) LIMIT 0`);
+    // The plan may use every person who has a row in these tables.
     const eligible = await this.#fileOf(`SELECT DISTINCT subject FROM (${allRows}) ORDER BY subject`);
     return { snapshot, laterSegments, eligible, linked };
   }
@@ -57,8 +60,11 @@ export class SortedTables {
   }
 
   /**
-   * Writes a table sorted by person, and returns its path. The kernel is three times as fast if a
-   * person's rows lie together.
+   * Writes a table sorted by person, and returns its path. The executor's kernel is three times as
+   * fast if a person's rows lie together. The written table differs from the stored one:
+   * - `subject` is replaced by a number, which is the same in all tables of the Vault;
+   * - each link to a table without people (a step) adds the number of the row that it finds;
+   * - TABLE_COLUMN holds the table's name.
    */
   async #sorted(table: string, wanted: readonly LinkStep[]): Promise<string> {
     const fieldsOf = (name: string): readonly string[] => this.#fields.get(name) ?? [];

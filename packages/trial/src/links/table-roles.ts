@@ -1,6 +1,7 @@
 /**
  * Decides what becomes of each table once its links are known. A table from which no link leads to
  * a person is read on its own, is taken to have no people (as a list of products), or is left out.
+ * A table is `owned` if it names its person or a link leads from it to a person.
  */
 import { UsageError } from '@scs/client/errors';
 import { isPersonHeading, isSubjectHeading } from '@scs/ingest';
@@ -30,9 +31,10 @@ export interface TableRoles {
 export const mappingNamesPerson = (given: FilesByTable): boolean =>
   [...given.values()].flat().some(({ settings }) => settings.subject);
 
-/** Finds a table whose people are of another kind than this table's own heading names. */
+/** Finds a table whose people are of another kind than this table's, as patients and employees. */
 export const tableOfOtherPeople = (table: FoundTable, found: readonly FoundTable[]): FoundTable | undefined => {
   const person = table.subject ?? likelyPerson(table);
+  // `isOnly` means that the file's Vault has no other table.
   if (!person || table.files.every(({ isOnly }) => isOnly)) return undefined;
   return found.find(
     (other) => other.subject && areOtherKinds({ table, column: person }, { table: other, column: other.subject }),
@@ -67,6 +69,7 @@ export const tableRoles = (
   declared: readonly string[] | undefined,
 ): TableRoles => {
   const isReadOnItsOwn = (table: FoundTable): boolean => {
+    // `isAlone` means that the user gave the file by its own path, outside of a folder.
     if (table.files.every(({ isAlone }) => isAlone)) return true;
     if (isLinkTarget(table, found) || declared?.includes(table.name) || tableOfOtherPeople(table, found)) return false;
     return hasOwnPerson(table, given);

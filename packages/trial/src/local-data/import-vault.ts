@@ -32,7 +32,10 @@ export interface ImportedVault extends TrialVault {
 interface ImportContext {
   readonly scratch: Scratch;
   readonly catalogue: Catalogue;
-  /** An inferred catalogue gives way to the rows. Only the user's can demand one row per person. */
+  /**
+   * Whether the catalogue was inferred from the files. The import enforces one row per person only
+   * if the user's own catalogue demands it.
+   */
   readonly isInferred: boolean;
   /** The snapshot ends with this stack. */
   readonly closing: DisposableStack;

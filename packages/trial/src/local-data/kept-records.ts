@@ -16,7 +16,10 @@ interface Load {
   readonly stop: AbortController;
 }
 
-/** The most idle loads to keep. A statement can need its own, as by naming a column of names. */
+/**
+ * The most idle loads to keep. One load does not serve every statement: for example, a column of
+ * people's names is loaded only if the statement names it.
+ */
 const MAX_LOADS = 3;
 
 /** The size and times of each file at a path. Errors are ignored, since loading reports them. */
@@ -26,7 +29,10 @@ const stampsOf = async (path: string): Promise<unknown[]> => {
   return stats.map((one, i) => [paths[i], one?.size, one?.mtimeMs, one?.ctimeMs]);
 };
 
-/** Later questions are unknown, so all tables are loaded, unless one of them is refused. */
+/**
+ * Loads all tables, since later questions are unknown. If that fails with an ScsError, it tries
+ * again with `isSelective`, which loads only what this statement needs.
+ */
 const load = async (options: FileOptions, version: string, isSelective = false): Promise<Load> => {
   const stop = new AbortController();
   using _ = options.signal && addAbortListener(options.signal, () => stop.abort());
@@ -48,6 +54,7 @@ export class KeptRecords implements Disposable {
   async open(options: FileOptions): Promise<FileRecords> {
     const { statement = '', signal, ...reading } = options;
     const version = JSON.stringify([reading, await Promise.all(options.data.map(stampsOf))]);
+    // An idle load is reused if its files are unchanged and this statement would read them alike.
     const place = this.#idle.findIndex((one) => one.version === version && one.mentions.holdFor(statement));
     // A database may be far larger than the tables that are asked.
     const isSelective = options.data.some(isDatabaseUrl);

@@ -13,7 +13,7 @@ const ANYBODY = setOf('person subject participant respondent individual user mem
 const OTHERS =
   setOf(`patient customer shopper household visitor guest student pupil applicant borrower subscriber player
   passenger donor recipient voter mother father parent child baby infant`);
-/** The `id` of such a table is nobody's. */
+/** These tables hold things or organizations, so their `id` names no person. */
 const THINGS = setOf(`payer insurer organization organisation hospital clinic ward department site store shop branch
   supplier vendor category country region`);
 const SYNONYMS: Readonly<Record<string, string>> = {
@@ -29,7 +29,7 @@ const kindCalled = (stem: string): string | undefined => {
   return [STAFF, ANYBODY, OTHERS].some((words) => words.has(word)) ? word : undefined;
 };
 
-/** Set for a table with the name of some people, such as `patients`. */
+/** Returns the kind of people after which a table is named, such as "patient" for `patients`. */
 export const kindOfTable = (table: NamedTable): string | undefined => kindCalled(thingOf(table));
 
 export interface PersonPlace {

@@ -67,7 +67,8 @@ export const likeness = (column: NamedColumn, table: NamedTable, key: NamedColum
   const namesake = table.columns.find(({ name }) => name === column.name);
   if (ROW_NUMBER.test(column.name)) return LIKENESS.none;
   if (namesake?.name === key.name) return LIKENESS.name;
-  // The table has the column too, as a person's two ids. A parent_category_id is no such case.
+  // If the target has a column of this name beside its key, the name means that column, such as a
+  // person's second id. The exception is a name like parent_category_id, which refers to the key.
   const hasRoleBeforeThing = namesake?.stem.match(`.${thingOf(table)}$`);
   if (namesake && !hasRoleBeforeThing) return LIKENESS.none;
   const things = [key.stem, thingOf(table)].filter(Boolean);

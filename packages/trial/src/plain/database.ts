@@ -1,4 +1,7 @@
-/** Takes a trial's truth from the user's own database, and holds SCS's result against it. */
+/**
+ * Gets a trial's truth from the user's own database. The truth is the statement's exact result,
+ * with which the trial compares SCS's result.
+ */
 import { noteOf, type Note } from '@scs/protocol/core';
 import type { TableColumn } from '@scs/protocol/sql';
 import type { Postgres, Row } from '@scs/client/postgres';
@@ -49,8 +52,8 @@ const guessedCauses = (columns: readonly TableColumn[]): string[] => {
 };
 
 /**
- * Lowers the database's texts where SCS has them only in lower case. The database shows any one
- * spelling for a group of a citext.
+ * Lower-cases the database's texts where SCS has them only in lower case. For a group of a
+ * case-insensitive column (citext), the database may show any of its spellings.
  */
 const spelledAs = (scsResult: StatementResult, rows: readonly Row[]): Row[] => {
   const textsByColumn = scsResult.columns.map((_, i) => new Set(scsResult.rows.map((row) => row[i]!.text)));
@@ -75,7 +78,7 @@ const answered = async (
   const columns = copies.flatMap(({ table }) => table.columns).filter(({ name }) => isNamed(name));
   const isCaseless = columns.some(({ attribute }) => attribute.sqlType === 'citext');
   const causes = async (known: readonly string[]): Promise<string[]> => {
-    // A count that the database refuses only costs the hint.
+    // A failed count is ignored, because the counts only help to explain a difference.
     const counted = await Promise.allSettled(copies.map((copied) => changedColumns(copied, sql, isNamed)));
     const found = [...known, ...counted.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))];
     return found.length > 0 ? found : guessedCauses(columns);

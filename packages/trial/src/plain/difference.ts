@@ -40,6 +40,10 @@ const daysIn = (interval: string): number => {
   return Number(/(-?\d+) day/.exec(interval)?.[1] ?? 0) + (sign ? -time : time);
 };
 
+/**
+ * Locates each of SCS's columns in a plain row. For SCS's columns p, p[1] and n, the sources are
+ * column 0, the first element of column 0, and column 1.
+ */
 const columnSources = ({ columns }: StatementResult, plain: readonly PlainRow[]): ColumnSource[] => {
   const names = columns.map(({ name }) => name);
   if (names.length === plain[0]?.length) return names.map((_, index) => ({ index }));
@@ -132,7 +136,7 @@ export const differenceOf = (
   if (gap) return gap;
 
   const matched = new Set([...pairs].flat());
-  // A row about nobody is always suppressed.
+  // A row whose noised values are all zero or NULL is ignored: SCS suppresses rows without people.
   const isUnmatched = (row: Row): boolean =>
     !matched.has(row) && row.some(({ text }, i) => columns[i]!.noised && Number(text) !== 0);
   const lacking = findsAll ? plain.rows.find(isUnmatched) : undefined;

@@ -1,6 +1,7 @@
 /**
- * Runs a plain statement on pooled rows. PostgreSQL defines its meaning, but is slow in this
- * process and can't be interrupted. So DuckDB takes the large ones, set to compute as PostgreSQL.
+ * Runs a statement as plain SQL on the pooled rows of all Vaults. The embedded PostgreSQL defines
+ * the right result, but is slow and can't be interrupted. So DuckDB runs the expensive statements,
+ * with settings and rewrites that make it compute as PostgreSQL does.
  */
 import type { FuncCall, Node, SelectStmt, TypeCast } from 'libpg-query';
 import { quoteIdentifier } from '@scs/protocol/core';
@@ -11,7 +12,10 @@ import { type Sql } from '@scs/ingest/staging';
 import type { Pool, PooledTable } from './pool.ts';
 import type { PlainStatement } from './statement.ts';
 
-/** Returns the statement's rows. If it has a LIMIT, its rows without that follow. */
+/**
+ * Returns the statement's result. If it has a LIMIT or OFFSET, a second result without them
+ * follows. An engine that declines the statement returns `Otherwise`.
+ */
 type Engine<Otherwise = never> = (
   statement: PlainStatement,
   pool: Pool,
@@ -76,8 +80,8 @@ export const inPostgres: Engine<undefined> = async ({ text, select }, { tables, 
 };
 
 /**
- * Makes DuckDB compute as PostgreSQL does. PostgreSQL's sum of bigints is a numeric, so it divides
- * with a fraction.
+ * Makes DuckDB compute as PostgreSQL does. The macro `summand` casts the bigints of a sum to
+ * decimals: in PostgreSQL such a sum is a numeric, so dividing it keeps the fraction.
  */
 const AS_POSTGRES = `
   SET integer_division = true;

@@ -1,4 +1,8 @@
-/** Pools the stored rows of all Vaults as views of DuckDB. No list or range applies to them. */
+/**
+ * Pools the stored rows of all Vaults as queries of DuckDB, so that plain SQL can compute a
+ * statement's exact result. A column's public list or range does not limit the pooled values. A
+ * "cause" is a sentence that tells the user why SCS's result may differ from the exact one.
+ */
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { RECORD_CAP } from '@scs/protocol/plan';
 import { matchingVaults } from '@scs/protocol/resources';
@@ -61,6 +65,7 @@ const valueSql = (column: TableColumn): string => {
 
 /** Hashes a key to a number. Keys are only compared, and numbers compare faster than texts. */
 const keySql = (key: string): string => `if(${key} IS NULL, NULL, hash((${key})::VARCHAR) >> 1)::BIGINT`;
+/** Like `keySql`, but includes the Vault's name, so that equal keys of two sites don't match. */
 const siteKeySql = (key: string): string => keySql(`(vault || ' ' || ${key})`);
 
 const rowsSql = ({ table, choice }: TableRead, stored: readonly StoredTable[]): string =>

@@ -26,6 +26,7 @@ export const countOf = async (sql: Sql, select: string): Promise<number> => Numb
 export const keyOf = ({ table: { columns, key } }: TableRead): TableColumn[] =>
   columns.filter(({ name }) => key?.includes(name));
 const nameOf = (node: object | undefined): string => lastName(as('ColumnRef', node)?.fields);
+/** Whether the column is part of the table's primary key or of one of its links. */
 const isDeclared = ({ table: { key = [], links = [] } }: TableRead, name: string): boolean =>
   key.includes(name) || links.some(({ columns }) => columns.includes(name));
 
@@ -44,7 +45,7 @@ const sharedKeys = async (sql: Sql, reads: readonly PooledRead[]): Promise<strin
   return shared;
 };
 
-/** Whether one key has other values at two sites. */
+/** Whether two sites have different rows under the same key, judged by the rows' hashes. */
 const sitesDisagree = async (sql: Sql, read: PooledRead): Promise<boolean> => {
   const key = keyOf(read).map(storedSql).join();
   const row = `hash(${[key, ...read.columns.map(storedSql)].join()})`;
@@ -57,7 +58,11 @@ const lookupsDisagree = async (sql: Sql, reads: readonly PooledRead[]): Promise<
   return false;
 };
 
-/** Both ends of a link are local to a site if the target's key is. */
+/**
+ * Returns the columns at both ends of each link whose target has a site-local key. A lookup (a
+ * table without people) has such a key if `areLookupsLocal`. A table of people has one unless its
+ * key includes the person, who already differs between sites.
+ */
 const localLinkEnds = (reads: readonly PooledRead[], areLookupsLocal: boolean): TableColumn[] => {
   const targets = reads.filter(({ table }) =>
     table.withoutPeople ? areLookupsLocal : !table.key?.includes('subject'),
@@ -92,7 +97,11 @@ const usedAsValues = (statement: PlainStatement): Set<string> => {
   return new Set([...besideExpressions, ...shown, ...passedToCalls]);
 };
 
-/** Throws if the statement needs the value of a number that means something else at each site. */
+/**
+ * Finds the site-local columns: unshared keys, the ends of local links, and the columns compared
+ * with those ends. The pool hashes them with their Vault's name. So this throws if the statement
+ * needs the actual value of a link's end.
+ */
 export const siteKeys = async (
   sql: Sql,
   reads: readonly PooledRead[],

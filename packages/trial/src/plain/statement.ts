@@ -1,4 +1,7 @@
-/** Takes out of a statement what only SCS has, and finds the tables and columns that it names. */
+/**
+ * Rewrites a statement of SCS as plain SQL, and finds the tables and columns that it names. The
+ * plain statement gives the truth: the exact result with which a trial compares SCS's result.
+ */
 import type { Node, SelectStmt } from 'libpg-query';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';

@@ -9,7 +9,10 @@ import type { Sql } from '@scs/ingest/staging';
 import { columnSql, keptRowsSql, relationSql, sourceColumn, storedRowsSql, type CopiedTable } from './kept-rows.ts';
 import { IDLE_MINUTES } from './snapshot.ts';
 
-/** The statement's timeout. The plugin may be silent no longer, and the database may be live. */
+/**
+ * The statement's timeout. It is short because the kubectl plugin must not stay silent for long,
+ * and the database may be in production.
+ */
 const MAX_SECONDS = 15;
 const MAX_ROWS = 200_000;
 /** Sets the timeout and the time zone. If the role has a shorter timeout, that stays. */
@@ -68,8 +71,8 @@ const fetchRows = async (client: Client, select: string): Promise<QueryArrayResu
 };
 
 /**
- * Runs `reader` in the transaction in which the tables were copied. Throws NotAsked. A table's own
- * zone comes before that of the session.
+ * Runs `reader` in the transaction in which the tables were copied. If a column declares a time
+ * zone, that zone replaces the session's. Throws NotAsked.
  */
 const inSnapshot = <T>(copies: readonly CopiedTable[], reader: (client: Client) => Promise<T>): Promise<T> => {
   const { session } = copies[0]!.database;
@@ -115,7 +118,10 @@ const conditionOn = async (client: Client, sql: Sql, copied: CopiedTable): Promi
   throw new NotAsked(`the trial has left out rows of ${copied.table.name} that no condition describes`);
 };
 
-/** Defines those of the statement's `words` that are SCS's names for columns, as `subject` is. */
+/**
+ * Returns an item such as `patient_id AS subject` for each column that the statement's `words` call
+ * by a name that only SCS has.
+ */
 const aliasesSql = (copied: CopiedTable, words: ReadonlySet<string | undefined>): string[] => {
   const { table, mapping, database } = copied;
   const personNames: string[] = [];

@@ -38,10 +38,16 @@ const chosenBy = (
   return relations.filter((relation) => spellingsOf(relation).some((name) => wanted.includes(name)));
 };
 
-/** Names a table as a file would be named, but takes no dot for an ending or slash for a folder. */
+/**
+ * Names a table as if it were a file. Dots and slashes are replaced first, so that they are not
+ * mistaken for an extension or a folder.
+ */
 export const plainName = (name: string): string => tableNameOf(name.replaceAll(/[./]/g, '_'));
 
-/** Among namesakes, the one on the search path keeps its name. The others get their schema's. */
+/**
+ * Gives each relation its name in the trial. If several schemas have the same name, the relation on
+ * the search path keeps it. The others get their schema as a prefix, as in archive_orders.
+ */
 const withTrialNames = (relations: readonly Relation[]): Relation[] => {
   const byName = Map.groupBy(relations, ({ name }) => plainName(name));
   return [...byName].flatMap(([name, namesakes]) =>
@@ -64,7 +70,7 @@ const withOnly = (relation: Relation): Relation[] => {
 
 const listsTables = ({ parameter }: Address): boolean => parameter('tables') !== undefined;
 
-/** A part repeats rows of another table, so it counts only if it is asked for. */
+/** A part, such as a partition, repeats rows of another table. So it is read only on request. */
 const isCandidate = ({ isPart, isOnly, name }: Relation, { address, isWanted }: ChoiceOptions): boolean => {
   const isListedInUrl = listsTables(address) && !isOnly;
   return !isPart || isListedInUrl || isWanted(name);

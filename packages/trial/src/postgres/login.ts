@@ -77,7 +77,8 @@ export const guardLogin = (connection: Connection, address: Address, hasTls: boo
       const canBind = hasTls && mechanisms.includes('SCRAM-SHA-256-PLUS');
       refuseOnFault(login.onRequest(method, canBind));
     });
-  // `pg` fails the login if the proof in this message is wrong, but would not miss the message.
+  // `pg` fails the login if the proof in this message is wrong. It does not notice if the server
+  // skips the message, so `onReady` checks that.
   connection.on('authenticationSASLFinal', () => login.onServerProof());
   connection.once('readyForQuery', () => refuseOnFault(login.onReady()));
 };

@@ -16,7 +16,10 @@ export interface Relation extends RelationName {
   readonly hasRowSecurity: boolean;
   /** The columns that the role may not read. */
   readonly forbidden: readonly string[];
-  /** The primary key has no target. */
+  /**
+   * The primary key and the foreign keys. A foreign key leads to the columns `to` of the relation
+   * with the id `target`. For the primary key, `target` is null.
+   */
   readonly keys: readonly {
     readonly columns: readonly string[];
     readonly target: string | null;
@@ -30,8 +33,9 @@ const namesSql = (numbers: string, table: string): string =>
      JOIN pg_attribute USING (attnum) WHERE attrelid = ${table} ORDER BY place)`;
 
 /**
- * Casts for money and for times of day, found by their types' output functions. An import would
- * read money as a text, and no time of day. A domain has its base's output.
+ * Casts money to numeric and times of day to text, because an import would read money as text and
+ * can't read times of day. Types are matched by their output function, so that a domain over such a
+ * type matches too.
  */
 const CASTS = `(VALUES ('cash_out'::regproc, '::numeric'), ('time_out'::regproc, '::text')) casts(typoutput, conversion)`;
 

@@ -1,7 +1,7 @@
 /** One read-only transaction, in which the copy and all later checks see the same rows. */
 import type { Client } from 'pg';
 
-/** No setting of the role changes how values are spelled. */
+/** Fixes the output formats, so that the role's own settings can't change how they spell values. */
 const BEGIN = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL DateStyle = ISO; SET LOCAL IntervalStyle = postgres;
   SET LOCAL standard_conforming_strings = on; SET LOCAL extra_float_digits = 3; SET LOCAL lock_timeout = '30s'`;
 /** An open snapshot keeps VACUUM from removing rows, and a console may stay open for days. */
@@ -25,7 +25,10 @@ export class Snapshot implements Disposable {
     await this.#client.query('SAVEPOINT untouched');
   }
 
-  /** Readers take turns. None leaves a lock, a setting or an error behind. */
+  /**
+   * Runs readers one after another. After each, a rollback to the savepoint releases its locks and
+   * undoes its settings and errors.
+   */
   read<T>(reader: (client: Client) => Promise<T>): Promise<T> {
     const result = this.#last.then(() => {
       clearTimeout(this.#expiry);

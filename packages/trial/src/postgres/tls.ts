@@ -47,7 +47,8 @@ export const tlsOf = (address: Address): ConnectionOptions => {
     minVersion: TLS_VERSIONS.find((version) => version === parameter('ssl_min_protocol_version')),
     maxVersion: TLS_VERSIONS.find((version) => version === parameter('ssl_max_protocol_version')),
     rejectUnauthorized: isChecked,
-    // Anybody can get a certificate from a public authority, so its name is always checked.
+    // The host name goes unchecked only under the user's own authority, because anybody can get a
+    // certificate from a public one.
     ...(authority && sslMode !== 'verify-full' && { checkServerIdentity: () => undefined }),
   };
 };

@@ -2,17 +2,24 @@
 import type { Client, FieldDef } from 'pg';
 import type { DatabaseType } from '@scs/ingest';
 
-/** A domain has the type on which it is based. */
+/** A column's type. For a PostgreSQL domain, this is its base type. */
 export interface ColumnType {
   readonly name: string;
   /** A length, or a precision and a scale of 16 bits each. It is negative if there is none. */
   readonly modifier: number;
+  /** The values of an enum, in their order. */
   readonly labels?: readonly string[] | null;
   readonly locale?: string | null;
   readonly isDeterministic?: boolean | null;
 }
 
-/** The names of the columns with an ICU locale differ between the versions of PostgreSQL. */
+/**
+ * Returns one ColumnType for each column of a query.
+ * - `u` has a row per column: its type, its modifier, and the table and column it comes from.
+ * - PostgreSQL adds 4 to the modifier of a char or a numeric, so the query subtracts that.
+ * - `c` is the column's collation and `d` is the database. Both are read as JSON, because the names
+ *   of their ICU locale columns differ between versions of PostgreSQL.
+ */
 const TYPES = `
   SELECT CASE WHEN typcategory = 'A' THEN 'text[]' ELSE typname::text END AS name, modifier - 4 AS modifier,
     (SELECT array_agg(enumlabel::text ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = id) AS labels,
@@ -67,7 +74,7 @@ export const transferOf = (type: ColumnType, cell: string): Readonly<Record<'sen
   return { sent, stored: SHARED_TYPES.includes(name) ? `${cell}::${name}` : cell };
 };
 
-/** SQL treats the types without a `sqlType` as their stored values. */
+/** The declaration for each known type. It is empty if SCS's stored values need none. */
 const MEANINGS = new Map<string, DatabaseType>([
   ...['bool', 'int8', 'date', 'timestamp', 'timestamptz', 'text', 'varchar', 'name'].map((name) => [name, {}] as const),
   ['int2', { sqlType: 'integer', scale: 0 }],

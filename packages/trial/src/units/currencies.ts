@@ -45,7 +45,11 @@ const heeds = ({ select: root }: PlainStatement, { select }: Measure, currency: 
   return namesIn([root.targetList, root.groupClause, outerConditions, conversions, joinConditions]).has(currency);
 };
 
-/** The measures that are money, and whose currency the statement at most filters. */
+/**
+ * Returns the measures (the columns of quantities that the statement reads) that may be money and
+ * whose currency the statement does not heed. A filter in the measure's own WHERE does not count,
+ * since it may keep several currencies.
+ */
 export const amountsAmong = (measures: readonly Measure[], statement: PlainStatement): Amount[] =>
   measures.flatMap((measure) => {
     const { column, read } = measure;
@@ -56,7 +60,7 @@ export const amountsAmong = (measures: readonly Measure[], statement: PlainState
 
 const qualified = (table: string, column: string): string => `${quoteIdentifier(table)}.${quoteIdentifier(column)}`;
 
-/** Groups by those of the amount's strata that the statement's result shows. */
+/** Groups by the amount's strata (its table's category columns) that the statement selects. */
 const groupBySql = ({ alias, strata }: Amount, root: SelectStmt): string => {
   const shown = targetsOf(root).map(({ val }) => lastName(as('ColumnRef', val)?.fields));
   const groups = strata.filter((name) => shown.includes(name)).map((name) => qualified(alias, name));

@@ -28,7 +28,7 @@ interface NameUses {
 const UNIT = /(^|_)(units?|einheit)(_(of_measure(ment)?|source_value|concept_id|code|name))?$|_?uom$/;
 /** A unit's column with such a stem belongs to no particular measurement. */
 const GENERAL_STEM = /^(lab|test|result|value)?$/;
-/** A long table has many kinds of measurement in such a column. */
+/** A column with such a name may hold a different kind of measurement in each row. */
 const GENERIC = /value|result|^(val|wert|measurement|reading|level|dose|amount)(_|$)/;
 
 export const namesIn = (tree: unknown): Set<string | undefined> =>

@@ -1,6 +1,6 @@
 /**
- * Notes the sites whose values or units differ for the rows that a statement asks. The truth can't
- * show that, because it mixes the same units.
+ * Notes the sites whose values or units differ for the rows that a statement asks. The exact result
+ * can't show that, because it mixes the same units.
  *
  * For `avg(value) ... WHERE test = 'glucose'`, the measure is `value`, and each test is a stratum.
  * A query gives the quartiles of each cell: one site's rows with one unit and stratum. A note
@@ -177,7 +177,7 @@ const withUnitColumns = (
     statement.needsColumn(name) ||
     measures.some(({ unit }) => unit === name) ||
     amounts.some(({ currency }) => currency.name === name);
-  // The pool has the column `vault` for a text that names it.
+  // `poolOf` adds the column `vault` only if the text has that word, so a SQL comment supplies it.
   return { ...statement, text: `${statement.text} -- vault`, needsColumn };
 };
 

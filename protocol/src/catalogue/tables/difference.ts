@@ -111,7 +111,10 @@ function* newFieldLines(before: Catalogue, after: Catalogue, table: string): Gen
   yield* listing(`${table} gains fields that no column reads`, unread);
 }
 
-/** Without `saysInherited`, a table is said to have an identifier that it only inherits. */
+/**
+ * Describes the changes to one table. `saysInherited` is the protocol feature
+ * `inheritedIdentifiers`. Without it, the lines say "has" for an inherited identifier too.
+ */
 export const tableDifference = (
   before: Catalogue,
   after: Catalogue,

@@ -1,4 +1,7 @@
-/** A catalogue while one table of it is being set, with the faults found so far. */
+/**
+ * A mutable copy of the catalogue, in which the change `setTable` edits one table and collects its
+ * faults. `canonical` holds the stored fields, and `query` the columns that derive from them.
+ */
 import {
   fullName,
   LETTERS,
@@ -40,6 +43,7 @@ export class TableEdit {
     };
   }
 
+  /** The table and its ancestors, nearest first. */
   get lineage(): readonly string[] {
     return lineageOf({ domains: [...this.domains.values()] }, this.table);
   }

@@ -30,6 +30,7 @@ export const findField = (edit: TableEdit, name: string): CanonicalAttribute | u
   const exact = canonical.get(name);
   if (exact && isServed(exact) && (name.includes('.') || lineage.includes(exact.domain))) return exact;
   const field = shortName(edit, name);
+  // An attribute with `tables` is an identifier that tables share, which identifiers.ts sets.
   const fields = [...canonical.values()].filter((one) => isServed(one) && !one.tables && lineage.includes(one.domain));
   // The lineage begins with the table itself, so its own field wins over an inherited one.
   for (const home of lineage) {
@@ -101,9 +102,10 @@ const setField = (edit: TableEdit, part: string, definition: FieldDefinition): v
 const setImpliedField = (edit: TableEdit, field: string, readers: readonly ColumnDefinition[]): void => {
   const old = findField(edit, field);
   if (old) {
-    // A column says how its own field is stored. It has no say over a field that it only names.
+    // Columns redefine only this table's own field under its short name, never an inherited one.
     if (old.domain !== edit.table || old.field !== field) return;
-    // Groups read integers as well as texts, so they alone are no reason to store a field again.
+    // A rule such as `bucket` reads integers as well as texts. So the field stays if all its
+    // readers can read it, unless a column with the field's own name defines it.
     const hasOwnColumn = readers.some(({ name }) => name === field);
     const suitsReaders = readers.every(({ derivation }) => sourceProblem(derivation, old) === undefined);
     if (suitsReaders && !hasOwnColumn) return;

@@ -1,6 +1,8 @@
 /**
- * Sets the identifiers of a table, and the joins across Vaults that its file approves (rule S4). A
- * join needs one canonical attribute on both sides, so it lies in the root and lists its tables.
+ * Sets the identifiers of a table, and the joins across Vaults that its file approves (rule S4). An
+ * identifier, such as an e-mail address, finds one person in several Vaults. Both sides of a join
+ * need the same canonical attribute (stored field) for it. So that attribute belongs to the root
+ * domain, and lists in `tables` the tables that have it.
  */
 import { CanonicalAttribute, isServed } from '../catalogue.ts';
 import { identifierName } from '../identifiers.ts';
