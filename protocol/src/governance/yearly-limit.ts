@@ -23,12 +23,15 @@ const YEAR_MS = 365 * 86_400_000;
  */
 const CEILING_EPSILON = 10n;
 
-/** Spent budget comes back with each period: a quarter, or under a schedule the year. */
+/**
+ * Spent budget comes back with each period. A period is a quarter, or the whole year if the limit
+ * has a `schedule`: `atOnce` hands the year's budget out in January, and `carryOver` by quarters.
+ */
 export const periodsAYear = ({ schedule }: YearlyLimit): number => (schedule ? 1 : QUARTERS_A_YEAR);
 export const periodOf = ({ schedule }: YearlyLimit, time: number): number =>
   schedule ? yearOf(time) : quarterOf(time);
 
-/** Returns when there is more budget. */
+/** Returns the next time at which more budget is handed out. */
 export const nextBudgetTime = ({ schedule }: YearlyLimit, time: number): number =>
   schedule === 'atOnce' ? nextYearStart(time) : nextQuarterStart(time);
 
@@ -56,8 +59,8 @@ export const periodMicroRho = ({ privacy }: Policy): bigint =>
 const periodMs = ({ privacy, epoch }: Policy): number => (privacy.replenishEpochs ?? Infinity) * epoch.lengthMs;
 
 /**
- * Returns the sum of the budgets that the schedule begins in one year. It reads the limits that are
- * enforced, and not the one that is stated.
+ * Returns the sum of the budgets of one year's periods. It reads the enforced limits
+ * (`subjectLimitMicroRho`), and not the stated epsilon.
  */
 export const yearlyMicroRho = (policy: Policy): bigint => {
   const { yearlyLimit } = policy.privacy;
@@ -65,7 +68,7 @@ export const yearlyMicroRho = (policy: Policy): bigint => {
   return BigInt(periods) * periodMicroRho(policy);
 };
 
-/** Counts the periods that have begun on schedule since the policy came into force. */
+/** Counts the periods that have begun without a vote since the policy came into force. */
 const periodsSince = ({ policy, epoch, time }: PolicyRecord, now: number): number => {
   const { yearlyLimit, replenishEpochs } = policy.privacy;
   const until = Math.max(time, now);

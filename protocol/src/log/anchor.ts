@@ -1,7 +1,10 @@
 /**
- * The statements that masters sign for the register that orders their log (rule N2). This mirrors
- * `contracts/order/sources/order.move`. Their tags differ from those of decide votes, so a master
- * may sign several blocks at one height.
+ * The statements that masters sign for the register, which orders their log (rule N2). The register
+ * takes one block for each height: the first that two masters have signed. Submitting a block to it
+ * is called anchoring. This file mirrors `contracts/order/sources/order.move`.
+ *
+ * These signatures have other tags than the votes that decide a block, so a master may sign several
+ * blocks at one height.
  */
 import { concat, fromHex, utf8 } from '../core/encoding/bytes.ts';
 import { sign, verifySignature } from '../core/keys.ts';
@@ -23,7 +26,10 @@ export interface AnchorSignature {
   readonly master: number;
   readonly signature: string;
 }
-/** A `begin` statement marks the block at which a generation starts ordering. */
+/**
+ * A `begin` statement marks the block at which a generation starts ordering. A generation is the
+ * set of masters between two changes of their keys.
+ */
 export type AnchorKind = 'anchor' | 'begin';
 
 const u64 = (value: bigint): Uint8Array => {

@@ -2,6 +2,10 @@
  * The protocol's state: typed records in one Merkle map (rules X2, N6). Each record is a leaf under
  * the certified root, so it can be proven to anyone with its path. The comment on `State` lists all
  * keys.
+ *
+ * Many records concern money on the blockchain ("the chain"). The masters learn its state from
+ * readings that they decide in their log. They instruct its contracts through numbered leaves, such
+ * as a batch of tasks to settle, a penalty, or the Merkle root of a Vault's dividends.
  */
 import type { Handover } from './succession.ts';
 import type { Seat } from '../governance/seat.ts';
@@ -60,7 +64,7 @@ export interface EscrowRecord {
   readonly locked: bigint;
   readonly ledgerVersion: bigint;
 }
-/** The public odometer of a Vault, usage and domain, in micro-rho (B4). */
+/** The public count of privacy budget used for a Vault, usage and domain, in micro-rho (B4). */
 export interface OdometerRecord {
   readonly reserved: bigint;
   readonly spent: bigint;
@@ -123,11 +127,9 @@ export interface EconomyRecord {
    */
   readonly minted: bigint;
   readonly mintedEpoch: number;
-  /**
-   * The part of the chain's dividend pot under no root, as last read (K6). `earmarked` is the part
-   * of the pot, present or pending, that is owed to Vaults.
-   */
+  /** The part of the chain's dividend pot that no root of dividends promises, as last read (K6). */
   readonly unpromised: bigint;
+  /** The part of the pot, present or pending, that is owed to Vaults. */
   readonly earmarked: bigint;
   /** The amount promised to nodes. It never exceeds `minted`. */
   readonly rewarded: bigint;
@@ -135,8 +137,8 @@ export interface EconomyRecord {
   /** The highest number up to which all leaves are on the chain. */
   readonly landed: Readonly<Record<LeafKind, bigint>>;
   /**
-   * The roots of dividends from `from` and below `to` have nothing left to claim, as last read.
-   * `from` is the first root of protocol version 8. Masters leave earlier roots alone.
+   * The roots of dividends with the numbers `from` <= n < `to` have nothing left to claim, as last
+   * read. `from` is the first root of protocol version 8. Masters leave earlier roots alone.
    */
   readonly rolledOver?: { readonly from: bigint; readonly to: bigint };
 }
@@ -272,12 +274,14 @@ export interface Records {
   offence: { readonly offender: string; readonly number: bigint; readonly height?: bigint; readonly time?: number };
   /** The number of penalties against an account. Each one raises the next (G3). */
   conduct: { readonly offences: number };
+  /** An enterprise earns credits by serving others' tasks. They offset its own fees (N3). */
   credit: { readonly balance: bigint };
   /**
    * Keyed by `<role>/<enterprise>`. The enterprise failed to start a pod of that role, and counts
    * as down until this log time (M4).
    */
   outage: { readonly until: number };
+  /** The number of slices and aggregations that an account has run in an epoch. */
   work: { readonly done: number };
   index: readonly string[];
 }
@@ -385,7 +389,10 @@ export class State {
 /** Wide tasks, by the bytes of their heads. A head changes with each of its pieces. */
 const joinedTasks = new WeakMap<Uint8Array, JoinedTask>();
 
-/** Joined tasks whose heads were evicted, by digest. Each can take megabytes, so only two stay. */
+/**
+ * Joined tasks whose heads the map has dropped from memory, by the head's digest. Each can take
+ * megabytes, so only two stay.
+ */
 const evictedTasks = new RecentCache<JoinedTask>(2);
 
 /** Caches decoded records by their bytes, which are immutable and shared between state versions. */

@@ -258,8 +258,9 @@ export const applySuccession = (genesis: Genesis, links: Succession): Genesis =>
 };
 
 /**
- * The last height that still counts for the generation before these. A recovery from an old backup
- * also gives up blocks of generations before the last one.
+ * Returns the last height that still counts for a generation, given all `later` generations. It is
+ * the lowest of their bases, because a recovery from an old backup can begin below the previous
+ * generation's base, and so discards blocks of several generations.
  */
 const lowestBase = (later: readonly Generation<Masters>[]): bigint =>
   later.map(({ base }) => base?.height ?? 0n).reduce((lowest, height) => (height < lowest ? height : lowest));

@@ -42,7 +42,7 @@ export interface Outline {
   /** One digit for each Vault of the roster: 1 for a survivor, and otherwise 0. */
   readonly survivors?: string;
   readonly set?: Omit<MaskSet, 'members'>;
-  /** The reviews of steps that are no Vault's. */
+  /** The reviews of steps that belong to no Vault, such as the aggregation. */
   readonly reviews?: readonly PlacedReview[];
 }
 export type StoredHead = TaskHead & { readonly outline: Outline };
@@ -175,7 +175,7 @@ const placedReviews = ({ reviews = [] }: TaskRecord, holds: (review: Review) => 
     if (holds(reviews[place]!)) placed.push([place, reviews[place]!]);
   return placed;
 };
-/** A Vault's name has a slash, and no other step has one. */
+/** A Vault's step is named `namespace/name` after the Vault. No other step's name has a slash. */
 const isOfNoVault = ({ step }: Review): boolean => !step.includes('/');
 
 /** Writes a Vault's pieces. Returns the bytes of its part, and the part as it will be read. */

@@ -2,6 +2,9 @@
  * The layout of a slice's output (rules S8, M1). The counts of all cells come first, in the plan's
  * order, then each measure's numbers, cell by cell. The layout is public, because it follows from
  * the plan alone. Outputs of several Vaults are added element by element.
+ *
+ * A slice is one Vault's part of a task, and a cell is one group of the answer. The summed vector
+ * of a compute task comes last. A SQL report has a layout of its own (sql/layout.ts).
  */
 import { MAX_SQL_OUTPUT_VALUES, outputVectors } from '../sql/layout.ts';
 import type { NoisedPlan } from '../sql/mechanism.ts';
@@ -9,8 +12,8 @@ import type { PlanVector } from './compute-plan.ts';
 import { reportOf, type Plan, type PlanMeasure } from './plan.ts';
 
 /**
- * The most numbers in one output: a report's, and its count of capped people. The pairs of 100
- * items in a round of training fit, too.
+ * The most numbers in one output: those of the largest SQL report, and one count of the people
+ * above `Plan.recordCap`. The pairs of 100 items in a round of training fit, too.
  */
 export const MAX_OUTPUT_VALUES = MAX_SQL_OUTPUT_VALUES + 1;
 

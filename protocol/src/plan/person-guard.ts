@@ -1,6 +1,9 @@
 /**
- * The one way in which code outside the kernel computes a vector from a person (rules B4, B7).
- * Others see whether a slice fails, and that outcome has no noise. So no person may decide it.
+ * Turns a failure in computing one person's vector into a vector of zeros (rules B4, B7). All code
+ * outside the kernel computes a person's vector through this guard.
+ *
+ * Others can see whether a Vault's part of a task (its slice) fails, and that fact gets no noise.
+ * So one person's records must never be able to cause the failure.
  */
 
 interface Computed {
@@ -35,7 +38,7 @@ export type Scratch = (length: number) => Float64Array;
 /** Nobody wipes these arrays, so they are for code that meets no private row. */
 export const unguardedScratch: Scratch = (length) => new Float64Array(length);
 
-/** Owns the arrays that a computation writes to, so that none carries a person on to the next. */
+/** Owns a computation's working arrays, and wipes them so that no value reaches the next person. */
 export class PersonGuard {
   readonly #arrays: Float64Array[] = [];
 

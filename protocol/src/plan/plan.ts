@@ -100,8 +100,9 @@ export const Plan = z.strictObject({
   /** At most this many Vaults are taken to hold one person (B1). */
   overlapBound: z.int().min(1),
   /**
-   * Each Vault adds `overlapBound / honest` of its variance, except those in `whole` (B9). It
-   * follows from the Vaults that are asked, and the fields above from the task's terms.
+   * Each Vault adds `overlapBound / honest` of its variance, except those in `whole`, which add all
+   * of it (B9). This field follows from the Vaults that are asked, whereas the fields above follow
+   * from the task's terms.
    */
   sharedNoise: z
     .strictObject({
@@ -123,11 +124,12 @@ export type PlanMeasure = z.infer<typeof PlanMeasure>;
 export const RECORD_CAP = 100_000;
 export const withRecordCap = (plan: Plan): Plan => ({ ...plan, recordCap: RECORD_CAP });
 
-/** Returns the plan's SQL if its statements make the output. */
+/** Returns the plan's SQL, unless that SQL only supplies the rows for `compute`. */
 export const reportOf = ({ sql }: Pick<Plan, 'sql'>): ResolvedSql | ResolvedJoin | undefined =>
   sql && !givesRows(sql) ? sql : undefined;
 
 type Reading = Pick<Plan, 'domain' | 'sql'>;
+/** Returns the plan's SQL, or for a join across Vaults, the side that reads the plan's domain. */
 const partOf = ({ domain, sql }: Reading) =>
   sql && isJoin(sql) ? sql.sides.find((side) => side.domain === domain) : sql;
 
@@ -143,6 +145,7 @@ export const tablesRead = (plan: Reading): readonly [string, ...string[]] => [
  */
 export const sourcesRead = (plan: Reading): ResolvedSql['sources'] => partOf(plan)?.sources ?? [];
 
+/** Returns the chain of foreign keys for each column that the SQL reads from a linked table. */
 export const linkedSources = (plan: Reading): readonly LinkPath[] =>
   sourcesRead(plan).flatMap(({ linked }) => linked ?? []);
 

@@ -2,6 +2,11 @@
  * A faster form of the discrete Gaussian in `gaussian.ts`, for long vectors (rules B6, B7; ADR
  * 0011). It uses the same thresholds, but generates only the first 32 bits of each draw. These
  * decide the comparison unless they equal the threshold's, and only then are the other bits drawn.
+ *
+ * The method is rejection sampling. A draw is a uniform integer of 384 bits, and gives a biased
+ * bit: 1 if it is below its threshold. These bits form a discrete Laplace candidate y. The
+ * candidate is accepted with probability exp(-n / divisor), where n = (|y| factor - offset)^2, by
+ * one more biased bit for each binary digit of n.
  */
 import { digitThresholds } from './laplace.ts';
 import { checkKey, DRAW_BITS, DRAW_BYTES, keyedByteStream, memoizeByName, keyedBytes } from './keyed-random.ts';
@@ -34,7 +39,7 @@ class CandidateSampler {
   readonly #offset: bigint;
   readonly #digitHeads: Uint32Array;
   readonly #acceptanceGroups: readonly Uint32Array[];
-  /** Becomes 1 when a head of the current candidate equals a threshold's, and decides nothing. */
+  /** Becomes 1 if a head equals its threshold's head, so that the candidate needs whole draws. */
   #tied = 0;
 
   constructor(variance: Variance) {

@@ -93,13 +93,14 @@ export const acceptanceThresholds = (divisor: bigint): readonly bigint[] =>
  */
 export const rejectionParameters = (variance: Variance): Omit<RejectionSampler, 'thresholds'> => {
   checkVariance(variance);
+  // With s = a/b and t = t16/16, (|y| - s/t)^2 / (2 s) = (|y| b t16 - 16 a)^2 / (2 a b t16^2).
   const { numerator: a, denominator: b } = variance;
-  const t = sixteenthsOf(variance);
+  const t16 = sixteenthsOf(variance);
   return {
-    scale: { numerator: t, denominator: SIXTEENTHS },
-    factor: b * t,
+    scale: { numerator: t16, denominator: SIXTEENTHS },
+    factor: b * t16,
     offset: SIXTEENTHS * a,
-    divisor: 2n * a * b * t * t,
+    divisor: 2n * a * b * t16 * t16,
   };
 };
 
@@ -110,11 +111,11 @@ const rejectionSamplerOf = memoizeByName((name): RejectionSampler => {
 });
 
 /** Returns 1 if the candidate is accepted. All draws are compared, so the time is constant. */
-const acceptsCandidate = (stream: Uint8Array, offset: number, candidate: bigint, plan: RejectionSampler): number => {
-  const distance = (candidate < 0n ? -candidate : candidate) * plan.factor - plan.offset;
+const acceptsCandidate = (stream: Uint8Array, offset: number, candidate: bigint, sampler: RejectionSampler): number => {
+  const distance = (candidate < 0n ? -candidate : candidate) * sampler.factor - sampler.offset;
   const exponent = distance * distance;
-  let kept = Number(exponent >> BigInt(plan.thresholds.length) === 0n);
-  plan.thresholds.forEach((threshold, i) => {
+  let kept = Number(exponent >> BigInt(sampler.thresholds.length) === 0n);
+  sampler.thresholds.forEach((threshold, i) => {
     const digit = Number((exponent >> BigInt(i)) & 1n);
     kept &= (1 - digit) | isBelow(stream, offset + i * DRAW_BYTES, threshold);
   });
@@ -123,9 +124,9 @@ const acceptsCandidate = (stream: Uint8Array, offset: number, candidate: bigint,
 
 /** Returns the candidate of these draws, or undefined if it is rejected. */
 export const candidateFrom = (stream: Uint8Array, { numerator, denominator }: Variance): bigint | undefined => {
-  const plan = rejectionSamplerOf(`${numerator}/${denominator}`);
-  const candidate = laplaceFrom(stream, 0, plan.scale);
-  return acceptsCandidate(stream, laplaceDraws(plan.scale) * DRAW_BYTES, candidate, plan) ? candidate : undefined;
+  const sampler = rejectionSamplerOf(`${numerator}/${denominator}`);
+  const candidate = laplaceFrom(stream, 0, sampler.scale);
+  return acceptsCandidate(stream, laplaceDraws(sampler.scale) * DRAW_BYTES, candidate, sampler) ? candidate : undefined;
 };
 
 /** Returns the number of candidates for a vector of this length. The number is public. */
@@ -141,9 +142,9 @@ export const discreteGaussian = (seed: Uint8Array, index: number, length: number
   checkKey(seed, index);
   checkVariance(variance);
   const name = `${variance.numerator}/${variance.denominator}`;
-  const plan = rejectionSamplerOf(name);
-  const draws = laplaceDraws(plan.scale);
-  const bytes = (draws + plan.thresholds.length) * DRAW_BYTES;
+  const sampler = rejectionSamplerOf(name);
+  const draws = laplaceDraws(sampler.scale);
+  const bytes = (draws + sampler.thresholds.length) * DRAW_BYTES;
   const drawn: bigint[] = [];
   for (let i = 0; i < candidatesFor(length); i++) {
     const stream = keyedBytes('SCS::gaussian::v1|', seed, `|${index}|${length}|${i}|${name}`, bytes);

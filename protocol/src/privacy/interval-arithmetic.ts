@@ -72,6 +72,7 @@ let ln2: Interval | undefined;
  */
 export const lnOf = (top: bigint, bottom: bigint, bits = PRECISION): Interval => {
   if (bottom <= 0n || top < bottom) throw new RangeError('the logarithm is taken of a rational of at least 1');
+  // Write the ratio as 2^twos * r, with r from 2/3 to 4/3. Then ln(r) = 2 artanh((r-1)/(r+1)).
   let twos = BigInt(bitLength(top / bottom) - 1);
   if (top > bottom << twos && 3n * top > (bottom << twos) * 4n) twos++;
   ln2 ??= twiceArtanh(1n, 3n);

@@ -55,14 +55,16 @@ const positionOf = (score: number, tieBreaker: number): bigint => {
   const mirroredTieBreaker = (tieBreaker ^ sign) & (2 ** TIE_BITS - 1);
   const octave = 31 - Math.clz32(magnitude);
   const rankInOctave = (magnitude - 2 ** octave) * 2 ** TIE_BITS + mirroredTieBreaker;
+  // An octave has 2^octave scores. The spacing spreads them evenly over all its positions.
   const spacing = 2 ** (31 - octave);
   const distance = (BigInt(octave) << BigInt(OCTAVE_BITS)) + BigInt(rankInOctave * spacing);
   return MIDDLE + (distance ^ BigInt(sign));
 };
 
 /**
- * Weights by the number of subjects missed, up to the one from which all are equal. Rounding up
- * keeps the ratio of two neighbouring weights within exp(epsilon).
+ * Returns a table whose entry d is the weight exp(-epsilon d), in fixed point. It ends where the
+ * weights stop falling, and its last entry holds for every larger d. Rounding up keeps the ratio of
+ * two neighbouring weights within exp(epsilon). The argument is `<microEpsilon>/<subjects>`.
  */
 const weightsOf = memoizeByName((name): readonly bigint[] => {
   const [microEpsilon = 0n, subjects = 0n] = name.split('/').map(BigInt);
@@ -98,16 +100,17 @@ const cumulativeWeight = (
 ): ((count: number) => bigint) => {
   const maxMiss = weights.length - 1;
   const leastWeight = weights.at(-1)!;
+  // Entry i sums the weight above `leastWeight`, over the counts below wanted - maxMiss + i.
   const excessSums = [0n];
   for (let miss = -maxMiss; miss <= maxMiss; miss++) {
-    const thresholds = highestThreshold(ascending, wanted + miss) - highestThreshold(ascending, wanted + miss + 1);
+    const thresholdCount = highestThreshold(ascending, wanted + miss) - highestThreshold(ascending, wanted + miss + 1);
     const excessWeight = weights[Math.abs(miss)]! - leastWeight;
-    excessSums.push(excessSums.at(-1)! + thresholds * excessWeight);
+    excessSums.push(excessSums.at(-1)! + thresholdCount * excessWeight);
   }
   return (count) => {
-    const thresholds = TOP - highestThreshold(ascending, count);
+    const thresholdCount = TOP - highestThreshold(ascending, count);
     const index = Math.max(0, Math.min(count - wanted + maxMiss, excessSums.length - 1));
-    return thresholds * leastWeight + excessSums[index]!;
+    return thresholdCount * leastWeight + excessSums[index]!;
   };
 };
 

@@ -1,6 +1,7 @@
 /**
- * The joins that a Vault takes part in (rules C1, C5). Its manifest and its offer hold the same
- * lists, so that the masters and the Vault refuse alike. Without them, the answer is no.
+ * The joins that a Vault takes part in (rules C1, C5). A join matches people across Vaults in an
+ * enclave, the joiner, which one enterprise hosts. A Vault's manifest and its registration with the
+ * masters hold the same lists, so both refuse the same joins. A Vault without lists refuses all.
  */
 import * as z from 'zod';
 import { usages } from '../governance/policy.ts';

@@ -1,4 +1,7 @@
-/** A Vault tells its own agent and its owners how its tables stand (rule S1). */
+/**
+ * A Vault's report on its tables to its agent and its owners: unaccepted changes of the catalogue,
+ * columns without data, and lost imports (rule S1).
+ */
 import * as z from 'zod';
 import { someOf } from '../core/lists.ts';
 

@@ -7,7 +7,10 @@ import { VaultSpec } from './vault.ts';
 /** A running Vault takes these up at once. */
 export const RELOADED_FIELDS: readonly (keyof VaultSpec)[] = ['actors', 'rules', 'approvals', 'quotas', 'limits'];
 
-/** These need a restart, but do not decide who may ask what. Every field not listed here does. */
+/**
+ * These fields need a restart, but do not affect who may ask what. Any field that is missing here
+ * counts as affecting access.
+ */
 const OPERATIONAL_FIELDS: readonly (keyof VaultSpec)[] = [
   'resources',
   'cloudSecret',
@@ -27,7 +30,10 @@ const OPERATIONAL_FIELDS: readonly (keyof VaultSpec)[] = [
 /** The entry of a Vault's ConfigMap that has the public key of its agent. */
 export const AGENT_KEY_FILE = 'agent.pub';
 
-/** Names the text of a Secret's key. A Vault may restart only while its Secret has that key. */
+/**
+ * Returns a fingerprint of the key that encrypts a Vault's data key. A Vault may restart only while
+ * its Secret still holds that key.
+ */
 export const wrappingKeyIdOf = (key: string): string => sha256Hex(utf8(`SCS::wrapping-key|${key.trim()}`)).slice(0, 16);
 
 /** The agent signs this, and sends it with each health check. `spec` is JSON. */

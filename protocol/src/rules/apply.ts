@@ -95,7 +95,10 @@ const runRule = (draft: Draft, command: Command, ctx: RuleContext): Fault | unde
   chainlessFault(command, ctx) ??
   (rules[command.type] as Rule<CommandType>)(draft, command, ctx);
 
-/** Removes finished work from the front of the queue, a few items per command to bound the cost. */
+/**
+ * Removes finished or obsolete items from the front of the queue of tasks to resolve or dispatch.
+ * It looks at only a few items per command, to bound the cost.
+ */
 const trimNext = (draft: Draft): void => {
   const items = firstItems(draft, NEXT_BLOCK_QUEUE, 8);
   const firstOpen = items.findIndex((item) => isOpen(draft, item));
@@ -117,7 +120,8 @@ const blockFault = (state: State, block: Block): Fault | undefined => {
     return fault('HeightMismatch', `height ${meta.height + 1n} is next, not ${block.height}`);
   if (block.parent !== meta.block)
     return fault('ParentMismatch', `the parent of height ${block.height} is ${meta.block}`);
-  // The archive proves forgotten entries by the parent's certificate, so they must be in its state.
+  // `records.forget` moves records to the archive, which proves them by the parent block's
+  // certificate. So it must come first, while the state is still the parent's.
   if (block.commands.findLastIndex(({ type }) => type === 'records.forget') > 0)
     return fault('Conflicts', 'only the first command of a block may forget');
   return block.time >= meta.time

@@ -9,6 +9,10 @@
  * - verifying: It moves to `awaiting_settlement`, and without a chain on to `completed`.
  * - awaiting_settlement: It is queued for a batch, which waits for the chain without a limit.
  * - challenged: Its reviews advance (`reviews.ts`).
+ *
+ * The quorum is the number of Vaults that must deliver. Fixing the survivors records which Vaults'
+ * outputs enter the result. Two kinds of task have deadlines of their own: the parent of a
+ * training's rounds, and a held task, which waits for Vaults to agree to its question.
  */
 import { isPilot } from '../governance/pilot.ts';
 import type { TaskState } from '../resources/task.ts';

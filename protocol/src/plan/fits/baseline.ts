@@ -5,6 +5,9 @@
  * A free number for each step would drown in noise. The trends are enough, because an error of the
  * baseline moves a coefficient only as far as it goes with the mean feature of the people at risk,
  * and that mean drifts smoothly.
+ *
+ * Follow-up time is cut into steps. A life table has the noised counts of events and censored
+ * people at their borders. An exposure is the time that people spend at risk, in steps.
  */
 import { clamp } from './estimator.ts';
 import { exponential } from './numerics.ts';
@@ -27,7 +30,7 @@ export const trendsAt = (rank: number): [linear: number, quadratic: number] => {
   return [linear, 1.5 * linear * linear - 0.5];
 };
 
-/** A rate is pooled over so many steps that their events are this many times their noise. */
+/** Neighbouring steps are pooled until their events are about this many times their noise. */
 const LEAST_SIGNAL_TO_NOISE = 4;
 const LEAST_RATE = 1e-7;
 /** The rate if everybody at risk has an event, and so is exposed for half of the step. */

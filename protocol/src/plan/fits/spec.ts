@@ -5,9 +5,9 @@ import { MAX_FEATURES, MAX_ROUNDS } from '../models/spec.ts';
 export const fitKinds = ['linear', 'logistic', 'trees', 'survival', 'cox', 'poisson'] as const;
 export const MAX_CURVES = 6;
 export const MAX_TIME_STEPS = 60;
-/** A row holds a number as so many equal parts of its range. */
+/** A row holds a number as an integer from 0, its column's `low`, to this value, its `high`. */
 export const RANGE_PARTS = 1_000_000;
-/** A row holds a time as 1 plus so many parts for each step, and a negative time as 0. */
+/** A row holds a time of t steps as 1 + STEP_PARTS * t, and a negative time as 0. */
 export const STEP_PARTS = 1000;
 
 const name = z.string().min(1).max(64);

@@ -2,6 +2,8 @@
  * Estimates a model's AUC from a noised histogram of its scores by label. The model's first
  * parameter must be the label's log-odds. The histogram has the bands of the label no, and then
  * those of yes. The AUC is the chance that a yes scores above a no, and a tie counts half.
+ *
+ * A band is one bin of the histogram. Scores are log-odds in fixed point, where `ONE` stands for 1.
  */
 import { integerSqrt } from '../../privacy/gaussian.ts';
 import { atLeast, dot, ONE, range, total, clampToNumber } from './fixed-point.ts';

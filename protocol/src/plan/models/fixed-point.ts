@@ -7,7 +7,7 @@ import { integerSqrt } from '../../privacy/gaussian.ts';
 const FRACTION_BITS = 12;
 export const ONE = 4096;
 export const BIG_ONE = 4096n;
-/** The square root of 2. */
+/** sqrt(2), ln(2) and log2(e), each times `ONE`. */
 export const ROOT_TWO = 5793;
 const LN_TWO = 2839;
 const LOG2_E = 5909;

@@ -3,6 +3,10 @@
  * the model is the closed form of Steck, "Embarrassingly Shallow Autoencoders for Sparse Data"
  * (2019). The parameters are the upper triangle of the inverse, then each item's popularity. A task
  * scores one item, so its model holds only the weights towards that item.
+ *
+ * x has a 1 for each item that the subject has. With P as the inverse of the summed matrix plus a
+ * ridge, the weight of item i towards item j is -P[i][j] / P[j][j]. Numbers are in fixed point,
+ * where `ONE` stands for 1.
  */
 import { integerSqrt } from '../../privacy/gaussian.ts';
 import { atLeast, BIG_ONE, ONE, range, ROOT_TWO, total, clampToNumber } from './fixed-point.ts';

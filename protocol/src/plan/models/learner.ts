@@ -1,6 +1,7 @@
 /**
- * The interface that each kind of model implements. `training.ts` adds the counts and the
- * measurement.
+ * The interface that each kind of predictive model implements. A model trains in rounds. In each,
+ * every subject contributes a vector, and the learner updates the model from the noised sum.
+ * `training.ts` extends that vector with counts of the labels and a measurement of quality.
  */
 import type { PlanFeature, PlanTraining, FeatureRow } from './plan.ts';
 import type { ModelFinding, ModelState, ModelQuality } from './state.ts';
@@ -20,20 +21,23 @@ export interface NoisedSums {
   readonly deviation: bigint;
 }
 /**
- * Whether a round after the first may start from these parameters, which a pilot's aggregator can
- * forge. It accepts the result of every step, and nothing under which a row fails or takes longer.
+ * Whether a round after the first may start from these parameters. Without enclave hardware (in a
+ * pilot), the aggregator can forge them. The check must accept all parameters that an honest round
+ * gives, and none under which a row fails or takes longer.
  */
 export type ModelCheck = (training: PlanTraining, round: number, parameters: readonly number[]) => boolean;
 
 export interface Learner {
   readonly rounds: { readonly least: number; readonly usual: number; readonly most: number };
+  /** Returns the segment with the sums that the model learns from in this round. */
   readonly part: (training: PlanTraining, round: number) => VectorSegment;
+  /** Builds the first model from the sums of round 0. `memory` is kept for later rounds. */
   readonly start: (
     training: PlanTraining,
     noised: NoisedSums,
     subjects: ModelState['subjects'],
   ) => { parameters: number[]; memory: bigint[]; findings: ModelFinding[] };
-  /** Absent if the model learns everything in the first round. */
+  /** Returns the parameters after a later round. Absent if round 0 learns everything. */
   readonly improve?: (training: PlanTraining, noised: NoisedSums, state: ModelState) => number[];
   readonly accepts: ModelCheck;
   readonly measure: QualityMeasurement;
@@ -51,7 +55,11 @@ export interface QualityMeasurement {
   readonly quality: (noised: NoisedSums, bound: number, state: ModelState) => ModelQuality;
 }
 
-/** Returns 1 for yes, 0 for no, and undefined for a subject without a label. */
+/**
+ * Returns 1 for yes, 0 for no, and undefined for a subject without a label. A row holds the
+ * features, then the label, and then the optional column `known`, which is 0 if the label is
+ * missing.
+ */
 export const labelOf = ({ features, label, known }: PlanTraining, row: FeatureRow): 0 | 1 | undefined => {
   if (!label || (known && row[features.length + 1] === 0)) return undefined;
   return row[features.length]! > 0 ? 1 : 0;

@@ -63,6 +63,7 @@ const momentSegment = (training: PlanTraining): VectorSegment => {
   const square = typicalSquaredNorm(training);
   return {
     length: triangleSize(size) + size,
+    // The triangle has the norm |x|^2, so the whole vector has the squared norm |x|^4 + |x|^2.
     bound: ceilSqrt(square * (square + ONE)),
     writer: (_, scratch) => {
       const input = inputReader(training.features, scratch);
@@ -70,6 +71,7 @@ const momentSegment = (training: PlanTraining): VectorSegment => {
         const x = input(row);
         const label = labelOf(training, row);
         if (label === undefined) return;
+        // An entry off the diagonal stands for two, and so gets the factor sqrt(2) (matrix.ts).
         let place = 0;
         for (let i = 0; i < size; i++)
           for (let j = i; j < size; j++)
@@ -138,6 +140,7 @@ const findingsOfFeature = ({ matrix, signedSums, deviation }: Moments, feature: 
 
 /** The mean of `slopes` times x, among the subjects whose label is yes (1) or no (-1). */
 const meanScore = ({ matrix, signedSums }: Moments, slopes: readonly bigint[], sign: 1n | -1n): bigint => {
+  // Adding or subtracting the signed sums cancels the other label, and doubles this one.
   const twiceSums = matrix[0]!.map((halfSum, i) => 2n * halfSum + sign * signedSums[i]!);
   const twiceCount = atLeast(2n * twiceSums[0]!, BIG_ONE);
   return dot(slopes, twiceSums) / twiceCount;
@@ -156,6 +159,7 @@ const discriminant = (moments: Moments, ridge: bigint): bigint[] => {
   const count = atLeast(4n * matrix[0]![0]!, BIG_ONE);
   const residual = atLeast(count - dot(fitted, signedSums) / BIG_ONE, count / LEAST_RESIDUAL_DIVISOR);
   const slopes = fitted.map((value, i) => (i === 0 ? 0n : (2n * value * count) / residual));
+  // The midpoint is half the sum of both means. The halving is left to x[0], which is 1/2.
   const intercept = -meanScore(moments, slopes, 1n) - meanScore(moments, slopes, -1n);
   return slopes.with(0, intercept);
 };

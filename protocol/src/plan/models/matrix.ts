@@ -10,9 +10,11 @@ export type Matrix = readonly (readonly bigint[])[];
 export const INVERSE_BITS = 128n;
 
 export const triangleSize = (size: number): number => (size * (size + 1)) / 2;
+/** For size 3, the entries lie in the order (0,0), (0,1), (0,2), (1,1), (1,2), (2,2). */
 export const triangleIndex = (size: number, i: number, j: number): number =>
   i <= j ? i * size - triangleSize(i) + j : j * size - triangleSize(j) + i;
 
+/** Builds the full matrix, and undoes the factor sqrt(2), which is `ROOT_TWO / BIG_ONE`. */
 export const fromUpperTriangle = (triangle: readonly bigint[], size: number): Matrix =>
   range(size).map((i) =>
     range(size).map((j) => (triangle[triangleIndex(size, i, j)]! * BIG_ONE) / (i === j ? BIG_ONE : BigInt(ROOT_TWO))),
@@ -27,6 +29,7 @@ const tryInvert = (matrix: Matrix, ridge: bigint): Matrix | undefined => {
   for (const [k, pivotRow] of rows.entries()) {
     const pivot = pivotRow[k]!;
     if (2n * pivot < ridge << INVERSE_BITS) return undefined;
+    // The inversion is in place: column k now takes the role of the identity matrix's column k.
     pivotRow[k] = 1n << INVERSE_BITS;
     for (let j = 0; j < pivotRow.length; j++) pivotRow[j] = (pivotRow[j]! << INVERSE_BITS) / pivot;
     for (const row of rows) {

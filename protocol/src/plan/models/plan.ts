@@ -27,12 +27,13 @@ const featureIndex = z
   .int()
   .min(0)
   .max(MAX_FEATURES - 1);
+/** The options of a regression that gives unusual people less weight (`plan/fits/weighted`). */
 const WeightedTerms = z.strictObject({
-  /** Whether the last feature is a time, and so no term. */
+  /** Whether the last feature is a follow-up or exposure time, which gets no coefficient. */
   hasTime: z.boolean(),
   /** The pairs of features whose product is a term. */
   products: z.array(z.array(featureIndex).length(2)).max(MAX_FEATURES),
-  /** The indicator for whose two values the risks are standardised. */
+  /** The yes-or-no feature whose adjusted risk difference and risk ratio are wanted. */
   risksOf: featureIndex.exactOptional(),
   /** Revision 2 adds the sums `lostGradient` and `magnitudes`. */
   revision: z.literal(2).exactOptional(),
@@ -47,6 +48,7 @@ export const PlanTraining = z.strictObject({
   /** Without it, a regression takes its bounds from the ranges (`plan/fits/legacy`). */
   weighted: WeightedTerms.exactOptional(),
   label: PlanFeature.exactOptional(),
+  /** This column is 0 for a subject without a label, or in a fit, for a row with a NULL. */
   known: PlanFeature.exactOptional(),
   rounds: z.int().min(1).max(MAX_ROUNDS),
   /** In thousandths. */
@@ -55,7 +57,7 @@ export const PlanTraining = z.strictObject({
 export const PlanModel = z.strictObject({ ...model, parameters: ModelParameters });
 export type PlanFeature = z.infer<typeof PlanFeature>;
 export type PlanTraining = z.infer<typeof PlanTraining>;
-/** A training whose parameters score subjects. */
+/** The training of a predictive model (logistic, items or trees), as opposed to an estimator. */
 export type LearnerTraining = PlanTraining & Pick<PlanModel, 'kind'>;
 export const hasLearner = (training: PlanTraining): training is LearnerTraining =>
   model.kind.options.some((kind) => kind === training.kind);

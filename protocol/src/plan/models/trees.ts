@@ -7,6 +7,9 @@
  * The parameters are the label's log-odds, then for each tree three pairs of feature and threshold,
  * and eight leaves. The batch that the next round fits comes last and has zeros for leaves, so the
  * parameters are a complete model after every round.
+ *
+ * Scores, chances and sums are in fixed point, where `ONE` and `BIG_ONE` stand for 1. `deviation`
+ * is the standard deviation of the noise in each sum.
  */
 import { integerSqrt } from '../../privacy/gaussian.ts';
 import { aucOf } from './auc.ts';

@@ -18,6 +18,7 @@ export const euclideanNorm = (values: Int32Array): number => {
     middle += upper * lower;
     low += lower * lower;
   }
+  // (upper 2^16 + lower)^2 = upper^2 2^32 + upper lower 2^17 + lower^2.
   const approximateSquare = high * 2 ** 32 + middle * 2 ** 17 + low;
   if (approximateSquare < 2 ** 52) return Math.ceil(Math.sqrt(approximateSquare));
   // The floating-point root is inexact, so it only starts the search.
@@ -27,15 +28,15 @@ export const euclideanNorm = (values: Int32Array): number => {
   return Number(root);
 };
 
-/** Computes value * bound / length by long division, over three 10-bit digits of the bound. */
-const scaled = (value: number, bound: number, length: number): number => {
+/** Computes value * bound / norm by long division, over three 10-bit digits of the bound. */
+const scaled = (value: number, bound: number, norm: number): number => {
   let quotient = 0;
   let remainder = 0;
   for (let shift = 20; shift >= 0; shift -= 10) {
     const part = remainder * 1024 + value * ((bound >> shift) & 1023);
-    const digit = Math.trunc(part / length);
+    const digit = Math.trunc(part / norm);
     quotient = quotient * 1024 + digit;
-    remainder = part - digit * length;
+    remainder = part - digit * norm;
   }
   return quotient;
 };
@@ -54,10 +55,11 @@ export class ClippedSum {
     this.#bound = bound;
     this.#recent = new Float64Array(length);
   }
+  /** In a sparse output, `places` has the index of each value. */
   add({ values, places }: SubjectOutput): void {
-    const length = Math.max(this.#bound, euclideanNorm(values));
+    const norm = Math.max(this.#bound, euclideanNorm(values));
     for (let i = 0; i < values.length; i++)
-      this.#recent[places ? places[i]! : i]! += scaled(values[i]!, this.#bound, length);
+      this.#recent[places ? places[i]! : i]! += scaled(values[i]!, this.#bound, norm);
     if (++this.#rows % ROWS_PER_FLUSH !== 0) return;
     this.#earlier = this.total();
     this.#recent.fill(0);

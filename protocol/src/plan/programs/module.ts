@@ -59,7 +59,7 @@ export interface Module {
   readonly pages: number;
   readonly start: number | undefined;
   readonly run: number;
-  /** Whether `run` returns a number of pairs. */
+  /** Whether the program writes pairs of an output index and a value. `run` returns how many. */
   readonly sparse: boolean;
   /** The globals that hold the addresses of input, output and parameters. */
   readonly addresses: readonly { readonly name: string; readonly index: number }[];

@@ -8,6 +8,7 @@ import { age, immutable, nameAtMost, reason, state } from './parts.ts';
  * reject every update of a stored object with an invalid date.
  */
 const DAY = '-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$';
+/** Matches the days that their month never has, such as 02-30 and 04-31. */
 const NO_DAY = '-(02-3.|0[469]-31|11-31)$';
 const dayRule = (field: string): Validation => ({
   rule: `!has(self.${field}) || (self.${field}.matches('${DAY}') && !self.${field}.matches('${NO_DAY}'))`,
@@ -19,6 +20,7 @@ const dayRule = (field: string): Validation => ({
  */
 const predicateRules: readonly Validation[] = [
   {
+    // `in` is a reserved word of CEL, so Kubernetes escapes the field as `__in__`.
     rule: 'has(self.__in__) ? !has(self.from) && !has(self.until) : has(self.from) && has(self.until)',
     message: 'a predicate names either groups (in) or a range of days (from and until)',
   },

@@ -2,6 +2,10 @@
  * Admits tasks (rules N5, T6, K2, S5). The checks run in order and the first rejection wins. A task
  * with a new uid always gets a record: `accepted` with its fee locked, or `rejected` with the
  * reason.
+ *
+ * Admission locks the task's maximum fee in the escrow, the submitter's deposit. The presenter is
+ * the Kubernetes user who created the Task. A task that must wait for the approval of a Vault's
+ * owners gives up its lock, and is admitted again afterwards.
  */
 import { needsWeightedFits } from '../../plan/fits/spec.ts';
 import { parseEpsilon, parseSym } from '../../core/amounts.ts';
@@ -137,7 +141,10 @@ const admissionChecks: readonly AdmissionCheck[] = [
   escrowReadingFresh,
   escrowCoversMaxFee,
 ];
-/** A task that has waited for owners presented its signature in time, and used its own nonce. */
+/**
+ * A second admission skips two checks. The signature may have expired while the task waited, and
+ * the first admission has used up the nonce.
+ */
 const readmissionChecks = admissionChecks.filter((check) => check !== notExpired && check !== nonceFresh);
 /** Returns the first reason to reject the task, or undefined if it is accepted. */
 export const admissionRejection = (input: AdmissionInput, checks = admissionChecks): Rejection | undefined =>

@@ -1,7 +1,12 @@
 /**
- * Applies `task.cancel`, which follows the deletion of a Task (rule T4). It stops all further
- * releases. With fewer releases than its quorum, a task is rejected, and pays for each Vault whose
- * budget it spent (rule K10). Otherwise it continues with what was released.
+ * Applies `task.cancel`, which follows the deletion of a Task (rule T4). From then on, no Vault may
+ * release its output. The effect depends on the quorum, the number of Vaults that must deliver:
+ *
+ * - With fewer releases, the task is rejected, and pays for each Vault whose budget it spent (K10).
+ * - Otherwise it continues with the outputs released so far.
+ *
+ * `survivors` lists the Vaults whose outputs enter the result. It is absent while the task still
+ * takes releases. `fixSurvivors` sets it to the Vaults that have released, and drops the others.
  */
 import { fault, type Fault, type RuleContext } from '../common/context.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
@@ -12,6 +17,7 @@ import { isTerminal, saveTask } from '../common/lifecycle.ts';
 import { fixSurvivors } from '../execution/release.ts';
 import { endUnlessRunning, runningRound } from '../execution/training.ts';
 
+/** Whether the task has not yet collected its quorum of outputs, and so can have no result. */
 const mustEnd = (task: TaskRecord): boolean => {
   if (task.state === 'accepted' || task.state === 'resolving') return true;
   return (
@@ -21,7 +27,10 @@ const mustEnd = (task: TaskRecord): boolean => {
   );
 };
 
-/** Cancels the running round like any other task, and prevents further rounds. */
+/**
+ * Cancels a training, whose parent task runs each round as a task of its own. The running round is
+ * cancelled like any other task, and no further round begins.
+ */
 const cancelParent = (draft: Draft, parent: ParentTask, ctx: RuleContext): void => {
   saveTask(draft, parent);
   const round = runningRound(parent);
@@ -33,6 +42,7 @@ export const cancelTask = (draft: Draft, uid: string, ctx: RuleContext): Fault |
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
   if (isTerminal(task.state) || task.cancelRequested) return fault('AlreadyDecided', `task ${uid} is ${task.state}`);
+  // The two records differ only in this flag. Either serves for a test, but `cancelled` is stored.
   const cancelled: TaskRecord = { ...task, cancelRequested: true };
   if (isParent(cancelled)) cancelParent(draft, cancelled, ctx);
   else if (mustEnd(task)) endTask(draft, cancelled, 'rejected', { code: 'Cancelled' }, ctx);

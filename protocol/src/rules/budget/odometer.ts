@@ -82,7 +82,9 @@ const addForActor = (amounts: ActorUse['byActor'], actor: string, more: bigint):
 
 /**
  * Brings a stored odometer up to date. A replenishment resets the spent amount and the actors'
- * shares (rules B2, B4).
+ * shares (rules B2, B4). The masters only count replenishments, and a Vault may follow every nth.
+ * So the record notes the Vault's count at its last reset (`replenished`), and the masters' count
+ * at its last spending (`spentIn`).
  */
 const currentOdometer = (state: ReadableState, key: OdometerKey): OdometerRecord => {
   const record = state.get('odometer', nameOf(key)) ?? EMPTY;
@@ -170,8 +172,8 @@ export const odometerOf = (
 
 /**
  * Returns the micro-rho that counts against this actor's share. An enterprise and its submitters
- * have one share, or their keys could empty a Vault. An actor that only claims to belong to it is
- * charged with that side's use, and adds nothing to it.
+ * form a side with one share, or several keys together could empty a Vault. If an actor's
+ * affiliation is only its own claim, the side's use counts against that actor, but not the reverse.
  */
 const takenBySide = (state: ReadableState, byActor: OdometerView['byActor'], actor: string): bigint => {
   if (!has(state, 'lastingShares')) return byActor[actor] ?? 0n;
@@ -206,8 +208,8 @@ export interface OdometerUse {
   readonly vault: string;
   readonly plan: Pick<Plan, 'usage' | 'domain' | 'crossed' | 'join' | 'microRho'>;
   /**
-   * Absent for a task from before `limitAcrossDomains`, which is charged in each domain that it
-   * reads (rule S4).
+   * A subject's limit in each Vault. Only its presence matters here: a task from before
+   * `limitAcrossDomains` lacks it, and is charged in each domain that it reads (rule S4).
    */
   readonly vaultPart?: TaskRecord['vaultPart'];
 }

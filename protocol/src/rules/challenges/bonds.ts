@@ -36,7 +36,9 @@ export const forfeitedSince = (state: ReadableState): number | undefined =>
   firstItems(state, FORFEITS, 1).map(([, time]) => Number(time))[0];
 
 /**
- * Removes and returns the next batch of bonds. The challenge's id replaces the envelope's digest.
+ * Removes the next batch of forfeited bonds from the queue. Each is returned in the form of a task
+ * whose whole charge goes to the treasury. The challenge's id fills the fields for a task's
+ * digests.
  */
 export const takeForfeits = (draft: Draft): readonly SettledTask[] => {
   const most = Math.min(BATCH_LIMITS.debits, mostTransfers(draft));

@@ -43,7 +43,10 @@ export const moveChallenge = (draft: Draft, id: string, step: ChallengeStep, { t
   draft.put('challenge', id, { ...record, state: step.state, history: [...record.history, { ...step, time }] });
 };
 
-/** The queue of approved challenges, each with the number of its last leaf `slash/<n>`. */
+/**
+ * The queue of approved challenges, each with the number of its last penalty. Penalty n goes to the
+ * chain as the leaf `slash/<n>`, and all those up to `landed.slash` have arrived.
+ */
 const PENALTIES = 'penalties';
 
 export const approvePenalty = (draft: Draft, id: string, leaf: bigint, message: string, ctx: RuleContext): void => {

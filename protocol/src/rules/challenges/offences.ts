@@ -9,6 +9,9 @@
  *   sum.
  *
  * A master's equivocation needs no leaf, because its two votes go straight to the chain (rule G4).
+ *
+ * In the code, `receipt` is a release statement, and `envelope` is the digest that identifies a
+ * task's run. The survivors are the Vaults whose outputs enter the sum.
  */
 import type { Command, CommandOf, OffenceProof } from '../../log/commands.ts';
 import { encodeCanonical, isCanonicallyEqual } from '../../core/encoding/canonical.ts';
@@ -62,6 +65,7 @@ const contradictingAggregate = (
   const released = task.parts.flatMap(({ vault, release }) =>
     release && survivors.includes(vault) ? [{ vault, outputCommitment: release.outputCommitment }] : [],
   );
+  // In a masked task, commitments are curve points, and the outputs' must add up to the sum's.
   const addsUp =
     !task.masked ||
     !evidence.sum ||
@@ -90,6 +94,7 @@ export const penalize = (draft: Draft, slash: Omit<Slash, 'number' | 'role'>): D
   const earlier = draft.get('conduct', offender)?.offences ?? 0;
   draft.put('conduct', offender, { offences: earlier + 1 });
   const actor = draft.get('actor', offender);
+  // The penalty on a stake of 100 is the percentage.
   const { amount: percent, expelled } = penaltyOf(100n, offence, earlier);
   if (actor && expelled) draft.put('actor', offender, { ...actor, state: 'suspended' });
   return {

@@ -1,6 +1,10 @@
 /**
  * Applies `challenge.open` (rules H2, H4). A signed challenge always gets a record: `opened` with
  * its bond locked, or `refused` with the reason and at no cost.
+ *
+ * A challenge asks for reviews of a task's steps. A step is one Vault's slice, the aggregation, or
+ * a join. Only the submitter can challenge the aggregation, because it must give the masters the
+ * result's key (`disclosure`). Most functions here return a value or a refusal, which has `reason`.
  */
 import { formatSym, parseSym } from '../../core/amounts.ts';
 import { AGGREGATION, challengeId, challengeTerms, type ChallengeStep } from '../../task/challenge.ts';
@@ -64,6 +68,7 @@ const inWindow = (task: TaskRecord, now: number): DispatchedTask | ChallengeRefu
 const sliceSteps = (task: TaskRecord): readonly ChallengedStep[] =>
   survivingParts(task).map((part) => ({ step: part.vault, enterprise: part.enterprise }));
 
+/** Returns the steps that the challenge's target covers. */
 const stepsOf = (
   task: DispatchedTask,
   { target, vault, disclosure, challenger }: ChallengeSpec,
@@ -107,8 +112,9 @@ const leftToReview = (
 };
 
 /**
- * Any doubt about a join replays all of it. The joiner's step is first, so that at the deadline it
- * is judged before the slices that waited for it. A disclosed result is judged by itself.
+ * Returns the steps to review in a join. With a disclosed result, that is only the aggregation.
+ * Otherwise the whole join is replayed, including the challenger's own slices. The joiner's step is
+ * first, so that at the deadline it is judged before the slices that waited for it.
  */
 const stepsOfJoin = (
   task: DispatchedTask,
@@ -156,6 +162,7 @@ const accept = (
   if ('reason' in task) return task;
   const challengerSide = sideOf(account, draft.must('actor', account));
   const named = task.plan.join ? stepsOfJoin(task, spec, challengerSide, ctx) : stepsOf(task, spec);
+  // A join's steps are not filtered, and `stepsOfJoin` has already checked that one is left.
   const steps = 'reason' in named || task.plan.join ? named : leftToReview(task, named, challengerSide);
   if ('reason' in steps) return steps;
   const amount = bondFor(draft, task, account, spec, ctx);

@@ -11,6 +11,7 @@ import { endReview, saveReview } from './reviews.ts';
 import { joinFinding } from '../joins/join-reviews.ts';
 import { has } from '../common/versions.ts';
 
+/** The statement's `vault` names the replayed step: a Vault, or the constant `JOIN`. */
 export const sliceReplayed: Rule<'review.replayed'> = (draft, { statement, signature }, ctx) => {
   const { task: uid, vault, finding } = statement;
   const task = draft.get('task', uid);
@@ -26,7 +27,8 @@ export const sliceReplayed: Rule<'review.replayed'> = (draft, { statement, signa
     saveReview(draft, task, { ...review, finding });
     return undefined;
   }
-  // The program is an input too, and the masters are responsible for keeping it.
+  // The masters keep the task's program. If they no longer have it, missing inputs are not the
+  // enterprise's fault, and the review ends as ReviewLapsed, which has no penalty.
   const isExcused = finding === 'InputsWithheld' && has(draft, 'reviewClock') && !hasProgram(draft, task);
   const judged = vault === JOIN ? joinFinding(task, review, finding) : finding;
   endReview(draft, task, vault, isExcused ? 'ReviewLapsed' : judged, ctx);

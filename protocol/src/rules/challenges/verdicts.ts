@@ -100,7 +100,8 @@ const verdictOf = (reviews: readonly Review[]): Verdict => {
 };
 
 /**
- * Each penalty raises the next by a grade, so an enterprise gets this long to repair its reviewers.
+ * After a penalty for liveness, an enterprise may miss reviews for this long without another. Each
+ * penalty is higher than the last, so one outage must not count many times.
  */
 export const REPAIR_TIME_MS = 7 * 86_400_000;
 
@@ -111,7 +112,10 @@ export const REPAIR_TIME_MS = 7 * 86_400_000;
 const invalidates = (draft: Draft, severity: FindingSeverity): boolean =>
   severity === 'confirmed_challenge' || (severity === 'liveness' && !has(draft, 'forfeitedShares'));
 
-/** The replay of a join includes its challenger's own steps, whose penalty earns it nothing. */
+/**
+ * Returns the challenger's share of the penalty. A join's replay includes the steps of the
+ * challenger's own enterprise, and the challenger gets nothing of a penalty for those.
+ */
 const challengerBasisPoints = (
   draft: Draft,
   task: TaskRecord,

@@ -1,6 +1,8 @@
 /**
  * The table of task classes (rule T1). A new class gets a file in this folder and a row here.
  * Masters, Vaults and the plugin all validate, resolve and price tasks through this table.
+ *
+ * A section is a top-level field of a Task's spec that belongs to one class, such as `spec.query`.
  */
 import type { Catalogue } from '../../catalogue/catalogue.ts';
 import type { OwnAttributesOf } from '../../catalogue/own-attributes.ts';
@@ -50,6 +52,7 @@ export const sectionProblem = (spec: TaskSpec): string | undefined => {
   const borrowed: readonly (keyof TaskSpec)[] = overRows && spec.class !== 'query' ? ['sql', 'sqlPlan'] : [];
   for (const [name, rules] of Object.entries(classes)) {
     if (!rules) continue;
+    // A class with a `rowsSection` has alternative sections, such as `train` and `fit`.
     const [given, second] = rules.sections.filter(
       (section) => spec[section] !== undefined && !borrowed.includes(section),
     );

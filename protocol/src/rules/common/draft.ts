@@ -4,7 +4,7 @@
  */
 import { State, type RecordKind, type Records } from '../../log/state.ts';
 
-/** Only the rules read these kinds of record, so they are not projected. */
+/** Writes to these kinds stay out of `touched`, because no Kubernetes object mirrors them. */
 const internal: readonly RecordKind[] = ['index', 'queue', 'nonce', 'module', 'work', 'parse'];
 
 export class Draft {

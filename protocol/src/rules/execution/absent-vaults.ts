@@ -4,6 +4,9 @@
  * quorum. Any answer within an answer window clears the mark, even if its task has moved on, and so
  * does the Vault's own report (`vault-return.ts`). If all of a task's Vaults are absent, as after
  * an outage of the masters, the task waits for all of them.
+ *
+ * The grace is the shorter wait that applies once a task has its quorum (`grace.ts`). The mark is
+ * the Vault's `away`: the block heights at which it went absent (`since`) and came back (`until`).
  */
 import type { VaultRecord } from '../../log/state.ts';
 import type { HistoryEntry, TaskRecord, VaultPart } from '../../task/task-record.ts';

@@ -2,6 +2,10 @@
  * Applies `aggregate.evidence` (rules A5, M2, K10, T8). Every master verifies the aggregate and
  * each slice's evidence against the enclaves, release statements and survivors in the log. Then the
  * charge is fixed.
+ *
+ * Evidence is an enclave's signed statement about its work. The survivors are the Vaults whose
+ * outputs enter the aggregate. A wide task asks many Vaults, and its slices' evidence was already
+ * checked with each release. Messages call a release statement a receipt.
  */
 import type { EnclaveIdentity } from '../../attestation/attestation.ts';
 import { attestationFault } from '../../attestation/verify-attestation.ts';

@@ -3,6 +3,9 @@
  * skip enterprises that are down. An enterprise whose turn passes while it waits for a pod stays on
  * standby, and the first attested enclave takes the task. Otherwise slow pods would send a task
  * from the end of one queue to the end of the next.
+ *
+ * `task.aggregators` is that list, and `task.aggregator` is the index of the current turn. A turn's
+ * time runs only once `task.survivors`, the list of the Vaults to add up, is set.
  */
 import { aggregatorOf, isIn, type DispatchedTask } from '../../task/task-stages.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
@@ -16,7 +19,10 @@ import { enterprisesDown, recordMissingPod } from '../challenges/outages.ts';
 import { bandSubjects } from '../resolution/compute-load.ts';
 import { has } from '../common/versions.ts';
 
-/** A joiner reads a row for each subject, so above so many in a Vault it gets a slice's time. */
+/**
+ * A join's aggregator reads a row for each subject. If a Vault's size band allows more subjects
+ * than this, the turn lasts at least as long as a slice's execution window.
+ */
 const MANY_ROWS = 100_000;
 
 /** The end of a turn that begins in this block. */
@@ -67,7 +73,8 @@ export const passTurnIfDown = (task: DispatchedTask, ctx: RuleContext): Dispatch
 
 /**
  * Handles an aggregator's timeout by passing the turn on. A sole aggregator keeps its enclave and
- * gets more time, and a new mask set if the keys of a closed one did not arrive.
+ * gets more time. If its mask set is closed, it was waiting for the slices' keys to unmask the sum,
+ * so the slices start over with a new set (`mask-set.ts`).
  */
 export const nextAggregator = (draft: Draft, task: DispatchedTask, ctx: RuleContext): void => {
   if (!task.aggregatorEnclave) recordMissingPod(draft, task, 'aggregator', aggregatorOf(task), ctx);

@@ -1,7 +1,10 @@
 /**
  * Dispatches a task once all Vaults have answered, or at the deadline if it has its quorum (rules
- * M4, E1, E2, K2, M2). This seals the envelope, lowers the lock to the quote, and ranks the
- * aggregators.
+ * M4, E1, E2, K2, M2). Dispatching does three things:
+ *
+ * 1. It ranks the enterprises that may aggregate.
+ * 2. It lowers the locked fee to the quote, which is the price for the Vaults that reserved budget.
+ * 3. It stores the envelope, the fixed terms of the run.
  */
 import { termsDigest, termsOf } from '../../task/authorization.ts';
 import { hex, utf8 } from '../../core/encoding/bytes.ts';
@@ -44,6 +47,10 @@ export const rankAggregators = (state: ReadableState, task: TaskRecord, policy: 
     task.joinHosts?.includes(state.must('actor', address).enterprise!.namespace) ?? true;
   return rankingOf(active.filter(mayHost), task);
 };
+/**
+ * The ranking step of `rankAggregators`, which needs no state. The submitter's side is the
+ * submitter and its enterprise.
+ */
 export const rankingOf = (enterprises: readonly string[], task: TaskRecord): readonly string[] => {
   const operators = new Set(task.parts.filter(isReserved).map(({ enterprise }) => enterprise));
   const side = sideOf(task.spec.submitter, task);

@@ -2,6 +2,10 @@
  * Applies `enclave.ready`, which registers an enclave's keys (rules A1, A5, M4). Each master
  * verifies the attestation that binds them to task, role and subject. A restarted pod has new keys
  * and replaces its predecessor, which can never return.
+ *
+ * Here, `subject` is no person. It is the Vault that the enclave works for, or the enterprise that
+ * hosts an aggregator or a join's review. An enclave signs with `signKey`, and others encrypt to
+ * its `sealKey`.
  */
 import type { EnclaveIdentity } from '../../attestation/attestation.ts';
 import { attestationFault } from '../../attestation/verify-attestation.ts';
@@ -35,8 +39,8 @@ export const identityOf = (ready: Omit<EnclaveIdentity, 'genesis'>, genesis: str
 };
 
 /**
- * Returns the chips that a vote gave the enterprise, for the enclave's record. Vaults, enclaves and
- * `verify` know only the chips of the genesis, unless the record has others.
+ * Returns the enterprise's list of allowed CPU chips, if a vote has changed it. The enclave's
+ * record must carry that list, because Vaults, enclaves and `verify` know only the genesis' chips.
  */
 const amendedChips = (draft: Draft, subject: string): Pick<EnclaveRecord, 'signedChips'> => {
   const signedChips = enterpriseOf(draft, subject)?.signedChips;
@@ -102,7 +106,8 @@ const sliceReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx: Rul
   recordRunningPod(draft, 'slice', part.enterprise);
   const isRestart = part.enclave !== undefined;
   const next = withPart(isRestart ? task : withFreshWindow(task, ctx), part, ready);
-  // A closed mask set outlasts the restart of a member. Any other must name the new keys.
+  // The mask set lists the enclaves that mask their outputs together, so new keys need a new set. A
+  // closed set is exempt: its outputs have arrived, and a majority of its members can unmask.
   saveTask(draft, isClosed(task) ? next : withNewSet(next, ctx));
   return undefined;
 };

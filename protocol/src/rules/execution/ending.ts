@@ -1,6 +1,9 @@
 /**
  * Ends a task without a result (rules T3, K10, B2). Reservations and locks are freed. Released
  * output is charged and settles in a batch like any other task, without changing the task's state.
+ *
+ * A part is one Vault's progress: `asked`, `reserved` (it has agreed), `ready` (it has an enclave),
+ * then `released`. A reservation holds privacy budget, and a lock holds the submitter's money.
  */
 import type { Rejection } from '../../core/rejection.ts';
 import type { Policy } from '../../governance/policy.ts';
@@ -47,8 +50,8 @@ export const withoutReservation = (
 };
 
 /**
- * Whether the submitter's side ended the task: by cancelling, by a deadline within the time that
- * slices may take, or by taking a Vault of its own away.
+ * Whether the submitter or its enterprise caused the end: by cancelling, by setting a deadline
+ * shorter than the slices' execution window, or by withdrawing a Vault of its own.
  */
 const isCutShort = (task: TaskRecord, { code }: Rejection, { windows }: Policy, endedBy: string | undefined): boolean =>
   code === 'Cancelled' ||
@@ -72,6 +75,7 @@ export const endTask = (
   const paysForEnclaves = has(draft, 'paidCancellation') && isCutShort(task, rejection, policy, endedBy);
   const charged = task.parts.filter((part) => isReleased(part) || (paysForEnclaves && part.state === 'ready'));
   const charge = task.plan ? failedPrice(policy, charged, task.plan) : 0n;
+  // An unresolved task has reserved nothing. `linkMissed` lets a Vault find the task later.
   const parts = wasResolved(task)
     ? task.parts.map((part) => withoutReservation(draft, task, part, part.state === 'asked' ? 'absent' : 'late'))
     : task.parts.map((part) => linkMissed(draft, task.uid, { ...part, state: part.refusal ? 'refused' : 'absent' }));

@@ -4,6 +4,9 @@
  * and is charged again.
  *
  *   round runs ──outage──> parent waits ──vault.return──> round is repeated
+ *
+ * The parent is the training's own task. Its `outage.missedBy` lists the Vaults that missed the
+ * round, and `outage.away` those of them that are not back yet.
  */
 import type { Rejection } from '../../core/rejection.ts';
 import { isPilot } from '../../governance/pilot.ts';
@@ -36,6 +39,8 @@ export const awaitedVaults = ({ state, spec, training }: TaskRecord): readonly s
  */
 export const isSliceDue = ({ missedBy, parts, spec }: TaskRecord, vault: string): boolean => {
   if (!missedBy || missedBy.includes(vault)) return true;
+  // A `reserved` part has no enclave yet. A Vault that missed the round counts only once it has
+  // one.
   const able = parts.filter(({ vault: name, state }) =>
     state === 'reserved' ? !missedBy.includes(name) : state === 'ready' || state === 'released',
   );
@@ -73,8 +78,8 @@ const silentVaults = (round: TaskRecord): string[] => {
 };
 
 /**
- * Extends a pilot's deadline, so that it can wait out an outage. Only a pilot waits beyond its
- * deadline, because an escrow could be withdrawn meanwhile (K2).
+ * Extends a training's deadline, so that it can wait out an outage. This applies only in a pilot
+ * group, which locks no fees. Elsewhere, the submitter could withdraw its escrow meanwhile (K2).
  */
 export const withTimeToWait = (parent: ParentTask, ctx: RuleContext): ParentTask => {
   if (!has(ctx.state, 'repeatedRounds') || !isPilot(parent)) return parent;

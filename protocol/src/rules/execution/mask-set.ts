@@ -9,6 +9,10 @@
  *
  * Two sums that differ by one Vault would reveal that Vault's output. Therefore only a closed or
  * fixed set can be unmasked, and every later set is a fixed one with the same Vaults.
+ *
+ * A mask is a random vector that hides an output from the aggregator. Pairwise masks cancel in the
+ * sum, whereas removing self masks takes the members' keys. A task's survivors are the Vaults whose
+ * outputs enter the sum.
  */
 import type { Policy } from '../../governance/policy.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
@@ -18,6 +22,9 @@ import type { MaskSet } from '../../task/masked-sums/statements.ts';
 import { survivingParts } from '../../task/task-stages.ts';
 import { fault, type Fault, type RuleContext } from '../common/context.ts';
 
+/**
+ * `own` asks each member for a self mask, and `itemized` for a commitment to each pairwise mask.
+ */
 export const maskTerms = ({ stage, itemized }: MaskSet): MaskTerms => ({
   own: stage !== 'fixed',
   itemized: itemized === true,
@@ -34,9 +41,9 @@ export const canSpare = ({ maskSet, survivors = [], spec }: TaskRecord, count: n
   (maskSet?.stage ?? 'open') === 'open' && survivors.length - count >= spec.coordination.quorum;
 
 /**
- * Whether too few Vaults can collude to unmask an open set. A majority of an open set can remove
- * its self masks, and a later set would then differ by a Vault that added only a share of its
- * noise. So a set is not open if colluders may be that many (B9).
+ * Whether colluding Vaults are too few to unmask an open set (B9). Their number is at most the
+ * quorum minus `honest`, and a majority of the set can remove its self masks. Comparing that sum
+ * with a later set's would expose a Vault that added only a share of its noise.
  */
 const staysMasked = ({ plan, spec, survivors = [] }: TaskRecord): boolean =>
   !plan?.sharedNoise || spec.coordination.quorum - plan.sharedNoise.honest < majorityOf(survivors.length);

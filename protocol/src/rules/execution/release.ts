@@ -2,6 +2,10 @@
  * Applies `slice.release`, a Vault's signed release statement (rules B2, B3, M4, T4). Once it is
  * committed, the budget is spent and the output may leave. No release is accepted after a cancel,
  * after a timeout, or once the survivors are fixed.
+ *
+ * The command's `receipt` is that statement. A part is one Vault's progress in the task.
+ * `isUnreleased` is narrower than "not released": the Vault has reserved budget, and its output is
+ * still expected.
  */
 import type { CommandOf } from '../../log/commands.ts';
 import { type ReleaseStatement } from '../../task/evidence.ts';
@@ -75,8 +79,9 @@ const evidenceFault = (task: TaskRecord, part: ReleasedPart, { evidence }: Relea
     : evidence && fault('EvidenceInvalid', `the evidence of ${part.vault} belongs into the aggregate`);
 
 /**
- * Fixes the survivors: the Vaults whose output enters the aggregate, in the envelope's order. The
- * other Vaults' reservations end (rule M4).
+ * Ends the wait for releases. It records the survivors: the Vaults whose output enters the
+ * aggregate, in the envelope's order. The other Vaults' reservations end (rule M4), and the
+ * aggregator's time begins to run.
  */
 export const fixSurvivors = (draft: Draft, task: DispatchedTask, ctx: RuleContext): DispatchedTask => {
   const fixed = {

@@ -2,6 +2,14 @@
  * Applies `set.report`, in which the aggregator closes a mask set or names the members that failed
  * (rules M3, M4, K10). Masters can't read what members sent, so a report rests on the aggregator's
  * attestation alone. A named Vault therefore loses its pay for the task, but no stake.
+ *
+ * A mask set is the group of slices whose random masks cancel in the sum (`mask-set.ts`). A report
+ * has one of three findings:
+ *
+ * - complete: All masked outputs have arrived, so the set closes.
+ * - uneven: The masks do not cancel. The next set is `itemized`: its members commit to each
+ *   pairwise mask, which shows who disagrees.
+ * - drop: The named members failed. `fixSurvivors` forms a new set from the others.
  */
 import { verifyStatement } from '../../core/statements.ts';
 import type { VaultPart } from '../../task/task-record.ts';

@@ -14,8 +14,8 @@ import { has } from '../common/versions.ts';
 export const partsWithoutPod = ({ parts }: DispatchedTask): readonly VaultPart[] => parts.filter(isReserved);
 
 /**
- * Whether any slice has had an enclave. It reads the states too, because a reader of a wide task
- * may have the other parts only in outline.
+ * Whether any slice has had an enclave. It tests `state` too, because a reader of a task with many
+ * Vaults may have the other Vaults' states without their enclaves (`log/task-leaf.ts`).
  */
 export const hasStarted = ({ parts }: Pick<DispatchedTask, 'parts'>): boolean =>
   parts.some(({ enclave, state }) => enclave !== undefined || state === 'ready' || state === 'released');
@@ -24,8 +24,9 @@ const windowEnd = (task: DispatchedTask, ctx: RuleContext): number =>
   Math.min(slotTime(ctx.time + policyOf(ctx, task.policyVersion).windows.executionMs), task.finalDeadline);
 
 /**
- * A task that has its quorum gives the other slices their grace, but at most half of the time left,
- * so that it can still be aggregated.
+ * Shortens the deadline of a task that has its quorum to a grace period for the other slices. If
+ * that period would reach the final deadline, it is cut to half of the time left, so that the
+ * outputs can still be aggregated.
  */
 export const withTimeToAggregate = (waiting: DispatchedTask, ctx: RuleContext): DispatchedTask => {
   const task = withGrace(waiting, 'dispatched', ctx);

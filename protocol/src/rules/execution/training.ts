@@ -28,7 +28,7 @@ export const parentOf = (state: ReadableState, { spec }: Pick<TaskRecord, 'spec'
   const parent = spec.round && state.get('task', spec.round.of);
   return parent && isParent(parent) && !isTerminal(parent.state) ? parent : undefined;
 };
-/** Returns the uid of the running round. */
+/** Returns the uid of the running round. A round gets its `charge` only when it ends. */
 export const runningRound = ({ training }: ParentTask): string | undefined =>
   training.rounds.find(({ charge }) => charge === undefined)?.uid;
 
@@ -58,7 +58,10 @@ const withTraining = (parent: ParentTask, change: Partial<Training>): ParentTask
   training: { ...parent.training, ...change },
 });
 
-/** A parent passes through the states without their fields, so this type asks for none. */
+/**
+ * `transitioned` normally demands each state's fields, such as a plan. A parent has none of them,
+ * so this wider type demands none.
+ */
 const transitionedParent = transitioned<TaskState>;
 
 const hasModel = ({ training }: ParentTask): boolean =>

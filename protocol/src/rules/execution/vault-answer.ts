@@ -24,7 +24,10 @@ import { featureInactiveFault, has } from '../common/versions.ts';
 
 type AnswerCommand = CommandOf<'vault.answer'>;
 
-/** An answer to a resolved task. The other kinds are for a task that is held (`hold.ts`). */
+/**
+ * An answer to a task that has its plan. The other kinds come earlier, while a task is held until
+ * enough Vaults agree to its question (`hold.ts`).
+ */
 type FinalAnswer = Extract<VaultAnswer['answer'], { kind: 'reserved' | 'refused' }>;
 
 const sameAnswer = (part: VaultPart, answer: FinalAnswer): boolean =>
@@ -99,6 +102,7 @@ export const afterAnswer = (draft: Draft, task: TaskRecord, ctx: RuleContext): v
   const open = task.parts.filter(({ state }) => state === 'asked').length;
   const possible = open + task.parts.filter(isReserved).length;
   if (possible < task.spec.coordination.quorum) {
+    // With this feature, the message does not blame Vaults that still had time to answer.
     const rejection = has(draft, 'pendingVaultsUnnamed')
       ? quorumRejection(task, possible, ['absent'])
       : quorumRejection(task, possible);

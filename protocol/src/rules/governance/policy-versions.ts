@@ -37,6 +37,7 @@ const FEATURE_OF_PARAMETER: Readonly<Record<string, ProtocolFeature>> = {
 };
 
 const nextVersion = ({ state }: Pick<GroupState, 'state'>): number => state.must('meta').policyVersion + 1;
+/** Returns the policy that is staged for the next epoch, or else the one in force. */
 const latestPolicy = (group: GroupState): Policy =>
   group.state.get('policy', String(nextVersion(group)))?.policy ?? policyInForce(group);
 
@@ -64,6 +65,7 @@ const lossLines = (before: Policy, after: Policy, changes: readonly string[], gr
   ];
 };
 
+/** Lists the settings that the change decides. An epoch accepts only one proposal for each. */
 const topicsOf = ({
   set = {},
   allow = [],
@@ -131,8 +133,9 @@ export const policyKind: ProposalKindRules<ChangeOf<'policy'>> = {
 };
 
 /**
- * Activates the next policy, after the closed epoch's rewards were paid under the old one. That
- * epoch's protocol `version` shapes the record, so that its release can replay the block (X4).
+ * Activates the next policy, after the closed epoch's rewards were paid under the old one.
+ * `version` is the protocol version of that closed epoch. It decides which fields the record gets,
+ * so that a build of that version can replay the block (X4).
  */
 export const adoptPolicy = (draft: Draft, { genesis }: Pick<GroupState, 'genesis'>, version: number): void => {
   const policyVersion = nextVersion({ state: draft });

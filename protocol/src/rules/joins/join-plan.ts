@@ -1,4 +1,9 @@
-/** Checks the Vaults that a task names against the sides of its join (rules J1, S4). */
+/**
+ * Checks the Vaults that a task names against the sides of its join (rules J1, S4).
+ *
+ * A join matches people across Vaults by an identifier, such as an e-mail address. A side is one
+ * input of the join: the tables that some of its Vaults read. A side's first table is its domain.
+ */
 import type { Catalogue } from '../../catalogue/catalogue.ts';
 import { identifiersOf } from '../../catalogue/identifiers.ts';
 import { unapprovedSides } from '../../catalogue/joined-tables.ts';

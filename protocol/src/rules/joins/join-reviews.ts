@@ -2,6 +2,10 @@
  * The replay of a join (rules J4, H3). The joiner keeps no rows, so every slice is replayed, and
  * those reviewers hand their rows to a fresh joiner. A reviewer whose replay has matched therefore
  * stays until the join's own review has ended.
+ *
+ * The joiner is the enclave that matches the Vaults' rows. In the join's review, `enterprise` ran
+ * the challenged joiner, and `host` runs the replay. The findings ReviewLapsed and ReleaseDiffers
+ * (another software release replayed it) blame nobody.
  */
 import { isRunning, JOIN, type Review, type ReviewFinding } from '../../task/challenge.ts';
 import { attestedProgramDigest } from '../../task/join.ts';

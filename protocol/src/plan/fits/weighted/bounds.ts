@@ -7,7 +7,9 @@
  * budget grow, they widen until they fit everybody within the columns' declared ranges. So the
  * weights fade first, and then the noise.
  *
- * A person's leverage is |z|^2, where z is their whitened row (basis.ts).
+ * A person's leverage is |z|^2, where z is their whitened row (basis.ts). The label is the outcome
+ * to predict. A row holds it as 0..`label.most`, and `labelCentre` is its mean on a scale from 0
+ * to 1. So for a yes-or-no label, `labelCentre` is the share of the people with yes.
  */
 import type { PlanTraining } from '../../models/plan.ts';
 import { clamp } from '../estimator.ts';
@@ -34,7 +36,11 @@ export interface FitSize {
   readonly nonzero?: NonzeroLabels | undefined;
 }
 
-/** The variance of all residuals together, over the square of one person's largest. */
+/**
+ * Estimates the variance of the sum of all residuals, divided by the square of the largest residual
+ * that one person can add. For example, 1,000 people whose residuals are clipped at 2.5 standard
+ * deviations give 1000 / 2.5^2 = 160.
+ */
 const effectiveSampleSize = (training: PlanTraining, scales: ColumnScales, { people, nonzero }: FitSize): number => {
   if (nonzero) return nonzero.count / (SPARSE_LABEL.limitRatio * SPARSE_LABEL.limitRatio);
   const mean = labelCentre(scales);
@@ -51,9 +57,11 @@ export const boundMultiplier = (training: PlanTraining, scales: ColumnScales, si
   const noiseVariance = size.noise * size.noise * coefficientCount(training);
   const noiseOverSampling = noiseVariance / effectiveSampleSize(training, scales, size);
   const affordable = Math.max(1, Math.sqrt(BOUNDS.noiseShare / noiseOverSampling));
-  // No bound fits everybody's expected events, so there the noise must fade along with the weights.
+  // Cox and Poisson models expect arbitrarily many events, so no bound fits everybody. They widen
+  // only by the root, so that the noise shrinks while the weights approach 1.
   const multiplier = training.kind === 'cox' || training.kind === 'poisson' ? Math.sqrt(affordable) : affordable;
-  // For a numeric label it applies twice: to the weights, and to the limit of the residuals.
+  // A numeric label gets the root, because the factor widens both the bounds and the residual
+  // limit.
   return hasNumericLabel(training) ? Math.sqrt(multiplier) : multiplier;
 };
 
@@ -101,7 +109,10 @@ const usualPerson = (training: PlanTraining, model: WeightedModel): UsualPerson 
   return usualPoissonPerson(training, model);
 };
 
-/** An eigenvalue of the last Hessian over its noise, if that Hessian took the round's budget. */
+/**
+ * Predicts the ratio of an eigenvalue of the last round's Hessian to its noise, supposing that the
+ * Hessian got that round's whole budget.
+ */
 export const hessianSignalToNoise = (
   training: PlanTraining,
   model: WeightedModel,
@@ -155,6 +166,7 @@ export const hasUnitWeights = (training: PlanTraining, model: WeightedModel): bo
 const hessianShareOf = (coefficients: number, noiseToSignal: number, roundsLeft: number): number => {
   const { least, most, spectralNorm, leastSignalToNoise, earlyFactor } = HESSIAN_SHARE;
   const forManyTerms = spectralNorm * Math.sqrt(coefficients) * noiseToSignal;
+  // Noise falls with the root of the share, so the wanted signal-to-noise ratio gives that root.
   const rootForFewTerms = (leastSignalToNoise * noiseToSignal * (coefficients + 1)) / coefficients;
   const needed = Math.max(forManyTerms, rootForFewTerms * rootForFewTerms);
   return clamp(roundsLeft > 1 ? earlyFactor * needed : needed, least, most);
@@ -175,7 +187,11 @@ const normsToFit = (training: PlanTraining, model: WeightedModel, size: FitSize,
   };
 };
 
-/** Returns the model with the bounds of gradient and Hessian for the next round. */
+/**
+ * Returns the model with the bounds of gradient and Hessian for the next round. Each norm is
+ * divided by the root of its budget share. A person with exactly these norms then has (gradient /
+ * gradientBound)^2 + (hessian / hessianBound)^2 = 1, the most that anybody may add.
+ */
 export const withBounds = (
   training: PlanTraining,
   model: WeightedModel,

@@ -2,6 +2,9 @@
  * The design matrix of a weighted fit. A person's row x holds 1 for the intercept, the standardized
  * features, and the products of those that interact. The time of a Cox or Poisson model is the
  * plan's last feature, and is no term.
+ *
+ * For example, features a and b that interact give x = [1, a, b, a * b]. Each entry is a term. A
+ * raw feature is an integer from 0 to its `most`, and an indicator is a feature with `most` = 1.
  */
 import type { FeatureRow, PlanTraining } from '../../models/plan.ts';
 import { TRENDS } from '../baseline.ts';
@@ -12,7 +15,7 @@ import type { Scratch } from '../../person-guard.ts';
 export const featureCount = ({ features, weighted }: PlanTraining): number =>
   weighted!.hasTime ? features.length - 1 : features.length;
 
-/** For each entry of x, the features whose product it is. */
+/** Lists the features that each term multiplies: [[], [0], [1], [0, 1]] in the example above. */
 export const factorsOfTerms = (training: PlanTraining): readonly (readonly number[])[] => [
   [],
   ...training.features.slice(0, featureCount(training)).map((_, i) => [i]),

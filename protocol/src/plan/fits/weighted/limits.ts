@@ -1,6 +1,10 @@
 /**
  * Chooses the limit at which a numeric label's residuals are clipped (Huber 1964). A linear model
  * measures residuals in the label's scale, and a Poisson model in units of its mean.
+ *
+ * The label is the outcome to predict. `labelCentre` and `labelScale` are its mean and standard
+ * deviation, as fractions of its range. A label is sparse if it is mostly zero, and otherwise
+ * dense. `multiplier` is at least 1, and widens the limits where the noise allows it (bounds.ts).
  */
 import type { PlanTraining } from '../../models/plan.ts';
 import { clamp, type Measured } from '../estimator.ts';
@@ -17,6 +21,7 @@ import type { WeightedModel } from './model.ts';
 import type { NonzeroLabels } from './sparse-label.ts';
 import { DEVIATION_RATIO, EXPOSURE_DEVIATIONS, RESIDUAL_LIMIT, SPARSE_LABEL } from './tuning.ts';
 
+/** The size of a typical residual, and the size at which residuals are clipped. */
 type ResidualLimits = Pick<WeightedModel, 'residualSize' | 'residualLimit'>;
 
 /** The unit of the residuals, as a part of the label's range. */
@@ -29,6 +34,7 @@ const widestLimit = (training: PlanTraining, scales: ColumnScales): number => 2 
 /** The standard deviation that chance alone gives a residual. */
 const leastDeviation = (training: PlanTraining, scales: ColumnScales): number => {
   const mean = labelCentre(scales);
+  // A Poisson count with the mean m = mean * most deviates by sqrt(m), or 1 / sqrt(m) of its mean.
   if (training.kind === 'poisson') return Math.sqrt(1 / mean / training.label!.most);
   if (training.kind === 'ols') return hasNumericLabel(training) ? 0 : 1;
   return Math.sqrt(mean);
@@ -102,7 +108,10 @@ const residualMeansOf = ({ values, noise }: Measured, people: number): ResidualM
   return { within, above, below, noiseStdDev: noise / people };
 };
 
-/** The zeros must not narrow the limit. It doubles while it clearly clips anybody. */
+/**
+ * Doubles a sparse label's limit if the share of clipped people stands out from the noise. The
+ * limit never shrinks, because the many zeros would pull it below the other values.
+ */
 const nextSparseLimit = (
   training: PlanTraining,
   model: WeightedModel,

@@ -11,14 +11,17 @@ import type { Vector } from '../symmetric.ts';
 import { coefficientCount, labelCentre, termCount, timeSteps, type ColumnScales } from './design.ts';
 
 export interface WeightedModel extends ColumnScales, Baseline {
-  /** One for each entry of x, and then for each trend. */
+  /** One for each entry of x, and then for each trend of a Cox model's baseline hazard. */
   readonly coefficients: Vector;
   /** The rows of a lower triangle. It turns x into z, whose entries are about uncorrelated. */
   readonly basis: Vector;
   /** A person's gradient and Hessian, each over its bound, together have a norm of at most 1. */
   readonly gradientBound: number;
   readonly hessianBound: number;
-  /** The size and the limit of a usual person's residual, in the unit of its family. */
+  /**
+   * The size of a typical residual, and the size at which residuals are clipped. A linear model
+   * measures both in the label's scale, and a Poisson model in units of the label's mean.
+   */
   readonly residualSize: number;
   readonly residualLimit: number;
   /** The longest exposure that a Poisson model counts in full, as a part of the range. */

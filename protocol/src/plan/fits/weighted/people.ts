@@ -26,7 +26,7 @@ interface Outcome {
   /** The residual of a plain fit, which neither clips nor censors early. */
   readonly plainResidual: number;
   readonly curvature: number;
-  /** The part of the person's time that counts. */
+  /** The fraction of the person's time that is left after the exposure limit or early censoring. */
   readonly timeKept: number;
   /** The residual before it was clipped, over its limit. */
   readonly relativeResidual: number;
@@ -40,7 +40,10 @@ type OutcomeReader = (row: FeatureRow, predictor: number, leverage: number) => O
 /** A kind of regression. It prepares once per round, and its reader runs for each person. */
 type Family = (training: PlanTraining, model: WeightedModel, isLastRound: boolean, scratch: Scratch) => OutcomeReader;
 
-/** The norm of the unweighted vector of a person with this residual and curvature. */
+/**
+ * Returns the norm of a person's unweighted vector: the gradient and the Hessian, each divided by
+ * its bound. Their own norms are |residual| |z| and curvature |z|^2. A result above 1 is too long.
+ */
 const normOf = (model: WeightedModel, leverage: number, residual: number, curvature: number): number => {
   const gradientPart = residual / model.gradientBound;
   const hessianPart = (curvature * leverage) / model.hessianBound;
@@ -104,7 +107,7 @@ const poisson: Family = (training, model, isLastRound) => {
   const eventUnit = 1 / label!.most / labelCentre(model);
   const greatestLabel = label!.most * eventUnit;
   const usualTime = weighted!.hasTime ? exposureCentre(model) : 1;
-  // The limit grows with the expected events, and is `residualLimit` where the mean is expected.
+  // The limit grows with the expected events. It is `residualLimit` at 1, the label's mean.
   const limitAt = (expected: number): number =>
     Math.max((residualLimit * (1 + expected)) / 2, SPARE_EVENTS * eventUnit);
   return (row, predictor, leverage) => {
@@ -128,7 +131,9 @@ const poisson: Family = (training, model, isLastRound) => {
   };
 };
 
-/** The weight leaves a person room for so many expected events. */
+/**
+ * A Cox model lowers a person's weight rather than censor them before this many expected events.
+ */
 const LEAST_EXPECTED = 1;
 
 /**
@@ -188,7 +193,7 @@ export interface Person {
   readonly x: Float64Array;
   /** In a Cox model, it ends with the means of the trends over the person's expected events. */
   readonly z: Float64Array;
-  /** With the weight. */
+  /** The person's gradient, already multiplied by their weight. */
   readonly gradient: Float64Array;
   readonly outcome: Outcome;
   /** It is 0 for a person with a NULL, and otherwise 1. */

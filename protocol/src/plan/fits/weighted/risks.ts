@@ -70,7 +70,10 @@ const greatestDifference = (training: PlanTraining, { centres, scales, coefficie
   return clamp(logOddsChange / 4, LEAST_DIFFERENCE, 1);
 };
 
-/** The squares only add a little to the variance, so they leave the budget to the others. */
+/**
+ * Scales the squared differences down. They add little to the estimated variance, so they can take
+ * more noise and leave more of the budget to the other sums.
+ */
 const SQUARE_WEIGHT = 0.5;
 
 /** The indices of the four sums in `riskSegment`. */
@@ -87,6 +90,7 @@ export const riskSegment: SegmentMaker = (training, share) =>
     const exposed = riskPredictor(training, model, 1, scratch);
     const unit = greatestDifference(training, model);
     return {
+      // Risk and complement add at most 1 to the squared norm, and so does the scaled difference.
       norm: Math.sqrt(2 + SQUARE_WEIGHT * SQUARE_WEIGHT),
       write: (row, into) => {
         const complete = completeness(training, row);
@@ -100,7 +104,7 @@ export const riskSegment: SegmentMaker = (training, share) =>
     };
   });
 
-/** The slope of the risk is long and hardly matters, beside that of the difference. */
+/** Scales the risk's slope down, since it is longer than the difference's and matters less. */
 const RISK_SLOPE_WEIGHT = 0.3;
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Says which sums each round of a weighted fit measures, and how rounds and sums share the privacy
- * budget. Rounds count from 0. All shares have the evidence that tuning.ts names.
+ * budget. Rounds count from 0. The shares were tuned on the data sets that tuning.ts names.
  */
 import { range } from '../../models/fixed-point.ts';
 import type { PlanTraining } from '../../models/plan.ts';
@@ -51,6 +51,16 @@ const EARLY_RESIDUAL_SHARE = 0.2;
 export const lastRoundNoise = (countNoise: number): number =>
   countNoise * Math.sqrt((BUDGET.centres * COUNT_SHARE) / BUDGET.last);
 
+/**
+ * Each kind of sum is a segment of a round's vector:
+ * - `counts`, `centres`, `spreads`: the number of people, and each column's mean and deviation;
+ * - `table`: a Cox model's events and censored people over time;
+ * - `newton`: the gradient and the Hessian;
+ * - `residuals`, `magnitudes`: the sizes of residuals and labels, which set the clipping limit;
+ * - `meat`, `trace`: squared gradients, for the standard errors;
+ * - `removed`, `tails`, `lostGradient`: signs that weights and limits have biased the fit;
+ * - `risks`, `riskSlopes`: a logistic model's adjusted risk difference and ratio.
+ */
 const SEGMENTS = {
   counts: countSegment,
   centres: centreSegment,
@@ -79,7 +89,7 @@ export const isLastRound = ({ rounds }: PlanTraining, round: number): boolean =>
 export const hasAuc = (training: PlanTraining, round: number): boolean =>
   training.kind === 'logit' && isLastRound(training, round);
 
-/** The variance of a yes-or-no outcome follows from its model, and any other must be measured. */
+/** Whether the outcome's variance must be measured. In other models it follows from the mean. */
 const hasDispersion = ({ kind }: PlanTraining): boolean => kind === 'ols' || kind === 'poisson';
 
 const isRevised = ({ weighted }: PlanTraining): boolean => weighted!.revision !== undefined;

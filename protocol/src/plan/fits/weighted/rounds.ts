@@ -52,11 +52,15 @@ const labelCounts = ({ values }: Measured): { no: number; yes: number } => ({
   yes: clamp(values[1]!, 0, MAX_COUNT),
 });
 
+/**
+ * Reads the number of people from the first round's counts, and predicts the last round's noise.
+ */
 export const fitSizeOf = (counts: Measured): FitSize => ({
   people: clamp(counts.values[0]! + counts.values[1]!, 1, MAX_COUNT),
   noise: lastRoundNoise(counts.noise),
 });
 
+/** Like `fitSizeOf`, but also describes the nonzero labels if the label is mostly zero. */
 export const sizeWithLabels = (training: PlanTraining, { counts, magnitudes }: WeightedSums): FitSize => {
   const size = fitSizeOf(counts!);
   return { ...size, nonzero: magnitudes && nonzeroLabelsOf(training, size.people, magnitudes) };
@@ -65,6 +69,7 @@ export const sizeWithLabels = (training: PlanTraining, { counts, magnitudes }: W
 /** The model after the first round. Only its centres, scales and intercept are measured. */
 const centredModel = (training: PlanTraining, { counts, centres }: WeightedSums): WeightedModel => {
   const columnScales = firstScales(training, fitSizeOf(counts!).people, labelCounts(counts!).yes, centres!);
+  // `baseLogOdds` is in fixed point, where `ONE` stands for 1.
   const intercept = training.kind === 'logit' ? baseLogOdds(columnScales) / ONE : 0;
   return {
     ...columnScales,

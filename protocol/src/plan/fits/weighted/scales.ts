@@ -59,7 +59,7 @@ export const centreSegment = (training: PlanTraining, share: number): RealSegmen
   }));
 };
 
-/** A row tells values apart down to a tenth of this. */
+/** A fraction of a column's range. It is ten times the smallest difference that a row can hold. */
 const LEAST_SCALE = 0.000_01;
 
 /** A centre keeps one deviation of noise from the ends of its range, but no more than this. */
@@ -70,8 +70,9 @@ const valueInDirection = (across: number, height: number): number =>
   (1 + across / Math.sqrt(across * across + height * height)) / 2;
 
 /**
- * The circle's estimate lies between the true mean and the nearer end of the range. So the noised
- * mean moves one deviation towards that end, but not beyond the circle's estimate.
+ * Combines two estimates of a centre: the noised mean, and the value in the direction of the mean
+ * point on the half circle. The latter lies between the true mean and the nearer end of the range.
+ * So the noised mean moves one deviation towards that end, but not beyond the circle's estimate.
  */
 const combinedCentre = (mean: number, circleEstimate: number, noiseStdDev: number): number => {
   if (circleEstimate < 0.5) return clamp(mean - noiseStdDev, circleEstimate, 0.5);
@@ -108,12 +109,12 @@ export const firstScales = (training: PlanTraining, people: number, yes: number,
 const numericColumnsOf = (training: PlanTraining): Column[] =>
   columnsOf(training).filter(({ most, weight }) => most > 1 && weight > 0);
 
-/** A number seldom has more than this part of the greatest deviation. */
+/** A numeric column's deviation seldom exceeds this fraction of its scale from `firstScales`. */
 const USUAL_SPREAD = 0.5;
 /** The clipping norm has room for this many columns more than there are. */
 const SPARE_COLUMNS = 2;
 
-/** Sums each number's distance above its centre, and below it. */
+/** Sums each numeric column's distances above its centre, and separately those below it. */
 export const spreadSegment = (training: PlanTraining, share: number): RealSegment => {
   const numericColumns = numericColumnsOf(training);
   return realSegment(2 * (training.features.length + 1), share, (parameters) => {

@@ -4,6 +4,10 @@
  *
  * Gradient, Hessian and steps are in the model's basis. Their entry 0 is the intercept's, so
  * `hessian[0][0]` is the total weight of all people.
+ *
+ * A "step" is a vector in that basis, and "changes" are the same move in the model's coefficients.
+ * For a term that indicates a category, `indicatorStep` is how far the standardized term moves from
+ * no to yes. So a change times `indicatorStep` moves that category's linear predictor.
  */
 import type { PlanTraining } from '../../models/plan.ts';
 import { clamp, type Measured } from '../estimator.ts';
@@ -56,12 +60,17 @@ const limitedForCategory = (change: number, indicatorStep: number, noiseStdDev: 
   return clamp(change, -limit, limit);
 };
 
+/** Shortens a step whose root mean square change of the linear predictors exceeds the radius. */
 const withinTrustRegion = (hessian: Symmetric, step: Vector): Vector => {
   const length = Math.sqrt(quadraticForm(hessian, step) / hessian[0]![0]!);
   return step.map((value) => (value * DAMPING.trustRadius) / Math.max(length, DAMPING.trustRadius));
 };
 
-/** Spreading the linear predictors changes the mean prediction. The intercept takes that back. */
+/**
+ * A step that spreads the people's linear predictors also shifts their mean prediction, because the
+ * link is not linear. This corrects the intercept for that shift. `mean` and `variance` describe
+ * the step's change of the predictors.
+ */
 const withCorrectedIntercept = (
   { kind }: PlanTraining,
   model: WeightedModel,
@@ -81,7 +90,10 @@ const withCorrectedIntercept = (
   return step.with(0, step[0]! - (0.5 - risk) * variance).map((value) => value / unexplained);
 };
 
-/** Averages the noise of several rounds once the model stands still (James and Stein 1961). */
+/**
+ * Returns the factor that shortens a step whose gradient is mostly noise (James and Stein 1961).
+ * Once the model has converged, shorter steps average the noise of several rounds.
+ */
 const shrinkageOf = ({ values, noise }: Measured): number => {
   const noiseShare = ((values.length - 2) * noise * noise) / inner(values, values);
   return clamp(1 - noiseShare, DAMPING.leastShrinkage, 1);

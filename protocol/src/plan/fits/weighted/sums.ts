@@ -1,7 +1,15 @@
 /**
- * The sums over people in a weighted fit's later rounds. Each is a segment of the round's vector,
- * and is clipped to its own bound, under any model. Conditions on a person, such as `complete`, are
- * factors of 0 or 1, so that everybody takes the same steps.
+ * The sums over people in the later rounds of a weighted fit, a regression that gives unusual
+ * people less weight. Each sum is a segment of the round's vector. A person's contribution is
+ * clipped to the segment's own bound, whatever the model is.
+ *
+ * - x is a person's row of the design matrix: 1, the standardized features, and their interactions.
+ * - z is x after whitening, which makes its entries about uncorrelated (basis.ts).
+ * - The trends are two functions of time that a Cox model fits too. Their means end z.
+ * - A triangle is the upper half of a symmetric matrix, row by row. Entries off the diagonal stand
+ *   for two, and are multiplied by sqrt(2) so that the triangle has the matrix's norm.
+ * - `complete` is 0 for a person with a NULL, and otherwise 1. Conditions on a person are factors
+ *   and not branches, so that everybody takes the same steps.
  */
 import { aucOf } from '../../models/auc.ts';
 import { ONE } from '../../models/fixed-point.ts';
@@ -75,10 +83,16 @@ export const splitNewton = (
   gradient: scaled({ values: values.slice(-model.coefficients.length), noise }, model.gradientBound),
 });
 
-/** Under a bound of more than so many usual residuals, a usual square would round to zero. */
+/**
+ * In the meat, a gradient's norm is capped at this many typical residuals. Contributions are scaled
+ * to integers by their bound, so a wider bound would round a typical squared gradient to zero.
+ */
 const MEAT_RESIDUALS = 500;
 
-/** The "meat" is the middle of the sandwich estimator of the covariance (White 1980). */
+/**
+ * Returns the bound on one person's contribution to the "meat", which is the middle matrix in the
+ * sandwich estimator of the covariance (White 1980).
+ */
 export const meatBound = ({ gradientBound, residualSize }: WeightedModel): number => {
   const norm = Math.min(gradientBound, MEAT_RESIDUALS * residualSize);
   return norm * norm;
@@ -96,15 +110,19 @@ export const traceSegment = sumOverPeople({
   write: ({ gradient }, model, into) => into.fill(inner(gradient, gradient) / meatBound(model)),
 });
 
-/** Sums the part of each person that the weight and early censoring take away. */
+/**
+ * Counts how many people the fit loses to weights and to shortened follow-up times. For example, a
+ * person with the weight 0.8, of whose time half is kept, adds 1 - 0.8 * 0.5 = 0.6.
+ */
 export const removedSegment = sumOverPeople({
   length: () => 1,
   write: ({ outcome, complete }, _, into) => into.fill(complete * (1 - outcome.weight * outcome.timeKept)),
 });
 
 /**
- * The plain gradient minus the weighted one. The inverse Hessian turns its sum into each term's
- * distance from the plain fit. A person's part is clipped, so the sum tends to understate that.
+ * Sums the gradient of a plain, unweighted fit minus the weighted gradient. The inverse Hessian
+ * turns this sum into each coefficient's distance from the plain fit. Contributions are clipped, so
+ * the sum tends to understate that distance.
  */
 export const lostGradientSegment: SegmentMaker = (training, share, isLastRound) =>
   realSegment(termCount(training), share, (parameters, scratch) => {
@@ -119,7 +137,10 @@ export const lostGradientSegment: SegmentMaker = (training, share, isLastRound) 
     };
   });
 
-/** The sizes of the residuals within their limit, and the people above and below it. */
+/**
+ * Sums the absolute residuals that are not clipped, and counts the people who are clipped from
+ * above and from below. `relativeResidual` is the residual divided by its clipping limit.
+ */
 export const residualSegment = sumOverPeople({
   length: () => 3,
   write: ({ outcome: { relativeResidual }, complete }, _, into) => {
@@ -129,7 +150,7 @@ export const residualSegment = sumOverPeople({
   },
 });
 
-/** A number lies in its tail if it is so many scales from its centre. */
+/** A value lies in a tail if it is more than this many standard deviations from the centre. */
 const TAIL_SCALES = 2.5;
 
 /** For each numeric feature, the people in its upper tail minus those in its lower one. */
@@ -141,7 +162,9 @@ export const tailSegment: SegmentMaker = (training, share) =>
       write: (row, into) => {
         const x = termsOf(row);
         for (let i = 0; i < into.length; i++) {
+          // x[0] is the intercept, so feature i is x[1 + i].
           const side = Number(x[1 + i]! > TAIL_SCALES) - Number(x[1 + i]! < -TAIL_SCALES);
+          // `most` is the feature's greatest value, which is 1 for a yes-or-no feature.
           const isNumeric = Number(training.features[i]!.most > 1);
           into[i] = completeness(training, row) * isNumeric * side;
         }
@@ -149,6 +172,10 @@ export const tailSegment: SegmentMaker = (training, share) =>
     };
   });
 
+/**
+ * Measures the area under the ROC curve. A person's score is their linear predictor, which `aucOf`
+ * takes in fixed point, where `ONE` stands for 1.
+ */
 export const aucMeasurement = (training: PlanTraining): QualityMeasurement =>
   aucOf((_, parameters, scratch) => {
     const model = decodeModel(training, parameters);
