@@ -117,6 +117,7 @@ def _clipped(cell: Any) -> Any:
 
 
 def _is_biased(cell: Any) -> bool:
+    # Despite its name, the JSON field "noiseOnly" means that the number may be biased.
     return isinstance(cell, dict) and "noiseOnly" in cell
 
 

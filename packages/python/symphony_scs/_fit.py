@@ -47,6 +47,7 @@ class Fit:
 
     def may_be_biased(self) -> "pd.Series[bool]":
         """For each term, whether the plain fit's coefficient may lie outside its interval."""
+        # Despite its name, the JSON field "noiseOnly" means that the number may be biased.
         return pd.Series({one["term"]: "noiseOnly" in one for one in self.json["coefficients"]}, dtype=bool)
 
     @property

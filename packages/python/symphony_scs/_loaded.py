@@ -101,7 +101,8 @@ class Loaded:
                 self.close()
                 raise
             except ScsError as error:
-                # The error holds on to the trial, which its caller may never have stored.
+                # Stop a plugin that this call started. The error's traceback keeps the trial alive,
+                # and a caller that never stored the trial could not close it.
                 if self._running is not before:
                     self.close()
                 raise error_of(error.code, frames.named(error.message), error.position) from None

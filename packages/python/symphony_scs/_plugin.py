@@ -68,7 +68,7 @@ class Plugin:
         self._forwarding = threading.Thread(target=_forward, args=(errors, self._last_errors), daemon=True)
         self._forwarding.start()
         try:
-            # In a session of its own it outlives Ctrl-C, and so does its count of what was spent.
+            # A new session keeps Ctrl-C from ending the plugin, which counts all that was spent.
             process = subprocess.Popen(
                 command,
                 stdin=subprocess.PIPE,

@@ -84,6 +84,7 @@ export class FreshProcesses {
     this.#process?.stop();
     await next;
   }
+  /** Whether `leave` stopped the current process. Its exit code then counts as no failure. */
   #left = false;
 
   /** Runs until `signal` aborts or a child fails. Returns the exit code for this program. */

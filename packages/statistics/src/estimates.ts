@@ -1,8 +1,15 @@
-/** The library's estimates, of single numbers and of fits. */
+/**
+ * The types in which the library returns single numbers and fitted models. Each number has random
+ * noise for privacy, so it comes with a confidence interval. A model predicts one column, its
+ * label, from other columns, its features.
+ */
 
-/** The facts about a noised number that only `kubectl symphony try` knows. */
+/**
+ * Compares a noised number with the truth. Only `kubectl symphony try` knows these facts, because
+ * it reads local records. Each of its runs asks the same question with new noise.
+ */
 export interface TrialFacts {
-  /** The number that plain SQL gives. Null if that is NULL, or has no such row. */
+  /** The number that plain SQL gives. Null if plain SQL gives NULL, or has no such row. */
   readonly truth: number | null;
   /** The root of the mean squared error over the runs. */
   readonly typicalError?: number;
@@ -19,15 +26,22 @@ export interface Estimate extends Partial<TrialFacts> {
   readonly high: number;
   /** Present if the interval can't tell the number from zero. */
   readonly mostlyNoise?: true;
-  /** Present if the number may be biased. The notes say why, and SQL widens or opens that side. */
+  /**
+   * Present if the number may be biased. Despite its name, which the released JSON fixes, it is
+   * unrelated to `mostlyNoise`. The notes give the cause. In an answer to SQL, the interval is
+   * wider or open on the side of the bias.
+   */
   readonly noiseOnly?: true;
-  /** Where a side is open for that reason, the interval that holds if there is no bias. */
+  /** The interval that holds without any bias. Present if a possible bias has opened an end. */
   readonly unbiased?: { readonly low: number; readonly high: number };
-  /** The number with each person cut to the column's `bound`. Its interval rests on no model. */
+  /**
+   * The number with each person counted only up to the column's contribution bound. Unlike `value`,
+   * it adds no estimate of the part beyond that bound, so its interval rests on no model.
+   */
   readonly clipped?: { readonly value: number; readonly low: number; readonly high: number };
 }
 
-/** Its interval, standard error and p-value hold both sampling and noise. */
+/** A regression's coefficient. Its interval, standard error and p cover sampling and noise. */
 export interface Coefficient extends Estimate {
   /** Such as '(intercept)', 'age' or 'sex[M]'. */
   readonly term: string;
@@ -41,7 +55,7 @@ export interface Coefficient extends Estimate {
   readonly rateRatio?: Estimate;
 }
 
-/** Wald's test that all terms of a listed column, or of an interaction, are zero. */
+/** Wald's test that all terms of a categorical column, or of an interaction, are zero. */
 export interface JointTest {
   /** Such as 'ward' or 'treated:sex'. */
   readonly of: string;
@@ -64,26 +78,36 @@ export interface AdjustedRisks {
   readonly p: number;
 }
 
-/** The ways in which a regression departs from a plain one. Shares lie between 0 and 1. */
+/**
+ * The ways in which a private regression departs from a plain one. To limit one person's influence,
+ * it gives unusual people less weight and clips large residuals. Shares lie between 0 and 1.
+ */
 export interface Weighting {
   /** The share of all weight that people with unusual features lost. */
   readonly removed: Estimate;
   /** The features with a long tail on one side. */
   readonly skewed: readonly string[];
-  /** The limit of a usual person's residual, in the label's unit, and the share beyond theirs. */
+  /**
+   * `limit` is the size at which a typical person's residual is clipped, in the label's unit.
+   * Limits can differ between people. `clipped` is the share of people beyond their own limit.
+   */
   readonly residuals?: { readonly limit: number; readonly clipped: Estimate };
-  /** A longer exposure counts as this long, and its events in proportion. */
+  /** A Poisson model cuts a longer time at risk to this length, and its events in proportion. */
   readonly longestExposure?: number;
 }
 
 export interface SurvivalCurve {
-  /** The value of the column `by`, or null without one. */
+  /** The curve's value of the grouping column `by`. Null if the fit has no groups. */
   readonly group: string | null;
   readonly people: Estimate;
   readonly events: Estimate;
   /** Its value is infinite if the curve stays above one half. */
   readonly median: Estimate;
-  /** Over the first curve that has one, until noise hides those at risk in one of the two. */
+  /**
+   * This group's hazard divided by that of the reference group, which is the first curve with this
+   * field. It covers the time up to `until`, after which noise hides the people at risk in one of
+   * the two groups. Only groups whose events stand out from the noise are compared.
+   */
   readonly hazardRatio?: Estimate & { readonly until: number };
   /** The same ratio until the time `split`, and after it. Proportional hazards make them equal. */
   readonly hazardRatioByPeriod?: { readonly split: number; readonly early: Estimate; readonly late: Estimate };
@@ -97,7 +121,10 @@ export interface SurvivalCurve {
   })[];
 }
 
-/** A linear discriminant across Vaults. Its intervals cover noise alone. */
+/**
+ * A linear discriminant across Vaults, which scores how much a person resembles the labelled
+ * people. Its intervals cover noise, but no sampling error.
+ */
 export interface Lookalike {
   /** The people whose label is true. */
   readonly labelled: Estimate;
@@ -114,7 +141,7 @@ export interface FitStatistics {
   readonly trusted: boolean;
   /** The reasons not to trust the fit, each with what to change. */
   readonly problems: readonly string[];
-  /** Null if they were too few. */
+  /** The number of people in the fit. Null if they were too few to show. */
   readonly people: Estimate | null;
   /** The people who were left out for a NULL. */
   readonly incomplete: Estimate | null;
@@ -132,7 +159,7 @@ export interface FitStatistics {
   readonly lookalike?: Lookalike;
   readonly curves: readonly SurvivalCurve[];
   readonly logRank?: { readonly chiSquare: number; readonly degreesOfFreedom: number; readonly p: number };
-  /** It is measured on the people to whom the model was fitted. */
+  /** The area under the ROC curve, measured on the people to whom the model was fitted. */
   readonly auc?: Estimate;
   /** The content of the model's file. */
   readonly model?: object;

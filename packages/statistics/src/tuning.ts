@@ -1,13 +1,25 @@
 /**
  * The estimator's tuned constants. Privacy depends on none of them. Each group names its evidence,
  * and `node tools/bench/main.ts NAME` runs such a benchmark.
+ *
+ * A question takes up to two Tasks. The first buys a noised histogram of people's norms, from which
+ * the client chooses a bound. The second adds up the sums under that bound. The comments say:
+ *
+ *   cell        one group of GROUP BY; it is suppressed if it has too few people
+ *   norm        the L2 norm of all that one person adds to the cells of a sum
+ *   amount      the total of all people's norms
+ *   bound       the largest norm that counts in full; heavier people are clipped to it
+ *   loss        the part of a sum that clipping removes, which the client estimates and adds back
+ *   deviation   the standard deviation of the noise
+ *   visible     a bin of the histogram that stands out from the noise
+ *   target      the relative error that a question pays for
  */
 
 /** The first Task. Evidence: sql-coverage. Its share gives the answer 12 % more noise. */
 export const BOUND_SEARCH = {
   /** Its part of a question's budget. */
   share: 0.2,
-  /** A histogram that chooses no shown sum's bound gets less. */
+  /** The histograms' relative budgets. A `side` histogram chooses no bound of a shown sum. */
   weights: { main: 10, side: 1 },
   /** A stored histogram is used up to this many times the noise of a new one. */
   staleNoise: 2,
@@ -29,13 +41,16 @@ export const BOUND_CHOICE = {
 
 /** A table's `maxRows` as a bound. Evidence: tools/bench/sql/row-limits.ts. */
 export const ROW_LIMIT = {
-  /** It bounds a count if the question's budget then gives this error or less. */
+  /** The row limit becomes a count's bound if the relative error is then at most this. */
   affordable: 0.2,
-  /** It replaces any bound that it exceeds by this factor at most, or a count's guessed one. */
+  /**
+   * The row limit replaces a bound that it exceeds by at most this factor. `guessed` applies to a
+   * count whose histogram has no visible bin.
+   */
   near: { found: 1.5, guessed: 4 },
   /** An answer warns if the limit is this many times its bound. */
   far: 4,
-  /** People are clearly beyond it if their count has so many deviations. */
+  /** People clearly exceed the row limit if their noised count is above so many deviations. */
   exceeded: 4,
 };
 
@@ -64,7 +79,10 @@ export const ALL_NOISE = {
   odds: 6,
 };
 
-/** Each is relative to the budget of the shown sums. Evidence: sql-coverage and sql-breakdowns. */
+/**
+ * The budgets of auxiliary numbers, such as the count of people that decides suppression. Each is
+ * relative to the budget of the shown sums. Evidence: sql-coverage and sql-breakdowns.
+ */
 export const BUDGET_SPLIT = {
   suppression: 0.1,
   /** Where most cells may be empty, the count must tell the others from them more surely. */
@@ -81,11 +99,11 @@ export const BUDGET_SPLIT = {
 /** The size of cells before any answer shows it. Evidence: sql-year, with nothing held out. */
 export const CELL_SIZE = {
   /**
-   * A typical cell is the amount over the cells to this power. The power is 1/2 where everybody
-   * adds to all cells alike, and 1 where each person adds to one of several equal cells.
+   * A typical cell is amount / cells^spread. The power is 1/2 where everybody adds to all cells
+   * alike, and 1 where each person adds to one of several equal cells.
    */
   spread: 0.75,
-  /** Where a few cells hold most, a typical cell is this times the amount over the cells' root. */
+  /** Where a few cells hold most, a typical cell is bestAlignment * amount / sqrt(cells). */
   bestAlignment: 0.7,
   /** A bound is about this many times what a typical person adds. */
   boundToTypical: 2.5,
@@ -95,9 +113,9 @@ export const CELL_SIZE = {
 
 /** Evidence: sql-year, with nothing held out. */
 export const TARGET_ERROR = {
-  /** A stored answer may have this many times the target. Nobody pays to gain less. */
+  /** A stored answer is reused if its error is at most this many times the target. */
   stored: { byDefault: 2, required: 1.05 },
-  /** Counting people first pays off where the size bands promise the target over this. */
+  /** Counting people first pays off if the Vaults' sizes suggest an error below target / this. */
   worthSizing: 20,
   /** The noise of a histogram's bins should be below this share of its people. */
   histogramNoise: 0.001,
@@ -115,22 +133,31 @@ export const TARGET_ERROR = {
 
 /** Budget pacing with `--questions`. Evidence: sql-year, with nothing held out. */
 export const PACING = {
-  /** In even shares: the most for a question, for the target, and for a new question's search. */
+  /**
+   * Multiples of an even share, which is the remaining budget over the number of questions. A
+   * question spends at most `most`, and up to `target` to reach its target. It plans with `search`
+   * while its bounds and price are unknown.
+   */
   shares: { most: 4, target: 1 / 3, search: 1.6 },
   /** A question that needs more than the target's share settles for this many times the target. */
   stillUseful: 1.6,
-  /** It is refused above so many times the target. A paid histogram should seldom refuse it. */
+  /**
+   * A question is refused if its error would be above so many times the target. The factor is
+   * higher after a histogram, so that a question is seldom refused once that is paid for.
+   */
   useless: { byForecast: 2.5, byHistogram: 2.75 },
 };
 
 /**
- * The alternatives that an interval allows for. Evidence: test/sql/minority.long.test.ts, and
+ * Noise can hide a few very heavy people. So an interval also allows for alternatives to the fitted
+ * histogram: a heavy minority, or a power law. Evidence: test/sql/minority.long.test.ts, and
  * sql-studies without its held-out half.
  */
 export const HIDDEN_PEOPLE = {
   /**
-   * An alternative is ruled out if so many deviations of its people are missing. A minority without
-   * a limit has many places to pass in. With 2.3 there, a sum of 1,000 people is ten times as wide.
+   * An alternative is ruled out if the noised counts fall so many deviations short of it.
+   * `amongMany` is for a minority in a sum without a limit, which is tried in many bins and so
+   * passes more easily. With 2.3 there, the interval of a sum of 1,000 people is ten times as wide.
    */
   ruledOut: { alone: 2.3, amongMany: 1.3 },
   /** A minority has this share of the people, and up to so many times the mean value or rows. */
@@ -148,19 +175,21 @@ export const HIDDEN_PEOPLE = {
   /** This quantile of the fitted losses may be spread evenly over the cells. Set on CDNOW. */
   evenLoss: 0.9,
   /**
-   * The heaviest is in the draws above this z, which are a few more than an interval leaves out.
+   * A simulated run assumes the heaviest alternative if its normal draw is above this. Those runs
+   * are a few more than an interval leaves out.
    */
   drawsAbove: 1.75,
 };
 
 /**
- * A percentile's end this many times beyond its estimate is one of the grid, and so is left open.
+ * An end of a percentile's interval is shown as open if it is this many times the estimate. Such an
+ * end reflects only how far the bins reach.
  */
 export const OPEN_PERCENTILE = 100;
 
 /**
- * In deviations, the bins that stand out. Evidence: sql-coverage. Older results' estimates rest on
- * them.
+ * The thresholds, in deviations, above which a window of neighbouring bins is visible. `nearBins`
+ * and `windows` count bins. Evidence: sql-coverage. Older results' estimates rest on these values.
  */
 export const VISIBLE = {
   /** Noise alone fills a window this far about once in a thousand histograms. */

@@ -1,4 +1,7 @@
-/** The table of characteristics, by group or by site. */
+/**
+ * The table of characteristics, by group or by site. In a rehearsal, which runs a study on local
+ * files, `truth` is the same table without noise.
+ */
 import type { BaselineTable, BaselineVariable, Proportion } from '@scs/client/study';
 import { EMPTY, endsText, inPercent, LIST, marginCell, marginText, numberText, TOO_FEW } from './cells.ts';
 import { dataOf, longCsv, type Datum } from './csv.ts';
@@ -16,7 +19,10 @@ type VariableOf<Kind> = Extract<BaselineVariable, { kind: Kind }>;
 
 const MAX_DECIMALS = 9;
 
-/** A row's decimals give its largest number three digits, or four among means from 100. */
+/**
+ * Chooses a row's decimal places, so that its largest number shows three significant digits. A row
+ * of means shows four if that number is 100 or more.
+ */
 const sharedDecimals = (figures: readonly { readonly value: number }[], kind: 'mean' | 'median'): number => {
   const largest = Math.max(0, ...figures.map(({ value }) => Math.abs(value))) || 1;
   const digits = kind === 'mean' && largest >= 100 ? 4 : 3;

@@ -31,7 +31,7 @@ const widthInLetters = (rows: readonly Row[], columns: number): number => {
   return letters;
 };
 
-/** In a column with margins such as "±12", this ends a text without one where the numbers end. */
+/** Pads a cell that has no margin such as "±12", so that it lines up with numbers that have one. */
 const SPACED = markup` class="spaced"`;
 
 /** A row without cells is a heading across the table. `hasMargins` has one item for each column. */

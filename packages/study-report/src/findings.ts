@@ -29,6 +29,7 @@ export const sentenceOf = (
 ): Markup => {
   if (!estimate) return markup`There is no estimate for ${label}.`;
   const direction = directionOf(estimate, isRatio);
+  // Despite its name, `noiseOnly` means that the estimate may be biased.
   const verb = estimate.noiseOnly ? 'appears' : 'was';
   const levelsPrefix = levels ? `${levels}, ` : '';
   const unitSuffix = unit ? ` ${unit}` : '';

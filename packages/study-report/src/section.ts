@@ -1,4 +1,7 @@
-/** The form that every kind of step takes, before it becomes HTML, SVG and CSV. */
+/**
+ * The form that each step of a study takes in its report, before it becomes HTML, SVG and CSV. A
+ * rehearsal runs the study on local files, so it also knows the truth: each number without noise.
+ */
 import type { Note } from '@scs/protocol/core';
 import type { Estimate } from '@scs/client';
 import type { StepResult } from '@scs/client/study';
@@ -10,7 +13,7 @@ export interface Cell {
   readonly text: string;
   /** The reach of the noise, such as "±12". */
   readonly margin?: string | undefined;
-  /** Only a rehearsal has it. */
+  /** The same number without noise. Only a rehearsal has it. */
   readonly truth?: string | undefined;
 }
 

@@ -1,4 +1,8 @@
-/** The executors and the joiner compute a Task, with each person bounded and no noise yet. */
+/**
+ * Computes a Task's numbers on this machine, with each person's contribution bounded and no noise
+ * yet. An executor runs the plan on each Vault's records. In a join across Vaults, the joiner then
+ * matches their people.
+ */
 import { hash } from 'node:crypto';
 import { outputLength, planOfVault, type Plan } from '@scs/protocol/plan';
 import { ScsError } from '@scs/client/core';
@@ -31,6 +35,7 @@ export const exactNumbers = async (
   }
   const sums = addNumbers(results.map(({ cells }) => cells));
   const joined = plan.join ? await joinInProcess(joinPlanOf(plan), results) : [];
+  // The joiner's totals replace the start of the output. The rest stays the sum over the Vaults.
   return [...joined, ...sums.slice(joined.length)];
 };
 

@@ -1,4 +1,8 @@
-/** Fits a model to a trial's files as a group would, beside the same fit without noise. */
+/**
+ * Fits a model to local files as a group of companies would, beside the same fit without noise. A
+ * quote is the planned and priced fit, and its `obstacle` is the reason why a group would refuse
+ * it.
+ */
 import { randomUUID } from 'node:crypto';
 import { noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
@@ -100,7 +104,10 @@ const quoteTrialFit = async (
   return { ...lenient(quote, givenPolicy), unasked: unaskedWarnings(records, vaults, rows.tables, context) };
 };
 
-/** The fewest rounds of the fit without noise. Without weights, outliers slow Newton's method. */
+/**
+ * The fewest rounds of the plain fit, which is the fit without noise. It gives outliers their full
+ * weight, and they slow Newton's method.
+ */
 const PLAIN_ROUNDS = 12;
 
 const forPlainFit = (training: PlanTraining): PlanTraining =>

@@ -1,4 +1,7 @@
-/** Explains an interval that missed the truth: what clipping took, and which bound would do. */
+/**
+ * Explains why a trial's interval missed the truth. Clipping limits each person's contribution to a
+ * sum, their norm, to a bound. A note says how much that removed, and suggests a larger bound.
+ */
 import { noteOf, withAdvice, type Note } from '@scs/protocol/core';
 import { assemble, overOf, type PrivateAggregate, type Report } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
@@ -17,7 +20,7 @@ import { counterparts, type Row } from './comparison.ts';
 import type { LocalGroup } from './local-group.ts';
 import { withoutEmptyCells } from './truth.ts';
 
-/** A smaller share explains no miss, and a bound that takes no more will do. */
+/** A smaller lost share explains no miss. A suggested bound may lose up to this share. */
 const NOTABLE_LOSS = 0.01;
 const POOR_COVERAGE = 0.9;
 
@@ -47,7 +50,10 @@ const isMiss = ({ interval, trial }: ResultValue): boolean => {
   return truth < low || truth > high || coverage < POOR_COVERAGE;
 };
 
-/** Clipping that lowers a number is not why its interval lies too high. */
+/**
+ * Whether clipping moves the number in the direction of the miss. If it lowers the number, for
+ * example, it can't explain an interval that lies above the truth.
+ */
 export const explainsMiss = (
   { low, high }: { readonly low: number; readonly high: number },
   truth: number,
@@ -105,7 +111,10 @@ interface Miss {
   readonly share: number;
 }
 
-/** The largest miss in a column that clipping explains. `clippedRows` goes by shown row. */
+/**
+ * The largest miss in a column that clipping explains. `clippedRows` maps each shown row to the
+ * same row of `clippedTruth`.
+ */
 const worstMiss = (clippedRows: ReadonlyMap<Row, Row>, column: number): Miss | undefined => {
   let worst: Miss | undefined;
   for (const [row, clippedRow] of clippedRows) {

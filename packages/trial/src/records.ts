@@ -1,4 +1,8 @@
-/** The port through which a trial gets its tables and Vaults: from files, or as dummy data. */
+/**
+ * The interface through which a trial gets its tables and Vaults. A trial answers questions on this
+ * machine, from the user's files or from dummy data. Dummy data is made up to suit each report,
+ * which is a planned text of SQL statements.
+ */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Report } from '@scs/client/planner';
 import type { LocalSnapshot } from '@scs/executor';
@@ -28,16 +32,19 @@ export interface TrialRecords extends Disposable {
   readonly isDummy: boolean;
   /** The tables that a statement may call by any name. */
   readonly unnamed: readonly string[];
-  /** No table takes one of these names, because each means something that was not loaded. */
+  /**
+   * A statement can't give these names to an `unnamed` table. They mean data that is not loaded.
+   */
   readonly reserved?: readonly string[];
   /** The names of all tables that each Vault was given, loaded or not. */
   readonly sites?: ReadonlyMap<string, readonly string[]>;
-  /** Dummy data has none until it is asked. */
+  /** The tables' files. Absent for dummy data, whose files exist only during `withSnapshots`. */
   readonly stored?: readonly StoredTable[];
   /** Sentences on what the files have and the catalogue lacks. */
   readonly beyondCatalogue?: readonly string[];
   /** Dummy data has Vaults only for a report. */
   vaults(report?: Report): readonly TrialVault[];
+  /** Runs `use` while each Vault's snapshot is open: its records, ready for running plans. */
   withSnapshots<T>(
     report: Report,
     use: (snapshots: Snapshots, stored: readonly StoredTable[]) => Promise<T>,

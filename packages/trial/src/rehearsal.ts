@@ -1,4 +1,8 @@
-/** Prices and runs a study on a trial's files, with the shares that a group would use. */
+/**
+ * Rehearses a study on local files. Each step gets the share of the privacy budget that it would
+ * get in a real group. A step has one or more orders, each of which is one answer to pay for.
+ * `drawn` holds an answer under each run's noise, and `truth` the same without noise.
+ */
 import { noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { ignoring } from '@scs/client/core';
@@ -97,8 +101,8 @@ export class Rehearsal {
   }
 
   /**
-   * Answers a query without noise. Undefined if a group would refuse it. The steps then give that
-   * reason, with their lines.
+   * Answers a query without noise. Undefined if a group would refuse it. The study's own steps then
+   * report that refusal, with their lines in the study's file.
    */
   async #exactly<Result>(
     { file: { name, spec } }: PlannedStudy,

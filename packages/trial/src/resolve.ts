@@ -1,4 +1,7 @@
-/** The masters check a Task's plan, choose its Vaults and decide who adds what noise. */
+/**
+ * Resolves a Task on this machine, by the rules that the masters apply in a real group. It checks
+ * the Task's plan, chooses its Vaults, and decides how they share the adding of noise.
+ */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { explain, formatEpsilon } from '@scs/protocol/core';
 import type { Policy, Usage } from '@scs/protocol/governance';

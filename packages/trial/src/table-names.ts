@@ -1,4 +1,10 @@
-/** Lets a statement call a table by its name in a database, or a file's by any name. */
+/**
+ * Matches the table names in a statement to the tables that a trial has loaded, in two ways:
+ * - A database's table may have another name in the trial, as archive_orders for archive.orders.
+ *   The statement is then rewritten.
+ * - A file's table may be `unnamed`, so that a statement can call it anything. The catalogue then
+ *   takes the statement's name.
+ */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { RangeVar } from 'libpg-query';
 import { quoteIdentifier } from '@scs/protocol/core';
@@ -63,7 +69,8 @@ const trialNameOf = (range: RangeVar, stored: readonly StoredTable[]): string | 
   const meant = namesakes.filter((one) => Boolean(one.isOnly) === isOnly);
   if (meant.length === 0) return undefined;
 
-  // A URL that chooses a schema comes before the search path.
+  // A table has an empty name if the database's URL did not choose it. If the URL chose a namesake
+  // in another schema, that one wins over the search path.
   const isLeftOutByUrl = meant.every(({ name }) => name === '');
   const isNamesakeRead = stored.some(({ origin }) => origin?.database.relation.relname === relname);
   if (!schemaname && isLeftOutByUrl && isNamesakeRead) return undefined;

@@ -72,7 +72,7 @@ interface Asked {
   readonly catalogue: Catalogue;
   readonly stored: readonly StoredTable[];
   readonly isDummy: boolean;
-  /** They name the other Vaults. */
+  /** Warnings about the Vaults that are not asked because they lack a table. */
   readonly warnings: readonly Note[];
 }
 
@@ -125,6 +125,7 @@ const truthsOf = async (
   using scratch = await Scratch.open(signal);
   const tables = tablesOf(catalogue).filter(({ name }) => stored.some(({ table }) => table === name));
   const sources = { scratch, postgres, stored, tables };
+  // `own` has SCS's results without noise. `plainTruth` compares them with ordinary SQL's.
   const truths: Truth[] = [];
   for (const [i, statement] of statements.entries()) {
     const truth = await plainTruth(statement, [own[i]!, own[statements.length + i]!], sources);
@@ -134,7 +135,10 @@ const truthsOf = async (
   return truths;
 };
 
-/** The planner goes by the catalogue for these. A trial on files looks at the asked rows. */
+/**
+ * The planner guesses these notes from the catalogue. A trial on files drops them, because it
+ * checks the rows themselves.
+ */
 const SEEN_IN_ROWS = new Set<NoteCode>(['currencies-listed', 'pattern-on-long-text']);
 
 const comesFirst = ({ code }: Note): boolean => code === 'differs-from-database';
@@ -352,7 +356,7 @@ export class Trial {
     const { preparation, quoteContext } = quote;
     const postgres = await loadPostgres();
     const draw = async (run: number): Promise<ReportAnswer> => {
-      // A run may never wait for anything, and a signal would then not arrive.
+      // Yield to the event loop. A run might never do so, and an abort could then not arrive.
       if (run > 0) await setImmediate(undefined, signal && { signal });
       const seeded = seed === undefined ? {} : { seed: `${seed} ${run}` };
       return ask(preparation, asked.group.runner({ ...seeded, noise, now: this.#now }), postgres);

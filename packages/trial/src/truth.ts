@@ -1,4 +1,10 @@
-/** A statement's answer with no noise, no bound on a person, and a minimum of one person. */
+/**
+ * A statement's answer with no noise, no bound on a person, and a minimum of one person.
+ *
+ * An aggregate is one GROUP BY across people, and has several sums. The index `a` is an
+ * aggregate's, and `s` a sum's. A plan must give each sum a bound on one person's contribution.
+ * Vaults can ignore it here, but the joiner, which matches people across Vaults, can't.
+ */
 import { readAnswers, type Estimate, type ReportPlan, type StatementAnswer } from '@scs/protocol/sql';
 import { statementResult, type StatementResult } from '@scs/client/sql';
 import {
@@ -18,7 +24,7 @@ type Totals = Pick<StatementAnswer, 'sums' | 'clipped'>;
 
 /** Resolving needs a budget, and nothing here depends on it. */
 const EPSILON = 1_000_000n;
-/** Under this bound an output counts in ones. */
+/** A sum's fixed-point unit follows from its bound. With this bound, the unit is exactly 1. */
 const BOUND_OF_WHOLE_UNITS = 2 ** 24;
 const BOUND_GROWTH = 4;
 
@@ -35,7 +41,7 @@ const planWith = (report: Report, aggregates: readonly PrivateAggregate[], bound
     ),
   );
 
-/** A Task for these aggregates. Without `bounds`, its output counts in ones. */
+/** A Task for these aggregates. Without `bounds`, its sums are in whole units. */
 export const taskFor = (
   report: Report,
   aggregates: readonly PrivateAggregate[],

@@ -1,10 +1,12 @@
 /**
- * Finds the values of a number or a period that the statement does not limit (ADR 0065). They
+ * Finds the values of a number or a period that the statement does not limit (ADR 0065). GROUP BY
+ * needs them, because its groups, the cells, are fixed before any Vault is asked. The found values
  * become a condition, as if the user had written WHERE x IN (...).
  *
- * A preliminary Task counts people in coarse bins (sieves.ts). If the bins that stand out hold too
- * many numbers, a second Task counts in finer ones. The statement is planned again after each
- * answer, and until then placeholders stand for its cells.
+ * A preliminary Task counts people in coarse bins, which a sieve defines (sieves.ts). If the bins
+ * that stand out from the noise hold too many numbers, a second Task counts in finer bins. The
+ * statement is planned again after each answer. Until then the question is open, and made-up
+ * placeholders stand for the cells, so that a price can be quoted.
  */
 import type { Node } from 'libpg-query';
 import { noteOf } from '@scs/protocol/core';
@@ -50,7 +52,10 @@ const DAYS_OF_BIN = { year: 1461, quarter: 365, month: 365, week: 91, day: 91 };
 const YEARS_OF_BIN = 4;
 /** The parts of the remaining budget that the two rounds take. */
 export const SHARES = { coarse: 0.2, fine: 0.4 };
-/** The fine round has even bins up to the first width, and remainders up to the second. */
+/**
+ * The fine round uses about `bins` equally wide bins for a span of up to `widestEven` numbers. Up
+ * to `widest`, it sorts the numbers by their remainders instead. A wider span is not searched.
+ */
 const FINE = { bins: 128, widestEven: 8192, widest: 2 ** 32 };
 
 /** The part of a key whose values are sought, and the whole number that stands for each of them. */
@@ -62,7 +67,10 @@ export interface Axis {
   readonly scale: number;
 }
 
-/** Undefined if the values can't be counted off, as those of a quotient. */
+/**
+ * Maps a value to whole numbers: a date to its days since 1970, and a decimal to units of its last
+ * digit. Undefined if no search is allowed, or if there is no such mapping, as for a quotient.
+ */
 export const axisOf = (
   { expression, source }: Pick<Value, 'expression' | 'source'>,
   scope: Scope,
@@ -70,7 +78,8 @@ export const axisOf = (
   if (!scope.context.preliminary) return undefined;
   const set = valuesOf(expression, scope.relation.facts);
   const [operand, second] = operandsOf(expression).filter(({ op }) => op !== 'constant');
-  // Bands such as floor(pay / 1000) * 1000 lie far apart, and their numbers don't.
+  // For bands such as floor(pay / 1000) * 1000, search the operand floor(pay / 1000). Its values
+  // are consecutive, while those of the bands lie far apart.
   const spreads = set.type === 'integer' ? /^multiply$/ : /^(add|addMonths|subtract|multiply|divide|toDecimal)$/;
   if (operand && !second && spreads.test(expression.op)) return axisOf({ expression: operand }, scope);
   const axis = (number: Expression, scale = 1): Axis => ({ expression, set, number, scale });
@@ -81,7 +90,10 @@ export const axisOf = (
   return axis(call('round', call('multiply', expression, integer(scale))), scale);
 };
 
-/** Counts people in each dimension's bins. The bound is 1, so no Task has to find it. */
+/**
+ * Builds the query that counts people in each dimension's bins. Its contribution bound is fixed at
+ * 1, so no further Task has to find a bound.
+ */
 export const countsIn = (dimensions: readonly Dimension[], expression: Expression, scope: Scope, at: Node): Block => ({
   groupings: dimensions.map((dimension, i) => ({
     relation: filter(scope.relation, isNotNull(expression)),
@@ -221,7 +233,10 @@ export const hasFoundValue = (axis: Axis, room: number, scope: Scope, at: Node):
   return isAmong(expression, list, set.nullable, at);
 };
 
-/** The same for a key whose possible values are listed, but too many for its table. */
+/**
+ * The condition that a row has a value whose people stand out from the noise. Unlike
+ * `hasFoundValue`, it serves a key whose possible values are known, but too many for its table.
+ */
 export const hasCommonValue = (dimension: Dimension, scope: Scope, at: Node): Expression => {
   const { value, cells } = dimension;
   const bins = scope.context.preliminary?.answerTo(countsIn([dimension], value, scope, at), 'keys', SHARES.coarse)
@@ -233,9 +248,12 @@ export const hasCommonValue = (dimension: Dimension, scope: Scope, at: Node): Ex
 };
 
 /**
- * Also translates a label such as to_char(day, 'YYYY-MM'), which needs the values of its arguments.
- * The scope then loses all other rows. That biases the answer unless the label `isKey` of all
- * cells. A label that nothing reads is worth no search, and becomes NULL.
+ * Translates an expression like `translate`, but also accepts a label such as to_char(day,
+ * 'YYYY-MM'), which needs a list of its argument's values. It searches for that list, and changes
+ * `scope` to keep only the rows with those values.
+ *
+ * Dropping rows may bias the answer, unless the label is a GROUP BY key of all cells (`isKey`). A
+ * label that nothing reads (`isUnused`) is worth no search, and becomes NULL.
  */
 export const translateLabel = (node: Node, scope: Scope, isKey: boolean, isUnused?: () => boolean): Value => {
   try {

@@ -2,6 +2,9 @@
  * Lists the cells for the keys of GROUP BY. Cells are fixed before any Vault is asked, so each key
  * needs a short list of possible values. Where the catalogue and WHERE give none, a preliminary
  * Task searches for values, and a condition then limits the rows to those.
+ *
+ * A cell is one combination of the keys' values, and a dimension is one key with its listed values.
+ * An axis is a number or a date whose values a search can find (found-values.ts).
  */
 import type { FuncCall, SelectStmt } from 'libpg-query';
 import {
@@ -95,6 +98,7 @@ export const narrowed = (scope: Scope, ...conditions: readonly Expression[]): Sc
   relation: filter(scope.relation, and(...conditions)),
 });
 
+/** Counts the noised numbers in one cell: one for each sum, and one for each histogram bin. */
 const numbersPerCell = ({ keys, calls }: Pick<Aggregation, 'keys' | 'calls'>, scope: Scope): number => {
   const measures = new Measures(
     { ...scope },
@@ -127,7 +131,10 @@ const isCrowded = (keys: readonly SizedKey[], sets: Aggregation['sets']): boolea
   return sets.some((set) => set.reduce((cells, i) => cells * sizes[i]!, 1) > MAX_SQL_OUTPUT_VALUES);
 };
 
-/** A linked column lists a whole vocabulary, of which one link uses few values. */
+/**
+ * Limits a key to its common values if it comes from a table without people, such as a list of all
+ * diagnosis codes. People's rows use few values of such a vocabulary. Other keys get TRUE.
+ */
 const vocabularyLimit = (key: SizedKey, scope: Scope): Expression => {
   const isVocabulary = (key.count ?? 0) > MIN_FOUND_KEYS && tableOfValue(key.value, scope.context)?.withoutPeople;
   if (!isVocabulary || !scope.context.preliminary) return TRUE;
@@ -148,6 +155,8 @@ const roomPerAxis = (keys: readonly SizedKey[], sets: Aggregation['sets'], perCe
   let numbersPerFoundValue = 0;
   for (const set of sets) numbersPerFoundValue += set.reduce((product, i) => product * sizes[i]!, perCell);
   const axisCount = keys.filter(({ axis }) => axis).length;
+  // With r values on each axis, the Task returns at most numbersPerFoundValue * r^axisCount
+  // numbers. This solves for r.
   const room = Math.floor((MAX_SQL_OUTPUT_VALUES / numbersPerFoundValue) ** (1 / axisCount)) - SPARE_CELLS;
   return Math.max(MIN_FOUND_KEYS, Math.min(room, MAX_FOUND_VALUES));
 };
@@ -178,7 +187,10 @@ export interface LimitedAggregation extends Aggregation {
   readonly labels: ReadonlyMap<string, string>;
 }
 
-/** Takes dependent labels out of GROUP BY (key-labels.ts), and limits the remaining keys. */
+/**
+ * Takes the labels out of GROUP BY, and limits the remaining keys to few values. A label is a key
+ * that another key determines, as a product's number determines its name (key-labels.ts).
+ */
 export const withLimitedKeys = (given: Aggregation, select: SelectStmt, scope: Scope): LimitedAggregation => {
   const hasOneSet = given.sets.length === 1;
   const labelled = hasOneSet ? labelledKey(given.keys, () => numbersPerCell(given, scope), select, scope) : undefined;

@@ -25,7 +25,7 @@ import type { GroupKey, Scope } from '../bind/scope.ts';
 import { Refusal } from '../refusal.ts';
 import { countsIn, isAmong, SHARES } from './found-values.ts';
 
-/** The search's cells are written into its plan, and its finding into the text. */
+/** Keeps the search small: its plan lists every cell, and its answer goes into the SQL text. */
 const MAX_SEARCH_CELLS = 4000;
 /** A key with more values is first narrowed to the common ones. */
 export const MAX_LABELLED_VALUES = 200;
@@ -74,7 +74,7 @@ export const labelledKey = (
   return fits ? undefined : best;
 };
 
-/** Gives each of the values its number, and any other 0. */
+/** Builds an expression that gives `numbers[i]` where the key equals `from[i]`, and else 0. */
 const numbered = (key: GroupKey, from: readonly Constant[], numbers: readonly number[], scope: Scope): Expression => {
   const keys = typeOf(key, scope)!;
   const table = { value: key.value.expression, from, to: numbers.map(String), ...(keys !== 'text' && { keys }) };
@@ -134,7 +134,10 @@ interface FoundValue {
   readonly places: readonly number[];
 }
 
-/** Each digit has a dimension. There each value of the key has `base` cells in a row. */
+/**
+ * Builds one dimension, a grouped expression with its possible values, for each digit. A row with
+ * the key `values[i]` and the digit d falls into the cell i * base + d.
+ */
 const dimensionsOf = ({ key, values, labels, base, digits }: LabelSearch, scope: Scope): Dimension[] => {
   const firstCells = values.map((_, i) => i * base);
   const firstCell = numbered(key, values, firstCells, scope);
@@ -164,7 +167,10 @@ const findValues = (search: LabelSearch, scope: Scope): FoundValue[] => {
   });
 };
 
-/** Whether values without found labels keep their rows. Only a text can say that it is unknown. */
+/**
+ * Whether rows are kept if the search found no labels for their key. They then show the text
+ * OTHER_KEY as each label, so all labels must be texts.
+ */
 const keepsOthers = (labels: readonly Label[]): boolean => labels.every(({ value }) => value.type === 'text');
 
 const noteSearch = ({ key, values, labels }: LabelSearch, found: readonly FoundValue[], { context }: Scope): void => {

@@ -1,4 +1,7 @@
-/** The bins of the histogram from which a percentile is read. */
+/**
+ * Chooses the bins of the histogram from which a percentile is read. `percentileGrid` makes them as
+ * fine as the size of the result allows. `coarseEdges` makes the few bins of SQL's binned(x).
+ */
 import { pointsOf, type ValueSet } from '../algebra/value-set.ts';
 import { decimalText } from '../algebra/value.ts';
 
@@ -74,7 +77,13 @@ const withOuterEnds = (edges: readonly number[], { type, low, high }: ValueSet):
   return [low, ...inner, end];
 };
 
-/** The boundaries of a percentile's bins, with both outer ends. */
+/**
+ * The boundaries of a percentile's bins, with both outer ends.
+ *
+ * `set` has the possible values, and `isDeclared` says that they have a declared range. `grid` has
+ * the edges that the catalogue or binned() prescribes, if any. `cells` is the number of groups,
+ * each of which gets its own histogram.
+ */
 export const percentileGrid = (
   set: ValueSet,
   grid: readonly number[] | undefined,
@@ -91,7 +100,7 @@ export const percentileGrid = (
   return grids.find(({ length }) => length * cells <= MAX_HISTOGRAM_VALUES) ?? grids.at(-1)!;
 };
 
-/** Fewer possible values than bins get a bin each. */
+/** The default number of bins for `coarseEdges`, to which the constants below belong too. */
 export const COARSE_BINS = 20;
 /** About so many bins lie near zero or at an end. The others are equally wide. */
 const UNEVEN_BINS = 8;

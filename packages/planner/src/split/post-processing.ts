@@ -141,6 +141,8 @@ class NoiseTracer {
     const { postgres, selection } = this.#context;
     const hasAggregate = aggregateCalls(node, postgres).length > 0;
     const spansRows = hasAggregate || findOwn('FuncCall', node).some(({ over }) => over);
+    // `selection` collects the measures that choose rows in the statement, as in a subquery's
+    // HAVING. An aggregate over the chosen rows depends on their noise too.
     const inherited = hasAggregate ? selection.measures : [];
     if (inherited.length > 0) selection.isAggregated = true;
     const inputs = spansRows ? [node, this.#rowConditions, this.#select.windowClause] : [node];
@@ -168,13 +170,16 @@ const columnsOfTargets = (
     return starred.flatMap(({ columns, unnamed }) => (unnamed ? [...columns, unnamed] : columns));
   });
 
-/** The sums of one ratio must be scaled alike, or the ratio is biased. */
+/**
+ * Records that these measures form a ratio, so that clipping scales a person's contributions to all
+ * their sums by one factor. Different factors would bias the ratio.
+ */
 const relateRatio = (references: readonly MeasureReference[]): void => {
   for (const [block, own] of Map.groupBy(distinct(references), (one) => one.block))
     if (own.length > 1) block.related.push(own.flatMap(({ measure }) => measure.sums));
 };
 
-/** Marks the guard of a noised divisor, in place of a location in the text. */
+/** A fake text location. It marks the nodes that `nullIfZero` adds, so they can be found again. */
 const DIVISOR = -2;
 
 /** The query with NULL for each noised divisor that is not positive. Undefined if it has none. */

@@ -2,6 +2,8 @@
  * Collects the sums of one SELECT that get noise. Each has a `maxNorm`, the most that one person is
  * known to contribute. A value with a declared range may be centred to lower that bound: x in
  * [0, 100] is added up as x - 50 (ADR 0114).
+ *
+ * `context.report.matching` is set in a join across Vaults, where no sum is centred.
  */
 import type { FuncCall, Node } from 'libpg-query';
 import type { Contribution, Expression } from '@scs/protocol/sql';
@@ -35,7 +37,8 @@ const summandOf = (first: Factor, second: Factor | undefined): Summand => {
   if (!second) return { value: a.value, text: a.text, reach: a.centring?.reach };
   const b = centred(second);
   const isSquare = first === second;
-  // Squares are never negative, so they are centred once more.
+  // Squares are never negative, so they are centred once more. (x - 50)^2 lies in [0, 2500], so
+  // 1250 is both its offset and its reach.
   const offset = isSquare ? (a.centring?.middleOfSquares ?? 0) : 0;
   const text = minusText(isSquare ? `${a.operand}^2` : `${a.operand} * ${b.operand}`, offset);
   const value: Value = {
@@ -88,7 +91,7 @@ export class PrivateSums {
     );
   }
 
-  /** Counts the rows in which the value is not NULL, or all rows without a value. */
+  /** Counts the rows in which `value` is not NULL. If `value` is undefined, it counts all rows. */
   count(value: Value | undefined, filter: Expression, label: string): number {
     const counted = value && this.valuesWhere(value, filter).nullable ? value.expression : undefined;
     if (this.isPerPerson) return this.people(and(filter, counted ? isNotNull(counted) : TRUE), label);
@@ -115,6 +118,7 @@ export class PrivateSums {
     return index;
   }
 
+  /** Whether most values may lie so far below the range's end that a smaller bound may pay off. */
   #hasWideRange(value: Value, filter: Expression): boolean {
     const { relation, context } = this.#scope;
     return !context.report.matching && isWideRange(value.expression, this.valuesWhere(value, filter), relation);
@@ -150,8 +154,9 @@ export class PrivateSums {
   }
 
   /**
-   * Ties the bounds of a measure's sums to that of its count. With many rows of a declared range,
-   * only their number scales a person down, never a value.
+   * Ties the bound of each of a measure's sums to the bound of its count of rows, times the most
+   * that one row adds. This applies where a person may have many rows, all within a declared range.
+   * A person is then clipped only for having many rows, and never for high values.
    */
   boundByRows({ statistic, sums }: Measure): void {
     const { relation, context } = this.#scope;

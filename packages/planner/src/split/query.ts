@@ -185,8 +185,9 @@ const selectRows = (select: SelectStmt, rows: Scope, targets: readonly Target[])
   });
   const columns = keys.map(({ value }, i) => ({ name: targets[i]!.name, value }));
   if (!distinctClause) return { kind: 'private', relation: scope.relation, columns };
+  // The parser gives a plain DISTINCT as a list with one empty node.
   const distinctOn = distinctClause.filter((node) => Object.keys(node).length > 0);
-  // A slice can't group by the result of a window, so DISTINCT keeps the first of equal rows.
+  // A Vault can't group by the result of a window, so DISTINCT keeps the first of equal rows.
   const hasWindows = scope !== rows;
   if (distinctOn.length > 0 || hasWindows)
     return { kind: 'private', relation: firstRows(select, distinctOn, scope, targets), columns };
@@ -224,7 +225,8 @@ const planTargets = (select: SelectStmt, scope: Scope, targets: readonly Target[
   const grouping = findOwn('GroupingFunc', select.targetList)[0];
   if (grouping)
     throw new Refusal('SqlUnsupported', 'GROUPING goes with grouping sets across people. Leave it out.', grouping);
-  // No aggregate takes a column of the type key.
+  // An aggregate carries each dependent column through the grouping. No aggregate accepts the type
+  // `key`, so columns of that type join the GROUP BY instead.
   const furtherKeys = dependent.filter(({ value }) => value.type === 'key');
   const carried = expressionsOf(dependent.map(({ value }) => value).filter(({ type }) => type !== 'key'));
   const grouped = groupPerPerson(scope, [...keys, ...furtherKeys], calls, carried);
@@ -293,7 +295,8 @@ const planSelect = (select: SelectStmt, context: Context): Query => {
 };
 
 /**
- * Plans the statement itself, whose rows are shown. A LIMIT there is not the reason for a refusal.
+ * Plans the statement itself, whose rows are shown. Unlike `planQuery`, it does not refuse a LIMIT
+ * on private rows. Such a statement is refused later for its real fault: it shows people's rows.
  */
 export const planOutermost = (select: SelectStmt, outer: Context): Query => {
   const context = enterWith(select, outer);
@@ -301,6 +304,10 @@ export const planOutermost = (select: SelectStmt, outer: Context): Query => {
   return query.kind === 'public' ? leaveWith(query, select, context) : query;
 };
 
+/**
+ * Plans a subquery. The result is `private` if its rows belong to single people, and `public` if it
+ * reads only noised cells and public tables.
+ */
 export const planQuery = (select: SelectStmt, context: Context): Query => {
   const query = planOutermost(select, context);
   if (query.kind === 'private') checkNoLimit(select);

@@ -1,4 +1,10 @@
-/** Makes room in GROUP BY for the values of free texts, which a search finds later (ADR 0115). */
+/**
+ * Makes room in GROUP BY for the values of free texts, which a search finds later (ADR 0115).
+ *
+ * A free text is a text whose possible values are not listed. A plan still needs a dimension for
+ * each key: the key with a fixed list of values, its cells. So stand-in values fill that list until
+ * the search has run.
+ */
 import type { FuncCall, Node, SelectStmt } from 'libpg-query';
 import { noteOf, quoteLiteral } from '@scs/protocol/core';
 import { cellCount, type Dimension } from '@scs/protocol/sql';
@@ -37,6 +43,7 @@ export const withStandIns = (
   most = MAX_FOUND_KEYS,
 ): Dimension[] => {
   const dimensions = listed.filter((dimension) => dimension !== undefined);
+  // The cell counts of all keys multiply, so n free texts each get the nth root of the room left.
   const cells = (USUAL_CELLS / cellCount({ dimensions })) ** (1 / (keys.length - dimensions.length));
   // Two cells go to NULL and to all other values.
   const room = Math.max(MIN_FOUND_KEYS, Math.floor(cells) - 2);

@@ -35,6 +35,8 @@ const DOUBLINGS = 30;
 
 /** The bins 0 to 15, 16 to 31, 32 to 63 and so on, and their mirror images. */
 export const doublingSieve = (number: Expression): Sieve => {
+  // The bin is floor(log2(|n| / 8)), and at least 0. So 40 is in bin 2, which spans 32 to 63. A
+  // negative number takes -1 minus that bin, so -40 is in bin -3.
   const eighths = call('greatest', call('divide', call('abs', number), integer(8)), integer(1));
   const size = call('floor', call('log', integer(2), eighths));
   const signed = call('case', call('lt', number, integer(0)), call('subtract', integer(-1), size), size);
@@ -64,7 +66,11 @@ export function* numbersIn(spans: readonly Span[]): Generator<number> {
 /** The moduli of `remainderSieves`. Their bins fit into one Task together. */
 const PRIMES = [1999, 1997, 1993, 1987] as const;
 
-/** Scattered codes are told by their remainders, as in a Bloom filter. */
+/**
+ * Sorts numbers by their remainders, with one dimension for each prime. This finds a few codes that
+ * are scattered over a wide span. As in a Bloom filter, a number stays a candidate only if its bin
+ * stands out in every dimension.
+ */
 export const remainderSieves = (number: Expression, [low, high]: Span): Dimension[] =>
   PRIMES.slice(0, high - low < 2 ** 20 ? 3 : 4).map((prime) =>
     bins(call('modulo', call('subtract', number, integer(low)), integer(prime)), -1, prime - 1),

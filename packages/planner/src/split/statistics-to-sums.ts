@@ -1,6 +1,10 @@
 /**
  * Turns each aggregate across people into a measure: the sums that get noise, and a statistic of
  * those sums. For example, stddev(x) needs a count, the sum of x and the sum of its squares.
+ *
+ * A sum's `maxNorm` is the most that one person is known to add. A value with a declared range may
+ * be centred, which subtracts the range's middle to lower that bound (private-sums.ts).
+ * `report.matching` is set in a join across Vaults.
  */
 import type { FuncCall, Node } from 'libpg-query';
 import { noteOf } from '@scs/protocol/core';
@@ -69,6 +73,7 @@ const ALTERNATIVES: readonly (readonly [RegExp, string])[] = [
   [/_agg$|^any_value$/, 'would show rows. GROUP BY the column in a subquery, and aggregate its result'],
 ];
 
+/** Whether the values are only 0 and 1, so that their mean is a share. */
 const isShare = ({ type, low, high }: ValueSet): boolean => type === 'integer' && low >= 0 && high <= 1;
 
 /** A mean or a percentile lies among its values, and a sum has their sign. */
@@ -110,7 +115,7 @@ export class Measures {
   readonly #cells: number;
   readonly #keys: readonly Expression[];
 
-  /** `keys` are those that every grouping set has. */
+  /** `cells` is the number of groups. `keys` are the GROUP BY keys that every grouping set has. */
   constructor(scope: Scope, cells: number, keys: readonly Expression[]) {
     this.#scope = scope;
     this.#cells = cells;
@@ -323,7 +328,10 @@ export class Measures {
     return { statistic: { kind: 'sampleMean' }, sums, type: 'numeric', unit: value.unit, whole: false, ...centring };
   }
 
-  /** A join adds whole numbers only, so a decimal counts its last digits: `divisor` make one. */
+  /**
+   * Like `#ofOne`, for a decimal in a join across Vaults, which adds only whole numbers. With the
+   * divisor 100, 9.25 is added up as 925, and the client divides the result again.
+   */
   #ofScaled(functionCall: FuncCall, value: Value, filter: Expression, text: string, divisor: number): Measure {
     const expression = call('round', call('multiply', value.expression, integer(divisor)));
     const measure = this.#ofOne(functionCall, { expression, type: value.type }, filter, `${text} * ${divisor}`);

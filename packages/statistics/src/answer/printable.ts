@@ -1,7 +1,11 @@
 /**
- * Joins a presented statement with the statements of the plan that feed it. Indices become
- * references, and the cells' keys come from the plan. All printing starts from here, so it never
- * depends on the planner.
+ * Combines the two stored descriptions of a SQL statement into the form from which it is printed.
+ * The plan says which sums the Vaults compute. The presentation says how those sums become columns.
+ * Its indices become references here, and the cells' keys come from the plan. All printing starts
+ * from here, so it never depends on the planner.
+ *
+ * A block is a SELECT that aggregates across people, and an aggregate is one of its grouping sets.
+ * A measure is an aggregate function, such as avg(spend), which is computed from noised sums.
  */
 import type { Note } from '@scs/protocol/core';
 import type { Contribution, Dimension, SumsStatement } from '@scs/protocol/sql';
@@ -34,7 +38,7 @@ export interface PrintableAggregate extends Omit<PresentedAggregate, 'block' | '
   readonly dimensions: readonly Dimension[];
   /** The first counts people, for suppression. */
   readonly sums: readonly PrintableSum[];
-  /** For each sum, its `sharedFactor` in the plan. */
+  /** For each sum, its `sharedFactor` in the plan. Sums with equal numbers are clipped alike. */
   readonly factors: readonly (number | undefined)[];
   readonly isJoined: boolean;
 }

@@ -5,6 +5,10 @@
  *   estimate/     hides faint cells, adds that loss back, and computes each cell's measures
  *   PostgreSQL    runs the statement's post-processing over those cells
  *   intervals/    gives each number its confidence interval, and finds the uncertain ranks
+ *
+ * A cell is one group of GROUP BY, and a measure is an aggregate function such as avg(spend).
+ * Clipping scales down the heavy people, who contribute more than a sum's bound. A faint cell may
+ * have reached the minimum of people by noise alone.
  */
 import type { Constant, Estimate } from '@scs/protocol/sql';
 import { ScsError } from '@scs/planner/errors';
@@ -40,7 +44,7 @@ export interface ResultColumn {
 }
 
 export interface ResultValue extends ShownValue {
-  /** The number with nothing added back, whose interval is about the clipped people. */
+  /** The number with each person counted only up to the bound, and no loss added back. */
   readonly clipped?: ShownValue | undefined;
   /** Only a trial knows the truth. */
   readonly trial?: TrialFacts;
@@ -58,9 +62,9 @@ export interface StatementResult {
   readonly cells: number;
   /** The keys of each suppressed cell. */
   readonly suppressed: readonly (readonly Constant[])[];
-  /** The most people who were clipped in one of its aggregates. Absent if nobody can be. */
+  /** The most people above a contribution bound in any one aggregate. Absent if nobody can be. */
   readonly scaledDown: People | undefined;
-  /** Likewise, the most people who had more events than a join's row carries. */
+  /** The most people who lost rows to a join's limit in any one aggregate. */
   readonly clipped: People | undefined;
   readonly scaling?: ClippingReport;
   /** Whether some of the suppressed cells reached the minimum, but perhaps by noise alone. */
@@ -197,6 +201,7 @@ const estimatedResult = (
     scaledDown: mostPeople(answers.map(({ scaledDown }) => scaledDown)),
     clipped: mostPeople(answers.map(({ clipped }) => clipped)),
     scaling: clippingReport(estimated),
+    // Hiding faint cells copies the answer, which otherwise stays the same object.
     hasFaintCells: estimated.some(({ answer }, i) => answer !== answers[i]),
     ranking,
   };

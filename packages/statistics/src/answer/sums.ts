@@ -1,4 +1,10 @@
-/** An aggregate's sums as a Task released them, and as they are estimated. */
+/**
+ * An aggregate's sums as a Task released them, and as they are estimated.
+ *
+ * An aggregate is one GROUP BY across people, and each of its sums has a noised value for each
+ * group, or cell. The Task clips a person who contributes more than a sum's bound. The client
+ * estimates that loss from a histogram of people's contributions, and adds it back.
+ */
 import type { Estimate, Statement, SumsStatement } from '@scs/protocol/sql';
 import type { CellWeights, ValueRange } from '@scs/planner/formats';
 import type { PrintableAggregate, PrintableSum } from './printable.ts';
@@ -8,17 +14,19 @@ import type { TrueSum } from './clipping/restored-sum.ts';
 
 /** The answer to one private aggregate. */
 export interface AggregateAnswer {
-  /** As the Task gave them, so with their `weights`. */
+  /** The noised sums as the Task released them, still multiplied by their `weights`. */
   readonly sums: readonly Estimate[];
-  /** For each sum, the weights of its cells, if it has any. */
+  /** For each sum, the factors by which the plan enlarged small cells against the noise, if any. */
   readonly weights?: readonly (CellWeights | undefined)[] | undefined;
-  /** How many people were clipped. Absent if nobody can be. */
+  /** The noised count of people who were clipped to a bound. Absent if nobody can be. */
   readonly scaledDown: Estimate | undefined;
-  /** The same among the sums that have histograms. Set only beside a bound that has none. */
+  /**
+   * Like `scaledDown`, but only for bounds from a histogram. Set only if another bound has none.
+   */
   readonly scaledDownUnderFound?: Estimate | undefined;
-  /** How many people had more events than a join's row carries. Absent if nobody can. */
+  /** The noised count of people who lost rows to a join's limit. Absent if nobody can. */
   readonly clipped?: Estimate | undefined;
-  /** For each sum, its entry of the plan's `losses`, if the Task bought one. */
+  /** For each sum, each cell's measured loss as 2 * lost - kept, if the Task paid for it. */
   readonly centredLosses?: readonly (Estimate | undefined)[] | undefined;
   /** Whether its Task clearly left out people above the record cap. */
   readonly hasCappedPeople?: boolean;
@@ -38,11 +46,15 @@ export interface AggregateAnswer {
   readonly planned?: SumsStatement;
 }
 
-/** `outgrown` means that more people were clipped than the histogram allows for. */
+/**
+ * The reason why a sum's loss has no estimate. `guessed` means that its bound was a constant.
+ * `outgrown` means that more people were clipped than the histogram allows for.
+ */
 export type NoEstimate = 'guessed' | 'noHistogram' | 'outgrown';
 
 /** How far the truth lies from an estimate, because clipping fell unevenly on the cells. */
 export interface Bias {
+  /** The truth minus the estimate, if the whole table lost as much as was added back. */
   readonly likely: number;
   /** The same if the table lost the most that its interval allows for. */
   readonly most: number;
@@ -54,19 +66,19 @@ export interface EstimatedSum extends TrueSum {
   readonly noised: Estimate;
   /** A cell's noise is the deviation of `noised` over its weight. */
   readonly weights?: CellWeights;
-  /** The losses are those of this sum. */
+  /** The same sum without centring. `losses` refers to that form. */
   readonly plain?: PlainSum | undefined;
-  /** Set if people were clipped, or may have been. */
+  /** One plausible loss for each simulated run. Set if people were clipped, or may have been. */
   readonly losses?: readonly Loss[];
   /** Whether the interval is notably wider for people whom noise may hide. */
   readonly mayHideOutliers?: boolean;
-  /** Set if some cells lost clearly more than others. It takes a cell that is shown. */
+  /** Gives the bias of a cell that is not suppressed. Set if some cells lost clearly more. */
   readonly bias?: ((cell: number) => Bias) | undefined;
   /** Set if the sum may be biased. */
   readonly noEstimate?: NoEstimate;
 }
 
-/** A sum as it would be without centring. */
+/** A sum without centring: the sum of x, where the plan added up x - 50 to lower the noise. */
 export interface PlainSum {
   readonly sum: PrintableSum;
   readonly released: Estimate;

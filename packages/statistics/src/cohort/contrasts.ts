@@ -14,7 +14,10 @@ export interface Quotient {
   /** Both are linear in the inputs. */
   readonly numerator: Formula;
   readonly denominator: Formula;
-  /** At a true quotient q, sampling gives numerator - q denominator the variance a + bq + cq^2. */
+  /**
+   * Describes the sampling error. If the true quotient is q, then (numerator - q * denominator) has
+   * the variance a + b q + c q^2. For a risk among n people that is n q (1 - q), or [0, n, -n].
+   */
   readonly sampling: readonly [a: number, b: number, c: number];
   readonly range: Interval;
 }
@@ -43,6 +46,7 @@ export const scoreInterval = ({
   return (z) => {
     // The ends are the roots of (size d / z)^2 = that variance.
     const leading = (size / z) ** 2 - square;
+    // If the denominator may be zero, the interval is the whole range.
     const mayBeEmpty = leading <= 0;
     if (mayBeEmpty) return { value, low: range.low, high: range.high };
     const root = Math.sqrt(linear ** 2 + 4 * leading * constant);

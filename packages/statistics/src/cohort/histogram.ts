@@ -84,7 +84,10 @@ export class Histogram {
     };
   }
 
-  /** Shrinks each bin by its weight from 0 to 1, and restores the total in the same proportions. */
+  /**
+   * Multiplies each bin by its weight from 0 to 1. The people whom this removes are then given back
+   * to the bins, in proportion to those weights.
+   */
   weighted(weights: readonly number[], values: readonly number[] = valuesOf(this.inputs)): number[] {
     const isAllNoise = total(weights) < 1;
     if (isAllNoise) return this.known(values);
@@ -94,7 +97,9 @@ export class Histogram {
     return counts.map((count, i) => count + shift * weights[i]!);
   }
 
-  /** The bins of a number, where those without a sign of people are damped. */
+  /**
+   * A numeric variable's bins, with those shrunk that seem to hold only noise. None is negative.
+   */
   damped(): readonly number[] {
     const { numbers } = this.released;
     return ontoSimplex(this.weighted(binWeights(valuesOf(numbers), numbers[0]!.deviation)));

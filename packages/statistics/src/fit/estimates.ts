@@ -6,6 +6,10 @@ import { noisedCount } from '../answer/intervals/possible.ts';
 
 export { noisedCount };
 
+/**
+ * Reads a fit's three noised counts: the people whose label is in the lower half of its range,
+ * those in the upper half, and those with a NULL. A sum of two counts has sqrt(2) times the noise.
+ */
 export const countedPeople = ({ values: [lower = 0, upper = 0, incomplete = 0], noise }: Measured) => ({
   people: noisedCount(lower + upper, Math.SQRT2 * noise),
   incomplete: noisedCount(incomplete, noise),

@@ -1,6 +1,10 @@
 /**
  * Compares the survival of groups by the log-rank test and by Cox's model. Both rest on each
  * group's observed minus expected events, whose noise follows from the delta method.
+ *
+ * A group's life table counts its events and its censored people at each time. `noise` is the
+ * standard deviation of each count. The first group is the reference, so index i of a score or of
+ * the ratios belongs to group i + 1.
  */
 import {
   atRiskOf,
@@ -83,7 +87,10 @@ const slopesOf = (groups: readonly LifeTable[], comparison: Comparison): CellSlo
 const inverseOf = (matrix: Symmetric): Symmetric =>
   withEigenvalues(eigenpairs(matrix), (value) => 1 / Math.max(value, LEAST_DIVISOR));
 
-/** The number of times at which a group is compared. */
+/**
+ * Counts the times, from the first, at which a group's people at risk stand out from the noise.
+ * Only those are compared. Without noise, the count must still round to one person, hence 0.5.
+ */
 export const comparedTimes = (group: LifeTable, noise: number): number => visibleTimes(group, noise, 0.5);
 
 const equalHazards = (groups: readonly LifeTable[], noise: number, isCox: boolean, end = Infinity): Comparison => ({

@@ -1,6 +1,9 @@
 /**
  * A survival curve from noised counts. Negative counts stay as they are, because cutting them at
  * zero would bias the curve.
+ *
+ * A life table has two counts for each time: the events and the censored people. `noise` is the
+ * standard deviation of each count, and `least` is the fewest people at risk for a point to show.
  */
 import { atRiskOf, type LifeTable, type Vector } from '@scs/protocol/plan';
 import type { Estimate, SurvivalCurve } from '../estimates.ts';
@@ -91,8 +94,8 @@ const varianceAt = (steps: readonly Step[], at: number, times: Vector, noise: nu
 };
 
 /**
- * With few people at risk, the curve falls faster than the delta method's straight line. Returns
- * how far it lies below that line if so many `fewer` people are at risk.
+ * With few people at risk, the curve falls faster than the delta method's linear approximation.
+ * Returns how far it lies below that line if the true number at risk is lower by `fewer`.
  */
 const bendAt = (steps: readonly Step[], at: number, fewer: number): number => {
   let withFewer = 1;
@@ -159,8 +162,9 @@ const earliestTime = ({ before, after }: Crossing, isExact: boolean): number => 
 };
 
 /**
- * The interval has the times whose band holds one half (Brookmeyer and Crowley 1982). Its ends are
- * times of the curve, because nothing is known between them. `isExact` says that none lie between.
+ * Finds the median survival time. Its interval spans the times at which the curve's confidence band
+ * includes one half (Brookmeyer and Crowley 1982). Both ends are times of the curve, because
+ * nothing is known between its points. `isExact` says that every possible time has its own point.
  */
 export const medianOf = (points: readonly Point[], isExact: boolean): Estimate => ({
   value: interpolatedTime(crossingOf(points, 'value'), isExact),

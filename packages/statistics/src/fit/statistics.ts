@@ -60,13 +60,17 @@ const roundProblems = (outcome: FitOutcome): Note[] => {
   return leastAuc >= LEAKING_AUC ? [leakedLabelNote(label)] : [];
 };
 
-/** Ten bands of scores hide the order within each, which costs the AUC up to about this much. */
+/**
+ * The AUC is computed from counts in ten bands of scores. They hide the order within each band,
+ * which lowers the AUC by up to about this much.
+ */
 const BANDS_LOSS = 0.02;
 
 /** Turns an AUC in thousandths into a share. Its interval covers the noise and the bands. */
 export const aucOf = ({ value, noise }: Pick<ModelQuality, 'value' | 'noise'>) => {
   const estimate = around(value / 1000, noise / 1000);
   const shares = mapped({ ...estimate, high: estimate.high + BANDS_LOSS }, (auc) => Math.min(Math.max(auc, 0), 1));
+  // Despite its name, `noiseOnly` marks a number that may be biased.
   return { ...shares, noiseOnly: true as const };
 };
 

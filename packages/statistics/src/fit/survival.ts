@@ -1,4 +1,10 @@
-/** Survival curves by group, and their comparison. */
+/**
+ * Survival curves by group, and their comparison.
+ *
+ * Each group has a life table, which counts its events and its censored people at each time.
+ * `noise` is the standard deviation of one count, so a total of n counts has sqrt(n) times as much.
+ * `threshold` is the fewest people about whom a number is shown.
+ */
 import { advisingNote, MORE_BUDGET, noteOf, type Note } from '@scs/protocol/core';
 import {
   range,
@@ -63,7 +69,10 @@ const timeProblems = (
 const standOut = (events: LifeTable['events'], noise: number): boolean =>
   sum(events) > HALF_A_PERSON + DEVIATIONS.events * noise * Math.sqrt(events.length);
 
-/** Halves the time in which two groups are compared. Undefined if a half has too few events. */
+/**
+ * Computes two groups' hazard ratio in each half of the time in which they are compared. Undefined
+ * if a half has too few events.
+ */
 const ratioByPeriod = (
   pair: readonly LifeTable[],
   times: readonly number[],
@@ -147,7 +156,10 @@ export const survivalFindings = (outcome: FitOutcome): FitFindings => {
   };
 };
 
-/** The reasons not to trust the times of a Cox model. Its saved results keep their verdict. */
+/**
+ * The reasons not to trust the times of a Cox model. It uses the legacy form of the curve, so that
+ * a saved result keeps its verdict.
+ */
 export const lifeTableProblems = (time: FitColumn, table: Measured, threshold: number): Note[] => {
   const tables = lifeTablesOf(table, 1);
   return timeProblems(time, tables, [

@@ -1,4 +1,7 @@
-/** Boosted trees, with thresholds in the units of their columns. */
+/**
+ * Turns trained boosted trees into a model whose thresholds are in the units of their columns.
+ * Training computes in fixed point, where `ONE` stands for 1.
+ */
 import { noteOf, type Note } from '@scs/protocol/core';
 import { ONE, roundRho, treesOf, type PlanTraining, type Tree } from '@scs/protocol/plan';
 import type { FittedModel, ModelTerm, ModelTree } from '@scs/planner/formats';
@@ -52,7 +55,10 @@ const constantFeatureNote = (term: ModelTerm): Note =>
 export const treeFindings = (outcome: FitOutcome): FitFindings => {
   const { columns, training, state, countNoise } = outcome;
   const terms = featureTerms(columns);
+  // `no` and `yes` count the people by their label. The rest of `all` have a NULL.
   const { all, no = 0, yes = 0 } = state.subjects;
+  // `countNoise` is the noise of a count that gets the fit's whole budget (rho). These counts get
+  // only a share of it, and noise grows as 1 / sqrt(share).
   const firstRoundPerMille = Number(roundRho(training, 0, 1000n));
   const noise = countNoise / Math.sqrt((COUNTS_SHARE * firstRoundPerMille) / 1000);
   const constant = terms.filter((_, i) =>

@@ -1,4 +1,9 @@
-/** The values that a dummy column may have, and the raw value that a Vault would store for each. */
+/**
+ * The values that a dummy column may have, and the raw value that a Vault would store for each.
+ *
+ * A column is derived from that raw value, its canonical attribute, by a rule of the catalogue. For
+ * example, a `threshold` rule may show the stored number 65 as 'senior'.
+ */
 import { groupNames, scaledNumber, type DerivationRule } from '@scs/protocol/catalogue';
 import { DAY_MS } from '@scs/protocol/core';
 import { formatDay, type TableColumn } from '@scs/protocol/sql';
@@ -22,6 +27,7 @@ const STEPS = 100;
 const NUMBER = /^-?\d{1,12}(\.\d+)?$/;
 const YEAR = /^(19|20)\d\d$/;
 const STARTS_WITH_DATE = /^\d{4}-\d\d-\d\d/;
+/** The span around a named date, the part of it after that date, and the span if none is named. */
 const DAYS = { aroundNamed: 550, afterNamed: 180, upToToday: 730 };
 /** The number of made-up values for a text, for a key, and for each group of a hash. */
 const MADE_UP = { texts: 20, keys: 5, perHashGroup: 10 };

@@ -1,4 +1,9 @@
-/** Makes up the rows of one table, of which many meet the statement's conditions. */
+/**
+ * Makes up the rows of one table, of which many meet the statement's conditions.
+ *
+ * A candidate is a value that a column may take. A row holds the raw values that a Vault stores,
+ * its canonical attributes. `derivation.from` names the attribute from which a column is computed.
+ */
 import type { TableColumn } from '@scs/protocol/sql';
 import type { Candidate } from './candidates.ts';
 import type { Condition, TableWishes } from './conditions.ts';

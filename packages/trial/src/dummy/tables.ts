@@ -31,7 +31,10 @@ interface Link {
   readonly rows: RowsByPerson;
 }
 
-/** The columns that get numbers which no other person has: keys by their type, and a sole key. */
+/**
+ * The columns whose values no two people may share: those of the type `key`, and a primary key of a
+ * single column.
+ */
 const numberedColumns = (table: Table): Table['columns'] => {
   const soleKey = table.withoutPeople ? undefined : table.key?.join();
   return table.columns.filter(
@@ -49,6 +52,8 @@ const linkedRowMaker = ({ table, wishes }: Wished, links: readonly Link[], rando
   return (person, index) => {
     const row = makeRow();
     for (const { name } of numbered) {
+      // Each person has their own block of numbers. A primary key takes the row's index in it. Any
+      // other key takes one of a few numbers, so that it repeats among the person's rows.
       const number = table.key?.includes(name) ? index : Math.floor(KEYS_OF_A_PERSON * random());
       row.set(fieldOf(table, name), String(person * MAX_ROWS_PER_PERSON + number));
     }

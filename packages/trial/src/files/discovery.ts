@@ -1,4 +1,8 @@
-/** Finds the tables below a folder. Each other file is named, with the reason. */
+/**
+ * Finds the tables below a site's folder, which is given as `--data` and stands for one Vault. A
+ * table is one file, or a folder of parts such as orders/part-0.csv. Other files are listed as
+ * unread, with the reason.
+ */
 import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { conversionAdvice, formatColumnNames, ImportError, isEmptyFile, sqlNameOf } from '@scs/ingest';
@@ -27,6 +31,7 @@ export type Entry = TablePlace | Unread;
 export const isPlace = (entry: Entry): entry is TablePlace => 'name' in entry;
 
 export interface Search {
+  /** Says whether the SQL has a name anywhere (`names`), or after FROM or JOIN (`reads`). */
   readonly mentions: Mentions;
   readonly headingsOf: (path: string) => Promise<readonly string[] | undefined>;
 }
@@ -92,7 +97,10 @@ const isInSubfolder = (part: string): boolean => /^[^/=]*\//.test(part);
 const areNamedAsParts = ({ name, isSite, data }: Folder): boolean =>
   data.every((part) => isPartName(part) || (!isSite && tableNameOf(part).startsWith(name)));
 
-/** A site's own files are tables, unless only an export tool would name them so. */
+/**
+ * Whether this is a site's folder whose files are separate tables. They can be parts of one table
+ * only if there are several, all named like part-0.csv, and none is in a subfolder or in the SQL.
+ */
 const isSiteOfTables = (folder: Folder, mentions: Mentions): boolean => {
   const { isSite, data } = folder;
   if (!isSite) return false;

@@ -1,6 +1,9 @@
 /**
  * Chooses by their headings the tables that are worth opening for a statement. Only values can
  * confirm a link, so this errs towards more, and ../links/ drops the rest.
+ *
+ * A column's stem is the thing that it names: `order` for order_id, and '' for a bare `id`.
+ * `thingOf` gives the same for a table's name. `mentions` knows the names in the statement.
  */
 import { isPersonHeading, sqlNameOf } from '@scs/ingest';
 import { kindOfTable } from '../names/link-kinds.ts';

@@ -1,4 +1,7 @@
-/** Writes records as a Vault's snapshot has them, and opens it for the executor. */
+/**
+ * Writes records to Parquet in the form of a Vault's snapshot, and opens them for the executor,
+ * which runs plans on them. The column `subject` names each row's person.
+ */
 import { addAbortListener } from 'node:events';
 import { LocalSnapshot, segmentFormat, type PlanInputs } from '@scs/executor';
 import { ImportError } from '@scs/ingest';
@@ -32,13 +35,16 @@ const withCounts = async ({ sql }: Scratch, path: string, countPeopleSql: string
   return { path, people: Number(row?.['people']), unowned: Number(row?.['unowned']) };
 };
 
-/** Numbers the subjects from 1, in the order of the rows. The executor then skips most of them. */
+/**
+ * Replaces the subjects by numbers from 1 on, which rise with the rows. That order lets the
+ * executor skip the rows of subjects that it is not reading.
+ */
 export const writeSnapshot = async (scratch: Scratch, select: string): Promise<WrittenRecords> => {
   const numbered = `SELECT * REPLACE (dense_rank() OVER (ORDER BY subject) AS subject) FROM (${select})`;
   return withCounts(scratch, await writeParquet(scratch, numbered), 'max(subject)');
 };
 
-/** Like `writeSnapshot`. If every row is indeed another person, the rows need no sorting. */
+/** Like `writeSnapshot`, but skips the sorting if it finds that each person has only one row. */
 export const writeRowForEach = async (scratch: Scratch, select: string): Promise<WrittenRecords> => {
   const [row] = await scratch.sql.rows(
     `SELECT count(*) AS rows, count(DISTINCT hash(subject)) AS people FROM (${select})`,
@@ -79,6 +85,7 @@ export const openInputs = async (
 export const tableWriter =
   (table: StoredTable, written: Readonly<Record<string, string>>) =>
   async (scratch: Scratch, select: string): Promise<WrittenRecords> => {
+    // `owner` is the link by which rows find their person, as an item does through its order.
     const { owner } = table;
     const parent = owner && written[owner.table];
     if (owner && !parent)

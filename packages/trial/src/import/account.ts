@@ -24,6 +24,11 @@ export const sentence = (start: string, names: readonly string[]): string[] =>
 export const documentsOf = ({ sites }: Pick<OpenData, 'sites'>): string[] =>
   [...sites.values()].flatMap(({ unread }) => unread.filter(({ reason }) => !reason).map(({ path }) => path));
 
+/**
+ * Lists the data that was not loaded, and decides which tables are `unnamed`: a statement may call
+ * those by any name that is not `reserved`. Such a table must be the only one of its Vaults, and be
+ * inferred from the files (`isInferred`) and not described by the user.
+ */
 export const accountOf = (
   { sites }: OpenData,
   { files, leftOut, unneededColumns }: Loaded,
@@ -36,7 +41,7 @@ export const accountOf = (
   const soleTables = [...Map.groupBy(files, ({ domain }) => domain)]
     .filter(([, tableFiles]) => isInferred && tableFiles.every(({ file }) => file.isOnly))
     .map(([table]) => table);
-  // An unknown name may mean the file that was skipped.
+  // If a file was skipped, an unknown name may mean that file. No table is `unnamed` then.
   const skipped = unread.filter(({ reason }) => reason).map(({ path }) => path);
   const sheets = files.flatMap(({ file }) => file.table.notes.flatMap((note) => note.sheets ?? []));
   return {

@@ -1,4 +1,10 @@
-/** Imports one file with a Vault's own staging, and writes its records as a Vault stores them. */
+/**
+ * Imports one file with a Vault's own staging, and writes its records as a Vault stores them.
+ *
+ * Staging checks and converts each cell by the file's mapping, which says how to read its columns.
+ * The mapping's `key` identifies a record, and `unmatched` says whether a faulty row is skipped or
+ * refuses the whole file.
+ */
 import { noteOf, quoteIdentifier, quoteLiteral, type Note } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
@@ -151,8 +157,8 @@ const stageAndWrite = async (
 };
 
 /**
- * Numbering the rows takes one thread. So the first attempt goes without numbers, and only a faulty
- * file is staged again, to say where the fault lies.
+ * Numbering the rows limits DuckDB to one thread. So the first attempt goes without numbers, and
+ * only a faulty file is staged again, to say in which row the fault lies.
  */
 const importUnnumberedFirst = async (
   scratch: Scratch,

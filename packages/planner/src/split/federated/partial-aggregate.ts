@@ -1,6 +1,10 @@
 /**
- * The part of a join across Vaults that a slice computes over one Vault's rows, and the groups that
- * it sends to the joiner. pushdown.ts explains the request that arrives here.
+ * Plans one Vault's part of a join across Vaults. A slice is the enclave that reads this Vault's
+ * rows. It groups each person's rows, and sends a limited number of these groups to the joiner, the
+ * enclave that matches people across Vaults. The joiner reads them by the operator `carried`.
+ *
+ * The request that arrives here has conditions, keys and terms, which are aggregates that can be
+ * computed in parts (pushdown.ts). A subject is a person as one Vault knows them.
  */
 import { isTime, type Aggregate, type Expression } from '@scs/protocol/sql';
 import {
@@ -38,21 +42,25 @@ import {
   type Term,
 } from './pushdown.ts';
 
-/** A row has room for every possible group if there are no more than this. */
+/** By default, a slice sends all of a person's groups if no more than this many are possible. */
 export const MAX_LISTED_GROUPS = 64;
-/** Otherwise it has room for the latest of them. */
+/** Otherwise it sends this many, the latest first. `events =>` in FROM sets another limit. */
 export const DEFAULT_EVENTS = 16;
 
 const CLIPPED = '_clipped';
 
-/** The table of a relation that never brings two subjects together, so that a slice can run it. */
+/**
+ * Returns the table and the Vaults that a relation reads, if a slice can run it alone. Undefined if
+ * the relation may bring two subjects together, which only the joiner can do. Grouping or joining
+ * by a column of the type `key` stays within one subject.
+ */
 export const localUse = ({ operator, inputs, use }: PersonRelation): TableUse | undefined => {
   const [first, second] = inputs.map(localUse);
   const isKey = (name: string): boolean => valuesOf(column(name), inputs[0]!.facts).type === 'key';
   if (operator.op === 'filter' || operator.op === 'project' || operator.op === 'window') return first;
   if (operator.op === 'aggregate') return operator.keys.some(isKey) ? first : undefined;
   if (operator.op !== 'join' && operator.op !== 'product') return use;
-  // A product is always one of a subject's rows.
+  // A product only pairs rows of the same subject, so it needs no key.
   if (!first || !second || (operator.op === 'join' && !operator.on.some(({ left }) => isKey(left)))) return undefined;
   if (first.domain === second.domain && !first.hasSubject)
     return JSON.stringify(first) === JSON.stringify(second) ? first : undefined;
@@ -124,7 +132,10 @@ export const clippingOf = (splitter: Splitter, partial: PartialAggregate) => {
   return { tree: { operator: { op: 'aggregate' as const, keys: [], aggregates }, inputs }, isClipped: column(name) };
 };
 
-/** The joiner can't tell apart the values of a free text that the plan does not name. */
+/**
+ * Refuses an expression that needs a free text's value in the joiner. The joiner can tell apart
+ * only the values that the plan names, as in an IN list.
+ */
 const checkNamed = (expression: Expression, rows: PersonRelation): void => {
   const isTested = expression.op === 'in' || expression.op === 'lookup' || expression.op === 'isNull';
   if (isTested && operandsOf(expression).every(isLeaf)) return;

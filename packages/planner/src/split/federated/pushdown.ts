@@ -2,6 +2,10 @@
  * The planner reads a join as if all rows lay in one place. The split then asks each relation, from
  * the top down, for as little as will do: rows that agree in some keys may be merged, as long as
  * their partial aggregates are kept. This is the eager aggregation of Yan and Larson (1995).
+ *
+ * This moves work into the slices, the enclaves that each read one Vault's rows. The joiner, which
+ * matches people across Vaults, merges their results. For a sum of spend by month, a slice sends
+ * one partial sum for each person and month, in place of every purchase.
  */
 import {
   givesFreeText,
@@ -31,7 +35,7 @@ import {
   withOrigin,
 } from '../../algebra/value.ts';
 
-/** An aggregate that can be computed in parts. A distinct count is one of a key column. */
+/** An aggregate that can be computed in parts. `countDistinct` qualifies only on a key column. */
 export interface Term {
   readonly fn: Aggregate['fn'];
   readonly value?: Expression | undefined;
@@ -69,6 +73,7 @@ export interface Splitter {
   readonly clipping: Map<PartialAggregate, EventCut>;
 }
 
+/** The term count(*). */
 export const ROWS: Term = { fn: 'count', filter: TRUE, type: 'integer', within: [] };
 
 export const conjunctsOf = (condition: Expression): Expression[] => {
@@ -88,13 +93,16 @@ export const partition = <T>(items: readonly T[], holds: (item: T) => boolean): 
 const isColumnOrItsDate = (expression: Expression): boolean =>
   (expression.op === 'toDate' ? expression.args[0] : expression)?.op === 'column';
 
-/** Columns, their calendar periods and parts of their text are all that a slice can group by. */
+/** Whether a slice can group by it: a column, its calendar period, or a part of its text. */
 export const isLeaf = (expression: Expression): boolean =>
   isColumnOrItsDate(expression) ||
   ('args' in expression && givesFreeText(expression.op) && isLeaf(expression.args[0]!)) ||
   ((expression.op === 'dateTrunc' || expression.op === 'datePart') && isColumnOrItsDate(expression.value));
 
-/** The leaves from which the expressions can be computed. A day makes its periods needless. */
+/**
+ * The leaves from which the expressions can be computed. A leaf that follows from another is left
+ * out, such as the month of a day that is a leaf itself.
+ */
 export const leavesIn = (expressions: readonly Expression[]): Expression[] => {
   const within = (one: Expression): Expression[] => (isLeaf(one) ? [one] : operandsOf(one).flatMap(within));
   const leaves = new Map(expressions.flatMap(within).map((leaf) => [keyOf(leaf), leaf]));
@@ -135,7 +143,7 @@ export const distinctKeyRefusal = ({ value }: Term): Refusal =>
     value && origins.get(value),
   );
 
-/** A part of the term where the condition holds, and else the term over no rows. */
+/** Gives `part` where the condition holds, and else the term's value over no rows: 0 or NULL. */
 export const guarded = ({ fn, type }: Term, condition: Expression, part: Expression): Expression => {
   if (isTrue(condition)) return part;
   const overNoRows = fn.startsWith('count') ? integer(0) : constant(type, null);
@@ -152,7 +160,10 @@ export const ofOneRow = (term: Term): Expression => {
 
 export const isOne = (expression: Expression): boolean => constantIn(expression) === '1';
 
-/** The part of the term over so many copies of its rows. `copies` is asked only if they matter. */
+/**
+ * The value of `part` if each of its rows occurs `copies()` times, as in a join. Only counts and
+ * sums change. `copies` is called only for them, because calling it may ask an input for a count.
+ */
 export const repeated = ({ fn }: Term, part: Expression, copies: () => Expression): Expression => {
   if (fn !== 'count' && fn !== 'sum') return part;
   return isOne(part) ? copies() : call('multiply', part, copies());

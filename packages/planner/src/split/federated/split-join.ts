@@ -1,4 +1,12 @@
-/** Splits a grouping of a join into what the slices compute and what the joiner does (ADR 0077). */
+/**
+ * Splits an aggregation over a join across Vaults into two stages (ADR 0077). Each slice, an
+ * enclave with one Vault's rows, computes partial aggregates for each person. The joiner, the
+ * enclave that matches people across Vaults, merges them.
+ *
+ * A request (`Pushdown`) travels down the tree of relations. It has conditions, keys to group by,
+ * and terms, which are aggregates that can be computed in parts. Each relation answers with
+ * `Parts`: a relation of the joiner, with an expression for each key and term.
+ */
 import {
   binCount,
   cellCount,
@@ -48,6 +56,7 @@ import {
 } from './pushdown.ts';
 
 type Unnamed = Omit<Aggregate, 'name'>;
+/** One row without columns for each person of whom any slice sends a group. */
 const ANYBODY: RelationTree = { operator: { op: 'anybody' }, inputs: [] };
 
 /** Gives a result once the input has been split into these parts. */
@@ -215,7 +224,11 @@ const contributionOf = (of: Contribution, merging: Merging, { facts }: PersonRel
   };
 };
 
-/** The people whose answer may lack groups. Those who can't be in it anyway are not counted. */
+/**
+ * Builds a relation with a row for each person whom a limit may have cut: a slice left out some of
+ * their groups, or they are in one of the `overflows`. A person who lacks a group in one of
+ * `required` is not in the answer anyway, and gets no row.
+ */
 const clippedPeople = (
   splitter: Splitter,
   required: readonly PartialAggregate[],
@@ -237,7 +250,11 @@ const clippedPeople = (
   return filtered(tree, [or(...isClipped, ...hasOverflow), ...hasRequired]);
 };
 
-/** Undefined unless a slice may leave groups out, or a product rows. */
+/**
+ * Describes the limits that may cut a person's data, if there are any. A slice limits the groups
+ * that it sends. A product, which is a many-to-many join within a Vault, limits the rows that it
+ * pairs. Its overflow lists the people beyond that limit.
+ */
 const clippedOf = (splitter: Splitter, relation: PersonRelation, { required }: Parts): Grouping['clipped'] => {
   const overflows = overflowsIn(relation);
   const cuts = [...splitter.clipping.values(), ...overflows];
@@ -282,6 +299,8 @@ export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation)
   );
   const sums = grouping.sums.map((sum, i) => {
     const of = withOrigin(contributions[i]!(parts), origins.get(sum.of));
+    // A person who leaves one Vault may stay in another, so their contribution is replaced and not
+    // just removed. This can move the sum by up to twice its bound.
     const sensitivity = Math.sqrt(replacementFactor({ size: cells * binCount(of), signed: isSigned(of) }));
     return { ...sum, of, sensitivity };
   });

@@ -2,6 +2,9 @@
  * Splits a join of two relations. Each side aggregates what it can before their rows meet
  * (pushdown.ts). For sum(a.spend) over `a JOIN b`, the left side gives each group's sum of spend,
  * and the right side each group's number of rows. A pair of groups then adds their product.
+ *
+ * A term is such an aggregate, and its part is its value for one pair of groups. `asked.ask`
+ * requests a term from a side, and returns a placeholder column that `splitPair` replaces later.
  */
 import type { Expression } from '@scs/protocol/sql';
 import { isPerPerson, type Ordering, type PersonRelation, type RelationTree } from '../../algebra/relation.ts';
@@ -43,10 +46,14 @@ import {
 } from './pushdown.ts';
 
 export interface Pairing {
-  /** With `unique`, a row of the left side has one match at most. */
+  /**
+   * `first` is a left join that keeps only the first match by `order`. `unique` is a left join in
+   * which a left row can have one match at most.
+   */
   readonly kind: 'inner' | 'left' | 'first' | 'unique';
   readonly on: Expression;
   readonly order: readonly Ordering[];
+  /** The name of the column that says whether a left row found a match. */
   readonly matched: string;
 }
 
@@ -63,7 +70,7 @@ interface Sides {
   readonly takesOne: boolean;
   /** Whether left rows without a match are dropped. */
   readonly isInner: boolean;
-  /** True throughout where every row has a match. */
+  /** The condition that a left row found a match. It is the constant TRUE if `isInner` is set. */
   readonly matched: Expression;
 }
 

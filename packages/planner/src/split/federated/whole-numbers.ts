@@ -1,6 +1,7 @@
 /**
- * The joiner has no fractions. So slices carry decimals in units of their last digit, and the
- * joiner's expressions are rewritten to match. With prices of two places:
+ * Rewrites the decimals of a join across Vaults as whole numbers. The joiner, the enclave that
+ * matches people across Vaults, has no fractions. So each Vault sends its partial aggregates in
+ * units of their last digit, and the joiner's expressions follow. With prices of two places:
  *
  *   sum(price) > 9.5   becomes   sum(round(price * 100)) > 950
  */

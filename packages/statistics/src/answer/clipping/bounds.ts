@@ -14,16 +14,19 @@ export interface StatedBound {
   /** The sum's label, as `--bound` takes it. */
   readonly sum: string;
   readonly unit: string | undefined;
-  /** A join counts a decimal in parts, of which so many make one. */
+  /** Divide `bound` by this to get `unit`. It is 100 if a join added up 9.25 as 925. */
   readonly divisor: number;
   readonly bound: number;
   /** Set if row limits apply: the most that they let a person add, and the highest of them. */
   readonly limit: { readonly norm: number; readonly rows: number } | undefined;
-  /** Whether it clips only people beyond the row limits. */
+  /** Whether the bound clips only people who exceed the row limits. */
   readonly isLimit: boolean;
-  /** Whether such people stand out from the noise. */
+  /** Whether the noised count of clipped people clearly shows that some exceed the row limits. */
   readonly isExceeded: boolean;
-  /** Whether it is a total's, to which a few unseen people within the limit could add much. */
+  /**
+   * Whether a count's or a sum's bound is far below what the row limits allow. A few people whom
+   * the noise hides could then add much to the true total.
+   */
   readonly isFarBelowLimit: boolean;
 }
 
@@ -38,7 +41,10 @@ const applicableLimit = ({ sum, bound }: PlainSum): StatedBound['limit'] => {
   return applies ? { norm, rows: declared.rows } : undefined;
 };
 
-/** A bound is an L2 norm, so it has room for this many times more if rows lie in several cells. */
+/**
+ * Estimates how many times the bound a person can add to all cells together. A bound is an L2 norm,
+ * so a bound of 10 allows 10 in one cell, but 5 in each of four cells.
+ */
 const roomBySpread = ({ plain, losses }: EstimatedSum): number => {
   if (!losses) return 1;
   const widerSpread = losses.at(-1)!.widerSpread ?? 1;

@@ -1,7 +1,10 @@
 /**
- * An estimate adds the same share back to every cell. If some cells are heavy, they get too little,
- * and the others too much. This sensitivity analysis deals the table's loss out again, as
- * heavy-cells.ts says that it fell. It assumes no further people, and it moves no estimate.
+ * Estimates each cell's bias where clipping fell unevenly on the cells of a table. Clipping limits
+ * each person's contribution, and the estimate adds the same lost share back to every cell. A heavy
+ * cell lost more than that share, so it gets too little, and the others too much.
+ *
+ * This sensitivity analysis divides the table's loss again, by each cell's load: its relative rate
+ * of loss (heavy-cells.ts). It assumes no further people, and it moves no estimate.
  */
 import type { Estimate } from '@scs/protocol/sql';
 import { CELL_BIAS, LOSS } from '../../tuning.ts';
@@ -12,7 +15,7 @@ import { loadsByLoss, loadsByMean, type CellLoads } from './heavy-cells.ts';
 import type { Loss } from './loss.ts';
 import { amountOf, cancellation, estimateFraction, lostShares, spreadOf } from './restored-sum.ts';
 
-/** One of the sums that share a factor, with its index in the aggregate. */
+/** One of the sums that clipping scales by a shared factor, with its index in the aggregate. */
 export interface ClippedSum extends PlainSum {
   readonly index: number;
   readonly losses: readonly Loss[];
@@ -34,6 +37,7 @@ export const cellLoadsOf = (
   const representative = group.findLast(
     ({ sum }) => sum.scale !== 'square' && !['people', 'histogram'].includes(sum.of.fn),
   );
+  // Sum 0 counts people. If it shares a factor, a clipped person counts as less than one.
   const countsWholePeople = factors[0] === undefined;
   if (!representative || !countsWholePeople) return new Map();
   const isInOneCell =
@@ -50,12 +54,15 @@ export const cellBias = (
   if (loads.size === 0) return undefined;
   const meanRate = total([...loads].map(([cell, { rate }]) => rate * Math.abs(kept.values[cell]!))) / amountOf(kept);
   const shareAt = lostShares(losses);
+  // Nothing is added back as far as positive and negative amounts cancel. `added` is the share by
+  // which the estimate grew, and `highest` is the share at the upper end of its interval.
   const ofOneSign = 1 - cancellation(kept, losses);
   const added = ofOneSign * shareAt(estimateFraction(losses));
   const highest = ofOneSign * shareAt(LOSS.ends.high);
   return (cell) => {
     const value = kept.values[cell]!;
     const { isHeavy, rate, measuredShare, isSaturated } = loads.get(cell)!;
+    // The cell loses the table's share times its relative rate, and at least its measured share.
     const shiftIfTableLost = (share: number): number =>
       value * (Math.max((share * rate) / meanRate, measuredShare) - added);
     return {

@@ -62,13 +62,17 @@ const tested = (ratios: readonly Ratio[], noise: number) => {
   return scored.map((one) => ({ ...one, usual, ratio: one.standsOut ? pooled([one]) : usual }));
 };
 
-/** A `centred` loss is twice the loss, less what was kept. */
+/**
+ * Finds the heavy cells by their measured losses. `kept` has each cell's sum after clipping.
+ * `centred` has 2 * lost - kept, a form in which the loss needs less noise.
+ */
 export const loadsByLoss = (kept: Estimate, centred: Estimate): CellLoads => {
   const ratios = kept.values.flatMap((value, cell) => {
     if (value === null) return [];
     const lost = (centred.values[cell]! + value) / 2;
     return { cell, numerator: Math.sign(value) * lost, denominator: Math.max(Math.abs(value), kept.deviation) };
   });
+  // With the table's ratio r, the test reads lost - r * kept = (centred + (1 - 2r) * kept) / 2.
   const noise = Math.hypot(centred.deviation, (1 - 2 * pooled(ratios)) * kept.deviation) / 2;
   return new Map(
     tested(ratios, noise).map(({ cell, isHeavy, ratio }) => {

@@ -1,4 +1,11 @@
-/** How much of a sum is lost when people above its bound are clipped (ADR 0096). */
+/**
+ * Estimates how much of a sum is lost when people above its bound are clipped (ADR 0096).
+ *
+ * A person's norm is the L2 norm of all that they add to the sum's cells. Clipping multiplies their
+ * values by the factor bound / norm, so a norm of 30 under a bound of 10 loses 20. Only a noised
+ * histogram of the norms is known. A `Population` holds many draws of the true histogram (tail.ts),
+ * and each draw gives one plausible loss.
+ */
 import type { Estimate } from '@scs/protocol/sql';
 import { LOSS } from '../../tuning.ts';
 import { SIMULATIONS } from '../../numbers/gaussian.ts';
@@ -27,7 +34,10 @@ interface DrawnSum extends BoundedSum {
   readonly histogram: TrueHistogram;
 }
 
-/** The norm of a bin's people. Only a norm above the bound is stretched, and never below it. */
+/**
+ * The norm of a bin's people in this draw. Their place within the bin is unknown, so a norm above
+ * the bound is multiplied by the draw's random `stretch`. It never falls below the bound.
+ */
 const normIn = ({ population, bound, histogram }: DrawnSum, bin: number): number => {
   const typical = population.norms[bin]!;
   return typical > bound ? Math.max(bound, typical * histogram.stretch) : typical;
@@ -121,8 +131,9 @@ interface ClippedByOthers {
 }
 
 /**
- * `SIMULATIONS` draws from the least loss to the greatest. Those that agree with the count of
- * people clipped come more often, by importance resampling. Undefined if it is too high for all.
+ * Picks `SIMULATIONS` draws, from the least loss to the greatest. Draws that agree with
+ * `scaledDown`, the noised count of clipped people, come more often (importance resampling).
+ * Undefined if that count is too high for every draw.
  */
 const likelyDraws = (
   { population, bound }: BoundedSum,
@@ -134,7 +145,8 @@ const likelyDraws = (
       const drawn = { population, bound, histogram };
       const { lost, people } = scaleAlone(drawn);
       const counted = scaledDown?.values[0] ?? people;
-      // The count is of all sums, so the draw explains any from `people` to `most`.
+      // The count covers all sums, so this draw explains any count from `people` to `most`. Related
+      // sums clip mostly the same people, while unrelated sums may clip different ones.
       const most = unrelated + Math.max(people, related) + LOSS.otherPeople * Math.min(people, related);
       const nearest = Math.min(Math.max(counted, people), most);
       // The two counts may be of other days, and of somewhat other people.

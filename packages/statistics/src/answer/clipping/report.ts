@@ -1,4 +1,8 @@
-/** Sums up what clipping did to a statement, as far as that matters to its reader. */
+/**
+ * Sums up what clipping did to a statement, as far as that matters to its reader. Clipping limits
+ * each person's contribution to a sum. A sum's `losses` are simulated values of the part that this
+ * removed. Their quantile `estimateFraction`, about the median, is added back to the answer.
+ */
 import type { Estimate } from '@scs/protocol/sql';
 import { NOTABLE, ROW_LIMIT } from '../../tuning.ts';
 import { Z95 } from '../../numbers/gaussian.ts';
@@ -31,13 +35,14 @@ export interface ClippingReport {
   readonly isClipped: boolean;
 }
 
-/** Whether a noised count of people refutes a declaration by which there are none. */
+/** Whether a noised count of people is so far above zero that it refutes a declared limit. */
 export const isClearCount = ({ values, deviation }: Estimate): boolean => values[0]! > ROW_LIMIT.exceeded * deviation;
 
 /** Whether a join's limit on events may have cut a notable number of people. */
 export const isClipped = ({ aggregate, answer: { clipped, sums } }: EstimatedAggregate): boolean => {
   if (!clipped) return false;
   const counted = clipped.values[0]!;
+  // With the effect `none`, the join cuts only people who exceed their table's declared row limit.
   if (aggregate.clipped?.effect === 'none') return isClearCount(clipped);
   const margin = Z95 * clipped.deviation;
   return counted > margin || counted + margin > NOTABLE.clipped * total(sums[0]!.values.map(Number));

@@ -5,6 +5,10 @@
  * It is a ratio estimator: each cell grows by the share that the whole table lost. The interval
  * adds three errors in quadrature, for each side apart (MOVER, Zou and Donner 2008): the noise, the
  * doubt about that share, and the cell's departure from it.
+ *
+ * A person's norm is the L2 norm of all that they add to the cells. Heavy people have a norm above
+ * the bound, and are clipped to it. Each `Loss` is one simulated outcome, with the totals of the
+ * norms that were `lost` and `kept` (loss.ts).
  */
 import type { Estimate } from '@scs/protocol/sql';
 import { remembered } from '@scs/protocol/core';
@@ -25,7 +29,9 @@ import type { Loss } from './loss.ts';
 export interface TrueSum {
   readonly value: (cell: number) => number;
   readonly interval: (cell: number) => Interval;
-  /** `SIMULATIONS` values that the truth could be. Equal places of all sums belong together. */
+  /**
+   * `SIMULATIONS` values that the truth could be. Index i is the same simulated run in all sums.
+   */
   readonly draws: (cell: number) => readonly number[];
 }
 
@@ -51,14 +57,18 @@ export const quantilesOf = <Item>(
   return (fraction) => sorted[clamp(Math.round(fraction * (sorted.length + 1)), { low: 1, high: sorted.length }) - 1]!;
 };
 
-/** A sum from which nothing is lost, or nothing that is known. */
+/** A sum with nothing added back. Its interval and its draws cover only the noise. */
 export const noisedSum = ({ values, deviation }: Estimate, seed: number): TrueSum => ({
   value: (cell) => values[cell]!,
   interval: (cell) => ({ low: values[cell]! - Z95 * deviation, high: values[cell]! + Z95 * deviation }),
   draws: (cell) => stratifiedNormals(seedOf(seed, cell)).map((noise) => values[cell]! + deviation * noise),
 });
 
-/** Applies one formula to the values of some sums, to their intervals' ends and to their draws. */
+/**
+ * Applies one formula to the values of some sums, to their intervals' ends and to their draws.
+ *
+ * For example, `combined((read) => read(a) + read(b))` is the sum of a and b.
+ */
 export const combined = (formula: (read: (sum: TrueSum) => number, cell: number) => number): TrueSum => ({
   value: (cell) => formula((sum) => sum.value(cell), cell),
   interval: (cell) => {
@@ -116,8 +126,8 @@ const partsOfHeavyCells = ({ values }: Estimate, people: Estimate): number[] => 
 };
 
 /**
- * The sum of the cells over that of the norms. It is 1 where each person is in one cell, and the
- * root of the cells where each is in all.
+ * Measures how widely people spread over the cells, as the cells' total divided by the norms'
+ * total. It is 1 where each person is in one cell, and sqrt(n) where each adds equally to n cells.
  */
 export const spreadOf = (noised: Estimate, losses: readonly Loss[]): number =>
   amountOf(noised) / quantilesOf(losses, ({ kept }) => kept)(0.5);
@@ -135,9 +145,12 @@ export const partOfEvenSpread = (noised: Estimate, losses: readonly Loss[]): num
 };
 
 /**
- * Losses are norms, and a norm stands for more of the total the more cells its person is in. Heavy
- * people spread at least like the average person and at most like the whole table. This gives the
- * geometric middle over the average. It is 1 where each person is in one cell, or each in all.
+ * Estimates how many times as widely heavy people spread as the average person. This matters
+ * because losses are norms, and a norm stands for more of the total the more cells its person is
+ * in.
+ *
+ * Heavy people spread at least like the average person and at most like the whole table, so this
+ * takes the geometric middle. It is 1 where each person is in one cell, or each in all.
  */
 export const widerSpreadOf = (noised: Estimate, losses: readonly Loss[]): number => {
   const ofPeople = spreadOf(noised, losses);

@@ -1,4 +1,8 @@
-/** The tails that a histogram of norms is taken to have, before any count is seen (ADR 0096). */
+/**
+ * The prior for the upper tail of a histogram of people's contributions (ADR 0096). Noise hides the
+ * few people in that tail. This file draws candidate tails from fixed seeds, and tail.ts weighs
+ * them by the noised counts. A bin is visible if its count stands out from the noise.
+ */
 import { once } from '@scs/protocol/core';
 import { TAIL, TAIL_PRIOR } from '../../tuning.ts';
 import { seededUniform, type Uniform } from '../../numbers/gaussian.ts';
@@ -12,7 +16,11 @@ const BIN_WIDTH = Math.log(2) / 2;
 
 const between = (uniform: Uniform, low: number, high: number): number => low + (high - low) * uniform();
 
-/** The count falls ever faster, like a lognormal, until it is a Pareto tail of index 2 to 20. */
+/**
+ * The count falls ever faster, like a lognormal, until it is a Pareto tail of index 2 to 20.
+ *
+ * Some shapes also drop sharply after the bin `stepAfter`, and are Pareto tails from there on.
+ */
 const drawShape = (uniform: Uniform): number[] => {
   const firstSlope = between(uniform, ...TAIL_PRIOR.firstSlope);
   const [leastBend, mostBend] = TAIL_PRIOR.bend;

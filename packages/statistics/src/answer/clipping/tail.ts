@@ -9,6 +9,9 @@
  *
  * The method is sampling importance resampling (Rubin 1988). The prior's draws are the shapes of
  * tail-shapes.ts, and a shape's weight is its Gaussian profile likelihood.
+ *
+ * The histogram counts people by their norm: the L2 norm of all that they add to one sum's cells. A
+ * bin is visible if it stands out from the noise, whose standard deviation is `deviation`.
  */
 import type { PresentedSum, WithLimit } from '@scs/planner/formats';
 import { limitUnder } from '../row-limit.ts';
@@ -31,6 +34,7 @@ export interface TrueHistogram {
   readonly logWeight: number;
 }
 
+/** Many draws of the true histogram behind one noised histogram. */
 export interface Population {
   readonly scale: Scale;
   /** The fullest bin. */
@@ -129,6 +133,8 @@ const fitTail = (tail: Tail, { seen, weights, deviation }: Observed): FittedTail
     product += weighted * withoutOutliers;
     squares += weights[bin]! * withoutOutliers * withoutOutliers;
   }
+  // With the weights w, the shape s and the counts y, the best level is Σwsy / Σwss. It leaves the
+  // squared error Σwyy - level * Σwsy, and the log likelihood is minus half of that.
   const level = product / precision;
   const logLikelihood = (Math.max(0, level) * product - squares) / 2;
   return { tail, level, levelDeviation: 1 / Math.sqrt(precision), logLikelihood };
@@ -191,7 +197,10 @@ interface OutlierPrior {
   readonly weight: number;
 }
 
-/** Each group of outliers joins a likely shape, and counts by how much more the two explain. */
+/**
+ * Draws histograms with outliers. Each group of outliers is added to one likely smooth shape, and
+ * is weighted by how much it raises that shape's likelihood.
+ */
 const drawWithOutliers = (
   { groups, weight }: OutlierPrior,
   smoothFits: readonly FittedTail[],

@@ -2,6 +2,9 @@
  * Estimates the aggregates of a statement beside those of its report (ADR 0098). Faint cells are
  * hidden, and tables of one Task that split the same total are made to add up. Such tables, as
  * sales by brand and sales by age, form a family.
+ *
+ * A report is the statements that were asked together. An aggregate is one GROUP BY across people,
+ * and its answer is a table. A faint cell may have reached the minimum of people by noise alone.
  */
 import { remembered } from '@scs/protocol/core';
 import { withHiddenPeople } from '../intervals/hidden-people.ts';
@@ -21,8 +24,9 @@ export interface StatementAnswers {
 interface NoisedTable {
   readonly aggregate: PrintableAggregate;
   readonly answer: DerivableAnswer;
+  /** For each sum, the significance level at which it shows that a cell is not faint. */
   readonly levels?: Levels;
-  /** Its index in its Task's plan. Tables with different places have independent noise. */
+  /** Its index in its Task's plan, or -1. Tables with different places have independent noise. */
   readonly place: number;
   /** For each sum whose cells add up, the name of their total. */
   readonly totals: readonly (string | undefined)[];
@@ -48,6 +52,7 @@ const addsUp = ({ block, sums, isJoined }: PrintableAggregate, index: number): b
 const tablesOf = ({ statement, answers }: StatementAnswers): NoisedTable[] =>
   statement.aggregates.map((aggregate, i) => {
     const answer = answers[i]!;
+    // Older stored results lack this flag or `allowsForSelection`, and must print unchanged.
     if (!statement.refinesCells) return { aggregate, answer, place: -1, totals: [] };
     const { release, planned } = answer;
     // An answer that is derived from a stored table is in no plan, and has no noise of its own.
@@ -97,7 +102,8 @@ const reconcileFamily = (
     sum: sumsOf(table)[table.totals.indexOf(name)]!,
     scale: table.aggregate.sums[table.totals.indexOf(name)]!.scale,
   }));
-  // A bias must not reach a table that is not marked for it.
+  // A sum with `noEstimate` may be biased by clipping. Such sums are reconciled apart, so that
+  // their bias does not reach a table that is not marked for it.
   const alike = Map.groupBy(members, ({ sum }) => sum.noEstimate === undefined);
   const byPlace = new Map<number, EstimatedSum>();
   for (const group of alike.values()) {

@@ -1,4 +1,9 @@
-/** The noised cells of a block, as the table that the post-processing reads. */
+/**
+ * Builds the table that the post-processing reads, which is the SQL that runs on the noised
+ * results. A block is a SELECT that aggregates across people. Its table has a row for each group,
+ * or cell, and a value for each measure, such as avg(spend). Sum 0 counts a cell's people, and is
+ * null where the cell is suppressed for having too few.
+ */
 import type { Constant } from '@scs/protocol/sql';
 import type { Interval } from '../../numbers/gaussian.ts';
 import { BOTH_SIDES, openSides } from '../intervals/bias.ts';
@@ -19,7 +24,10 @@ export interface Cell {
   readonly ifSuppressed: readonly Interval[];
 }
 
-/** The index of the count that the measure is a part of, as count(*) is for a count with FILTER. */
+/**
+ * Finds a count that the measure `part` can't exceed, as count(*) is for a count with FILTER.
+ * Returns its index among the block's measures, or -1.
+ */
 const wholeOf = (part: PrintableMeasure, { block, sums }: PrintableAggregate): number => {
   const { of, maxNorm, rowLimit = Infinity } = sums[part.sums[0]!]!;
   return block.measures.findIndex((whole) => {
@@ -69,6 +77,7 @@ const possibleValues = (
   noised: readonly NoisedValue[],
 ): NoisedValue[] => {
   const { aggregate, sums } = estimated;
+  // Older stored results lack `statesBounds` or `allowsForSelection`, and must print unchanged.
   const { statesBounds, mayBeBiased, allowsForSelection } = statement;
   return aggregate.block.measures.map((measure, i) => {
     const unclamped = noised[i]!;
@@ -119,9 +128,12 @@ export const cellNumber = ({ whole, type }: PrintableMeasure, value: number): nu
 };
 
 /**
- * The table as JSON. A suppressed cell is absent, like an empty group, but an aggregate without
- * keys always has its row. With `run`, the values are those of that draw, and with
- * `choosesAgain` also those that HAVING and ORDER BY read.
+ * Writes the table as JSON. A suppressed cell is absent, like an empty group, but an aggregate
+ * without keys always has its row.
+ *
+ * Measure i has two columns: the select list reads `value<i>`, and HAVING and ORDER BY read
+ * `shown<i>`. With `run`, the first holds that simulated draw in place of the estimate. With
+ * `choosesAgain` the second does too, so that the draw also chooses the rows.
  */
 export const cellsJson = (
   { measures }: PrintableBlock,

@@ -64,6 +64,9 @@ const intervalAt = (bins: NoisedBins, p: number, z: number): Interval => {
 export const quantileInterval = (bins: NoisedBins, lostShare: number, z = Z95): Interval => {
   const p = bins.statistic.fraction;
   const intervalWith = (odds: number): Interval => {
+    // `lostBelow` is the share of the lost rows below the percentile, if their odds of lying there
+    // are `odds` times the usual ones. The fraction q among the kept rows then solves q + lostShare
+    // * lostBelow = p * (1 + lostShare).
     const lostBelow = (odds * p) / (odds * p + 1 - p);
     return intervalAt(bins, Math.min(1, Math.max(0, p + lostShare * (p - lostBelow))), z);
   };

@@ -1,4 +1,7 @@
-/** Estimates of one sum in several tables that add up, with intervals that follow (ADR 0098). */
+/**
+ * Adjusts the noised estimates of one sum in several tables so that they agree (ADR 0098). For
+ * example, sales by brand and sales by age then have the same total.
+ */
 import { SIMULATIONS } from '../../numbers/gaussian.ts';
 import { total } from '../../numbers/total.ts';
 import type { EstimatedSum } from '../sums.ts';
@@ -17,7 +20,11 @@ const spreadOf = (draws: readonly number[]): number => {
   return Math.sqrt(total(draws.map((draw) => (draw - mean) ** 2)));
 };
 
-/** Each draw is fitted as the estimates are, and an interval shrinks as its draws do. */
+/**
+ * Fits the estimates by weighted least squares, and rounds them if `isWhole` is set. Each cell also
+ * has draws, which are simulated values of its truth. They are fitted in the same way, and the
+ * cell's interval shrinks by the same ratio as their spread.
+ */
 export const reconciledSums = (members: readonly SumInTable[], isWhole: boolean): EstimatedSum[] => {
   const tables = members.map(({ dimensions, sum }) => ({ dimensions, values: sum.noised.values }));
   const equations = equationsOf(tables);

@@ -1,6 +1,9 @@
 /**
  * Answers from a finer stored table, by picking its cells and adding them up. The true sums are
  * estimated on the whole stored table first, because its bound and histogram are about all cells.
+ *
+ * For example, a stored table by month answers a question by year. A month that was suppressed for
+ * too few people adds nothing to the year's value, but widens its interval.
  */
 import { weightAt } from '@scs/planner/formats';
 import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from '../../numbers/gaussian.ts';
@@ -92,7 +95,11 @@ const survivorsExcess = ({ sums: [people], release }: AggregateAnswer): number =
   return deviation * Math.sqrt(2 / Math.PI) * Math.exp(-(thresholdScore ** 2) / 2);
 };
 
-/** The true sums of an aggregate that was asked or is derived. `widen` gets the released cells. */
+/**
+ * Estimates the true sums of an aggregate, and rolls them up if the answer comes from a finer
+ * table. `widen` may widen the intervals of the cells as the Task released them, before any
+ * roll-up.
+ */
 export const estimatedSums = (
   aggregate: PrintableAggregate,
   answer: DerivableAnswer,

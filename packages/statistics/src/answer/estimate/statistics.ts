@@ -4,6 +4,10 @@
  *
  *   of one value y     n, Σy, Σyy
  *   of y and x         n, Σy, Σx, Σxy, Σxx, Σyy
+ *
+ * A measure is an aggregate function, such as avg(y), and a cell is one group of GROUP BY. A
+ * measure with `ranges` is centred to lower its noise: for y in [0, 100], the sums add up y - 50
+ * and (y - 50)² - 1250.
  */
 import { centringOf } from '@scs/planner/formats';
 import { once } from '@scs/protocol/core';
@@ -86,6 +90,7 @@ const compute = (statistic: OfSums, sums: readonly number[]): number => {
 /** Adds back the constant that centring took from each square. Values stay centred. */
 const withSquares = (ranges: readonly Interval[], sums: readonly TrueSum[]): TrueSum[] => {
   const [ofY = 0, ofX] = ranges.map((range) => centringOf(range).middleOfSquares);
+  // The offsets follow the order in this file's header. `sums[0]` is the count n.
   const offsets = ofX === undefined ? [0, 0, ofY] : [0, 0, 0, 0, ofX, ofY];
   return sums.map((sum, i) => (offsets[i] ? combined((read) => read(sum) + offsets[i]! * read(sums[0]!)) : sum));
 };

@@ -1,7 +1,11 @@
 /**
- * Hides the cells that noise alone may have lifted over the minimum (ADR 0098). Suppressed cells
- * tell how many are nearly empty: if noise lifts one empty cell in three and 100 are suppressed,
- * about 50 more are shown. A cell stays if its people or one of its sums stand out among so many.
+ * Hides the faint cells of a table, which noise alone may have lifted over the minimum (ADR 0098).
+ * Sum 0 counts each cell's people. The Task has already suppressed, as null, each cell whose noised
+ * count is below that minimum, `release.threshold`.
+ *
+ * Suppressed cells tell how many are nearly empty: if noise lifts one empty cell in three and 100
+ * are suppressed, about 50 more are shown. A cell stays if its people or one of its sums stand out
+ * among so many.
  */
 import type { Estimate } from '@scs/protocol/sql';
 import { normalTail, Z95 } from '../../numbers/gaussian.ts';
@@ -23,14 +27,18 @@ const scoreOf = ({ values, deviation }: Estimate, cell: number, cells: number): 
   return Math.abs(total(values.slice(cell * bins, (cell + 1) * bins).map(Number))) / (deviation * Math.sqrt(bins));
 };
 
-/** For each sum, the tail beyond which it stands out. Undefined if the minimum alone is enough. */
+/** For each sum, the p-value up to which it stands out. Undefined if the minimum is enough. */
 export type Levels = readonly number[] | undefined;
 
 /** The share of answers that may still show an empty cell. */
 const EMPTY_CELLS_SHOWN = { strict: 0.01, release5: 0.1 };
 
-/** The significance levels of one table's sums. The answer has so many `tables`. */
+/**
+ * The significance levels of one table's sums. `tables` is the number of tables in the answer.
+ * `isStrict` is false for a result of release 5, which keeps its looser rule.
+ */
 export const levelsOf = ({ sums, release }: AggregateAnswer, isStrict = true, tables = 1): Levels => {
+  // The chance that noise lifts an empty cell over the minimum.
   const passChance = release ? normalTail(release.threshold / sums[0]!.deviation) : 0;
   const suppressedCells = sums[0]!.values.filter((count) => count === null).length;
   // If a table's only empty cell is shown, none is suppressed. So one more is assumed.

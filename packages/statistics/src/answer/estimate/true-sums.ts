@@ -5,6 +5,10 @@
  *   nobody can be clipped         its interval is that of the noise
  *   its histogram is known        the loss is added back, and the interval holds the doubt too
  *   no estimate is possible       it may be biased, and the answer must say so
+ *
+ * Clipping scales down a person who contributes more than a sum's bound, and the loss is the part
+ * that it removes. The histogram counts people by the size of their contribution. A plan may centre
+ * a sum, as x - c, to lower its noise. Losses are estimated for the plain sum of x.
  */
 import { centringOf, hasPeriods, weightAt, type CellWeights } from '@scs/planner/formats';
 import { RANGE_CHOICE } from '../../tuning.ts';
@@ -40,7 +44,10 @@ interface ClippedTable {
 /** Sums that clipping scales by one shared factor. They are named by their indices. */
 interface Group {
   readonly members: readonly number[];
-  /** The members with bounds of their own. The others follow a count of rows. */
+  /**
+   * The members with bounds of their own. Each other member's bound is that of a count of rows,
+   * times the most that one row adds (`perRow`).
+   */
   readonly leaders: readonly number[];
   /** One for each leader that has a histogram. */
   readonly bounded: readonly BoundedSum[];
@@ -100,8 +107,8 @@ const whyNoEstimate = ({ sums }: PrintableAggregate, { leaders, hasAllHistograms
 };
 
 /**
- * Derives a sum's losses from those of its count of rows. People lose the share of a sum that they
- * lose of their rows, and a row may hold the most.
+ * Derives a sum's losses from those of its count of rows. Each lost row is taken to hold the mean
+ * value. `squares` measures the uncertainty, so it assumes the largest value that a row can hold.
  */
 const lossesWithRows = (ofRows: readonly Loss[], rows: PlainSum, { sum, released }: PlainSum): Loss[] => {
   const usual = amountOf(released) / amountOf(rows.released);

@@ -1,6 +1,7 @@
 /**
- * Reads from a post-processing what its columns are computed by, and whether it keeps only its
- * first rows. It needs only the text, so it also serves the results of earlier planners.
+ * Inspects a statement's post-processing, the SQL that runs on the noised groups (cells) and their
+ * aggregates (measures). It finds how each column is computed, and whether only the first rows are
+ * kept. It needs only the text, so it also serves the results of earlier planners.
  */
 import { findAll, functionName, lastName, outputName, walk, type Postgres } from '@scs/planner/postgres';
 
@@ -13,6 +14,7 @@ export interface Clauses {
   readonly isSummary: Test<string>;
   /** Whether it can be negative although none of its measures can. */
   readonly changesSign: Test<string>;
+  /** Whether the post-processing calls sum() or avg() anywhere. */
   readonly addsCells: boolean;
   /** It has ORDER BY with LIMIT or DISTINCT ON, or a condition on a rank or an extreme. */
   readonly isTopList: boolean;

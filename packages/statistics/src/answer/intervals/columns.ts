@@ -1,7 +1,10 @@
 /**
- * Gives each noised number of a result its confidence interval. A column that shows a measure has
- * that measure's. For a computed column, the post-processing runs on values that the truth could
- * be.
+ * Gives each noised number of a result its confidence interval. The result comes from the
+ * post-processing, the SQL that runs on the noised groups (cells) and their aggregates (measures).
+ *
+ * A column that shows a measure unchanged takes that measure's interval. For a computed column, the
+ * post-processing runs again on simulated values of the truth, and on deliberately changed cells
+ * (probes.ts). An open side of an interval is written as a shift by -Infinity or Infinity.
  */
 import { once, remembered } from '@scs/protocol/core';
 import { OPEN_PERCENTILE } from '../../tuning.ts';
@@ -26,7 +29,10 @@ export interface ShownValue {
   readonly text: string | null;
   /** The 95 % interval of a noised number. */
   readonly interval?: ShownInterval | undefined;
-  /** Set where the interval alone would mislead, as one that was cut to the possible values. */
+  /**
+   * Whether the number can't be told from zero. It is set where `interval` alone would mislead, for
+   * example after it was cut to the possible values.
+   */
   readonly mostlyNoise?: boolean | undefined;
   /** Set if clipping fell so unevenly that it may be far off. Its interval is wider for that. */
   readonly mayBeBiased?: boolean | undefined;
@@ -136,11 +142,14 @@ export const computedValues = (evaluation: Evaluation): ((column: number, mayBeB
   const openSidesAt = lazily(shiftsByBias, evaluation);
   const biasAt = lazily(computedBiases, evaluation);
   const widening = wideningFor(statement, [...cells.values()].flat().length);
+  // Results up to release 5 lack this flag, and must print unchanged.
   const isStrict = statement.allowsForSelection === true;
   return (column, mayBeBiased) => {
     const mayWithhold = isStrict && summarisesFewCells(evaluation, columns[column]!);
     const range = isStrict && isNeverNegative(evaluation, columns[column]!) ? NOT_NEGATIVE : UNBOUNDED;
     return (text, row) => {
+      // Rivals are extreme numbers put into the suppressed cells. If they move this value, it
+      // depends on those cells.
       if (mayWithhold && rivalShiftsAt(row, column).some(Boolean)) return { text: null, isWithheld: true };
       const ofNoise = intervalAround(Number(text), drawsAt(row, column), widening * correlationFactorAt(row, column));
       const ends = widened(ofNoise, suppressionShiftsAt(row, column).filter(Number.isFinite));

@@ -2,6 +2,9 @@
  * Noise can hide a few people who hold much of a sum. So the fitted histogram is held against
  * alternatives with a far minority or a power law. One test judges them all, and an interval
  * reaches as far as the heaviest that passes. So the interval inverts a likelihood-ratio test.
+ *
+ * The histogram counts people by their norm, the size of their contribution to the sum. A person
+ * above the sum's bound is clipped to it, and the loss is the part that this removes.
  */
 import { weightAt } from '@scs/planner/formats';
 import { HIDDEN_PEOPLE } from '../../tuning.ts';
@@ -42,7 +45,8 @@ const MINORITY_SHAPE = [0.25, 0.5, 0.25];
 const SEEDS = { rows: -1, spread: -2 };
 
 /**
- * An alternative adds `people` to a count, and the noised count has `seen` more than was fitted.
+ * Compares one count with the fitted histogram. The alternative predicts `people` more than the
+ * fit, and the noised count shows `seen` more. `noise` is that count's standard deviation.
  */
 interface Surplus {
   readonly people: number;
@@ -176,6 +180,7 @@ const lostWithRows = (estimated: EstimatedAggregate, index: number): Interval =>
   const { block, sums, factors } = aggregate;
   const { maxNorm, scale, rowLimit = Infinity } = sums[index]!;
   const countsRows = sums.map((sum) => sum.scale === 'count' && sum.maxNorm === Infinity);
+  // The index of a count of rows that is clipped together with this sum, or -1.
   const rows = sums.findIndex((_, i) => countsRows[i] && isScaledWith(factors, index, i));
   const isTotal = block.measures.some((measure) => measure.sums[0] === index);
   if (maxNorm < Infinity || (rows < 0 && !isTotal)) return { low: 0, high: 0 };
@@ -204,7 +209,8 @@ const widenedInterval = (
 ): Interval => {
   const value = sum.value(cell);
   const { low, high } = sum.interval(cell);
-  // The longer side holds a fitted tail's loss, which these replace.
+  // The shorter side stands for the noise. The longer side also holds the fitted tail's loss, which
+  // the further losses replace.
   const noise = Math.min(value - low, high - value);
   const shifts = [byValues(cell), withRows.high * value, bySpread(cell)];
   const ends = shifts.map((lost) => value + Math.sign(lost) * Math.hypot(lost, noise));

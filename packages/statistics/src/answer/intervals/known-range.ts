@@ -8,10 +8,17 @@ import { isAdditive, rangeOf } from '../estimate/statistics.ts';
 import { clamp, Z95, type Interval } from '../../numbers/gaussian.ts';
 import type { EstimatedAggregate } from '../sums.ts';
 
-/** Two intervals of 95 % hold together less often, so one of noise alone is cut further out. */
+/**
+ * The margin on the count of people, in standard deviations, for a sum whose only error is noise.
+ * Cutting its 95 % interval at another 95 % limit would make it hold less often.
+ */
 const SURE_DEVIATIONS = 3;
 
-/** The most that one person adds to a sum. A bound by hand counts even above the row limit. */
+/**
+ * The most that one person adds to a sum. `maxNorm` follows from the statement, and `limit` from
+ * the tables' declared row limits. A contribution bound that the user set above `limit` replaces
+ * it.
+ */
 const largestNorm = ({ aggregate, answer }: EstimatedAggregate, index: number): number => {
   const { maxNorm, limit = Infinity } = aggregate.sums[index]!;
   return Math.min(maxNorm, Math.max(limit, answer.bounds?.[index] ?? Infinity));
@@ -20,6 +27,7 @@ const largestNorm = ({ aggregate, answer }: EstimatedAggregate, index: number): 
 /** An upper limit of a cell's people. Infinite where the count may lack any number of them. */
 const mostPeople = (estimated: EstimatedAggregate, cell: number, deviations: number): number => {
   const { aggregate, answer, sums } = estimated;
+  // Sum 0 counts people. It is a new object if it was added up from a finer stored table.
   const isDerived = sums[0]!.noised !== answer.sums[0];
   const isClippedWithOtherSums = aggregate.factors[0] !== undefined;
   if (!answer.bounds || isDerived || isClippedWithOtherSums) return Infinity;

@@ -1,5 +1,8 @@
 /**
- * Carries a cell's bias from its sums to its measures, and decides which numbers are marked for it.
+ * Decides which numbers are marked "may be biased". A cell (a group of GROUP BY) is heavy if
+ * clipping took a larger share from it than from the others. The sums of its table then have a
+ * `Bias`: the `likely` and the greatest (`most`) shift toward the truth, and the `openSides` on
+ * which that shift has no limit.
  */
 import { CELL_BIAS } from '../../tuning.ts';
 import type { Interval } from '../../numbers/gaussian.ts';
@@ -23,7 +26,10 @@ export const hasBiasedCell = ({ bias, noised, value, interval }: EstimatedSum): 
   bias !== undefined &&
   noised.values.some((kept, cell) => kept !== null && outweighs(bias(cell), value(cell), interval(cell)));
 
-/** Undefined unless some cell of the measure's sums is heavy. */
+/**
+ * Computes the bias of a measure, such as a mean, by shifting each of its sums by that sum's bias.
+ * Undefined unless some cell of those sums is heavy.
+ */
 export const biasOf = (measure: PrintableMeasure, sums: readonly EstimatedSum[], cell: number): Bias | undefined => {
   const ofSums = measure.sums.map((index) => sums[index]!.bias?.(cell));
   if (ofSums.every((bias) => bias === undefined)) return undefined;

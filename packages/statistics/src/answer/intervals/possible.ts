@@ -1,4 +1,7 @@
-/** Keeps numbers among their possible values. This is the only rule for a negative count. */
+/**
+ * Keeps noised numbers among their possible values. For example, noise can make a count negative,
+ * and only this file corrects that. A number's draws are simulated values of its truth.
+ */
 import { once, remembered } from '@scs/protocol/core';
 import { clamp, Z95, type Interval } from '../../numbers/gaussian.ts';
 import { total } from '../../numbers/total.ts';
@@ -57,6 +60,7 @@ export const ontoSimplex = (numbers: readonly number[]): readonly number[] => {
  */
 export const notNegativeInTotal = (cells: readonly NoisedValue[]): NoisedValue[] => {
   const noised = cells.map(({ value }) => value);
+  // If even the total is negative, all values become zero. The draws rise by the same total.
   const lift = Math.max(0, -total(noised)) / cells.length;
   const drawn = remembered((run: number) => ontoSimplex(cells.map(({ draws }) => draws()[run]! + lift)));
   return ontoSimplex(noised).map((value, i) => ({

@@ -1,6 +1,10 @@
 /**
  * Finds what a computed value depends on. Each probe changes some cells, runs the post-processing
  * again, and sees how far the value moves. So ratios, windows and joins need no rules of their own.
+ *
+ * The post-processing is the SQL that runs on the noised groups, the cells. A cell is suppressed if
+ * it has too few people. It is heavy if clipping took a larger share from it than from the others,
+ * and its numbers may then be marked as biased.
  */
 import { SIMULATIONS } from '../../numbers/gaussian.ts';
 import { sampleFunction } from '../printable.ts';
@@ -25,6 +29,7 @@ type Shifts = (row: number, column: number) => number[];
 
 const shiftsUnder = (evaluation: Evaluation, probes: readonly CellsByBlock[]): Shifts => {
   const { sql } = textToRerun(evaluation);
+  // Rows without unique keys are matched by position, so a run with extra rows can't be compared.
   const runs = probes
     .map((cells) => rerun({ ...evaluation, cells }, undefined, false, sql))
     .filter((run) => !run?.hasMoreRows || hasNamedRows(evaluation));
@@ -57,6 +62,7 @@ export const shiftsByBias = (evaluation: Evaluation): Shifts => {
   const moves = valuesIn(evaluation.cells).flatMap((noised) =>
     (noised.openSides ?? []).map((side) => ({ noised, side })),
   );
+  // Each probe costs a query. If there are too many, assume the worst.
   if (moves.length > SIMULATIONS) return () => BOTH_SIDES;
   const probes = moves.map(({ noised, side }) => {
     const moved = exactly(noised.value + Math.sign(side) * (Math.abs(noised.value) + 1));
@@ -116,7 +122,7 @@ export const computedBiases = (
   };
 };
 
-/** A single draw may leave a rounded value as it is. */
+/** The indices of the draws to probe with. A single draw might not change a rounded value. */
 const DRAWS = [0, 1, 2, 3];
 
 /**

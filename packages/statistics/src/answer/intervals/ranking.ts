@@ -6,6 +6,9 @@
  *   without the cells that are mostly noise         a row that goes is one of them
  *   the values that the truth could be              a row that goes is in the list by chance
  *   marked cells, moved by their bias               a row that goes is in the list by clipping
+ *
+ * The post-processing is the SQL that runs on the noised groups, the cells. A suppressed cell has
+ * too few people to be shown. It is a hidden rival if it could outrank a shown row.
  */
 import type { Cell } from '../estimate/cells.ts';
 import { isMostlyNoise, SIMULATIONS } from '../../numbers/gaussian.ts';
@@ -40,8 +43,9 @@ const mostHiddenPeople = (shown: readonly NoisedValue[]): number => {
 const EXTREME = { times: 100, leastShown: 100 };
 
 /**
- * Values that put a cell first or last by any measure, by a ratio or by a difference. In the second
- * half all other measures are large, so that the cell also passes a HAVING.
+ * Lists variants of a cell's values that put it first or last by any measure, ratio or difference.
+ * Each variant makes one measure very high or very low. The other measures are all 1, or all large
+ * so that the cell also passes a HAVING. `isUnscaled` says that the count of people is not clipped.
  */
 const extremeValues = ({ measures }: PrintableBlock, cells: readonly Cell[], isUnscaled: boolean): NoisedValue[][] => {
   const large = measures.map(({ statistic, sums }, i) => {

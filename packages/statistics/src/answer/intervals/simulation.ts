@@ -1,4 +1,8 @@
-/** A parametric bootstrap: runs a statement's post-processing over other cells or other noise. */
+/**
+ * A parametric bootstrap for computed columns. A statement's post-processing is the SQL that runs
+ * on the noised groups, the cells. Each number in a cell has draws, which are simulated values of
+ * its truth. Running the SQL on each draw shows how far a computed value can vary.
+ */
 import { PostgresError, type Postgres, type Row } from '@scs/planner/postgres';
 import { NOTABLE } from '../../tuning.ts';
 import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
@@ -77,10 +81,12 @@ export const wideningFor = ({ postProcessing }: PrintableStatement, cells: numbe
 };
 
 /**
- * Noise pushes a maximum, or a count of cells above a limit, to one side, and the draws have noise
- * twice. If that bias grows like the noise's deviation, the draws lie 2 + sqrt(2) times as far from
- * the truth as from the answer, so the interval is stretched back by that much. This is
- * simulation extrapolation (Cook and Stefanski 1994) with one step.
+ * Estimates how far the draws lie from the truth, given their offsets from the answer. Noise pushes
+ * a maximum, or a count of cells above a limit, to one side.
+ *
+ * Suppose that this bias grows like the noise's deviation, and is b in the answer. A draw has noise
+ * twice, so its bias is sqrt(2) b, and its offset is (sqrt(2) - 1) b. Their ratio is 2 + sqrt(2).
+ * This is simulation extrapolation (Cook and Stefanski 1994) with one step.
  */
 const extrapolatedBias = (sortedOffsets: readonly number[]): number => {
   const above = sortedOffsets.filter((offset) => offset > 0).length;

@@ -71,10 +71,13 @@ export const discriminantOf = (moments: Moments): Discriminant => {
   const ofNo = meansOf(no);
   const covariance = covarianceOf(moments);
   const pairs = eigenpairs(covariance.map((row) => row.map(({ value }) => value)));
-  // Noise moves an eigenvalue by about the length of a row of it, and could make one negative.
+  // Noise moves an eigenvalue by about the norm of one row of the noise matrix, and could make it
+  // negative. So the eigenvalues get a floor before they are inverted.
   const noise = Math.hypot(...covariance.flat().map(({ deviation }) => deviation)) / Math.sqrt(pairs.length);
   const floor = Math.max(noise, LEAST_VARIANCE);
   const inverse = withEigenvalues(pairs, (value) => 1 / Math.max(value, floor));
+  // This matrix projects onto the directions whose variance noise hides. Its diagonal has each
+  // term's share in them.
   const hidden = withEigenvalues(pairs, (value) => Number(value < 2 * floor));
 
   const difference = ofYes.map(({ value }, i) => value - ofNo[i]!.value);
@@ -82,6 +85,7 @@ export const discriminantOf = (moments: Moments): Discriminant => {
   const coefficients = times(inverse, difference);
   const priorLogOdds = Math.log(yes.people.value / no.people.value);
 
+  // Even equal groups would show a squared Mahalanobis distance of about bySampling + byNoise.
   const bySampling = pairs.length * (1 / yes.people.value + 1 / no.people.value);
   const byNoise = total(inverse.map((row, i) => row[i]! * (ofYes[i]!.deviation ** 2 + ofNo[i]!.deviation ** 2)));
   return {

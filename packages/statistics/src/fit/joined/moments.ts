@@ -4,6 +4,9 @@
  *
  *   label, people, x0, x1    the count and the sums of that label's people
  *   x0_x0, x0_x1, x1_x1      the sums of products over all people, the same in both rows
+ *
+ * A lookalike model is a linear discriminant across Vaults (discriminant.ts). Its design lists its
+ * label and its terms. A term is a number, or an indicator that is 1 for one value of a column.
  */
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { MAX_SUMS } from '@scs/protocol/sql';
@@ -17,8 +20,8 @@ import type { GroupMoments, Moments, Noised } from './discriminant.ts';
 const PRODUCTS_EACH = MAX_SUMS - 1;
 
 /**
- * Whether a product needs no sum of its own. An indicator is its own square, and two of one column
- * are never both 1.
+ * Whether a product needs no sum of its own. An indicator is its own square, and two indicators of
+ * the same column are never both 1.
  */
 const isKnownProduct = (a: ModelTerm, b: ModelTerm): boolean => a.column === b.column && extentOf(a).width === 1;
 

@@ -1,6 +1,12 @@
 /**
- * Judges for each term how far the plain fit's coefficient may lie from the weighted one. Weights,
- * clipping and early censoring can fall on one small group, which a total over everybody hides.
+ * Judges for each term how far the plain fit's coefficient may lie from the weighted one. The plain
+ * fit is the textbook regression. The weighted fit limits each person's influence, by weights,
+ * clipped residuals and early censoring. These can fall on one small group, which a total over
+ * everybody hides.
+ *
+ * Each shift below is a possible value of the plain coefficient minus the weighted one. A model's
+ * `centres` and `scales` standardize each column after it is mapped to [0, 1]. The label comes
+ * last.
  *
  * Evidence for the constants: tools/bench/bias, on seeds below 1000.
  */
@@ -33,7 +39,10 @@ export interface Bias {
   readonly above: number;
 }
 
-/** A bias counts from so many standard errors on. A worst case is unlikely, and needs more. */
+/**
+ * A shift counts from so many standard errors on. The shifts by censoring and by separation are
+ * unlikely worst cases, so they must be larger than a measured one.
+ */
 const NOTABLE = { measured: 0.5, censoring: 1, separation: Z95 };
 
 /**
@@ -41,7 +50,11 @@ const NOTABLE = { measured: 0.5, censoring: 1, separation: Z95 };
  */
 const noiseThreshold = (terms: number): number => Math.sqrt(2 * Math.log(6 * terms));
 
-/** A Newton step towards the plain fit, to the far end of its noise. 0 if noise explains it. */
+/**
+ * Takes a Newton step along `lostGradient`, the noised difference between the plain and the
+ * weighted gradient. Returns the far end of that step's interval, or 0 if the step is small or
+ * noise explains it.
+ */
 const measuredShift = (
   { training, model, sums: { lostGradient }, last }: LastRound,
   term: Term,
@@ -57,9 +70,14 @@ const measuredShift = (
   return Math.abs(shift) > least ? shift + Math.sign(shift) * Z95 * noiseStdDev : 0;
 };
 
+/** The rarer value of an indicator. Its centre is the share of the people who have a 1. */
 const rareValueOf = ({ model }: LastRound, feature: number): number => (model.centres[feature]! < 0.5 ? 1 : 0);
 
-/** A person with this value of an indicator, mean values otherwise, and the least label. */
+/**
+ * The residuals of a made-up person with this value of an indicator, mean values otherwise, and the
+ * label 0. A residual is thus minus the prediction. `plainResidual` is neither clipped nor
+ * censored.
+ */
 const typicalPerson = ({ training, model }: LastRound, feature: number, value: number) => {
   const { features, weighted } = training;
   const row = features.map(({ name, most }, i) => {
@@ -97,6 +115,8 @@ const separationShift = (round: LastRound, term: Term, feature: number, standard
   const { training, last } = round;
   const rareValue = rareValueOf(round, feature);
   const risk = training.kind === 'logit' ? -typicalPerson(round, feature, rareValue).residual : 0;
+  // The information is proportional to risk * (1 - risk), whose logarithm falls by 2 * risk - 1 for
+  // each unit of log-odds. `rate` is the k above, and `side` is the direction of the fall.
   const decay = rareValue === 1 ? 2 * risk - 1 : 1 - 2 * risk;
   const side = Math.sign(decay);
   const rate = Math.abs(decay);
@@ -107,7 +127,7 @@ const separationShift = (round: LastRound, term: Term, feature: number, standard
   return beyond > NOTABLE.separation * standardError ? side * beyond : 0;
 };
 
-/** A group spends big if its mean exceeds these multiples of everybody's and of the limit. */
+/** A group's mean is high above these multiples of the overall mean and of the residual limit. */
 const BIG_SPENDERS = { mean: 2.5, limit: 0.4 };
 
 /**
@@ -125,8 +145,8 @@ const clippingShift = (round: LastRound, feature: number): number => {
 };
 
 /**
- * The possible biases of a rare category's term. A rare category's lost gradient can drown in the
- * noise, but the model shows causes for free.
+ * The possible biases of a rare category's term. Noise can hide its part of `lostGradient`, so
+ * these shifts come from the model's own predictions, which cost no privacy budget.
  */
 const shiftsOfRareCategory = (round: LastRound, term: Term, standardError: number): number[] => {
   if (!term.isRare || term.features.length > 1) return [];
@@ -154,7 +174,7 @@ export const biasOf = (round: LastRound, term: Term, standardError: number): Bia
   return { below: -Math.min(0, ...shifts) / standardError, above: Math.max(0, ...shifts) / standardError };
 };
 
-/** Widens the interval, and marks the number. */
+/** Widens the interval, and sets `noiseOnly`, the mark for a number that may be biased. */
 export const withBias = (estimate: Estimate, standardError: number, bias: Bias | undefined): Estimate => {
   if (!bias || standardError === Infinity) return estimate;
   const { value, low, high } = estimate;

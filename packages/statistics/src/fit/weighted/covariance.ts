@@ -1,5 +1,7 @@
 /**
- * The last step of a weighted fit, and its covariance. Both are in the last round's basis.
+ * Computes the last Newton step of a private regression, and its covariance. Both are in the last
+ * round's basis: coordinates in which the terms are about uncorrelated. The product of a step with
+ * column j of that basis is the change of coefficient j.
  *
  * The step is H^-1 g, from the noised Hessian H and gradient g. Its error has four parts: sampling,
  * the noise of g, the noise of H, which grows with the step, and the curvature along the step.
@@ -43,7 +45,7 @@ export interface LastStep {
 
 /** An eigenvalue within so many deviations of its noise may be zero. */
 const SINGULAR_DEVIATIONS = 3;
-/** So may one below this part of the largest, which the rounding of the rows could explain. */
+/** An eigenvalue below this part of the largest may be zero too, since the rows are rounded. */
 const SINGULAR_RATIO = 0.001;
 /** A number with more than this share of its noise from such directions has no interval. */
 const MAX_SINGULAR_SHARE = 0.6;
@@ -51,7 +53,7 @@ const MAX_SINGULAR_SHARE = 0.6;
 const QUADRATIC_ERROR = 0.25;
 /** The earlier rounds' noise leaves a gradient of up to so many times the last round's noise. */
 const USUAL_GRADIENT = 3;
-/** A step beyond that may fall short by this part of itself for each unit of its length. */
+/** With a larger gradient, a step may fall short by this part of itself per unit of its length. */
 const SHORTFALL = 1.5;
 /** A linear predictor has converged if it moves by less than this, or by so much noise. */
 const TOLERANCE = { category: 0.4, number: 1, rootMeanSquare: 0.6, deviations: 7 };
@@ -61,7 +63,10 @@ const TOLERANCE = { category: 0.4, number: 1, rootMeanSquare: 0.6, deviations: 7
  */
 const SEPARATION = 2;
 
-/** Whether a coefficient has not converged. `indicatorStep` is 0 unless its term is a category. */
+/**
+ * Whether a coefficient has not converged. `indicatorStep` is the change of its standardized term
+ * between people outside and inside a category. It is 0 if the term is no category.
+ */
 const isMoving = (start: number, change: number, noiseStdDev: number, indicatorStep: number): boolean => {
   const exceedsNoise = Math.abs(change) > TOLERANCE.deviations * noiseStdDev;
   if (indicatorStep === 0) return exceedsNoise && Math.abs(change) > TOLERANCE.number;
@@ -77,7 +82,10 @@ interface RegularizedHessian extends Pick<LastStep, 'isHidden'> {
   readonly bread: Symmetric;
 }
 
-/** Raises the eigenvalues that may be zero to a floor. A Cox model's trends follow the `terms`. */
+/**
+ * Raises the eigenvalues that may be zero to a floor. The first `terms` of the `size` coordinates
+ * belong to the model's terms. In a Cox model, the rest are trends of its baseline hazard.
+ */
 const regularized = (measured: Measured, size: number, terms: number): RegularizedHessian => {
   const noiseStdDev = hessianError(measured);
   const pairs = shrunkEigenpairs(measured, size);
@@ -108,7 +116,7 @@ interface StepError {
 }
 const EXACT_STEP: StepError = { dispersion: 0, vectors: [], isFar: false };
 
-/** The quadratic error of each category. Its own step can be long, although the mean is short. */
+/** The quadratic error of each category, whose people may move far although most others don't. */
 const categoryErrors = (step: Vector, columns: readonly Vector[], indicators: Vector): Vector[] => {
   const changes = times(columns, step);
   return indicators.map((indicatorStep, i) => {
@@ -126,6 +134,7 @@ const stepErrorOf = (
 ): StepError => {
   const squaredNoise = step.length * (USUAL_GRADIENT * gradient.noise) ** 2;
   const signalShare = Math.max(0, 1 - squaredNoise / inner(gradient.values, gradient.values));
+  // Entry 0 is the intercept's. `length` is the root mean square change of the linear predictor.
   const totalWeight = hessian[0]![0]!;
   const length = Math.sqrt(quadraticForm(hessian, step) / totalWeight);
   const shortfall = step.map((part) => signalShare * Math.min(SHORTFALL * length, 1) * part);

@@ -1,4 +1,11 @@
-/** A weighted fit's table, in the units of its columns. */
+/**
+ * Builds the table of coefficients of a weighted fit, in the units of its columns. Such a
+ * regression limits each person's influence by weights and clipping, so it can differ from a plain
+ * one. Two things widen an interval for that:
+ * - an allowance multiplies its ends by factors from `least` to `most` (weighting.ts);
+ * - a bias moves its ends outward, and marks the number as possibly biased, in the field
+ *   `noiseOnly` (bias.ts).
+ */
 import {
   hessianSignalToNoise,
   decodeModel,
@@ -54,7 +61,10 @@ const coefficientOf = (
   return ratioField ? { ...coefficient, [ratioField]: mappedWithMark(estimate, Math.exp) } : coefficient;
 };
 
-/** An allowance that outweighs the interval has widened it already, and needs only the mark. */
+/**
+ * Marks a term whose allowance is larger than half of its interval. The returned bias is zero,
+ * because the allowance widens the interval already.
+ */
 const biasOfAllowance = (
   { value }: Term,
   standardError: number,
@@ -93,7 +103,10 @@ const jointTests = (terms: readonly AssessedTerm[], covariance: Symmetric): Join
   });
 };
 
-/** A model's file has neither products nor Vaults, and predicts no rate. */
+/**
+ * The content of the model's file. That format holds only linear and logistic models, without
+ * interactions and without a term for the Vault.
+ */
 const modelFileOf = (
   { columns, training }: FitOutcome,
   [intercept, ...slopes]: readonly Term[],
@@ -175,6 +188,7 @@ export const weightedFindings = (outcome: FitOutcome): FitFindings => {
       problems: [stoppedProblem(signalToNoise, model.coefficients.length, factorsOfTerms(training).length - 1)],
     };
   }
+  // Without a gradient and a Hessian, there is no step from which to compute coefficients.
   if (!sums.newton) return { ...counted, problems: [] };
   return { ...counted, ...modelFindings(outcome, model, sums) };
 };

@@ -1,4 +1,10 @@
-/** The adjusted risk difference and ratio of a logistic fit, with the delta method's intervals. */
+/**
+ * The adjusted risk difference and ratio of a logistic fit, with the delta method's intervals.
+ *
+ * The exposure is the yes-or-no feature whose effect is wanted. The Vaults sum each person's
+ * predicted risk without it, and the difference that it makes. They use the model from before the
+ * last Newton step, so both means are moved along their slopes by that step.
+ */
 import { inner, meanRisks, quadraticForm, type WeightedModel, type WeightedSums } from '@scs/protocol/plan';
 import type { AdjustedRisks, Estimate } from '../../estimates.ts';
 import { around } from '../estimates.ts';
@@ -14,7 +20,10 @@ type MeanRisks = ReturnType<typeof meanRisks>;
 interface Combination {
   readonly ofRisk: number;
   readonly ofDifference: number;
-  /** Another sample has other covariates too. For risks and ratio, this variance is overstated. */
+  /**
+   * The number's variance between people, which counts because another sample would have other
+   * covariates. For the two risks and for their ratio, it is overstated.
+   */
   readonly amongPeople: number;
 }
 

@@ -2,6 +2,8 @@
  * The variance of a weighted fit's gradient over samples. It starts from the model's own, which is
  * the dispersion times the Hessian. It moves to the meat of the sandwich estimator (White 1980) as
  * far as the difference between the two stands out from the noise.
+ *
+ * The meat is the sum of the outer products of each person's gradient with itself.
  */
 import {
   eigenpairs,
@@ -38,6 +40,7 @@ export const samplingVariance = (
   model: WeightedModel,
   sums: WeightedSums,
 ): Symmetric => {
+  // The Vaults divided both sums by `meatBound`. `trace` is the meat's trace, with less noise.
   const meat = scaled(sums.meat!, meatBound(model));
   const trace = sums.trace && scaled(sums.trace, meatBound(model));
   const dispersion = trace ? Math.max(trace.values[0]!, trace.noise) / traceOf(hessian) : 1;

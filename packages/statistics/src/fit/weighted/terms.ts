@@ -11,19 +11,22 @@ import type { LastStep } from './covariance.ts';
 
 export interface Term {
   readonly name: string;
+  /** The features that it multiplies: none for the intercept, and several for an interaction. */
   readonly factors: readonly ModelTerm[];
   /** The index of each factor among the plan's features. */
   readonly features: readonly number[];
   /** Whether it is about a category that few people are in, or that few are not in. */
   readonly isRare: boolean;
   readonly value: number;
-  /** Its product with a step in the basis is the change of the value. */
+  /** A Newton step, in the fit's own coordinates, changes `value` by its product with this. */
   readonly direction: Vector;
+  /** Whether its coefficient has not converged. */
   readonly isMoving: boolean;
+  /** Whether noise or collinearity hides its coefficient. */
   readonly isHidden: boolean;
 }
 
-/** The coefficient of a smaller category hardly moves the others. */
+/** A category is rare below this share of the people. Its coefficient hardly moves the others. */
 const RARE_SHARE = 0.1;
 
 /** The fit sees a value x as (x - origin) / unit. A list of these ends with the label's. */

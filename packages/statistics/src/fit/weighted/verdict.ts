@@ -1,4 +1,8 @@
-/** The notes on a weighted fit whose terms lack an interval or may be biased, or that stopped. */
+/**
+ * Writes the notes on a regression that stopped early, or whose terms may be biased or lack an
+ * interval. A term lacks one if noise or collinearity hides it (`isHidden`), or if its coefficient
+ * has not converged (`isMoving`).
+ */
 import { advisingNote, MORE_BUDGET, noteOf, withAdvice, type Advice, type Note } from '@scs/protocol/core';
 import { LEAST_SIGNAL_TO_NOISE } from '@scs/protocol/plan';
 import { formatNumber } from '../../numbers/number-text.ts';
@@ -83,6 +87,8 @@ const SAFETY_FACTOR = 2;
  */
 export const stoppedProblem = (signalToNoise: number, coefficients: number, terms: number): Note => {
   const lack = (SAFETY_FACTOR * LEAST_SIGNAL_TO_NOISE) / signalToNoise;
+  // The ratio must grow by the factor `lack`, so only coefficients / lack can stay. `coefficients`
+  // also counts the intercept and a Cox model's trends, but the user can drop only `terms`.
   const fewer = Math.floor(terms - coefficients * (1 - 1 / lack));
   const orFewer = fewer > 0 ? `, or at most ${fewer} of its ${terms} terms` : '';
   const people = `It needs about ${formatNumber(Math.ceil(lack))} times the people`;

@@ -1,7 +1,11 @@
 /**
- * Says how far a weighted fit departs from the plain one: by its weights, and by its limits.
- * In a model's `centres` and `scales`, the last item is the label's. The sum `residuals` has three
- * values: the size of the residuals within their limit, the people above it, and those below it.
+ * Says how far a weighted fit departs from the plain, textbook regression. To limit each person's
+ * influence, it gives unusual people less weight, and clips residuals at a limit.
+ *
+ * The label is the predicted column. A model's `centres` and `scales` are parts of each column's
+ * range, and their last item is the label's. The sum `residuals` has three values: the size of the
+ * residuals within their limit, the people above it, and those below it. The sum or difference of
+ * those two counts has sqrt(2) times their noise.
  *
  * The constants are empirical. tools/bench/fits/adjusted.ts lists the models that set them, and
  * measures the coverage on others.
@@ -30,7 +34,10 @@ const limitOf = ({ training }: FitOutcome, { residualLimit, centres, scales }: W
     ? residualLimit * scales.at(-1)!
     : Math.max(residualLimit * centres.at(-1)!, SPARE_EVENTS / training.label!.most);
 
-/** A limit for a low prediction is half the usual one. Both are rounded to 32-bit floats. */
+/**
+ * The limit for a low prediction is half the usual one, so a limit of twice the label's range clips
+ * nobody. This is just below 2, because the model is rounded to 32-bit floats.
+ */
 const WHOLE_RANGE = 1.99;
 const clipsNobody = (outcome: FitOutcome, model: WeightedModel): boolean => limitOf(outcome, model) > WHOLE_RANGE;
 
@@ -40,10 +47,14 @@ const oneSided = ({ values }: Measured): number => values[1]! - values[2]!;
 /** Noise alone gives a sum of so many standard deviations once in 700 times. */
 const CLEAR_DEVIATIONS = 3;
 
+/** Whether the label is zero for most people. */
 const isSparse = ({ training }: FitOutcome, sums: WeightedSums): boolean =>
   sizeWithLabels(training, sums).nonzero !== undefined;
 
-/** A sparse label's limit is so wide that the noise of a count would pass for most of its total. */
+/**
+ * Whether to allow for clipped residuals. A sparse label needs a clear count of clipped people. Its
+ * limit is so wide that mere noise in that count would suggest that most of its total was lost.
+ */
 const mayClip = (outcome: FitOutcome, model: WeightedModel, sums: WeightedSums): boolean => {
   const { residuals } = sums;
   if (!residuals || clipsNobody(outcome, model)) return false;
@@ -131,6 +142,7 @@ const measuredWeighting = (outcome: FitOutcome, model: WeightedModel, sums: Weig
   const removed = hasUnitWeights(outcome.training, model)
     ? shareOf(0, 0)
     : shareOf(sums.removed!.values[0]!, sums.removed!.noise);
+  // For each numeric feature, `tails` counts the people far above its centre minus those far below.
   const leastSkewedTail = SKEWED * people + 2 * tails!.noise;
   const skewed = tails!.values.flatMap((count, i) => {
     const input = inputs[i]!;
