@@ -36,6 +36,7 @@ export type ApiserverOptions = {
    * Turn this off if no controller makes service accounts, because no pod could then be created.
    */
   serviceAccounts: boolean;
+  /** Set for the oldest tested version of Kubernetes, which runs without `NEWER_FEATURES`. */
   isOldest?: boolean;
   maxTokenHours?: number | undefined;
 };

@@ -32,8 +32,8 @@ export type ControlPlaneOptions = {
   /** Labels logs and folders. It need not be unique. */
   name: string;
   /**
-   * Also run kube-controller-manager (service accounts, garbage collection, namespaces, Jobs). Off:
-   * pods need no service account.
+   * Also run kube-controller-manager (service accounts, garbage collection, namespaces, Jobs).
+   * Without it, the API server admits pods that have no service account.
    */
   controllerManager?: boolean;
   /** Also run kube-scheduler, for fake nodes (kwok). */
@@ -279,9 +279,7 @@ const controllersReady = async (layout: ControlPlaneLayout, record: ProcessRecor
 
 const stopOrder = ['kwok', 'kube-scheduler', 'kube-controller-manager', 'kube-apiserver', 'etcd'];
 
-/**
- * Stops what runs of a control plane, last started first. etcd is killed: its data goes with it.
- */
+/** Stops a control plane's programs, the last started first. Each is killed after `graceMs`. */
 export const stopControlPlane = async (folder: string, graceMs = 1_000): Promise<void> => {
   const records = recordedProcesses(folder).filter(({ name }) => stopOrder.includes(name));
   records.sort((a, b) => stopOrder.indexOf(a.name) - stopOrder.indexOf(b.name));

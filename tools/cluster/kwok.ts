@@ -34,6 +34,7 @@ export const completeLabel = 'kwok.scs/complete';
 
 type Rule = { key: string; operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist'; values?: string[] };
 
+/** Builds a kwok Stage, which applies the change `next` to each object that matches all `rules`. */
 const stage = (name: string, kind: 'Node' | 'Pod', rules: readonly Rule[], next: object, delayMs = 0): object => ({
   apiVersion: 'kwok.x-k8s.io/v1alpha1',
   kind: 'Stage',
@@ -91,8 +92,8 @@ phase: Succeeded
 `;
 
 /**
- * kwok's configuration: its options and the stages that nodes and pods go through. Parallelism of
- * 0, the default of the plain binary, would play none.
+ * Returns kwok's options, and the stages that nodes and pods go through. The parallelism must be
+ * set, because the plain binary defaults to 0 and would then run no stage.
  */
 export const kwokConfig = ({ completeAfterMs = 0, leaves }: KwokOptions): string => {
   const options = {

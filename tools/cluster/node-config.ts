@@ -17,7 +17,10 @@ export const secondNode: NodeIdentity = {
   firstPod: '10.244.129.1',
 };
 
-/** Kubelets that share a control group remove each other's pods, so each folder has its own. */
+/**
+ * Kubelets that share a control group remove each other's pods, so each folder has its own. The
+ * default cluster, whose folder is named `cluster`, takes the root.
+ */
 export const cgroupOf = (folder: string): string => (basename(folder) === 'cluster' ? '/' : `/scs-${basename(folder)}`);
 
 export const pauseImage = 'scs.local/pause:1';

@@ -14,6 +14,7 @@ import { faucet, importFile, installEnterprise, namespaceObject, NEWCOMER, waitF
 
 export type JoiningScenario = DemoScenario<Pick<DemoData, 'records' | 'consents'>>;
 type Say = (text: string) => void;
+/** The newcomer's stake in SYM, the group's token. */
 const STAKE = '100';
 const ENTERPRISE = `enterprise-${NEWCOMER}`;
 

@@ -29,7 +29,10 @@ ${readFileSync(REPORT_FILE, 'utf8')
   maxFee: "20"
 `;
 
-/** The answer names only the cost of the Task that gave it. */
+/**
+ * Describes the cost of the earlier Task that found the contribution bounds. The printed answer
+ * states only the cost of the Task that answered.
+ */
 export const boundsCost = ({ metadata, spec, status }: Task): string => {
   const percent = Math.round(100 * (Number(spec.privacy.epsilon) / Number(REPORT_EPSILON)) ** 2);
   return `Finding the bounds cost another ${status?.fee?.quoted} SYM, and ${percent} % of the question's budget (task/${metadata.name}).`;

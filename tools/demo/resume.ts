@@ -34,8 +34,9 @@ export const assertNoDemo = async (): Promise<void> => {
 };
 
 /**
- * Whether the demo has its answer and no tour has begun, whose first change is the page's
- * certificate. A tour's votes can't be cast twice.
+ * Whether the demo has its answer and no tour has begun. A tour can run only once, because its
+ * votes can't be cast twice. Its first change is to create `PAGE_SECRET`, the certificate of a
+ * Vault's web page, so that Secret shows that a tour has begun.
  */
 const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
   const [isOurGroup, report, tour] = await Promise.all([

@@ -1,4 +1,8 @@
-/** The roastery's signer. It runs in the masters' cluster, because the demo has only one. */
+/**
+ * Installs the signer of the roastery, the demo's submitter. A signer holds the submitter's key,
+ * signs the Tasks that users apply, and puts each answer into a Secret. It runs in the masters'
+ * cluster, because the demo has only one.
+ */
 import { join } from 'node:path';
 import type { Task } from '@scs/protocol/resources';
 import type { Kubectl } from '../cluster/kubectl.ts';

@@ -209,13 +209,16 @@ export const vaultManifest = (group: DemoGroup, name: Enterprise): string =>
     .replaceAll(`\${${name}}`, group.addressOf(`enterprise-${name}`))
     .replaceAll('${roastery}', group.addressOf('submitter-roastery'));
 
-/** Streams a Parquet file into the Vault's pod, where the Vault imports it once. */
+/** Imports an enterprise's records and then its consents into its Vault. */
 export const loadRecords = async (kubectl: Kubectl, name: Enterprise, data: DemoData): Promise<void> => {
   await importFile(kubectl, name, data.records[name], ['--domain', DOMAIN]);
   await importFile(kubectl, name, data.consents[name], ['--consents']);
 };
 
-/** `options` go to the Vault's own command: --consents, or --domain and its name. */
+/**
+ * Streams a file into the Vault's pod, where the Vault imports it once. `options` go to the Vault's
+ * own command: --consents, or --domain and its name.
+ */
 export const importFile = async (
   kubectl: Kubectl,
   namespace: string,

@@ -52,7 +52,10 @@ const showFees = async (scenario: DemoScenario): Promise<void> => {
   }
 };
 
-/** Together they fit into one epoch's budget. Few people buy in two weeks, so those need more. */
+/**
+ * The four questions together fit into one epoch's privacy budget. Attribution and lift get more of
+ * it, because few people buy within a campaign's two weeks.
+ */
 const JOINED_EPSILON = { overlap: '0.25', reach: '0.2', attribution: '0.7', lift: '0.6' } as const;
 const showCampaign = async (scenario: DemoScenario): Promise<void> => {
   title("The same person in two Vaults: the roastery's loyalty club measures its campaigns (examples/campaign-lift)");

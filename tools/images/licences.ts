@@ -31,7 +31,10 @@ export const legalFileNames = (folder: string): string[] =>
     .map((item) => item.name)
     .toSorted();
 
-/** Returns why the package may not be shipped. npm's field counts only if it has no such file. */
+/**
+ * Returns why the package may not be shipped, or undefined if it may. The field `license` counts
+ * only if the package has no licence or notice file.
+ */
 export const licenceProblem = (folder: string): string | undefined => {
   const files = legalFileNames(folder).map((name) => ({
     name,

@@ -1,12 +1,20 @@
-/** Scores marks of bias: unmarked intervals must hold, and sound numbers must stay unmarked. */
+/**
+ * Scores the rule that marks a noised number as "may be biased". The confidence interval of an
+ * unmarked number should hold the truth, and a number with little bias should stay unmarked.
+ */
 import { total } from '@scs/statistics/numbers';
 import { median } from '../figures.ts';
 import type { BenchTable } from '../report.ts';
 
-/** In a hidden scenario, the bias comes from too few people to stand out from the noise. */
+/**
+ * A scenario is a generated data set with one question. Its group says how difficult it is:
+ * - tame: the data are well behaved;
+ * - hard: the data invite a bias, for example by their skew;
+ * - hidden: the bias comes from too few people to stand out from the noise.
+ */
 export type Group = 'tame' | 'hard' | 'hidden';
 
-/** A withheld number is marked, and its value is NaN. */
+/** A number under one draw of noise. A withheld number counts as marked, and its value is NaN. */
 export interface Drawn {
   readonly value: number;
   readonly low: number;
@@ -17,7 +25,10 @@ export interface Drawn {
 export interface MeasuredNumber {
   readonly truth: number;
   readonly draws: readonly Drawn[];
-  /** In a tame scenario, the widths of its intervals without the rule and without its cost. */
+  /**
+   * The widths that the intervals have without the marking rule, and without the privacy budget
+   * that the rule spends. Only tame scenarios are compared with them.
+   */
   readonly plainWidths?: readonly number[];
 }
 
@@ -27,7 +38,7 @@ export interface Measured {
   readonly numbers: readonly MeasuredNumber[];
 }
 
-/** Makes the scenario of a seed, and answers it under so many draws of noise. */
+/** Generates the scenario of `seed`, and answers its question `draws` times with new noise. */
 export type Family = (seed: number, draws: number) => Promise<Measured>;
 
 const mean = (numbers: readonly number[]): number => total(numbers) / numbers.length;

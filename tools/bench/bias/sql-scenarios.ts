@@ -1,6 +1,9 @@
 /**
- * Seeded shops whose sales are broken down into cells. The data alone decide whether a scenario is
- * tame, hard or hidden, and no answer has a say in that.
+ * Generates shops for the benchmark of bias. A shop's sales are broken down into cells, which are
+ * the groups of a GROUP BY. Clipping each person's contribution biases cells with heavy buyers.
+ *
+ * A scenario is tame (well-behaved data), hard (skewed or uneven data) or hidden (too few heavy
+ * buyers to stand out from the noise). The data alone decide that, and never an answer.
  */
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { total } from '@scs/statistics/numbers';
@@ -15,16 +18,19 @@ export interface Scenario {
   readonly kind: string;
   readonly group: Group;
   readonly cells: number;
-  /** Whether the table has one row for each person, so that the planner knows of their one cell. */
+  /** Whether each person has one row. The planner then knows that a person is in only one cell. */
   readonly hasOneRow: boolean;
   readonly statistic: 'sum' | 'mean' | 'share';
   /** The sales of each person. */
   readonly people: readonly (readonly Sale[])[];
 }
 
-/** A bin's noise is 70 people at the default budget in two Vaults. Twice as many stand out. */
+/**
+ * The fewest people who stand out from the noise. It is twice the noise of a histogram's bin, which
+ * is 70 people at the default budget in two Vaults.
+ */
 const FEWEST_VISIBLE = 140;
-/** A scenario is hidden too if so few people hold this share of all sales. */
+/** A scenario is also hidden if its top `people` buyers hold more than `share` of all sales. */
 const DOMINANT = { people: 10, share: 0.2 };
 const TYPICAL_AMOUNT = 50;
 
@@ -49,10 +55,12 @@ interface Shop {
 /** A customer without a `cell` makes each purchase in any cell. */
 interface Customer {
   readonly visits: number;
+  /** The customer's typical purchase, as a multiple of `TYPICAL_AMOUNT`. */
   readonly level: number;
   readonly cell?: number | undefined;
 }
 
+/** Draws a shop's parameters, and returns a function that draws each of its `size` customers. */
 type Kind = (shop: Shop) => (person: number) => Customer;
 
 const tame: Kind = ({ random }) => {
@@ -107,7 +115,7 @@ const rareGroup: Kind = (shop) =>
 
 const fewPeople: Kind = (shop) => heavyGroup(shop, shop.random.logUniform(20, FEWEST_VISIBLE));
 
-/** Segments by the number of visits. The last begins at about ten. */
+/** Puts customers into cells by their number of visits. The last cell begins at ten visits. */
 const bySize: Kind = ({ random, cells }) => {
   const index = random.logUniform(1.1, 1.8);
   return () => {

@@ -33,7 +33,9 @@ const COLUMNS = {
 const policy = productionPolicy();
 
 /**
- * A share is computed 400 times for one answer, so this fake does the arithmetic for PostgreSQL.
+ * Replaces PostgreSQL, which computes the statement's result from the noised cells, by a faster
+ * fake. A share is computed 400 times for one answer. The cells arrive as JSON in the first
+ * parameter: `key0` is the segment, and `value0` its sum or mean.
  */
 const withFastQueries = (postgres: Postgres, { statistic }: Scenario): Postgres => {
   let fields: ReturnType<Postgres['query']>['fields'] | undefined;

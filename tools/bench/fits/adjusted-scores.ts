@@ -26,7 +26,10 @@ interface TermScore {
   readonly bounded: number;
   /** The share of the runs whose interval holds the peer's value. */
   readonly coverage: number;
-  /** The share of the runs whose interval holds the median of the private estimates. */
+  /**
+   * The share of the runs whose interval holds the median of the private estimates. A private fit
+   * gives unusual people less weight, so that median can differ from the peer's value.
+   */
   readonly weightedCoverage: number;
   /** The distance of that median from the peer's value, in the peer's standard errors. */
   readonly shift: number;
@@ -91,7 +94,10 @@ const expectationsOf = ({ design, rows, unexplained }: LoadedStudy): Record<stri
   return expected;
 };
 
-/** The exposure's forecast width over the peer's, given the true shares and deviations. */
+/**
+ * Forecasts the width of the exposure's interval from the true shares and deviations, and divides
+ * it by the peer's width. The exposure is the first feature, whose effect the study is about.
+ */
 export const forecastWidth = async (study: LoadedStudy): Promise<number> => {
   const noise = { vaults: 3, microRho: BigInt(Math.round(1e6 * HALF_YEAR_RHO)), threshold: 60 };
   const { forecasts } = await forecastOf(study.design, noise, [study.rows.length], expectationsOf(study));

@@ -11,7 +11,10 @@ import { peerFits } from './peers.ts';
 export interface AdjustedStudy {
   readonly file: string;
   readonly kind: FitSpec['kind'];
-  /** The exposure comes first and the outcome last. Any time is named t, and stands before it. */
+  /**
+   * A SELECT list. The exposure, whose effect is studied, comes first, and the outcome last. A
+   * follow-up time, if there is one, is named t and stands just before the outcome.
+   */
   readonly select: string;
 }
 
@@ -40,7 +43,10 @@ const roundedUp = (value: number, digits = [1, 1.5, 2, 3, 5, 10]): number => {
   return Number((power * leading).toPrecision(2));
 };
 
-/** A range reaches from 0 to a round number, and a text is compared with its commonest value. */
+/**
+ * Infers a column's declaration from its cells. Texts are listed with the commonest first, which is
+ * the reference for the others. A range of numbers includes 0, and ends at round numbers.
+ */
 const columnOf = (name: string, cells: readonly unknown[]): FitColumn => {
   if (typeof cells[0] === 'boolean') return listed(name);
   if (typeof cells[0] === 'string') {

@@ -1,4 +1,8 @@
-/** Adjusted models of public data sets, without any cap, beside statsmodels and lifelines. */
+/**
+ * Compares private regressions on public data sets with the plain fits of statsmodels and
+ * lifelines. Each model estimates the effect of its first column (the exposure) on its last,
+ * adjusted for the other features. No column is capped.
+ */
 import { range } from '@scs/protocol/plan';
 import { confounded } from '@scs/statistics/internal/fit/testing/confounded.ts';
 import { fitRows } from '@scs/statistics/internal/fit/testing/studies.ts';
@@ -13,7 +17,10 @@ interface Model extends Pick<AdjustedStudy, 'kind' | 'select'> {
   readonly about: string;
 }
 
-/** The method's constants were chosen on these, on RHC and GUSTO-I, and on made-up people. */
+/**
+ * The fitting method's constants were tuned on these models, on the data sets RHC and GUSTO-I, and
+ * on made-up people.
+ */
 const TUNED: readonly Model[] = [
   {
     set: 'AER/NMES1988',
@@ -38,6 +45,7 @@ const TUNED: readonly Model[] = [
   },
 ];
 const TREATED = 'hormon = 1 AS treated, age, size, grade = 3 AS grade_3';
+/** No constant was tuned on these models. */
 const HELD_OUT: readonly Model[] = [
   {
     set: 'AER/HealthInsurance',

@@ -1,4 +1,8 @@
-/** A published study of survival, repeated in three Vaults within one year of the policy study. */
+/**
+ * Repeats flchain, a published study of survival, in three Vaults. Its cohort table, survival
+ * curves and Cox model share one year's privacy budget under the policy `study`. The fits are
+ * compared with those of the Python library lifelines, which adds no noise.
+ */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';

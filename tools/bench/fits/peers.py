@@ -51,6 +51,8 @@ def hazards(rows: pd.DataFrame) -> dict[str, object]:
     return {"numbers": {"hazard ratios": ratios, "coefficients": estimates(cox.params_, cox.confidence_intervals_)}}
 
 
+# Each row ends with its outcome. For "rates" and "cox", the follow-up time comes just before the
+# outcome. A row for "survival" is time, group and event, and the curves are read at `times`.
 def fit(kind: str, rows: list[list[float]], times: list[float]) -> dict[str, object]:
     frame = pd.DataFrame(rows, dtype=float)
     if kind in ("poisson", "rates"):

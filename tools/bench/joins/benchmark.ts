@@ -18,7 +18,10 @@ const PSI_PEOPLE = 20_000;
 const OVERLAP_SHARE = 0.3;
 /** A Vault ends a range at 16 MiB, which holds about so many of these records. */
 const PER_RANGE = 500_000;
-/** A slice holds all its rows, so wide ones are measured up to this size. */
+/**
+ * A wide row has room for `WIDE_DAYS` days of purchases. A Vault's enclave holds all its rows in
+ * memory, so wide rows are measured only up to this many people.
+ */
 const MOST_WITH_WIDE_ROWS = 1_000_000;
 const WIDE_DAYS = 16;
 
@@ -60,7 +63,8 @@ const inTheClear = async (database: DuckDBConnection, folder: string): Promise<{
 
 const programIn = (folder: string): string => join(folder, 'step.mjs');
 /**
- * The product's programs are bundles too. Sources would take more memory, and longer to collect.
+ * Bundles step.ts, as the product's programs are bundled. Run from its sources, it would take more
+ * memory and spend longer in garbage collection.
  */
 const bundleStep = async (folder: string): Promise<void> => {
   const duckdb = import.meta.resolve('@duckdb/node-api');

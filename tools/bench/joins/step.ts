@@ -38,8 +38,9 @@ export interface StepReport {
   readonly numbers: readonly string[];
 }
 
-/** The default of a slice's executor, and the largest size band of the default policy. */
+/** The default limits of an executor. */
 const LIMITS = { memoryBytes: 512 * 2 ** 20, timeoutMs: 600_000 };
+/** The number of people in the default policy's largest size band (a Vault's public size). */
 const BAND = 2 ** 20;
 const PSEUDONYM_KEY = new Uint8Array(32).fill(7);
 
@@ -101,7 +102,7 @@ const joiner = (): Promise<bigint[]> =>
     })),
   );
 
-// The sidecar's program does the same.
+// The real sidecar sets this V8 flag too.
 if (role !== 'executor') allowHeapToDouble();
 const roles = { executor, sidecar, joiner };
 const began = processorMs();

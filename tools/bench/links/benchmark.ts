@@ -20,7 +20,7 @@ const COLUMNS = {
   supplier: 's_suppkey, s_nationkey, s_acctbal',
   nation: 'n_nationkey, n_name',
 };
-/** It reads one number of a small table. */
+/** This question follows a single link, and reads one number from a small table. */
 const ONE_LINK = 'SELECT count(*) FROM lineitem JOIN supplier ON s_suppkey = l_suppkey WHERE s_acctbal > 0';
 const NAMES = ['Q9', 'one link'];
 

@@ -1,4 +1,8 @@
-/** The work for the slowest linked tables, over its padding. `node hostile.ts 1` prints JSON. */
+/**
+ * Measures whether the executor's timing padding covers the slowest cases of following a link
+ * (foreign key). Each figure is CPU time divided by padded time, so it should stay below 1. `node
+ * hostile.ts SCALE` prints JSON.
+ */
 import type { Plan } from '@scs/protocol/plan';
 import { jobOf } from '@scs/executor/internal/jobs.ts';
 import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
@@ -13,7 +17,11 @@ import { digits } from '../figures.ts';
 import type { BenchTable } from '../report.ts';
 
 const LIMITS = { memoryBytes: SLICE_MEMORY_BYTES, threads: 1, timeoutMs: Infinity };
-/** Each table is about as large as its weights allow, and lines link to its rows at random. */
+/**
+ * In each case, `records` order lines link to scattered rows of a table of `items` rows. Each
+ * item's name begins with `prefix` characters of four bytes. Each table is about as large as the
+ * padding's weights for it allow.
+ */
 const RANGES = {
   'most rows': { records: 2 ** 20, items: 2 ** 20 - 1, prefix: 7 },
   'longest texts': { records: 2 ** 18, items: 2 ** 17 - 1, prefix: 108 },
@@ -26,6 +34,7 @@ const shareOfPadding = async (plan: Plan, files: PlanInputs): Promise<number> =>
   const prepared = await prepare({ ...LIMITS, database, plan, files }, jobOf);
   if (!prepared.ok) throw new Error(prepared.fault.message);
   using ready = prepared.value;
+  // This computes `publicMs`, the padded time. A slowness of 1 is the reference machine's.
   using hold = await beginHold(ready, { now: () => 0, slowness: () => Promise.resolve(1) });
   const before = process.cpuUsage();
   await ready.finish();

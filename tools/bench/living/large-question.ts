@@ -16,6 +16,10 @@ const RECORDS_PER_WRITE = 5_000_000;
 
 const note = (line: string): void => void process.stderr.write(`${Math.round(process.uptime())} s: ${line}\n`);
 
+/**
+ * Selects records `from` up to `below`, as subject, producer 1, attributes and version 1. The
+ * expressions in `ATTRIBUTES` read the columns `i` and `household`.
+ */
 const recordsSql = (from: number, below: number): string =>
   `SELECT id, 1, ${ATTRIBUTES.join(', ')}, 1
      FROM (SELECT i, 1 + i // ${RECORDS_PER_HOUSEHOLD} AS id, hash(id) AS household FROM range(${from}, ${below}) t(i))`;

@@ -112,6 +112,7 @@ export class Shop {
     });
   }
 
+  /** Imports `count` new records. `household` is the SQL for the household of record `i`. */
   #importRecords(count: number, household: string): Promise<Timing> {
     const first = this.#records;
     this.#records += count;

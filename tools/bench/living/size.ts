@@ -7,7 +7,10 @@ import { startRealGroup, type Asked } from './real-group.ts';
 import { bytesBelow, Shop } from './shop.ts';
 import { check, groupBare } from './truth.ts';
 
-/** Times are CPU times. Those of imports and cuts include the smaller sizes'. */
+/**
+ * All times are CPU times. `recordsMs` and `consentsMs` measure imports, and `cutMs` the writing of
+ * the sealed files (segments) that tasks read. These three are totals since the Vault was empty.
+ */
 export interface SizeFigures {
   readonly records: number;
   readonly households: number;

@@ -14,10 +14,18 @@ import { THREADS, type Shop } from './shop.ts';
 
 /** Twenty standard deviations of the question's noise. */
 const MAX_ERROR = 60n;
+/**
+ * The question counts the households that bought coffee within 90 days, by age. This gives a
+ * record's cell: 0 for under 45, 1 for older, and NULL if the record does not count.
+ */
 const CELL = `CASE WHEN "purchase.day" >= DATE '2017-10-04' AND "purchase.day" < DATE '2018-01-02' AND "purchase.commodity" = 'COFFEE'
   THEN ("household.age" NOT IN ('19-24', '25-34', '35-44'))::INTEGER END`;
 
-/** Holds the released numbers against the Vault's own tables. No record may have changed since. */
+/**
+ * Throws unless the task's noised counts are close to the true ones. The truth is each cell's
+ * number of distinct households, among those whose privacy budget the task reserved. No record may
+ * have changed since the task ran.
+ */
 export const check = async (store: VaultStore, { task }: Asked): Promise<void> => {
   const { id } = (await store.reservation(task))!;
   const truth = await store.database.read((sql) =>

@@ -1,6 +1,7 @@
 /**
- * Runs a day of tasks on a Vault that changes before each. None ends, as if all could still be
- * challenged. `node volume.ts <records> <tasks>` prints JSON.
+ * Measures how a Vault's disk use grows over a day of tasks, with the data changing before each
+ * task. All tasks stay open until the day is over, as if their results could still be challenged.
+ * `node volume.ts <records> <tasks>` prints JSON.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

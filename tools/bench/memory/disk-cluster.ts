@@ -1,6 +1,6 @@
 /**
- * A minimal API server for projections. It stores objects in a file, so that they don't count as
- * the master's memory.
+ * A minimal fake of the Kubernetes API server, to which a master writes the status and results of
+ * Tasks. It stores objects in a file, so that they don't count as the master's memory.
  */
 import { EventEmitter, on } from 'node:events';
 import { DatabaseSync } from 'node:sqlite';
@@ -47,6 +47,7 @@ export const diskCluster = (file: string, onRequest = (): void => {}): Cluster =
       listAll(kind, options, async (query) => {
         onRequest();
         await turn();
+        // A watcher lists the name "none" only to learn the current resource version.
         const rows =
           query['fieldSelector'] === 'metadata.name=none'
             ? []

@@ -1,6 +1,6 @@
 /**
- * Generates blocks that each leave the state of a batch of settled tasks. The tasks are copies of
- * one that went through the real rules.
+ * Fakes the masters' rules, so that each block adds `BATCH` settled tasks to the state. The tasks
+ * are copies of `original`, which went through the real rules in a `World`, a group in memory.
  */
 import { hex } from '@scs/protocol/core';
 import { batchKey, decodeBatch, encodeBatch, encodeSettlementLeaf, listRoot } from '@scs/protocol/economy';
@@ -23,6 +23,7 @@ export const uidsAt = (height: bigint): string[] =>
 const evidence = world.blocks
   .flatMap(({ commands }) => commands)
   .find((command) => command.type === 'aggregate.evidence')!;
+/** Fakes the block at `height`, with a copy of the aggregator's evidence for each of its tasks. */
 export const evidenceAt = (height: bigint): Block => ({
   ...world.blocks[0]!,
   commands: uidsAt(height).map((task) => ({ ...evidence, task })),
@@ -34,6 +35,10 @@ const batch = {
   tasksRoot: hex(listRoot(uidsAt(0n).map(() => leaf))),
 };
 
+/**
+ * These rules ignore a block's commands. They write what settled tasks leave behind: each task's
+ * record, envelope and nonce, and one settlement batch, whose number is the block's height.
+ */
 export const copyingRules: Rules = {
   ...rulesOf(world.genesis, world.genesisDigest),
   applyBlock: (state, { height }) => {

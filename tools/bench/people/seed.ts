@@ -37,7 +37,11 @@ const personStatements = (range: string): string[] => [
   copyFirstRow('consents', range, `${ACCOUNT} AS id, 'marketing' AS usage`),
 ];
 
-/** Spreads the copies over the past year. `task` is the original's row in `parse_tasks`. */
+/**
+ * Copies the receipt's rows, and spreads the copies over the past year. `task` is the original's
+ * row in `parse_tasks`, whose column `bare` is the signed evidence of reading the receipt. A
+ * receipt's records hold its negated ID as their import ID.
+ */
 const receiptStatements = (range: string, people: number, task: Record<string, unknown>): string[] => {
   const owner = `i * ${OWNER_STRIDE} % ${people} + ${FIRST_ACCOUNT}`;
   const ageMs = `((${people} - i) * ${Math.floor(YEAR_MS / people)})`;

@@ -12,7 +12,7 @@ import { dataFolder } from '../../demo/folders.ts';
 export interface LabelledReceipt {
   readonly file: string;
   readonly merchant: string;
-  /** More than one where the label leaves it open. */
+  /** This has several dates if the label is ambiguous, as 03/04/18 is. */
   readonly dates: readonly string[];
   readonly totals: readonly number[];
   readonly taxes: readonly number[];
@@ -116,7 +116,7 @@ const Annotated = z.object({
 });
 /** The class numbers from WildReceipt's class_list.txt. */
 const CLASSES = { merchant: 1, date: 7, price: 15, tax: 19, total: 23 };
-/** WildReceipt: those photos of its `test.txt` that are there. */
+/** Reads the set WildReceipt. It skips the photos that `test.txt` lists and the folder lacks. */
 export const wildReceipt = (folder: string): readonly LabelledReceipt[] =>
   readFileSync(join(folder, 'test.txt'), 'utf8')
     .trim()

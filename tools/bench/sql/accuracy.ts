@@ -25,7 +25,10 @@ const PEERS = ['SmartNoise SQL', 'PipelineDP, sums', 'PipelineDP, vector'];
 /** The peers are slow, so each runs until it has given this many cells. */
 const PEER_CELLS = 1000;
 const RHO = 0.125;
-/** A minimum of one person is multiplied by the number of Vaults that may hold a person (B1). */
+/**
+ * Three Vaults each add one draw of noise, and a cell with fewer than `threshold` people is
+ * suppressed. That is a minimum of one person, times the Vaults that may hold a person (B1).
+ */
 const SETTING = { draws: 3, threshold: 3 };
 const LOSS = privacyLoss({ microRho: BigInt(RHO * 1_000_000), vaults: 1 });
 

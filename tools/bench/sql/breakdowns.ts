@@ -1,4 +1,7 @@
-/** Whether a top list of the demo's data misleads, and which cells it shows (ADR 0098). */
+/**
+ * Asks for the top three departments of each age group in the demo's data. It measures how often
+ * the noised list misleads, and which cells of the whole table are shown (ADR 0098).
+ */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -58,6 +61,7 @@ const verdictsOf = ({ rows, ranking }: StatementResult, truth: StatementResult):
     const rowIndexes = [...rows.keys()].filter((i) => rows[i]![0]!.text === age);
     const shownCells = rowIndexes.map((i) => cellOf(rows[i]!));
     if (trueTop.every((row) => shownCells.includes(cellOf(row)))) return 'found';
+    // `hasHiddenRival` means that a suppressed cell may belong in the top list.
     if (shownCells.length === 0) return ranking?.hasHiddenRival ? 'absent' : 'wrong';
     return rowIndexes.some((i) => ranking?.uncertainRows?.includes(i)) ? 'uncertain' : 'wrong';
   });

@@ -36,7 +36,11 @@ const RAW_COLUMNS = Object.entries(COLUMNS)
   .map(([name, value]) => `${value} AS "raw.${name}"`)
   .join();
 
-/** Copies whole households under new numbers until there are enough records, sorted by subject. */
+/**
+ * Copies whole households until there are `records` records, and sorts them by subject. `sizes`
+ * counts each household's records. `households` gives each copy of a household a new subject
+ * number, and keeps it if the copies before it have fewer than `records` records in total.
+ */
 const snapshotQuery = (raw: string, records: number): string => `
   WITH sizes AS (SELECT household_id, count(*) AS size FROM '${raw}/transactions.parquet' GROUP BY 1),
   households AS (

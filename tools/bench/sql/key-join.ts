@@ -1,4 +1,4 @@
-/** Order lines that meet their one order within a Vault, beside bare DuckDB. */
+/** Times a many-to-one join of order lines with orders within one Vault, beside bare DuckDB. */
 import { join } from 'node:path';
 import { withTableFile } from '@scs/client/tables';
 import type { PlanInputs } from '@scs/executor';
@@ -21,7 +21,10 @@ const STATEMENT = 'SELECT channel, sum(cents) FROM line JOIN orders ON order_id 
 const ORDERS_PER_PERSON = 10;
 const LINES_PER_ORDER = 4;
 
-/** The orders from `first` up to `end` and their lines, as a Vault's segment has them. */
+/**
+ * Selects the orders `i` from `first` up to `end`, and their lines `j`. As in a Vault's files
+ * (segments), both tables share one file, and `TABLE_COLUMN` names each row's table.
+ */
 const segmentSql = (first: number, end: number): string => `
   SELECT i // ${ORDERS_PER_PERSON} AS subject, 'shop.line' AS "${TABLE_COLUMN}", i::VARCHAR AS "shop.line.order_id",
     (hash(i, j) % 5000)::BIGINT AS "shop.line.cents" FROM range(${first}, ${end}) o(i), range(${LINES_PER_ORDER}) l(j)
@@ -30,6 +33,7 @@ const segmentSql = (first: number, end: number): string => `
     ['web', 'store', 'phone'][1 + (hash(i) % 3)::INTEGER] AS "shop.orders.channel" FROM range(${first}, ${end}) o(i)
   ORDER BY "${TABLE_COLUMN}", subject`;
 
+/** Joins the lines `l` with their orders `o`, and adds up the sales of each person and channel. */
 const bareSql = (files: string): string => `SELECT max(cents) FROM (
   SELECT sum(l."shop.line.cents") AS cents FROM '${files}' l JOIN '${files}' o ON l."shop.line.order_id" = o."shop.orders.id"
   WHERE l."${TABLE_COLUMN}" = 'shop.line' AND o."${TABLE_COLUMN}" = 'shop.orders' GROUP BY o.subject, o."shop.orders.channel")`;

@@ -1,4 +1,7 @@
-/** How many of the commonest values of a free text a private search finds (ADR 0115). */
+/**
+ * Measures private partition selection, which finds the keys for a GROUP BY on free text. It counts
+ * how many of the ten commonest values an answer shows (ADR 0115).
+ */
 import { searchesKeys } from '@scs/protocol/sql';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { findingsIn } from '@scs/client/internal/sql/asking/keys/search.ts';
@@ -17,6 +20,7 @@ const CODES = 5000;
 const TOP_TEN = 'SELECT code, count(DISTINCT subject) FROM diagnosis GROUP BY 1 ORDER BY 2 DESC LIMIT 10';
 const TITLES = { codes: 'codes of 5 bytes', names: 'names of 27 to 46 bytes' };
 
+/** Leaves out `OTHER_KEY`, the cell that collects all values which were not found. */
 const keysOf = ({ rows }: StatementResult): (string | null)[] =>
   rows.map(([key]) => key!.text).filter((key) => key !== OTHER_KEY);
 

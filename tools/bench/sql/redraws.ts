@@ -13,7 +13,7 @@ export interface Redraw {
   readonly clipped: StatementResult;
 }
 
-/** Each Vault has one table. A run that is refused as hopeless has no item. */
+/** Each Vault must have one table. A run that is refused as too noisy is left out of the result. */
 export const redraws = async (
   records: TrialRecords,
   policy: Policy,
@@ -32,7 +32,8 @@ export const redraws = async (
     const [truth] = await group.truth(report, postgres);
     const draws: Redraw[] = [];
     for (let run = 0; run < runs; run++) {
-      // Tuning with few runs sees other noise than a measurement with many.
+      // The seed includes `runs`, so that a long measurement never reuses the noise of the short
+      // runs on which constants were tuned.
       const runner = group.runner({ seed: `${run} of ${runs}`, noise: 'normal' });
       const answer = await ask(preparation, runner, postgres).catch(ignoring('AccuracyUnreachable'));
       if (!answer) continue;

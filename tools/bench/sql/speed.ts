@@ -38,7 +38,9 @@ export interface SpeedOptions {
 interface Timing {
   readonly label: string;
   readonly executor: number;
+  /** The time of bare DuckDB to group all rows by subject and cell (groupings.ts). */
   readonly grouped: number;
+  /** The time of bare DuckDB to run the recipe as it is written. */
   readonly plain: number;
 }
 
@@ -46,7 +48,10 @@ export const SLICE = { memoryBytes: 512 * 1024 ** 2, threads: 1, timeoutMs: 600_
 export const RANGE_RECORDS = 2_000_000;
 const MAX_RATIO = 2;
 
-/** The plan of the Task that answers. Its bounds are the client's stand-ins. */
+/**
+ * Plans the Task that answers a statement. No Task runs first to find contribution bounds, so the
+ * plan has the client's placeholders for them.
+ */
 export const planOf = async (text: string, catalogue: Catalogue): Promise<Plan> => {
   // V8 would optimise the planner's PostgreSQL in the background, and that time would be counted.
   setFlagsFromString('--liftoff --wasm-lazy-compilation --no-wasm-dynamic-tiering --no-wasm-tier-up');

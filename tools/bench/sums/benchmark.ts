@@ -30,6 +30,11 @@ import type { BenchReport } from '../report.ts';
 
 const FLOWER = 'flwr==1.42.0';
 const SLICES = 10;
+/**
+ * The slices form a set, in which each pair shares a mask that cancels in the sum. An open set may
+ * still lose members, so each slice also adds its `own` mask, which a majority can remove.
+ * `itemized` would add a commitment to each pair's mask.
+ */
 const OPEN_SET_TERMS = { own: true, itemized: false };
 
 const timed = <T>(work: () => T): { value: T; ms: number } => {
@@ -42,12 +47,14 @@ const random = (): string => randomBytes(32).toString('hex');
 const numbersOf = (slice: number, length: number): bigint[] =>
   Array.from({ length }, (_, i) => BigInt(((i * 7919 + slice * 104_729) % 2 ** 20) - 2 ** 19));
 
+/** An output's numbers, with the random value that hides them in their commitment. */
 type BlindedVector = ReturnType<typeof openingOf>;
 
 interface SliceMessage {
   /** The commitment to the slice's output. */
   readonly output: string;
   readonly masked: ReturnType<typeof maskOutput>;
+  /** The keys to this slice's share of every slice's own mask. */
   readonly keys: string[];
 }
 

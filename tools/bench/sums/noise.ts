@@ -33,12 +33,16 @@ interface Design {
   readonly title: string;
   readonly isSql: boolean;
   readonly privacy: (vaults: number) => Partial<Policy['privacy']>;
-  /** The number of Vaults that add noise. */
+  /** The number of Vaults that add noise. By default, all do. */
   readonly adding?: number;
-  /** The samples over a thousand Vaults, which take nearly all of the time. */
+  /** The number of counts to simulate for 1,000 Vaults or more, which take most of the time. */
   readonly samples: number;
 }
 
+/**
+ * With shared noise, each Vault adds only a part of the noise that the sum needs. This policy
+ * assumes that fewer than half of the enterprises collude.
+ */
 const sharedNoisePolicy = (vaults: number): Partial<Policy['privacy']> => ({
   vaultsPerPerson: VAULTS_PER_PERSON,
   colludingEnterprises: Math.floor((vaults - 1) / 2),

@@ -88,8 +88,9 @@ const throughputTable = (outcomes: readonly Outcome[]): BenchTable => ({
 });
 
 /**
- * Milliseconds that each task was in each state, by log time; the first is from the create to
- * `accepted`, by the clock.
+ * Lists the milliseconds that each task spent in each state, by the times in the masters' log. The
+ * first span begins at the Task's creation, and the last ends when its final status is seen. Those
+ * two moments come from this process's clock.
  */
 const timesByState = (tasks: readonly TrackedTask[]): ReadonlyMap<string, number[]> => {
   const byState = new Map<string, number[]>();
@@ -187,7 +188,7 @@ const faultsOf = ({ count, faults }: Outcome): string => {
   return `${count} tasks: ${counted.join(', ') || 'none'}`;
 };
 
-/** `counts`: how many tasks, one run each. */
+/** Makes one run for each number of tasks in `counts`. */
 export const throughput = async (counts: readonly number[]): Promise<BenchReport> => {
   const outcomes: Outcome[] = [];
   for (const count of counts) outcomes.push(await measure(count));

@@ -14,7 +14,9 @@ import { serviceAccount } from '../../../test/integration/charts/access.ts';
 import { SUBMITTER, type BenchGroup } from './group.ts';
 import { WARM_LABEL } from './warm-pods.ts';
 
+/** The masters' namespace. */
 export const SYSTEM = 'scs';
+/** The namespace of the plain Jobs that serve as the baseline. */
 export const BARE = 'bare';
 const NODES = 4;
 const TEE_LABEL = 'feature.node.kubernetes.io/cpu-security.sev.snp.enabled';
@@ -24,7 +26,7 @@ const wanted =
 
 export interface BenchCluster {
   readonly plane: ControlPlane;
-  /** The administrator's. */
+  /** A client with the administrator's rights. */
   readonly cluster: Cluster;
   /** Kubeconfig of a service account: the charts' rights and no more. */
   readonly asServiceAccount: (namespace: string, name: string) => string;
@@ -39,8 +41,8 @@ export const clusterOf = (kubeconfig: string, fieldManager: string): Cluster => 
 };
 
 /**
- * Slice pods ask for a TEE node and tolerate no taint: the fake nodes get the label and lose their
- * taint. There are no others.
+ * Lets slice pods run on the fake nodes, which are the only nodes. Those pods require the label of
+ * a TEE (trusted execution environment), and tolerate no taint.
  */
 const openNodes = async (kubeconfig: string): Promise<void> => {
   const api = apiOf(readAccess(kubeconfig));

@@ -26,11 +26,13 @@ type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>;
 const exactCells = (plan: Plan): readonly bigint[] => plan.group.cells.map((_, i) => BigInt(1_000 + 100 * i));
 
 export class FakeEnclave {
+  /** The digest of the group's genesis. */
   readonly #genesis: string;
   readonly keys: EnclaveKeys;
   readonly attestation: Attestation;
   readonly task: string;
   readonly role: 'slice' | 'aggregator';
+  /** The party that the enclave works for: a slice's Vault, or an aggregator's enterprise. */
   readonly subject: string;
   readonly signKey: string;
 
@@ -95,6 +97,10 @@ export class FakeEnclave {
   }
 }
 
+/**
+ * Builds the receipt with which a Vault releases its slice's output. `sequence` and `head` are the
+ * number and the hash of the latest entry in the Vault's journal.
+ */
 export const fakeReleaseStatement = (
   record: TaskRecord,
   { evidence }: SlicePayload,

@@ -30,7 +30,7 @@ type Role = 'slice' | 'aggregator';
 interface Progress {
   record: TaskRecord;
   readonly view: TaskView;
-  /** Which of its pods run here now. */
+  /** The roles for which this enterprise has a running pod. */
   readonly pods: Set<Role>;
   /** The steps already started, so that no update starts one twice. */
   readonly begun: Set<string>;
@@ -56,8 +56,8 @@ export class BenchEnterprise {
   readonly #earlyPods = new Map<string, Set<Role>>();
   readonly #lane = new ConcurrencyLimiter(CONCURRENCY);
   /**
-   * Aggregators wait for the others' outputs: in the same lane they could keep those from being
-   * delivered.
+   * Aggregations have a limiter of their own, because they wait for the slices' outputs. In
+   * `#lane`, they could block the steps that produce those outputs.
    */
   readonly #aggregations = new ConcurrencyLimiter(CONCURRENCY);
   /** A slice stays until its task ends, so deliveries must not wait for each other. */
@@ -66,7 +66,7 @@ export class BenchEnterprise {
   #sequence = 0n;
   /** Refusals and failures by code. */
   readonly faults = new Map<string, number>();
-  /** Its Vault answers and its slice attests, and then it is stuck. */
+  /** Simulates a stuck enterprise: its Vault answers and its slice attests, but nothing follows. */
   neverReleases = false;
 
   constructor(name: string, masters: MastersPort, genesis: Genesis) {
@@ -109,7 +109,7 @@ export class BenchEnterprise {
     return this.#tasks.get(uid)?.payload?.output.cells;
   }
 
-  /** A slice's pod of that task runs. */
+  /** Records that a pod runs for the task, and starts the steps that waited for it. */
   podRuns(uid: string, role: Role): void {
     const known = this.#tasks.get(uid);
     if (known) {
@@ -170,6 +170,7 @@ export class BenchEnterprise {
     if (!isChosen || !pods.has('aggregator')) return;
     this.#once(progress, 'aggregator', () => this.#startAggregator(progress));
     const attested = record.aggregatorEnclave;
+    // `survivors` lists the Vaults whose outputs enter the sum, once the masters have decided that.
     if (record.survivors && attested && attested.sealKey === progress.aggregator?.sealKey)
       this.#once(progress, 'aggregate', () => this.#aggregate(progress), this.#aggregations);
   }

@@ -1,6 +1,7 @@
 /**
- * A group for the throughput benchmark: the demo's policy but for budgets and deadlines, fresh TLS
- * certificates, files as masters and agents read them.
+ * Creates the group for the throughput benchmark, with new TLS certificates. It has the demo's
+ * policy, except for budgets and deadlines. Its genesis and keys go into the files that masters and
+ * agents read.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

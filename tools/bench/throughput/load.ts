@@ -1,6 +1,5 @@
 /**
- * Tasks through the whole lifecycle: signed before, applied as their submitter, followed to the end
- * by a watch.
+ * Signs many Tasks in advance, creates them as their submitter, and watches them until they end.
  */
 import { ConcurrencyLimiter } from '@scs/runtime';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
@@ -27,7 +26,7 @@ export interface TrackedTask {
 export interface LoadRun {
   /** From the first create to the last task seen completed, milliseconds. */
   readonly elapsed: number;
-  /** To the last create's answer. */
+  /** The milliseconds from the first create until the API server has answered the last. */
   readonly applying: number;
   readonly tasks: readonly TrackedTask[];
 }
@@ -75,7 +74,7 @@ const historyOf = ({ metadata, status }: TaskObject): TrackedTask['history'] => 
   return status.history ?? [];
 };
 
-/** Throws when a task ends otherwise than completed, or none ends for long. */
+/** Throws if a task ends without completing, or if no task changes for `STALLED_MS`. */
 export const runTasks = async (system: BenchSystem, count: number): Promise<LoadRun> => {
   const objects = await signedTasks(system.group, count);
   const ended = new Map<string, { at: number; object: TaskObject }>();

@@ -41,7 +41,7 @@ export interface BenchSystem extends BenchCluster {
   readonly enterprises: readonly BenchEnterprise[];
   /** Everything that works for the system, by name; `harness` is this process. */
   readonly processes: () => readonly { readonly name: string; readonly pid: number }[];
-  /** Throws with the log's end when one of ours has died. */
+  /** Throws with the end of its log if a master, an agent or the devnet has exited. */
   readonly mustLive: () => void;
 }
 
@@ -150,7 +150,8 @@ const mastersOf = (group: BenchGroup, ports: Ports, name: string): MastersPort =
     tls: group.tls(enterpriseIdentity(actorKey(name).address)),
     genesis: group.genesis,
     genesisDigest: group.genesisDigest,
-    // The stream is left where it is: nobody lies here, and a change lists all tasks again.
+    // A client changes masters this often, so that a silent master cannot hide updates. All are
+    // honest here, and each change would list all tasks again.
     rotateMs: 3_600_000,
     reading: { vaults: [`${name}/*`], attestations: true, set: true },
   });

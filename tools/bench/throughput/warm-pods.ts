@@ -1,6 +1,7 @@
 /**
- * The warm pods that a real agent makes, played by this process: each has a loopback address, and
- * the sidecar's own server there.
+ * Fakes warm pods, which are enclaves that stay running to serve many tasks. A real agent creates
+ * the Pod objects. This process gives each a loopback address, runs the sidecar's real server
+ * there, and marks the Pod as ready.
  */
 import { once } from 'node:events';
 import { startInformer } from '@scs/operator/internal/kube/informer.ts';
@@ -17,7 +18,7 @@ import type { BenchEnterprise } from './enterprise.ts';
 import type { BenchGroup } from './group.ts';
 
 export const WARM_LABEL = 'scp.symphony.foundation/warm';
-/** For each Vault, and as many for each enterprise's aggregators. */
+/** The number of warm pods for each Vault. Each enterprise has as many again for aggregators. */
 export const WARM_PODS = 2;
 
 let addresses = 0;
@@ -53,6 +54,7 @@ export const playWarmPods = async (
     const role = labels?.['app.kubernetes.io/component'] === 'slice' ? 'slice' : 'aggregator';
     const podIP = nextAddress();
     const server = await serveWorker(
+      // This runs for each task that the agent assigns. `left` aborts when the agent ends the task.
       new SharedPlaces((task, left) => {
         enterprise.podRuns(task, role);
         return once(left, 'abort');

@@ -19,7 +19,10 @@ const EXECUTORS: readonly (Pick<Observation, 'isHeld' | 'channel'> & { readonly 
   { label: 'not held, with a planted slow path', isHeld: false, channel: 'slowPath' },
 ];
 const RECORDS = 20_000;
-/** Chance alone gives so many deviations in one of 1,000 statements. */
+/**
+ * A share of right guesses counts as a leak if it is this many standard deviations from one half.
+ * Chance alone does that in one of 1,000 statements.
+ */
 const TELLING_DEVIATIONS = 3.3;
 
 /** How often a run with Ann's large purchases took longer than one without: a half, by chance. */
@@ -62,7 +65,7 @@ interface Size {
   /** The records that the recipes read. */
   readonly purchases: number;
   readonly recipeRuns: number;
-  /** A small or busy run tells nothing by the clock, and so must not fail by it. */
+  /** Whether the times may fail the benchmark. Those of a small or busy run are too unreliable. */
   readonly hasVerdict: boolean;
 }
 

@@ -30,11 +30,11 @@ const PLAN = aComputePlan({
   program: { kind: 'features', features: [] },
   output: { kind: 'features', name: 'none', names: [], expiresSeconds: 1 },
 });
-/** A file has its column so many times, so that this column's weight decides the share. */
+/** A file has this many copies of the tested column, so that its weight dominates the padding. */
 const COPIES = 4;
 
 interface Case {
-  /** The SQL of row `i`. */
+  /** The SQL for the column's value in row `i`. */
   readonly value?: string;
   readonly decodings?: readonly Decoding[];
   /** Without it, each person has 100 records. */
@@ -46,7 +46,7 @@ interface Case {
   /** Each table has its own columns. Each person has records in all segments. */
   readonly tables?: number;
   readonly segments?: number;
-  /** Set if every other segment holds tombstones. */
+  /** Set if every other segment (file) is a tombstone, which lists subjects with deleted rows. */
   readonly hasTombstones?: boolean;
   /** Set if a batch has room for a third of the records at most. */
   readonly isSplit?: boolean;
@@ -133,6 +133,7 @@ const writeInputs = async (folder: string, records: number, scenario: Case): Pro
   return { snapshot: written[0]!.path, laterSegments: written.slice(1), eligible: eligibleFile };
 };
 
+/** Builds a program that only decodes. `placeOf` adds a column to those that the scan reads. */
 const programOf = (scenario: Case): Program => {
   const program = new Program(tablesOf(scenario));
   for (const [table, name] of program.tables.entries())
@@ -166,6 +167,7 @@ const timeScan = async (files: PlanInputs, scenario: Case): Promise<ScanTimes> =
   using ready = prepared.value;
   // The work is measured in CPU time, so other load must not lengthen the padding either.
   const slowness = await slownessOf(database, 1);
+  // This computes `publicMs`, the padded time. A slowness of 1 is the reference machine's.
   using hold = await beginHold(ready, { now: thisMachine.now, slowness: () => Promise.resolve(1) });
   const began = processorMs();
   await ready.finish();
@@ -187,7 +189,7 @@ const perRecord = (ms: number, records: number): string => `${digits((1e6 * ms) 
 interface Size {
   readonly records: number;
   readonly runs: number;
-  /** A small or busy run tells nothing by the clock, and so must not fail by it. */
+  /** Whether the times may fail the benchmark. Those of a small or busy run are too unreliable. */
   readonly hasVerdict: boolean;
 }
 

@@ -1,4 +1,8 @@
-/** The share of its padding that the kernel uses for people at the record cap (rule B4). */
+/**
+ * Measures how much of its timing padding the executor uses for people with `RECORD_CAP` records,
+ * the most that a counted person may have (rule B4). Each figure is CPU time divided by the padded
+ * time, `publicMs`.
+ */
 import { join } from 'node:path';
 import type { PlanInputs } from '@scs/executor/internal/execution-context.ts';
 import { jobOf } from '@scs/executor/internal/jobs.ts';
@@ -22,7 +26,10 @@ import type { BenchTable } from '../report.ts';
 const LIMITS = { memoryBytes: SLICE_MEMORY_BYTES, threads: 1, timeoutMs: Infinity };
 const PEOPLE = 4;
 const SPEND = column('spend');
-/** Each case makes these columns. No more are folded. */
+/**
+ * Each case computes these columns. Four is the most for which the executor keeps running totals
+ * (folds). With more columns, it sorts the rows (`MAX_FOLDED_COLUMNS`).
+ */
 const NAMES = ['a', 'b', 'c', 'd'];
 
 const grouped = (fn: Aggregate['fn']): Relation[] => {
@@ -31,7 +38,9 @@ const grouped = (fn: Aggregate['fn']): Relation[] => {
 };
 
 /**
- * The relations of a self-join that brings the columns `names`. `left` is the last relation so far.
+ * Returns the two relations of a self-join that adds the columns `names`, with at most `limit`
+ * matches for each row. A relation names its inputs by their index in the plan: 0 is the scan,
+ * `left` is the last relation so far, and `left + 1` is the projection made here.
  */
 const joined = (left: number, names: readonly string[], limit = 1): Relation[] => {
   const key = `key${left}`;

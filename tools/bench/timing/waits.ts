@@ -1,4 +1,4 @@
-/** How long the executor holds each SQL recipe, beside the time that its work takes. */
+/** Times each SQL recipe in the executor, with and without timing padding. */
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';

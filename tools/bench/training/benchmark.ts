@@ -35,7 +35,7 @@ interface Split {
 }
 interface Learned {
   readonly name: string;
-  /** By epsilon, then by split. */
+  /** The area under the ROC curve on the unseen rows, indexed by epsilon and then by split. */
   readonly aucs: readonly (readonly number[])[];
   readonly rounds: number;
   readonly roundMs: number;
@@ -65,7 +65,10 @@ const trainScs = (
 const Peer = z.object({ weights: z.array(z.array(z.number())), seconds: z.number() });
 const Peers = z.object({ rounds: z.number(), bytes: z.number(), opacus: Peer, flower: Peer });
 
-/** A logistic model's parameters are an offset, a constant's weight and the features' weights. */
+/**
+ * Converts weights to a logistic model's parameters, which are fixed-point numbers where `ONE`
+ * stands for 1. The parameters are an offset, a constant's weight and the features' weights.
+ */
 const parametersOf = (weights: readonly number[]): number[] => [
   0,
   ...weights.map((weight) => Math.round(weight * ONE)),

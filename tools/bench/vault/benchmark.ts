@@ -11,15 +11,20 @@ import type { NightTiming } from './night.ts';
 
 interface Large {
   readonly pairs: readonly TimingPair[];
-  /** Until the Vault has imported all; and until the end, with bare DuckDB in the same process. */
+  /** The peak memory up to the end of the Vault's imports. */
   readonly importPeakBytes: number;
+  /** The peak memory of the whole run, which includes bare DuckDB in the same process. */
   readonly peakBytes: number;
 }
 interface Small {
   readonly tasks: number;
+  /**
+   * The times to reserve privacy budget one task at a time (`vault`), concurrently (`together`) and
+   * in bare DuckDB (`bare`), and the time to spend the reserved budget (`committed`).
+   */
   readonly reservations: Readonly<Record<'vault' | 'together' | 'committed' | 'bare', Timing>>;
   readonly queries: { readonly whole: readonly Timing[]; readonly steps: Readonly<Record<string, Timing>> };
-  /** Milliseconds of CPU time. */
+  /** The CPU milliseconds of each statement that the Vault's caches save a reservation. */
   readonly spared: Readonly<Record<string, number>>;
   readonly fsyncMs: number;
 }

@@ -33,7 +33,10 @@ const writer = await BareDuckDb.open(':memory:', 2);
 
 const ATTRIBUTES = `DATE '2020-01-01' + (i // ${rows})::INTEGER AS "purchase.day", 'item ' || hash(i + 1) % 300 AS "purchase.commodity",
   (20 + hash(i) % ${PEOPLE} % 50)::VARCHAR AS "household.age"`;
-/** Sale `i` has the receipt `i`, a night has `rows` sales, and one in 20 is a new customer's. */
+/**
+ * Selects a delivery's rows. `sales` is the SQL of a table of sale numbers `i`. A night has `rows`
+ * sales. After the first `records` sales, which fill the Vault, one in 20 is a new customer's.
+ */
 const salesSql = (sales: string): string =>
   `SELECT 'customer' || if(i >= ${records} AND i % 20 = 0, i, hash(i) % ${PEOPLE} * ${NAME_STRIDE} % ${PEOPLE}) || '@example.org' AS subject,
      'R-' || i AS receipt, ${ATTRIBUTES} FROM ${sales} t(i)`;
@@ -68,7 +71,10 @@ const openNewStore = (): Promise<VaultStore> => {
 };
 
 const CORRECTING = { key: 'receipt', changed: 'replace' } as const;
-/** Adds a row for each hundred, which corrects one of the last `among` sales. */
+/**
+ * Selects a new night's sales, and up to 1 % more rows that correct earlier sales. Each correction
+ * picks one of the last `among` sales, rounded down to a multiple of `CORRECTABLE`.
+ */
 const withCorrections = (among: number): string => {
   const earlierSale = `(${nextSale} - 1 - (hash(n + ${nextSale}) % ${among})::BIGINT)`;
   const correctedSales = `(SELECT DISTINCT ${earlierSale} // ${CORRECTABLE} * ${CORRECTABLE} FROM range(${rows / 100}) r(n))`;

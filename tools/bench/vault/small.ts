@@ -1,6 +1,6 @@
 /**
- * Small Vaults, in a process of their own: durable reservations over 100 subjects; one query in
- * 1,000 records. Prints JSON.
+ * Times the fixed costs of a Vault with 1,000 records of 100 subjects: durably reserving privacy
+ * budget for a task, and each step of a query. `node small.ts <tasks>` prints JSON.
  */
 import { mkdtemp, open as openFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -119,7 +119,7 @@ interface QuerySetup {
 const timeQuery = async ({ store, context, follower, plans, timer }: QuerySetup, i: number): Promise<Timing> => {
   const { world } = context.masters;
   const uid = world.submit(aTask().epsilon('0.01').named(`query-${i}`));
-  // As in a pod: started while the Vault and the masters are at work.
+  // DuckDB's start is not timed, because a pod starts it while the Vault and the masters work.
   await plans.prepare();
   await timer.step('answer: reserve', () => follower.reconcile(world.task(uid)));
   world.answer(uid, OTHERS);

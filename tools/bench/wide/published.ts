@@ -1,6 +1,7 @@
 /**
- * A task of a `World` as a cluster shows it. A master's own reconciler writes the status and the
- * ConfigMaps into a stand-in for the API server, and the client's own code reads them back.
+ * Publishes a task of a `World`, which runs the protocol's rules in memory, as a cluster would show
+ * it. The master's real reconciler writes the status and the ConfigMaps into a fake API server, and
+ * the client's real code reads them back.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

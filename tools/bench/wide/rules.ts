@@ -63,7 +63,10 @@ const runScript = async (script: string, ...files: string[]): Promise<string> =>
 const kibibytes = (bytes: number): string => `${digits(bytes / 1024)} KiB`;
 const total = (numbers: readonly number[]): number => numbers.reduce((sum, n) => sum + n, 0);
 
-/** Answer, keys, report, release, evidence and masks. The chip's certificate is shared here. */
+/**
+ * Each Vault adds a signature for its answer, keys, report, release, evidence and masks. The chip's
+ * certificate does not count, because all Vaults share one chip here.
+ */
 const SIGNATURES_PER_VAULT = 6;
 
 /** Measures a baseline: verifying as many signatures as the task has, and nothing else. */
@@ -76,7 +79,10 @@ const bareSignaturesMs = (vaults: number): number => {
   return processorMs() - start;
 };
 
-/** The bytes of one read by a Vault that holds the task's roster already. */
+/**
+ * Counts the bytes that a Vault receives when it reads the task once. A task over many Vaults is
+ * stored in pieces. The Vault already has the roster, the piece that lists all Vaults.
+ */
 const bytesOfVaultRead = (world: World, uid: string): number => {
   const reading = { vaults: [world.task(uid).parts[0]!.vault], attestations: true };
   const heldPieces = [world.state.wideTask(uid)!.outline.roster];
@@ -85,6 +91,7 @@ const bytesOfVaultRead = (world: World, uid: string): number => {
   return recordBytes + total(sentPieces.map(({ value }) => value.length));
 };
 
+/** Challenges the result, and replays the slice of each Vault that is in it (the `survivors`). */
 const challengeAndReplayAll = (world: World, uid: string): void => {
   const vaults = world.task(uid).survivors!;
   challenge(world, uid);

@@ -14,6 +14,8 @@ export class Namespace implements Disposable {
   }
 
   static async make(): Promise<Namespace> {
+    // The empty line reports that the set-up is done. `cat` then waits on its input, which keeps
+    // the namespace alive.
     const script = 'ip link set lo up && echo 1 > /proc/sys/net/ipv4/ip_forward && echo && exec cat';
     const holder = spawn('unshare', ['--net', 'sh', '-c', script], { stdio: ['pipe', 'pipe', 'inherit'] });
     await once(holder.stdout, 'readable');

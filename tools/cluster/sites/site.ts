@@ -92,6 +92,7 @@ export class Site implements AsyncDisposable {
   #cluster(...args: readonly string[]): Promise<string> {
     return this.nodes[0].run(process.execPath, join(import.meta.dirname, '../cluster.ts'), ...args);
   }
+  /** The second node has a state folder of its own, under the name `NAME-2`. */
   async #down(): Promise<void> {
     for (const name of [`${this.name}-2`, this.name]) await this.#cluster('down', '--purge', '--name', name);
   }

@@ -29,7 +29,10 @@ const oldestMinor = 34;
  */
 export const minorOf = (text: string): number => Number(/v1\.(\d+)\./.exec(text)?.[1] ?? 0);
 
-/** All of `names` from KUBEBUILDER_ASSETS or PATH when complete, recent and of one version. */
+/**
+ * Finds the programs in KUBEBUILDER_ASSETS or on the PATH. Returns undefined unless all are there,
+ * and those of Kubernetes have the same minor version, `oldestMinor` or later.
+ */
 const fromMachine = async (names: readonly Component[]): Promise<Map<string, string> | undefined> => {
   const assets = process.env['KUBEBUILDER_ASSETS'];
   const folders = [...(assets === undefined ? [] : [assets]), ...pathFolders()];

@@ -1,4 +1,10 @@
-/** Adds what the tutorials need and `make demo` leaves out: the reader, a sponsor and files. */
+/**
+ * Adds what the tutorials need and `make demo` leaves out:
+ * - the image that reads pictures of receipts;
+ * - a sponsor, which pays people's gas on the chain;
+ * - a certificate for the Vault's web page;
+ * - the key and the records of Ann, the tutorials' shopper, and other people's receipts.
+ */
 import { randomBytes } from 'node:crypto';
 import { copyFileSync, cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -6,7 +6,7 @@ type Parts = Pick<ImageSpec, 'packages' | 'files' | 'environment'>;
 /** The plugin does not bundle this package, which chooses the platform's library. */
 export const DUCKDB_LOADER = '@duckdb/node-bindings';
 
-/** DuckDB: `@duckdb/node-api` itself is bundled. */
+/** Only DuckDB's native library is copied, because `@duckdb/node-api` is bundled. */
 export const duckdbParts: Parts = { packages: [`@duckdb/node-bindings-linux-${process.arch}`] };
 
 /**
@@ -33,7 +33,10 @@ const moveLibrary = (name: string): { path: string; source: string } => ({
   source: `node_modules/@initia/builder.js/library/${name}.${moveArchitecture}.so`,
 });
 
-/** The Move VM and compiler, called through koffi: development and tests only, by their licence. */
+/**
+ * The Move VM and compiler, which Node calls through koffi. Because of their licence, they serve
+ * only development and tests.
+ */
 export const moveParts: Parts = {
   packages: [
     { name: 'koffi', only: /^(index\.c?js|src\/koffi\/.*\.c?js)$/ },

@@ -49,10 +49,16 @@ const scoreOf = (numbers: readonly Compared[]): Score => {
   };
 };
 
-/** An open interval would always hold, so the closed one beside it counts. */
+/**
+ * A number that may be biased can have an interval with an open end, which would hold the truth too
+ * easily. Such a number is scored by `unbiased`, the closed interval that assumes no bias.
+ */
 const withClosedInterval = (number: Compared): Compared => ({ ...number, ...number.unbiased });
 
-/** One row for each statement and rho. The group keeps the exact sums of each bound. */
+/**
+ * Returns one row for each statement and rho. The group caches the exact sums under each
+ * contribution bound, so a repeated bound only needs new noise.
+ */
 const measure = async ({ name, sql, catalogue, open }: MeasuredTable, { draws, noise }: Effort): Promise<Row[]> => {
   const postgres = await loadPostgres();
   await using ending = new AsyncDisposableStack();
@@ -135,7 +141,7 @@ export const sqlCoverage = async ({ categories, runs: draws, cases }: Size): Pro
   const effort: Effort = { draws, noise: 'normal' };
   const demoRows = await measureAll([report].slice(0, cases), { ...effort, noise: true });
   const musicRows = await measureAll(music.slice(0, cases), effort);
-  // Its statistics have many bounds, so most draws run the executor again.
+  // The health statistics have many contribution bounds, so most draws run the executor again.
   const healthRows = await measureAll(health.slice(0, cases), { ...effort, draws: fewerDraws });
   const joinRows = await measureAll(joined.slice(0, cases), effort);
   const sets = Object.entries({

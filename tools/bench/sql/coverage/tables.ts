@@ -28,7 +28,10 @@ const heldInVaults = (catalogue: Catalogue, file: string): Pick<MeasuredTable, '
   open: async (ending) => groupOf(catalogue, ending.use(await LocalSnapshot.open(file)), 1),
 });
 
-/** Writes a query's rows as a Vault holds them, and returns the file. */
+/**
+ * Writes a query's rows as a Vault holds them, and returns the file. Subjects are numbered from 1
+ * and sorted, and every other column gets the prefix `raw.`. An existing file is kept.
+ */
 export const written = async (db: DuckDBConnection, file: string, query: string): Promise<string> => {
   const columns = `dense_rank() OVER (ORDER BY subject) AS subject, COLUMNS(* EXCLUDE subject) AS 'raw.\\0'`;
   if (!existsSync(file)) await db.run(`COPY (SELECT ${columns} FROM (${query}) ORDER BY 1) TO '${file}'`);

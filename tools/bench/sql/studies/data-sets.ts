@@ -3,9 +3,9 @@ import { publicDataSet } from '../../public-data.ts';
 
 export interface DataSet {
   readonly name: string;
-  /** A query of DuckDB. */
+  /** Returns the DuckDB query that selects the table's rows. */
   readonly rows: () => Promise<string>;
-  /** By their names. Each has its number in the last column. */
+  /** The SQL of each question, by its name. The noised number is in the last column. */
   readonly questions: Readonly<Record<string, string>>;
 }
 
@@ -26,6 +26,7 @@ const NINE_QUESTIONS = {
   correlation: 'SELECT corr(a, b) FROM t',
 };
 
+/** `columns` selects id, g, a, b, c and yes from the public data set, in that order. */
 const published = (name: `${string}/${string}`, credit: string, columns: string): PublicDataSet => ({
   name: name.split('/')[1]!,
   credit,
@@ -34,7 +35,7 @@ const published = (name: `${string}/${string}`, credit: string, columns: string)
   questions: NINE_QUESTIONS,
 });
 
-/** Constants may be set on these. */
+/** The product's constants may be tuned on these data sets. */
 export const TUNING = [
   published('AER/PSID1976', 'Mroz 1987', "id, 'city_' || city, fincome, hhours, age, hours > 0"),
   published(
@@ -50,7 +51,7 @@ export const TUNING = [
   published('AER/CPS1988', 'Bierens and Ginther 2001', "id, region, wage, experience, education, smsa = 'yes'"),
 ];
 
-/** No constant may be set on these. */
+/** No constant may be tuned on these data sets. */
 export const HELD_OUT = [
   published(
     'AER/CreditCard',
@@ -70,7 +71,11 @@ export const HELD_OUT = [
   ),
 ];
 
+/**
+ * Builds the SQL of a repeatable draw between 0 and 1 for row `i`. Each salt gives another draw.
+ */
 const uniform = (salt: number): string => `((md5_number_lower(i || ' ${salt}') % 1000000 + 0.5) / 1e6)`;
+/** Builds the SQL of exp(mu + sigma * z), where z is a normal draw by the Box-Muller transform. */
 const lognormal = (mu: number, sigma: number): string =>
   `exp(${mu} + ${sigma} * sqrt(-2 * ln(${uniform(1)})) * cos(2 * pi() * ${uniform(2)}))`;
 

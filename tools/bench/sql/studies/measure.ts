@@ -30,9 +30,9 @@ export interface Score {
   readonly covered: number;
   /** The count of shown numbers whose confidence interval is finite. */
   readonly bounded: number;
-  /** The share of the runs in which the second Task was not paid. */
+  /** The share of the runs that were refused as too noisy, before the answering Task was paid. */
   readonly unpaid: number;
-  /** Set for a plain total: the error of the best fixed bound. */
+  /** The error under the best fixed contribution bound. Only `Setup.totals` have it. */
   readonly bestError?: number;
 }
 
@@ -41,8 +41,9 @@ const VAULTS = ['north', 'south'];
 const CANDIDATE_BOUNDS = Array.from({ length: 100 }, (_, step) => 2 ** (step / 4));
 
 /**
- * The median relative error of a total under the best fixed bound. That bound is chosen from the
- * data, pays for no search, and adds nothing back.
+ * Computes a baseline: the median relative error of a total under the best fixed contribution
+ * bound. The baseline picks that bound from the true data, spends no budget on finding it, and adds
+ * no estimate of the clipped part to the total.
  */
 const bestFixedError = async (db: DuckDBConnection, column: string, rho: number): Promise<number> => {
   const rows = (await db.runAndReadAll(`SELECT sum(${column})::DOUBLE FROM t GROUP BY id`)).getRows();
@@ -52,6 +53,7 @@ const bestFixedError = async (db: DuckDBConnection, column: string, rho: number)
     const bias = total(amounts.map((amount) => Math.max(-bound, Math.min(amount, bound)))) - truth;
     // Each Vault adds Gaussian noise with a variance of bound^2 / (2 rho).
     const deviation = bound * Math.sqrt(VAULTS.length / (2 * rho));
+    // The values of z are quantiles of the standard normal distribution.
     return median(stratifiedNormals(1).map((z) => Math.abs((bias + deviation * z) / truth)));
   });
   return Math.min(...errors);

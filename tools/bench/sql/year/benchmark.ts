@@ -26,7 +26,9 @@ import { WEEKS_A_QUARTER, yearOfQuestions, type Batch } from './workload.ts';
 /** Each of the 2,469 households counts this many times. */
 const HOUSEHOLD_COPIES = 40;
 const SIZE_BAND = 2;
-/** A person's rho of 0.5 a year, over all three Vaults, returns in quarters. */
+/**
+ * A person's yearly budget is rho 0.5 over all three Vaults, which gives 0.125 for each quarter.
+ */
 const POLICY = {
   ...aPolicy(),
   privacy: {
@@ -61,6 +63,7 @@ interface Way {
   readonly name: string;
   readonly options: Spending;
   questionsLeft: number;
+  /** This fake keeps the budget that it has spent, and its Tasks with the newest first. */
   readonly submitter: Submitter;
   readonly outcomes: Outcome[];
 }
