@@ -29,8 +29,8 @@ export const sha256Of = async (file: string): Promise<string> => {
 };
 
 /**
- * Lists the files below a repository folder, following links, without hidden files, tests and build
- * output.
+ * Lists the files below a repository folder as entries below the archive path `at`, following
+ * links. Skips hidden files, build output, logs, and TypeScript files other than the examples'.
  */
 export const folderEntries = (folder: string, at: string): TarEntry[] =>
   readdirSync(join(repository, folder))

@@ -20,7 +20,7 @@ import {
 import { sha256Of, version, writeArtefact, type Artefact } from './artefact.ts';
 import { fetchedAsLocked } from './executables.ts';
 
-/** These have no native code but Node, and the plugin's DuckDB. */
+/** These images are built for ARM too: their only native code is Node, and the plugin's DuckDB. */
 const ALSO_ON_ARM = ['scs-master', 'scs-agent', 'scs-signer', 'scs-plugin'];
 
 const ARM_DUCKDB = `${DUCKDB_LOADER}-linux-arm64`;

@@ -26,6 +26,7 @@ export const releaseKit = async (out: string): Promise<Artefact> => {
   const { program, packages } = await bundleWithPackages({
     name: 'set-up',
     entry: 'contracts/set-up.ts',
+    // The bundle uses the precompiled templates in place of the Move compiler.
     instead: { 'contracts/toolchain/move.ts': 'tools/release/compiled-contracts.ts' },
     // Node before 22.18 has no import.meta.main, and would do nothing.
     define: { SCS_CONTRACTS: JSON.stringify(templates), 'import.meta.main': 'true' },

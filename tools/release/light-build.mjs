@@ -1,7 +1,7 @@
 /**
- * Builds the plugin in a clone that may have no packages: `node tools/release/light-build.mjs [FILE]`.
- * It then fetches only those that the build reads, and removes them afterwards. FILE is another
- * name for the plugin in cli/build. Node 20 runs this file.
+ * Builds the kubectl plugin: `node tools/release/light-build.mjs [FILE]`. If the clone has no npm
+ * packages yet, this script fetches only the packages that the build needs, and removes them
+ * afterwards. FILE is another name for the plugin in cli/build. This script must run on Node 20.
  */
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -36,7 +36,10 @@ const fetchPackages = () => {
   return installPart(['cli'], { dependencies: bundler, flags: ['--omit=optional'] });
 };
 
-/** The build runs TypeScript, so an older Node borrows the one that a release's executables have. */
+/**
+ * Returns the path of a Node that can run the build, which is written in TypeScript. If this Node
+ * is too old, fetches the version that is pinned for a release's executables.
+ */
 const builder = () => {
   if (import.meta.main && process.features.typescript) return process.execPath;
   const pins = read('tools/release/pins.json');

@@ -1,4 +1,8 @@
-/** Each choice stands beside the Vault's notice, and a grant names the notice that was shown. */
+/**
+ * The switches with which a person grants or revokes consent for each usage, such as marketing.
+ * Each switch shows the Vault's notice for its usage. A grant carries the notice's digest, which
+ * tells the Vault what text the person agreed to.
+ */
 import { Actions, Button, Card, Hint } from './parts.tsx';
 import { act } from './status.tsx';
 import { consent as texts } from './texts.ts';
@@ -16,9 +20,11 @@ const decide = async (visit: Visit, usage: string, isGranted: boolean): Promise<
 
 const Choice = ({ visit, usage }: { visit: Visit; usage: string }) => {
   const isGranted = hasGranted(visit, usage);
+  // A grant has a `basis` if the company recorded it on a stated ground, in place of the person.
   const basis = isGranted && visit.consents.history.findLast((entry) => entry.usage === usage)?.basis;
   const notice = noticeOf(visit, usage);
-  // A Vault that has stopped matching still lets an earlier grant be revoked.
+  // A usage can lose its notice, as `matching` does when the Vault turns that feature off. The
+  // switch then stays only while there is a grant to revoke.
   if (!notice && !isGranted) return null;
   const id = `consent-${usage}`;
   const toggle = (event: Event) => {
@@ -50,6 +56,7 @@ export const Choices = ({ visit, except }: { visit: Visit; except?: string }) =>
   </ul>
 );
 
+/** Asks for consent to the usage `personal`, without which a person can't add receipts. */
 export const FirstConsent = ({ visit }: { visit: Visit }) => (
   <Card title={texts.firstTitle}>
     <p>{noticeOf(visit, 'personal')?.text}</p>

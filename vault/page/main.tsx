@@ -1,4 +1,7 @@
-/** The page of a data subject (rule C4): receipts, rewards, offers, consent, export and erasure. */
+/**
+ * The page of a data subject (rule C4): receipts, rewards, offers, consent, export and erasure. A
+ * visitor who signs in with only a wallet's key has the role `producer`, and sees only rewards.
+ */
 import { render } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { Button, Screen } from './parts.tsx';

@@ -29,9 +29,11 @@ const Home = ({ visit, show }: ReceiptProps) => {
 export const SignedIn = ({ session }: { session: Session }) => {
   const { value, reload, placeholder } = useLoaded(() => readOverview(session));
   const [tab, setTab] = useState('home');
+  // `step` is set while a receipt is being read or checked, and then replaces the tabs.
   const [step, show] = useState<ReceiptStep | undefined>(undefined);
   if (!value) return <main>{placeholder}</main>;
   const visit = { ...value, session, reload };
+  // A Vault that takes no receipts has only one screen.
   if (!visit.receipts)
     return (
       <Screen name="privacy">

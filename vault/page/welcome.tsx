@@ -13,7 +13,9 @@ const ByKey = ({ session }: { session: Session }) => {
     await session.signInWith(await key);
     return signIn.done;
   };
-  // The Vault forgets a wallet with its last payout, and a passkey works only on this page.
+  // The Vault refuses a wallet's key once it lists no earnings for it, although the wallet may
+  // still hold money. A passkey works only on this page, so after a refusal the page offers the key
+  // as a file that a wallet app can open.
   const [isRefused, setRefused] = useState(false);
   const enterByPasskey = async () => {
     const key = await keyOfPasskey(session.service);
@@ -51,6 +53,9 @@ const ByKey = ({ session }: { session: Session }) => {
 };
 
 export const Welcome = ({ session }: { session: Session }) => {
+  // `login` is the OpenID Connect issuer, if any. A key can sign in too: either a key registered
+  // for the subject (`subjectKeys`), or a wallet's key, unless the group has no blockchain
+  // (`chainless`).
   const { login, subjectKeys, chainless } = session.service;
   const { title, points } = session.hasRewards ? welcome.withRewards : welcome.withoutRewards;
   return (

@@ -1,7 +1,11 @@
 /**
  * The Vault's gRPC service. Its callers are its own enterprise's sidecars and agent, over mutual
- * TLS. The certified record and the attestation decide what a slice receives. Concurrency is
- * bounded.
+ * TLS. The task's certified record and the enclave's attestation decide what a slice receives.
+ * Concurrency is bounded.
+ *
+ * - A slice is this Vault's part of a task, and the enclave that computes it.
+ * - A range is a run of subjects whose records a slice reads together, from sealed segment files.
+ * - A release is the masters' decision that a slice's output may leave the Vault.
  */
 import { create, isMessage } from '@bufbuild/protobuf';
 import { Server, status, type ServerUnaryCall, type ServerWritableStream } from '@grpc/grpc-js';
@@ -90,7 +94,10 @@ const MAX_SEALED_OUTPUT = 12 * 1024 * 1024;
 
 type Call = ServerUnaryCall<unknown, unknown> | ServerWritableStream<unknown, unknown>;
 
-/** A reservation from before a restore would count nobody. The slice asks again. */
+/**
+ * Refuses a slice until the first records are loaded. A task that was reserved before a restore
+ * would otherwise count nobody. The slice retries.
+ */
 const NO_RECORDS = { code: 'NotReady', message: 'this Vault waits for its records' } as const;
 const NOT_OURS = { code: status.PERMISSION_DENIED, details: 'only this Vault’s enterprise may ask' };
 
@@ -115,7 +122,7 @@ const rangeChunks = async (
   { store, bucket }: ServerOptions,
 ): Promise<Streamed<RangeChunk>> => {
   const reservation = await store.reservation(request.task);
-  // A review reads the ranges of a committed task, and must get them (H5).
+  // A suspension stops only running tasks. A review must still get a committed task's ranges (H5).
   if (reservation?.state === 'reserved') {
     const suspension = incidentRefusal(store, reservation);
     if (suspension) return suspension;
@@ -132,6 +139,7 @@ const rangeChunks = async (
 
 const healthReply = async (request: HealthRequest, options: ServerOptions): Promise<HealthReply> => {
   const { store, health, enforcement } = options;
+  // The agent sends the current manifest with each health check, and `declare` applies it.
   await Promise.race([enforcement?.declare(request), sleep(HEALTH_MS)]);
   // A rolled-back Vault must not be registered again (B8). If the masters are unreachable, the
   // next call retries the check.
@@ -166,6 +174,7 @@ const healthReply = async (request: HealthRequest, options: ServerOptions): Prom
 
 const vaultAnswers = (options: ServerOptions): UnaryAnswers<typeof VaultNode> => {
   const releasing = new ConcurrencyLimit(MAX_RELEASING);
+  // The dealer shares a slice's ranges among its pods, and passes their sums to the leading pod.
   const dealer = new RangeDealer();
   const incidents = new IncidentReports(options);
   return {

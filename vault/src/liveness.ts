@@ -5,6 +5,7 @@
 
 /** The progress of the current write transaction. */
 export interface WriteProgress {
+  /** How long the write has been running. */
   readonly forMs: number;
   /** Changes whenever the write makes progress. */
   readonly mark: string;
@@ -14,6 +15,7 @@ export interface LivenessOptions {
   readonly now: () => number;
   /** Returns the Unix time at which the loops last made progress. */
   readonly loopsAt: () => number;
+  /** Returns the progress of the write that is under way, if there is one. */
   readonly turn: () => WriteProgress | undefined;
 }
 const STUCK_MS = 90_000;
@@ -28,6 +30,7 @@ const SILENT_MS = 600_000;
 export class Liveness {
   readonly #options: LivenessOptions;
   #mark: string | undefined;
+  /** The last time at which a long step was seen to make progress or to end. */
   #movedAt = -Infinity;
   constructor(options: LivenessOptions) {
     this.#options = options;

@@ -1,6 +1,10 @@
 /**
- * Reads the manifest's sources (rules S1, C5): each when it is new or changed, on its schedule, and
- * again after a failure. One is read at a time, and one that fails holds up no other.
+ * Schedules the reads of the manifest's sources (rules S1, C5). A source is read when it is new or
+ * changed, on its schedule, and again after a failure. Sources are read one at a time, and a failed
+ * source does not hold up the others.
+ *
+ * A read of a table may fetch only its new rows (`isPartial`). A comparison reads all rows, to
+ * repair what partial reads have missed.
  */
 import { kindOfSource, type Source, type SourcesReport } from '@scs/protocol/resources';
 import { ImportError, LOGGED } from '@scs/ingest';
@@ -144,6 +148,8 @@ const markSucceeded = (state: SourceState, began: number): void => {
 
 const markFailed = (state: SourceState, error: unknown, began: number, ended: number): void => {
   state.failure = { message: sourceFailure(error), retryAt: retryAt(began, ended) };
+  // Keep the earliest due time, so that retries don't postpone the moment when consents are
+  // overdue.
   if (state.source.consents) state.consentsDueAt = Math.min(state.consentsDueAt ?? began, began);
 };
 
@@ -186,7 +192,7 @@ export class SourceLoader {
   readDue(): Promise<void> {
     return this.#readThose((state) => (nextReadAt(state) ?? Infinity) <= this.#options.now());
   }
-  /** Reads all sources now, and tells the operator what the log may not. */
+  /** Reads all sources now. `say` gets every progress line, even those too private for the log. */
   readAll(say: Progress, asked: Omit<ReadRequest, 'say'> = {}): Promise<void> {
     if (this.#states?.some(({ isReading }) => isReading)) say('waiting for the read that is under way');
     return this.#readThose(() => true, { ...asked, say });

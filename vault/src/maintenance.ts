@@ -28,10 +28,7 @@ export interface MaintenanceOptions {
   readonly log: Logger;
   /** Returns Unix time in milliseconds. */
   readonly now: () => number;
-  /**
-   * Called for metrics with each outcome: `backup`, `backup failed`, `keys renewed`, `keys failed`,
-   * `compaction failed` or `attachments failed`.
-   */
+  /** Called for metrics with each outcome, such as `backup`, `keys renewed` or `backup failed`. */
   readonly onDone?: (what: string) => void;
 }
 const HOUR_MS = 3_600_000;
@@ -107,7 +104,9 @@ export class Maintenance {
   async runDueJobs(): Promise<void> {
     const { store, keeper, spareKeys, log, onDone } = this.#options;
     await this.#runJob('keys', async () => {
-      // The spare keys go first, because the line below tells the owner to drop the old key.
+      // The spare keys are the copy of the Vault's keys beside the journal's copy. They are
+      // rewrapped first, because the log line below tells the owner that the old wrapping key can
+      // be dropped.
       if (spareKeys) await keepSpareKeys(store, keeper, spareKeys);
       if (!(await keeper.rewrapIfNeeded())) return;
       log.info({}, 'the data key is wrapped by the present key');
@@ -127,7 +126,10 @@ export class Maintenance {
     });
   }
 
-  /** Deletes the journal's outdated attachments. After a start, it also writes the missing ones. */
+  /**
+   * Deletes the journal's outdated attachments. After a start, it also writes the missing ones. An
+   * attachment is a deletable file of personal data, such as a receipt, beside the journal's copy.
+   */
   keepAttachments(): Promise<void> {
     const { store, log } = this.#options;
     return this.#runJob('attachments', async () => {

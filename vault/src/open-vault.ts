@@ -1,6 +1,7 @@
 /**
  * Opens a Vault's volume at startup: restores it if that was requested, and catches up with its
- * journal (B8).
+ * journal (B8). The journal has a copy outside the volume. Beside that copy lie the spare keys, an
+ * encrypted copy of the Vault's own keys, with which a Vault can be rebuilt without a backup.
  */
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -44,6 +45,7 @@ export const openVault = async (config: VaultConfig, log: Logger, callbacks: Sto
     rebuild: (folder) => rebuildFromJournal(config, folder, keeperOf(folder)),
     log,
   });
+  // Unlike the command's request above, `spec.backup.restore` only fills an empty volume.
   const from = manifest.backup?.restore;
   if (from !== undefined && (await restoreBackup(at, keyManager, place!, from)))
     log.info({ backup: from }, 'restored; it catches up with its journal now');
@@ -56,6 +58,10 @@ export const openVault = async (config: VaultConfig, log: Logger, callbacks: Sto
   return { store, keeper: keyManager, spareKeys, lastRestore };
 };
 
+/**
+ * Returns the journal's copy and, if the manifest has moved it, the former copy. Without the
+ * journal's key, their heads and spare keys can be read, but not their entries.
+ */
 const copiesOf = (config: VaultConfig) =>
   [journalCopyOf(config), formerJournalCopyOf(config)].flatMap((copyOf) => copyOf?.(NO_JOURNAL_KEY) ?? []);
 

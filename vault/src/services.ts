@@ -42,8 +42,9 @@ export interface Services extends OpenVault, TaskServices {
 const now = (): number => Date.now();
 
 /**
- * How long a changed manifest waits for its rules to be sealed. A changed rule thus goes into the
- * next offer, unless the masters are slow to name its key.
+ * How long a changed manifest waits for `sealRules`, which encrypts each submitter's rule to that
+ * submitter's key, for the Vault's published offer. The wait gets a changed rule into the next
+ * offer, unless the masters are slow to supply the key.
  */
 const SEALING_MS = 500;
 /** A copy from a database or table gets a quarter of DuckDB's memory, but at least this much. */

@@ -1,4 +1,7 @@
-/** Chooses the sources to measure, and the tests that answer for them. */
+/**
+ * Defines the targets for measuring the strength of tests. A target is a set of sources, with the
+ * tests that should catch faults in them.
+ */
 import { dirname } from 'node:path';
 
 interface Target {
@@ -6,7 +9,7 @@ interface Target {
   readonly tests: readonly string[];
 }
 
-/** A fault in a guard costs somebody privacy or money. Each entry is the start of a path. */
+/** A guard is code in which a fault costs somebody privacy or money. All paths are prefixes. */
 export const GUARDS: Readonly<Record<string, Target>> = {
   budget: {
     sources: ['protocol/src/rules/budget/', 'vault/src/store/budget/', 'vault/src/store/tasks/'],

@@ -7,7 +7,11 @@ import { common, consent, uses as texts } from '../texts.ts';
 type Use = Reply<'uses'>['uses'][number];
 type Budget = Reply<'uses'>['budgets'][number];
 
-/** A person has one budget for a usage. It is used up when the largest limit allows no more. */
+/**
+ * Picks the entry with the largest limit for each usage. A person has one budget per usage, which
+ * is used up only when the largest limit is reached. In the map, later entries overwrite earlier
+ * ones.
+ */
 const largestByUsage = (budgets: readonly Budget[]): Map<string, Budget> =>
   new Map(budgets.toSorted((a, b) => Number(a.limit) - Number(b.limit)).map((budget) => [budget.usage, budget]));
 

@@ -17,9 +17,13 @@ export interface ReceiptProps {
   readonly show: (step: ReceiptStep | undefined) => void;
 }
 
-/** The same picture would meet these refusals again. */
+/** After these refusals no retry is offered, because the same picture would be refused again. */
 const FINAL = new Set<unknown>(['PictureUnreadable', 'ReceiptKnown', 'BodyTooLarge', 'ConsentMissing']);
 
+/**
+ * Uploads a picture for the Vault to read, and returns the text for the status line. A receipt in
+ * the state `read` waits for the person's check. In the state `kept`, she has stored it before.
+ */
 const read = async ({ visit, show }: ReceiptProps, file: File) => {
   show({ name: 'reading', file });
   const path = `/v1/receipts?name=${encodeURIComponent(file.name.slice(-100).toWellFormed())}`;

@@ -1,17 +1,21 @@
-/** Reads a person's money from the Vault and from the chain, and moves it through the sponsor. */
+/**
+ * Reads a person's earnings from the Vault and her wallet from the blockchain, and signs her
+ * transactions. The sponsor is an optional service of the company that pays their fees.
+ */
 import { bytesToHex, hexToBytes } from '@noble/hashes/utils.js';
 import type { Reply, Wallet, WalletAction } from '../api.ts';
 import type { Key } from '../session/key.ts';
 import type { Session } from '../session/session.ts';
 
 export interface Money extends Pick<Reply<'earnings'>, 'account' | 'pending' | 'lapsed' | 'published' | 'terms'> {
-  /** Only a sponsor reads the chain. */
+  /** Present only if there is a sponsor, which reads the chain, and she has proved her key. */
   readonly wallet?: Wallet;
   readonly walletProblem?: string;
 }
 
 const readEarnings = async (session: Session): Promise<Money> => {
   if (session.identity?.role === 'subject') return session.get('earnings');
+  // The visitor signed in with a wallet's key, which proves that the account is hers.
   const earned = await session.get('dividends');
   return { ...earned, lapsed: '0', account: { address: earned.proofs.account, proved: true } };
 };

@@ -12,7 +12,11 @@ import { CreateWallet, saveKeyFile, useWalletKey } from './wallet-key.tsx';
 
 const WALLET_AMOUNTS = ['unpublished', 'collectable', 'withheld', 'balance', 'staked', 'lost'] as const;
 
-/** Lists the amounts that are not zero. A wallet's amounts take the place of the published sum. */
+/**
+ * Lists the amounts that are not zero. `pending` waits for the next payout, and `published` was
+ * paid out, whether collected or not. `lapsed` was missed for lack of an account. If the wallet
+ * could be read from the chain, its more detailed amounts replace `published`.
+ */
 const amountsOf = ({ pending, published, lapsed, terms, wallet }: Money): Fact[] => {
   const facts: Fact[] = [];
   const add = (label: string, amount = '0'): void => {

@@ -1,4 +1,7 @@
-/** Offers those transactions that the sponsor would pay for now. */
+/**
+ * The buttons that collect, send and stake a wallet's SYM. The company's sponsor service pays the
+ * transaction fees, so a button appears only if the sponsor would accept its transaction now.
+ */
 import { useState } from 'preact/hooks';
 import type { Wallet, WalletAction } from '../api.ts';
 import { Actions, Button, Dialog, Form, Hint, textOf } from '../parts.tsx';
@@ -41,6 +44,7 @@ interface Props {
   readonly reload: () => Promise<void>;
 }
 export const WalletActions = ({ session, wallet, withKey, reload }: Props) => {
+  // `sender` holds the wallet's key while the dialog for sending is open.
   const [sender, setSender] = useState<Key | undefined>(undefined);
   if (wallet.transactionsLeft === 0) return <Hint>{rewards.quotaUsed}</Hint>;
   const { collectable, balance, minimum, staked, unstaking } = wallet;
@@ -56,7 +60,8 @@ export const WalletActions = ({ session, wallet, withKey, reload }: Props) => {
   const doing = (action: Exclude<WalletAction['action'], 'send'>, done: string) => () =>
     withKey((key) => run(key, { action }).then(() => done));
   const send = async (key: Key, to: string) => {
-    // Keys look like addresses. SYM sent to one is lost, and a secret one would become public.
+    // A key looks like an address, and could be pasted by mistake. SYM sent to a key is lost, and
+    // the transaction would publish a secret key.
     if ([key.address, `0x${key.publicKey}`, `0x${key.seed}`].includes(to)) throw new Error(texts.notARecipient);
     await run(key, { action: 'send', to, amount: balance });
     setSender(undefined);

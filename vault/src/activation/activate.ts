@@ -1,7 +1,8 @@
 /**
- * Activates a kept audience (rule T1). The Vault's operator sends the members who currently consent
- * to marketing to a webhook, in batches, once each. Activations go into the journal and the
- * subject's access log. The masters and the submitter learn nothing about them.
+ * Activates an audience, which is the list of subjects that a task selected in this Vault (rule
+ * T1). The Vault's operator sends the members who currently consent to marketing to a webhook, in
+ * batches, once each. Activations go into the journal and the subject's access log. The masters and
+ * the submitter learn nothing about them.
  */
 import { randomUUID } from 'node:crypto';
 import { CodedError, type Logger } from '@scs/runtime';
@@ -56,7 +57,7 @@ export const listReadyAudiences = ({
 }: Pick<ActivationContext, 'store' | 'now'>): Promise<readonly AudienceSummary[]> =>
   store.database.read((sql) => readyAudiences(sql, now()));
 
-/** Returns false if the audience had no offer. */
+/** Removes an audience's offer, by recording the task without one. Returns false if it had none. */
 export const withdrawOfferOf = async (sql: Sql, task: string): Promise<boolean> => {
   const hadOffer = await recordOffer(sql, { task });
   if (hadOffer) await appendJournal(sql, 'offer', { task });
@@ -78,7 +79,8 @@ export const withdrawAudience = (store: VaultStore, task: string): Promise<void>
  * Returns false if nobody is left.
  */
 const makeBatch = async (task: string, { store, now }: ActivationContext): Promise<boolean> => {
-  // The search reads all consents, so the writer only checks what it found.
+  // Searching all consents is slow, so it runs outside the write transaction. The transaction then
+  // repeats the search only within the span of the subject IDs that were found.
   const candidates = await store.database.read((sql) => dueMembers(sql, task, BATCH_SIZE), 'audience');
   if (candidates.length === 0) return false;
   await store.write('activate', async (sql) => {

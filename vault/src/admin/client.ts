@@ -131,7 +131,10 @@ const awaitStart = async (data: string, say: (line: string) => void): Promise<vo
 const requestImport = ({ data, kind, query, mapping, say }: ImportArguments, file: string): Promise<AdminOutcome> =>
   callAdminSocket(data, kind, { query: { file, ...query }, body: mapping, say });
 
-/** Receives `file` by way of a kept part, which the same command finds again, and imports it. */
+/**
+ * Receives `file` and imports it. The bytes first go into the encrypted file `part`. Its name is a
+ * hash of the command, so a repeated command finds it and resumes the upload.
+ */
 const importResumably = async (command: ImportArguments, upload: Upload, file: string): Promise<AdminOutcome> => {
   const { data, kind, query, mapping, input, say } = command;
   const name = UPLOAD_PREFIX + hash('sha256', JSON.stringify([upload, kind, query, mapping]));

@@ -1,8 +1,10 @@
 /**
- * A file that comes with its digest outlives a broken connection and a restart of the Vault, so
- * that the same command sends only the rest. This kept part is a nonce and the bytes in
- * AES-256-CTR, which can go on at any byte. The digest shows any damage. The part is removed when
- * its import ends, by any erasure, or after a day.
+ * Resumable uploads. If the sender gives a file's digest, the bytes received so far survive a
+ * broken connection and a restart of the Vault, and the repeated command sends only the rest.
+ *
+ * The file with those bytes is called the kept part. It holds a nonce and then the bytes in
+ * AES-256-CTR, a mode that can resume at any byte. The digest reveals any damage. The part is
+ * removed when its import ends, by any erasure, or after a day.
  */
 import { createCipheriv, createHash, hkdfSync, randomBytes, type Cipheriv } from 'node:crypto';
 import { constants } from 'node:fs';

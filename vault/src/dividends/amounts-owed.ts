@@ -1,6 +1,7 @@
 /**
- * Divides an epoch's pot (rules K4, K6). Producers get dividends in proportion to the points for
- * their records. The part of the pot that rewards the quality of receipts is paid on top.
+ * Divides an epoch's pot, which is the money that this Vault's producers earned in that epoch
+ * (rules K4, K6). Producers supply records, and get dividends in proportion to the points for them.
+ * The part of the pot that rewards the quality of receipts (`quality.earned`) is paid on top.
  */
 import { setImmediate } from 'node:timers/promises';
 import { dividendRate, economyOf, pointsOf } from '@scs/protocol/economy';

@@ -23,12 +23,14 @@ export interface Contribution extends ProducerContribution {
  * themselves. A receipt earns for its person, unless the enterprise claimed it from its folders.
  */
 const producersSql = (table: string): string => {
+  // A receipt's records hold its negated document ID in place of an import's ID.
   const document = `-${quoteIdentifier(IMPORT_ID_COLUMN)}`;
   const ofEnterprise = 'SELECT id FROM parse_tasks WHERE NOT by_person AND account IS NOT NULL AND id IS NOT NULL';
   const producer =
     table === RECEIPT_DOMAIN
       ? `if(${document} > 0 AND ${document} NOT IN (${ofEnterprise}), NULL, producer)`
       : 'producer';
+  // A negative subject marks a record that belongs to no person.
   return `SELECT DISTINCT subject, ${producer} AS producer FROM ${recordsTable(table)} WHERE subject >= 0`;
 };
 
@@ -41,20 +43,30 @@ const duplicateSubjectsSql = (tables: readonly string[]): string => {
   const keys = tables
     .map((table) => `SELECT subject, key, rowid AS place FROM ${keysTable(table)}`)
     .join(' UNION ALL ');
+  // `name` is a subject's smallest key hash, and `place` is that key's row. Among the subjects with
+  // the same `name`, the one in the earliest row counts as the original.
   return `SELECT subject FROM (SELECT subject, min(key) AS name, arg_min(place, key) AS place FROM (${keys}) GROUP BY subject)
      QUALIFY row_number() OVER (PARTITION BY name ORDER BY place, subject) > 1`;
 };
 
-/** Selects the share of each unreleased task of the epoch that read one of these sets of tables. */
+/**
+ * Selects the amount that each task of the epoch set aside for this Vault, if the task has one of
+ * these read sets. A read set names the tables that a task reads, and is stored in the column
+ * `domain`. A reservation that was given back (`released`) does not count.
+ */
 const sharesSql = (readSets: readonly string[]): string =>
   `SELECT t.id AS reservation, d.share AS amount FROM dividend_tasks d JOIN reservations t USING (task)
      WHERE d.epoch = $epoch::BIGINT AND t.state <> 'released' AND t.domain IN (${readSets.map(quoteLiteral).join(', ')})`;
 
 /**
- * Selects each producer of tables with the fields of `ProducerContribution`. A charged subject
- * counts whether it matched or not (B4). It counts for every producer of its records, so one
- * producer's earnings do not reveal whether another knows the person. An erased subject counts for
- * none.
+ * Selects each producer of these tables, with the fields of `ProducerContribution`:
+ * - `brought` counts the subjects whose records it supplied (`r`);
+ * - `charged` adds up, for each of them, the shares of the tasks that charged their budget (`c`);
+ * - `again` is the part of `charged` that comes from duplicate subjects (`l`).
+ *
+ * A charged subject counts whether it matched or not (B4). It counts for every producer of its
+ * records, so one producer's earnings do not reveal whether another knows the person. An erased
+ * subject counts for none.
  */
 const inTablesSql = (tables: readonly string[], readSets: readonly string[]): string =>
   `SELECT r.producer, if(r.producer IS NULL, r.subject, NULL) AS person, count(*) AS brought,
@@ -64,7 +76,11 @@ const inTablesSql = (tables: readonly string[], readSets: readonly string[]): st
      LEFT JOIN (${duplicateSubjectsSql(tables)}) l ON l.subject = r.subject
      GROUP BY 1, 2`;
 
-/** Fills the temporary table `contributions`. Returns false if the epoch's tasks read nothing. */
+/**
+ * Fills the temporary table `contributions`, with one row per producer over all sets of tables. Its
+ * account is the producer's address, or else the person's payout account, or else the placeholder
+ * `SELF`. Returns false if the epoch's tasks read nothing.
+ */
 const addUp = async (sql: Sql, epoch: number): Promise<boolean> => {
   const asked = await sql.texts(
     'SELECT DISTINCT domain FROM reservations JOIN dividend_tasks USING (task) WHERE epoch = $epoch::BIGINT',
@@ -93,6 +109,7 @@ export async function* contributionsTo(
 ): AsyncGenerator<readonly Contribution[], void> {
   const copy = await database.copyToTemporaryTables((sql) => addUp(sql, epoch), 'dividends');
   try {
+    // `taken` is the result of `addUp`.
     if (!copy.taken) return;
     for (let from = 0; ; from += BATCH_PRODUCERS) {
       const rows = await copy.rows(

@@ -222,8 +222,9 @@ export class Dividends {
   }
 
   /**
-   * Deletes the leaves of the roots that have rolled over. An expired root still pays until it has
-   * rolled over, so only the masters' reading counts.
+   * Deletes the leaves of the roots that have rolled over, which means that their unclaimed money
+   * went into later pots. An expired root still pays until then, so the masters' record decides,
+   * and not the Vault's clock.
    */
   async #prune(): Promise<void> {
     const { store, masters } = this.#options;

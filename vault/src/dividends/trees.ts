@@ -1,7 +1,10 @@
 /**
- * The stored trees of a Vault's dividends (rule K6), from which it reads proofs. A tree follows
- * from its leaves, so it is not in the journal. One that is missing, as after a restore or an
- * upgrade, is built again.
+ * Stores the Merkle trees of a Vault's dividends (rule K6), and reads proofs from them. A tree has
+ * 2^`bits` leaves. It is blind: a secret scatters the real leaves, so that a proof reveals nothing
+ * about other people. It is stored in small pages, of which a proof needs only a few.
+ *
+ * A tree follows from its leaves, so it is not in the journal. A missing tree, as after a restore
+ * or an upgrade, is built again.
  */
 import { setImmediate } from 'node:timers/promises';
 import {
@@ -67,6 +70,7 @@ export class DividendTrees {
   async claimOf(leaf: PromisedLeaf): Promise<DividendClaim> {
     const { epoch, bits, number, index, amount } = leaf;
     if (!leaf.hasTree) await this.save(leaf);
+    // `index` counts in the list of dividends. Look up `place`, the leaf's position in the tree.
     const [places] = await this.#read(epoch, [placePage(index)]);
     const place = placeIn(places!, index);
     const pages = await this.#read(epoch, pathPages(bits, place));

@@ -5,6 +5,10 @@ import { withSamePeople } from './delivery/same-people.ts';
 import { identifyStaged } from './delivery/staged-people.ts';
 import { attributesIn, rulesOf, type ConsentOptions, type Progress, type RecordOptions } from './import.ts';
 
+/**
+ * Lets the ingest package's dry run use this Vault. `connected` runs work on a connection of its
+ * own, for temporary tables. `identify` replaces each name as `written` by its normal form.
+ */
 const inVault = (store: VaultStore, file: ImportFile, say: Progress, name = ''): DryRun => ({
   host: store,
   file,

@@ -26,8 +26,8 @@ export const overdueMessage = (states: readonly SourceState[], now: number): str
 };
 
 /**
- * A deadline that moves by less is not journaled, or a frequent schedule would fill the journal.
- * After a restore, a deadline may therefore be this much early.
+ * A due time that moves later by less than this is saved but not journaled, because a frequent
+ * schedule would fill the journal. After a restore, a deadline may therefore be this much early.
  */
 const JOURNAL_LAG_MS = 3_600_000;
 const isSlightlyLater = (reads: DueReads, before: DueReads): boolean =>
@@ -41,8 +41,9 @@ const dueReadsOf = (states: readonly SourceState[]): DueReads =>
   states.flatMap(({ name, consentsDueAt }) => (consentsDueAt === undefined ? [] : [[name, consentsDueAt]]));
 
 /**
- * Returns when the read of a source is due that this process has just taken up. `known` is the due
- * time under the source's own name. `inherited` is the earliest of a removed source, or Infinity.
+ * Returns the due time for a source that is new to this process, or has changed. `known` is the
+ * earlier due time under the same name. `inherited` is the earliest due time among the sources that
+ * have left the manifest, or Infinity.
  */
 const firstDueTime = (state: SourceState, known: number | undefined, inherited: number): number => {
   // An unread source is due at once, unless it owes an older read.
@@ -66,7 +67,8 @@ export class ConsentDeadlines {
     this.#saved ??= await this.#store.database.read(savedDueReads);
     const known = new Map(before ? dueReadsOf(before) : this.#saved);
     const consentSources = states.filter(({ source }) => source.consents);
-    // A source under a new name or path owes the read of the one whose place it takes.
+    // A renamed source looks like a removal and an addition. The added source inherits the removed
+    // one's due time, so that renaming can't reset a deadline.
     const removedSources = [...known].filter(([name]) => !consentSources.some((state) => state.name === name));
     const inherited = Math.min(...removedSources.map(([, time]) => time));
     for (const state of consentSources) {

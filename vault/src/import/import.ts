@@ -1,4 +1,9 @@
-/** The ways into a Vault for a file of records or consents (rules C4, K4). */
+/**
+ * The entry points for importing a file of records or consents (rules C4, K4). Each builds a
+ * request for `importOnce`, which first stages the file (checks it and reads it into temporary
+ * tables) and then loads it. A file with an `origin` comes from a source of the manifest. Any other
+ * file comes from an operator's command.
+ */
 import { hash } from 'node:crypto';
 import { domainNamed, isWithoutPeople, ownerLinkOf } from '@scs/protocol/catalogue';
 import { Mapping, type Replaces, type Source } from '@scs/protocol/resources';
@@ -105,8 +110,9 @@ export interface RecordOptions extends Delivery {
 }
 
 /**
- * Describes the fields that an import brought, and what it replaced. JSON Lines has no heading, and
- * one person's line can add a key. So only mapped fields count.
+ * Describes the attributes that an import brought (the fields with `of`), and what it replaced. In
+ * JSON Lines, optional fields don't count: the format has no heading, so one person's line could
+ * decide whether such a field is present.
  */
 const shapeOf = (
   staged: StagedFile,
@@ -122,7 +128,11 @@ const shapeOf = (
   };
 };
 
-/** Says which earlier imports this one stands for, so that a restored Vault need not await them. */
+/**
+ * Says which earlier imports this one makes unnecessary, so that a restored Vault need not await
+ * them: all of the `table`, all of its `source`, those of the source's other `folders`, or those
+ * with the same `file` name.
+ */
 const supersededBy = (
   { origin, asSource, isComplete, mapping }: RecordOptions,
   replaces: Replaces | undefined,
@@ -136,7 +146,8 @@ const supersededBy = (
 /** Returns the period whose records the file replaces, if any. Throws ImportError. */
 const replacedPeriodOf = (options: RecordOptions, mapping: Mapping | undefined): Replaces | undefined => {
   const { version, whole } = options;
-  // A table's new rows are not all the rows of their period.
+  // Only a read from a database or lake table has a `version`. It may bring just the new rows, so
+  // it must not replace the periods in which they lie.
   const requestedPeriod = version === undefined ? (options.replaces ?? mapping?.replaces) : undefined;
   const replaces: Replaces | undefined = whole ? { period: 'all' } : requestedPeriod;
   const problem = replaces && replacesProblem(replaces);
@@ -147,7 +158,9 @@ const replacedPeriodOf = (options: RecordOptions, mapping: Mapping | undefined):
 /** Tells `loadRecords` what the file replaces, and how to guard against a loss of records. */
 const recordFileOf = (file: ImportFile, options: RecordOptions, replaces: Replaces | undefined): RecordFile => {
   const { name = '', origin, asSource, whole, alongside, isConfirmed, doubt } = options;
-  // The first part of a delivery replaces all parts of the one before.
+  // The guard refuses a read that would remove most of a source's records. A delivery of several
+  // files in a folder is exempt, because its first file replaces all files of the previous
+  // delivery.
   const isGuarded = origin && !isConfirmed && replaces?.delivery !== 'folder';
   return {
     ...file,
@@ -261,7 +274,9 @@ export const importConsents = async (
   options: ConsentOptions = {},
 ): Promise<ImportResult> => {
   const { mapping, name = '', origin, version, timeZone } = options;
-  // Consents that matched nobody may match once the Vault knows the kind of its names.
+  // A file counts as a new import when `readAs` differs. It includes the kind of the subjects'
+  // names, such as e-mail addresses, because consents that matched nobody may match under another
+  // kind.
   const naming = await store.database.read(namingOf);
   const readAs: string[] = [];
   if (timeZone) readAs.push(timeZone);

@@ -1,4 +1,8 @@
-/** Shows the owner the imports that a restore lost, keeps their order, and waives them (B8). */
+/**
+ * The journal notes each import but not its records, so a restore loses the imports since the
+ * backup (B8). Each is missing until its file is imported again ("returns") or the owner gives it
+ * up ("waives" it). This module lists missing imports, enforces their order, and waives them.
+ */
 import { ImportError } from '@scs/ingest';
 import type { MissingImports } from '@scs/protocol/resources';
 import type { Sql } from '../store/database/database.ts';
@@ -59,8 +63,9 @@ export const lostReports = async (store: VaultStore): Promise<LostReport[]> =>
   }));
 
 /**
- * An older file that came last would undo a newer one's corrections. Call this once the returning
- * file is stored, since it may stand for the older ones. Throws ImportError.
+ * Throws ImportError if an earlier import is still missing, and either file corrects records. The
+ * older file would come last, and undo the newer file's corrections. Call this after the returning
+ * file is stored, because that file may supersede the older imports.
  */
 export const assertReturnsInOrder = async (sql: Sql, returning: LostImport, corrects: boolean): Promise<void> => {
   const earlier = (await missingImports(sql, [returning.domain])).find(

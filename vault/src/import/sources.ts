@@ -50,7 +50,11 @@ const deferrableFault = (error: unknown, name: string, source: Source): ImportEr
   throw fault;
 };
 
-/** The same rows are other consents under another mapping, or another kind of names. */
+/**
+ * Returns the scope under which a source of consents remembers how far it was read. It changes with
+ * the mapping and with the kind of the subjects' names, because the same rows then mean other
+ * consents, and must be read again.
+ */
 const consentScopeOf = async (store: VaultStore, { consents }: Source): Promise<string> => {
   const naming = await store.database.read(namingOf);
   return `consents ${digestOf([consents, naming])}`;

@@ -12,8 +12,9 @@ import type { Reservation } from '../store/budget/reservations.ts';
 
 export type Duty =
   | { readonly kind: 'nothing' }
+  /** Tell the masters whether this Vault reserves privacy budget for the task, or refuses it. */
   | { readonly kind: 'answer' }
-  /** The output is stored, but its release is not decided yet. */
+  /** The output is stored, so send the release statement, which asks the masters to release it. */
   | { readonly kind: 'send receipt' }
   /**
    * Charges the whole reservation, as the release statement says (B5). `height` is the height of
@@ -25,7 +26,10 @@ export type Duty =
 export const partOf = (record: TaskRecord, vault: string): VaultPart | undefined =>
   record.parts.find((part) => part.vault === vault);
 
-/** Checks whether the task is past the point at which a release can be decided (T3, T4). */
+/**
+ * Checks whether the task is past the point at which a release can be decided (T3, T4). `survivors`
+ * is set once the masters have chosen the Vaults whose outputs enter the result.
+ */
 const isPastRelease = ({ state, cancelRequested, survivors }: TaskRecord): boolean =>
   (state !== 'accepted' && state !== 'resolving' && state !== 'dispatched') ||
   cancelRequested === true ||

@@ -69,7 +69,7 @@ const expiredAt = (request: StatementRequest, now: number): StatementRequest => 
 const lastChangedFirst = (a: StatementRequest, b: StatementRequest): number =>
   (b.decidedAt ?? b.time) - (a.decidedAt ?? a.time) || b.number - a.number;
 
-/** Puts the studies first whose name begins the task's name, the longest name foremost. */
+/** Sorts the studies whose name is a prefix of the task's name to the front, the longest first. */
 const sortedByNameMatch = (requests: readonly KnownRequest[], task: string): KnownRequest[] => {
   const matchedLength = ({ study }: KnownRequest): number =>
     study && task.startsWith(`${study.name}-`) ? study.name.length : 0;
@@ -286,7 +286,10 @@ export class Approvals {
     return { ...granted, state, reason, decidedAt };
   }
 
-  /** A request that other approvals cover expires, so that it lapses with them. */
+  /**
+   * Expires the waiting requests that other approvals now cover. They are not marked as approved,
+   * because they would then stay in force after those approvals are withdrawn.
+   */
   async #expireCovered(submitter: string): Promise<void> {
     for (const request of this.of(submitter).map(withoutPatterns))
       if (request.state === 'waiting' && !this.refusalOf(submitter, request))

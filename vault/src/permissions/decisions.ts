@@ -1,4 +1,8 @@
-/** Computes the request that an owner's decision leaves, or refuses the decision (rule C5). */
+/**
+ * Applies an owner's decision to a request for approval, or refuses the decision (rule C5). A
+ * request is about one statement, or about a study, which is a named list of statements.
+ * `isTextChecked` means that the owner's own planner made the request's plan from its SQL text.
+ */
 import { identifierName, type Catalogue } from '@scs/protocol/catalogue';
 import { ruleFor, type VaultSpec } from '@scs/protocol/resources';
 import { hasSumsOf, parameterProblem, patternsOf, type Decision, type StatementRequest } from '@scs/protocol/rules';
@@ -126,7 +130,8 @@ const approvedRequest = (
   const { planned, parameters } = decision;
   const approved: StatementRequest = { ...request, state: 'approved', parameters };
   if (!planned) return approved;
-  // The task that asked may only have sought bounds. The owner's plan has the whole statement.
+  // The owner's plan replaces the task's, because that task may have been only the step that finds
+  // the statement's bounds. The new plan must still contain all sums that the task asked for.
   if (!hasSumsOf({ ...request, ...planned }, request))
     throw new DecisionError('DecisionInvalid', `request ${request.number} asks for more than that text does`);
   const { sql, sqlPlan } = planned;
@@ -152,8 +157,8 @@ const applyDecision = (decision: Decision, context: DecisionContext): StatementR
 };
 
 /**
- * Returns the request as the decision leaves it. Without `needsPin`, a decision may omit its
- * catalogue. Throws DecisionError.
+ * Returns the request as the decision leaves it. A decision's pin identifies the table definitions
+ * with which it was planned, and may be absent if `needsPin` is false. Throws DecisionError.
  */
 export const requestAfter = (decision: Decision, context: DecisionContext, needsPin = true): StatementRequest => {
   try {

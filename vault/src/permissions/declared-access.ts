@@ -23,6 +23,7 @@ const keyOf = (entry: ApprovalEntry): string => `${entry.actor}/${versionOf(entr
 
 export class DeclaredAccess {
   readonly #context: AccessContext;
+  /** The refused entries of `spec.approvals` by `keyOf`, each with the catalogue at that time. */
   readonly #invalid = new Map<string, { readonly message: string; readonly catalogue: Catalogue }>();
 
   constructor(context: AccessContext) {
@@ -42,6 +43,7 @@ export class DeclaredAccess {
     const { approvals, store, catalogues, manifest } = this.#context;
     this.#invalid.clear();
     const hasKeys = store.acceptedKeys.hasJournaled(manifest.keyChanges);
+    // A request is `lapsed` if its entry was removed, and `unruled` if its submitter's rule was.
     const hasWithdrawals = approvals.lapsed.length + approvals.unruled.length > 0;
     if (hasKeys && !hasWithdrawals && this.#undecided.length === 0) return;
     // An older copy of the volume must not add to its journal.

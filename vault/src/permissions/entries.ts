@@ -1,6 +1,11 @@
 /**
- * Relates the entries of `spec.approvals` to requests (rule C5). Each version of an entry has a
- * request of its own, so removing an entry never touches what a command has approved.
+ * Relates the entries of `spec.approvals` to requests (rule C5). A request is the Vault's record of
+ * one statement, or of a study (a named list of statements), with the owners' decision on it.
+ * Owners approve by a command, or by an entry in the manifest. Only in the second case does the
+ * request have the field `entry`.
+ *
+ * Each version of an entry has a request of its own, so removing an entry never touches what a
+ * command has approved.
  */
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -24,12 +29,15 @@ export const versionOf = (entry: ApprovalEntry): string => {
 
 type Relation = (a: StatementRequest, b: StatementRequest) => boolean;
 
+/** Both requests are versions of one study, whose steps may differ. */
 export const isSameStudy: Relation = (a, b) =>
   a.submitter === b.submitter && a.study !== undefined && a.study.name === b.study?.name;
 
+/** Both requests come from versions of one entry of the manifest, whose content may differ. */
 const isSameEntry: Relation = (a, b) =>
   a.submitter === b.submitter && a.entry !== undefined && a.entry.name === b.entry?.name;
 
+/** Both requests are for one planned statement, though their texts or parameters may differ. */
 const isSameStatement: Relation = (a, b) =>
   a.submitter === b.submitter &&
   a.usage === b.usage &&
@@ -37,6 +45,7 @@ const isSameStatement: Relation = (a, b) =>
   a.sqlPlan !== undefined &&
   a.sqlPlan === b.sqlPlan;
 
+/** Both requests are about the same study or statement, whether by a command or by an entry. */
 export const isSameQuestion: Relation = (a, b) => isSameStudy(a, b) || isSameStatement(a, b);
 
 /** Picks the fields that decide which tasks a request allows. */
@@ -48,10 +57,21 @@ const allowedBy = ({ usage, parameters, sqlPlan, study }: StatementRequest): obj
   total: study?.microRho,
 });
 
-/** An entry that was printed again, or has other comments, still counts as unchanged. */
+/**
+ * Both requests come from versions of one entry, and allow the same tasks. An entry that was only
+ * printed again, or has other comments, thus counts as unchanged.
+ */
 export const isUnchanged: Relation = (a, b) => isSameEntry(a, b) && isDeepStrictEqual(allowedBy(a), allowedBy(b));
 
-/** Lists the other requests that a decline must end, so that no older manifest undoes it. */
+/**
+ * Lists the requests that must be declined along with `declined`, so that applying an older
+ * manifest can't undo the decline:
+ * 1. the requests for the same study, and the entries' requests for the same statement. A single
+ *    statement that a command approved stays until it is declined itself;
+ * 2. all versions of each entry that this decline withdraws, even if they ask something else.
+ *
+ * The caller has saved `declined` already, so the filter on the state leaves it out.
+ */
 export const declinedWith = (declined: StatementRequest, requests: readonly StatementRequest[]): StatementRequest[] => {
   const asksTheSame = (request: StatementRequest): boolean =>
     request.entry ? isSameQuestion(request, declined) : isSameStudy(request, declined);

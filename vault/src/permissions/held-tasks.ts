@@ -1,8 +1,10 @@
 /**
- * Answers the tasks that the masters hold for this Vault (rule C5, ADR 0123). It stores nothing but
- * the request, because each new stream brings all held tasks again.
+ * Answers held tasks (rule C5, ADR 0123). The masters hold a task back while its Vaults say whether
+ * they would run it. The answer is `willing`, `refused`, or `waiting` while the owners decide on
+ * the task's statement.
  *
- * The answer is `willing`, `refused`, or `waiting` while the owners decide on the task's statement.
+ * Only the request for approval is stored. The tasks stay in memory, because the masters' stream of
+ * tasks repeats all held tasks whenever the Vault connects.
  */
 import { ruleFor } from '@scs/protocol/resources';
 import { APPROVAL_EXPIRED, questionOf } from '@scs/protocol/rules';
@@ -41,7 +43,7 @@ export class HeldTasks {
       return;
     }
     this.#waiting.set(record.uid, record);
-    // A later review answers it, under the manifest that the owner means.
+    // The owner's latest manifest may not be in force yet, so leave the answer to a later `review`.
     if (this.#context.enforcement?.refusal) return;
 
     const hasWaited = awaitsOwners(part);
@@ -53,8 +55,8 @@ export class HeldTasks {
   }
 
   /**
-   * Only logs a failure. The task may have gone on out of this Vault's sight, so only the stream
-   * causes another try.
+   * Sends an answer, and only logs a failure. The task may have moved on without this Vault's
+   * knowledge, so a final answer is sent again only if the stream brings the task again.
    */
   async #send(task: string, answer: UnsignedAnswer): Promise<void> {
     const reply = await sendAnswer(this.#context, task, answer).catch((error: unknown) => ({
@@ -90,7 +92,8 @@ export class HeldTasks {
     const { approvals, manifest } = this.#context;
     const resolution = ownResolution(record, this.#context);
     const policy = taskPolicy(record, this.#context);
-    // The checks of the resolved task will name the reason.
+    // If the Vault can't derive the plan or the policy, it answers `willing`. The full checks after
+    // the hold will name the problem.
     if (!resolution?.ok || !policy) return undefined;
     const { plan } = resolution.value;
     const refused = heldTaskRefusal(record, plan, this.#context);

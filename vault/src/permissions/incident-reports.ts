@@ -24,7 +24,7 @@ const STOPPED = refusal(
 
 type SignedTask = Pick<Reservation, 'task' | 'submitter' | 'nonce'>;
 
-/** A round's nonce begins with that of its training's signature (`nonceOf`). */
+/** Returns the nonce that the submitter signed. A training's round adds a suffix (`nonceOf`). */
 const signedNonce = (nonce: string): string => nonce.split('/')[0] ?? nonce;
 
 export const stoppedRefusal = ({ suspensions }: VaultStore, asked: SignedTask): Refusal | undefined =>

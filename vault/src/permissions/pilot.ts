@@ -1,7 +1,8 @@
 /**
- * The limits of a Vault in a pilot (rules A4, C5). Anybody can forge an attestation there, and the
- * masters may certify anything. So the Vault believes only its genesis, manifest, clock and
- * journal. It knows its own pods by their TLS certificates.
+ * The limits of a Vault in a pilot, which is a group without enclave hardware (rules A4, C5).
+ * Anybody can forge an attestation there, and the masters may certify anything. So the Vault
+ * believes only its genesis, manifest, clock and journal. It knows its own pods by their TLS
+ * certificates.
  */
 import { isPilot, periodsAYear, Policy, usages, type Genesis, type Usage } from '@scs/protocol/governance';
 import { Plan } from '@scs/protocol/plan';

@@ -16,7 +16,11 @@ export class KeptWorker {
     this.#runs = 0;
   }
 
-  /** Gives Vitest the process for one run, and answers its requests to start again and to stop. */
+  /**
+   * Lends Vitest the kept process for one run. Vitest asks its worker to start and to stop in each
+   * run. Only the first start reaches the process, and the other replies are faked to keep it
+   * alive.
+   */
   lend({ distPath, env, execArgv }: PoolOptions): PoolWorker {
     if (!this.#child?.connected || this.#runs === MAX_RUNS) this.kill();
     const program = join(distPath, 'workers/forks.js');

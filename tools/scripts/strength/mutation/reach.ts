@@ -21,6 +21,7 @@ export interface TestReach {
 type Stored = Omit<TestReach, 'reached'> & { readonly reached: readonly string[] };
 
 const CACHE = 'build/reach';
+/** Every measuring run loads all instrumented sources, so any quick test will do for `atLoad`. */
 const QUICK_TEST = 'tools/scripts/testing/tally.test.ts';
 
 export class Reach {
@@ -46,6 +47,7 @@ export class Reach {
     return new Set(this.#keysOf(module.meta().reachedAtLoad));
   }
 
+  /** Lists a test file's passing tests, each with the mutants that it reaches. Caches the list. */
   async of(file: string): Promise<TestReach[]> {
     const beside = this.#mutants.filter((mutant) => dirname(mutant.file) === dirname(file)).map(({ key }) => key);
     const path = join(CACHE, hash('sha256', [...this.#scope, file, readFileSync(file, 'utf8'), ...beside].join('\n')));

@@ -1,4 +1,10 @@
-/** Says which decisions of an import did nothing, so that no revocation is lost in silence (C4). */
+/**
+ * Writes notes on the grants and revocations of an import that had no effect, so that no revocation
+ * is lost in silence (C4). It reads these temporary tables of the import:
+ * - `checked` has the file's rows by their `number`, including the invalid rows;
+ * - `spoken` has the valid grants and revocations, and `revocations` has only the latter;
+ * - `people` has each name in the file, with its account's `id`.
+ */
 import type { NoteCode } from '@scs/protocol/core';
 import { guessSubjectKind, importNote, ownerOnly, type ImportNote } from '@scs/ingest';
 import type { StagedFile } from '@scs/ingest/staging';
@@ -28,7 +34,7 @@ export const lostRevocationNotes = async (
   );
 };
 
-/** Counts the revocations whose subjects consent all the same. */
+/** Counts the revocations whose subject's latest decision is still a grant. */
 const overruledNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const overruled = `revocations SEMI JOIN (
     SELECT id, usage FROM consents SEMI JOIN revocations USING (id, usage) GROUP BY ALL HAVING ${LATEST_CONSENT_SQL}) USING (id, usage)`;

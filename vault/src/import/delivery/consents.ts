@@ -29,6 +29,8 @@ const applyToOtherCase = async (sql: Sql, subjectKey: string): Promise<readonly 
   if (!(await sql.hasRows('people WHERE id IS NULL'))) return [];
   const revokers = '(FROM people WHERE id IS NULL AND written NOT IN (SELECT written FROM spoken WHERE granted))';
   if ((await namingOf(sql)).kind !== 'code' || !(await sql.hasRows(revokers))) return [];
+  // `p` has the unknown names that only revoke, except those that may mean a nameless account. `s`
+  // has the known names and their other spellings. A name gets an ID if it matches exactly one.
   const count = await sql.bigint(
     `UPDATE people SET id = t.id FROM (
        SELECT written, min(s.id) AS id FROM (FROM ${revokers} ANTI JOIN ${unnamedMatchesSql(revokers, 'code')} USING (name)) p
@@ -93,9 +95,11 @@ export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<re
 const dropOverruled = async ({ sql, staged }: ImportStep, now: number): Promise<readonly UnmatchedCount[]> => {
   const mayOverrule = (await isAnyErased(sql)) || (await sql.hasRows('own_revocations'));
   if (!mayOverrule) return [];
-  // An undated revocation would pass for newer than the erasure, and bring the name back.
+  // An undated revocation is dated `now`, so it would pass for newer than the erasure, and store
+  // the erased name again. It is dropped too while the account is still `nameless`.
   const erased = `${LAST_ERASURES} e WHERE (s.time <= e.time OR (s.time = ${now} AND NOT s.granted AND e.id IN (SELECT id FROM nameless)))`;
   const erasedCounts = await dropDecisions(sql, erased, columnOf(staged, 'time'), 'Erased');
+  // An import can't override a revocation that the subject made themselves.
   const revoked = 'own_revocations e WHERE s.granted AND s.usage = e.usage';
   const revokedCounts = await dropDecisions(sql, revoked, columnOf(staged, 'state'), 'RevokedBySubject');
   return [...erasedCounts, ...revokedCounts];
@@ -159,7 +163,8 @@ export const loadConsents = async (step: ImportStep, now: number, undated?: Unda
 export const loadRevocations = async (step: ImportStep, now: number, undated?: UndatedDelivery): Promise<Loaded> => {
   const { sql, seen, subjectKey } = step;
   await selectDecisions(step, now);
-  // A grant that is not stored is no reason to learn a person's name.
+  // Forget the people who only grant, if they have no account or a nameless one (`spelling` is
+  // set). Their grants are not stored, so the Vault has no reason to learn their names.
   await sql.run(
     'DELETE FROM people WHERE (id IS NULL OR spelling IS NOT NULL) AND written NOT IN (SELECT written FROM spoken WHERE NOT granted)',
   );

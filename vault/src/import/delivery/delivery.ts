@@ -9,7 +9,9 @@ export type { Progress };
 export interface Delivery {
   /** The file's display name, including its folders. */
   readonly name?: string | undefined;
-  /** Makes equal content another import, such as a table that returns to an earlier state. */
+  /**
+   * Equal content with another `version` is a new import, as when a table reverts to an old state.
+   */
   readonly version?: string | undefined;
   /** The file is all that its source holds, and replaces what the source delivered before. */
   readonly whole?: boolean | undefined;
@@ -42,7 +44,8 @@ export interface Origin {
 export const sourceNameOf = ({ name, path }: Partial<Pick<Source, 'name' | 'path'>>): string => name ?? path ?? '';
 
 /**
- * Reports store these names, and nothing else tells a table's read from a file. Keep their form.
+ * Names one read of a table, as in "sales at version 7". Keep this form: reports store these names,
+ * and nothing else distinguishes a table's read from a file.
  */
 export const tableReadName = (source: string, at: number | Date): string =>
   `${source} at ${at instanceof Date ? `${at.toISOString().slice(0, 19)}Z` : `version ${at}`}`;

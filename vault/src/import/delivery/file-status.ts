@@ -17,10 +17,13 @@ const IN_EFFECT = 'import_reports WHERE domain = $domain AND taken_back IS NULL 
 const TAKEN_BACK = 'taken_back WHERE domain = $domain AND digest = $digest AND reading = $reading';
 
 /**
- * Whether a file that was imported before counts as new again. A correction may restore an earlier
- * content. A command's file counts again if anything came after it. A source's file counts again if
- * other content came under its name, or if it is a new file beside an equal one. A file that was
- * only moved does not.
+ * Whether a correcting file that was imported before must be applied again, because it may restore
+ * an earlier state. `reading` is the digest of the mapping. The file counts as new if:
+ * - a command brings it, and the table's last import had other content, another mapping, or another
+ *   source than `asSource`;
+ * - a source brings it, and the last import under its name had other content;
+ * - a source brings it under a new name, and still has an equal file (`alongside`). If the equal
+ *   file is gone, the file was only moved.
  */
 const isOvertaken = async (sql: Sql, request: ImportRequest, seen: SeenFile): Promise<boolean> => {
   const { origin, name, asSource, reading = '', alongside = [] } = request;
@@ -35,6 +38,7 @@ const isOvertaken = async (sql: Sql, request: ImportRequest, seen: SeenFile): Pr
   // A file without an origin comes from a command.
   if (!origin) return last !== undefined && (last['digest'] !== seen.digest || last['reading'] !== reading);
   if (last) return last['digest'] !== seen.digest;
+  // Find the source's files whose latest import had this content and mapping.
   const equalFiles = await sql.rows(
     `SELECT file FROM ${IN_EFFECT} AND source = $source
        QUALIFY id = max(id) OVER (PARTITION BY file) AND digest = $digest AND reading = $reading`,

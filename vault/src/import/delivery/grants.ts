@@ -1,6 +1,7 @@
 /**
- * Records one stated ground of consent for all subjects of a file (rule C4). Such a grant counts as
- * older than any decision, so every revocation wins over it, even one that is imported later.
+ * Grants consent for all subjects of a file at once, on a ground that the owner states with `import
+ * --grant --basis` (rule C4). Such a grant is dated `GROUND_TIME`, before any decision. So every
+ * revocation wins over it, even one that is imported later.
  */
 import type { ConsentKind } from '@scs/protocol/resources';
 import { importNote, type ImportNote } from '@scs/ingest';

@@ -15,10 +15,15 @@ export interface ImportStep {
   readonly sql: Sql;
   /** The ID of this import's report. */
   readonly id: bigint;
+  /** The table and the digest by which the Vault recognizes this file. */
   readonly seen: SeenFile;
   readonly staged: StagedFile;
-  /** The file was imported before, and only the rows of returned subjects count. */
+  /**
+   * The file was imported before. Only the rows of returned subjects count: those who were erased,
+   * and have consented since.
+   */
   readonly again: boolean;
+  /** The Vault's secret key for hashing subjects' names and records' keys. */
   readonly subjectKey: string;
   readonly progress: Progress;
 }
@@ -28,6 +33,7 @@ export interface Loaded extends Omit<ImportResult, 'fresh' | 'notes'> {
   readonly journaled: readonly object[] | AsyncIterable<object>;
   /** The name of the source that the records count for, if it is not the request's. */
   readonly source?: string | undefined;
+  /** The span of days whose records the file replaced. */
   readonly days?: Days | undefined;
 }
 export interface ImportRequest extends Pick<Delivery, 'commit' | 'alongside' | 'notes'> {
@@ -36,14 +42,16 @@ export interface ImportRequest extends Pick<Delivery, 'commit' | 'alongside' | '
   readonly file: ImportFile;
   readonly name: string;
   readonly origin?: Origin | undefined;
+  /** The source whose records a command replaces (`--as-source`). */
   readonly asSource?: string | undefined;
   readonly rules: StagingRules;
   /** Options that affect the file's meaning. With other options, it is a different import. */
   readonly readAs?: string | undefined;
-  /** The digest of a mapping of records. */
+  /** The digest of a mapping of records. Unlike `readAs`, it is not part of the file's identity. */
   readonly reading?: string;
   /** The file replaces or deletes records, so it matters what was imported after it. */
   readonly corrects?: boolean;
+  /** The earlier imports that a restored Vault need not await once it has this one. */
   readonly supersedes?: Supersedes | undefined;
   /** Receives the lines that quote values of the file. */
   readonly tellOwner?: Progress | undefined;

@@ -1,7 +1,14 @@
 /**
- * Decides what a row does whose key came before, in the same file or in another. A repeat is
- * dropped. A row with other values is refused, ignored, added or replaces the record, as
- * `mapping.changed` says. The table `incoming` has the file's rows that are still to be stored.
+ * Handles the rows whose key (`mapping.key`) came before, in the same file or in another. A repeat
+ * is dropped. A row with other values is refused, ignored, added or replaces the record, as
+ * `mapping.changed` says.
+ *
+ * The table `incoming` (alias `i`) has the file's rows that are still to be stored, and `r` is a
+ * stored record. Both hold a key as three numbers:
+ * - "import/key" is the key's hash, and identifies, for example, a receipt;
+ * - "import/line" also covers the columns of `mapping.keyWith`, and identifies a line of the
+ *   receipt. Without such columns it is NULL;
+ * - "import/range" is the key's digits, coarsened, so that a scan can skip unrelated records.
  */
 import {
   changedKeyFault,
@@ -22,8 +29,8 @@ import { dropFormerRepeats } from '../legacy/former-keys.ts';
 import { equalSql, type Changes, type RecordStep } from './incoming.ts';
 
 /**
- * Returns the rule for a changed row. A file that was accepted once is not rejected when one of its
- * subjects returns.
+ * Returns the rule for a changed row. A file that was accepted once is not refused when it is read
+ * `again` for an erased subject who has consented since.
  */
 const changeRuleOf = ({ mapping: { changed = 'refuse' }, again }: RecordStep): ChangeRule =>
   again && changed === 'refuse' ? 'ignore' : changed;
@@ -80,7 +87,7 @@ export const dropRepeatsInFile = async (step: RecordStep): Promise<Changes> => {
   return { duplicates, notes: [note] };
 };
 
-/** Returns a condition that holds for the records `r` with the key of any row in `from`. */
+/** Builds a coarse filter that keeps at least the records `r` with the key of a row in `from`. */
 const nearSql = (sql: Sql, from: string): Promise<string> => amongSql(sql, 'r."import/range"', '"import/range"', from);
 
 /**

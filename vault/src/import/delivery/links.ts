@@ -14,8 +14,12 @@ import { isAnyErased, STILL_ERASED } from '../../store/subjects/erasures.ts';
 import type { RecordStep } from './incoming.ts';
 
 /**
- * Finds the person of each value of the link, in `people`. If the parent has no such row, `id` is
- * the last person who had it, so that the erased stay out, and `waits_as` is the subject to store.
+ * Finds the person of each row. Here `people.written` holds a parent's key, such as an order's
+ * number, and `id` starts out negative.
+ * 1. If the parent row exists and has a person, `id` becomes that person.
+ * 2. Otherwise `waits_as` becomes the negative subject under which the row is stored for now.
+ * 3. If that key once belonged to somebody, `id` becomes its last owner, so that the rows of erased
+ *    people can be left out.
  */
 export const findOwners = async ({ sql, subjectKey }: RecordStep, owner: StoredLink): Promise<void> => {
   await sql.run(
@@ -91,6 +95,7 @@ const linksAmong = (tables: readonly StoredTable[]): TableLink[] => {
 /** Counts among the rows of `from` that meet `condition`. */
 const countLinks = async ({ sql }: Linking, { from, link, to }: TableLink, condition: string): Promise<LinkCounts> => {
   const isOwnerLink = link === from.owner;
+  // An ordinary link matches only rows of the same person, unless its table has no people.
   const isWithinPerson = !isOwnerLink && !to.withoutPeople;
   const andHasPerson = isWithinPerson ? 'AND subject > 0' : '';
   const andSamePerson = isWithinPerson ? 'AND r.subject = t.subject' : '';

@@ -19,8 +19,8 @@ export const heldBack = (source: string, why: string): ImportError =>
   );
 
 /**
- * Runs at the end of an import that removed `lost` more records than it stored. The records that
- * are left count for each source that lost some. Throws ImportError SourceShrinks.
+ * Throws ImportError SourceShrinks if an import loses more records than are left. It runs at the
+ * import's end, and `lost` is the number of removed records less the number of stored ones.
  */
 export const assertMostStay = async (
   { sql, domain, id }: RecordStep,
@@ -29,8 +29,11 @@ export const assertMostStay = async (
 ): Promise<void> => {
   if (lost <= 0n) return;
   if (doubt !== undefined) throw heldBack(source, `${doubt}, and the read would remove records`);
+  // `losers` are the sources of the records that this import removed. '' stands for commands.
   const losers = `SELECT coalesce(source, '') FROM import_reports
     WHERE id IN (SELECT "import/id" FROM ${removedTable(domain)} WHERE "import/remover" = ${id})`;
+  // Count the records of this import, of this source and of `losers`, and those without an import
+  // ID.
   const left = await sql.countRows(
     `${recordsTable(domain)} WHERE coalesce("import/id", ${id}) = ${id}
        OR "import/id" IN (SELECT id FROM import_reports WHERE source = $source OR coalesce(source, '') IN (${losers}))`,

@@ -1,11 +1,18 @@
-/** Keeps a table's `rows: one-per-subject` true: a subject's new row replaces the held one. */
+/**
+ * Enforces a table's `rows: one-per-subject`: a subject's new row replaces the stored one. The
+ * table `incoming` has the file's rows. With `again`, an old file is read once more, for erased
+ * subjects who have consented since.
+ */
 import { importNote, RowError, secondRowFault } from '@scs/ingest';
 import { columnOf, laterRowsSql, secondRowIn } from '@scs/ingest/staging';
 import { recordsTable } from '../../store/database/schema.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';
 import type { Changes, RecordStep } from './incoming.ts';
 
-/** Throws ImportError KeyNotUnique, unless the file was accepted before the table had the rule. */
+/**
+ * Throws ImportError KeyNotUnique if the file has two rows of one subject. A file that is read
+ * `again` may be older than the table's rule, so its extra rows are dropped instead.
+ */
 export const assertOneRowEach = async ({ sql, staged, again }: RecordStep): Promise<void> => {
   const rows = '(FROM incoming WHERE NOT deleted)';
   if (again) return sql.run(`DELETE FROM incoming WHERE number IN ${laterRowsSql(rows)}`);
@@ -13,7 +20,10 @@ export const assertOneRowEach = async ({ sql, staged, again }: RecordStep): Prom
   if (second !== undefined) throw new RowError('KeyNotUnique', secondRowFault(columnOf(staged, 'subject'), second));
 };
 
-/** An old file that is read again for returned subjects must not replace a newer file's rows. */
+/**
+ * Drops the rows of subjects who have a record from a newer file, and counts them. Files are
+ * ordered by their ordinary imports, so that reading a file `again` does not make it newer.
+ */
 const dropOutdated = ({ sql, domain, seen }: RecordStep): Promise<bigint> => {
   const firstReads = 'import_reports WHERE again IS NOT TRUE';
   const newer = `SELECT digest FROM ${firstReads} AND id > (SELECT max(id) FROM ${firstReads} AND digest = '${seen.digest}')`;

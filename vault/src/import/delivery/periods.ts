@@ -24,7 +24,11 @@ export interface Replacement extends Replaces, Pick<Delivery, 'name' | 'alongsid
 }
 const MAX_NAMED_PERIODS = 12;
 
-/** A file that is read again for returned subjects replaces only their records. */
+/**
+ * Builds the table and WHERE clause of the period's imported records. Uploaded receipts have a
+ * negative import ID, and are never replaced. A file that is read `again`, for erased subjects who
+ * have consented since, replaces only their records.
+ */
 const periodRecordsSql = ({ domain, again }: RecordStep, period: Period): string => {
   const andReturned = again ? 'AND subject IN (SELECT id FROM people)' : '';
   return `${recordsTable(domain)} r WHERE ${period.condition} AND coalesce("import/id", 0) >= 0 ${andReturned}`;
@@ -70,7 +74,10 @@ const sourceToReplace = async ({ sql, domain }: RecordStep, { origin, asSource }
   if (asSource === '' || names.includes(asSource)) return asSource;
   throw ambiguousSource(`no source ${asSource} has delivered`, names);
 };
-/** The latest imports of the folder's other files are parts of this delivery, and stay. */
+/**
+ * Takes the records of the folder's other files out of `held`, because those files are parts of the
+ * same delivery. For each file, its latest full import counts, with any later reads `again`.
+ */
 const spareOtherParts = (
   { sql, domain }: RecordStep,
   { name = '', alongside = [] }: Replacement,

@@ -46,9 +46,10 @@ export interface RecordFile extends Pick<ImportFile, 'format'> {
 }
 
 /**
- * Leaves out those who were erased and have not consented again (C4): all of them if the file may
- * repeat earlier records, and otherwise those erased after the Vault first saw it. `later_records`
- * has the file read again for them when they return.
+ * Leaves out the people who were erased and have not consented again (C4). If the file may repeat
+ * earlier records, every erasure counts. Otherwise an erasure counts only if it came after the
+ * Vault first saw the file. A row in `later_records` makes the Vault read the file again when such
+ * a person returns.
  */
 const leaveOutErased = async (
   { sql, seen, staged }: RecordStep,
@@ -59,7 +60,8 @@ const leaveOutErased = async (
   const since = mayRepeat || (await hasLostImports(sql, seen.domain)) ? 0n : await firstSeen(sql, seen);
   if (since === undefined) return [];
   const erased = `id IN (SELECT id FROM ${STILL_ERASED} WHERE sequence > ${since})`;
-  // A period's delivery also says which records a person does not have.
+  // A file that replaces a period also affects people who have no row in it, so it is noted for all
+  // of the erased.
   await sql.run(
     `INSERT INTO later_records SELECT DISTINCT $domain, $digest, id, 0 FROM ${replaces ? 'erasures' : 'people'} WHERE ${erased}`,
     { ...seen },
@@ -71,7 +73,10 @@ const keepReturned = async ({ sql, seen, staged }: RecordStep): Promise<bigint> 
   await sql.run(`DELETE FROM people WHERE id IS NULL OR id NOT IN ${PENDING}`, { ...seen });
   return sql.countRows(`${stagedRowsSql(staged)} SEMI JOIN people USING (written)`);
 };
-/** A deletion is no reason to learn a person's name. Such rows get ID 0, which has no records. */
+/**
+ * Gives ID 0, which has no records, to the unknown or nameless people whose rows only delete. They
+ * are then not enrolled, because a deletion is no reason to store a person's name.
+ */
 const passOverStrangers = ({ sql, staged, mapping }: RecordStep): Promise<void> =>
   sql.run(
     `UPDATE people SET id = 0 WHERE (id IS NULL OR id IN (SELECT id FROM nameless))
@@ -108,6 +113,7 @@ const admitPeople = async (step: RecordStep, file: RecordFile, isLinked: boolean
 const assignAccounts = async (step: RecordStep, isLinked: boolean): Promise<AccountRange | undefined> => {
   const { sql, staged, mapping, subjectKey } = step;
   if (mapping.deleted) await passOverStrangers(step);
+  // A row whose parent has not arrived is stored under the negative placeholder `waits_as`.
   if (isLinked) await sql.run('UPDATE people SET id = waits_as WHERE waits_as IS NOT NULL');
   return namesPeople(staged.fields) ? enrol(sql, subjectKey, staged.subjects) : undefined;
 };
@@ -153,7 +159,8 @@ const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): P
   const read = await sql.countRows('incoming');
   const changes: Changes[] = isKeyed(staged) ? [await dropRepeatsInFile(step)] : [];
   if (step.hasOneRow) await assertOneRowEach(step);
-  // A delivery that replaces records fixes their digests.
+  // Release 4 hashed some identifiers differently. Rows take on those old digests to match their
+  // records, unless the file replaces records and so corrects the digests.
   if (!replacement && mapping.changed !== 'replace') await keepFormerDigests(step);
   const gone = goneFrom === undefined ? {} : { gone: await countGone(step, goneFrom) };
   const period = replacement && (await replacePeriod(step, replacement));
@@ -191,8 +198,10 @@ export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue
   const { sql, domain, staged, again, subjectKey } = given;
   const linking = await beginLinking(sql, catalogue, subjectKey);
   const table = linking.tables.find(({ name }) => name === domain);
+  // A linked table's rows find their person through a parent, as an order's lines do.
   const isLinked = table?.owner !== undefined;
-  // Lines that had no person at an erasure are still there when their file is read again.
+  // An erasure leaves the rows that had no person at the time. `cumulative` skips stored rows, so
+  // that reading their file again does not double them.
   const step = isLinked && again ? { ...given, mapping: { ...given.mapping, cumulative: true } } : given;
   if (table?.owner) await findOwners(step, table.owner);
   const hasKeysOfErased = table && (await noteKeysOfErased(step, linking, table));

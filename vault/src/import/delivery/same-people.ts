@@ -1,6 +1,8 @@
 /**
- * Budgets, consents and erasures belong to a person's name (rules B5, C4). So a table keeps the
- * expressions of its first import for the subject, and for the keys that lead to the subject.
+ * Budgets, consents and erasures belong to a person's name (rules B5, C4). A mapping can compute
+ * that name with a SQL expression, and another expression would turn known people into new ones. So
+ * later imports must keep the expressions of a table's first import, both for the subject and for
+ * the keys that lead to the subject.
  */
 import { ImportError } from '@scs/ingest';
 import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
@@ -8,13 +10,17 @@ import { normalForm, parseExpression, type StagedFile } from '@scs/ingest/stagin
 import type { Sql } from '../../store/database/database.ts';
 import { bindingExpressions, type NameExpressions } from '../../store/imports/name-expressions.ts';
 
-/** Returns the fields whose expressions are `saved`, and those of them that must stay `fixed`. */
+/**
+ * Returns the fields whose expressions are `saved`, and those of them that must stay `fixed`. The
+ * subject, or the `owner` link that leads to it, is always fixed. The table's key is fixed only if
+ * another table finds its people through that key.
+ */
 const namingFields = (catalogue: Catalogue, domain: string) => {
   const tables = storedTables(catalogue);
   const table = tables.find(({ name }) => name === domain);
   const personFields = table?.owner?.fields ?? ['subject'];
   const withKey = [...personFields, ...(table?.key?.fields ?? [])];
-  // A later vote may add a table whose rows find their person through this key.
+  // The key is saved in any case, because a later vote may add such a table.
   return { saved: withKey, fixed: tables.some(({ owner }) => owner?.table === domain) ? withKey : personFields };
 };
 

@@ -21,10 +21,16 @@ export interface UndatedDelivery extends Pick<
   readonly file: string;
 }
 
-/** Deletes the revocations in `brought` that came before from `entries`, and counts them. */
+/**
+ * Deletes the undated revocations that came before from `entries`, and counts them. A revocation
+ * `b` of this delivery came before only if its subject has a stored revocation of that usage.
+ * Outside a comparison, the source must also have a remembered revocation `u` with at least as many
+ * rows. Rows that were appended to a table are always new.
+ */
 const deleteRepeats = (sql: Sql, delivery: UndatedDelivery): Promise<bigint> => {
   const { source, file, isAppended = false, isComplete = false, isRepeated: isComparison = false } = delivery;
-  // A comparison may be the first read since release 4, which remembered nothing.
+  // A comparison does not need `u`, because it may be the first read after an upgrade from release
+  // 4, which remembered no revocations.
   const known = isComparison
     ? 'true'
     : `EXISTS (FROM undated_revocations u WHERE source = $source AND u.id = b.id AND u.usage = b.usage
@@ -85,9 +91,10 @@ export const dropUndatedRepeats = async (sql: Sql, delivery: UndatedDelivery): P
 };
 
 /**
- * Like `dropUndatedRepeats`, for a refused file. A refused file is tried again and again, also
- * after later files. Only the first attempt is a delivery. Each read of a table has its own
- * version, and so is never such an attempt.
+ * Like `dropUndatedRepeats`, for a refused file. Such a file is retried, even after later files, so
+ * only its first attempt counts as a delivery, and leaves a marker in `meta`. A retry drops each
+ * undated revocation that has any stored revocation of its subject and usage. A read of a table
+ * needs no marker, because each read has its own `version`, and so its own digest.
  */
 export const dropUndatedRepeatsOfRefused = async (
   sql: Sql,

@@ -17,8 +17,12 @@ const idList = (rows: readonly Row[]): string => rows.map((row) => String(row['i
 const hasRemoved = (report: Row): boolean => Boolean(report['replaced']) || Boolean(report['deleted']);
 
 /**
- * Selects the later imports that built on these. One that replaced the same days may have relied
- * on their records. If they removed records, those must not return beside a newer version.
+ * Selects the later imports that must be taken back before the imports `ids`, newest first:
+ * - imports of the same file;
+ * - `sameDays`: an import `l` that replaced days which overlap those of this import `n`, for the
+ *   same source. It may have relied on this import's records. If `n` names no days, all overlap;
+ * - `sameRecords`, if this import removed records: imports that removed its records in turn, or
+ *   stored a newer version `r` of a removed record `x`. `x` must not return beside `r`.
  */
 const dependentsSql = (report: Row, ids: string, hasOneRow: boolean): string => {
   const domain = String(report['domain']);
@@ -52,7 +56,10 @@ const reportOf = async (sql: Sql, id: bigint): Promise<Row> => {
   return report;
 };
 
-/** Builds the journal's entry. If its `reading` is empty, sources may load the file again. */
+/**
+ * Builds the journal's entry. `reading` is the digest of the mapping with which sources must not
+ * load the file again. If it is empty, they may.
+ */
 const journalEntryOf = async (sql: Sql, report: Row, { id, listed, now }: UndoRequest): Promise<TakeBack> => {
   const domain = String(report['domain']);
   const digest = (report['digest'] as string | null) ?? '';

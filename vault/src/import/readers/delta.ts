@@ -30,8 +30,8 @@ const CHANGES = ['remove', 'metaData'];
 const MAX_COMMITS = 5000;
 
 /**
- * Sums up a table's files. The extension gives the highest number as the count of a file without
- * statistics.
+ * Sums up the result of `delta_list_files`. Its column `cardinality` is a file's number of rows, or
+ * at least 2^63 if the file has no statistics. The function of the same name gives a map's size.
  */
 const TOTALS = `count(*) AS files, coalesce(sum(cardinality - delete_count) FILTER (cardinality < 2 ** 63), 0) AS rows,
   count(*) FILTER (cardinality >= 2 ** 63) AS uncounted, count(*) FILTER (cardinality(partitions) > 0) AS partitioned`;

@@ -67,9 +67,10 @@ const inDoubt = (one: string, other: string): ImportError =>
   );
 
 /**
- * Throws ImportError if a metadata file with the number 0 may be the current one. Nessie gives
- * every version the number 0. But PyIceberg too leaves such a file whenever it is asked to create a
- * table that exists. Those are empty and of one size, so one of them is read.
+ * Throws ImportError if a metadata file with the number 0 may be the current one. The Nessie
+ * catalog gives every version that number. PyIceberg leaves a harmless file 0 whenever it is asked
+ * to create a table that exists. Such leftovers have no snapshots and equal sizes, so only one file
+ * of each size is read.
  */
 const assertNoRivalAtZero = async ({ names, metadataOf, sizeOf }: MetadataFiles, newest: string): Promise<void> => {
   const zeros = names.filter((name) => numberOf(name) === 0);

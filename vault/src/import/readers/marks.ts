@@ -19,7 +19,7 @@ export const setMark = async (sql: Sql, place: string, mark: string | undefined)
   if (mark !== undefined) await sql.run('INSERT INTO source_objects VALUES ($place, $mark)', { place, mark });
 };
 
-/** Moves marks without a delivery. It takes an import's turn, because imports may forget marks. */
+/** Changes marks without importing. It queues like an import, because imports may delete marks. */
 export const writeMarks = (store: VaultStore, step: (sql: Sql) => Promise<void>): Promise<void> =>
   store.write('import records', step);
 
@@ -39,8 +39,9 @@ export const markSetter = async (store: VaultStore, place: string): Promise<(mar
 };
 
 /**
- * Whether a table of consents is read whole each day. A consent begins or ends only when its row is
- * read after that, and the row may never change.
+ * Whether a table of consents is read whole each day. A row can name a future start or end, which
+ * takes effect only if the row is read after that time. A read of new rows would never see it
+ * again.
  */
 export const isRereadDaily = (source: Source): boolean =>
   (source.consents?.revokedAt ?? source.consents?.validFrom) !== undefined && kindOfSource(source)?.isTable === true;

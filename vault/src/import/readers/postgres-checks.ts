@@ -1,4 +1,7 @@
-/** Asks PostgreSQL for what shows that a read is incomplete or wrong (ADR 0106). */
+/**
+ * Checks that detect an incomplete or wrong read from PostgreSQL (ADR 0106). A cursor is a growing
+ * column, such as `updated_at`. Its floor is the value below which all rows count as read.
+ */
 import { ImportError } from '@scs/ingest';
 import { quoteLiteral } from '@scs/protocol/core';
 import type { Engine } from './engine.ts';
@@ -98,8 +101,9 @@ const tallySql = (from: string, cursor: string, { before, next }: Floors): strin
 };
 
 /**
- * Tallies the rows below the next floor, and tells whether any has come below the last one. Rows
- * may leave from there, by an update or a delete. That can hide as many that come.
+ * Tallies the rows below the next floor, and tells whether a row has appeared below the last floor.
+ * The signs are more rows, as many rows with another checksum, or a value above the former highest.
+ * Updates and deletes take rows away from below the floor, which can hide as many new rows.
  */
 export const tallyBelow = async (
   engine: Engine,

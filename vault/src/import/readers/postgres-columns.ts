@@ -75,10 +75,12 @@ const valueOf = ({ alias: column, use, type, engineType }: QueryColumn): string 
   if (use === 'unread') return 'NULL::boolean';
   // No attribute takes an array, so a report needs only to know whether there is one.
   if (type.endsWith('[]')) return `CASE WHEN ${column} IS NOT NULL THEN '{}'::${type} END`;
+  // `#>> '{}'` turns a JSON value into text, without the quotes around a string.
   if (type === 'json' || type === 'jsonb') return `${column} #>> '{}'`;
   if (type !== 'numeric') return column;
-  // The extension reads NaN and Infinity as 0 (duckdb/duckdb#23971). With a precision, a number
-  // can't be infinite. It also takes a negative scale for a very large one.
+  // The extension reads a numeric NaN or Infinity as 0 (duckdb/duckdb#23971). A column with a
+  // precision can't be infinite, so only NaN is removed. A column without a precision is sent as a
+  // float. So is a column with a negative scale, which the extension mistakes for a very large one.
   const [, precision, scale] = /^DECIMAL\((\d+),(\d+)\)$/.exec(engineType) ?? [];
   return Number(scale) <= Number(precision) ? `nullif(${column}, 'NaN')` : `${column}::float8`;
 };

@@ -35,12 +35,16 @@ export interface Position extends CursorPosition {
 
 /** In seconds for a cursor of times, and otherwise in the cursor's own unit. */
 const DEFAULT_LOOK_BACK = 300;
-/** Most transactions end within these pauses, and then nothing is read twice for them. */
+/**
+ * The pauses in which a read waits for open transactions to end. An open transaction may yet commit
+ * rows with low cursor values, so it holds the floor back, and rows are then read twice.
+ */
 const PAUSES_MS = [10, 40, 150, 800];
 /**
- * Lists the other transactions in this database, even those that have not written yet. Every role
- * sees these columns. Autovacuum has no role. A prepared transaction has lost its first name, so
- * any of them counts as all that were open.
+ * Lists the other transactions in this database, even those that have not written yet. It needs no
+ * special rights, and `usename IS NOT NULL` leaves out autovacuum. A prepared transaction has lost
+ * its virtual ID, and is listed as 'prepared'. It could be any transaction seen earlier, so all of
+ * those then count as still open.
  */
 const OPEN_TRANSACTIONS = `SELECT l.virtualxid AS id FROM pg_locks l JOIN pg_stat_activity a USING (pid)
   WHERE l.locktype = 'virtualxid' AND l.granted AND a.datname = current_database() AND a.usename IS NOT NULL AND pid <> pg_backend_pid()

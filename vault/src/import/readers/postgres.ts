@@ -1,6 +1,10 @@
 /**
- * Reads the rows of a SELECT from PostgreSQL, in a read-only transaction. With a cursor a read
- * takes the rows from a floor on, and without one it takes all and replaces what the source had.
+ * Reads the rows of a SELECT from PostgreSQL, in a read-only transaction. The engine, a DuckDB in
+ * its own process, copies them into a Parquet file, which is then imported.
+ *
+ * A source may name a cursor, a growing column such as `updated_at`. A read then skips the rows
+ * below the floor, the cursor's value up to which all rows were read. Without a cursor, a read
+ * takes all rows and replaces what the source had.
  */
 import { randomUUID } from 'node:crypto';
 import { quoteIdentifier } from '@scs/protocol/core';
@@ -35,9 +39,10 @@ const sayRisks = async (engine: Engine, { cursor }: PostgresSource, say: Progres
 };
 
 /**
- * Warns of a table that seems to be a change log. A read takes some rows twice, so the records
- * can't show that a log's delete repeats an earlier row. The server can. With `changed: add`, only
- * a row that is equal in all values is a repeat.
+ * Warns of a table that seems to be a change log, whose deletes repeat the key of an earlier row.
+ * Reads by cursor overlap, so a repeat among the Vault's records proves nothing. The server is
+ * asked instead whether a new row repeats an older one. With `changed: add`, all values must be
+ * equal.
  */
 const changeLogNotes = async (
   { store, source: { domain, mapping, schedule } }: Reading,
@@ -107,6 +112,7 @@ const copyRows = async (
   await engine.rows('COMMIT');
 
   const allowed = allowedByRowSecurity(rowSecurity, rowCount);
+  // If row security newly hides all rows, the read fails until the operator confirms it.
   if (allowed === 'none' && position.allowed !== 'none' && !reading.isConfirmed)
     throw heldBack(sourceNameOf(reading.source), `${rowSecurity}, and it sees none`);
   const next: Position = { ...extent.next, allowed: isWhole ? allowed : position.allowed };
@@ -144,6 +150,7 @@ const deliveryOf = (read: QueryRead, { isWhole, notes, rowSecurity }: CopiedRows
     isUnordered: true,
     isComplete: isWhole,
     isRepeated: reading.isComparing,
+    // Row security that is new since the last whole read makes hidden rows look deleted.
     doubt: isWhole && position.allowed === undefined ? rowSecurity : undefined,
     notes: rowSecurity === undefined ? notes : [...notes, importNote('row-security')`${rowSecurity}`],
   };
@@ -156,11 +163,13 @@ const importCopy = async (read: QueryRead, path: string, copied: CopiedRows): Pr
   const { reading, say, position, moveTo } = read;
   const { store, source, isComparing } = reading;
   const content = digestOf([(await contentOf(path)).digest, source.mapping]);
-  // The next read compares its copy with the last one of its own extent.
+  // A comparison of all rows keeps the stored digest, so that the next ordinary read is checked
+  // against the last ordinary one.
   const commit = moveTo({ ...copied.next, content: isComparing ? position.content : content });
   if (content === position.content && !isComparing) {
     await writeMarks(store, commit);
-    // A Vault from an earlier release has never said this of its rows.
+    // Give this warning even without an import, because an earlier release may have imported the
+    // rows without it.
     for (const note of copied.notes) if (note.code === 'person-key-partial') saySentence(say, sentence`note: ${note}`);
     say('done: the rows are the same as before, nothing changed', LOGGED);
     return { isPartial: isComparable(read) };
