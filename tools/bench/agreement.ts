@@ -1,4 +1,8 @@
-/** Decisions of the masters' log on the devnet, beside the bare transaction that orders a block. */
+/**
+ * Measures how fast the masters' log decides commands on the devnet. The masters order each block
+ * by an "anchor", a transaction to a contract called the register. The baseline is that transaction
+ * alone.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,8 +29,8 @@ import type { BenchReport } from './report.ts';
 
 const CHAIN_ID = 4;
 /**
- * From sending a transaction to its finality on Aptos mainnet, over public nodes; by NEAR's
- * documentation team, December 2025.
+ * The time from sending a transaction to its finality on Aptos mainnet, over public nodes, as
+ * published by NEAR's documentation team in December 2025.
  */
 const MAINNET_FINALITY_MS = 620;
 /**

@@ -6,11 +6,12 @@ type Size = Readonly<Record<string, number | readonly number[] | boolean>>;
 export interface Benchmark<S extends Size = Size> {
   readonly name: string;
   readonly summary: string;
-  /** Times are recorded only on an idle machine. A cluster has nodes, and needs one too. */
+  /** A benchmark of times needs an idle machine. One that starts a cluster needs that too. */
   readonly needs: 'nothing' | 'idle machine' | 'cluster';
   readonly full: S;
   /** The size of `--quick` and of the long tests. */
   readonly quick: S;
+  /** With `attach`, a benchmark uses the demo that is running instead of starting a new one. */
   run(size: S, attach: boolean): Promise<BenchReport>;
 }
 

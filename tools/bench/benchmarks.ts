@@ -1,9 +1,14 @@
-/** All benchmarks, in the order of `make bench`. Each loads its code only when it runs. */
+/**
+ * All benchmarks, in the order of `make bench`. Each loads its code only when it runs.
+ *
+ * `full` and `quick` are the arguments of `run`, without and with `--quick`. `hasPeers` also runs
+ * other projects' tools for comparison. `hasVerdict` lets the measured times fail the benchmark.
+ */
 import { benchmark, type Benchmark } from './benchmark.ts';
 
 const ALL = Infinity;
 const RECIPES = Array.from({ length: 16 }, (_, i) => i + 1);
-/** The other six read no customer, or list single customers or orders. */
+/** TPC-H's other six queries read no customer, or list single customers or orders. */
 const TPCH_QUERIES = [1, 4, 5, 6, 7, 8, 9, 12, 13, 14, 15, 17, 19, 20, 21, 22];
 
 export const BENCHMARKS: readonly Benchmark[] = [

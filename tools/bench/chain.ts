@@ -155,7 +155,8 @@ const settlementTable = async (deployment: Deployment, tasks: number): Promise<B
       typeArguments: ['0x1::fungible_asset::Metadata'],
       functionArguments: [token.inner, workers[0]!, 1],
     });
-  // The first of each touches accounts that are new, which costs more, once.
+  // The first transfer and the first batch are not measured, because touching an account for the
+  // first time costs more.
   await transfer();
   await settle(deployment, 1n, { tasks: MAX_ESCROWS, escrows: MAX_ESCROWS }, 200);
   const bare = await transfer();

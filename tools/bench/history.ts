@@ -60,8 +60,9 @@ const idleRequests = async (count: number): Promise<Comparison> => {
 };
 
 /**
- * A question labels the Tasks that have no label yet, up to a limit. So many copies stay without
- * one, and reach that limit together with the first Task.
+ * The number of copies that are created without a label. `sql` finds earlier Tasks by a label, and
+ * labels a limited number of unlabelled Tasks in each run. These copies and the original Task
+ * together reach that limit exactly.
  */
 const UNLABELLED = LABELLED_AT_ONCE.most - 1;
 

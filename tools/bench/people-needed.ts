@@ -15,7 +15,7 @@ import { COLOURS, legend } from '@scs/console/figures';
 import { repository } from '../demo/folders.ts';
 
 const SIZES = [500, 1000, 2000, 5000, 10_000, 20_000, 50_000];
-/** In percent of the year. */
+/** The privacy budgets of one question, in percent of a year's budget. */
 const BUDGETS = [1, 10, 50];
 const SITES = ['alder', 'birch', 'cedar'];
 const FITS = 9;
@@ -52,7 +52,7 @@ const patients = (people: number): PlainRow[] => {
   });
 };
 
-/** Each is half the width of an interval. A budget of null stands for sampling alone. */
+/** The half-widths of three confidence intervals. A budget of null means sampling error alone. */
 interface Widths {
   readonly people: number;
   readonly budget: number | null;

@@ -56,7 +56,7 @@ const openDpSamples = async (count: number): Promise<readonly Sample[]> => {
 };
 
 const SEED = new Uint8Array(32).fill(9);
-/** Vectors as a query has them. */
+/** Noise is drawn in vectors of this length, as a query would draw it. */
 const VECTOR = 1_000;
 const draw = ({ kind, scale }: Mechanism, index: number): readonly bigint[] =>
   kind === 'laplace'
@@ -72,12 +72,14 @@ const ourSample = (mechanism: Mechanism, count: number): Sample => {
   return { values: values.map(Number), ms: processorMs() - start };
 };
 
+/** Returns the exact probability mass function of the mechanism's discrete distribution. */
 const massOf = ({ kind, scale }: Mechanism): ((x: number) => number) => {
   if (kind === 'laplace') {
     const p = Math.exp(-1 / scale);
     return (x) => ((1 - p) / (1 + p)) * p ** Math.abs(x);
   }
   const weight = (x: number): number => Math.exp(-(x * x) / (2 * scale * scale));
+  // The normalising sum covers both tails, up to where the weights are negligible.
   let total = 1;
   for (let x = 1; x < 40 * scale + 40; x++) total += 2 * weight(x);
   return (x) => weight(x) / total;

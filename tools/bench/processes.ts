@@ -11,6 +11,7 @@ export interface ProcessUsage {
   readonly processor: number;
 }
 
+/** Reads a field that /proc gives in kibibytes, and returns it in bytes. */
 const kibibytes = (status: string, field: string): number =>
   Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? 0) * 1024;
 

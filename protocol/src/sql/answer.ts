@@ -14,14 +14,18 @@ export interface Estimate {
   readonly deviation: number;
 }
 
-/** Each list is in the order of the statement's list. The lists of the other kind are empty. */
+/**
+ * The answer to one statement, with each list in the plan's order. A statement of sums has no
+ * `histograms`, and a statement of norms has only those.
+ */
 export interface StatementAnswer {
   readonly sums: readonly Estimate[];
+  /** Counts of the people whose contribution was clipped to a sum's bound. */
   readonly scaledDown: readonly Estimate[];
   readonly histograms: readonly Estimate[];
-  /** Set if the statement has `clipped`. */
+  /** The count of people who had more rows than a join keeps, if the statement asks for it. */
   readonly clipped?: Estimate;
-  /** Set if the statement has `losses`. They are centred, as the plan's schema says. */
+  /** The amounts lost to clipping, if asked for. `SumsStatement` in plan.ts has their encoding. */
   readonly losses?: readonly Estimate[];
 }
 
@@ -34,6 +38,7 @@ export interface SqlOutput {
   readonly numbers?: readonly (bigint | null)[];
 }
 
+/** Reads one vector of the output, whose integers count in units of 2^-shift. */
 const estimateOf = (
   { offset, size, shift, variance }: NoisedVector,
   { vaults, numbers = [] }: SqlOutput,

@@ -38,9 +38,9 @@ export interface Checked extends Traced {
   readonly isAttribute: boolean;
   /** It has one value for each subject. */
   readonly perSubject: boolean;
-  /** The attributes that it follows from. */
+  /** The attributes that the value is computed from: `a` and `b` for `a + b`. */
   readonly reads: ReadonlySet<TableColumn>;
-  /** The attributes whose own values it can be. */
+  /** The attributes whose values it can pass on: both for `coalesce(a, b)`, none for `a + b`. */
   readonly shows: ReadonlySet<TableColumn>;
   /** The cuts that it makes. */
   readonly cuts: ReadonlySet<Cut>;
@@ -54,7 +54,10 @@ interface PlanSize {
   /** The checker's work so far (`countSteps`). */
   steps: number;
   readonly hasTimestamps: boolean;
-  /** A comparison of a person's own days hands the bounds of one on to the other (ADR 0111). */
+  /**
+   * Whether a comparison of two of a person's dates passes bounds between them (ADR 0111). For
+   * example, if `a < b`, then a lower bound on `a` also bounds `b`.
+   */
   readonly followsGaps: boolean;
   /** A product may compare values of any type, and not only keys (ADR 0110). */
   readonly pairsValues: boolean;

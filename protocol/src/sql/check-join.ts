@@ -1,6 +1,12 @@
 /**
  * Checks a join among one person's rows (rules S2, B4). Each row of the left side may meet one row
  * of the right side at most. The operators `product` and `pair` share some of these checks.
+ *
+ * The check also carries cuts and traces across the join. A cut is a place where a condition
+ * divides an attribute's values, and a trace says how a value depends on an attribute. Cuts with
+ * the same origin must together keep the catalogue's granularity (granularity.ts). A key "ties"
+ * rows if rows that agree in it may all have the same day or value. The right side's cuts then
+ * count together with the left side's.
  */
 import { checkComparison, columnIn, countSteps, derived, union, type Checked, type Scope } from './check-expression.ts';
 import {

@@ -1,6 +1,10 @@
 /**
  * Checks the one operator that multiplies a person's rows (rules S2, B4, ADR 0110). A product is a
  * one-to-many or many-to-many join, and the number of its rows must have a public bound.
+ *
+ * The check also carries cuts and traces across the product. A cut is a place where a condition
+ * divides an attribute's values, and a trace says how a value depends on an attribute. Cuts with
+ * the same origin must together keep the catalogue's granularity (granularity.ts).
  */
 import { countSteps, derived, type Checked } from './check-expression.ts';
 import { checkKeyPair, checkWidth, keyPairsOf, type KeyPair } from './check-join.ts';
@@ -30,7 +34,12 @@ const checkKeyTypes = (pairs: readonly KeyPair[], pairsValues: boolean, path: Pl
   }
 };
 
-/** Whether each row of the right side meets one row of the left side at most. */
+/**
+ * Whether each row of the right side meets one row of the left side at most.
+ *
+ * This holds if the join is on all columns that identify a left row: an aggregate's keys
+ * (`uniqueBy`), or a window's partition and row number (`numberedBy`).
+ */
 const isOneToMany = (pairs: readonly KeyPair[], left: CheckedRelation): boolean => {
   const isJoinedOn = (key: Checked): boolean => pairs.some(({ leftKey }) => leftKey === key);
   if (left.uniqueBy?.every(isJoinedOn)) return true;
@@ -51,7 +60,8 @@ export const checkProduct = (
   checkWidth(left, right, path);
   const equalities = pairs.map((pair, i) => checkKeyPair(pair, left, [...path, 'on', i]));
 
-  // Rows with one key may all be of one day, so their cuts (granularity.ts) meet as in a join.
+  // The right side's cuts get their own origins, because they apply to other rows. But if rows with
+  // the same key may all be of one day (`isTied`), these cuts also count with the left side's.
   const copy = originCopier({});
   const isTied = pairs.some(({ leftKey, rightKey }) => tiesRows(leftKey) || tiesRows(rightKey));
   const rightCuts = copiedCuts(cutsWhere(right.conditions), copy, isTied);

@@ -1,10 +1,11 @@
 /**
- * Checks the operators of the person's part: their rows and groups never follow from a condition.
+ * Checks scans, filters, projections and aggregates over one person's rows. The amount of work must
+ * not depend on a condition, so no condition may decide the number of groups.
  *
  * The checks also collect what the rule of granularity needs (S2, granularity.ts). A *cut* is a
  * place where a condition divides an attribute's values, as `day < '2017-03-01'` does. A *trace*
- * says how a value depends on an attribute. Both name an *origin*, and the cuts of one origin are
- * judged together.
+ * says how a value depends on an attribute. Both name an *origin*, such as a record's day or a
+ * subject's first day, and the cuts of one origin are judged together.
  */
 import {
   checkCondition,

@@ -1,4 +1,8 @@
-/** Checks the functions and the sums of free text (rules S2, B4, ADR 0115). */
+/**
+ * Checks the functions and the sums of free text (rules S2, B4, ADR 0115).
+ *
+ * Free text, which messages call open text, is a column whose values the catalogue does not list.
+ */
 import { bitCount, type KeyBits } from './key-search.ts';
 import type { Traced } from './lineage.ts';
 import type { TextFunction } from './functions.ts';
@@ -14,10 +18,14 @@ import type { Statement } from './plan.ts';
 import { malformed, PlanError, type PlanPath } from './problem.ts';
 import type { TableColumn } from './tables.ts';
 
-/** The part of a checked value that matters here. */
+/**
+ * The fields of `Checked` that matter here. A text has `traces` if it comes from a listed column
+ * that may only be asked in sets of several values.
+ */
 interface Text extends Traced {
   readonly type: string;
   readonly isAttribute: boolean;
+  /** The columns whose values this value can have. */
   readonly shows: ReadonlySet<TableColumn>;
 }
 
@@ -39,7 +47,8 @@ const isCount = (number: number | undefined, least: number): boolean =>
 
 /**
  * Checks a sum that searches for common texts (key-search.ts). `value` is the text that it reads.
- * The joiner has no free text, and a norm of bits tells nothing new, so both are refused.
+ * Such a sum is refused in the joiner, which has no free text. It is also refused in a histogram of
+ * norms, because the norm of a text's bits tells nothing new.
  */
 export const checkKeyBits = (
   of: KeyBits,

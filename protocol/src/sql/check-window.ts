@@ -1,7 +1,11 @@
 /**
- * Checks a window (rules S2, B4, ADR 0111). It keeps every row, so no condition decides its work.
- * To sort rows by a value is to compare that value among them, and cuts it as a comparison does.
- * check-relation.ts says what cuts, traces and origins are.
+ * Checks a window (rules S2, B4, ADR 0111). A window keeps every row, so no condition decides its
+ * work.
+ *
+ * The check collects cuts and traces for the rule of granularity (granularity.ts). A cut is a place
+ * where the plan divides an attribute's values, and a trace says how a value depends on an
+ * attribute. Both name an origin: the attribute in a certain set of rows. Sorting by a value
+ * compares it between rows, and so makes the same cuts as a comparison.
  */
 import {
   checkCondition,
@@ -58,7 +62,8 @@ const checkFunction = (call: WindowFunction, input: CheckedRelation, sorting: Ch
   const filter = call.filter && checkCondition(call.filter, input, [...path, 'filter']);
   const args = [sorting, value, filter].filter((arg) => arg !== undefined);
   const combined = derived('integer', args);
-  // No later range of days can hide these cuts, because they apply to the rows outside of it too.
+  // The function reads other rows than the current one. So its cuts still count where a later
+  // filter limits the current row to a range of days.
   const cuts = new Set([...combined.cuts].map(toOtherRows()));
   const result = { ...combined, perSubject: false, cuts };
   if (!value || call.fn === 'count') return result;

@@ -1,6 +1,11 @@
 /**
  * Checks a plan against its table (rules S2, S8, B4, B7). The client, the masters and each Vault
  * run this same function, and the compiler takes every plan that passes it.
+ *
+ * A cut is a place where a condition or a cell divides an attribute's values, as
+ * `day < '2017-03-01'` does. All cuts on the same rows must together keep the catalogue's
+ * granularity (granularity.ts). A value's traces say how it depends on such attributes. In a plan,
+ * a "length" is the L2 norm of a person's contribution, or the bound on that norm.
  */
 import { NEWEST_PROTOCOL } from '../core/protocol-version.ts';
 import {
@@ -174,7 +179,7 @@ export const checkStatement = (statement: Statement, input: CheckedRelation, pat
 export const checkSize = (plan: Pick<SqlPlan, 'statements'>): void => {
   for (const [index, statement] of plan.statements.entries()) {
     const cells = cellCount(statement);
-    // A histogram of norms has a small output, but the sum that it prepares must fit.
+    // A histogram of norms has a small output, but the sum whose bound it helps to choose must fit.
     const widest =
       statement.kind === 'lengths' ? Math.max(...statement.histograms.map(({ of }) => cells * binCount(of))) : 0;
     const size = Math.max(widest, outputSize({ statements: [statement] }));
@@ -192,6 +197,7 @@ export const checkSize = (plan: Pick<SqlPlan, 'statements'>): void => {
  * `SqlPlan`.
  */
 export const checkPlan = (plan: SqlPlan, tables: KnownTables, version = NEWEST_PROTOCOL): void => {
+  // Only a product can drop rows at a limit, so only then may a statement count who lost rows.
   const mayClip = plan.relations.some(({ op }) => op === 'product');
   const readers = mayClip ? [...plan.statements, ...clippedCounts(plan)] : plan.statements;
   checkGraph(plan.relations, readers, []);

@@ -14,16 +14,18 @@ import type { TableColumn } from './tables.ts';
 import { isNumber, isTime } from './types.ts';
 
 /**
- * One value that goes back to an attribute. A record's day and the subject's first day are two
- * origins, so cuts of the one don't meet those of the other.
+ * A value that comes from an attribute. Only cuts with the same origin are checked together. For
+ * example, a record's day and the subject's first day are two origins of one column.
  */
 export interface Origin {
   readonly column: TableColumn;
   /** It is the least or greatest value of a group that spans many days. */
   readonly aggregated: boolean;
   /**
-   * A window takes its values from rows of this origin. One may be the current row, so their cuts
-   * meet. Another may lie outside of the current row's range, so each keeps its own range.
+   * Set if this origin stands for the rows that a window function reads, and names the origin of
+   * those rows. The window may include the current row, so the cuts of both origins are checked
+   * together. It may also include rows outside the current row's range of days, so each origin
+   * keeps its own range.
    */
   readonly rowsOf?: Origin;
 }
@@ -47,7 +49,7 @@ interface HasOrigins {
   readonly earlier?: Origin;
 }
 
-/** Moves a cut or a trace to the origins that stand for its own. */
+/** Returns a copy of a cut or a trace (lineage.ts), with each origin replaced by another. */
 export type OriginMover = <T extends HasOrigins>(item: T) => T;
 
 export const movingTo =
@@ -58,7 +60,9 @@ export const movingTo =
     ...(item.earlier && { earlier: other(item.earlier) }),
   });
 
-/** The part of a day by which a cut after a timestamp lies behind the cut before it. */
+/**
+ * A tiny fraction of a day: the distance between the cuts just before and just after a timestamp.
+ */
 export const INSTANT = 2 ** -27;
 
 export const tooFine = (

@@ -1,12 +1,15 @@
 /**
- * The sums that find the common values of a free text (ADR 0115). Each of a person's distinct
- * texts adds the same amount to a run of numbers: plus for a bit that is set, and minus for one
- * that is not. The run has the norm 1, and the person's vector is then bounded like any other.
+ * The sums that find the common values of a free text (ADR 0115).
  *
- *   sketch     the run is the bucket `fingerprint % buckets`, and has the fingerprint's bits
- *   spelling   each listed fingerprint has a run, with the bits of the text's bytes
+ * The output consists of runs, each with one number per bit, highest bit first. Each of a person's
+ * distinct texts adds the same amount to all numbers of one run: plus for a bit that is set, and
+ * minus for a bit that is not. Summed over people, the signs thus show the bits of a common text.
+ * One text's contribution has the norm 1, and the person's vector is then bounded like any other.
  *
- * Bits stand with the highest first.
+ *   sketch     finds common fingerprints: a text adds its fingerprint's bits to the run with the
+ *              index `fingerprint % buckets`
+ *   spelling   finds their texts: a text with a listed fingerprint adds the bits of its bytes to
+ *              that fingerprint's run
  */
 import { md5Prefix } from '../core/encoding/hash.ts';
 import type { Contribution, Statement } from './plan.ts';
@@ -21,9 +24,9 @@ export const searchesKeys = (statement: Statement): boolean =>
   statement.kind === 'sums' && statement.sums.some(({ of }) => isKeyBits(of));
 
 /**
- * A text's fingerprint: four bytes of a digest, and one with the length. The digest masks the
- * length, so that texts of one length agree in no bit. MD5 only guards against noise here, and
- * privacy does not rest on it.
+ * Returns a text's fingerprint: four bytes of a digest, and one byte with the length. The length is
+ * XORed with the digest's last byte, so that equal lengths do not give equal bits. MD5 only guards
+ * against noise here, and privacy does not rest on it.
  */
 export const fingerprintOf = (bytes: Uint8Array): number => {
   const digest = md5Prefix(bytes);

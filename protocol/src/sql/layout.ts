@@ -12,7 +12,7 @@ import type { Contribution, NormsStatement, SqlPlan, Statement, SumsStatement } 
 export const MAX_SQL_OUTPUT_VALUES = 8192;
 
 export interface ReportLayout extends Pick<SqlPlan, 'statements'> {
-  /** The masters set it, so a signed plan has none. */
+  /** The limit on one person's records. The masters set it, so a signed plan has none. */
   readonly recordCap?: number | undefined;
 }
 
@@ -20,6 +20,14 @@ export interface ReportLayout extends Pick<SqlPlan, 'statements'> {
 export interface OutputVector {
   /** It is -1 for the count of capped people. */
   readonly statement: number;
+  /**
+   * - sum: one of a statement's sums.
+   * - scaledDown: the count of people who were clipped to a sum's bound.
+   * - loss: the amount that clipping took from each cell of a sum.
+   * - clipped: the count of people who had more rows than a join keeps.
+   * - lengths: a histogram of the L2 norms of people's vectors.
+   * - capped: the count of people who had more records than `recordCap`.
+   */
   readonly kind: 'sum' | 'scaledDown' | 'loss' | 'clipped' | 'lengths' | 'capped';
   /** Its index in the statement's list of that kind. */
   readonly index: number;

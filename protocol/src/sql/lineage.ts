@@ -6,6 +6,10 @@
  *   date_trunc('month', day)   has the trace of a period
  *   extract(dow FROM day)      has an opaque trace
  *   day + 3 < '2017-01-10'     cuts the attribute where 2017-01-07 begins
+ *
+ * A trace says how a value depends on the attribute. A cut is a place where a test divides the
+ * attribute's values, and granularity.ts checks that cuts are not too close together. A "fixed" day
+ * is a day of the calendar that the analyst chose. An "own" day comes from the subject's records.
  */
 import { compareTexts, DAY_MICROS, DECIMAL_ONE, MAX_DAY, MIN_DAY } from './constants.ts';
 import { INSTANT, tooFine, type Cut, type Origin } from './granularity.ts';
@@ -51,7 +55,10 @@ const linearOf = ({ traces }: Traced): Linear | undefined =>
   traces.length === 1 && traces[0]!.form === 'linear' ? traces[0] : undefined;
 const isNullConstant = ({ constant }: Traced): boolean => constant?.value === null;
 
-/** Whether the column allows any granularity. Its trace then only tells it from a fixed day. */
+/**
+ * Whether the column allows any granularity. Such a column is traced only to show that its value is
+ * an own day and not a fixed one.
+ */
 const hasNoLimit = ({ origin: { column } }: Trace): boolean => {
   const finestDays = column.type === 'date' ? 1 : 0;
   return column.minimumDays <= finestDays;
@@ -79,7 +86,7 @@ const withoutIsOwn = (trace: Trace): Trace => (trace.form === 'opaque' ? opaque(
 
 const obscuredTrace = (trace: Trace): Trace => (trace.form === 'linear' ? opaque(trace.origin) : withoutIsOwn(trace));
 
-/** The traces of any function of these values. */
+/** The traces of an arbitrary function of these values. Linear traces become opaque. */
 export const obscured = (args: readonly Traced[]): readonly Trace[] =>
   distinct(args.flatMap(({ traces }) => traces.map(obscuredTrace)));
 
@@ -212,7 +219,11 @@ export const periodTraces = (value: Traced, part: DatePart): readonly Trace[] =>
   return obscured([{ traces }]);
 };
 
-/** The days that begin where the traced value reaches `number`, and where it passes it. */
+/**
+ * Returns the two days at which comparing the traced value with `number` can cut. `reaches` is the
+ * cut of `<` and `>=`, and `passes` is that of `<=` and `>`. For `day + 3` and 10, they are 7 and
+ * 8.
+ */
 const daysAt = ({ sign, offset, hasTime }: Linear, number: number): { reaches: number; passes: number } => {
   const day = Math.max(MIN_DAY, Math.min(MAX_DAY, sign * (number - offset)));
   if (hasTime) return { reaches: day, passes: day + INSTANT };

@@ -5,6 +5,9 @@
  *   supplier>nation>name        the name of the nation of the row's supplier
  *   supplier>nation>            whether there is such a nation
  *   film=film_tag(film)#2>tag   the second tag of the row's film, from a bridge table
+ *
+ * A link is a declared foreign key. A bridge table, such as `film_tag`, can have several matching
+ * rows, up to its link's `maxMatches`. Each of these matches is a separate step.
  */
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest } from '../core/encoding/hash.ts';

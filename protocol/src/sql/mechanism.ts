@@ -45,9 +45,12 @@ export interface NoisedVector extends OutputVector, Units {
 export type NoisedPlan = ReportLayout | Pick<JoinPlan, 'statements' | 'sides'>;
 
 /**
- * The square of the sensitivity in a join, over that of the bound. A subject who leaves one Vault
- * may stay in another, so one vector of at most that norm replaces another. Two such vectors are
- * at most two bounds apart, root 2 if no entry is negative, and one if they also have one entry.
+ * Returns (sensitivity / bound)^2 for a vector of a join. A subject who leaves one Vault may stay
+ * in another, so their vector is replaced rather than removed. The distance between two vectors
+ * within the bound L is at most:
+ * - 2 L in general, which gives 4;
+ * - sqrt(2) L if no entry is negative, which gives 2;
+ * - L if they also have only one entry, which gives 1.
  */
 export const replacementFactor = ({ size, signed }: Pick<OutputVector, 'size' | 'signed'>): number =>
   signed ? 4 : Math.min(size, 2);

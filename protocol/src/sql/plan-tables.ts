@@ -31,8 +31,9 @@ export const scannedColumns = ({ domain, relations }: Scanning, table = domain):
 };
 
 /**
- * Refuses a plan that reads one source both in its own table and across domains. A snapshot has one
- * column for each source, with a record's own value or with a fetched one.
+ * Refuses a plan that reads one stored field both in the field's own table and, through a
+ * cross-domain attribute, in another table. A snapshot has only one column for each field. It holds
+ * either a record's own value or the value fetched from the other table.
  */
 const checkFetchedColumns = (part: Scanning, known: KnownTables, path: PlanPath): void => {
   const read = tablesIn(part).flatMap((table) => {

@@ -205,7 +205,9 @@ export const Contribution = z.discriminatedUnion('fn', [
 ]);
 export type Contribution = z.infer<typeof Contribution>;
 
-/** A vector gets the part of the task's rho that its weight is of all weights in the plan. */
+/**
+ * A vector's share of the task's privacy budget is its weight over the sum of the plan's weights.
+ */
 const weight = z.int().min(1).max(MAX_WEIGHT);
 
 export const Sum = z.strictObject({
@@ -213,7 +215,10 @@ export const Sum = z.strictObject({
   /** The bound: a person's vector is clipped to this L2 norm, from 0.000001 to 10^18. */
   length: decimal,
   weight,
-  /** Sums of one statement with the same number are all scaled by the person's smallest factor. */
+  /**
+   * Sums of one statement that have the same number here are clipped together. A person's vectors
+   * in all of them are scaled by the smallest factor that any one of them needs.
+   */
   sharedFactor: z.int().min(0).max(MAX_SUMS).exactOptional(),
 });
 export type Sum = z.infer<typeof Sum>;
@@ -238,9 +243,10 @@ export const SumsStatement = z.strictObject({
    */
   clipped: z.strictObject({ input, weight }).exactOptional(),
   /**
-   * Each measures what clipping took from the cells of one sum. A person's loss counts up to what
-   * they kept, and is centred: they add twice that loss, less what they kept. No such entry is
-   * larger than the kept one, so the sum's bound holds for it too. A join has none.
+   * Each entry measures how much clipping took from the cells of one sum. If clipping keeps the
+   * fraction k of a person's vector, they add that vector times `2 * min(1 - k, k) - k`. This
+   * centred factor lies between -k and k, so the sum's bound holds for it too. A join across Vaults
+   * has no `losses`.
    */
   losses: z
     .array(z.strictObject({ sum: z.int().min(0).max(MAX_SUMS), weight }))

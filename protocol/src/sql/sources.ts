@@ -8,13 +8,16 @@ import { scannedColumns, tableNamed, tablesIn, type KnownTables, type Scanning }
 import { SqlPlan } from './plan.ts';
 import { LinkPath } from './tables.ts';
 
-/** A Vault's own attribute derives from a column whose name no catalogue can have. */
+/**
+ * Loosens the schema of `from` for some kinds of derivation. A Vault's own attribute derives from a
+ * column whose name is not valid in a catalogue.
+ */
 const source = { from: z.string().max(100) };
 const [bucket, boolean, threshold, hash, aggregate, ...others] = DerivationRule.options;
 
 export const ColumnSource = z.strictObject({
   name: z.string().max(256),
-  /** As in the scans that read it. */
+  /** The column's table. As in a scan, it is absent for the plan's `domain`. */
   table: z.string().max(100).exactOptional(),
   derivation: z.discriminatedUnion('kind', [
     bucket.extend(source),

@@ -27,7 +27,7 @@ export const LinkStep = z.strictObject({
 export type LinkStep = z.infer<typeof LinkStep>;
 /** The way from a person's row to a field of a table without people. */
 export const LinkPath = z.strictObject({
-  /** Each compares `fields` of the table before with the `key` of its own. */
+  /** Each step matches `fields` of the previous table with `key` of the step's `table`. */
   steps: z.array(LinkStep).min(1).max(MAX_LINK_STEPS),
   /** Without it, the value is 1 if the last step finds a row, and else 0. */
   field: z.string().max(100).exactOptional(),
@@ -58,7 +58,7 @@ export interface TableColumn {
   readonly nullable: boolean;
   /** Whether its values may be cells. Dates are grouped by periods that are long enough. */
   readonly groupable: boolean;
-  /** A condition or a cell on a date spans at least this many days. 0 leaves a timestamp free. */
+  /** A condition or a cell on a date spans at least this many days. 0 allows any time of day. */
   readonly minimumDays: number;
   /** A condition on a text names at least this many values. */
   readonly minimumValues: number;
@@ -81,9 +81,9 @@ export interface Table {
   readonly maxRows?: number;
   /** No plan scans such a table. Its columns are reached by links (linked-columns.ts). */
   readonly withoutPeople?: true;
-  /** The own name of the person's column. */
+  /** The table's own name for the column `subject`. */
   readonly subject?: string;
-  /** Vaults refuse two rows that agree in it. Neither privacy nor cost may rely on that. */
+  /** The primary key. Vaults refuse duplicates, but neither privacy nor cost may rely on that. */
   readonly key?: readonly string[];
   readonly links?: readonly TableLink[];
   /** Without `subject`, which every table of people has. */

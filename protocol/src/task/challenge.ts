@@ -44,9 +44,9 @@ export const Review = z.strictObject({
   enterprise: Address,
   /** The enterprise that replays a join. */
   host: Address.exactOptional(),
-  /** It is `overdue` in the second of its two periods. */
+  /** A review has two periods to finish. It is `running` in the first, `overdue` in the second. */
   stage: z.enum(['waiting', 'running', 'overdue', 'ended']),
-  /** Log time at which its waiting ends, or at which its clock is read next. */
+  /** The log time at which its waiting ends, or at which the masters next check its time left. */
   deadline: z.int().min(0),
   /** The time that a running review still has after `deadline`, in milliseconds. */
   remainingMs: z.int().min(0).exactOptional(),
@@ -63,10 +63,11 @@ export const Review = z.strictObject({
   judged: z.strictObject({ policyVersion: z.int().min(1), time: z.int().min(0) }).exactOptional(),
   /** The seal keys of earlier enclaves. */
   formerEnclaves: z.array(PublicKey).exactOptional(),
-  /** The slice of a join has its finding while it still runs, and hands its rows on (J4). */
+  /** In a join, a slice's review keeps running after its finding, to send the joiner rows (J4). */
   finding: ReviewFinding.exactOptional(),
   /**
-   * The enterprise's share of the fee, which it lost by not answering. One of its reviews has it.
+   * The share of the fee that the enterprise lost by not answering. It is recorded in only one of
+   * that enterprise's reviews.
    */
   forfeitedShare: z.bigint().min(0n).exactOptional(),
 });
@@ -89,7 +90,8 @@ export const reviewAt = ({ reviews }: { readonly reviews?: readonly Review[] }, 
 export const stepName = (step: string): string => (step === JOIN ? 'the joiner' : step);
 
 /**
- * The Vault showed no replay. That is its enterprise's fault, but proves nothing about the result.
+ * Whether the Vault failed to provide a replay. This is its enterprise's fault, but proves nothing
+ * about the result.
  */
 export const isUnanswered = ({ finding }: Review): boolean =>
   finding === 'InputsWithheld' || finding === 'ReviewMissed';

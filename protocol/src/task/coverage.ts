@@ -53,13 +53,16 @@ export const reasonOfPart = (state: string): MissingReason => {
 
 /** The fields of a task's record that its coverage follows from. */
 interface Covered {
+  /** One entry for each Vault that was asked. */
   readonly parts: readonly {
     readonly vault: string;
     readonly state: string;
     readonly unsupplied?: readonly string[];
   }[];
   readonly unsupplied?: readonly Unsupplied[];
+  /** The Vaults whose output enters the sum. */
   readonly survivors?: readonly string[];
+  /** The Vaults that were not asked. A training adds those that its rounds lost. */
   readonly leftOut?: readonly MissingVault[];
   readonly training?: { readonly vaults: readonly string[] };
 }

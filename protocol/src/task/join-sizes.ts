@@ -46,7 +46,8 @@ export interface JoinSideSize {
  */
 export const rangeCapacity = ({ sizeClass, ranges }: Omit<JoinSideSize, 'fields'>): number => {
   const mean = Math.ceil(sizeClass / ranges);
-  // The excess t solves t^2 = 84 (mean + t / 3). It is 14 plus this root, rounded up.
+  // Bernstein's bound for t rows above the mean is exp(-t^2 / (2 (mean + t / 3))). It equals e^-42
+  // at t = 14 + sqrt(196 + 84 mean). Adding 15 makes up for the root being rounded down.
   return Math.min(sizeClass, mean + 15 + Number(integerSqrt(BigInt(196 + 84 * mean))));
 };
 

@@ -4,6 +4,9 @@
  *
  *   each member --share of the key, then digest of its rows--> other members
  *   each member --rows, head--> joiner --> commitment (and in a run, the sealed result)
+ *
+ * A member is the enclave that computes one Vault's rows. Its head is the signed message that it
+ * sends to the joiner once the rows are stored.
  */
 import type { Attestation } from '../attestation/attestation.ts';
 import type { ValidityPeriod } from '../attestation/guest.ts';
@@ -21,7 +24,10 @@ import { periodOf } from './task-stages.ts';
 export const MAX_JOIN_CHUNKS = 8;
 export const MAX_JOIN_BLOB_BYTES = 2 * 1024 * 1024;
 
-/** 0 is a member's head, and its rows follow. The other two are for the other members. */
+/**
+ * Names a message of a member. Part 0 is its head, and higher numbers are chunks of its rows. `key`
+ * and `digest` go to the other members.
+ */
 export type JoinPart = number | 'key' | 'digest';
 export const joinBlobName = (vault: string, mailbox: string, part: JoinPart): string =>
   `${sliceBlobName(vault, mailbox)}/${part}`;
@@ -31,7 +37,7 @@ export interface JoinEnclave extends EnclaveRecord {
   readonly period: ValidityPeriod | undefined;
 }
 export interface JoinSet {
-  /** The digest of the envelope and of all these enclaves' keys. */
+  /** The digest of the envelope and of all these enclaves' keys. It is in each message's name. */
   readonly mailbox: string;
   readonly isReplay: boolean;
   readonly joiner: JoinEnclave;
@@ -48,7 +54,8 @@ const reviewerOf = (task: TaskRecord, review: Review | undefined): JoinEnclave |
 
 /**
  * Returns the enclave of a Vault or of the joiner, if it takes part yet. A slice takes part once
- * all have released, and a reviewer once its replay has matched.
+ * all Vaults have released their output, which sets the task's `survivors`. In a challenge, a
+ * Vault's reviewing enclave takes part once its replay has matched.
  */
 const enclaveAt = (task: TaskRecord, step: string): JoinEnclave | undefined => {
   if (task.state === 'challenged') {

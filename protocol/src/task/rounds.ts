@@ -49,7 +49,10 @@ export const Training = z.strictObject({
     )
     .max(MAX_REPEATS)
     .exactOptional(),
-  /** Set until the repeat begins. `away` are those of `missedBy` that have not reported back. */
+  /**
+   * Set from an outage until the round is repeated. `missedBy` lists the Vaults that missed the
+   * round, and `away` those of them that have not reported back.
+   */
   outage: z
     .strictObject({ missedBy: z.array(vaultName).max(1000), away: z.array(vaultName).max(1000) })
     .exactOptional(),

@@ -25,10 +25,19 @@ export interface JournalRecord {
  */
 export interface EnclaveRecord extends Omit<EnclaveReady, 'attestation'> {
   readonly attestation?: Attestation;
+  /** The digest of the attestation. */
   readonly attested?: string;
   /** Present if its enterprise had amended its chips. */
   readonly signedChips?: SignedChips;
 }
+/**
+ * - asked: the Vault has not given its final answer.
+ * - reserved, refused: it has agreed and reserved budget, or has refused.
+ * - ready: the masters have accepted its enclave.
+ * - released: its output may leave the Vault.
+ * - late: it had reserved, but the task went on or ended without its output.
+ * - absent: the task went on or ended without its answer.
+ */
 export const partStates = ['asked', 'reserved', 'refused', 'ready', 'released', 'late', 'absent'] as const;
 /**
  * One Vault's part in a task. The Vault's registration at the time of asking applies until the end.
@@ -71,13 +80,19 @@ export interface HistoryEntry {
   readonly time: number;
   readonly reason?: string;
 }
-/** While a task is held, its parts are the Vaults with a rule that are not willing yet. */
+/**
+ * The state of a task that waits for the Vaults that have a rule for its submitter (C5). While a
+ * task is held, its `parts` are those of these Vaults that have not agreed yet.
+ */
 export interface Hold {
-  /** The quorum needs this many of the parts. With 0, the task is to be admitted again. */
+  /** The number of Vaults that must still agree. At 0, the task is to be admitted again. */
   readonly needed: number;
-  /** The task has given up its lock, to wait for a Vault's owners. */
+  /** The task has unlocked its fee in the escrow, to wait for a Vault's owners. */
   readonly hasWaited: boolean;
-  /** Owners see their earnings and the privacy loss by these: all Vaults, price and budget. */
+  /**
+   * The number of selected Vaults, the task's price, and a subject's budget in each Vault. From
+   * these three, owners are shown their earnings and the privacy loss.
+   */
   readonly vaults: number;
   readonly price: bigint;
   readonly vaultPart: bigint;
@@ -102,6 +117,7 @@ export interface TaskRecord {
   /** Set in a group without a chain, where a task has no fee and no settlement. */
   readonly chainless?: true;
   readonly maxFee: bigint;
+  /** The amount of the submitter's escrow that is set aside for the task. */
   readonly locked: bigint;
   readonly quote?: bigint;
   readonly charge?: bigint;
@@ -115,11 +131,11 @@ export interface TaskRecord {
   readonly plan?: Plan;
   /** The parent of a training has this in place of a plan, parts, an envelope and a batch (I1). */
   readonly training?: Training;
-  /** Epoch whose actor shares the reservation counts against (B4). */
+  /** The epoch in which the reservation counts against the submitter's share of budgets (B4). */
   readonly reservedEpoch?: number;
   /**
-   * The number of replenishments of its usage at resolution, or none if absent (B2). A Vault that
-   * has seen fewer catches up.
+   * How often the usage's budget had been replenished when the task was resolved (B2). Absent means
+   * never. A Vault that has seen fewer replenishments catches up.
    */
   readonly replenished?: number;
   /**
@@ -154,8 +170,8 @@ export interface TaskRecord {
   /** Index into `aggregators` of the current one. */
   readonly aggregator?: number;
   /**
-   * Enterprises whose turn passed while they waited for a pod. The first enclave takes the task
-   * (M4).
+   * Enterprises whose turn to aggregate passed while they waited for a pod. They may still
+   * aggregate: the first enclave to be ready takes the task (M4).
    */
   readonly standbyAggregators?: readonly string[];
   readonly aggregatorEnclave?: EnclaveRecord;
@@ -163,7 +179,10 @@ export interface TaskRecord {
   readonly formerAggregatorEnclaves?: readonly string[];
   /** The number of times that the current aggregator has restarted. */
   readonly aggregatorRestarts?: number;
-  /** Vaults whose output enters the aggregate (M4). Only an open set can still lose some (M3). */
+  /**
+   * The Vaults whose output enters the aggregate (M4). The list can shrink only while `maskSet` is
+   * in the stage `open` (M3).
+   */
   readonly survivors?: readonly string[];
   /**
    * The sum is masked and proven (M3). This is set for tasks dispatched under version 3 or later.

@@ -1,6 +1,9 @@
 /**
  * A sealed result is padded to the size of its widest form: the same result with the longest value
  * in every field. So its size tells neither its numbers nor which cells are suppressed.
+ *
+ * A result's `opening` proves that the numbers shown belong to the committed sum. It has one scalar
+ * for each number that stays hidden (masked-sums/opening.ts).
  */
 import { WIDEST_SUM } from '../core/size-class.ts';
 import type { TaskResult } from './evidence.ts';

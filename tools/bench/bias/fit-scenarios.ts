@@ -137,7 +137,10 @@ const HARD: typeof TAME = {
   'many zeros': (random) => spending(random, { ...MILD_EFFECT, buyerShare: random.between(0.04, 0.5) }),
 };
 
-/** At these budgets, a count with a tenth of the last round has a noise of 15 to 30 people. */
+/**
+ * The fewest people whose bias can stand out from the noise. At these budgets, a count that gets a
+ * tenth of the last round's budget has a noise of 15 to 30 people.
+ */
 const FEWEST_VISIBLE = 75;
 
 const difficultyOf = (kind: string, affectedPeople: number): Group => {
@@ -161,6 +164,7 @@ const drawRows = ({ groupShare, outcome }: Population, people: number, uniform: 
 
 interface FitScenario {
   readonly kind: string;
+  /** The scenario's difficulty. Elsewhere in this file, "group" means a group of people. */
   readonly group: Group;
   readonly regression: Regression;
   readonly columns: readonly FitColumn[];

@@ -5,15 +5,20 @@ import type { Regression } from './fit-scenarios.ts';
 /** People with the same row. */
 interface Cell {
   readonly people: number;
+  /** The features, and then a 1 for the intercept unless the model is Cox's. */
   readonly x: readonly number[];
+  /** The time until death or censoring. Only the Cox model uses it. */
   readonly time: number;
+  /** The outcome. In the Cox model it is 1 for a death and 0 for censoring. */
   readonly y: number;
+  /** The dot product of `x` and the current coefficients. */
   predictor: number;
 }
 
 /** The log-likelihood's first derivative over its negative second one, for one coefficient. */
 type NewtonStep = (cells: readonly Cell[], term: number) => number;
 
+/** The step of a generalised linear model with its canonical link. `term` indexes `x`. */
 const glm =
   (meanOf: (predictor: number) => number, varianceOf: (mean: number) => number): NewtonStep =>
   (cells, term) => {
@@ -26,7 +31,10 @@ const glm =
     return score / information;
   };
 
-/** The partial likelihood with Efron's ties. The cells begin with the latest. */
+/**
+ * The step of Cox's partial likelihood, with Efron's method for ties. The cells must be sorted by
+ * descending time, so that the set of people at risk only grows.
+ */
 const cox: NewtonStep = (cells, term) => {
   let score = 0;
   let information = 0;

@@ -44,7 +44,10 @@ export const offerRefusal = (
   );
 };
 
-/** The namespaces of the active aggregators that are not on the submitter's side. */
+/**
+ * Lists the namespaces of the active aggregators, except the submitter's own enterprise. These are
+ * the candidates to host the joiner, the enclave that matches people across the Vaults.
+ */
 const hostsOf = (state: ReadableState, task: JoinTask, policy: Policy): string[] =>
   state
     .must('index', AGGREGATORS)

@@ -56,7 +56,8 @@ export const amendUsers: Rule<'actor.amend'> = (draft, { statement, signature },
   const problem = isEndedSubmitter(actor) ? endedKeyProblem(actor) : presenterProblem(actor, presenter);
   if (problem !== undefined) return fault('RegistrationInvalid', problem);
   const amended = has(draft, 'removedUsers') ? withRemovals(actor, kubernetesUsers) : actor;
-  // Only an actor of the genesis has signed nothing yet.
+  // Only an actor of the genesis has signed nothing yet. Setting `signed` would turn its agreed
+  // affiliation into a mere claim (`confirmedSideOf`), so a flag records where it came from.
   const keepsAffiliation = has(draft, 'lastingAffiliations') && !actor.signed && actor.affiliation !== undefined;
   draft.put('actor', actor.address, {
     ...amended,
@@ -67,6 +68,7 @@ export const amendUsers: Rule<'actor.amend'> = (draft, { statement, signature },
   return undefined;
 };
 
+/** The rules of the proposal that changes the chips on which an enterprise may run enclaves. */
 export const chipsKind: ProposalKindRules<ChipsChange> = {
   about: ({ enterprise }) => [`the chips of ${enterprise}`],
   enact: (draft, { enterprise, signedChips }, ctx) => {

@@ -19,7 +19,9 @@ import type { OwnAttribute } from '../../catalogue/own-attribute-spec.ts';
 const MAX_OWN_ATTRIBUTES_EVER = 64;
 const MAX_BYTES = 64 * 1024;
 
+/** Returns the state's position in the order in which an attribute passes through its states. */
 const stepOf = (state: OwnAttribute['state']): number => attributeStates.indexOf(state);
+/** A record's `life` lists its states, each with the epoch in which it takes effect. */
 const lastState = ({ life }: OwnAttributeRecord): OwnAttribute['state'] => life.at(-1)!.state;
 
 /** Encodes the fields that may never change, which are all but successor and description. */
@@ -32,7 +34,8 @@ const meaning = ({
 const withState = (record: OwnAttributeRecord, state: OwnAttribute['state'], epoch: number): OwnAttributeRecord =>
   lastState(record) === state ? record : { ...record, life: [...record.life, { state, epoch }] };
 /**
- * Returns the attributes already in effect. Declarations made in this epoch can still be changed.
+ * Returns the attributes as they stand before `epoch`, in which the new offer takes effect. This
+ * drops the declarations that are still pending, so the new offer can change them.
  */
 const inEffect = (known: OwnAttributesRecord | undefined, epoch: number): readonly OwnAttributeRecord[] =>
   (known?.attributes ?? []).flatMap((record) => {
@@ -40,7 +43,7 @@ const inEffect = (known: OwnAttributesRecord | undefined, epoch: number): readon
     return life.length === 0 ? [] : [{ ...record, life }];
   });
 
-/** Applies a declaration to an attribute's record. A text says why it is refused. */
+/** Returns an attribute's record after a declaration, or a string that says why it is refused. */
 const withDeclaration = (
   known: OwnAttributeRecord | undefined,
   declared: OwnAttribute,

@@ -118,7 +118,11 @@ const offerFault = (draft: Draft, offer: VaultOffer, ctx: RuleContext): Fault | 
 const withName = (list: readonly string[], name: string): readonly string[] =>
   list.includes(name) ? list : [...list, name].toSorted();
 
-/** Moves the Vault from the indexes of the domains `before` to those of the domains `now`. */
+/**
+ * Moves the Vault from the indexes of the domains `before` to those of the domains `now`.
+ * `offeringIndex` lists the Vaults that offer a domain. `joinedIndex` lists those that may hold one
+ * of its limited slots, which a Vault can keep after it has stopped offering the domain.
+ */
 const changeIndex = (draft: Draft, vault: string, before: readonly string[], now: readonly string[]): void => {
   for (const name of before) {
     if (now.includes(name)) continue;

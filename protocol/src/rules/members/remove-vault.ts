@@ -25,6 +25,11 @@ const dropBeforeDispatch = (draft: Draft, task: ResolvedTask, part: VaultPart, c
   const { vault, enterprise, key, sizeBand, state } = withoutReservation(draft, task, part, 'refused');
   afterAnswer(draft, withPart(task, part, { vault, enterprise, key, sizeBand, state, refusal: REFUSAL }), ctx);
 };
+/**
+ * Drops a Vault that has not released its output, and rejects the task if too few Vaults remain. If
+ * no other output is awaited, `fixSurvivors` settles the task's `survivors`: the Vaults whose
+ * output enters the aggregate.
+ */
 const dropAfterDispatch = (draft: Draft, task: DispatchedTask, part: VaultPart, ctx: RuleContext): void => {
   const next = withPart(task, part, { ...withoutReservation(draft, task, part, 'late'), refusal: REFUSAL });
   const possible = next.parts.filter((p) => isReleased(p) || isUnreleased(p)).length;

@@ -1,10 +1,13 @@
 /**
- * The bounds above which an approval lets people be counted (ADR 0119). Counts above 1233.5 and
- * 1234.5 would tell how many people have exactly 1234, so a submitter can't choose them freely.
+ * The grid of contribution bounds that a task may use under an owner's approval (ADR 0119).
+ *
+ * A task can count the people whose contribution exceeds a bound. Counts for the bounds 1233.5 and
+ * 1234.5 would tell how many people have exactly 1234, so a submitter can't choose bounds freely.
+ * The grid consists mainly of fractional powers of two and of round decimal numbers.
  */
 import type { Contribution } from '../../sql/plan.ts';
 
-/** Searches use every second step, which leaves them room for finer bins. */
+/** A client's search for a bound uses every second step, which leaves it room for finer bins. */
 export const STEPS_PER_DOUBLING = 4;
 
 /** The fractional powers of two reach from 2^-20 to below 2^60. */
@@ -40,7 +43,8 @@ export const isWrittenFor = (bound: number, exact: number): boolean => {
 export const boundOnGrid = (bound: number, { fn }: Contribution, cells: number): number => {
   if (fn !== 'sum' && bound < 1) return 1;
   const nextStep = GRID.find((step) => step >= bound || isWrittenFor(bound, step)) ?? bound;
-  // A count of people has its greatest norm for a person in all cells. It is on the grid too.
+  // In a count of people, the greatest norm is that of a person with a 1 in every cell. This norm
+  // is allowed as a bound too.
   const greatestNorm = fn === 'people' ? Math.sqrt(cells) : Infinity;
   return Math.max(bound, Math.min(nextStep, greatestNorm));
 };
@@ -53,7 +57,7 @@ const toSignificantDigits = (value: number, digits: number): number => Number(va
 
 /** Rounding to so many digits removes the floating-point error of a division. */
 const RELIABLE_DIGITS = 12;
-/** Edges may be multiples of a power of ten that fits at least so often into the bins' width. */
+/** An edge may be a multiple of the largest power of ten that fits this often into `width`. */
 const MIN_STEPS_IN_WIDTH = 128;
 
 /** Whether the planner might end a percentile's bin here, where all bins together span `width`. */

@@ -7,6 +7,10 @@
  *     └──one waits: the lock is freed ──enough are willing──> admitted again ──> resolved
  *
  * The task is rejected when too many have refused, or at its deadline.
+ *
+ * A held task's `parts` are the Vaults with such a rule that have not answered `willing` yet, and
+ * `hold.needed` says how many of them the quorum still needs. A Vault answers `waiting` while its
+ * owners decide. The task's lock is the amount of the submitter's escrow that is set aside for it.
  */
 import type { VaultAnswer } from '../../log/commands.ts';
 import { MAX_WAIT_DAYS } from '../../resources/vault-rules.ts';
@@ -22,7 +26,7 @@ import { enqueue } from '../common/queue.ts';
 import { has } from '../common/versions.ts';
 import { endTask } from '../execution/ending.ts';
 
-/** A held task is one leaf, which each answer writes again. */
+/** A held task is stored in one leaf of the state, which is rewritten for each Vault's answer. */
 const MAX_HELD_PARTS = 64;
 const MAX_WAIT_MS = MAX_WAIT_DAYS * 86_400_000;
 

@@ -1,14 +1,18 @@
 /**
- * Reduces a plan to what it asks, so that an approval outlasts the planner's habits (ADR 0119).
+ * Reduces a plan to a normal form that holds only what the plan asks. An owner's approval thus
+ * stays valid when a later planner writes the same statement differently (ADR 0119).
  *
- * Each relation and each value gets a digest of its meaning. Generated names, projections, the
- * order of relations, and the order and nesting of conditions do not enter it. Neither do cells,
- * bounds and a parameter's constants, which `template.ts` compares.
+ * Each relation and each value becomes a term, which has a digest of its meaning. Generated names,
+ * projections, the order of relations, and the order and nesting of conditions do not enter the
+ * digest. Neither do cells, bounds and a parameter's constants, which `template.ts` compares.
  *
  * Two terms must be equal only if they mean the same. So a field that is unknown here enters the
  * digest as it is. Clients of every release look for these digests in a Vault's note on its rule.
  *
- * This file reduces the statements. It builds on `normal-relations.ts` and `normal-values.ts`.
+ * This file reduces the statements. It builds on `normal-relations.ts` and `normal-values.ts`. In a
+ * statement, a sum's `of` is one person's contribution, and `length` is the bound on its L2 norm.
+ * `scaledDown` counts the people who exceed a bound. A statement of kind `lengths` has histograms
+ * of those norms in place of sums.
  */
 import type { SignedPlan } from '../../sql/encoding.ts';
 import { isJoin } from '../../sql/join/plan.ts';
@@ -23,7 +27,7 @@ import { byText, sorted, termOf, type Term } from './term.ts';
 
 export interface ReleasedSum extends Pick<Sum, 'of' | 'sharedFactor'> {
   readonly term: Term;
-  /** Its value, or the two that this is the product of. */
+  /** The summed value, or its two factors if it is a product. */
   readonly factors: readonly Term[];
   /** The edges of a percentile's bins. */
   readonly bins: readonly string[];
@@ -44,10 +48,14 @@ export interface Release {
   readonly dimensions: readonly ReleasedDimension[];
   readonly cells: number;
   readonly sums: readonly ReleasedSum[];
+  /** The rows whose people the statement's `clipped` counts, if the statement has that count. */
   readonly clipped?: Term | undefined;
 }
 
-/** A Task is allowed if each of its pieces fits some approval. */
+/**
+ * The unit that an approval covers, such as a column that is read or a statement of sums. A Task is
+ * allowed if each of its pieces fits some approval.
+ */
 export interface Piece {
   readonly parts: readonly Term[];
   readonly release?: Release;
@@ -81,7 +89,8 @@ interface FoundKeys {
 
 const OTHER_KEYS = '(other)';
 /**
- * `losses` is left out on purpose. It enters the digest, so an approval without it permits none.
+ * The fields of a statement that this file handles by name. Any other field enters the digest as it
+ * is. `losses` is left out on purpose, so that an approval without `losses` permits none.
  */
 const STATEMENT_FIELDS = new Set(['kind', 'input', 'dimensions', 'sums', 'scaledDown', 'clipped', 'histograms']);
 
@@ -127,8 +136,8 @@ const foundKeysOf = (dimension: Expression, { rows, values }: Scope): FoundKeys 
 };
 
 /**
- * Found keys are no part of a dimension's cells. If one of them has no cell of its own, a digest of
- * all keys and cells stands for the cells.
+ * Returns a dimension's cells without the found keys, which may differ from task to task. If a key
+ * has no cell of its own, the result is instead a single digest of all keys and cells.
  */
 const cellsBesideKeys = (cells: readonly Constant[], keys: readonly Constant[]): Set<Constant> => {
   const remaining = new Set(cells);
@@ -189,7 +198,11 @@ const reduceSum = (
   counted: countedBounds.map(Number),
 });
 
-/** A person above one bound is clipped in all sums that share its factor, and counted for those. */
+/**
+ * Reduces a statement's sums, and notes for each the bounds above which people are counted. Sums
+ * with the same `sharedFactor` are clipped together. So a count of the people clipped in one of
+ * them applies to the bounds of all of them.
+ */
 const reduceSums = (statement: Statement, scope: Scope): ReleasedSum[] => {
   if (statement.kind === 'lengths')
     return statement.histograms.map(({ edges, ...sum }) => reduceSum(sum, edges, scope));
@@ -277,8 +290,8 @@ const scopeAt = (index: number, relations: readonly Rows[], values: ValueReducer
 };
 
 /**
- * Returns what the plan reads and releases. Number and order of the pieces follow from it alone.
- * `use` is the section of the spec that takes a plan's rows.
+ * Returns what the plan reads and releases. The number and order of the pieces depend only on the
+ * plan. `use` is the section of the spec that takes a plan's rows, such as `audience`.
  */
 export const normalFormOf = (plan: SignedPlan, isParameter: IsParameter, use?: unknown): NormalForm => {
   const values = new ValueReducer(isParameter);

@@ -4,6 +4,10 @@
  * operator is a new source, whose digest covers its inputs.
  *
  * A field that is set to `undefined` here is left out of the digest.
+ *
+ * A term's `selecting` lists the children whose conditions select its rows, as opposed to excluding
+ * rows. `template.ts` decides by this which constants a task may change. In a federated join, a
+ * "carry" is a partial aggregate that one side sends to the joiner.
  */
 import type { JoinerRelation, JoinPlan, SidePlan } from '../../sql/join/plan.ts';
 import { tablesIn, type Scanning } from '../../sql/plan-tables.ts';
@@ -17,7 +21,10 @@ type RelationOf<Op extends AnyRelation['op']> = Extract<AnyRelation, { op: Op }>
 type Operator = Exclude<AnyRelation, { op: 'scan' | 'anybody' | 'carried' }>;
 type ColumnEntry = readonly [name: string, value: Term];
 
-/** A term for a source of rows. A value does not count as reading the source's columns. */
+/**
+ * Returns a term for a source of rows. Its `reads` is empty, so that a value from this source does
+ * not count as reading every column that the source's definition reads.
+ */
 export const sourceOf = (...content: unknown[]): Term => termOf(...content).with({ reads: [] });
 export const termOfRows = ({ source, conditions }: Rows): Term => sourceOf(source, sorted(conditions));
 
@@ -53,7 +60,10 @@ const carriedRows = (relation: RelationOf<'carried'>, carriesBySide: readonly Ro
   ]);
 };
 
-/** Any carried group gives a person a row in `anybody`, even a group that nothing else reads. */
+/**
+ * Reduces `anybody`, the relation with one row for each person. Its digest covers all carries,
+ * because any carried group gives a person that row, even a group that nothing else reads.
+ */
 const anybodyRows = (relation: RelationOf<'anybody'>, carriesBySide: readonly Rows[][]): Rows => {
   const carries = sorted(carriesBySide.flat().map(termOfRows));
   return rowsOf(termOf(relation, carries).with({ selecting: [] }), []);

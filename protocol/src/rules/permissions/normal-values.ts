@@ -2,6 +2,10 @@
  * Reduces a plan's expressions to terms of its normal form (`normal-form.ts`). For example, `x > 5`
  * and `5 < x` give the same term. If `x` is a parameter of the approval, a hole stands in the place
  * of the 5, so `x > 7` has that digest too.
+ *
+ * The reducer also records whether a condition selects rows (`x = 5`) or excludes them
+ * (`NOT x = 5`), in a term's `selecting`. `template.ts` uses this to keep an approved exclusion
+ * from being changed through a parameter.
  */
 import { MIRRORED, type Constant, type Expression } from '../../sql/plan-expressions.ts';
 import { isTime } from '../../sql/types.ts';
@@ -28,7 +32,10 @@ export const conjuncts = (condition: Term): readonly Term[] => condition.all ?? 
 
 const isInequality = (op: string): boolean => op in MIRRORED;
 
-/** Whether the branch of a CASE gives nothing, or a constant where the last result is computed. */
+/**
+ * Whether a branch of a CASE hides the rows that it matches. It does if its result is NULL, false
+ * or 0, or is any constant while the CASE's last result is computed.
+ */
 const hidesRows = (result: Expression | undefined, lastResult: Expression | undefined): boolean => {
   if (result?.op !== 'constant') return false;
   return [null, false, '0'].includes(result.value) || lastResult?.op !== 'constant';
@@ -105,7 +112,8 @@ export class ValueReducer {
     const term = canonicalCall(call, operands);
     if (COMPARISONS.has(op)) this.compared.push(term.reads);
 
-    // This is how a left product keeps its rows, with or without a pair.
+    // A many-to-many left join keeps its rows, matched or not, by an OR over its `paired` marker.
+    // Such a condition selects nothing.
     const keepsAllRows = op === 'or' && values.flatMap(conjuncts).some(({ isPaired }) => isPaired);
     if (keepsAllRows) return term.with({ selecting: [] });
     const selecting = operands.filter((operand, i) => {
@@ -128,7 +136,7 @@ export class ValueReducer {
     });
   }
 
-  /** The placeholder for constants that a parameter's column is compared with, if it is one. */
+  /** Returns a hole for `constants` if the term is a parameter's column, or else undefined. */
   #hole({ column }: Term, op: string, constants: readonly Constant[]): Term | undefined {
     if (column === undefined || !this.#isParameter(column)) return undefined;
     this.compared.push([column]);

@@ -23,7 +23,7 @@ import { termOf } from './term.ts';
 
 const parameters = z.array(Parameter).max(16);
 
-/** A Vault's answer must be one printable line, and it holds the reason. */
+/** The owners' reason goes into the Vault's answer, which must be one printable line. */
 const reason = z
   .string()
   .min(1)
@@ -65,7 +65,9 @@ export const StatementRequest = z.object({
   entry: z.object({ name: z.string(), version: z.string() }).optional(),
   class: z.enum(taskClasses),
   usage: z.enum(usages),
-  /** It is only the submitter's claim, unless an owner's planner made `sqlPlan` from it. */
+  /**
+   * The SQL text is only the submitter's claim, unless an owner's planner made `sqlPlan` from it.
+   */
   sql: sql.optional(),
   isTextChecked: z.boolean().optional(),
   sqlPlan: sqlPlan.optional(),
@@ -85,7 +87,10 @@ export const StatementRequest = z.object({
 });
 export type StatementRequest = z.infer<typeof StatementRequest>;
 
-/** The Vault checks it once, and does not store it. Plugins up to release 7 send none. */
+/**
+ * The digests of the tables that the owner planned with. The Vault checks them once, and does not
+ * store them. Plugins up to release 7 send none.
+ */
 const catalogue = CataloguePin.optional();
 /** A text, and the plan that the owner's own planner made of it. */
 const planned = z.object({ sql, sqlPlan, catalogue });
@@ -129,7 +134,10 @@ export const questionOf = (spec: TaskSpec, vault: string): Question => ({
 
 type Approved = Pick<StatementRequest, 'sqlPlan' | 'terms' | 'parameters' | 'isTextChecked'>;
 
-/** Undefined for a Task without a plan, whose terms have no holes. Throws PlanError. */
+/**
+ * Returns the statement's template: its plan, with holes for the parameters' constants. A Task
+ * without a plan has no template, and its terms must match exactly. Throws PlanError.
+ */
 export const templateOf = ({ sqlPlan: plan, terms = '{}', ...approved }: Approved): Template | undefined =>
   plan === undefined
     ? undefined
@@ -172,7 +180,10 @@ export const parameterProblem = (request: Question & Approved): string | undefin
   return `the statement compares ${idle.column} with no constant. ${instead}`;
 };
 
-/** A request with its parts, or with the first digits of each. */
+/**
+ * The fields of a request that a question is compared with. `parts` holds the digests from
+ * `partsOf`, or only the first digits of each.
+ */
 export const Pattern = StatementRequest.pick({
   state: true,
   deadline: true,
@@ -227,8 +238,9 @@ const candidatePieces = (
 };
 
 /**
- * Whether each piece of the question fits some pattern. So one report can hold several of them.
- * The ranges that `tables` declare are allowed as bounds.
+ * Whether each piece of the question fits some pattern. Different pieces may fit different
+ * patterns, so one report can combine several approved statements. The ranges that `tables` declare
+ * are allowed as bounds.
  */
 export const isCovered = (
   question: Question,
@@ -279,12 +291,12 @@ export const standingOf = (
   return declined ? { state: 'declined', reason: declined.reason ?? '' } : { state: 'new' };
 };
 
-/** A Vault seals this to the submitter whom it is about. */
+/** A Vault's note to one submitter on that submitter's rule and requests. It is sent encrypted. */
 export const RuleNote = z.object({
   rule: SubmitterRule.omit({ actor: true }),
   /** Absent if none applies to this submitter, and in the notes of Vaults up to release 6. */
   quotas: z.array(Quota.omit({ actor: true })).optional(),
-  /** The newest, as far as they fit. `title` is the beginning of an approved text. */
+  /** The newest requests, as many as fit. `title` is the beginning of an approved text. */
   statements: z.array(Pattern.extend({ title: z.string().optional() })),
 });
 export type RuleNote = z.infer<typeof RuleNote>;

@@ -54,6 +54,7 @@ export const ruleRefusal = (rule: RuleTerms, use: RuledUse): RuleRefusal | undef
     const columns = [first, ...others.filter((read) => read.table === first.table)].map(({ column }) => column);
     return forbids(`${columns.slice(0, MAX_NAMED).join(', ').slice(0, 300)} of ${first.table}`);
   }
-  // A Vault does not know from which columns an earlier task computed them.
+  // Kept features are values that an earlier task left in the Vault. The Vault does not know from
+  // which columns they were computed, so it can't check them against a list of tables.
   return rule.tables && use.readsKeptFeatures ? forbids('kept features, because it lists tables') : undefined;
 };

@@ -10,6 +10,9 @@
  * For example, with `region` as a parameter, an approved sum WHERE region = 'north' also covers
  * that sum WHERE region = 'south'. A value follows a parameter if it reads the parameter's column,
  * or a column that is compared with it.
+ *
+ * A task can count the people who exceed a sum's bound. A sum's `counted` lists such bounds, and
+ * "the grid" is the set of bounds that are always allowed for this (`bound-grid.ts`).
  */
 import type { SignedPlan } from '../../sql/encoding.ts';
 import { isJoin } from '../../sql/join/plan.ts';
@@ -34,8 +37,9 @@ const keyOf = (comparison: Comparison): string => JSON.stringify(comparison);
 const comparisonsIn = (terms: readonly Term[]): Comparison[] => terms.flatMap(({ comparison }) => comparison ?? []);
 
 /**
- * The keys of the comparisons that only exclude rows from this output. A span of time is none of
- * them, because it moves with the report's date, even in NOT EXISTS.
+ * Returns the keys of the comparisons that only exclude rows from this output. A comparison that is
+ * marked as bounding a span of time (`isPeriod`) does not count as an exclusion, even in NOT
+ * EXISTS, because the span moves with the report's date.
  */
 const exclusionsIn = (output: Term): string[] => {
   const terms = termsUnder([output]);
@@ -58,10 +62,11 @@ const classifyComparisons = (outputs: readonly Term[]): { open: Comparison[]; fi
   return { open: comparisons.filter((one) => !fixed.includes(one)), fixed };
 };
 
+/** Whether the two sums are clipped together, by the same factor for each person. */
 const sharesFactor = (one: ReleasedSum, other: ReleasedSum): boolean =>
   one.sharedFactor !== undefined && one.sharedFactor === other.sharedFactor;
 
-/** The bounds off the grid above which people are counted. */
+/** Returns the sum's counted bounds that are not on the grid. */
 export const oddBounds = ({ of, counted }: ReleasedSum, { cells }: Release): number[] =>
   counted.filter((bound) => !isWrittenFor(bound, boundOnGrid(bound, of, cells)));
 
@@ -119,7 +124,7 @@ export class Template {
     );
   }
 
-  /** Whether the parameters allow the constants that one of its own pieces has. */
+  /** Whether the constants in a piece of this template lie within the parameters' limits. */
   isWithinLimits({ parts }: Piece): boolean {
     return comparisonsIn(termsUnder(parts)).every((one) => this.#allowsComparison(one, one));
   }
@@ -181,7 +186,7 @@ export class Template {
     return bins.every((edge) => approved.bins.includes(edge) || isRoundEdge(Number(edge), width));
   }
 
-  /** The most that one row adds by the declared ranges. It is not a number if one is missing. */
+  /** Returns the most that one row adds by the declared ranges, or NaN if a range is missing. */
   #maxPerRow({ factors }: ReleasedSum, tables: readonly Table[]): number {
     const columns = tables.filter(({ name }) => this.#tables.includes(name)).flatMap((table) => table.columns);
     const ranges = factors.map(({ column }) => columns.find(({ name }) => name === column)?.range);
@@ -222,11 +227,12 @@ export class Template {
   }
 
   /**
-   * Whether sums are clipped together only where the approval has them so. A sum that is clipped
-   * with another shows its value among the people who add little to that.
+   * Whether the asked sums are clipped together only where the approved sums are. If sum A is
+   * clipped with sum B, it reveals the value of A among the people who add little to B.
    */
   #allowsSharedClipping(approved: Release, matches: readonly MatchedSum[]): boolean {
-    // In two cells a count of people is never clipped, so such a plan does not say how it would be.
+    // A count of people over at most two cells is never clipped. So the approved plan does not say
+    // how the count is clipped when a parameter gives it more cells.
     const isUnstated = ({ of }: ReleasedSum): boolean =>
       of.fn === 'people' && approved.cells <= 2 && approved.dimensions.some(({ term }) => this.#followsParameter(term));
     for (const one of matches) {

@@ -29,19 +29,19 @@ export class Term {
   /** The digest in hex, or "parameter" for a hole. */
   id: string;
   readonly children: Term[] = [];
-  /** The children whose conditions select rows for this term. The others' exclude rows. */
+  /** The children whose conditions select rows. Conditions in the other children exclude rows. */
   selecting: readonly Term[] = this.children;
   /** Set on a hole, which is the placeholder for a parameter's constants. */
   comparison?: Comparison;
   /** Whether the comparison begins or ends a span of time. */
   isPeriod?: boolean;
-  /** Whether it is the marker of a left product. */
+  /** Whether the term is the `paired` column of a many-to-many left join (`product` in a plan). */
   isPaired?: boolean;
-  /** The table's column whose values it has. */
+  /** The name of a table's column, if the term has that column's values unchanged. */
   column?: string | undefined;
   /** The tables' columns that it is computed from. */
   reads: readonly string[];
-  /** The conditions that it is the conjunction of. */
+  /** For an AND, all its conditions, with nested ANDs flattened. */
   all?: readonly Term[];
 
   constructor(content: readonly unknown[]) {

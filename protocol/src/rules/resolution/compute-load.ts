@@ -92,7 +92,10 @@ export const withPriceFactor = (plan: Plan): Plan => {
   return priceFactor > 1 ? { ...plan, priceFactor } : plan;
 };
 
-/** Adds what the masters add to a resolved plan, so that it can be compared with theirs. */
+/**
+ * Adds the price factor, the record cap and shared noise to a locally resolved plan, wherever the
+ * masters' `certified` plan has them. The two plans can then be compared.
+ */
 export const asCertified = (plan: Plan, certified: Plan | undefined): Plan => {
   const priced = certified?.priceFactor ? withPriceFactor(plan) : plan;
   const capped = certified?.recordCap ? withRecordCap(priced) : priced;

@@ -37,7 +37,11 @@ const maxRowNorm = (program: PlanProgram): number => {
 /** "0.25" becomes 250,000. */
 const millionthsOf = (fraction: string): number => Number(fraction.slice('0.'.length).padEnd(6, '0'));
 
-/** Selects by a least chance, by the best part, or by both. With neither, a 1 or more selects. */
+/**
+ * Says which subjects an audience selects: those whose score means a probability of at least
+ * `chance`, the fraction `best` with the highest scores, or those who meet both conditions. With
+ * neither option, a score of 1 or more selects a subject.
+ */
 const audienceOutput = ({ best, chance }: NonNullable<Compute['output']['audience']>): PlanOutput => {
   if (best === undefined) return { kind: 'audience', atLeast: chance === undefined ? 1 : scoreOfProbability(chance) };
   const bestPerMillion = millionthsOf(best);
@@ -127,8 +131,8 @@ export const resolveCompute = (
 };
 
 /**
- * Resolves an audience whose people come from SQL. The row's one column is the score by which the
- * best are chosen. Without `best`, 1 selects.
+ * Resolves an audience whose people come from SQL. Each person's row has one column, the score by
+ * which `audienceOutput` selects.
  */
 export const resolveAudience = (
   terms: TaskTerms,

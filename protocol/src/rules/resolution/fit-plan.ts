@@ -5,6 +5,9 @@
  *   survival                the time, any group's index, the event, 1 if none is NULL
  *   cox                     the features, the time, the event, 1 if none is NULL
  *   poisson                 the features, any exposure time, the count, 1 if none is NULL
+ *
+ * A row holds integers from 0 to each feature's `most`. A numeric column's range, `low` to `high`,
+ * is scaled to 0 to `RANGE_PARTS`. An indicator is 1 if a listed column has a given value.
  */
 import {
   MAX_CURVES,
@@ -23,7 +26,9 @@ import { invalid, resolved, type Resolved } from './outcome.ts';
 type Option = Exclude<keyof FitSpec, 'kind' | 'columns'>;
 interface KindRules {
   readonly trains: PlanTraining['kind'];
+  /** The required options. */
   readonly needs: readonly Option[];
+  /** The further options that are allowed. */
   readonly takes: readonly Option[];
   readonly usualRounds: number;
 }
@@ -86,7 +91,10 @@ const columnFeatures = ({ name, values, vaults: valuesAreVaults }: FitColumn): P
   return values.slice(1).map((value) => (valuesAreVaults ? { ...feature(name, 1), vault: value } : feature(name, 1)));
 };
 
-/** Returns undefined if the column is no time, or has too many steps. */
+/**
+ * Returns the feature of a time column, or undefined if the column is no time or has too many
+ * steps. A row holds a time of t steps as 1 + t * `STEP_PARTS`, and a negative time as 0.
+ */
 const timeFeature = (column: FitColumn): PlanFeature | undefined => {
   const steps = stepsOf(column);
   return steps >= 1 && steps <= MAX_TIME_STEPS ? feature(column.name, 1 + steps * STEP_PARTS) : undefined;
@@ -115,8 +123,8 @@ const featuresOf = (kind: FitSpec['kind'], inputs: readonly FitColumn[]): PlanFe
 };
 
 /**
- * Returns the label, or undefined if this kind of fit can't predict the column. A row holds a whole
- * count as it is, so that the rounds know the size of one event.
+ * Returns the label, or undefined if this kind of fit can't predict the column. A Poisson fit's
+ * count of whole numbers is not scaled, so that the training knows that one event is 1.
  */
 const labelOf = ({ kind }: FitSpec, column: FitColumn): PlanFeature | undefined => {
   const [label, ...more] = columnFeatures(column);
@@ -178,7 +186,10 @@ const weightedTerms = (
   return isBinary ? { hasTime, products, risksOf: featureIndexes(features, risks)[0]! } : undefined;
 };
 
-/** Revision 2 also names the row's value for a label of 0, if the label can be negative. */
+/**
+ * Returns the fields of a weighted fit's revision 2. If the label can be negative, `labelZero` is
+ * the scaled value that stands for 0: half of `RANGE_PARTS` for a label from -5 to 5.
+ */
 const revisionFields = ({ revision }: FitSpec, { low, high }: FitColumn): { revision?: 2; labelZero?: number } => {
   if (revision === undefined) return {};
   const labelZero = Math.round((-Number(low) * RANGE_PARTS) / (Number(high) - Number(low)));

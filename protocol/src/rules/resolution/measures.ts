@@ -30,7 +30,8 @@ const rankOf = (text: string): { numerator: number; denominator: number } => {
 export const measureOf = ({ attribute, canonical, crosses }: Derived, asked: Measure): Resolved<PlanMeasure> => {
   if (!attribute) return refused(notMeasurable(canonical.name, 'the catalogue declares no bounds of a number for it'));
   const { name, derivation, measure: bounds } = attribute;
-  // The value is repeated on each of the subject's records, so a total would count it many times.
+  // With `crosses`, the value comes from another domain and is repeated on each of the subject's
+  // records. A total would count it many times.
   if (crosses)
     return refused(notMeasurable(name, `its values are of domain ${canonical.domain}; ask that domain for its totals`));
   if (derivation.kind !== 'aggregate' || derivation.unit !== 'number' || canonical.type !== 'integer' || !bounds)

@@ -61,7 +61,9 @@ const planForVaults = (plan: Plan, task: TaskRecord, asked: readonly VaultRecord
   return withSharedNoise(plan, sharedNoiseOf(plan, asking, policy, ctx.state.must('meta').protocolVersion));
 };
 
-/** Adds the submitter's enterprise to the record, because Vaults and `verify` see only that. */
+/**
+ * Adds the submitter's enterprise to the task's record, which is all that Vaults and `verify` see.
+ */
 const withAffiliation = (draft: Draft, task: TaskRecord): TaskRecord => {
   const affiliation = has(draft, 'submittersSide') ? draft.get('actor', task.spec.submitter)?.affiliation : undefined;
   return affiliation === undefined ? task : { ...task, affiliation };
@@ -181,6 +183,8 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
   }
   // A task that is held for its Vaults' owners is resolved again later.
   const { selection, price } = prepared.value;
+  // `selection.part` is the budget that a subject may spend in each Vault. It is unrelated to a
+  // `VaultPart`, which is one Vault's entry in the task's record.
   const held = heldTask(draft, stored, selection.vaults.map(askedPart), { price, vaultPart: selection.part });
   if (held) saveTask(draft, held);
   else start(draft, prepared.value, ctx);

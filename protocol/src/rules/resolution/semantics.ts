@@ -89,7 +89,11 @@ const findInCatalogue = (
   return canonical ? resolved({ attribute, canonical }) : refused({ code: 'UnknownAttribute', attribute: source });
 };
 
-/** Only the source may be in another domain, and only in the approved one (rule S4). */
+/**
+ * Whether the attribute may read a source in another domain (rule S4). The crossing must be
+ * approved for that domain, and the attribute itself must be in `lineage`, which lists the queried
+ * domain and its parents.
+ */
 const mayCrossDomains = (
   attribute: QueryAttribute | undefined,
   lineage: readonly string[],

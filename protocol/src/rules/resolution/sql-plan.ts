@@ -29,9 +29,9 @@ import { checkFunctionVersions } from '../../sql/check-version.ts';
 /** A result's ConfigMap holds the task's record in hex, and a proof for each suppressed number. */
 const MAX_RESULT_BYTES = 850 * 1024;
 const BYTES_PER_NUMBER = 72;
-/** A Vault joins each of them to all rows of the table before any slice runs. */
+/** A Vault joins each linked column to all rows of the table before any slice runs. */
 const MAX_LINKED_COLUMNS = 64;
-/** SQL has conditions and cells of its own. */
+/** Neutral values for the outer plan's conditions and grouping, since the SQL plan has its own. */
 const ONE_CELL = { where: [], group: ALL, cellsPerSubject: 1 };
 
 const checkProofSize = (terms: object, plan: object, numbers: number): void => {

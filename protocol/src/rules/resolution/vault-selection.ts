@@ -39,7 +39,7 @@ interface SelectionCriteria {
   readonly quorum: number;
 }
 
-/** A choice can name a thousand Vaults, and a message is short. */
+/** A message quotes only this many characters of a choice, which can name a thousand Vaults. */
 const MAX_QUOTED = 300;
 
 /**
@@ -118,8 +118,9 @@ const dropped = (
 };
 
 /**
- * Returns the Vaults that a complete result covers. `before` are those of a training's last round,
- * so its choice is made once. Budgets don't enter a choice, so that it is the same from day to day.
+ * Applies the submitter's choice of Vaults, and returns those that a complete result covers. For a
+ * round of a training, `before` lists the Vaults that are still in the training, so that the choice
+ * is made only once. Budgets don't affect the choice, so that it is the same from day to day.
  */
 const chosenAmong = (
   state: ReadableState,
@@ -138,7 +139,8 @@ const chosenAmong = (
       vault.actors.includes(submitter) &&
       isActiveEnterprise(state, vault.enterprise, wanted.policy),
   );
-  // With too few, the filters below name the reason.
+  // If too few are able, the choice is among all matching Vaults, so that a later filter can name
+  // the reason for the rejection.
   return largestVaults(coordination.vaults, able.length < coordination.quorum ? matching : able);
 };
 

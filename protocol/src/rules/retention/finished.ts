@@ -5,6 +5,9 @@
  * - task/<uid>, with its envelope and, if it is wide, its pieces
  * - settlement/<name>, with the batch or the leaf that went to the chain
  * - pot/<epoch>/<vault>
+ *
+ * A wide task asks so many Vaults that its record is stored in several pieces. A pot holds the
+ * dividends that one Vault's subjects earned in an epoch.
  */
 import { instantMs } from '../../core/dates.ts';
 import { leafKinds } from '../../core/leaf-kinds.ts';
@@ -90,8 +93,8 @@ const isNeededByTraining = ({ uid, spec, training }: TaskRecord, state: State): 
     : state.get('task', spec.round?.of)?.training?.rounds.some((round) => round.uid === uid) === true;
 
 /**
- * The uids of the tasks that a batch settles. An installment names no task. It belongs to the task
- * of the first later batch that names one.
+ * Returns the uids of the tasks that a batch settles. A task with too many transfers for one batch
+ * is paid in several consecutive batches, its installments. Only the last of them names the task.
  */
 const tasksOfBatch = (state: State, name: string): readonly string[] => {
   const batch = state.get('settlement', name);

@@ -1,8 +1,15 @@
 /**
- * Tracks the leaves with which masters promise payments from the chain's pots, and what they have
- * read back (rules K6, K7, G3, N3). Each leaf is created once, is numbered within its kind, and has
- * landed when a reading of the chain says so. Masters never promise more than they have read to be
- * there.
+ * Tracks the payments that the masters order on the chain, and the chain's state as they last read
+ * it (rules K6, K7, G3, N3).
+ *
+ * Each order is a leaf of the masters' certified state, such as `dividends/7`. A leaf is created
+ * once and is numbered within its kind. It has "landed" once a reading of the chain reports it, and
+ * `landed[kind]` is the number up to which all leaves have. Masters never promise more than they
+ * have read to be in the chain's pots.
+ *
+ * In the chain's pot for dividends, `unpromised` is the amount that no published root of dividends
+ * covers, and `earmarked` is the amount owed to Vaults. The roots numbered from `rolledOver.from`
+ * to just below `rolledOver.to` have nothing left to claim.
  */
 import { MAX_TRANSFERS } from '../../economy/settlement.ts';
 import type { EconomyReading } from '../../log/commands.ts';

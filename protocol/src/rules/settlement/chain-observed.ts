@@ -106,6 +106,7 @@ const finalize = (draft: Draft, settled: Settled, ctx: RuleContext): void => {
   const record = draft.must('settlement', name);
   const { transaction: hash, version } = settled;
   draft.put('settlement', name, { ...record, transaction: { hash, version } });
+  // A batch's record is named by its bare number, which `String` gives.
   finalizeLeaves(draft, String, settled.batch, settled.batch);
   for (const uid of record.tasks) settleTask(draft, draft.must('task', uid), settled, ctx);
   for (const id of record.bonds ?? []) {

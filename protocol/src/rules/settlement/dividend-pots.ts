@@ -99,7 +99,11 @@ const closingFunds = (pots: readonly PotRecord[], surplus: bigint): ClosingFunds
   };
 };
 
-/** A pot pays for the quality rewards by its fees, and earns them by its points. */
+/**
+ * Sets each pot's `total`: its fees (`amount`), plus its share of the surplus, minus its levy for
+ * the quality rewards, plus its own reward. Surplus and levy are divided in proportion to the pots'
+ * fees, and rewards in proportion to their quality points.
+ */
 const withTotals = (pots: readonly PotRecord[], funds: ClosingFunds): PotRecord[] => {
   const { qualityFromSurplus, qualityFromFees, sharedSurplus } = funds;
   const surplusOf = divideAmong(sharedSurplus, pots, ({ amount }) => amount);
@@ -193,7 +197,8 @@ export const publishDividends: Rule<'vault.dividends'> = (draft, { statement, si
     const name = potName(paidEpoch, vault);
     draft.put('pot', name, { ...draft.must('pot', name), root, number });
   }
-  // The range of roots that have rolled over starts, empty, at the first root with that feature.
+  // `rolledOver` is the range of roots, by number, that have nothing left to claim. It starts as an
+  // empty range at the first root that is published with the feature `rollOvers`.
   if (has(draft, 'rollOvers') && !economyIn(draft).rolledOver)
     draft.put('economy', '', { ...economyIn(draft), rolledOver: { from: number, to: number } });
   return undefined;

@@ -34,8 +34,8 @@ export const recordWork = (
     draft.put('index', workersIndex(epoch), [...(draft.get('index', workersIndex(epoch)) ?? []), ...fresh]);
 };
 /**
- * The work of the enterprises that `isUnpaid` picks earns nothing, unless its epoch has closed and
- * paid already.
+ * Takes back the work that `recordWork` counted for this task, for the enterprises that `isUnpaid`
+ * selects. This has no effect if the task's epoch has already closed and paid.
  */
 export const forgetWork = (
   draft: Draft,

@@ -1,6 +1,9 @@
 /**
  * Collects a Vault's pots until its payout period closes (rule K6). The period's first pot keeps
  * the list, so an epoch writes two records for each Vault, however long the period is.
+ *
+ * A pot holds the dividends that a Vault's subjects earned in one epoch. A payout period is a run
+ * of epochs whose pots the Vault pays out together, under one Merkle root.
  */
 import { economyOf, payoutPeriodEnd } from '../../economy/parameters.ts';
 import type { PotRecord } from '../../log/state.ts';

@@ -61,7 +61,9 @@ export const settlementLeafOf = (task: TaskRecord): SettlementLeaf => {
 interface Entry {
   readonly task: TaskRecord;
   readonly settled: SettledTask;
+  /** The dividends for the subjects of each Vault that delivered. */
   readonly share: bigint;
+  /** The contribution credits that the Vaults' enterprises earn (`credits.ts`). */
   readonly earned: readonly Transfer[];
 }
 /**
@@ -111,7 +113,8 @@ interface DecidedBatches {
 }
 
 /**
- * Takes as many waiting tasks as fit into a batch. A task too wide for one is paid in installments.
+ * Takes as many waiting tasks as fit into a batch. If the first task alone needs too many
+ * transfers, it is paid in installments over several batches.
  */
 const takeTasks = (draft: Draft, number: bigint, epoch: number, maxTasks: number, ctx: RuleContext): DecidedBatches => {
   const candidates = entriesOf(draft, waitingTasks(draft, epoch, Math.min(maxTasks, BATCH_LIMITS.tasks)), ctx);
@@ -131,6 +134,10 @@ const takeTasks = (draft: Draft, number: bigint, epoch: number, maxTasks: number
   assignToBatch(draft, batches.at(-1)!.number, entries);
   return { batches, names: { tasks: entries.map(({ task }) => task.uid) } };
 };
+/**
+ * Builds a batch of the bonds that were forfeited in challenges. Each bond takes the form of a task
+ * whose charge goes to the treasury, with the challenge's id in the field `envelope`.
+ */
 const takeBonds = (draft: Draft, number: bigint, epoch: number): DecidedBatches => {
   const tasks = takeForfeits(draft);
   const bonds = tasks.map(({ leaf }) => leaf.envelope);

@@ -1,4 +1,10 @@
-/** Checks a line of a Vault's log against the masters' certificate, offline (ADR 0120). */
+/**
+ * Checks a line of a Vault's log against the masters' certificate, offline (ADR 0120).
+ *
+ * Each line is a `VaultUse`, which describes one task that asked the Vault. Its proof is the task's
+ * record, as a leaf of the state that the masters certified. The record of a task with many Vaults
+ * has further leaves, called pieces.
+ */
 import { committeeIn, leafFault, type CertifiedLeaf, type Committee } from '../../core/certificate.ts';
 import { fromHex, fromUtf8, hex, utf8 } from '../../core/encoding/bytes.ts';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.ts';
@@ -34,7 +40,7 @@ const decodeTaskProof = (proof: string): CertifiedLeaf => {
   };
 };
 
-/** The masters' record does not have these. The Vault's journal vouches for them. */
+/** The fields of a line that the masters' record lacks. The Vault's journal vouches for them. */
 const OWN_FIELDS: readonly string[] = ['reads', 'limit', 'computation', 'certified', 'difference'];
 
 /** The trusted values against which all lines of one Vault's log are checked. */
@@ -51,7 +57,8 @@ type UseCheck = (use: VaultUse, proof: string) => string | undefined;
 
 const signersOf = ({ certificate }: CertifiedLeaf, { genesis, committee }: Trust): Committee => {
   if (genesis.chain) return committee;
-  // A use has happened, even if a recovery from an old backup has since given up its block.
+  // Use the committee of the certificate's own generation. The use did happen, even if a recovery
+  // from an old backup has since discarded its block.
   return committeeIn(committee, certificate.head.generation) ?? committee;
 };
 

@@ -1,4 +1,8 @@
-/** A line of a Vault's log, and what the masters' record of a task says of it (C5, ADR 0120). */
+/**
+ * Defines a line of a Vault's log, which describes one task that asked the Vault (C5, ADR 0120).
+ * The Vault's "own line" comes from its journal. `certifiedUse` derives the same kind of line from
+ * the masters' record of the task, so that the two can be compared.
+ */
 import * as z from 'zod';
 import type { FeeShares } from '../../economy/settlement.ts';
 import type { Genesis } from '../../governance/genesis.ts';
@@ -56,7 +60,7 @@ export const VaultUse = z.object({
   task: z.string().optional(),
   class: z.string().optional(),
   round: z.int().optional(),
-  /** The submitter's claim. Only the plan runs (ADR 0105). */
+  /** The SQL text, which is only the submitter's claim. Only the plan runs (ADR 0105). */
   sql: z.string().optional(),
   sqlPlan: z.string().optional(),
   /** For a task that is no report, its terms as JSON, with a program's digest for its code. */
@@ -66,14 +70,18 @@ export const VaultUse = z.object({
   reason: z.string().optional(),
   /** In base units of SYM, once the line is final. */
   earnings: amount.optional(),
-  /** The Vault's own resolution gives the columns, and its budget for the usage in micro-rho. */
+  /** The columns that the task reads, as the Vault itself resolved them. */
   reads: z.array(z.object({ table: z.string(), column: z.string() })).optional(),
+  /** The Vault's budget for the usage, in micro-rho. */
   limit: amount.optional(),
   /** The digest of the task as the Vault checked it. Only the Vault's own line has one. */
   computation: z.string().optional(),
-  /** Honest masters have a time of their own, and may charge for a slice that read nothing. */
+  /**
+   * The masters' values for two fields that may differ from the Vault's without any fault. Masters
+   * record their own time, and may charge budget for a slice that read nothing.
+   */
   certified: z.object({ time: z.int().exactOptional(), microRho: amount.exactOptional() }).optional(),
-  /** The masters have contradicted the Vault's journal, first at that time. */
+  /** Set if the masters contradict the Vault's journal: when they first did, and their values. */
   difference: z.object({ time: z.int(), certified: CertifiedValues }).optional(),
 });
 export type VaultUse = z.infer<typeof VaultUse>;

@@ -1,7 +1,11 @@
 /**
- * The masters' tariff for a signed plan (rule K1, ADR 0100). It decides a price and a limit, and no
- * time or memory of a run. Its unit is a nanosecond of a general SQL engine, over a standard table
- * whose records fall into as many groups as they can.
+ * Computes the cost of a signed plan by the masters' tariff (rule K1, ADR 0100). The cost decides
+ * the plan's price and whether it is too expensive. It does not limit a run's time or memory.
+ *
+ * The tariff models a general SQL engine, "the database", which groups each person's rows and hands
+ * the groups out ("fetches" them). The unit is a nanosecond of that engine, over a standard table
+ * whose records fall into as many groups as they can. A `Frame` is a relation in this model, and a
+ * `Costed` is an expression with its cost per row.
  *
  * The tariff is a rule of the protocol. Another weight, or another order of its floating-point
  * sums, needs another version.
@@ -41,19 +45,19 @@ const BOOLEAN_VALUES = 3;
 interface Fetched {
   /** The index of a relation. */
   readonly input: number;
-  /** Without cells, the relation's rows are not grouped again. */
+  /** The expressions that each subject's rows are grouped by. If absent, rows are not grouped. */
   readonly cells?: readonly Expression[];
   /** The rows are grouped by these too, and each distinct value is counted. */
   readonly distinct?: readonly Expression[];
-  /** The cells in which these are counted. The others are a histogram's values. */
+  /** The statement's GROUP BY expressions among `cells`, within which `distinct` is counted. */
   readonly dimensions?: readonly Expression[];
-  /** The cells whose keys are searched for. A person counts once for each. */
+  /** The free texts among `cells` whose common values are sought. A person counts once per text. */
   readonly searched?: readonly Expression[];
   /** Columns of 64 bits at most. */
   readonly counts?: readonly Expression[];
   /** Columns of 128 bits. */
   readonly sums?: readonly Expression[];
-  /** The conditions of single columns. */
+  /** The FILTER conditions of single aggregates. */
   readonly filters?: readonly Expression[];
   /** The further cost of each row once it has left. */
   readonly perRow?: number;

@@ -1,4 +1,8 @@
-/** The tariff of a plan's expressions (cost.ts), and the attributes that decide their values. */
+/**
+ * Computes the cost of a plan's expressions, in the tariff's nanoseconds (cost.ts). It also tracks
+ * the attributes that decide each value, because their numbers of distinct values bound the number
+ * of groups in a GROUP BY.
+ */
 import { MAX_DAY, MIN_DAY } from '../constants.ts';
 import {
   FUNCTIONS,
@@ -21,7 +25,7 @@ export interface Costed {
   /** The cost of its last step, after those of `args`. */
   readonly cost: number;
   readonly args: readonly Costed[];
-  /** Together with the subject, they decide the value. */
+  /** The attributes that, together with the subject, decide the value. */
   readonly attributes: Attributes;
   /** Set for an attribute or a period of one. */
   readonly attribute?: string;
@@ -45,7 +49,7 @@ const asAttribute = (value: Costed, attribute: string, values: number): Costed =
   attributes: new Map([[attribute, values + 1]]),
 });
 
-/** To prepare a step has a fixed cost, and takes as long as to compute it for so many rows. */
+/** Preparing a step costs `PREPARING`, plus as much as computing it for `PREPARING_ROWS` rows. */
 const PREPARING = 60_000;
 const PREPARING_ROWS = 12_000;
 
@@ -70,12 +74,12 @@ export const scanned = (name: string): Costed => asAttribute(step(1, []), name, 
 const TO_DECIMAL = 50;
 /** A product of an integer and a decimal, of which one is a small constant. */
 const SCALING = 120;
-/** A look into a table, as by which two texts get the same codes. */
+/** One lookup in a table, for example to give two listed texts the same numeric codes. */
 const LOOKUP = 15;
 /** One halving in the search for a number. */
 const HALVING = 130;
 const numberSearchCost = (keys: number): number => HALVING * (2 + keys.toString(2).length);
-/** A longer list of IN is searched. */
+/** An IN list with more items is priced as a binary search, and not as one comparison per item. */
 const MAX_COMPARED_NUMBERS = 128;
 const PERIOD = 25;
 /** The calendar is slower for a computed date, which may lie in any century. */

@@ -1,4 +1,11 @@
-/** The tariff of a plan's relations (cost.ts): their most rows, and the tables that they need. */
+/**
+ * Computes the cost of a plan's relations, in the tariff's nanoseconds (cost.ts). Each relation
+ * becomes a `Frame`: its greatest number of rows, and the intermediate tables that it needs.
+ *
+ * A `Costed` is an expression with its cost per row. Its `attributes` map each attribute that
+ * decides its value to that attribute's number of distinct values, which bounds the number of
+ * groups. The type `open` means free text. A product is a join that multiplies a person's rows.
+ */
 import { attributesOf, computing, costed, scanned, step, type Attributes, type Costed } from './expression-cost.ts';
 import type { Expression } from '../plan-expressions.ts';
 import type { Aggregate, Relation } from '../plan.ts';
@@ -59,7 +66,7 @@ const STEP_COSTS = {
   readFlag: 1,
 };
 
-/** A grouping or a join. A statement pays once for each that it needs. */
+/** The intermediate table of a grouping or a join. A statement pays once for each that it needs. */
 interface Table {
   readonly cost: number;
   readonly inputs: readonly Table[];
@@ -125,9 +132,9 @@ export const regrouped = (input: Frame, keys: readonly Costed[], aggregates: num
 };
 
 /**
- * The cost of the sorts that distinct counts need. Groups are sorted to count a distinct value
- * once, unless that value and those `beside` it tell all of a subject's groups apart. `keys` are
- * what the rows are grouped by.
+ * Returns the cost of the sorts that distinct counts need. Each value of `distinct` is counted per
+ * subject and per combination of `beside`, over rows that are grouped by `keys`. If `keys` have any
+ * further attribute, a value can occur in several groups, and a sort is needed to count it once.
  */
 export const countingOnce = (
   { rows }: Frame,

@@ -1,4 +1,4 @@
-/** The tariff of steps over free text (cost.ts). */
+/** The costs of operations on free text, in the tariff's nanoseconds (cost.ts). */
 import { runsOf, type KeyBits } from '../key-search.ts';
 import { FUNCTIONS, type TextFunction } from '../functions.ts';
 import { floatingPlaces, patternParts, prefixOf } from '../free-text.ts';
@@ -12,9 +12,9 @@ export const TEXT_COSTS = {
   group: 700,
 };
 
-/** To pass one character on the way to a part of the text. */
+/** The cost of each character that `substring` skips or takes. */
 const CHARACTER = 6;
-/** For each `_` behind a `%`. */
+/** The cost of each `_` that comes after a `%` in a LIKE pattern. */
 const FLOATING_PLACE = 1000;
 
 /** The cost of finding a text among so many, by halving the list. */
@@ -36,10 +36,13 @@ export const textFunctionCost = (op: TextFunction, args: readonly Expression[]):
   return FUNCTIONS[op].cost + CHARACTER * passed;
 };
 
-/** For each text of a person: its fingerprint, and each byte that is fetched and added up. */
+/**
+ * The costs of a search for common texts (key-search.ts), for each text of a person: computing its
+ * fingerprint, and fetching and adding up each byte.
+ */
 const BITS = { fingerprint: 2500, byte: 70 };
 
 export const keyBitsCost = (of: KeyBits): number => BITS.fingerprint + BITS.byte * Math.max(...runsOf(of));
 
-/** To turn the totals of each byte into those of its bits. */
+/** The cost per output bit of such a search, for turning totals of bytes into totals of bits. */
 export const BIT_OUTPUT_COST = 5000;

@@ -1,6 +1,12 @@
 /**
  * Checks the plan of a join against its tables (rules S2, S8, B4, B7). Each side is checked as a
  * report is, and the cuts that it makes count together with those in the joiner.
+ *
+ * A side is the part of the plan that runs in the Vaults. Its `carries` are the partial aggregates
+ * that it sends to the joiner, the enclave that matches people across Vaults. A cut is a place
+ * where a condition divides an attribute's values, and a trace says how a value depends on an
+ * attribute. Cuts with the same origin must together keep the catalogue's granularity
+ * (granularity.ts).
  */
 import { NEWEST_PROTOCOL, versionHas } from '../../core/protocol-version.ts';
 import {
@@ -103,6 +109,10 @@ const tiesSides = (condition: Expression, left: Scope, right: Scope): boolean =>
   return [...tracedAttributes(condition, right)].some((attribute) => ofLeft.has(attribute));
 };
 
+/**
+ * Checks a join of two relations in the joiner. The right side's cuts get their own origins. They
+ * also count with the left side's if the condition may bring the same records together (`isTied`).
+ */
 const checkPair = (
   { on, order, matched }: Extract<JoinerRelation, { op: 'pair' }>,
   left: CheckedRelation,
@@ -212,7 +222,10 @@ const checkStatements = ({ statements }: JoinPlan, relations: readonly CheckedRe
   }
 };
 
-/** `anybody` tells whether a partial aggregate has a group, even if no statement reads it. */
+/**
+ * Checks the cuts of every partial aggregate if the plan uses `anybody`. This relation has a row
+ * for each person with any carried group, so it depends even on aggregates that no statement reads.
+ */
 const checkCutsOfAnybody = ({ sides, relations }: JoinPlan, checkedSides: readonly CheckedSide[]): void => {
   if (!relations.some(({ op }) => op === 'anybody')) return;
   for (const [side, { carries }] of sides.entries())

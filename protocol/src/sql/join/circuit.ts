@@ -4,6 +4,9 @@
  *
  * A relation becomes a fixed list of slots. A slot has the gates of one possible row's columns, and
  * a gate that tells whether the person has that row.
+ *
+ * A gate is named by its index in the builder `g`. `g.apply` combines two gates, `g.by` combines a
+ * gate with a fixed number, and `g.spend` counts work toward the builder's limit.
  */
 import { hex, utf8 } from '../../core/encoding/bytes.ts';
 import { sha3 } from '../../core/encoding/hash.ts';

@@ -5,7 +5,7 @@
 import { tooLarge, type PlanError } from '../problem.ts';
 
 export const MAX_GATES = 2 ** 17;
-/** Gates that fold away cost time too, and each master builds the circuit. */
+/** Limits the work of building a circuit, which each master does. Simplified gates count too. */
 const MAX_STEPS = 2 ** 19;
 
 /** `divide` rounds toward zero, and never meets a divisor of 0. `less` and `equal` give 0 or 1. */

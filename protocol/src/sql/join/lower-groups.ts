@@ -70,6 +70,8 @@ const distinctTerms = (
 /**
  * For each slot, the value that an aggregate takes from it, or NULL. For a distinct count, only one
  * slot of each group gives each value.
+ *
+ * These values are the aggregate's "terms". A term's gate `known` is 0 where it is NULL.
  */
 export const termsOf = (
   lowering: Lowering,

@@ -1,6 +1,10 @@
 /**
  * The joiner's operator `pair` as gates: a nested-loop join of one person's rows. A slot is a place
  * for a row, which may be absent. Flags, ranks and values here are indices of gates.
+ *
+ * A value (`Wires`) has two gates: `number`, and `known`, which is 0 for NULL.
+ * `g.select(flag, a, b)` gives a if the flag is 1, and else b. A pair of kind `first` is a left
+ * join that keeps only the first match in `order`.
  */
 import type { Gates } from './gates.ts';
 import {
@@ -30,6 +34,8 @@ const precedes = (g: Gates, order: Pair['order'], a: Columns, b: Columns): numbe
     const x = a.get(column)!;
     const y = b.get(column)!;
     const byNumber = descending ? g.apply('less', y.number, x.number) : g.apply('less', x.number, y.number);
+    // If just one value is NULL, x comes first by being NULL under NULLS FIRST, and by not being
+    // NULL under NULLS LAST.
     const byNull = nullsFirst ? y.known : x.known;
     const ifDifferent = g.select(g.and(x.known, y.known), byNumber, byNull);
     isBefore = g.select(areSame(g, x, y), isBefore, ifDifferent);

@@ -2,6 +2,10 @@
  * A statement as gates: one person's entry in each cell and bin of each of its vectors. Slots with
  * the same keys form a bundle, which is aggregated once. Each cell then adds up the bundles that
  * lie in it. All numbers here that stand for values are indices of gates.
+ *
+ * A slot is a place for one of the person's rows, which may be absent. Its term is the value that
+ * an aggregate takes from it. A value (`Wires`) has two gates: `number`, and `known`, which is 0
+ * for NULL.
  */
 import { DECIMAL_ONE, parseDecimal } from '../constants.ts';
 import type { Contribution, Dimension, Statement } from '../plan.ts';
@@ -49,7 +53,7 @@ const binned = (g: Gates, of: Contribution, terms: readonly Wires[]): readonly (
   const onlyInBin = (term: Wires, bin: number): Wires => {
     const isBelowStart = bin === 0 ? g.zero : g.apply('less', term.number, edges[bin - 1]!);
     const isBelowEnd = bin === edges.length ? g.one : g.apply('less', term.number, edges[bin]!);
-    // Among flags, `less` means "not the first, but the second".
+    // For flags of 0 or 1, a < b means "b and not a": below the end, and not below the start.
     return onlyWhere(g, g.apply('less', isBelowStart, isBelowEnd), term);
   };
   return Array.from({ length: edges.length + 1 }, (_, bin) => terms.map((term) => onlyInBin(term, bin)));

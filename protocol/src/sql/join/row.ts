@@ -1,6 +1,10 @@
 /**
  * The row of fixed width that a slice makes for each identifier. All its fields are whole numbers.
  * A row of zeros has no groups, so it stands for padding and for a Vault that lacks the person.
+ *
+ * In a join across Vaults, this row takes one person's partial aggregates to the joiner. A field's
+ * `carry` is the index of its partial aggregate. Each partial aggregate has `limit` slots, and a
+ * slot holds one group.
  */
 import { groupNames } from '../../catalogue/catalogue.ts';
 import { compareTexts, MAX_DAY, MIN_DAY } from '../constants.ts';
@@ -75,7 +79,10 @@ const listedTexts = ({ sides }: ResolvedJoin): readonly string[] =>
     .filter(({ derivation }) => !KINDS_WITHOUT_TEXTS.includes(derivation.kind))
     .flatMap(({ derivation }) => groupNames(derivation));
 
-/** A free text reaches the joiner as one of the texts that the plan names, or as the rest. */
+/**
+ * Lists the texts that a free text can be in the joiner: those that the plan compares with or uses
+ * as cells, and `UNNAMED_TEXT` for all others.
+ */
 const namesOfFreeTexts = (plan: ResolvedJoin): readonly Constant[] => {
   if (!plan.sides.some(({ sources }) => sources.some(({ derivation }) => derivation.kind === 'text'))) return [];
   const compared = expressionsIn(plan).flatMap(comparedConstants);

@@ -9,6 +9,8 @@
  *   18       1           2    1
  *
  * Row 0 stands for a link that finds nothing.
+ *
+ * In this example, the first record links to product 2, whose supplier is row 1, in Kenya.
  */
 import { linkedField } from '../linked-columns.ts';
 import type { LinkPath, LinkStep } from '../tables.ts';

@@ -4,6 +4,10 @@
  *
  * Pair masks cancel in the sum. Each member's own mask stays in it, until a majority unlocks their
  * shares of that mask's seed (masking.ts).
+ *
+ * A member is one slice's enclave, named by its index. It commits to the sum of its pair masks
+ * (`masks`). In an "itemized" set it also commits to each pair mask (`pairs`). Commitments are
+ * curve points that add up as their vectors do, so masks that cancel give `IDENTITY_POINT`.
  */
 import { fromHex, hex } from '../../core/encoding/bytes.ts';
 import { addPoints, commitTo, negateBlinded, IDENTITY_POINT, addBlinded, type BlindedVector } from './curve.ts';

@@ -4,6 +4,10 @@
  *
  *   pair masks   one with each other member; one of the two adds it and the other subtracts it
  *   own mask     used while the set may still lose members; a majority of them can remove it
+ *
+ * A set is the group of enclaves, its members, that mask their outputs together. A set is closed
+ * once the aggregator holds all outputs. It is itemized if an earlier set's masks did not cancel:
+ * its members then commit to each pair mask, so that the aggregator can find who disagrees.
  */
 import * as z from 'zod';
 import { fromHex, hex, utf8 } from '../../core/encoding/bytes.ts';
@@ -69,9 +73,9 @@ export const ownMask = (secret: bigint, length: number): BlindedVector => maskFr
 export const shareDigest = (share: bigint): string => digest('share', scalarBytes(share));
 
 /**
- * The seed of the mask between this member and another. The seed includes both indices. A
- * compromised enclave can present another's key as its own, and a member between the two would then
- * add and subtract the same mask.
+ * Returns the seed of the mask between this member and another. The seed includes both indices,
+ * because a compromised enclave can present another's key as its own. Without the indices, a member
+ * whose index lies between those two would add and subtract the same mask.
  */
 const seedWith = ({ set, index, secrets }: MaskSetMember, other: number): Uint8Array =>
   taggedHash('SCS::pair', fromHex(set), secrets[other]!, utf8(`${Math.min(index, other)} ${Math.max(index, other)}`));

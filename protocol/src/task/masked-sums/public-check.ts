@@ -1,6 +1,10 @@
 /**
  * The checks of a masked sum that anyone can make (rules M2, M3). The masters and `verify` run
  * them.
+ *
+ * The slices' enclaves form a set, and hide their outputs under masks that cancel in the sum.
+ * Outputs and masks have commitments, which are curve points that add up as their vectors do. The
+ * survivors are the Vaults whose output enters the sum.
  */
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { digest } from '../../core/encoding/hash.ts';

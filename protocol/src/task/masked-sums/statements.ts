@@ -7,7 +7,10 @@ const vault = z.string().min(3).max(128);
 const setNumber = z.int().min(1);
 
 /**
- * The enclaves that mask their outputs together. `rules/execution/mask-set.ts` explains the stages.
+ * The enclaves that mask their outputs together (`rules/execution/mask-set.ts`). The stages are:
+ * - open: the sum can't be unmasked yet, and the next set may have fewer Vaults;
+ * - closed: the aggregator holds all outputs, and the members send it the keys to unmask the sum;
+ * - fixed: no Vault can leave, so the outputs carry only masks that cancel in the sum.
  */
 export const MaskSet = z.strictObject({
   number: setNumber,
@@ -24,7 +27,10 @@ export type MaskSet = z.infer<typeof MaskSet>;
 const DropCode = z.enum(['OutputMissing', 'OutputMisfit', 'MasksDisputed']);
 export type DropCode = z.infer<typeof DropCode>;
 
-/** The aggregator's finding about a set, signed by its enclave. */
+/**
+ * The aggregator's finding about a set, signed by its enclave: it holds all outputs (`complete`),
+ * the masks don't cancel (`uneven`), or some Vaults are to be left out (`drop`).
+ */
 export const SetReport = z.strictObject({
   task: z.string().max(64),
   set: setNumber,
