@@ -1,6 +1,8 @@
 /**
- * Tells each submitter its own rule and requests (ADR 0119). Each note is sealed to its submitter's
- * key, and is published in the Vault's offer.
+ * Writes a note to each submitter for whom the Vault's owner has set a rule (ADR 0119). The note
+ * lists that rule, the submitter's quotas, and their requests for the approval of statements. It is
+ * encrypted to the submitter's key, and published in the Vault's offer: the tables and terms that
+ * the Vault registers with the masters.
  */
 import { ruleFor, SubmitterRule, type RulesReport, type VaultSpec } from '@scs/protocol/resources';
 import { usages, type Genesis } from '@scs/protocol/governance';
@@ -58,7 +60,7 @@ const noteOf = ({ actor, ...rule }: SubmitterRule, manifest: VaultSpec, approval
 
 export class RuleNotes {
   readonly #context: NoteContext;
-  /** A note is sealed again only if it has changed, because each new one is a new offer. */
+  /** A note is sealed again only if it has changed, because sealing it changes the offer. */
   readonly #byActor = new Map<string, { readonly text: string; readonly sealed: string | undefined }>();
 
   constructor(context: NoteContext) {

@@ -125,7 +125,10 @@ const programRefusal = ({ compute }: Plan, { programs }: VaultSpec): Refusal | u
   );
 };
 
-/** Returns the tables that this Vault reads for a plan, and what it fetches from other domains. */
+/**
+ * Returns the part of a plan that this Vault reads. If the manifest takes a join's identifier from
+ * another table, `crossed` names that table and column.
+ */
 export const readingOf = (
   plan: Plan,
   { manifest, store }: TaskCheckContext,
@@ -152,8 +155,8 @@ export const joinRefusal = (
 };
 
 /**
- * Returns the task's nonce. A signature authorizes one task, or each round of one training once
- * and each of its few repeats once (N5, I1).
+ * Returns the task's nonce, which the Vault accepts only once (N5, I1). All rounds of a training
+ * share one signature, so the number of the round or of the repeat is appended.
  */
 export const nonceOf = ({ spec: { authorization, round }, uid }: TaskRecord): string => {
   const nonce = authorization?.nonce ?? uid;
@@ -188,7 +191,10 @@ const noiseRefusal = (
 const taskCatalogue = (record: TaskRecord, { genesis, catalogues }: TaskCheckContext): Catalogue | undefined =>
   catalogues ? catalogues.of(record.semanticVersion) : genesis.catalogue;
 
-/** Resolves the task's plan here. Returns undefined if the Vault lacks its catalogue or policy. */
+/**
+ * Derives the plan from the task's terms, independently of the masters. Returns undefined if the
+ * Vault lacks its catalogue or policy.
+ */
 export const ownResolution = (
   record: TaskRecord,
   context: TaskCheckContext,
@@ -310,6 +316,7 @@ const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext):
   );
 };
 
+/** Checks that the manifest offers each table of the task for its submitter, class and usage. */
 const offerRefusal = ({ spec }: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
   const use = { submitter: spec.submitter, class: spec.class, usage: plan.usage };
   const offer = { domains: context.manifest.domains, actors: permittedActors(context.manifest) };
@@ -322,7 +329,10 @@ const offerRefusal = ({ spec }: TaskRecord, plan: Plan, context: TaskCheckContex
   return [...domainRefusals, ...linkRefusals].find((refused) => refused !== undefined);
 };
 
-/** A held task has no certified plan yet, so `plan` is the Vault's own. */
+/**
+ * Checks a held task: a task that first asks the Vaults with a rule for its submitter, before the
+ * masters resolve it. It has no certified plan yet, so `plan` is the Vault's own resolution.
+ */
 export const heldTaskRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined =>
   offerRefusal(record, plan, context) ??
   authorizationRefusal(record, context) ??

@@ -2,6 +2,9 @@
  * The Vault's side of the task class `parse` (rules T1, K1, C1; ADR 0043). The Vault admits a
  * picture under the certified policy, has a reader slice parse it, and stores the picture, result
  * and evidence in one transaction. It reports the tasks to the masters later, in batches.
+ *
+ * A stored picture has one of three states: `read` (waiting for its person to check it), `kept`
+ * (stored as records that tasks can use), or `document` (not a receipt).
  */
 import { readFile } from 'node:fs/promises';
 import { attestationFault, guestOf } from '@scs/protocol/attestation';
@@ -30,7 +33,7 @@ import { DAY_MS, saveParseTask, saveVerdicts, sendBatch } from './tasks.ts';
 export interface ReceiptsOptions extends StatementSender {
   readonly genesis: Genesis;
   readonly manifest: Pick<VaultSpec, 'enterprise' | 'measurements' | 'receipts'>;
-  /** The file with the key that the group's Vaults share for marking receipts. */
+  /** The file with the key that the group's Vaults share for fingerprinting receipts. */
   readonly digestKeyFile: string | undefined;
   readonly log: Logger;
   readonly now: () => number;
@@ -49,8 +52,8 @@ export interface Upload {
 interface ParseTerms {
   readonly policy: Policy;
   /**
-   * The enterprise and its chips. The Vault verifies readers itself, because they get pictures
-   * before any master sees them.
+   * The enterprise, with the IDs of the processors (chips) on which its enclaves may run. The Vault
+   * verifies readers itself, because they get pictures before any master sees them.
    */
   readonly member: Records['actor'];
   /** Whether the protocol version in force has the class `parse`. */
@@ -92,6 +95,7 @@ const insertReceipt = (
 };
 
 export class Receipts {
+  /** The queue from which reader slices fetch the pictures to parse. */
   readonly desk: ReaderQueue;
   readonly #options: ReceiptsOptions;
   #terms: ParseTerms | undefined;
@@ -143,7 +147,8 @@ export class Receipts {
     const leaf = await masters.getLeaf(`actor/${manifest.enterprise}`, { timeoutMs: 10_000 });
     if (!leaf) throw new RequestRefused('Unavailable');
     const certified = decodeRecord('actor', leaf.value);
-    // A founder's key and chips come from the genesis, and only its signed chips from the masters.
+    // For an enterprise that the genesis lists, the key and chips come from the genesis. The
+    // masters contribute only `signedChips`, a list that the enterprise has signed itself.
     return { ...(founder ?? certified), ...(certified.signedChips && { signedChips: certified.signedChips }) };
   }
 
@@ -162,6 +167,7 @@ export class Receipts {
     );
     if (fault) return fault.problem;
     const guest = guestOf(enclave.attestation, period);
+    // A string is the reason why the attestation's report can't be read.
     if (typeof guest === 'string') return guest;
     const { measurement } = guest;
     const isListed = manifest.measurements.length === 0 || manifest.measurements.includes(measurement);

@@ -1,6 +1,12 @@
 /**
  * Decides who earns a receipt's quality reward, and how much (rule K4). A person has one cap and
  * one weekly limit, whatever accounts they name. The enterprise has one cap for its folders.
+ *
+ * The rewards are tracked in `parse_tasks`, which has one row for each parsed picture:
+ * - `claimed` holds the reader's evidence that the receipt can earn a reward, claimed or not.
+ * - `account` is NULL until somebody claims the reward, and stays NULL over the weekly limit.
+ * - `by_person` is false if the receipt counts for the enterprise.
+ * - `verdict` and `score` come from the masters.
  */
 import { qualityRewards } from '@scs/protocol/economy';
 import type { PotRecord } from '@scs/protocol/log';
@@ -75,7 +81,10 @@ const SCORES = `SELECT ${PAYEE} AS payee, sum(score)::BIGINT AS points FROM pars
 const pointsToShare = (sql: Sql, epoch: number, points: bigint): Promise<bigint> =>
   sql.bigint(`SELECT greatest(sum(points), ${points})::BIGINT FROM (${SCORES})`, { epoch });
 
-/** Computes each payee's quality reward from a fixed pot. */
+/**
+ * Computes each payee's quality reward from a pot, which is this Vault's earnings in an epoch. The
+ * amount `quality.earned` is divided by score, and no payee gets more than `quality.cap`.
+ */
 export const rewardsOf = async (sql: Sql, { epoch, quality }: PotRecord): Promise<Map<Payee, bigint>> => {
   if (!quality) return new Map();
   const scores = (await sql.rows(SCORES, { epoch })).map((row) => ({
@@ -90,7 +99,8 @@ export const rewardsOf = async (sql: Sql, { epoch, quality }: PotRecord): Promis
 export const saveReceiptRewards = async (sql: Sql, { epoch, quality }: PotRecord): Promise<void> => {
   if (!quality) return;
   const points = await pointsToShare(sql, epoch, quality.points);
-  // The payee's capped reward is divided among their receipts by score. `//` rounds down.
+  // `s.points` is the sum of one payee's scores. The payee's capped reward is divided among their
+  // receipts by score. `//` rounds down.
   const payeeReward = `least(${quality.earned}::HUGEINT * s.points // ${points}, ${quality.cap})`;
   await sql.run(
     `UPDATE parse_tasks SET earned = ${payeeReward} * score // s.points

@@ -10,8 +10,9 @@ const wordsOf = (text: string): readonly string[] =>
   text.normalize('NFD').replaceAll(ACCENTS, '').toLowerCase().match(WORD) ?? [];
 
 /**
- * Returns the index of the word at which a value last ends, or -1. Logos and OCR both lose spaces,
- * so only the value's ends must be those of words. The last word may be a plural.
+ * Finds the last occurrence of `value` in `words`, and returns the index of its final word, or -1.
+ * Logos and OCR both lose spaces, so spaces within the value are ignored. The occurrence must still
+ * begin and end at a word boundary. Its last word may be a plural.
  */
 const endOf = (value: string, words: readonly string[]): number => {
   const wanted = wordsOf(value).join('');

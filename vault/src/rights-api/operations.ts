@@ -49,7 +49,7 @@ export interface Operation {
   /** The size limit of a large body, in bytes. Such a body is read only after authentication. */
   readonly large?: number;
   readonly reply: z.ZodType;
-  /** The operation changes state, so a stricter rate limit applies. */
+  /** A stricter rate limit applies. Some GET operations, such as downloads, have it too. */
   readonly writes?: true;
   /** The operation may revoke consent, so it has its own queue to the store. */
   readonly revokes?: true;
@@ -57,7 +57,7 @@ export interface Operation {
   readonly addsKey?: true;
   /** An account's key may call it too, so that an erased person still reaches her money. */
   readonly admitsProducers?: true;
-  /** The gas sponsor answers it, by this call. */
+  /** The request is passed on, as this call, to the sponsor who pays people's gas. */
   readonly relays?: SponsorCall;
 }
 

@@ -1,4 +1,10 @@
-/** The handlers for accounts and earnings (rule K6). */
+/**
+ * The handlers for accounts and earnings (rule K6).
+ *
+ * A person's payout account is `proved` if its key has signed. Anybody can type an address, so only
+ * a proved account's earnings are shown. An amount is `pending` until the next payout, and has
+ * `lapsed` if the person had no account at that payout.
+ */
 import type { z } from 'zod';
 import { addressOf } from '@scs/protocol/core';
 import { dividendProofsJson } from '@scs/protocol/economy';
@@ -50,7 +56,10 @@ export const personEarnings = async (
   return { ...earnings, account, lapsed: `${lapsed}` };
 };
 
-/** The server has checked that the key signed the request. */
+/**
+ * Makes the key's account the subject's payout account. The server has checked that the key signed
+ * the request.
+ */
 export const setAccount = async (
   context: RightsContext,
   subject: string,

@@ -27,6 +27,7 @@ export const pageFiles = (folder: string): ReadonlyMap<string, StaticFile> =>
   );
 
 export const securityHeaders = ({ oidc }: RightsSpec): Readonly<Record<string, string>> => {
+  // The page calls the token endpoint only without a client secret. Otherwise the Vault calls it.
   const issuer = oidc?.login && !oidc.login.clientSecret ? ` ${new URL(oidc.login.tokenEndpoint).origin}` : '';
   return {
     'content-security-policy':

@@ -105,13 +105,14 @@ class RightsService {
   readonly #files: ReadonlyMap<string, StaticFile>;
   readonly #headers: Readonly<Record<string, string>>;
   readonly connections = new Connections();
+  /** The queues to the store, by kind of request. Each lane runs one request at a time. */
   readonly #lanes = new Lanes();
   readonly #exports = new ConcurrencyLimit(MAX_EXPORTS);
   readonly #signIns = new ConcurrencyLimit(MAX_SIGN_INS);
   readonly #uploads = new UploadSlots();
   /**
-   * This limit applies only to strangers, whose lookups load the store, because many subjects may
-   * share one address.
+   * Limits the lookups of callers' keys, which load the store. A caller is a stranger until that
+   * lookup. Other requests are limited by caller, because many subjects may share one address.
    */
   readonly #byAddress = new RateLimit({ burst: 400, perSecond: 20 });
   readonly #signInsByAddress = new RateLimit({ burst: 60, perSecond: 2 });
@@ -174,7 +175,8 @@ class RightsService {
     const { socket, received, caller, parsed } = admitted;
     const { name, operation } = admitted.route;
     if (name === 'signIn') return this.#signIn(response, parsed.body, socket.remoteAddress ?? '');
-    // A revocation finds an account without a name by itself, and must not wait.
+    // A restore can leave a subject's account without its name, and `recall` puts the name back. A
+    // consent change skips this: it finds such an account itself, and a revocation must not wait.
     if (caller?.kind === 'subject' && name !== 'consent') await this.#options.store.recall(caller.subject);
     if (name === 'session') {
       const token = this.#authenticator.openSession(received);

@@ -76,7 +76,9 @@ export const addMembers = (sql: Sql, task: string, charged: Uint32Array, bitmap:
 export const dropAudience = (sql: Sql, task: string): Promise<void> =>
   sql.run('DELETE FROM audiences WHERE task = $task', { task });
 
-/** Selects the audiences that can be activated: those that are released and not expired. */
+/**
+ * Selects the audiences that can be activated: unexpired, and with their task's budget committed.
+ */
 export const READY_AUDIENCES = `SELECT a.task, a.name, r.submitter, a.expires FROM audiences a JOIN reservations r USING (task) WHERE r.state = 'committed' AND a.expires > $now::BIGINT`;
 export const readyAudiences = async (sql: Sql, now: number): Promise<readonly AudienceSummary[]> =>
   (await sql.rows(`${READY_AUDIENCES} ORDER BY a.expires, a.task`, { now: BigInt(now) })).map((row) => ({
@@ -135,7 +137,11 @@ export const markActivated = (sql: Sql, task: string, time: bigint, numbers: Uin
     numbers: numbers.join(','),
   });
 
-/** Deletes audiences that expired or were never released, and their offers. */
+/**
+ * Deletes audiences that expired or were never released, and their offers.
+ *
+ * A reservation in the state `released` has returned its budget, so its task released no output.
+ */
 export const pruneAudiences = async (sql: Sql, now: number): Promise<void> => {
   await sql.run(
     `DELETE FROM audiences a WHERE expires <= $now::BIGINT

@@ -1,12 +1,12 @@
 /**
- * A record's origin and quality (rule K4). Both are computed on demand from the record and its
- * import report, so nothing is stored twice and nothing outlives an erasure.
+ * Computes where records came from and how good they are (rule K4). A subject sees the figures of
+ * each record (`originColumns`), and an import's report shows them by producer (`qualityByImport`).
+ * Two measures of quality are computed here:
+ * - Completeness: how many of a record's attributes have a value.
+ * - Freshness: the days from a record's latest date to its import.
  *
- * - Parsability and non-duplication belong to a file: the report's rows, unmapped values and
- *   duplicates.
- * - Completeness belongs to a record: the attributes that have a value.
- * - Freshness belongs to a record: the days from its latest date to its import.
- * - Demand belongs to a domain: its odometer, which is the same for all records.
+ * All figures are computed on demand, so nothing is stored twice and nothing outlives an erasure.
+ * In every SQL fragment, `r` is a record and `i` is its origin from `ORIGINS_JOIN`.
  */
 import type { RecordColumn } from '@scs/ingest/staging';
 import { quoteIdentifier } from '@scs/protocol/core';
@@ -66,7 +66,14 @@ export interface ProducerQuality {
 /** Each import lists only the producers with the most records. */
 const MAX_LISTED = 100;
 
-/** Selects one row for each import and producer of a domain. Receipts are left out. */
+/**
+ * Builds the query of a domain's quality, with one row for each import and producer:
+ * 1. It joins each record `r` with its producer `p` and its origin `i`. Only positive import IDs
+ *    count, which leaves out receipts.
+ * 2. For each group, `days` is the average age, and `completeness` is the filled share of all
+ *    values in ten-thousandths. Two records with 3 and 4 of 5 attributes give 7,000.
+ * 3. QUALIFY keeps the `MAX_LISTED` producers with the most records in each import.
+ */
 const producerQualitySql = (domain: string, columns: readonly RecordColumn[]): string =>
   `SELECT r.${IMPORT_ID} AS import, p.address, count(*) AS records, avg(${daysOldSql(columns)})::DOUBLE AS days,
           (sum(${filledCountSql(columns)}) * 10000 // greatest(1, count(*) * ${ratedColumns(columns).length}))::INTEGER AS completeness
@@ -80,7 +87,10 @@ const qualityOfRow = ({ address, records, completeness, days }: Row): ProducerQu
   daysOld: days === null ? null : Math.round(days as number),
 });
 
-/** Returns the quality of all stored records by import ID. */
+/**
+ * Returns the quality of the imported records, by import ID. No key is null. The type allows null
+ * so that a caller can look up an old report, which has no ID.
+ */
 export const qualityByImport = async (
   sql: Sql,
   store: VaultStore,

@@ -46,8 +46,10 @@ export class RecordSchema {
   }
 
   /**
-   * Adopts a later catalogue. Its new canonical attributes become columns of the next snapshots
-   * (S1). Without a new column it must be the one in force, since a task may bring an older one.
+   * Adopts `catalogue` in either of two cases (S1):
+   * - It adds a column to an offered domain. The next snapshots then have that column.
+   * - It differs without losing a column, and the group uses it now (`isInForce`). That condition
+   *   is needed because a task may bring an older catalogue.
    */
   learn(catalogue: Catalogue, isInForce: boolean): Promise<void> {
     return this.#learning.run(async () => {

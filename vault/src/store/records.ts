@@ -67,8 +67,10 @@ export const deleteRecords = (sql: Sql, domain: string, condition: string, value
   deleteAndNote(sql, domain, condition, values, 'partial');
 
 /**
- * Every table with people gets a tombstone and a new version, whether it held the subject or not.
- * The next reservation must cut a segment for it, and the masters can time that (B4).
+ * Deletes a subject's records from one domain. A table with people (`subject >= 0`) gets a
+ * tombstone and a new version even if it never held the subject. The next reservation must write a
+ * segment for a tombstone, so the masters could otherwise tell from the delay which tables held the
+ * subject (B4).
  */
 const eraseFrom = async (sql: Sql, domain: string, id: bigint): Promise<void> => {
   if (!(await sql.hasRows(`${recordsTable(domain)} WHERE subject >= 0`))) return;

@@ -26,6 +26,7 @@ const IDS_PER_DELETION = 262_144;
  * Finding them may take long, but each statement is short enough for the writer.
  */
 export const leftoverDeletions = async (sql: Sql): Promise<readonly string[]> => {
+  // Finds the rows of `table` whose task is no longer in `owners`, as spans of subject IDs.
   const partsOf = (table: string, owners: string): string =>
     `SELECT '${table}' AS name, task, min(id) AS first, max(id) AS last FROM ${table} ANTI JOIN ${owners} USING (task)
        GROUP BY task, id // ${IDS_PER_DELETION}`;
@@ -43,6 +44,10 @@ const MAX_TASKS_PER_PRUNE = 16;
 /**
  * Deletes a task's charges after three years, but not before its usage is replenished, because the
  * ledger counts them until then (B5). The journal keeps them.
+ *
+ * The temporary table `bygone` lists the old, ended reservations that the ledger does not count.
+ * Either their budget was returned (`released`), or they were committed before the last
+ * replenishment (`former_reservations`). Returns true if there were any.
  */
 const pruneTasks = async (sql: Sql, now: number): Promise<boolean> => {
   await sql.run(
@@ -55,7 +60,9 @@ const pruneTasks = async (sql: Sql, now: number): Promise<boolean> => {
   const isAnyDue = await sql.hasRows('bygone');
   if (isAnyDue) {
     await keepStudyCharges(sql, 'SELECT task FROM bygone');
-    // Later reservations build on the steps of a shared cohort, which name neither task nor time.
+    // A cohort stores whom reservations charge (`budget/cohorts.ts`). A cohort without a domain
+    // belongs to one reservation, and goes with it. A shared cohort stays, because later
+    // reservations build on its steps, which name neither task nor time.
     const unsharedCohorts =
       '(SELECT cohort FROM cohort_steps WHERE domain IS NULL AND step IN (SELECT id FROM bygone))';
     await sql.run(`DELETE FROM cohort_changes WHERE cohort IN ${unsharedCohorts}`);

@@ -30,8 +30,8 @@ export class StoreVolume {
 
   /**
    * Re-encrypts the database under `dataKey` into the file's next generation. Writers wait
-   * meanwhile, but readers do not. `taken` makes the new file the one that the next start opens, so
-   * a complete file is opened after a crash at any point.
+   * meanwhile, but readers do not. The callback `taken` makes the new file the one that the next
+   * start opens, so a complete file is opened after a crash at any point.
    */
   rekey(dataKey: string, taken: (file: string) => Promise<void>): Promise<void> {
     return this.#copying.run(async () => {
@@ -48,7 +48,8 @@ export class StoreVolume {
   }
   /**
    * Copies all committed data to a file encrypted under `dataKey`, passes it to `use`, and then
-   * deletes it. Other work continues meanwhile, and the segments of the copy stay on the volume.
+   * deletes it. `mark` may change the copy before `use` gets it. Other work continues meanwhile,
+   * and the segments of the copy stay on the volume.
    */
   withCopy<T>(dataKey: string, mark: (sql: Sql) => Promise<void>, use: (path: string) => Promise<T>): Promise<T> {
     return this.#copying.run(async () => {

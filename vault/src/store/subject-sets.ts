@@ -2,6 +2,9 @@
  * The sets of subjects that the writer keeps in memory: who consents, who is in each cohort, and
  * whom each open reservation charges. A step that misses one throws `Unprepared`, and the set is
  * read beside the writer, because that takes seconds in a large Vault.
+ *
+ * A cohort is the set of subjects that the reservations of one usage and domain charge. An attempt
+ * is one version of a reservation's subjects: a revocation during the task starts the next attempt.
  */
 import type { SubjectSet } from '@scs/protocol/task';
 import { membersAt, type CohortStep } from './budget/cohorts.ts';
@@ -31,7 +34,10 @@ export class SubjectSets {
     for (const at of latest) this.#cohorts.set(cohortName(at.usage, at.domain), { at, members: undefined });
   }
 
-  /** Returns who consents. No entry after `sequence` has changed a consent. Throws Unprepared. */
+  /**
+   * Returns the subjects who consent to the usage. The caller guarantees that no journal entry
+   * after `sequence` has changed a consent. Throws Unprepared.
+   */
   async consenting(sql: Sql, usage: string, sequence: bigint): Promise<SubjectSet> {
     const roll = this.#rolls.get(usage);
     if (roll && roll.sequence >= sequence) return roll.subjects;

@@ -28,7 +28,10 @@ export class Suspensions {
   readonly #save: Save;
   readonly #currentOf: (address: string) => string;
 
-  /** An incident keeps the address that caused it, and counts for that submitter's current one. */
+  /**
+   * `currentOf` maps a submitter's address to the address that they have after any key changes. An
+   * incident is stored under the address that caused it, and counts against the current address.
+   */
   constructor(save: Save, currentOf = (address: string): string => address) {
     this.#currentOf = currentOf;
     this.#save = save;
@@ -89,7 +92,7 @@ export class Suspensions {
     const reported = { ...report, run: report.run ?? randomUUID() };
     const key = keyOf(reported);
     const incident = this.#incidentAfter(reported);
-    // It takes effect at once, and a repeated report saves it if this one can't.
+    // The incident takes effect before it is saved. If saving fails, a repeated report saves it.
     this.#byRun.set(key, incident);
     // The incident may change while the save waits for its turn.
     const saveLatest = (): Promise<void> => this.#save([this.#byRun.get(key)!]);

@@ -79,6 +79,7 @@ export class VaultStore {
   readonly database: Database;
   readonly keys: VaultKeys;
   readonly folders: StoreFolders;
+  /** Lets a slice delay revocations briefly, so that it can store its output. */
   readonly holds = new RevocationHolds();
   readonly acceptedKeys = new AcceptedKeys((changes) =>
     this.#runStep('key-changes', async ({ sql, journal }) => {
@@ -100,7 +101,10 @@ export class VaultStore {
   readonly #writer: Writer;
   readonly #decisions: Decisions;
   readonly #volume: StoreVolume;
-  /** Reservations that need the whole ledger go one by one, because each outdates it. */
+  /**
+   * Reservations that must read the whole ledger take turns here, because each new reservation
+   * makes such a read outdated.
+   */
   readonly #readingLedger = new Mutex();
   readonly #schema: RecordSchema;
   readonly #now = (): number => (this.#options.now ?? Date.now)();
@@ -176,7 +180,10 @@ export class VaultStore {
     const files = this.attachmentFiles;
     return files && { files, documents: this.folders.documents, columns: this.storedColumns.get(RECEIPT_DOMAIN) };
   }
-  /** Within a step, makes an account's name and one of its receipts outlast the volume (B8). */
+  /**
+   * Within a step, copies an account's name and optionally a receipt into an attachment: a sealed
+   * file beside the journal's copy, which outlasts a lost volume (B8).
+   */
   async attach(sql: Sql, account: bigint, receipt = NAME_ONLY): Promise<void> {
     const places = this.#attachmentPlaces();
     if (places) await attach(sql, places, account, receipt);
@@ -320,7 +327,10 @@ export class VaultStore {
       await this.#writer.runUnjournaled('tidy', (sql) => sql.run(deletion));
     await this.#snapshots.sweep();
   }
-  /** Call it after a step that discarded files. Maintenance reports and retries a failing copy. */
+  /**
+   * Deletes the files that earlier steps have discarded. A failure of the journal's copy is ignored
+   * here, because maintenance reports it and retries.
+   */
   async deleteDiscardedFiles(): Promise<void> {
     await deleteDiscarded(this.database, 'document', (id) =>
       rm(sealedPath(this.folders.documents, BigInt(id)), { force: true }),
@@ -346,7 +356,7 @@ export class VaultStore {
     return this.#writer.resumeImport();
   }
 
-  /** Stores a grant or a revocation. That of a known subject does not wait for an import. */
+  /** Stores a grant or a revocation. For a known subject, it does not wait for an import. */
   async consent(entry: ConsentEntry): Promise<void> {
     if (this.holds.isHeld) await this.holds.pass();
     await this.#decisions.record(entry);
@@ -384,7 +394,8 @@ export class VaultStore {
     return this.write('key', async (sql) => {
       const outcome = await addKey(sql, { ...change, time: this.#now() }, this.keys.subjectKey);
       if (!outcome.ok) return outcome;
-      // A key leads to a name, which the journal's entries lack.
+      // Signing in by key needs the subject's name, and journal entries hold no names. So the name
+      // is saved once in an attachment, a sealed file beside the journal's copy.
       const account = (await subjectId(sql, change.subject))!;
       if (await sql.hasRows(`attachments WHERE account = ${account} AND receipt = ${NAME_ONLY}`)) return outcome;
       await this.ensureRoomToAttach();
@@ -433,7 +444,10 @@ export class VaultStore {
     return this.#volume.hasFreeSpace();
   }
 
-  /** Runs a batched step. If it takes the ledger's turn, it holds that through all its retries. */
+  /**
+   * Runs a batched step. A step that calls `takeLedgerTurn` holds `#readingLedger` through all its
+   * retries.
+   */
   async #runStep<T>(name: string, work: (step: TaskStepContext) => Promise<T>): Promise<T> {
     const ended = Promise.withResolvers<void>();
     let turn: Promise<void> | undefined;

@@ -4,9 +4,10 @@
  * write has its own transaction. A transaction first catches up with the journal's copy, and writes
  * its entries to the copy before it commits (B8).
  *
- * Nothing long runs here. A task's step throws `Unprepared` instead, and an import has a connection
- * of its own. Tasks and revocations pass an import, and every other write waits for it. The
- * writer pauses for an import's commit and for a checkpoint, and revocations then take `bypass.ts`.
+ * Nothing long runs here. A task's step that needs long work throws `Unprepared`, and runs again
+ * once that work is done outside the writer. An import has a connection of its own. Tasks and
+ * revocations go on during an import, and every other write waits for it. The writer pauses for an
+ * import's commit and for a checkpoint, and revocations then take `bypass.ts`.
  */
 import type { JournalCopy } from '../journal/copy.ts';
 import { firstWaiting, chainWaitingEntries } from './journaling/outbox.ts';
@@ -69,7 +70,7 @@ const CACHE_PRESERVING_STEPS: ReadonlySet<string> = new Set([
   'journal',
 ]);
 const preservesCache = (step: string): boolean => CACHE_PRESERVING_STEPS.has(step) || step.startsWith('import ');
-/** The steps that touch nothing that an import reads or changes. */
+/** The steps that may run during an import, because they touch nothing that it reads or changes. */
 const PASSING_STEPS: ReadonlySet<string> = new Set([
   'look',
   'replenish',
@@ -104,6 +105,7 @@ export class Writer {
   readonly #options: WriterOptions;
   /** Covers both the transaction and the cache update that follows it. */
   readonly #mutex = new Mutex(MAX_WAITING);
+  /** Undefined if the cache must be loaded in full. A merely stale cache only needs `catchUp`. */
   #cache: WriterCache | undefined;
   #isCacheStale = false;
   /** The cache as of the end of the last transaction. */
@@ -157,6 +159,7 @@ export class Writer {
   }
   /**
    * Runs `work` between catching up with the journal's copy and appending the new entries to it.
+   * With `writesCopy`, `work` appends them itself.
    */
   #journaled<T>(step: string, work: (sql: Sql) => Promise<T>, { writesCopy = false } = {}): Promise<T> {
     const { copy, onStep } = this.#options;
@@ -241,6 +244,8 @@ export class Writer {
     if (isImportRunning && (await database.read(firstWaiting)) === undefined) return;
     await this.#importLock.run(async () => {
       const hasWaitingEntries = (await database.read(firstWaiting)) !== undefined;
+      // The interrupted import's `lastAccount` is unknown, so every account counts as new
+      // meanwhile.
       if (hasWaitingEntries) this.#import ??= { lastAccount: 0n };
       await this.#finishImport();
     });
@@ -279,7 +284,10 @@ export class Writer {
       });
     });
   }
-  /** Returns undefined unless the writer pauses, and else as `Bypass.revoke` does. */
+  /**
+   * While the writer is paused, writes the revocations from `find` straight to the journal's copy,
+   * and resolves to whether that worked. Returns undefined if there is no pause or no copy.
+   */
   bypass(find: (view: WriterView) => Promise<readonly Decision[]>): Promise<boolean> | undefined {
     return this.#bypass?.revoke((sql) => find({ sql, lastAccount: this.#import?.lastAccount }));
   }

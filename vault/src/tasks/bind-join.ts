@@ -1,7 +1,8 @@
 /**
- * The Vault's last word before its rows and its noise go to a joiner (rules J2, J6, C5; ADR 0103).
- * It checks the joiner's host, and lets its noise be added to one set of inputs only. No refusal
- * depends on who matches.
+ * The Vault's last check before its rows and its noise go to a joiner, the enclave that matches the
+ * rows of several Vaults (rules J2, J6, C5; ADR 0103). It checks the host, the enterprise at which
+ * the joiner runs. It then stores the binding, a digest of the join's inputs, so that its noise is
+ * added to one set of inputs only. No refusal depends on who matches.
  */
 import type { BindJoinRequest } from '@scs/proto';
 import { isDigest } from '@scs/protocol/core';
@@ -22,8 +23,8 @@ const JOIN_CHANGED = refusal(
 );
 
 /**
- * Looks up an enterprise. The genesis says who its enterprises are, and no record of the masters
- * takes their place.
+ * Looks up an enterprise, first in the genesis and then at the masters. The masters' record is
+ * ignored if it claims the namespace of an enterprise in the genesis.
  */
 const enterpriseAt = async (address: string, { genesis, masters }: ReleaseContext): Promise<Actor | undefined> => {
   const founders = genesis.actors.filter(({ enterprise }) => enterprise);
@@ -42,6 +43,7 @@ const hostRefusal = async (
   hosts: readonly string[],
   context: ReleaseContext,
 ): Promise<Refusal | undefined> => {
+  // The joiner's `subject` is the address of its host, and not a data subject.
   const { subject } = set.joiner;
   const { submitter } = record.spec;
   const affiliation = affiliationInGenesis(context.genesis, submitter) ?? record.affiliation;
@@ -71,6 +73,7 @@ export const bindJoin = async (
   if ('code' in admitted) return admitted;
   const { record, stored } = admitted;
   const set = joinSetOf(record);
+  // A mailbox is a digest that identifies the join's set of enclaves.
   if (set?.mailbox !== mailbox)
     return refusal('NotReady', 'the masters have not shown this set of enclaves to the Vault');
   if (!stored) return INPUTS_GONE;

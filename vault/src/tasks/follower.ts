@@ -49,6 +49,9 @@ export class TaskFollower {
   /** The latest unprocessed record of each task. Only one worker handles a task at a time. */
   readonly #pending = new Map<string, TaskRecord>();
   readonly #inProgress = new Set<string>();
+  /**
+   * The tasks that first ask the Vaults with a rule for their submitter, and may await approval.
+   */
   readonly #held: HeldTasks;
   #wake = Promise.withResolvers<void>();
   #progressAt = Date.now();
@@ -92,6 +95,7 @@ export class TaskFollower {
     const duty = dutyOf(record, store.vault, reservation, stored !== undefined);
     if (duty.kind === 'answer') await this.#answer(record);
     else if (!reservation) await this.#options.uses?.note(record);
+    // If another Vault's request for approval ended the task, this Vault's owners are asked too.
     if (endedForApproval(record, store.vault)) await refusalOrRequest(record, this.#options);
     if (duty.kind === 'commit') await store.commit(record.uid, duty.used, duty.height);
     if (duty.kind === 'give back') await store.release(record.uid);
@@ -124,7 +128,8 @@ export class TaskFollower {
         const record = taskOfLeaf(leaf);
         if (leaf.key === `task/${record.uid}`) this.#enqueue(record);
       } catch (error) {
-        // Masters who could end the process could undo every import of revocations.
+        // A malformed task must not crash the Vault, or masters could abort every import of
+        // revocations.
         this.#options.log.warn({ code: errorCode(error) }, 'the masters certified a malformed task');
       }
     }

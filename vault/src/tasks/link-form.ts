@@ -1,6 +1,10 @@
 /**
  * Chooses how a task's linked columns reach its slice: by row numbers, or joined into the segments.
  * Both give the same sums. The choice follows from the plan and from disclosed tables alone (B4).
+ *
+ * A linked column belongs to a disclosed table, which has no people, such as the name of a line's
+ * product. A step is one link, and a path is the steps that lead to a column. With row numbers, a
+ * record holds only the number of the linked row, and each linked column is a separate file.
  */
 import { quoteIdentifier, versionHas } from '@scs/protocol/core';
 import { linkedSources, sourcesRead, tablesRead, type Plan } from '@scs/protocol/plan';
@@ -70,7 +74,8 @@ export const numberedLinks = async (
   limits = LIMITS,
 ): Promise<NumberedLinks | undefined> => {
   const paths = linkedSources(plan);
-  // The padding follows the number of hashed values, which would be that of the rows in use.
+  // The timing padding grows with the number of hashed values. With row numbers, it would reveal
+  // how many linked rows are in use.
   const isHashed = sourcesRead(plan).some(({ linked, derivation }) => linked && derivation.kind === 'hash');
   if (paths.length === 0 || isHashed) return undefined;
   const declared = disclosedSteps(store, plan);
@@ -87,7 +92,9 @@ export const numberedLinks = async (
     const totalBytes = sizes.values().reduce((sum, { bytes }) => sum + bytes, 0);
     if (totalBytes > limits.bytes) return undefined;
 
-    // A question about a hundred shops should not wait for a link to a million products.
+    // Links that the plan does not need are numbered too, so that other plans can share the
+    // segments. Large ones are left out: a question about a hundred shops should not wait for a
+    // link to a million products.
     const firstSteps = paths.map(({ steps }) => steps[0]!);
     const mostRows = Math.max(SMALL_ROWS, ...firstSteps.map(rowsOf));
     const cheapSteps = declared.filter((step) => rowsOf(step) <= mostRows);

@@ -10,7 +10,10 @@ export interface NoiseSeedInput {
   /** Hex digests. */
   readonly envelope: string;
   readonly snapshotCommitment: string;
-  /** Undefined for a receipt of release 3 or earlier, whose snapshot changed with its list. */
+  /**
+   * The digest of the eligible subjects. It is undefined for a task reserved by release 3 or
+   * earlier, in which the snapshot itself changed with the eligible subjects.
+   */
   readonly list: string | undefined;
   readonly vault: string;
 }

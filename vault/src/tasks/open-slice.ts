@@ -3,6 +3,9 @@
  * their keys, the eligible subjects and the noise seed, all sealed to its key. If an output was
  * already released, it receives only that output. A join's rows are too large to store, so its
  * enclave receives the released output's inputs again (J4).
+ *
+ * A slice is this Vault's part of a task. The envelope is the masters' record of everything that
+ * the run may rely on. A review repeats the run of a challenged task.
  */
 import { decodeCanonical, hex, versionHas } from '@scs/protocol/core';
 import { encodePlan, planOfVault, tablesRead, type Plan } from '@scs/protocol/plan';
@@ -271,9 +274,10 @@ const contentsToSend = ({ ranges, linked }: Contents): Pick<SnapshotInput['snaps
 });
 
 /**
- * Whether the slice must bind its join. Under version 4, a partner may run a release that binds no
- * join. Lying masters could claim that version, so a Vault that knew better when it agreed to the
- * task does not ask them (J6).
+ * Whether the slice must bind its join, which ties the Vault's noise to one set of inputs (J6).
+ * Under protocol version 4, a partner's software may be unable to. Lying masters could claim that
+ * version, so their word counts only if neither the genesis nor the Vault's earlier joins demand a
+ * binding.
  */
 const bindsJoin = async (
   record: TaskRecord,

@@ -105,6 +105,7 @@ const reservationRefusal = async (record: TaskRecord, context: ReleaseContext): 
   return reservation.state === 'reserved' ? runRefusal(reservation, context) : undefined;
 };
 
+/** Unpacks what the task keeps in the Vault. `KeptAudience` carries an audience or features. */
 const toKeep = (kept: KeptAudience, plan: Plan, name: string): Pick<OutputToStore, 'audience' | 'features'> => {
   const bitmap = fromHex(kept.bitmap);
   const features = featuresToKeep(plan);
@@ -202,6 +203,7 @@ export const decideRelease = async (
   const reply = await sendReleaseStatement(
     context,
     { envelope, task, vault: store.vault, evidence, outputCommitment: commitment, committedMicroRho: reservation.ask },
+    // A `wide` task asks many Vaults, and each sends its evidence with the release statement.
     wide && signed,
   );
   const record = await certifiedTask(masters, task);

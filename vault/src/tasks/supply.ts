@@ -27,7 +27,10 @@ export interface SupplyContext {
 
 interface LackingField {
   readonly field: string;
-  /** A vote added it, or only some files had it, and the owner has declared nothing. */
+  /**
+   * True if the owner has declared no fields for the table, and either the group added this field
+   * to the catalogue later or only some imports had it.
+   */
   readonly isAwaited: boolean;
 }
 interface LackingColumn extends Pick<LackingField, 'isAwaited'> {

@@ -1,8 +1,10 @@
 /**
- * Keeps the Vault's log of uses (rule C5, ADR 0120). The Vault journals a task's line before it
- * answers. The log then puts the masters' record beside each line until that is final, so a crash,
- * a restore and an upgrade need no step of their own. The masters link the tasks that the Vault
- * never answered (ADR 0123).
+ * Keeps the Vault's log of uses, with one line for each task (rule C5, ADR 0120). The Vault
+ * journals a task's line before it answers. It then keeps merging the masters' record into the line
+ * until the line is final, so a crash, a restore and an upgrade need no step of their own.
+ *
+ * A missed task is one that the Vault never answered. The masters keep these in a linked list, from
+ * which the log fetches them (ADR 0123).
  */
 import {
   encodeTaskProof,

@@ -1,6 +1,7 @@
 /**
- * No file of the enterprise brings back what a person stored on the page. So a kept receipt, and
- * the name behind a key, go into an attachment of the journal (rules B8, C4).
+ * An attachment is an encrypted file beside the journal's copy (rules B8, C4). It holds the name of
+ * a person who has added a sign-in key or kept a receipt, and that receipt's rows. People enter
+ * these on the page, so importing the enterprise's files again would not restore them.
  *
  * The file is written before its entry, which holds the file's key. A crash between the two leaves
  * a file that nobody can read. A correction, a removal and an erasure delete the earlier file, and
@@ -71,6 +72,7 @@ export const replayAttachment = async (
       `attachments/${entry.id} of the journal's copy was altered: put the file back, or delete it and lose its receipt`,
     );
   const { subjects, spellings, receipt } = Content.parse(JSON.parse(inflateRawSync(packed).toString()));
+  // `nameless` lists the accounts that lack their name. Any other account keeps the name it has.
   if ((await sql.deleteRows(`nameless WHERE id = ${entry.account}`)) > 0n) {
     await insertRows(sql, 'subjects', subjects);
     await insertRows(sql, 'spellings', spellings);

@@ -26,7 +26,7 @@ export interface AuditedTask extends Omit<SubjectUse, 'state' | 'openedAt'> {
 }
 const TASKS_PER_PAGE = 500;
 
-/** Sums the budget since the last replenishment, as the odometer does. */
+/** Sums the budget since the last replenishment. `former_reservations` were spent before it. */
 const metered = async (sql: Sql, scope: BudgetScope): Promise<MeteredScope> => {
   const { domain, usage } = scope;
   const [row] = await sql.rows(

@@ -1,6 +1,10 @@
 /**
  * The migration that stores charges as cohorts (`cohorts.ts`), and the views that list them subject
  * by subject again. A `word` holds 32 subjects: its bit i stands for the ID `32 * word + i`.
+ *
+ * A cohort is a set of subjects that changes in steps, and each reservation is one step: its ID is
+ * the step's number. `cohort_changes` holds who `joined` or is `gone` at a step. A reservation
+ * charges the members at its step, except those whom it has refunded (`dropped_subjects`).
  */
 
 /** Expands a row into one row for each set bit of `bits`, whose index is `place`. */

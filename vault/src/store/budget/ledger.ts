@@ -9,7 +9,10 @@ import type { Sql } from '../database/database.ts';
 import { readWords, SubjectBits, wordsSql } from '../subjects/subject-bits.ts';
 import { lastAccount } from '../subjects/accounts.ts';
 
-/** The `ledger` view for the IDs from `$from` on and below `$below`, without a pass over others. */
+/**
+ * The `ledger` view for the subject IDs with `$from <= id < $below`. Charges are stored as bitmaps
+ * with 32 subjects in each `word`, so the filter on `word` avoids a pass over all other subjects.
+ */
 export const LEDGER_OF_RANGE = `(SELECT id, usage, sum(reserved)::BIGINT AS reserved, sum(spent)::BIGINT AS spent FROM ledger_entries
   WHERE word BETWEEN $from::BIGINT >> 5 AND ($below::BIGINT - 1) >> 5 AND id >= $from::BIGINT AND id < $below::BIGINT GROUP BY id, usage)`;
 
@@ -27,7 +30,12 @@ export const chargedAbove = async (sql: Sql, usage: string, most: bigint): Promi
   return bits.toSet();
 };
 
-/** Returns, by usage, the charge of a subject who took part in every task. Nobody's is higher. */
+/**
+ * Returns, by usage, the charge of a subject who took part in every task. Nobody's is higher.
+ *
+ * `folded` holds each subject's charges as earlier releases summed them. `counted_reservations` are
+ * the other reservations since the last replenishment.
+ */
 export const highestCharges = async (sql: Sql): Promise<Map<string, bigint>> => {
   const rows = await sql.rows(
     `SELECT usage, sum(charge)::BIGINT AS charge FROM (

@@ -1,7 +1,8 @@
 /**
- * A pilot's Vault counts the calendar year by its own clock, over all usages and tables (rule A4).
- * No replenishment touches these sums, and they depend on no subject (B4). Later years count too,
- * so a clock that is set back frees nothing.
+ * The yearly limits of a Vault in a pilot, which is a group without enclave hardware (rule A4). The
+ * Vault sums the budget that tasks asked for in the calendar year, by its own clock. No
+ * replenishment touches these sums, and they depend on no subject (B4). Later years count too, so a
+ * clock that is set back frees nothing.
  */
 import { percentText } from '@scs/protocol/core';
 import type { Sql } from '../database/database.ts';
@@ -26,7 +27,10 @@ const SCOPES = [
 ] as const;
 const IS_IN_SCOPE = { submitter: IS_AMONG_ADDRESSES, all: 'true', usage: 'r.usage = $usage' };
 
-/** Release 6 gave back the budget of some tasks that had read records. They count all the same. */
+/**
+ * A reservation `r` counts unless its budget was given back (`released`). Release 6 of the software
+ * gave back the budget of some tasks that had read records, and those count all the same.
+ */
 const IS_COUNTED = "(r.state <> 'released' OR task IN (SELECT task FROM access WHERE what = 'opened'))";
 
 export const yearRefusal = async (

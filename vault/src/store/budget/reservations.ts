@@ -1,4 +1,7 @@
-/** The rows of reservations (rule B2). */
+/**
+ * The rows of reservations (rule B2) and of tasks' stored outputs. A reservation is the privacy
+ * budget that one task holds in this Vault.
+ */
 import * as z from 'zod';
 import type { Usage } from '@scs/protocol/governance';
 import type { Plan } from '@scs/protocol/plan';
@@ -25,6 +28,7 @@ export const joinOfRow = ({ join_terms: terms }: Row): { readonly join?: JoinTer
 export interface Reservation {
   readonly id: bigint;
   readonly task: string;
+  /** The encoded read set, which may name several tables (`snapshots/read-set.ts`). */
   readonly domain: string;
   readonly usage: Usage;
   readonly submitter: string;
@@ -33,6 +37,7 @@ export interface Reservation {
   /** The requested budget in micro-rho. */
   readonly ask: bigint;
   readonly used: bigint;
+  /** `committed` means spent. `released` means given back, unlike the release of an output. */
   readonly state: 'reserved' | 'committed' | 'released';
   /** Increases whenever a subject revokes, or a lost snapshot is replaced (C2). */
   readonly attempt: bigint;
@@ -41,10 +46,12 @@ export interface Reservation {
   /** The journal entry up to which the attempt's consents were checked when it began. */
   readonly consentVersion: bigint;
   readonly consentNonce: string;
+  /** The encoded consent receipt of the current attempt. */
   readonly receipt: Uint8Array;
   /** The commitments that were reported to the masters, and that the envelope holds. */
   readonly firstSnapshot: string;
   readonly firstConsent: string;
+  /** True once the task's snapshot and output can be deleted. */
   readonly ended: boolean;
   /** Present for a join, which charges only subjects who also consent to matching. */
   readonly join?: JoinTerms;

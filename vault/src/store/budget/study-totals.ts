@@ -5,8 +5,11 @@
 import { percentText, utf8 } from '@scs/protocol/core';
 import type { Sql } from '../database/database.ts';
 
+/** In the table `meta`, the key `study-task/<task>` holds the number of the task's request. */
 const PREFIX = 'study-task/';
-/** The keys are `PRUNED/request/task`, and each value is that task's charge. */
+/**
+ * The key `study-charge/<request>/<task>` holds a task's charge once its reservation is deleted.
+ */
 const PRUNED = 'study-charge';
 
 export interface StudyTotal {
@@ -35,6 +38,9 @@ export const keepStudyCharges = (sql: Sql, tasks: string): Promise<void> =>
     { prefix: PREFIX, pruned: PRUNED },
   );
 
+/**
+ * Sums a request's reservations that were not given back, and the saved charges of deleted ones.
+ */
 const takenByRequest = (sql: Sql, request: number): Promise<bigint> =>
   sql.bigint(
     `SELECT coalesce(sum(ask), 0)::BIGINT FROM (

@@ -37,6 +37,7 @@ export interface DatabaseOptions {
 }
 
 export interface TemporaryCopy<T> {
+  /** The result of the callback that filled the tables. */
   readonly taken: T;
   /** Queries the temporary tables. */
   readonly rows: (sql: string) => Promise<readonly Row[]>;
@@ -271,11 +272,14 @@ export class Database {
   read<T>(work: (sql: Sql) => Promise<T>, what = 'other'): Promise<T> {
     return this.#withReader(what, (reader) => this.#readOn(reader, work));
   }
-  /** Makes later reads wait until the database has what was acknowledged, or fail with `stored`. */
+  /**
+   * Makes later reads wait for `stored`, and fail if it rejects. `stored` resolves once the
+   * database has the revocations that were acknowledged from the journal's copy alone.
+   */
   holdReads(stored: Promise<void>): void {
     this.#readsHeld = stored;
   }
-  /** Like `read`, for a revocation's lookups. It is never held, so consents may be stale. */
+  /** Like `read`, for a revocation's lookups. It ignores `holdReads`, so consents may be stale. */
   readAtOnce<T>(work: (sql: Sql) => Promise<T>): Promise<T> {
     return this.#promptReader.turns.run(() => this.#readOn(this.#promptReader, work));
   }

@@ -19,11 +19,11 @@ export const recordsTable = (domain: string): string => quoteIdentifier(`${RECOR
 export const IMPORT_ID_COLUMN = 'import/id';
 /** The domain's version that added a record, or NULL in records that predate the column. */
 export const VERSION_COLUMN = 'import/version';
-/** The records that an import, their `import/remover`, replaced or deleted. */
+/** Holds the records that an import replaced or deleted. `import/remover` is that import's ID. */
 export const removedTable = (domain: string): string => quoteIdentifier(`removed/${domain}`);
 /**
  * The smallest record key (`mapping.key`) of each subject and import, hashed under the Vault's key.
- * Releases stored every key here.
+ * Earlier releases stored every key here.
  */
 export const keysTable = (domain: string): string => quoteIdentifier(`keys/${domain}`);
 const isSystemColumn = (name: string): boolean =>

@@ -1,6 +1,12 @@
 /**
- * The amounts of closed epochs that wait for their payout (rule K6). The last part of an epoch
- * names its period. Without it the epoch owes nothing, and the next attempt replaces its parts.
+ * Accruals are the earnings of closed epochs that wait for their payout (rule K6). Each is owed
+ * either to a subject (a bigint ID) or to an account on the chain (an address). The epochs of a
+ * payout period are paid together, and a period is named by its first epoch. A payout is a Merkle
+ * tree with one leaf for each account.
+ *
+ * An epoch's amounts are written in parts, and `from` is the index of a part's first amount. Only
+ * the last part names the period, which enters the epoch in `accrued_epochs`. Until then the epoch
+ * owes nothing, and the next attempt replaces its parts.
  */
 import * as z from 'zod';
 import type { Transfer } from '@scs/protocol/economy';
@@ -74,6 +80,8 @@ export const payoutOf = async (
   database: Database,
   period: number,
 ): Promise<{ readonly leaves: readonly Transfer[]; readonly lapsed: readonly Owed[] }> => {
+  // `a` is each payee's total, and `p` is a subject's payout account. A row of the result has
+  // either an account, or a subject who has no account.
   const addUp = `CREATE TEMPORARY TABLE payout AS
     SELECT coalesce(a.account, p.account) AS account, if(p.account IS NULL, a.subject, NULL) AS subject, sum(amount)::BIGINT AS amount
       FROM (SELECT subject, account, sum(amount) AS amount FROM ${OF_PERIOD} GROUP BY ALL) a

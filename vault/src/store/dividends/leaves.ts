@@ -1,7 +1,10 @@
 /**
- * The leaves that a Vault promised to its producers (rule K6). They are never recomputed, so they
- * go into the journal (B8). Each part is a short step of the writer, and the last one brings the
- * root. Parts without a root promise nothing, and the next attempt replaces them.
+ * A payout of dividends is a Merkle tree, and each leaf promises an amount to an account (rule K6).
+ * The amount of a subject without an account has lapsed: it is stored, but gets no leaf.
+ *
+ * Leaves are never recomputed, so they go into the journal (B8), in parts. Each part is a short
+ * step of the writer, and the last one brings the root. Parts without a root promise nothing, and
+ * the next attempt replaces them.
  */
 import type { Transfer } from '@scs/protocol/economy';
 import type { Database, Sql } from '../database/database.ts';

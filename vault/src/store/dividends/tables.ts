@@ -1,6 +1,8 @@
 /**
  * The Vault's dividend tables (rule K6): the amount that each task set aside, which can be fetched
- * again from the masters, and the roots that the Vault committed to.
+ * again from the masters, and the Merkle roots of the payouts that the Vault committed to.
+ *
+ * A root's `has_tree` is NULL until its tree is stored, then true, and false once it is pruned.
  */
 import type { Row, Sql } from '../database/database.ts';
 
@@ -14,7 +16,7 @@ export interface StoredDividendRoot {
   readonly epoch: number;
   readonly root: string;
   readonly bits: number;
-  /** The `n` of the leaf `dividends/<n>`, once it is decided. */
+  /** The root's number in the masters' state (`dividends/<n>`), once they have decided it. */
   readonly number: bigint | undefined;
   /** Whether all pages of its tree are stored. */
   readonly hasTree: boolean;
@@ -33,12 +35,13 @@ export const saveNoShare = (sql: Sql, task: string): Promise<void> =>
   saveTaskShare(sql, { task, epoch: NONE, share: 0n });
 
 /**
- * An epoch's scored receipts count as one task without a share. It names no subject, so an erasure
- * cannot leave their pot without a root.
+ * Names the placeholder task, with a share of 0, that marks an epoch as having scored receipts. The
+ * placeholder names no subject, so the epoch still gets a root after an erasure of those receipts.
  */
 const scoresOf = (epoch: number): string => `receipts/${epoch}`;
 export const markEpochScored = (sql: Sql, epoch: number): Promise<void> =>
   saveTaskShare(sql, { task: scoresOf(epoch), epoch, share: 0n });
+/** Takes the placeholder out of its epoch, so that it no longer keeps the epoch open. */
 export const markPotEmpty = (sql: Sql, epoch: number): Promise<void> =>
   sql.run(`UPDATE dividend_tasks SET epoch = ${NONE} WHERE task = $task`, { task: scoresOf(epoch) });
 

@@ -1,15 +1,19 @@
 /**
- * An import is lost if the journal replays it, because the journal has no records (rule B8). It is
- * missing until its file returns, a newer file stands for it, or the owner waives it. The first two
- * follow from the imports that stand, so taking one of those back opens the gap again.
+ * Tracks the imports that a restore has lost (rule B8). The journal notes each import but not its
+ * records, so an import that comes back only by a replay of the journal is lost. It stays missing
+ * until its file is imported again, a newer file supersedes it, or the owner waives it. The first
+ * two cases are computed from the current imports, so undoing such an import opens the gap again.
  */
 import * as z from 'zod';
 import type { Sql } from '../database/database.ts';
 import type { SeenFile } from '../subjects/erasures.ts';
 
 /**
- * The earlier imports that a file stands for: all of the table's, all of its source's, those of its
- * source's other folders, or those under its own name.
+ * Says which earlier imports a file supersedes:
+ * - `table`: all imports of its table;
+ * - `source`: all imports from its source;
+ * - `folders`: the imports from its source's other folders;
+ * - `file`: the imports under its own file name.
  */
 export const Supersedes = z.enum(['table', 'source', 'folders', 'file']);
 export type Supersedes = z.infer<typeof Supersedes>;
@@ -17,7 +21,7 @@ export type Supersedes = z.infer<typeof Supersedes>;
 /** The journal's description of an import. Entries of release 7 and earlier have none. */
 export const JournaledDelivery = z.object({
   file: z.string(),
-  /** It is empty for a command. */
+  /** The source that the Vault read the file from. It is empty if a command sent the file. */
   source: z.string(),
   time: z.bigint(),
   /** The file replaced or deleted records, or may have. */
@@ -75,10 +79,16 @@ export const hasLostImports = (sql: Sql, domain: string): Promise<boolean> =>
 
 const DESCRIPTION = 'domain, digest, file, source, again, supersedes, first_day, last_day';
 /**
- * Selects the lost imports that have not come back. Each ANTI JOIN removes one way back: the same
- * file, a newer whole read, a newer file of that name, or newer reads of all sources. `since` is
- * the sequence at which a content first came, so an old export stands for no later one. An import
- * of unknown source needs a newer whole read of every source that the table has had.
+ * Selects the lost imports `l` that have not come back. `since` is the journal sequence at which a
+ * file's content first arrived, so importing an old export again supersedes no later import.
+ *
+ * Each ANTI JOIN removes the imports that came back in one way:
+ * 1. `arrivals`: a file with the same digest arrived later.
+ * 2. `wholes`: a newer file supersedes the whole table, the import's source, or its folder.
+ * 3. `known`: a newer file of the same source and name supersedes it, or covers all its days.
+ *    `known` describes the imports, lost or stored, that were not undone.
+ * 4. `all_sources`: the import's source is unknown, but every source that the table has had was
+ *    read in full since.
  */
 const UNRETURNED = `
   WITH arrivals AS (

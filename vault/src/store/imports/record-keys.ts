@@ -22,9 +22,9 @@ export const keyRangeSql = (key: string): string =>
   `coalesce(CASE WHEN strlen(${key}) < 32 THEN try_cast(regexp_replace(${key}, '[^0-9]+', '', 'g') AS BIGINT) >> 12 END, 0)`;
 
 /**
- * The values of `import` in a table of keys that an earlier release wrote. That release kept all
- * keys there, and none with its record. A key is DOUBTFUL once any such record of its subject was
- * removed.
+ * Earlier releases kept every key in the domain's table of keys, and none with its record. Those
+ * rows have `FORMER_KEY` in their column `import`. It changes to `DOUBTFUL_KEY` once the subject
+ * loses a record without a key, because any of their former keys may have been that record's.
  */
 export const FORMER_KEY = 0;
 export const DOUBTFUL_KEY = -1;
@@ -35,13 +35,16 @@ export interface RecordName {
   readonly record: string;
 }
 
-/** Checks whether the subject has a record, or a receipt of several lines, with one of the keys. */
+/**
+ * Checks whether the subject has a record, or a receipt of several lines, under the key `record`.
+ */
 export const hasRecordKey = (
   sql: Sql,
   subject: bigint,
   { domain, record }: RecordName,
   subjectKey: string,
 ): Promise<boolean> => {
+  // A former key is looked up in three spellings. `$tidy` is the normalized key.
   const former = ['$record', '$tidy', `${KEY_SEPARATOR} || $tidy`].map(keyHashSql);
   return sql.hasRows(
     `(SELECT 1 FROM ${recordsTable(domain)} WHERE subject = $subject::BIGINT AND "import/key" = ${shortHashSql(keyHashSql('$tidy'))}

@@ -18,7 +18,10 @@ export const columnsToKeep = async (sql: Sql, domain: string): Promise<readonly 
     await sql.rows(`SELECT column_name FROM (DESCRIBE ${removedTable(domain)}) WHERE column_name <> 'import/remover'`)
   ).map((row) => quoteIdentifier(String(row['column_name'])));
 
-/** Marks the former keys of subjects who lose a record `r`, since it may be any key's. */
+/**
+ * Earlier releases stored record keys by subject only (`FORMER_KEY`). When a subject loses such a
+ * record `r`, nobody knows which key was its own, so all their former keys are marked as doubtful.
+ */
 export const doubtFormerKeys = async (sql: Sql, domain: string, condition: string): Promise<void> => {
   if (await sql.hasRows(`${keysTable(domain)} WHERE import = ${FORMER_KEY}`))
     await sql.run(

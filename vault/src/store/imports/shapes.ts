@@ -8,13 +8,13 @@ import { recordsTable, VERSION_COLUMN } from '../database/schema.ts';
 
 const ImportShape = z.object({
   fields: z.array(z.string()),
-  /** It is empty for a command. */
+  /** The source that the Vault read the file from. It is empty if a command sent the file. */
   source: z.string(),
   replaces: z.enum(['table', 'source']).optional(),
 });
 export type ImportShape = z.infer<typeof ImportShape>;
 
-/** Release 6 and earlier noted no fields. */
+/** An import that was neither undone nor replaced. Release 6 and earlier noted no fields. */
 export type StandingImport = Partial<ImportShape>;
 
 const standingImportOf = ({ shape, source }: Row): StandingImport => {
@@ -27,6 +27,8 @@ const replacesInFull = (later: StandingImport, earlier: StandingImport): boolean
 
 /** Returns the table's imports up to that time, except those that were undone or replaced. */
 export const standingImports = async (sql: Sql, domain: string, until?: number): Promise<StandingImport[]> => {
+  // Imports of equal shape and source give one row, placed as the latest of them. `again` marks a
+  // repeated import that brought only the rows of subjects who had returned after an erasure.
   const rows = await sql.rows(
     `SELECT shape, source FROM import_reports
        WHERE domain = $domain AND taken_back IS NULL AND again IS NOT TRUE AND time <= coalesce($until::BIGINT, time)
@@ -42,7 +44,10 @@ export const standingImports = async (sql: Sql, domain: string, until?: number):
   return imports.filter((earlier, i) => !imports.slice(i + 1).some((later) => replacesInFull(later, earlier)));
 };
 
-/** Returns the fields that votes added after the Vault had created the table. They stand last. */
+/**
+ * Returns the fields that the catalogue gained after the Vault had created the table. A new table
+ * ends with `VERSION_COLUMN`, so these are the columns after it.
+ */
 export const laterFields = async (sql: Sql, domain: string): Promise<string[]> => {
   const names = (await sql.rows(`DESCRIBE ${recordsTable(domain)}`)).map((row) => String(row['column_name']));
   return names.slice(names.indexOf(VERSION_COLUMN) + 1);

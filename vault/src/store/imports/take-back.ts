@@ -16,7 +16,7 @@ export const TakeBack = z.object({
   digest: z.string(),
   /** The mapping's digest. A source with this mapping does not load the file again. */
   reading: z.string(),
-  /** So many earlier imports of the same file stay. A backup may hold only those. */
+  /** The number of earlier imports of the same file that stay. A backup may hold only those. */
   earlier: z.bigint().exactOptional(),
   time: z.bigint(),
 });
@@ -24,12 +24,15 @@ export type TakeBack = z.infer<typeof TakeBack>;
 
 /**
  * Returns the import's ID and those of the imports that brought the same file's rows for subjects
- * who had returned. A restored Vault numbers its imports again, so it finds them by the digest.
+ * who had returned after an erasure (`again`). A restored Vault numbers its imports again, so it
+ * finds them by the digest.
  */
 export const importsBehind = async (
   sql: Sql,
   { id, domain, digest, earlier = 0n }: Omit<TakeBack, 'reading' | 'time'>,
 ): Promise<readonly bigint[]> => {
+  // `same` holds the file's imports that are not undone. The query takes the last full import and
+  // all after it. It takes nothing if the database has only the `earlier` full imports.
   const rows = await sql.rows(
     `WITH same AS (FROM import_reports WHERE domain = $domain AND coalesce(digest, '') = $digest AND taken_back IS NULL AND ($digest <> '' OR id = $id::BIGINT))
      SELECT id FROM same WHERE id >= (SELECT max(id) FROM same WHERE again IS NOT TRUE HAVING count(*) > $earlier::BIGINT) ORDER BY id`,

@@ -58,6 +58,7 @@ import { consentRowsOf } from '../../journal/packed-consents.ts';
 import { unpackSubjectIds } from '../../journal/subject-ids.ts';
 
 const HASH_DIGITS = 64;
+/** Creates an entry's new accounts. The journal has only their hashes, so they start `nameless`. */
 const replayAccounts = async (sql: Sql, { first, hashes }: EntryOf<'records'>['accounts']): Promise<void> => {
   if (!/^[0-9a-f]*$/.test(hashes) || hashes.length % HASH_DIGITS !== 0) throw new RangeError('malformed hashes');
   const rows = Array.from({ length: hashes.length / HASH_DIGITS }, (_, i) => [
@@ -193,7 +194,8 @@ const apply = async (sql: Sql, entry: Entry, sequence: bigint, records: Replayed
       await replayAccounts(sql, entry.accounts);
       await replayConsents(sql, entry);
       if (entry.more) return;
-      // The journal does not say which revocations this export had, so the next ones count again.
+      // The journal does not say which undated revocations this file had. The Vault forgets those
+      // that it has seen, so that the revocations in the next file count as new.
       await sql.run('DELETE FROM undated_revocations');
       return sql.append('imports', [['consents', '', entry.digest, sequence]]);
     case 'consent':
@@ -311,7 +313,8 @@ export const replay = async (
   records: ReplayedRecords,
 ): Promise<JournalHead> => {
   let head = from;
-  /** The place of the next import's entry that waits in the outbox, if any does. */
+  // An import commits its entries to an outbox, from which they are chained into the journal later.
+  // `waiting` is the position of the next such entry in the outbox, if there is any.
   let waiting = await firstWaiting(sql);
   for await (const next of entries) {
     const { sequence } = next;

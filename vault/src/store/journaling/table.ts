@@ -21,7 +21,10 @@ export const journalHead = async (sql: Sql): Promise<JournalHead> => {
   return row ? { sequence: row['sequence'] as bigint, head: String(row['head']) } : EMPTY_JOURNAL_HEAD;
 };
 
-/** Computes `blindedHead` for a row. */
+/**
+ * Computes `blindedHead` for a row. The Vault reports only this keyed hash to the masters, so they
+ * can't tell whether two reports have the same head. `$sequence` is the report's number.
+ */
 const BLINDED_HEAD_SQL = "sha256($key || ' ' || $sequence || ' ' || head)";
 /** The number of recent entries that are searched before the whole journal. */
 const RECENT_ENTRIES = 10_000n;
@@ -85,8 +88,10 @@ const appendBatch = async (sql: Sql, kind: JournalKind, entries: readonly Encode
 /** The number of entries appended at once. */
 const APPEND_BATCH_ENTRIES = 64;
 /**
- * Appends the entries in order, and returns the last one's sequence. An import's entries are
- * numbered after its commit, so it gets a sequence that lies after every earlier erasure or import,
+ * Appends the entries in order, and returns the last one's sequence.
+ *
+ * An import (`sql.isAside`) runs beside the writer, and its entries are numbered only after its
+ * commit. It gets a provisional sequence instead, which lies after every earlier erasure or import,
  * and before every later one.
  */
 export const appendEntries = async (

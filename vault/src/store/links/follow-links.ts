@@ -3,6 +3,9 @@
  * its order. While there is no such order, the line waits unused under a negative `subject`
  * (ADR 0133, `key-owners.ts`). Every transaction that changes records keeps this true. So owners
  * follow from what the tables hold, and not from the order of imports.
+ *
+ * A table's `owner` is its link to that parent. The negative `subject` is a hash of the missing
+ * parent's key (`keyNumberSql`).
  */
 import { storedTables, type Catalogue, type StoredLink, type StoredTable } from '@scs/protocol/catalogue';
 import { ImportError, importNote, type ImportNote } from '@scs/ingest';
@@ -62,6 +65,9 @@ export const isNewSql = ({ before }: Linking, table: string): string =>
  */
 const moveToOwners = async (linking: Linking, table: string, link: StoredLink): Promise<void> => {
   const { sql, subjectKey, before } = linking;
+  // 1. List in `moves` the candidates `d` whose owner changes. `former` is the stored subject, and
+  //    `subject` is the person of the parent row `p`, or NULL if there is none. A record moves if
+  //    that person differs, or if it had a person and must now wait.
   const lostParentRow = `SELECT subject FROM record_removals WHERE domain = ${quoteLiteral(link.table)} AND version > ${before.get(link.table) ?? 0n}`;
   const candidates = `(SELECT rowid AS place, subject AS former, ${fieldsSql(link.fields).join(', ')} FROM ${recordsTable(table)}
     WHERE subject < 0 OR ${isNewSql(linking, table)} OR subject IN (${lostParentRow}))`;
@@ -72,6 +78,7 @@ const moveToOwners = async (linking: Linking, table: string, link: StoredLink): 
        FROM (${withOwnersSql(link, candidates, parents)}) WHERE coalesce(subject <> former, former > 0)`,
     { subjectKey },
   );
+  // 2. Insert those records again under their new subject, and delete the originals.
   const columns = await columnsToKeep(sql, table);
   const moved = columns.map((column) => (column === '"subject"' ? '"move/to"' : column));
   await insertRecords(
@@ -82,7 +89,8 @@ const moveToOwners = async (linking: Linking, table: string, link: StoredLink): 
   );
   await deleteRecords(sql, table, 'r.rowid IN (SELECT "move/place" FROM moves)');
   await sql.dropTables('moves');
-  // A line's replaced versions follow it, so that only its owner's erasure deletes them.
+  // 3. Give a record's replaced versions to the new owner too, so that only its owner's erasure
+  //    deletes them.
   await sql.run(
     `UPDATE ${removedTable(table)} r SET subject = p.subject FROM ${recordsTable(link.table)} p
        WHERE ${linksToSql(link, 'r', 'p')} AND p.${isNewSql(linking, link.table)} AND p.subject > 0 AND p.subject <> r.subject`,
@@ -92,6 +100,7 @@ const moveToOwners = async (linking: Linking, table: string, link: StoredLink): 
 /** Deletes the waiting rows of erased people. Their files are read again if the person returns. */
 const dropWaitingOfErased = async (linking: Linking, table: StoredTable): Promise<void> => {
   const { sql, subjectKey } = linking;
+  // These are the waiting rows, with the erased person's ID in place of the negative subject.
   const theirs = `(SELECT r.* REPLACE (e.id AS subject) FROM ${recordsTable(table.name)} r JOIN ${ERASED_KEYS} e ON e.key = r.subject)`;
   if (isParent(linking, table)) await saveKeyOwners(sql, table, theirs, subjectKey);
   await sql.run(
@@ -112,8 +121,9 @@ export const sharedWithErased = ({ name, key }: StoredTable): ImportError =>
   );
 
 /**
- * Throws ImportError if a key repeats. A key may be younger than the records, so `versions` notes
- * how far each key was checked.
+ * Throws ImportError if a value of the table's key repeats. The key may have been declared after
+ * the records came, so the first check reads all of them. The table `versions` then notes the last
+ * version checked, and later checks read only the rows that share a key with a newer record.
  */
 const checkUnique = async (sql: Sql, table: StoredTable, fields: readonly string[]): Promise<void> => {
   const records = recordsTable(table.name);
@@ -127,7 +137,7 @@ const checkUnique = async (sql: Sql, table: StoredTable, fields: readonly string
   await sql.run(`INSERT OR REPLACE INTO versions SELECT ${mark}, coalesce(max(${version}), 0) FROM ${records}`);
 };
 
-/** Notes who owns a parent table's new keys. If it `refuses`, a bad key throws ImportError. */
+/** Notes who owns a parent table's new keys. With `refuses`, a bad key throws ImportError. */
 const checkAndSaveKeys = async (linking: Linking, table: StoredTable, refuses: boolean): Promise<void> => {
   const { sql, subjectKey, before } = linking;
   const { name, key } = table;
@@ -151,8 +161,8 @@ const waitingNote = (count: bigint, table: string, owner: StoredLink): ImportNot
 };
 
 /**
- * Follows a change of the table `changed`, and returns notes on the rows that wait. Throws
- * ImportError KeyNotUnique if it `refuses`, which a replay must not.
+ * Follows a change of the table `changed`, and returns notes on the rows that wait. With `refuses`,
+ * a repeated key throws ImportError KeyNotUnique. A replay of the journal must turn that off.
  */
 export const followLinks = async (
   linking: Linking,

@@ -1,9 +1,11 @@
 /**
- * The table `key_owners` has the last person to whom each key led, under the key's keyed hash. It
- * outlives an erasure, so that the lines of an erased person's order are known as theirs (rule C4).
+ * Some records find their person through a key: a line belongs to the person of its order. The
+ * table `key_owners` maps each such key to the last person who owned it. It outlives an erasure, so
+ * that the lines of an erased person's order are known as theirs (rule C4).
  *
- * The hash is a negative number. A record whose key leads to nobody has it as its `subject`. No
- * snapshot has such a subject, and corrections compare the record only with others of that key.
+ * A key is stored as its keyed hash, in the form of a negative number. A record whose link leads to
+ * nobody waits with that number as its `subject`. No snapshot has such a subject, and corrections
+ * compare the record only with others of that key.
  */
 import * as z from 'zod';
 import type { StoredTable } from '@scs/protocol/catalogue';
@@ -38,8 +40,9 @@ export const hasKeyOwners = (sql: Sql, table: string): Promise<boolean> =>
   sql.hasRows(`key_owners WHERE domain = $table AND subject NOT IN (SELECT id FROM ${STILL_ERASED})`, { table });
 
 /**
- * Notes whose keys the rows have. A waiting row counts for the last person of its link. Returns
- * true if it took a key from an erased person.
+ * Stores the owner of each key in `rows`, a table expression. The owner is the subject of the row
+ * `r`. If the row itself is waiting, the owner is the last owner `o` of the key that it waits for.
+ * Returns true if a key has passed from an erased person to somebody else.
  */
 export const saveKeyOwners = async (
   sql: Sql,

@@ -3,6 +3,8 @@
  * - An import is undone. If it gave an order to Bob, the order's key returns to its earlier owner.
  * - An erasure is replayed after a restore. The backup may give the person other keys than they had
  *   at the erasure.
+ *
+ * A table's `owner` is the link through which its rows find their person, such as a line's order.
  */
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
 import { fieldsSql, keyTextSql, linksToSql } from '@scs/ingest/staging';
@@ -43,7 +45,9 @@ const reviseOwners = async (
   );
   await sql.run(`DELETE FROM key_owners WHERE key IN (SELECT "key/number" FROM ${doubted})`);
 
-  // 2. Take each key's owner from the newest version of its row that another import brought.
+  // 2. Take each key's owner from the newest version of its row that another import brought. The
+  //    current version has no `import/remover`, and sorts first. A child table's row is passed as
+  //    waiting, so that `saveKeyOwners` looks up the owner of its parent's key.
   const subject = owner ? waitingSubjectSql(owner) : 'r.subject';
   const latest = `(SELECT r.* REPLACE (${subject} AS subject)
     FROM ${versions} SEMI JOIN ${doubted} USING (${fields}) WHERE (${isOfImport}) IS NOT TRUE
@@ -81,8 +85,9 @@ const isMisassignedSql = (table: string, link: StoredLink, id: bigint, keys: str
       SELECT "move/place" FROM near WHERE (subject = ${id}) <> (${waitingSubjectSql(link)} IN ${keys}))`;
 
 /**
- * Gives an account exactly the keys that it had at its erasure. Rows whose key came or went since
- * the backup wait under that key, so the erasure reaches the former and spares the latter.
+ * Before an erasure is replayed, gives the account exactly the keys that it `owned` at that
+ * erasure. Rows whose key the person gained or lost since the backup are set to wait under that
+ * key. The erasure then deletes the rows of gained keys, and spares the rows of lost keys.
  */
 export const restoreKeysOf = async (linking: Linking, id: bigint, owned: readonly OwnedKey[]): Promise<void> => {
   const { sql, subjectKey, tables } = linking;

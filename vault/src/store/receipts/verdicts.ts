@@ -23,6 +23,10 @@ export const hasVerdicts = (sql: Sql, entry: VerdictsEntry): Promise<boolean> =>
 /**
  * A person sees `Duplicate` only for a receipt that they claimed before. Otherwise a shop could
  * sign in as a person and test which of its customers use this Vault.
+ *
+ * The first statement takes the score from each duplicate `t` that the enterprise handed in, or
+ * whose person has a scored task `own` with the same fingerprint (`mark`). Among a person's equal
+ * duplicates, the lowest task ID wins. The second statement relabels the remaining ones `Scored`.
  */
 const hideOthersDuplicates = async (sql: Sql, height: bigint): Promise<void> => {
   const undecided = "t.height = $height::BIGINT AND t.verdict = 'Duplicate' AND t.score > 0";
@@ -35,6 +39,7 @@ const hideOthersDuplicates = async (sql: Sql, height: bigint): Promise<void> => 
   await sql.run(`UPDATE parse_tasks t SET verdict = 'Scored' WHERE ${undecided}`, { height });
 };
 
+/** Stores the verdicts as they are given, without a journal entry. A replay calls it directly. */
 export const recordVerdicts = async (sql: Sql, entry: VerdictsEntry): Promise<void> => {
   const { epoch, height, verdicts } = entry;
   const rows = verdicts.map(
@@ -49,7 +54,10 @@ export const recordVerdicts = async (sql: Sql, entry: VerdictsEntry): Promise<vo
   await sql.run(`INSERT OR REPLACE INTO meta VALUES (${LAST_BATCH}, encode($batch))`, { batch: batchOf(entry) });
 };
 
-/** Journals the verdicts as they are stored, since a replay may lack the repeated receipt. */
+/**
+ * Stores new verdicts from the masters, hides other people's duplicates, and journals the outcome.
+ * A replay could not repeat the hiding, because it may lack the earlier receipt.
+ */
 export const takeVerdicts = async (sql: Sql, entry: VerdictsEntry): Promise<void> => {
   const { height, verdicts } = entry;
   await recordVerdicts(sql, entry);

@@ -1,5 +1,8 @@
 /**
- * Brings a read set's ranges up to the records in the database, without changing a sealed file.
+ * Brings a read set's ranges up to the records in the database, without changing a sealed file. A
+ * read set names the data that a task reads. A range is a span of subject IDs, and its records lie
+ * in segments, which are immutable, encrypted files. To cut a range is to write it from the
+ * database.
  *
  * Inputs:
  * - the ranges of the last snapshot, each with its segments, oldest first;

@@ -64,7 +64,11 @@ export const addFeatureValues = (
 export const dropFeatures = (sql: Sql, task: string): Promise<void> =>
   sql.run('DELETE FROM feature_sets WHERE task = $task', { task });
 
-/** Selects the released sets. The latest set of each name has `age` 1. */
+/**
+ * Selects the sets whose task released its output, and so has a `committed` reservation. A
+ * reservation in the state `released` is the opposite case: its budget was given back. `home` is
+ * the task's own table. The latest set of each submitter, usage, table and name has `age` 1.
+ */
 const RELEASED = `(SELECT *, row_number() OVER (PARTITION BY submitter, usage, home, name ORDER BY id DESC) AS age FROM (
   SELECT f.*, r.id, r.submitter, r.usage, split_part(r.domain, '+', 1) AS home
     FROM feature_sets f JOIN reservations r USING (task) WHERE r.state = 'committed'))`;

@@ -1,8 +1,12 @@
 /**
- * Decides how much of a snapshot is still valid, and writes the rest (rule A2). A cut has:
+ * Decides how much of a snapshot is still valid, and writes the rest (rule A2). A cut is the
+ * content of a snapshot for one read set, which names the data that a task reads. It has:
  * - ranges: the sealed records, by ranges of subjects;
  * - linked files: columns of tables without people, to which records refer by row number;
  * - a basis: the columns, table versions and row numberings that both reflect.
+ *
+ * A step is one link, such as from a line to its product. Its numbering holds the linked table's
+ * version, and a checksum that changes if that table's rows get other numbers.
  */
 import { linkedFiles, rowField, type LinkedFile, type LinkStep } from '@scs/protocol/sql';
 import { distinctSteps } from '@scs/ingest/staging';
@@ -24,7 +28,10 @@ const numberingOf = ({ numberings }: Basis, step: LinkStep): Numbering | undefin
 const missingFiles = (readSet: string, present: readonly StoredLinkedFile[] = []): LinkedFile[] =>
   linkedFiles(numberedPaths(readSet)).filter(({ name }) => !present.some((file) => file.name === name));
 
-/** The version of each of `sourcesOfReadSet` in a cut, or undefined if that lacks a linked file. */
+/**
+ * Returns the version at which the cut has each table, in the order of `sourcesOfReadSet`. Returns
+ * undefined if the cut lacks a linked file that the read set needs.
+ */
 export const versionsIn = (readSet: string, { basis, linked }: Cut): readonly bigint[] | undefined => {
   if (missingFiles(readSet, linked).length > 0) return undefined;
   // A table that is reached by row numbers has its version in its numbering.
@@ -38,6 +45,7 @@ export const versionsIn = (readSet: string, { basis, linked }: Cut): readonly bi
  * product, may concern anybody, so no range can be kept then.
  */
 const keepsRanges = (readSet: string, before: Basis, now: Basis): boolean => {
+  // `versions` lists the tables with people first, and then those joined into the segments.
   const joinedVersions = ({ versions }: Basis): string => versions.slice(domainsOfReadSet(readSet).length).join();
   return (
     before.columns.join() === now.columns.join() &&
@@ -70,6 +78,7 @@ export const followRecords = async (
   before: Cut | undefined,
 ): Promise<Cut | undefined> => {
   const { sql } = context;
+  // Read sets with the same row numbers share their ranges, and differ only in linked files.
   const shared = sharedReadSet(readSet);
   const known = await allRecordVersions(sql);
   const versionOf = (table: string): bigint => known.get(table) ?? 0n;

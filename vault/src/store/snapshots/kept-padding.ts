@@ -1,6 +1,7 @@
 /**
- * Pads a segment that has kept features (rule B4). A submitter's program chose their values, so it
- * also chose how well they compress. Unpadded, the file's size would count subjects without noise.
+ * Pads a segment that has kept features (rule B4). These are numbers per subject that an earlier
+ * task stored. A submitter's program chose their values, so it also chose how well they compress.
+ * Unpadded, the file's size would count subjects without noise.
  */
 import { open } from 'node:fs/promises';
 import { quoteLiteral } from '@scs/protocol/core';
@@ -33,6 +34,8 @@ export const padKeptFeatures = async (
     `SELECT coalesce(sum(total_compressed_size) FILTER (path_in_schema NOT IN (${names})), 0)::BIGINT AS records, count(*) AS chunks
        FROM parquet_metadata(${quoteLiteral(path)})`,
   );
+  // `records` is the bytes of the ordinary columns. `room` is the allowance for everything else:
+  // the kept values, and the overhead of each column chunk and of eight more.
   const room = subjects * kept.length * VALUE_BYTES + (Number(row!['chunks']) + 8) * CHUNK_BYTES;
   await padParquet(path, Number(row!['records']), room);
 };

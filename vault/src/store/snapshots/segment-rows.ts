@@ -1,6 +1,9 @@
 /**
  * Snapshots and their segments in the database. A read set's snapshots have ascending IDs. A
  * segment belongs to those from `born` on and below `died`, so a snapshot needs no list of its own.
+ *
+ * A read set names the data that a task reads. A segment is an encrypted file with records of the
+ * subject IDs `from <= id < below`. In the SQL, `g` is a segment and `s` is a snapshot.
  */
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
@@ -189,7 +192,8 @@ export const retireReadSet = async (sql: Sql, readSet: string): Promise<void> =>
 
 /**
  * Deletes the snapshots that are neither current, nor `inUse`, nor needed by an unfinished task
- * (H5), and then the segments, with their keys, that belong to no snapshot.
+ * (H5), and then the segments, with their keys, that belong to no snapshot. The ASOF join finds the
+ * first snapshot at or after a segment's `born`. If that one lacks the segment, all do.
  */
 export const pruneSnapshots = async (sql: Sql, inUse: readonly bigint[]): Promise<void> => {
   await sql.run(

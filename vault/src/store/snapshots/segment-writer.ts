@@ -42,6 +42,7 @@ export interface CutContext {
   readonly sql: Sql;
   readonly folders: SnapshotFolders;
   readonly limits: RangeLimits;
+  /** The kept features among the columns: numbers per subject that a submitter's program chose. */
   readonly kept: readonly KeptColumn[];
   /** Set if the rows are of several tables. Each table's rows then lie together. */
   readonly hasTables?: boolean;
@@ -91,8 +92,9 @@ const writeParquet = async ({ sql, kept, hasTables }: CutContext, rows: string, 
 };
 
 /**
- * Like `writeParquet`, in a time that no kept value decides: a trial with made-up values sets the
- * timing padding of the real write. Returns undefined if the file is too large.
+ * Like `writeParquet`, but its duration must not reveal the kept features' values. It first times a
+ * trial write with made-up values. `held` then pads the real write to a multiple of that time.
+ * Returns undefined if the file is too large.
  */
 const writeWithTimingPadding = async (
   context: CutContext,

@@ -2,6 +2,9 @@
  * The current snapshot of each read set (rule A2): the records of all subjects, as sealed segments
  * by ranges of people. Tasks of every usage share it. Segments are written beside the writer, which
  * only stores their entries, so a crash leaves at most files that the next sweep removes.
+ *
+ * A read set is a string that names the data that a task reads. A snapshot's basis is the columns
+ * and table versions that it reflects. A cut is a snapshot's content before it is stored.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SubjectSet } from '@scs/protocol/task';
@@ -106,7 +109,7 @@ export class Snapshots {
     return this.#inTurn(shared, async () => {
       if (versions && this.current(readSet, versions)) return;
       await this.#follow(readSet);
-      // Tasks merge only if imports outrun the background.
+      // A task merges segments only if imports add them faster than `compact` merges them.
       for (const { from } of this.#rangesOf(shared).filter(isCrowded)) await this.#merge(shared, from);
     });
   }
@@ -136,8 +139,8 @@ export class Snapshots {
         if (wasRewritten) await this.sweep();
       }
     } catch (error) {
-      // Deleted records must not outstay their time for lack of room, and segments can be cut
-      // again.
+      // A full volume must not keep deleted records in the segments beyond their deadline. So the
+      // snapshot is given up, and can be written again from the database.
       const isFull = error instanceof StoreError && error.code === 'StorageFull';
       if (isFull && (await this.#holdsDeleted(readSet))) await this.#retire(readSet);
       throw error;
@@ -170,6 +173,7 @@ export class Snapshots {
     for (const turns of this.#turns.values()) await turns.run(() => Promise.resolve());
   }
 
+  /** Brings the read set's snapshot up to the records in the database. */
   async #follow(readSet: string): Promise<void> {
     const { columnsOf } = this.#options;
     // The columns come first, because a table gains a column before the catalogue does.

@@ -4,7 +4,7 @@
  * others has an alias, which the journal keeps:
  * - `normal` is the keyed hash of the name's normal form, if the name was stored in another form.
  * - `folded` is that of the normal form in lower case, or as it is if the names are not codes.
- * - `idle` is as in `spellings`.
+ * - `idle` marks an account without records, whose name leads to another account that has some.
  * - `records` says whether a code that has a twin has records. A replay turns `held` into `lost`.
  *
  * A code is a name such as a customer number. Its twins differ in letter case alone: `ab1`, `AB1`.
@@ -29,6 +29,8 @@ export const isAnyUnnamed = async (sql: Sql): Promise<boolean> =>
  */
 export const unnamedMatchesSql = (source: string, kind: SubjectNaming['kind']): string => {
   const isCode = kind === 'code';
+  // Each case variant of the name is hashed, and looked up among the accounts' own hashes and their
+  // aliases. A code's `folded` hash is no exact match, because it has lost the letter case.
   const caseVariants = isCode ? '[name, lower(name), upper(lower(name))]' : '[name]';
   const forms = `SELECT DISTINCT name, unnest(${caseVariants}) AS form FROM ${source}`;
   const hashed = `SELECT name, form = name AS is_as_given, ${subjectHashSql('form')} AS hash FROM (${forms}) WHERE lower(form) = lower(name)`;
@@ -98,6 +100,7 @@ const ACCOUNTS_PER_READ = 50_000;
  * stored ones replace them, and remain in the temporary table `changed_aliases`.
  */
 const storeChangedAliases = async (sql: Sql, subjectKey: string): Promise<void> => {
+  // `s` has the stored name, `p` its normal form if that differs, and `former` the stored alias.
   const name = 'coalesce(p.name, s.subject)';
   const folded = (await namingOf(sql)).kind === 'code' ? `lower(${name})` : name;
   const withRecords = await withRecordsSql(sql, 'SELECT id FROM aliased WHERE is_twin');

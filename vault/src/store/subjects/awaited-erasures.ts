@@ -1,7 +1,9 @@
 /**
- * The journal of release 7 has no aliases. After a restore from it, an erasure of `pat@example.org`
- * can't find `Pat@example.org` until a file brings that name back. So it waits under a keyed hash,
- * for the accounts that existed at its time (rule C4).
+ * Erasures that must wait for a name to return (rule C4). A restore leaves accounts with only the
+ * hash of their name as it was stored. The hashes of other spellings (aliases) are missing in a
+ * journal of release 7. An erasure of `pat@example.org` then can't find `Pat@example.org` until a
+ * file brings that name back. So the erasure is saved under the keyed hash of the normalized name
+ * (`folded`). It applies only to the accounts that existed at its time, up to `lastAccount`.
  */
 import * as z from 'zod';
 import { Hex32 } from '@scs/protocol/core';
@@ -20,8 +22,8 @@ export const recordAwaitedErasure = (
 ): Promise<void> => sql.append('awaited_erasures', [[erasure.folded, erasure.lastAccount, sequence]]);
 
 /**
- * Whether an erasure must wait for a name to come back. That of a code never does: it takes the
- * code as written, so the account's own hash finds it.
+ * Whether an erasure must wait for a name to come back. The erasure of a code, such as a customer
+ * number, never waits: it takes the code as written, so the account's own hash finds it.
  */
 export const mustErasureWait = async (sql: Sql, written: string): Promise<boolean> =>
   (await isAnyUnnamed(sql)) && guessSubjectKind(normalFormOf(written, await namingOf(sql))) !== 'code';

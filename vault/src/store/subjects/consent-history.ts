@@ -8,7 +8,15 @@ import { GROUND_TIME, LATEST_CONSENT_SQL } from './consents.ts';
 const ACCOUNTS_PER_READ = 262_144;
 const IN_RANGE = `id >= $from::BIGINT AND id < $from::BIGINT + ${ACCOUNTS_PER_READ}`;
 
-/** Counts the changes of people's states by usage and month. Future times count for this month. */
+/**
+ * Counts the grants and revocations that changed somebody's state, by usage and month:
+ * 1. `dated` gives each consent its time, `since`. A grant on a ground, which the enterprise stated
+ *    in place of the person's decision, counts from when it was `stated`.
+ * 2. `states` has one state per person, usage and moment. All times before `$first` are one moment.
+ * 3. `changes` adds the state `before`.
+ *
+ * Changes before `$first` have the month ''. Future times count for the current month.
+ */
 const CHANGES_SQL = `
   WITH dated AS (
     SELECT c.*, coalesce(stated, time) AS since FROM (FROM consents WHERE ${IN_RANGE}) c

@@ -17,9 +17,15 @@ import { awaitErasure } from './awaited-erasures.ts';
 import { recallName } from './subjects.ts';
 import { accountsReachedBy } from './twins.ts';
 
-/** For each account and usage, the latest entry wins. A revocation wins a tie. */
+/**
+ * An aggregate that gives `granted` of the latest entry. It orders by twice the time, plus 1 for a
+ * revocation, so a revocation wins a tie.
+ */
 export const LATEST_CONSENT_SQL = 'arg_max(granted, 2 * time + (NOT granted)::BIGINT)';
-/** A grant on a stated ground has this time, so that every decision wins over it. */
+/**
+ * The time of a grant for which the enterprise stated a ground, in place of the person's decision.
+ * It is the earliest time, so that every decision wins over it.
+ */
 export const GROUND_TIME = 0;
 /** A table expression of the accounts that consent to `$usage`. */
 export const CONSENTING = `(SELECT id FROM (SELECT id, ${LATEST_CONSENT_SQL} AS granted FROM consents WHERE usage = $usage GROUP BY id) WHERE granted)`;
@@ -43,6 +49,7 @@ interface AddedConsents {
  */
 export const addConsents = async (sql: Sql, source: string): Promise<void> => {
   await sql.run(`INSERT INTO consents SELECT id, usage, granted, time FROM ${source} ORDER BY id`);
+  // An erased person may have consented again, so the sources are read again for their records.
   if (await sql.hasRows(`${source} JOIN erasures USING (id)`)) await forgetImportedObjects(sql);
 };
 

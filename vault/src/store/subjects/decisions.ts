@@ -2,8 +2,9 @@
  * A subject's own grant or revocation (rule C4). The subject waits for it, so it is a step of the
  * writer's group commit, and takes few statements.
  *
- * While the writer pauses, a revocation may take its bypass (`bypass.ts`). The writer sets
- * `lastAccount` only while an import runs. It is then the last account that the journal knows.
+ * While the writer pauses, a revocation may take the bypass, straight to the journal's copy
+ * (`bypass.ts`). The writer sets `lastAccount` only while an import runs. It is then the last
+ * account that the journal knows.
  */
 import type { ConsentEntry } from '@scs/protocol/rules';
 import type { Row, Sql } from '../database/database.ts';
@@ -65,7 +66,7 @@ const writeDecision = async (
 /**
  * Returns the decision for each account that the entry reaches. A revocation applies to every
  * spelling of the name. Returns undefined if a running import may change the same rows: a newcomer
- * needs an account, and somebody who was erased brings old files back.
+ * needs an account, and a decision of somebody who was erased makes the Vault read old files again.
  */
 const decisionsOf = async (
   { sql, lastAccount }: WriterView,
@@ -149,7 +150,8 @@ export class Decisions {
     if (entry.state === 'granted') this.#grants.add(entry);
     try {
       const grants = [...this.#grants].filter(({ usage }) => usage === entry.usage);
-      // A grant queues at the bypass too, so that it stays behind a revocation that is turned back.
+      // A grant never takes the bypass, but queues there too. Otherwise it could overtake an
+      // earlier revocation that the bypass refuses and that then goes through the writer.
       const bypassing = this.#writer.bypass((view) => {
         this.#postdateDuringImport(entry, view);
         return decisionsForBypass(view, entry, grants, this.#subjectKey);

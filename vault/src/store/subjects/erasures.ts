@@ -20,6 +20,9 @@ export const STILL_ERASED = `(SELECT e.id, e.sequence FROM ${LAST_ERASURES} e WH
 /**
  * The returned accounts whose records from a file are missing, because they were erased after those
  * records were last imported.
+ *
+ * `i` is the import of the file `$digest`, and `l` is a later import of one account's rows from it.
+ * Each `sequence` is a position in the journal, so a higher one is later.
  */
 export const PENDING = `(SELECT r.id FROM ${RETURNED} r, imports i
     WHERE i.kind = 'records' AND i.domain = $domain AND i.digest = $digest

@@ -3,6 +3,9 @@
  * numbers, digests or codes (ADR 0073). Under a new naming, `Pat@example.org` and `pat@example.org`
  * may turn out to be one person. No subject is renamed or merged, so each keeps its records,
  * consents and spent budget (rules B5, C4).
+ *
+ * The table `spellings` leads from a normal form (`name`) to an account whose stored name
+ * (`subject`) differs. An alias is a hash by which such an account is found after a restore.
  */
 import type { SubjectNaming } from '@scs/protocol/resources';
 import { CODES, meantPhoneNumber, NAMING_RULES, normalizeSubject } from '@scs/ingest';
@@ -15,8 +18,10 @@ import { respell, savedNaming, saveNaming } from './spellings.ts';
 import { findCarriedRevocations } from './twins.ts';
 
 /**
- * A consent in another spelling has left an account without records beside the real one. Such an
- * account becomes idle, so that its name leads to the account with the records.
+ * Marks empty duplicate accounts as idle, so that their name leads to the account with the records.
+ * A consent in another spelling can leave such a duplicate. `namesakes` are the accounts that share
+ * a normal form. One is `unused` if it has no records while a namesake has some (is `stocked`), and
+ * has neither documents nor charges.
  */
 const markIdleAccounts = async (sql: Sql): Promise<void> => {
   await sql.run(
@@ -53,7 +58,10 @@ const carryRevocations = async (sql: Sql, subjectKey: string, changed: string): 
   await sql.dropTables('carried');
 };
 
-/** A stored number that can't exist stands for the one that release 4 misread (ADR 0107). */
+/**
+ * Normalizes a stored name. Release 4 misread some phone numbers into numbers that can't exist, and
+ * such a name gets the number that was meant (ADR 0107).
+ */
 const readStored = (name: string, naming: SubjectNaming): string | undefined =>
   normalizeSubject(name, naming) ?? (naming.kind === 'phone' ? meantPhoneNumber(name, naming.countryCode) : undefined);
 

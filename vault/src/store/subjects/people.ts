@@ -22,7 +22,14 @@ export const subjectPartitions = (estimate: number, column: string): readonly st
   return parts <= 1 ? ['true'] : Array.from({ length: parts }, (_, part) => `hash(${column}) % ${parts} = ${part}`);
 };
 
-/** The forms of a name by preference, the lowest first. `former` is the form of release 4. */
+/**
+ * The forms by which a name may match an account. The lowest rank wins.
+ * - `written`: exactly as it was given.
+ * - `tidy`: without padding and in Unicode NFC.
+ * - `former`: as release 4 of the software normalized it.
+ * - `normal`: the normal form for the Vault's kind of names, such as e-mail addresses.
+ * - `other`: another spelling with the same normal form.
+ */
 const RANK = { written: 0, tidy: 1, former: 2, normal: 3, other: 4 } as const;
 /** Selects each form of each mentioned name, with its rank. */
 const SPELLED = `(SELECT written, written AS spelling, ${RANK.written} AS rank FROM mentioned
@@ -40,12 +47,17 @@ const BEST = '(rank::BIGINT << 48) + id';
 interface Matching {
   readonly subjectKey: string;
   readonly estimate: number;
+  /** The last account ID that may have the name that release 4 gave it. */
   readonly formerAccounts: number;
+  /** True if any mentioned name is not in its normal form. */
   readonly isRespelled: boolean;
   readonly kind: SubjectNaming['kind'];
 }
 
-/** Adds to `known` the accounts that are stored under a form of the name, or under its hash. */
+/**
+ * Adds to `known` the accounts that are stored under a form of the name, or under its hash. It
+ * skips `idle` accounts, which are empty duplicates of an account with records.
+ */
 const matchOwnForms = async (
   sql: Sql,
   { subjectKey, estimate, formerAccounts, isRespelled }: Matching,

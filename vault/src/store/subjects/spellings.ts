@@ -2,6 +2,10 @@
  * Several spellings of one person's name identify one subject (rules B5, C4). New names are stored
  * in their normal form. A name that was stored in another form keeps its account, and the table
  * `spellings` leads there from its normal form (ADR 0073).
+ *
+ * A naming says whether a Vault's names are e-mail addresses, phone numbers, digests or codes, such
+ * as customer numbers. A name appears here in four forms: `written` as it was given, `tidy` without
+ * padding, `name` in the naming's normal form, and `former` as release 4 normalized it.
  */
 import * as z from 'zod';
 import { SubjectNaming } from '@scs/protocol/resources';
@@ -135,6 +139,8 @@ export const namesakesOf = async (sql: Sql, written: string): Promise<Namesakes>
   const tidy = normalizeName(written);
   const name = normalFormOf(written, naming);
   const former = (naming.formerAccounts ? formerSubject(written, naming) : undefined) ?? name;
+  // The query has three sources, numbered by `place`: accounts stored in another spelling (0), in
+  // the normal form (1), and in release 4's form (2). An account's row of the lowest place counts.
   const underFormerName = `UNION ALL SELECT id, subject, $name, false, 2 FROM subjects
     WHERE name_code = ${nameCodeSql('$former')} AND subject = $former AND id <= ${naming.formerAccounts}`;
   const rows = await sql.rows(

@@ -127,6 +127,10 @@ const recordsOf = async (sql: Sql, store: VaultStore, id: bigint, limit: number)
 /** Builds a query for the latest rows of `select`, in ascending order. */
 const latestRowsSql = (select: string, order: string): string =>
   `FROM (${select} ORDER BY ${order} DESC LIMIT ${MAX_LISTED}) ORDER BY ${order}`;
+/**
+ * Selects the consents `c` of account `$id`. A grant comes with the notice `n` that the person saw,
+ * or with the ground `g` that the enterprise stated, and then has the time of that statement.
+ */
 export const HISTORY = `FROM (SELECT c.usage, granted, coalesce(stated, time) AS time, basis, notice FROM (FROM consents WHERE id = $id::BIGINT) c
   LEFT JOIN (FROM grounds WHERE id = $id::BIGINT) g ON g.usage = c.usage AND granted AND time = ${GROUND_TIME}
   LEFT JOIN (FROM notices WHERE id = $id::BIGINT) n ON n.usage = c.usage AND granted AND time = granted_at)`;
@@ -172,6 +176,7 @@ export const USE_COLUMNS = `r.id AS number, r.task, r.domain, r.usage, r.submitt
   CASE r.state WHEN 'committed' THEN r.used ELSE r.ask END AS amount, ${accessTimeSql('reserved')} AS reserved_at,
   ${accessTimeSql('opened')} AS opened_at, ${accessTimeSql('released')} AS released_at`;
 
+/** Selects the tasks that charge account `$id`. A `released` reservation gave its budget back. */
 export const USES = `SELECT ${USE_COLUMNS} FROM reservations r JOIN ${CHARGING_RESERVATIONS} s ON s.reservation = r.id
   WHERE r.state <> 'released'`;
 export const ACCESSES =
@@ -236,8 +241,8 @@ const withRevocation = ({ consents, history }: SubjectConsents, revocation: Deci
   };
 };
 /**
- * Reads a subject's consents, with the revocations that took the bypass. The answer to a revocation
- * shows them, so the read does not wait until the database has it.
+ * Reads a subject's consents, including the `bypassed` revocations, which may so far be only in the
+ * journal's copy. The reply to a revocation lists the consents, and must not wait for the database.
  */
 export const readSubjectConsents = (store: VaultStore, subject: string): Promise<SubjectConsents> => {
   const { bypassed, database } = store;

@@ -24,6 +24,8 @@ export const recallName = async (sql: Sql, subject: string, subjectKey: string):
   const named = `subjects WHERE name_code = ${nameCodeSql('$subject')} AND subject = $subject`;
   if (!(await isAnyUnnamed(sql)) || (await sql.hasRows(named, { subject }))) return;
   await sql.run('CREATE OR REPLACE TEMP TABLE recalled AS SELECT $subject AS written', { subject });
+  // `identify` fills the temporary table `people`, and sets `spelling` only for an account without
+  // a name. `enrol` then names the accounts that remain in that table.
   await identify(sql, 'recalled', subjectKey);
   await sql.run(`DELETE FROM people WHERE spelling IS NULL OR ${isErased}`);
   await enrol(sql, subjectKey);

@@ -29,9 +29,12 @@ const withUnnamed = async (sql: Sql, named: Namesakes, written: string, subjectK
 };
 
 /**
- * Returns the accounts that a revocation or an erasure under this name applies to. Letter case
- * never tells two addresses or hashes apart. It may tell codes apart, so a code with records of its
- * own speaks for no other, and an erasure, which can't be undone, takes a code as it is written.
+ * Returns the accounts that a revocation or an erasure under this name applies to. These are the
+ * name's `own` accounts and its twins, whose names differ in letter case alone. Case never tells
+ * two addresses or hashes apart, but the codes `ab1` and `AB1` may be two people. So the twins of a
+ * code are left out in either of two cases:
+ * - The act is an erasure, which can't be undone.
+ * - The code has records of its own.
  */
 export const accountsReachedBy = async (
   sql: Sql,
@@ -79,7 +82,7 @@ const pairTwins = async (sql: Sql, subjectKey: string, changed: string): Promise
          FROM ${sought} named JOIN ${unnamedMatchesSql(sought, kind)} unnamed USING (name)`,
       { subjectKey },
     );
-  // A code with records of its own speaks for no other.
+  // A code with records of its own may be another person, so its revocation is not passed on.
   if (await sql.hasRows('twins WHERE NOT surely'))
     await sql.run(
       `DELETE FROM twins WHERE NOT surely AND origin IN (${await hadRecordsSql(sql, 'SELECT origin FROM twins')})`,
@@ -90,7 +93,8 @@ const pairTwins = async (sql: Sql, subjectKey: string, changed: string): Promise
  * Creates the temporary table `carried` (id, usage, granted, time, origin). It has a revocation for
  * each account whose grant is no newer than the revocation of a twin, the `origin`. All stored
  * revocations count, because the grant may arrive after the revocation. Unnamed twins are sought
- * only for the accounts in the table `changed`, since each search takes a hash.
+ * only for the accounts in the table `changed`, since each search takes a hash. In the SQL, `r` is
+ * the origin's latest consent, and `g` is that of the account which it reaches.
  */
 export const findCarriedRevocations = async (sql: Sql, subjectKey: string, changed: string): Promise<void> => {
   await pairTwins(sql, subjectKey, changed);

@@ -3,6 +3,9 @@
  * receipt that binds them (rules B4, C2, C3). These functions run in the writer's transaction, work
  * on bitmaps, and throw `Unprepared` for anything whose cost grows with the records.
  * The writer then lets that work run outside its transaction, and starts the step again.
+ *
+ * The reservations of one usage and domain share a cohort: a set of subjects that is stored as its
+ * changes, in bitmap words of 32 subjects (`budget/cohorts.ts`).
  */
 import { fromHex, hex, taggedHash } from '@scs/protocol/core';
 import { SUBJECT_ID_LIMIT, SubjectSet } from '@scs/protocol/task';

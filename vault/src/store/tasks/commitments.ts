@@ -3,7 +3,8 @@
  * masters could compare two of them, and see whether an erasure or a revocation touched a table.
  *
  * - Tasks share a stored snapshot, but each commits to it under a nonce of its own.
- * - The answer's commitments differ from the evidence's, although nothing may have changed between.
+ * - The Vault first sends commitments in its answer, when it reserves budget. The slice's evidence
+ *   later has different ones, even if nothing has changed in between.
  */
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
@@ -12,6 +13,7 @@ import { commit, consentCommitment, isWholeFile, snapshotCommitment, type Subjec
 import type { Reservation } from '../budget/reservations.ts';
 import type { DataSnapshot } from '../snapshots/segment-rows.ts';
 
+/** One version of a task's snapshot and eligible subjects. Its consent receipt names both. */
 type Attempt = Pick<Reservation, 'consentNonce' | 'receipt'>;
 
 /** Receipts of release 6 and earlier lack `consenting`, and name the stored snapshot. */

@@ -1,4 +1,7 @@
-/** The one set of inputs to which the Vault's noise for a join is added (rule J6, ADR 0103). */
+/**
+ * A binding is a digest of a join's inputs. The Vault stores the first binding of each task, so
+ * that its noise is added to one set of inputs only (rule J6, ADR 0103).
+ */
 import * as z from 'zod';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
 import type { Reservation } from '../budget/reservations.ts';
@@ -20,7 +23,12 @@ export const bindingOfTask = async (sql: Sql, task: string): Promise<JoinBinding
 /** Holds the ID of the Vault's last reservation when it first bound a join. */
 const BOUND_AFTER = 'joins/bound-after';
 
-/** Whether the Vault has bound this join, or had bound another before it agreed to this one. */
+/**
+ * Whether the Vault has bound this join, or had bound another before it agreed to this one.
+ *
+ * Old protocol versions bind no join. Once the Vault has bound one, masters can't avoid the binding
+ * of later joins by claiming such a version.
+ */
 export const mustBind = async (sql: Sql, { id, task }: Pick<Reservation, 'id' | 'task'>): Promise<boolean> => {
   const [row] = await sql.rows('SELECT decode(value)::BIGINT AS id FROM meta WHERE key = $key', { key: BOUND_AFTER });
   return row !== undefined && (id > (row['id'] as bigint) || (await bindingOfTask(sql, task)) !== undefined);

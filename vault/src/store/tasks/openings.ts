@@ -1,4 +1,8 @@
-/** The step that comes before any records leave the store (rule B4). */
+/**
+ * Records an opening: the step before an enclave gets a task's records (rule B4). A run is one
+ * start of a slice's enclave, named by its seal key. All openings of a task must be for the same
+ * computation and envelope (`keepsBinding`).
+ */
 import { hasOpeningsLeft } from '../budget/own-year.ts';
 import type { TaskStepContext } from './attempts.ts';
 import { addEvent, eventsOf, isOpening, keepsBinding, type Opening } from './task-events.ts';

@@ -2,6 +2,9 @@
  * The steps of a task in the Vault's store (rules B2 to B6, C2, C3). Each is idempotent and runs
  * within the writer's transaction, again from its start if it throws `Unprepared`. `vault-store.ts`
  * describes their order.
+ *
+ * "Release" has two meanings here. The masters release an output by allowing it to leave the Vault,
+ * and the budget is then committed. `releaseTask` releases a reservation: it gives the budget back.
  */
 import { equalBytes, hex } from '@scs/protocol/core';
 import type { Usage } from '@scs/protocol/governance';
@@ -150,8 +153,9 @@ const reservationRefusal = async (
   if (cache.lost) return { ok: false, code: 'BudgetExhausted', left: 0n };
   const beyondAllowance = await allowanceRefusal(step, request);
   if (beyondAllowance) return beyondAllowance;
-  // A pilot's masters choose the limit. If it could leave out the people whom another table's tasks
-  // charge, it would be a filter that no rule sees. So the task must fit for everybody (A4).
+  // Normally the task must fit the odometer, the budget used in its own tables. Subjects whom other
+  // tables' tasks have exhausted are then left out. A pilot's masters choose the limit, and could
+  // use that as a filter that no rule sees. So in a pilot the task must fit for everybody (A4).
   const taken = request.yearLimits ? cache.highestCharge(request.usage) : cache.odometer(request.usage, request.domain);
   const left = request.limit - taken;
   if (request.ask <= left) return undefined;
@@ -159,8 +163,11 @@ const reservationRefusal = async (
 };
 
 /**
- * Whether the uid's line in the log belongs to another task. The log has one line for each uid.
- * Masters must not hide a task behind another's line.
+ * Whether the owners' log already has another task under this uid. The log has one line for each
+ * uid, and masters must not hide a task behind another's line. The uid is taken if:
+ * - the Vault's own line names another computation; or
+ * - there is no reservation, although the Vault's own line shows a charge, or a line that came from
+ *   the masters alone is final.
  */
 const isUidTaken = (logged: VaultUse, use: VaultUse, isReserved: boolean): boolean => {
   const isMastersLine = logged.computation === undefined;

@@ -2,6 +2,10 @@
  * Puts the masters' record of a task beside the Vault's own (rule C5). The Vault knows the
  * statement, the time, the charge and whether it made an output. The masters add how the task ended
  * and what it earned.
+ *
+ * A `VaultUse` is a task's line in the log that the Vault's owners read. Its `computation` is a
+ * digest of the task's terms and plan. Its `difference` keeps the values in which the masters have
+ * contradicted the Vault.
  */
 import type { CertifiedValues, VaultUse } from '@scs/protocol/rules';
 

@@ -1,4 +1,8 @@
-/** The writer's steps that store a line of the Vault's log (ADR 0120). */
+/**
+ * The writer's steps that store a line of the Vault's log (ADR 0120). The log has one line, a
+ * `VaultUse`, for each task that asked this Vault. A stored line with a `computation` (a digest of
+ * the task) is the Vault's own. A line without one only repeats the masters' record.
+ */
 import type { CertifiedValues, VaultUse } from '@scs/protocol/rules';
 import { chargeOf } from '../budget/reservations.ts';
 import type { TaskStepContext } from '../tasks/attempts.ts';
@@ -70,8 +74,8 @@ export const saveUse = async (step: TaskStepContext, { use, proof, asksOtherKey 
 };
 
 /**
- * Marks the Vault's own line of a task that the masters have shown otherwise. A final line is open
- * again, until it has their record as its proof.
+ * Notes in the Vault's own line that the masters have `shown` other values for its task. A final
+ * line stops being final, until `saveUse` adds the masters' record as its proof.
  */
 export const noteDifference = async (step: TaskStepContext, task: string, shown: CertifiedValues): Promise<void> => {
   const known = await useOfTask(step.sql, task);

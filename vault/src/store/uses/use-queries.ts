@@ -1,4 +1,7 @@
-/** Reads the Vault's log (ADR 0120). A reservation that has no line yet stands in for it. */
+/**
+ * Reads the Vault's log, which has one line (a use) for each task that asked this Vault (ADR 0120).
+ * If a task has a reservation but no line yet, a line is made from the reservation.
+ */
 import { VaultUse, type UseFilter, type UseQuery, type VaultSummary } from '@scs/protocol/rules';
 import { chargeOf, reservationOf, type Reservation } from '../budget/reservations.ts';
 import type { Row, Sql, Values } from '../database/database.ts';
@@ -6,8 +9,9 @@ import { domainsOfReadSet } from '../snapshots/read-set.ts';
 import { eventOf, type TaskEvent } from '../tasks/task-events.ts';
 
 /**
- * Selects all lines, and a stand-in for each reservation without one. A read set also names columns
- * and kept features. `tables` has only the names of its tables.
+ * Selects all lines, and one more row for each reservation `r` without a line. A line that is still
+ * `running` after its reservation has ended shows as `unknown`. The regular expression removes the
+ * columns from the reservation's read set, so `a+b:income` gives the tables `a+b`.
  */
 const ALL_USES = `(
   SELECT task, time, submitter, name, tables, columns, earnings, is_final,
@@ -124,7 +128,7 @@ export const readUses = async (
 /** Reads the line, the reservation and the events of each key. The keys come newest first. */
 const usesWithKeys = async (sql: Sql, keys: readonly UseKey[]): Promise<StoredUse[]> => {
   const tasks = keys.map(({ uid }) => uid).join(' ');
-  // The times spare the scan the long texts of other lines.
+  // The filter on time lets the scan skip the long texts of other lines.
   const times = `time BETWEEN ${keys.at(-1)?.time ?? 0} AND ${keys[0]?.time ?? 0}`;
   const byTask = async (select: string): Promise<Map<unknown, Row[]>> =>
     Map.groupBy(await sql.rows(select, { tasks }), (row) => row['task']);

@@ -72,7 +72,10 @@ export const countDifferences = async (sql: Sql, since: number): Promise<number>
 
 export const hasUse = (sql: Sql, task: string): Promise<boolean> => sql.hasRows('uses WHERE task = $task', { task });
 
-/** Returns the missed task up to which the log is complete. A restore may safely turn that back. */
+/**
+ * The masters list the tasks that the Vault never answered. Returns the newest of those up to which
+ * the log is complete. If a restore turns this mark back, those tasks are only fetched again.
+ */
 export const lastLoggedMiss = async (sql: Sql): Promise<string | undefined> =>
   (await sql.texts("SELECT decode(value) FROM meta WHERE key = 'log/missed'"))[0];
 export const setLastLoggedMiss = (sql: Sql, task: string): Promise<void> =>

@@ -2,6 +2,9 @@
  * One charge buys one computation (rules B4, C5). Masters can show another record under the same
  * uid at any time, so the Vault compares each record with its journal before records or an output
  * leave.
+ *
+ * A task's binding is its computation and envelope as the Vault first saw them. An opening is one
+ * occasion on which an enclave gets the records.
  */
 import { isPilot } from '@scs/protocol/governance';
 import type { TaskRecord } from '@scs/protocol/task';

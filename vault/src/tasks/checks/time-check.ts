@@ -1,7 +1,7 @@
 /**
- * Finds a report that might not fit into a slice's memory, or that an executor would have to hold
- * beyond the policy's window (rule B4, ADR 0100). The executor finds out only when the budget is
- * spent.
+ * Predicts whether a report, a task's SQL statements, might not fit into a slice's memory, or
+ * whether its padded running time might exceed the policy's window (rule B4, ADR 0100). The Vault
+ * checks this before it reserves, because the executor finds out only when the budget is spent.
  */
 import { demandedMs } from '@scs/executor/demands';
 import type { Policy } from '@scs/protocol/governance';
@@ -39,6 +39,7 @@ export const timeProblem = (
   } catch (thrown) {
     return `the report can't be compiled (${String(thrown).slice(0, 100)}): split it`;
   }
+  // `demandedMs` gives the worst-case time, or undefined if the memory might not suffice.
   if (typeof ms !== 'number') {
     const remedy = plan.recordCap ? 'sort or join fewer columns' : `activate protocol version 6; ${SMALLER_RANGES}`;
     return `one person's rows might not fit into a slice's memory: split the report, or ${remedy}`;

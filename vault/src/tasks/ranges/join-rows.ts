@@ -47,6 +47,7 @@ export const rowsRefusal = (
   const { plan, parts } = record;
   if (!plan?.sql || !isJoin(plan.sql)) return undefined;
   const side = plan.sql.sides.findIndex(({ domain }) => domain === planOfVault(plan, vault).domain);
+  // All Vaults split their rows into the same ranges of pseudonyms, set by the largest size band.
   const ranges = pseudonymRanges(Math.max(...parts.map(({ sizeBand }) => bandSubjects(policy, sizeBand))));
   const most = bandSubjects(policy, partOf(record, vault)!.sizeBand);
   const size = { sizeClass: joinSizeClass(most), ranges, fields: rowLayout(plan.sql, side).length };
@@ -68,6 +69,7 @@ export const signRowUrls = async (
   const admitted = await admitEnclave(task, sealKey, context);
   if ('code' in admitted) return admitted;
   if (!bucket) return NO_BUCKET;
+  // A mailbox is a digest that identifies the join's set of enclaves.
   return joinSetOf(admitted.record)?.mailbox === mailbox
     ? bucket.rowUrls(task, mailbox, parts)
     : refusal('NotReady', 'the masters have not shown this set of enclaves to the Vault');

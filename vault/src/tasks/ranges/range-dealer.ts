@@ -12,6 +12,7 @@ interface DealRequest extends SnapshotOfTask {
 }
 export interface RangeClaim extends DealRequest {
   readonly sealKey: string;
+  /** The ranges whose sums the caller has. A Vault that has restarted learns them from this. */
   readonly counted: readonly number[];
   readonly waitMs: number;
 }
