@@ -75,3 +75,13 @@ test('two curves have their log hazard ratio as the effect, in the runs that are
     { of: 'hazard ratio', truth: between(0, 1), drawn: [between(0, 1), undefined] },
   ]);
 });
+
+test.each(['bc', 'ac', 'cb'])('a run that shows only the groups %s has no hazard ratio of b to a', (shown) => {
+  const withGroups = (groups: string) =>
+    ({
+      trusted: true,
+      curves: groups.split('').map((group) => ({ group, hazardRatio: between(2, 3) })),
+    }) as unknown as FitNumbers;
+  const [effect] = effectsOfFit({ withoutNoise: withGroups('abc') } as FitAnswer, [withGroups(shown)]);
+  expect(effect!.drawn).toEqual([undefined]);
+});

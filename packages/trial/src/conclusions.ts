@@ -4,6 +4,7 @@ import type { Estimate } from '@scs/client';
 import { mainTerms, type FitAnswer, type FitNumbers } from '@scs/client/fit';
 import { inconclusiveNote, type Comparison, type Conclusion, type Repeats } from '@scs/client/study';
 import { mapped } from '@scs/statistics/fit';
+import { referenceGroup } from './fit-runs.ts';
 
 type MaybeEstimate = Estimate | null | undefined;
 
@@ -28,6 +29,17 @@ const conclusionOf = (estimate: MaybeEstimate): Conclusion | undefined => {
 const trueConclusion = (truth: MaybeEstimate): Conclusion => conclusionOf(truth) ?? 'inconclusive';
 
 /**
+ * Returns the log hazard ratio of the truth's second group to its first. A run in which noise has
+ * hidden either group compares other groups, so it has no estimate.
+ */
+const logHazardRatio = (run: FitNumbers, truth: FitNumbers): MaybeEstimate => {
+  if (referenceGroup(run) !== referenceGroup(truth)) return undefined;
+  const compared = run.curves[1];
+  if (!compared?.hazardRatio || compared.group !== truth.curves[1]?.group) return undefined;
+  return mapped(compared.hazardRatio, Math.log);
+};
+
+/**
  * Returns a fit's log hazard ratio, or else its main terms. A fit that is not trusted has no
  * estimate.
  */
@@ -38,10 +50,7 @@ export const effectsOfFit = ({ fit, withoutNoise }: FitAnswer, drawn: readonly F
     truth: find(truth),
     drawn: drawn.map((one) => (one.trusted ? find(one) : undefined)),
   });
-  if (truth.curves.length > 1)
-    return [
-      effectOf('hazard ratio', ({ curves }) => curves[1]?.hazardRatio && mapped(curves[1].hazardRatio, Math.log)),
-    ];
+  if (truth.curves.length > 1) return [effectOf('hazard ratio', (run) => logHazardRatio(run, truth))];
   const terms = truth.coefficients.map(({ term }) => term);
   return mainTerms(fit.columns ?? [], terms).map((term) =>
     effectOf(term, ({ coefficients }) => coefficients.find((one) => one.term === term)),

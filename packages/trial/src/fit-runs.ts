@@ -9,7 +9,8 @@ interface NamedEstimate {
   readonly neutral?: number;
 }
 
-const referenceGroup = ({ curves }: FitNumbers): string | null | undefined =>
+/** Returns the group with which a run's hazard ratios compare. */
+export const referenceGroup = ({ curves }: FitNumbers): string | null | undefined =>
   curves.find((one) => one.hazardRatio)?.group;
 
 /** `truth` fixes the time of a curve's point, and the group that ratios compare with. */
