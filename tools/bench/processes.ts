@@ -12,7 +12,7 @@ export interface ProcessUsage {
 }
 
 /** Reads a field that /proc gives in kibibytes, and returns it in bytes. */
-const kibibytes = (status: string, field: string): number =>
+const bytesOf = (status: string, field: string): number =>
   Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? 0) * 1024;
 
 /** Reads the CPU time of a process, and of its children that have ended, from its `stat`. */
@@ -28,8 +28,8 @@ export const statOf = (stat: string): { readonly ownMs: number; readonly childre
 export const usageOf = (pid: number): ProcessUsage => {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
   return {
-    resident: kibibytes(status, 'VmRSS'),
-    peak: kibibytes(status, 'VmHWM'),
+    resident: bytesOf(status, 'VmRSS'),
+    peak: bytesOf(status, 'VmHWM'),
     processor: statOf(readFileSync(`/proc/${pid}/stat`, 'utf8')).ownMs,
   };
 };

@@ -79,6 +79,6 @@ export const withoutWriterCache = async (
   return {
     'writer-cache.ts: ask the ledger which of 100 subjects have budget': budgetMs,
     [`bloom-filter.ts: look for task and nonce among ${endedCount} that have ended`]: duplicatesMs,
-    'outbox.ts: append its rows to five tables alone': appendMs,
+    'append-buffer.ts: append its rows to five tables alone': appendMs,
   };
 };
