@@ -42,7 +42,11 @@ usage: cluster.ts <command> [options]
   --name <name>         another state folder (default: "${defaultName}"); a network namespace takes one full cluster
 `;
 
-/** Path of the administrator's kubeconfig of a running cluster. Throws when it isn't up. */
+/**
+ * Path of the administrator's kubeconfig. Throws if `name` is a control-plane-only cluster with a
+ * stopped program. For a stopped full cluster or an unknown name, it returns a path that may not
+ * exist.
+ */
 export const kubeconfigPath = (name = defaultName): string => {
   if (!isRunning(name) && !controlPlaneStates(name).every(({ running }) => running))
     throw new Error(`cluster "${name}" is not running`);

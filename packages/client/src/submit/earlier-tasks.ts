@@ -1,5 +1,7 @@
 /**
- * Lets a caller run the Tasks that find a manifest's keys and bounds, so that it can record each.
+ * Planning a SQL Task may need the results of other Tasks, which find its GROUP BY values or its
+ * contribution bounds. They run before the planned Task, so they are called earlier Tasks.
+ * Normally the client submits them itself. Here the caller does, so that it can record each.
  */
 import type { Task } from '@scs/protocol/resources';
 import { openProof } from '../result/open-proof.ts';
@@ -8,8 +10,9 @@ import { manifestOf, releaseOf, signPlanned, type Connection } from '../sql/aski
 import type { QuoteContext } from '../sql/asking/quote-context.ts';
 import type { TaskRunner } from '../sql/asking/runner.ts';
 
-/** `index` counts the Tasks of one planning, from 0. */
+/** The caller's way to name and run earlier Tasks. `index` counts those of one planning, from 0. */
 export interface EarlierTasks extends Required<Pick<TaskRunner, 'isResuming'>> {
+  /** How long each Task's signature is valid. */
   readonly validSeconds: number;
   readonly nameOf: (index: number) => string;
   /** Returns the result of this signed Task, or of an equal one. An error ends the planning. */
@@ -18,24 +21,25 @@ export interface EarlierTasks extends Required<Pick<TaskRunner, 'isResuming'>> {
 
 /**
  * A runner that signs each Task and hands it to the caller. It uses no stored result, so that
- * planning a manifest again asks for the same Tasks.
+ * planning the same SQL again asks for the same earlier Tasks.
  */
 export const delegatingRunner = (
   connection: Connection,
   quoteContext: QuoteContext,
-  { isResuming, validSeconds, nameOf, run }: EarlierTasks,
+  { isResuming, validSeconds, nameOf, run: submitAndWait }: EarlierTasks,
 ): TaskRunner => {
-  let count = 0;
+  let nextIndex = 0;
   return {
     isResuming,
     stored: () => Promise.resolve([]),
     run: async (request) => {
-      const index = count;
-      count += 1;
+      const index = nextIndex;
+      nextIndex += 1;
       const manifest = manifestOf(request, quoteContext, nameOf(index));
       const task = await signPlanned({ ...request, manifest }, connection, quoteContext.policy, validSeconds);
-      const proof = await run(task, index);
-      return releaseOf(proof.task, await openProof(proof, connection.keys));
+      const proof = await submitAndWait(task, index);
+      const decrypted = await openProof(proof, connection.keys);
+      return releaseOf(proof.task, decrypted);
     },
   };
 };

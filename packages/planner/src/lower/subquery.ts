@@ -5,8 +5,13 @@
  *
  * The parser calls a subquery a SubLink. ANY_SUBLINK is IN, whose left side is `testexpr`, and
  * EXPR_SUBLINK is a scalar subquery.
+ *
+ * Translation returns the subquery's value, and changes the outer query's `scope`: it adds joins
+ * that the value needs to `scope.relation`. A `context` parameter is the outer query's context plus
+ * the subquery's own WITH tables.
  */
 import type { ColumnRef, Node, SelectStmt, SubLink } from 'libpg-query';
+import type { Expression } from '@scs/protocol/sql';
 import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
 import { allOf, as, binaryOperation, findOwn, lastName, targetsOf } from '../postgres/syntax-tree.ts';
 import { conditionsOf } from './equalities.ts';
@@ -14,7 +19,7 @@ import { groupResults } from './group-results.ts';
 import { columnValues } from './evaluate.ts';
 import { checkKeyTypes, lookUpInSubquery } from './lookups.ts';
 import { overPairs } from './products.ts';
-import { checkSamePerson, tiesPerson } from './same-person.ts';
+import { checkSamePerson, tiesPerson, type Pair } from './same-person.ts';
 import { fromScope } from './from-clause.ts';
 import { applyConditions } from './subject-joins.ts';
 import { condition, membership } from './operators.ts';
@@ -46,6 +51,7 @@ interface Decorrelated {
   readonly outerConditions: readonly Node[];
 }
 
+/** The operator that means the same after its operands are swapped. */
 const MIRRORED: Readonly<Record<string, string>> = { '=': '=', '<>': '<>', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
 
 /** Sorts a subquery's conditions by whether they name its own rows, the outer row, or both. */
@@ -98,8 +104,34 @@ const singleRowValue = (link: SubLink, select: SelectStmt, scope: Scope): Value 
   return onlyIf(hasRow, translate(targetsOf(select)[0]!.val!, scope));
 };
 
+/** A correlation as the two sides of a join: the outer value is `left`, the inner one `right`. */
+type JoinCondition = Correlation & Pair;
+
+interface GroupKey {
+  readonly outer: Expression;
+  readonly inner: Expression;
+}
+
+/**
+ * The keys by which the inner rows are grouped, and by which each outer row finds its group. Throws
+ * `tooCorrelated` if such a lookup can't express the conditions.
+ */
+const groupKeys = (link: SubLink, pairs: readonly JoinCondition[]): GroupKey[] => {
+  // An inequality would match several groups.
+  if (pairs.some(({ operator }) => operator !== '=')) throw tooCorrelated(link);
+  // A NULL subject must match nothing, but the join would still find the person's group.
+  const outerSubjectMayBeNull = subjectsPresent(pairs, 'left') !== TRUE;
+  if (outerSubjectMayBeNull) throw tooCorrelated(link);
+  const keys = keyPairs(pairs).map(({ left, right }) => ({ outer: left.expression, inner: right.expression }));
+  // The join compares each inner key with only one outer value.
+  const repeatsKey = new Set(keys.map((key) => JSON.stringify(key.inner))).size < keys.length;
+  if (repeatsKey) throw tooCorrelated(link);
+  return keys;
+};
+
 /**
  * A correlated subquery with aggregates and no GROUP BY has one row, even where nothing matches.
+ * An example is (SELECT count(*) FROM visits v WHERE v.subject = p.subject).
  */
 const ofSingleGroup = (
   link: SubLink,
@@ -107,32 +139,33 @@ const ofSingleGroup = (
   scope: Scope,
 ): Value => {
   const inner = rows();
-  const pairs = correlations.map((one) => ({
+  const pairs = correlations.map((one): JoinCondition => ({
     ...one,
     left: translate(one.outer, scope),
     right: translate(one.inner, inner),
   }));
-  const equal = pairs.filter(({ operator }) => operator === '=');
-  const isAcrossPeople = equal.length === pairs.length && !tiesPerson(equal, scope);
-  if (!isAcrossPeople) checkSamePerson(equal, scope, link);
-  const isPlain = correlations.every(({ operator }) => operator === '=') && subjectsPresent(pairs, 'left') === TRUE;
-  const keys = keyPairs(pairs).map(({ left, right }) => ({ outer: left.expression, inner: right.expression }));
-  const repeatsKey = new Set(keys.map((key) => JSON.stringify(key.inner))).size < keys.length;
-  if (!isPlain || outerConditions.length > 0 || link.testexpr || repeatsKey) throw tooCorrelated(link);
+  const equalities = pairs.filter(({ operator }) => operator === '=');
+  // Equalities such as v.city = p.city select a group of many people.
+  const isAcrossPeople = equalities.length === pairs.length && !tiesPerson(equalities, scope);
+  if (!isAcrossPeople) checkSamePerson(equalities, scope, link);
+  const keys = groupKeys(link, pairs);
+  // Looking up a group applies neither a condition on the outer row alone, nor the test of IN.
+  if (outerConditions.length > 0 || link.testexpr) throw tooCorrelated(link);
   checkWidth(link, targetsOf(select).length);
 
   // Compute the aggregates for each outer row, and translate the rest over their results.
   const calls = aggregateCalls([select.targetList, select.havingClause], scope.context.postgres);
-  const present = { ...inner, relation: filter(inner.relation, subjectsPresent(pairs, 'right')) };
+  const innerWithSubjects = { ...inner, relation: filter(inner.relation, subjectsPresent(pairs, 'right')) };
   const results = isAcrossPeople
     ? groupResults(link, { select, keys: pairs, calls }, scope)
-    : joinAggregates(scope, present, keys, calls);
-  const after: Scope = {
+    : joinAggregates(scope, innerWithSubjects, keys, calls);
+  const withResults: Scope = {
     ...scope,
     computed: (node) => results[calls.indexOf(as('FuncCall', node)!)] ?? scope.computed?.(node),
   };
-  const value = singleRowValue(link, select, after);
-  scope.relation = after.relation;
+  const value = singleRowValue(link, select, withResults);
+  // Keep the joins that were added to the copy of the scope.
+  scope.relation = withResults.relation;
   return value;
 };
 
@@ -175,51 +208,62 @@ const simplified = ({ subLinkType, subselect }: SubLink): SelectStmt => {
   return distinct(select);
 };
 
-/** Translates a subquery without pairing rows. Throws `tooCorrelated` if that is not possible. */
-const byEqualities = (link: SubLink, scope: Scope): Value => {
+/**
+ * Chooses the translation by the tables that the subquery reads: linked, private or public ones.
+ * Throws `tooCorrelated` if its conditions can't be expressed as a join on keys.
+ */
+const translateBySource = (link: SubLink, scope: Scope): Value => {
   const operator = lastName(link.operName) || '=';
+  // x <> ALL (...) means NOT (x IN (...)).
   if (link.subLinkType === 'ALL_SUBLINK' && operator === '<>')
-    return booleanValue(not(byEqualities({ ...link, subLinkType: 'ANY_SUBLINK', operName: [] }, scope).expression));
+    return booleanValue(
+      not(translateBySource({ ...link, subLinkType: 'ANY_SUBLINK', operName: [] }, scope).expression),
+    );
   if (!['EXISTS_SUBLINK', 'ANY_SUBLINK', 'EXPR_SUBLINK'].includes(link.subLinkType!) || operator !== '=')
     throw new Refusal('SqlUnsupported', 'Write this subquery with IN or EXISTS, or compare with its min or max.', link);
-  const whole = simplified(link);
-  const context = enterWith(whole, scope.context);
-  if (withoutPeople(whole.fromClause, context)) return ofLinkedTables(link, whole, scope, context);
-  if (readsPrivateRows(whole, context)) {
-    const parts = decorrelate(whole, scope, context);
+  const select = simplified(link);
+  const context = enterWith(select, scope.context);
+  if (withoutPeople(select.fromClause, context)) return ofLinkedTables(link, select, scope, context);
+  if (readsPrivateRows(select, context)) {
+    const parts = decorrelate(select, scope, context);
     if (parts.correlations.length > 0) return ofCorrelated(link, parts, scope, context);
   } else if (!link.testexpr) {
-    const lookedUp = lookUpInSubquery(whole, link.subLinkType === 'EXISTS_SUBLINK', scope, context);
+    const lookedUp = lookUpInSubquery(select, link.subLinkType === 'EXISTS_SUBLINK', scope, context);
     if (lookedUp) return lookedUp;
   }
-  const query = context.planQuery(whole, scope.context);
+  const query = context.planQuery(select, scope.context);
   return query.kind === 'public' ? ofPublicQuery(link, query, scope) : ofPrivateQuery(link, query, [], scope);
 };
 
 /**
- * Translates a subquery, by `byEqualities` if possible. If its conditions are too complex for that,
- * each outer row is paired with the subquery's rows. Across Vaults, the joiner finds the first
- * matching row instead, for which the Vaults must send it single events.
+ * Translates a subquery, as constants or a join on keys if possible. If its conditions are too
+ * complex for that, each outer row is paired with the subquery's rows. Across Vaults, the joiner
+ * finds the first matching row instead, for which the Vaults must send it single events.
  */
 export const translateSubquery = (link: SubLink, scope: Scope): Value => {
-  const { context, relation } = scope;
+  const { context: outerContext, relation: relationBefore } = scope;
   const select = simplified(link);
-  const within = enterWith(select, context);
-  if (link.testexpr || !readsPrivateRows(select, within)) return byEqualities(link, scope);
-  const isAcrossVaults = context.report.matching !== undefined && !joinsOnSubject(select, context.tables);
-  if (isAcrossVaults && link.subLinkType === 'EXPR_SUBLINK' && takesOneRow(select) && isPlainSelect(select, context)) {
+  const innerContext = enterWith(select, outerContext);
+  if (link.testexpr || !readsPrivateRows(select, innerContext)) return translateBySource(link, scope);
+  const isAcrossVaults = outerContext.report.matching !== undefined && !joinsOnSubject(select, outerContext.tables);
+  if (
+    isAcrossVaults &&
+    link.subLinkType === 'EXPR_SUBLINK' &&
+    takesOneRow(select) &&
+    isPlainSelect(select, outerContext)
+  ) {
     const { columns } = joinFirstRow(select, scope, fromScope);
     checkWidth(link, columns.length);
     return columns[0]!.value;
   }
   try {
-    return byEqualities(link, scope);
+    return translateBySource(link, scope);
   } catch (error) {
     if (!(error instanceof Refusal) || error.detail?.kind !== 'tooCorrelated') throw error;
     // Drop the joins that the failed attempt has added.
-    scope.relation = relation;
-    if (!isAcrossVaults) return overPairs(link, select, scope, fromScope(select, within));
-    if (link.subLinkType !== 'EXISTS_SUBLINK' || select.limitCount || !isPlainSelect(select, context)) {
+    scope.relation = relationBefore;
+    if (!isAcrossVaults) return overPairs(link, select, scope, fromScope(select, innerContext));
+    if (link.subLinkType !== 'EXISTS_SUBLINK' || select.limitCount || !isPlainSelect(select, outerContext)) {
       const message =
         'With this condition, a subquery is EXISTS or has ORDER BY ... LIMIT 1. For an aggregate, write LEFT JOIN ... ON with the condition, and GROUP BY subject.';
       throw new Refusal('SqlUnsupported', message, error.location);

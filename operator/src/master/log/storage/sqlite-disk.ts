@@ -137,8 +137,10 @@ class SqliteDisk implements Disk {
     this.#votesBelow = undefined;
   }
   votesBelow(): bigint {
+    if (this.#votesBelow !== undefined) return this.#votesBelow;
     const row = this.#file.get("SELECT value FROM about WHERE key = 'votes-below'");
-    return (this.#votesBelow ??= row ? BigInt(textOf(row, 'value')) : 0n);
+    this.#votesBelow = row ? BigInt(textOf(row, 'value')) : 0n;
+    return this.#votesBelow;
   }
   replaceEntries(entries: Iterable<readonly [string, Uint8Array]>): void {
     this.transaction(true, () => {

@@ -15,7 +15,6 @@ import {
   alternativesIn,
   calledIn,
   callNode,
-  isDifference,
   castIn,
   castNode,
   comparedIn,
@@ -24,12 +23,9 @@ import {
   operatorIn,
   textIn,
   textNode,
-  typeAmong,
   withOperands,
-  type Rule,
-  type Typed,
-  type Typing,
-} from './typing.ts';
+} from './expression-nodes.ts';
+import { isDifference, typeAmong, type Rule, type Typed, type Typing } from './typing.ts';
 
 /** Two zones change their clocks 124 times in these years, and a CASE has 128 branches. */
 const YEARS = { first: 2005, last: 2035 };

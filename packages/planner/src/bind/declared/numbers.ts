@@ -4,18 +4,8 @@
  */
 import type { Node } from 'libpg-query';
 import { as } from '../../postgres/syntax-tree.ts';
-import {
-  calledIn,
-  castIn,
-  castNode,
-  comparedIn,
-  isFloat,
-  operandsOf,
-  operatorIn,
-  typeAmong,
-  withOperands,
-  type Rule,
-} from './typing.ts';
+import { calledIn, castIn, castNode, comparedIn, operandsOf, operatorIn, withOperands } from './expression-nodes.ts';
+import { isFloat, typeAmong, type Rule } from './typing.ts';
 
 /** The last place of a plan's decimals. No stored float has a digit there. */
 const LEAST_STEP = 1e-9;

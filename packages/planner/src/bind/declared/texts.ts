@@ -15,12 +15,9 @@ import {
   operatorIn,
   textIn,
   textNode,
-  typeAmong,
   withOperands,
-  type Rule,
-  type Typed,
-  type Typing,
-} from './typing.ts';
+} from './expression-nodes.ts';
+import { typeAmong, type Rule, type Typed, type Typing } from './typing.ts';
 
 /** An enum value's position among its labels, from 1. */
 const rankOf = (node: Node, { name, values = [] }: Typed): Node => {
