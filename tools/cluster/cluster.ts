@@ -43,9 +43,9 @@ usage: cluster.ts <command> [options]
 `;
 
 /**
- * Path of the administrator's kubeconfig. Throws if `name` is a control-plane-only cluster with a
- * stopped program. For a stopped full cluster or an unknown name, it returns a path that may not
- * exist.
+ * Path of the administrator's kubeconfig. Throws if `name` is malformed, or names a
+ * control-plane-only cluster with a stopped program. For a stopped full cluster or an unknown name,
+ * it returns a path that may not exist.
  */
 export const kubeconfigPath = (name = defaultName): string => {
   if (!isRunning(name) && !controlPlaneStates(name).every(({ running }) => running))
