@@ -1377,8 +1377,7 @@ spec:
                 - maxFee
               x-kubernetes-validations:
                 - rule: self == oldSelf
-                  message: "spec is immutable: it is signed and judged once (T7); submit another task under another name. Deleting this
-                    one cancels it, and deletes its result"
+                  message: "spec is immutable: use a new name, or delete this Task first. Deleting it cancels it, and deletes its result"
                   reason: FieldValueForbidden
                 - rule: self.class != 'query' || has(self.query) || has(self.sql)
                   message: a task of class query needs spec.query or spec.sql

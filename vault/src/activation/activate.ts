@@ -45,7 +45,7 @@ export class ActivationError extends CodedError<
   | 'RequestInvalid'
 > {}
 export const NO_AUDIENCE =
-  'this Vault keeps no audience of that task: not released, found invalid, expired, or none asked for';
+  'this Vault keeps no audience of that task: not released, found invalid, expired, or none asked for. "vault audiences" lists those that it keeps';
 
 /** A revocation takes effect from the next batch. */
 const BATCH_SIZE = 200;

@@ -45,7 +45,10 @@ test('T1, C4: members see an offer while they consent, until the end of its last
   } = await aCampaign();
   const decide = (subject: string, state: 'granted' | 'revoked') =>
     store.consent({ subject, usage: 'marketing', state, time: clock.now });
-  await expect(owner().offer('other', COFFEE)).rejects.toMatchObject({ code: 'AudienceUnknown' });
+  await expect(owner().offer('other', COFFEE)).rejects.toMatchObject({
+    code: 'AudienceUnknown',
+    message: expect.stringContaining('vault audiences'),
+  });
   await expect(owner({ manifest: {} }).offer('coupon', COFFEE)).rejects.toThrow('spec.rights');
   expect(await owner({ refusal: async () => CONSENTS_OVERDUE }).offer('coupon', COFFEE)).toMatchObject({ ok: false });
   for (const until of ['2026-02-28', '2026-03-05'])

@@ -88,6 +88,13 @@ test('after a vote, the check goes by the files of that vote', async () => {
   expect(out, err).toContain('Its total or its page');
 });
 
+test('a check that fails without the tables of a vote says how to give them', async () => {
+  const manifest = withEntries(await entryOf("SELECT count(*) FROM study.patient WHERE sex = 'X'", LATER));
+  expect(await check(manifest)).toMatchObject({ code: 1, err: expect.stringContaining('--catalogue') });
+  expect(await check(manifest, LATER)).toMatchObject({ code: 0, err: '' });
+  expect((await check(withEntries(AGES, { ...AGES }), LATER)).err).not.toContain('--catalogue');
+});
+
 test('a manifest whose last entry was removed passes', async () => {
   const { code, out } = await check(EXAMPLE.replace(/(?<=^  approvals:\n).*/ms, ''));
   expect([code, out]).toEqual([0, 'Vault hospital has no entry in spec.approvals.']);

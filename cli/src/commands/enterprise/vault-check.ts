@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { Change, changedPolicy, type Policy } from '@scs/protocol/governance';
 import { GROUP, VaultSpec } from '@scs/protocol/resources';
+import type { RulesInForce } from '@scs/client/cluster';
 import { parseWithSchema, parseYamlDocuments, parseYamlWithSchema, readText, ScsError } from '@scs/client/core';
 import { inOneLine } from '@scs/client/sql';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
@@ -31,6 +32,9 @@ interface VaultInFile extends z.infer<typeof VaultObject> {
 
 /** Unicode's next line, line separator and paragraph separator, which end a line in YAML 1.1. */
 const INVISIBLE_LINE_BREAK = /[\u0085\u2028\u2029]/;
+
+const VOTED_TABLES_ADVICE =
+  'The check used the tables of the genesis. If the group has voted on tables since, give each file with --catalogue.';
 
 const unreadable = (problem: string): ScsError => new ScsError('ManifestInvalid', problem);
 
@@ -62,7 +66,7 @@ const votedPolicy = async (before: Policy, file: string): Promise<Policy> => {
   return policy;
 };
 
-const groupRulesOf = async (invocation: Invocation<'catalogue' | 'policy'>): Promise<GroupRules> => {
+const groupRulesOf = async (invocation: Invocation<'catalogue' | 'policy'>): Promise<GroupRules & RulesInForce> => {
   const rules = await votedRules(invocation);
   let { policy } = rules;
   for (const file of invocation.texts('policy')) policy = await votedPolicy(policy, file);
@@ -113,6 +117,8 @@ It prints what each entry allows. With --genesis it needs no cluster, so a pull 
     const group = await groupRulesOf(invocation);
     const failed: string[] = [];
     for (const vault of vaultsByFile.flat()) failed.push(...(await checkApprovals(invocation, vault, group)));
-    if (failed.length > 0) throw invalidEntry(`These entries failed the check: ${failed.join(', ')}.`);
+    if (failed.length === 0) return;
+    const verdict = `These entries failed the check: ${failed.join(', ')}.`;
+    throw invalidEntry(group.isCurrent ? verdict : `${verdict} ${VOTED_TABLES_ADVICE}`);
   },
 });

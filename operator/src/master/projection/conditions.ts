@@ -63,7 +63,7 @@ const waitingForSlices = (record: TaskRecord): ConditionReason => {
     const costNote = hasStarted(record) ? '' : ' Nothing is spent until a slice runs.';
     return {
       reason: 'WaitingForEnclaves',
-      message: `No attested enclave yet for ${shortList(starting)}: see kubectl get slices in their namespaces.${costNote}`,
+      message: `No attested enclave yet for ${shortList(starting)}. If this lasts, their owners can see why with kubectl get slices.${costNote}`,
     };
   }
   const running = vaultsIn(record, 'ready');

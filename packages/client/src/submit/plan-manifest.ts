@@ -3,15 +3,7 @@
  * Each sum of a report needs a contribution bound. Where one is missing, planning may run and pay
  * for an earlier Task that finds it.
  */
-import {
-  distinctNotes,
-  formatEpsilon,
-  formatSym,
-  parseEpsilon,
-  parseSym,
-  type ErrorCode,
-  type Note,
-} from '@scs/protocol/core';
+import { distinctNotes, formatEpsilon, formatSym, parseEpsilon, parseSym, type Note } from '@scs/protocol/core';
 import { affiliationInGenesis, type Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
@@ -48,6 +40,7 @@ import { planLookalike } from '../fit/joined/plan.ts';
 import type { CompletedSpec } from '../task/sign-task.ts';
 import { submitterOf } from './cluster-state.ts';
 import { delegatingRunner } from './earlier-tasks.ts';
+import { forManifest } from './manifest-advice.ts';
 import { refuse } from './resolve-task.ts';
 import { planManifestFit } from './plan-fit.ts';
 import { rulesFor, type PlanOptions } from './plan-options.ts';
@@ -95,17 +88,6 @@ interface GroupAccess {
 }
 
 const invalid = (message: string): ScsError => new ScsError('ManifestInvalid', message);
-
-/** A quote's advice names the flags of `sql`, so these sentences add the manifest's fields. */
-const MANIFEST_ADVICE: Partial<Record<ErrorCode, string>> = {
-  BudgetExhausted: 'In a manifest, lower spec.privacy.epsilon: half of it takes a quarter of the budget.',
-  FeeAboveMaximum: 'In a manifest, the limit is spec.maxFee.',
-  QuorumUnreachable: 'In a manifest, the quorum is spec.coordination.quorum.',
-};
-const forManifest = (obstacle: ScsError): ScsError => {
-  const advice = MANIFEST_ADVICE[obstacle.code];
-  return advice ? new ScsError(obstacle.code, `${obstacle.message} ${advice}`) : obstacle;
-};
 
 const termsOf = ({ spec, asksAll }: SqlManifest, genesis: Genesis): Terms => ({
   usage: spec.usage,

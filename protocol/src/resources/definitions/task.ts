@@ -113,10 +113,7 @@ export const Task: Definition = {
   validations: {
     '': [nameAtMost(63)],
     spec: [
-      immutable(
-        'spec',
-        'it is signed and judged once (T7); submit another task under another name. Deleting this one cancels it, and deletes its result',
-      ),
+      immutable('spec', 'use a new name, or delete this Task first. Deleting it cancels it, and deletes its result'),
       {
         rule: "self.class != 'query' || has(self.query) || has(self.sql)",
         message: 'a task of class query needs spec.query or spec.sql',

@@ -333,7 +333,7 @@ export const spendingObstacle = (
   if (terms.maxFee !== undefined && price > terms.maxFee && availability) {
     return new ScsError(
       'FeeAboveMaximum',
-      `This costs ${formatSym(price)} SYM${priceRemark}, and the most fee is ${formatSym(terms.maxFee)} SYM. Raise it.`,
+      `This costs ${formatSym(price)} SYM${priceRemark}, and the maximum fee is ${formatSym(terms.maxFee)} SYM. Raise it.`,
     );
   }
   return undefined;
