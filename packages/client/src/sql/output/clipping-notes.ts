@@ -30,7 +30,7 @@ export const biasNotes = ({ scaling, scaledDown, columns }: StatementResult): No
 export const unevenNotes = ({ columns, rows }: StatementResult): Note[] => {
   const names = columns.filter((_, i) => rows.some((row) => row[i]!.mayBeBiased)).map(({ name }) => name);
   if (names.length === 0) return [];
-  const text = `May be biased: the people who add most gather in some groups, so ${names.join(', ')} can be far off where marked. Go by those intervals, or ask for such a group alone with WHERE.`;
+  const text = `May be biased: the people who add most seem to gather in some groups, so ${names.join(', ')} can be far off where marked. Go by those intervals, or ask for such a group alone with WHERE.`;
   return [noteOf('clipping-uneven', text, { columns: names })];
 };
 
