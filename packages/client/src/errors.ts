@@ -20,8 +20,9 @@ export class ConnectionFailure extends ScsError {
 export class PartialQuorum extends ScsError {
   /** The message for a study, without the advice to lower the quorum. */
   readonly inStudy: string;
-  constructor(fault: string, answering: number) {
-    super('QuorumUnreachable', `${fault} Wait, or ask for a partial answer with a quorum of ${answering} (--quorum).`);
+  constructor(fault: string, answering: number, { canWait = true } = {}) {
+    const advice = canWait ? 'Wait, or ask for a partial answer with a quorum of' : 'Lower the quorum to';
+    super('QuorumUnreachable', `${fault} ${advice} ${answering} (--quorum).`);
     this.inStudy = `${fault} Wait.`;
   }
 }

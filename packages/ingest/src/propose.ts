@@ -229,6 +229,13 @@ const proposeValues = (matches: readonly Match[], habits: Habits, preset: Mappin
   return { entries, questions };
 };
 
+/** The note lists no columns, so that a trial, which keeps nothing, does not show it. */
+const storingQuestion = ({ attribute, column }: MappedAttribute): Note =>
+  noteOf(
+    'column-proposed',
+    `This mapping stores column ${column} as the identifier ${attribute}, for joins across Vaults. An import without a mapping does not. If you want no such joins, remove that entry.`,
+  );
+
 const proposeIdentifiers = (
   { unused, subject }: ColumnRoles,
   attributes: readonly ImportAttribute[],
@@ -238,7 +245,11 @@ const proposeIdentifiers = (
   const entries = attributes
     .filter((attribute) => !presetEntry(preset, attribute))
     .flatMap((attribute) => proposeIdentifier(attribute, candidates) ?? []);
-  return { entries, questions: entries.flatMap(identifierQuestions) };
+  const onlyByMapping = entries.filter(({ attribute, column }) => {
+    const fullName = attributes.find(({ field }) => field === attribute)?.name ?? attribute;
+    return ![attribute, fullName].some(columnFinder([{ name: column }]));
+  });
+  return { entries, questions: [...onlyByMapping.map(storingQuestion), ...entries.flatMap(identifierQuestions)] };
 };
 
 const ENDS_IN_UTC = new RegExp(offsetPatterns(undefined).utc!);

@@ -214,3 +214,15 @@ test('a check proposes the column that names the subject as identifier too, and 
     /subject: Email[^]*person\.email, column: Email }[^]*person\.phone, column: "Phone SHA256", hashed: uid2 }[^]*has hashes/,
   );
 });
+
+test.each([
+  ['email', true],
+  ['person.email', false],
+])('a check says whether only its mapping stores the column %s: %s', async (column, needsMapping) => {
+  const lines: string[] = [];
+  const file = await csvOf(`subject,${column},purchase.commodity\nplain/${column},${JANE},COFFEE\n`);
+  await checkRecords(store, DOMAIN, file, (line) => void lines.push(line));
+  expect(lines.join('\n').includes(`This mapping stores column ${column} as the identifier`)).toBe(needsMapping);
+  const { notes } = await importRecords(store, DOMAIN, file, () => undefined);
+  expect(notes.includes(`columns that are not read: ${column}`)).toBe(needsMapping);
+});

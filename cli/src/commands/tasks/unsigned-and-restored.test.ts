@@ -62,6 +62,17 @@ describe('an unsigned Task', () => {
     expect([early.code, early.err]).toEqual([1, expect.stringContaining('is unsigned and waiting. So it is.')]);
   });
 
+  test('result gives the whole cost if earlier Tasks were paid too', async () => {
+    const answered = unsigned('Ready', 'Answered');
+    const { fee } = (items.findLast(({ kind }) => kind === 'Task') as Task).status!;
+    const printedFor = async (charged: string) => {
+      const task = { ...answered, status: { ...answered.status, fee: { ...fee, charged } } };
+      return (await run([task, ...items], 'result', 'plain')).err;
+    };
+    expect(await printedFor('97.304984')).toContain('The whole question cost 97.304984 SYM');
+    expect(await printedFor(fee!.charged!)).not.toContain('whole question');
+  });
+
   test('names a signed Task that is in another cluster', async () => {
     const { err } = await run([unsigned('Ready', 'Answered')], 'result', 'plain');
     expect(err).toContain(`in the masters' cluster is task/${name}. (TaskUnsigned)`);

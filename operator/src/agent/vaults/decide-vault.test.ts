@@ -127,6 +127,10 @@ test.each<[string, Partial<VaultRecord>]>([
 ])('%s takes a revision above the one that is decided, whatever its generation', (_, was) =>
   expect(decide({ certified: { ...certified, ...was, revision: 9 } }).register?.revision).toBe(10),
 );
+test('a read-only group may be starting, so the owner reports it only if it lasts', () =>
+  expect(decide({ mastersReadOnly: true }).status.conditions?.find(({ type }) => type === 'Ready')?.message).toMatch(
+    /starting\. If this lasts, tell/,
+  ));
 test('a revision above the generation is no reason to register again', () =>
   expect(decide({ certified: { ...certified, revision: 9 } }).register).toBeUndefined());
 

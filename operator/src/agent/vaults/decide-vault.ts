@@ -186,7 +186,7 @@ const diagnoseVault = (input: JudgedInput, registered: boolean): VaultFinding =>
   if (input.mastersReadOnly)
     return degraded(
       'MastersReadOnly',
-      "The group is read-only: its masters answer, but can't decide, so no Task runs. Tell the group's operator.",
+      "The group is read-only: its masters answer, but can't decide, so no Task runs. They may still be starting. If this lasts, tell the group's operator.",
     );
   if (registered && DEGRADED_REASONS.has(health.reason)) return degraded(health.reason, health.message);
   if (registered && !lacksSources(input))

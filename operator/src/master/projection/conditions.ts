@@ -78,7 +78,7 @@ const waitingForAggregate = (record: TaskRecord, survivors: readonly string[]): 
   if (!aggregatorEnclave)
     return { reason: 'WaitingForAggregator', message: `Waiting for an attested aggregator of ${hosts}.` };
   const message = record.plan?.join
-    ? `All Vaults have released; their slices send rows to the joiner at ${hosts}. If this lasts, see kubectl get slices in its namespace and in theirs.`
+    ? `All Vaults have released; their slices send rows to the joiner at ${hosts}. If this lasts, its host and the Vaults' owners can see why with kubectl get slices.`
     : `Output of ${shortList(survivors)} is released; waiting for the aggregate by ${hosts}.`;
   return { reason: 'WaitingForAggregate', message };
 };

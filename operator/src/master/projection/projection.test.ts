@@ -37,7 +37,7 @@ import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { clusterKinds, objectsOfKey, desiredNames, desiredObject, type ProjectionSources } from './cluster-objects.ts';
-import { taskConditions } from './conditions.ts';
+import { taskConditions, waitingReason } from './conditions.ts';
 import { evidenceInConfigMap, evidenceInLog } from './results/result-evidence.ts';
 import { resultFiles, sameFiles } from './results/result-files.ts';
 import { proofOf } from './results/proof.ts';
@@ -165,6 +165,12 @@ describe('conditions', () => {
     expect(conditionsAt('one answered').find((c) => c.type === 'Dispatched')?.message).toBe(
       `1 of 3 Vaults have answered; waiting for ${vaultNames[1]}, ${vaultNames[2]}.`,
     ));
+
+  test('a wait for the joiner names those who may list slices', () => {
+    const record = byName.get('aggregator ready')!;
+    const join = { ...record, plan: { ...record.plan, join: {} } } as TaskRecord;
+    expect(waitingReason(join).message).toContain("its host and the Vaults' owners can see why");
+  });
 
   test('T6: a task refused at admission was never accepted, and says why', () => {
     const world = World.ready();

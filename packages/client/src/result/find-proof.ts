@@ -25,13 +25,16 @@ const proofOfSigned = async (settings: Settings, name: string): Promise<TaskProo
  * Returns the proof of the signed Task that answered an unsigned one, if it can be read. Until
  * there is an answer, the status may name a Task that only finds bounds.
  */
-const proofOfUnsigned = async (settings: Settings, { task, state, signer }: UnsignedTask) => {
+const proofOfUnsigned = async (settings: Settings, { task, state, signer, fee }: UnsignedTask) => {
   if (state !== 'answered' || signer?.task === undefined) return undefined;
   const inSignerNamespace =
     signer.namespace === undefined ? settings : withTexts(settings, { namespace: signer.namespace });
   // The masters may be in another cluster.
   const proof = await proofOfSigned(inSignerNamespace, signer.task).catch(ignoring('NotFound', 'Forbidden'));
-  if (proof) settings.err(`The signer has answered ${task} with task/${signer.task}.`);
+  if (!proof) return undefined;
+  settings.err(`The signer has answered ${task} with task/${signer.task}.`);
+  if (fee?.charged !== undefined && fee.charged !== proof.task.status?.fee?.charged)
+    settings.err(`The whole question cost ${fee.charged} SYM, with the Tasks that prepared it.`);
   return proof;
 };
 

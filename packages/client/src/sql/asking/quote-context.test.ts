@@ -27,7 +27,12 @@ test.each([
   [{ leftRho: 0.0009 }, 'BudgetExhausted', '0% is left. Wait'],
   [{ terms: { maxFee: 4n } }, 'FeeAboveMaximum', '5 SYM, and'],
   [{ terms: { maxFee: 4n }, quorum: 3, availability: undefined }, undefined, ''],
-  [{ quorum: 3 }, 'QuorumUnreachable', '3 must. Wait, or ask for a partial answer with a quorum of 2'],
+  [{ quorum: 3 }, 'QuorumUnreachable', '3 must. Lower the quorum to 2'],
+  [
+    { quorum: 3, availability: { unable: [{ vault: 'c/c', reason: 'NotOffered' }] } },
+    'QuorumUnreachable',
+    'Wait, or ask for a partial answer with a quorum of 2',
+  ],
   [{ vaults: [] }, 'QuorumUnreachable', '--usage'],
   [{ vaults: [], terms: { class: 'train' } }, 'QuorumUnreachable', 'class train'],
   [

@@ -307,7 +307,8 @@ const quorumAdvice = (missing: readonly { readonly reason: string }[], terms: Te
 const quorumError = ({ unable }: VaultAvailability, { vaults, quorum, terms }: QuoteContext): ScsError => {
   const reasons = unable.length > 0 ? `: ${missingText(unable)}` : '';
   const fault = `${vaults.length} Vaults can answer, and ${quorum} must${reasons}.`;
-  if (vaults.length > 0) return new PartialQuorum(fault, vaults.length);
+  const canWait = quorum <= vaults.length + unable.length;
+  if (vaults.length > 0) return new PartialQuorum(fault, vaults.length, { canWait });
   return new ScsError('QuorumUnreachable', `${fault} ${quorumAdvice(unable, terms)}`);
 };
 
