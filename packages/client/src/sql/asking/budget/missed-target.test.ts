@@ -64,7 +64,7 @@ test.each([
     missedTarget(
       preparation,
       preparation.report.statements[0]!,
-      stub({ result: { rows, suppressed: [], cells: 2 } }),
+      stub({ answers: [], result: { rows, suppressed: [], cells: 2 } }),
       0,
     )?.text,
   ).toEqual(note);
@@ -74,7 +74,9 @@ test('half the error takes four times all that was spent, the searches included'
   const { preparation } = await knowing(100);
   const result = { rows: [[{ text: '100', interval: { low: 90, high: 110 } }]], suppressed: [], cells: 1 };
   const spent = 0.11 * preparation.pricing!.epochRho;
-  expect(missedTarget(preparation, preparation.report.statements[0]!, stub({ result }), spent)?.advice).toEqual({
+  expect(
+    missedTarget(preparation, preparation.report.statements[0]!, stub({ answers: [], result }), spent)?.advice,
+  ).toEqual({
     fault: 'The error is about 10%, and the target is 5%.',
     remedy: { setting: 'budget', share: '44%' },
   });
