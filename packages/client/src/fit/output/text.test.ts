@@ -1,5 +1,6 @@
 /** Each number is rounded by hand: to two digits of its margin, and outward in an interval. */
 import { expect, test } from 'vitest';
+import { noteOf } from '@scs/protocol/core';
 import { estimate, LOGISTIC, SURVIVAL, withBars } from '../../testing/made-up-answers.ts';
 import type { FitAnswer } from '../answer.ts';
 import { effectText, estimateText, pText } from './figures.ts';
@@ -147,4 +148,11 @@ test.each([
   [-Infinity, false, true, /\(unbounded/],
 ])('an interval that is open above %d (a ratio: %s, marked: %s) reads %s', (low, isRatio, isMarked, text) => {
   expect(estimateText({ ...estimate(5, low, 1e12), ...(isMarked && { noiseOnly: true }) }, isRatio)).toMatch(text);
+});
+
+test('a suppressed fit still warns of mixed units, and has no other note', () => {
+  const statistics = { ...LOGISTIC.statistics, people: null };
+  const notes = [noteOf('units-differ', 'The rows mix units.'), noteOf('auc-in-sample', 'The AUC is in-sample.')];
+  const lines = linesOf({ ...LOGISTIC, statistics, notes });
+  expect(lines.filter((line) => line.startsWith('- '))).toEqual(['- The rows mix units.']);
 });

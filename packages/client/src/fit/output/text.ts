@@ -207,8 +207,9 @@ const fitTableLines = ({ title, columns, below }: FitTable): string[] => {
 };
 
 const noteLines = ({ statistics, notes }: FitAnswer, { isBrief, tool }: TextStyle): string[] => {
-  if (!statistics.people) return [];
-  return textsOf(isBrief ? briefNotes(notes, { tool }) : notes).map((note) => `- ${note}`);
+  // A suppressed fit has no numbers to explain, but mixed units also spoil the fit without noise.
+  const shown = statistics.people ? notes : notes.filter(({ code }) => code === 'units-differ');
+  return textsOf(isBrief ? briefNotes(shown, { tool }) : shown).map((note) => `- ${note}`);
 };
 
 const costLines = (answer: FitAnswer, now: Date, { isBrief, tool }: TextStyle): string[] => {
