@@ -191,7 +191,7 @@ export const refusals: readonly RefusalCase[] = [
   rejected({
     what: 'an escrow too small',
     reason: 'EscrowInsufficient',
-    taskName: 'too-dear',
+    taskName: 'too-expensive',
     change: (spec) => {
       spec.maxFee = '100000';
     },

@@ -24,7 +24,7 @@ export interface VaultDecision {
 }
 
 /** Reasons for which a Vault keeps serving but needs attention. */
-export const DEGRADED_REASONS: ReadonlySet<string> = new Set([
+const DEGRADED_REASONS: ReadonlySet<string> = new Set([
   // A Vault of release 3 reports this until it is upgraded.
   'SnapshotTooLarge',
   'CatalogueNotAccepted',
