@@ -344,7 +344,7 @@ S2:
     - protocol/src/rules/resolution/derivation.test.ts
     - protocol/src/rules/spec-query/query-plan.test.ts
     - executor/src/scan/hash-groups.test.ts
-    - protocol/src/sql/check.test.ts
+    - protocol/src/sql/check/plan.test.ts
 S3:
   says: >-
     A column that no canonical attribute takes up is a local attribute of its Vault. The enterprise
@@ -434,11 +434,11 @@ S8:
   code:
     - protocol/src/rules/resolution/derivation.ts#groupOf
     - executor/src/kernel/query-cells.ts#addQuery
-    - protocol/src/sql/check.ts#checkPlan
+    - protocol/src/sql/check/plan.ts#checkPlan
   test:
     - protocol/src/rules/spec-query/query-plan.test.ts
     - executor/src/run-plan.test.ts
-    - protocol/src/sql/check.test.ts
+    - protocol/src/sql/check/plan.test.ts
 
 C1:
   says: >-

@@ -5,7 +5,7 @@ import { aCatalogue, aGenesis, aPolicy } from '../testing/genesis.ts';
 import { call, column, date, DOMAIN, filter, integer, planOf, scan, sqlCatalogue } from '../testing/sql/sql.ts';
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
-import { checkPlan } from './check.ts';
+import { checkPlan } from './check/plan.ts';
 import type { Expression } from './plan-expressions.ts';
 import type { SqlPlan } from './plan.ts';
 import { tableOf } from './tables.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { INTRODUCED_IN } from '../core/protocol-version.ts';
 import { call, column, filter, planOf, scan, text } from '../testing/sql/sql.ts';
-import { checkFunctionVersions } from './check-version.ts';
+import { checkFunctionVersions } from './check/version.ts';
 import { NO_PLAN } from './encoding.ts';
 import { FUNCTIONS, isFunction } from './functions.ts';
 import type { Expression } from './plan-expressions.ts';

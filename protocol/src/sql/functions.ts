@@ -41,7 +41,7 @@ interface OfValues extends Versioned {
 /** The first argument is a free text, and NULL gives NULL. */
 interface OfFreeText extends Versioned {
   readonly kind: 'text';
-  /** The other arguments. check-text.ts limits their values. */
+  /** The other arguments. check/text.ts limits their values. */
   readonly constants: readonly ('integer' | 'text')[];
   readonly result: 'text' | 'integer' | 'decimal' | 'boolean';
   /** For each row. */

@@ -2,7 +2,7 @@
  * The typed plan of a SQL report: its schema, its checks, and the layout and noise of its output.
  */
 export { readAnswers, readCapped, type Estimate, type StatementAnswer } from './answer.ts';
-export { checkBudget, checkPlan, checkRowsPlan } from './check.ts';
+export { checkBudget, checkPlan, checkRowsPlan } from './check/plan.ts';
 export {
   compareTexts,
   constantNumber,

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { joinCatalogue, liftPlan } from '../testing/sql/sql-join.ts';
 import { column, planOf, scan, sqlCatalogue, sum } from '../testing/sql/sql.ts';
-import { checkFunctionVersions } from './check-version.ts';
+import { checkFunctionVersions } from './check/version.ts';
 import { NO_PLAN } from './encoding.ts';
 import { checkPlan, readAnswers, resolveJoin, suppressCells, tablesOf } from './index.ts';
 

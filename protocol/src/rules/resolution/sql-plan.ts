@@ -8,7 +8,7 @@ import type { Policy } from '../../governance/policy.ts';
 import { featuresOf, type PlanCompute } from '../../plan/compute-plan.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { TaskTerms } from '../../resources/task.ts';
-import { checkBudget, checkPlan, checkRowsPlan } from '../../sql/check.ts';
+import { checkBudget, checkPlan, checkRowsPlan } from '../../sql/check/plan.ts';
 import { decodeReportPlan, decodeSignedPlan } from '../../sql/encoding.ts';
 import { resolveJoin } from '../../sql/join/check.ts';
 import { joinWork } from '../../sql/join/circuit.ts';
@@ -24,7 +24,7 @@ import { columnOf, tablesOf } from '../../sql/tables.ts';
 import { withJoin } from '../joins/join-plan.ts';
 import { all, invalid, resolved, type Derived, type Resolved } from './outcome.ts';
 import { ALL, derive, resolutionOf, resolveWhere, type Resolution, type Semantics } from './semantics.ts';
-import { checkFunctionVersions } from '../../sql/check-version.ts';
+import { checkFunctionVersions } from '../../sql/check/version.ts';
 
 /** A result's ConfigMap holds the task's record in hex, and a proof for each suppressed number. */
 const MAX_RESULT_BYTES = 850 * 1024;

@@ -18,9 +18,9 @@ import {
   union,
   type Checked,
   type Scope,
-} from '../check-expression.ts';
-import { checkGraph, type RelationReader } from '../check-graph.ts';
-import { checkWidth } from '../check-join.ts';
+} from '../check/expression.ts';
+import { checkGraph, type RelationReader } from '../check/graph.ts';
+import { checkWidth } from '../check/join.ts';
 import {
   checkUnary,
   copiedCuts,
@@ -29,8 +29,8 @@ import {
   originCopier,
   type CheckedRelation,
   type NamedColumn,
-} from '../check-relation.ts';
-import { checkRelations, checkSize, checkStatement } from '../check.ts';
+} from '../check/relation.ts';
+import { checkRelations, checkSize, checkStatement } from '../check/plan.ts';
 import { checkCuts } from '../granularity.ts';
 import type { Expression } from '../plan-expressions.ts';
 import { tablesIn, type Columns } from '../plan-tables.ts';

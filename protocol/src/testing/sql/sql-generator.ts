@@ -1,5 +1,5 @@
 /** For tests: plans drawn from a seed, with every operator and function, that pass the checker. */
-import { checkPlan } from '../../sql/check.ts';
+import { checkPlan } from '../../sql/check/plan.ts';
 import { dateParts, periods, type Constant, type Expression } from '../../sql/plan-expressions.ts';
 import { valueTypes, type ColumnType, type ValueType } from '../../sql/types.ts';
 import type { Aggregate, Contribution, Relation, SqlPlan, Statement } from '../../sql/plan.ts';

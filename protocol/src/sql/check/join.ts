@@ -8,7 +8,7 @@
  * rows if rows that agree in it may all have the same day or value. The right side's cuts then
  * count together with the left side's.
  */
-import { checkComparison, columnIn, countSteps, derived, union, type Checked, type Scope } from './check-expression.ts';
+import { checkComparison, columnIn, countSteps, derived, union, type Checked, type Scope } from './expression.ts';
 import {
   areKeysOfOneThing,
   copiedCuts,
@@ -19,10 +19,10 @@ import {
   tiesRows,
   type CheckedRelation,
   type NamedColumn,
-} from './check-relation.ts';
-import type { Relation } from './plan.ts';
-import { malformed, PlanError, tooLarge, type PlanPath } from './problem.ts';
-import { commonType } from './types.ts';
+} from './relation.ts';
+import type { Relation } from '../plan.ts';
+import { malformed, PlanError, tooLarge, type PlanPath } from '../problem.ts';
+import { commonType } from '../types.ts';
 
 /** The two columns of one equality in `on`. */
 export interface KeyPair {

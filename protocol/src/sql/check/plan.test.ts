@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { anyPlan, Chance } from '../testing/sql/sql-generator.ts';
+import { anyPlan, Chance } from '../../testing/sql/sql-generator.ts';
 import {
   call,
   column,
@@ -14,13 +14,13 @@ import {
   sqlCatalogue,
   sum,
   text,
-} from '../testing/sql/sql.ts';
-import { checkBudget, checkPlan } from './check.ts';
-import { decodeSqlPlan, encodeSqlPlan } from './encoding.ts';
-import type { DatePart, Expression, Period } from './plan-expressions.ts';
-import type { Aggregate, Relation, SqlPlan } from './plan.ts';
-import { PlanError } from './problem.ts';
-import { tableOf } from './tables.ts';
+} from '../../testing/sql/sql.ts';
+import { checkBudget, checkPlan } from './plan.ts';
+import { decodeSqlPlan, encodeSqlPlan } from '../encoding.ts';
+import type { DatePart, Expression, Period } from '../plan-expressions.ts';
+import type { Aggregate, Relation, SqlPlan } from '../plan.ts';
+import { PlanError } from '../problem.ts';
+import { tableOf } from '../tables.ts';
 
 const table = tableOf(sqlCatalogue(7), DOMAIN)!;
 const refusalOf = (plan: SqlPlan | string, on = table) => {

@@ -1,7 +1,7 @@
 /** Checks how a plan's relations read each other. Each names its inputs by their indices. */
-import type { JoinerRelation } from './join/plan.ts';
-import { inputsOf, MAX_RELATION_DEPTH, type Relation } from './plan.ts';
-import { malformed, tooLarge, type PlanPath } from './problem.ts';
+import type { JoinerRelation } from '../join/plan.ts';
+import { inputsOf, MAX_RELATION_DEPTH, type Relation } from '../plan.ts';
+import { malformed, tooLarge, type PlanPath } from '../problem.ts';
 
 type Relations = readonly (Relation | JoinerRelation)[];
 

@@ -17,13 +17,13 @@ import {
   union,
   type Checked,
   type Scope,
-} from './check-expression.ts';
-import { movingTo, type Cut, type Origin, type OriginMover } from './granularity.ts';
-import { obscured, type Trace } from './lineage.ts';
-import type { Aggregate, Relation } from './plan.ts';
-import { malformed, PlanError, type PlanPath } from './problem.ts';
-import type { Table, TableColumn } from './tables.ts';
-import { isNumber } from './types.ts';
+} from './expression.ts';
+import { movingTo, type Cut, type Origin, type OriginMover } from '../granularity.ts';
+import { obscured, type Trace } from '../lineage.ts';
+import type { Aggregate, Relation } from '../plan.ts';
+import { malformed, PlanError, type PlanPath } from '../problem.ts';
+import type { Table, TableColumn } from '../tables.ts';
+import { isNumber } from '../types.ts';
 
 export interface CheckedRelation extends Scope {
   /** The conditions that decide which rows count. */

@@ -7,22 +7,14 @@
  * attribute. Both name an origin: the attribute in a certain set of rows. Sorting by a value
  * compares it between rows, and so makes the same cuts as a comparison.
  */
-import {
-  checkCondition,
-  checkExpression,
-  countSteps,
-  derived,
-  refuseKeys,
-  union,
-  type Checked,
-} from './check-expression.ts';
-import { cutsWhere, MAX_JOINED_COLUMNS, named, type CheckedRelation, type NamedColumn } from './check-relation.ts';
-import { movingTo, type Origin, type OriginMover } from './granularity.ts';
-import { comparisonCuts, obscured } from './lineage.ts';
-import type { Expression } from './plan-expressions.ts';
-import type { Relation, WindowFunction } from './plan.ts';
-import { malformed, tooLarge, type PlanPath } from './problem.ts';
-import { isNumber } from './types.ts';
+import { checkCondition, checkExpression, countSteps, derived, refuseKeys, union, type Checked } from './expression.ts';
+import { cutsWhere, MAX_JOINED_COLUMNS, named, type CheckedRelation, type NamedColumn } from './relation.ts';
+import { movingTo, type Origin, type OriginMover } from '../granularity.ts';
+import { comparisonCuts, obscured } from '../lineage.ts';
+import type { Expression } from '../plan-expressions.ts';
+import type { Relation, WindowFunction } from '../plan.ts';
+import { malformed, tooLarge, type PlanPath } from '../problem.ts';
+import { isNumber } from '../types.ts';
 
 type Window = Extract<Relation, { op: 'window' }>;
 

@@ -3,9 +3,9 @@
  *
  * Free text, which messages call open text, is a column whose values the catalogue does not list.
  */
-import { bitCount, type KeyBits } from './key-search.ts';
-import type { Traced } from './lineage.ts';
-import type { TextFunction } from './functions.ts';
+import { bitCount, type KeyBits } from '../key-search.ts';
+import type { Traced } from '../lineage.ts';
+import type { TextFunction } from '../functions.ts';
 import {
   canSeek,
   floatingPlaces,
@@ -13,10 +13,10 @@ import {
   MAX_FLOATING_PLACES,
   MAX_TEXT_CHARACTERS,
   patternParts,
-} from './free-text.ts';
-import type { Statement } from './plan.ts';
-import { malformed, PlanError, type PlanPath } from './problem.ts';
-import type { TableColumn } from './tables.ts';
+} from '../free-text.ts';
+import type { Statement } from '../plan.ts';
+import { malformed, PlanError, type PlanPath } from '../problem.ts';
+import type { TableColumn } from '../tables.ts';
 
 /**
  * The fields of `Checked` that matter here. A text has `traces` if it comes from a listed column

@@ -6,8 +6,8 @@
  * divides an attribute's values, and a trace says how a value depends on an attribute. Cuts with
  * the same origin must together keep the catalogue's granularity (granularity.ts).
  */
-import { countSteps, derived, type Checked } from './check-expression.ts';
-import { checkKeyPair, checkWidth, keyPairsOf, type KeyPair } from './check-join.ts';
+import { countSteps, derived, type Checked } from './expression.ts';
+import { checkKeyPair, checkWidth, keyPairsOf, type KeyPair } from './join.ts';
 import {
   copiedCuts,
   cutsWhere,
@@ -16,9 +16,9 @@ import {
   tiesRows,
   type CheckedRelation,
   type NamedColumn,
-} from './check-relation.ts';
-import type { Relation } from './plan.ts';
-import { malformed, PlanError, type PlanPath } from './problem.ts';
+} from './relation.ts';
+import type { Relation } from '../plan.ts';
+import { malformed, PlanError, type PlanPath } from '../problem.ts';
 
 const isTableKey = ({ type, isAttribute }: Checked): boolean => type === 'key' && isAttribute;
 

@@ -6,10 +6,10 @@
  * allows. A trace says how a value follows from an attribute, as `day + 7` does, so that a
  * comparison of the value can be turned into cuts of the attribute (`lineage.ts`).
  */
-import { versionHas } from '../core/protocol-version.ts';
-import { checkTextCall } from './check-text.ts';
-import { constantNumber } from './constants.ts';
-import type { Cut } from './granularity.ts';
+import { versionHas } from '../../core/protocol-version.ts';
+import { checkTextCall } from './text.ts';
+import { constantNumber } from '../constants.ts';
+import type { Cut } from '../granularity.ts';
 import {
   arithmeticTraces,
   comparisonCuts,
@@ -21,13 +21,13 @@ import {
   selectionTraces,
   timestampTraces,
   type Traced,
-} from './lineage.ts';
-import { isOfKind, isTextFunction, resultType, type FunctionName } from './functions.ts';
-import type { Constant, Expression } from './plan-expressions.ts';
-import { MAX_EXPRESSION_DEPTH, MAX_EXPRESSION_NODES } from './plan.ts';
-import { malformed, PlanError, tooLarge, type PlanPath } from './problem.ts';
-import type { Table, TableColumn } from './tables.ts';
-import { caseParts, type ColumnType } from './types.ts';
+} from '../lineage.ts';
+import { isOfKind, isTextFunction, resultType, type FunctionName } from '../functions.ts';
+import type { Constant, Expression } from '../plan-expressions.ts';
+import { MAX_EXPRESSION_DEPTH, MAX_EXPRESSION_NODES } from '../plan.ts';
+import { malformed, PlanError, tooLarge, type PlanPath } from '../problem.ts';
+import type { Table, TableColumn } from '../tables.ts';
+import { caseParts, type ColumnType } from '../types.ts';
 
 /** All that the checker knows of a value. A column that is only renamed keeps the same object. */
 export interface Checked extends Traced {

@@ -1,9 +1,9 @@
 /** Refuses the functions and fields that a version of the protocol does not have yet (rule X4). */
-import { INTRODUCED_IN, NEWEST_PROTOCOL, versionHas } from '../core/protocol-version.ts';
-import { NO_PLAN, type SignedPlan } from './encoding.ts';
-import { FUNCTIONS, isFunction } from './functions.ts';
-import { nodesIn } from './join/parts.ts';
-import { malformed } from './problem.ts';
+import { INTRODUCED_IN, NEWEST_PROTOCOL, versionHas } from '../../core/protocol-version.ts';
+import { NO_PLAN, type SignedPlan } from '../encoding.ts';
+import { FUNCTIONS, isFunction } from '../functions.ts';
+import { nodesIn } from '../join/parts.ts';
+import { malformed } from '../problem.ts';
 
 /**
  * Throws a PlanError. A master of an older release can't decode such a plan, and all masters must

@@ -7,7 +7,7 @@
  * granularity (granularity.ts). A value's traces say how it depends on such attributes. In a plan,
  * a "length" is the L2 norm of a person's contribution, or the bound on that norm.
  */
-import { NEWEST_PROTOCOL } from '../core/protocol-version.ts';
+import { NEWEST_PROTOCOL } from '../../core/protocol-version.ts';
 import {
   checkCondition,
   checkConstant,
@@ -18,24 +18,24 @@ import {
   union,
   type Checked,
   type Scope,
-} from './check-expression.ts';
-import { checkGraph } from './check-graph.ts';
-import { checkJoin } from './check-join.ts';
-import { checkProduct } from './check-product.ts';
-import { checkGroupKey, checkScan, checkUnary, cutsWhere, type CheckedRelation } from './check-relation.ts';
-import { checkWindow } from './check-window.ts';
-import { checkGroupable, checkKeyBits } from './check-text.ts';
-import { constantNumber, DECIMAL_ONE, parseDecimal } from './constants.ts';
-import { checkGaps } from './day-gaps.ts';
-import { checkCuts, checkSources, type Cut } from './granularity.ts';
-import { isKeyBits } from './key-search.ts';
-import { binCount, cellCount, clippedCounts, MAX_SQL_OUTPUT_VALUES, outputSize, outputVectors } from './layout.ts';
-import { cutsOf, equalityTest } from './lineage.ts';
-import { checkTables, tableNamed, type KnownTables, type Scanning } from './plan-tables.ts';
-import type { Contribution, Dimension, NormsStatement, Relation, SqlPlan, Statement, SumsStatement } from './plan.ts';
-import { malformed, PlanError, tooLarge, type PlanPath } from './problem.ts';
-import { commonType, isNumber } from './types.ts';
-import type { RowsPlan } from './rows-plan.ts';
+} from './expression.ts';
+import { checkGraph } from './graph.ts';
+import { checkJoin } from './join.ts';
+import { checkProduct } from './product.ts';
+import { checkGroupKey, checkScan, checkUnary, cutsWhere, type CheckedRelation } from './relation.ts';
+import { checkWindow } from './window.ts';
+import { checkGroupable, checkKeyBits } from './text.ts';
+import { constantNumber, DECIMAL_ONE, parseDecimal } from '../constants.ts';
+import { checkGaps } from '../day-gaps.ts';
+import { checkCuts, checkSources, type Cut } from '../granularity.ts';
+import { isKeyBits } from '../key-search.ts';
+import { binCount, cellCount, clippedCounts, MAX_SQL_OUTPUT_VALUES, outputSize, outputVectors } from '../layout.ts';
+import { cutsOf, equalityTest } from '../lineage.ts';
+import { checkTables, tableNamed, type KnownTables, type Scanning } from '../plan-tables.ts';
+import type { Contribution, Dimension, NormsStatement, Relation, SqlPlan, Statement, SumsStatement } from '../plan.ts';
+import { malformed, PlanError, tooLarge, type PlanPath } from '../problem.ts';
+import { commonType, isNumber } from '../types.ts';
+import type { RowsPlan } from '../rows-plan.ts';
 
 /** The smallest L2 norm to which a person's vector may be clipped. */
 const MIN_BOUND = DECIMAL_ONE / 1_000_000n;
