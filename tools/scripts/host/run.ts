@@ -5,6 +5,8 @@ import { finished } from 'node:stream/promises';
 import { checkInterrupt } from './interrupt.ts';
 
 const keptOutput = 8 * 1024 * 1024;
+/** Stands for the exit code of a command that a signal ended. */
+const KILLED = -1;
 
 export type RunOptions = {
   cwd?: string;
@@ -47,7 +49,7 @@ export const tryRun = async (
   });
   if (options.uninterrupted !== true) running.add(child);
   const log = options.log === undefined ? undefined : createWriteStream(options.log, { flags: 'a' });
-  const result: RunResult = { code: -1, stdout: '', stderr: '' };
+  const result: RunResult = { code: KILLED, stdout: '', stderr: '' };
   for (const stream of ['stdout', 'stderr'] as const)
     child[stream].on('data', (chunk: Buffer) => {
       result[stream] = tail(result[stream], chunk);
@@ -60,8 +62,13 @@ export const tryRun = async (
   child.stdin.end(options.input ?? '');
   await once(child, 'close').finally(() => running.delete(child));
   if (log !== undefined) await finished(log.end());
-  result.code = child.exitCode ?? -1;
+  result.code = child.exitCode ?? KILLED;
   return result;
+};
+
+const failureText = ({ code }: RunResult, { timeoutMs }: RunOptions): string => {
+  if (code !== KILLED) return `failed with ${code}`;
+  return timeoutMs === undefined ? 'was killed' : `was killed (its time limit is ${timeoutMs / 1000} s)`;
 };
 
 /**
@@ -73,5 +80,5 @@ export const run = async (command: string, args: readonly string[], options: Run
   if (result.code === 0) return result.stdout;
   checkInterrupt();
   const why = (result.stderr.trim() || result.stdout.trim()).split('\n').slice(-15).join('\n');
-  throw new Error(`${command} ${args.slice(0, 6).join(' ')} failed with ${result.code}:\n${why}`);
+  throw new Error(`${command} ${args.slice(0, 6).join(' ')} ${failureText(result, options)}:\n${why}`);
 };
