@@ -1687,8 +1687,9 @@ topics:
           `networkPolicy.joins`.
       WaitingForWarmPod:
         cause: |-
-          The warm pods serve earlier tasks or are starting, and the slice stands in line. The agent adds pods where
-          that helps, and `kubectl get pods` shows whether the nodes have room for them.
+          The warm pods are busy or starting, and the slice stands in line. Tasks that already run at another Vault go
+          first, even if they are younger. The agent adds pods where that helps, and `kubectl get pods` shows whether
+          the nodes have room for them.
         fix: |-
           If slices often wait, raise `slices.warm.least` and `slices.warm.most` of the enterprise's chart. A pod has up
           to `slices.warm.tasks` tasks, of which two may have yet to compute. A module or a large Vault's slice waits

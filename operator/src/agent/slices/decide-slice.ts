@@ -95,7 +95,7 @@ const nextStep = (input: SliceInput, now: number): SliceStep => {
 
 /** Returns the status of a Slice that is queued for a warm pod. */
 export const waitingStatus = (input: SliceInput, now: number): SliceStatus => {
-  const message = 'The warm pods serve earlier tasks or are starting. The slice gets the next free place.';
+  const message = 'The warm pods are busy or starting. Tasks that already run elsewhere go first, and then the oldest.';
   return statusOf(input, now, { state: 'Pending', reason: 'WaitingForWarmPod', message }, 0);
 };
 
