@@ -77,7 +77,7 @@ test('N6: a page is left alone while it is right, and written again when it is d
   await published.reconcile();
   expect(published.writes).toBe(writes);
   published.store({ ...published.configMaps.get(evidence)!, binaryData: { 'evidence.json.0.br': 'AAAA' } });
-  published.configMaps.delete(parts);
+  published.delete(parts);
   await published.reconcile();
   expect(contents()).toEqual(before);
 });

@@ -9,7 +9,7 @@ import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
 import { configMapFiles, taskFrom } from '@scs/client/internal/kube/objects.ts';
 import { readProof } from '@scs/client/internal/result/proof.ts';
 import { saveResult } from '@scs/client/internal/result/saved-result.ts';
-import type { ResultConfigMap } from '@scs/operator/internal/master/projection/results/result-files.ts';
+import { TASK_LABEL, type ResultConfigMap } from '@scs/operator/internal/master/projection/results/result-files.ts';
 import {
   TaskReconciler,
   type TaskReconcilerOptions,
@@ -73,7 +73,18 @@ export class PublishedTask {
     if (bytesOf(map) > MAX_CONFIG_MAP_BYTES) throw new Error(`${map.metadata.name} has ${bytesOf(map)} bytes`);
     const stored = { ...map, metadata: { ...map.metadata, resourceVersion: String(++this.writes) } };
     this.configMaps.set(map.metadata.name, stored);
+    this.#reportChange(stored, stored.metadata.resourceVersion);
     return stored;
+  }
+
+  delete(name: string): void {
+    this.#reportChange(this.configMaps.get(name)!);
+    this.configMaps.delete(name);
+  }
+
+  /** Stands in for the master's watch, which finds a ConfigMap's task by its label. */
+  #reportChange({ metadata }: ResultConfigMap, version?: string): void {
+    this.#reconciler.resultChanged(metadata.labels![TASK_LABEL]!, version);
   }
 
   /** Lets the master look at the task again. */
