@@ -38,8 +38,7 @@ export const keepAnnounced = async (o: AnnouncementOptions, signal: AbortSignal)
     if (!command) continue;
     try {
       const decision = await o.propose(command);
-      if (decision.ok)
-        o.logger.info({ code: 'Decided' }, 'the version of the protocol that this build carries is announced');
+      if (decision.ok) o.logger.info({}, 'the version of the protocol that this build carries is announced');
       else o.logger.info({ code: decision.code }, 'the announcement of the protocol version was not confirmed');
     } catch (error) {
       o.logger.warn(errorFields(error), 'the version that this build carries could not be announced');
