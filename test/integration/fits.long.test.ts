@@ -1,7 +1,9 @@
 /** Fits through the plugin and both libraries, against three Vaults of 300 households each. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { PlainFit } from '@scs/client';
+import { parseSym } from '@scs/protocol/core';
 import { API_VERSION } from '@scs/protocol/resources';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { startSystem, type ConsoleSystem } from './console/system.ts';
 import { until } from './masters/group.ts';
 import { HOUSEHOLDS } from './sql/fit.ts';
@@ -11,6 +13,8 @@ const ending = new AsyncDisposableStack();
 let system: ConsoleSystem;
 beforeAll(async () => {
   system = await startSystem(ending);
+  // Together, these fits cost more than the escrow that the system starts with.
+  system.group.chain.deposit(actorKey('roastery').address, parseSym('100'));
   const described = async () => JSON.parse(await system.command(['describe', 'purchase', '-o', 'json']));
   await until('the Vaults are shown', async () => (await described()).vaults?.length === 3, 60_000);
 });
