@@ -4,7 +4,7 @@
  */
 import type { CertifiedLeaf } from '@scs/protocol/core';
 import { committeeOf } from '@scs/protocol/log';
-import { definitions } from '@scs/protocol/resources';
+import { definitions, type Task } from '@scs/protocol/resources';
 import { isTerminal, policyOf } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import { digestOf } from '@scs/protocol/testing/keys.ts';
@@ -12,11 +12,15 @@ import type { MastersPort } from '@scs/proto';
 import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { realClock } from '@scs/runtime';
 import { notFound, type FakeApiResponse } from '@scs/client/testing/api-server.ts';
+import { selected } from '@scs/client/testing/selectors.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { memoryCluster } from '@scs/operator/internal/master/forgetting/testing/memory-cluster.ts';
 import { desiredNames, desiredObject } from '@scs/operator/internal/master/projection/cluster-objects.ts';
 import { TaskReconciler } from '@scs/operator/internal/master/projection/task-reconciler.ts';
 import { parseTaskObject, type TaskObject } from '@scs/operator/internal/master/task-objects.ts';
+
+/** The plugin's JSON Patch tests the uid. It then sets either one label or all of them. */
+type LabelPatch = readonly [test: unknown, add: { path: string; value: string | Record<string, string> }];
 
 export class YearMasters extends WorldMasters {
   /** The Kubernetes user who asks. Its key folder has the same name. */
@@ -109,6 +113,15 @@ export class YearMasters extends WorldMasters {
     return created;
   }
 
+  #labelTask(name: string, [, { path, value }]: LabelPatch): KubeObject {
+    const task = this.#objects.get(`Task/${name}`)!;
+    const key = path.replace('/metadata/labels/', '').replace('~1', '/');
+    const labels = typeof value === 'string' ? { ...task.metadata.labels, [key]: value } : value;
+    const labelled = { ...task, metadata: { ...task.metadata, labels } };
+    this.#objects.set(`Task/${name}`, labelled);
+    return labelled;
+  }
+
   #reconciler(): TaskReconciler {
     const { world } = this;
     const memory = memoryCluster(this.#objects);
@@ -134,11 +147,14 @@ export class YearMasters extends WorldMasters {
     });
   }
 
-  /** Answers the plugin's request for an object, for a list, or to create a Task. */
-  answer(plural: string, name: string | undefined, body: unknown): FakeApiResponse {
+  /** Answers the plugin's request for an object, for a list, or to create or label a Task. */
+  answer(plural: string, name: string | undefined, body: unknown, query: URLSearchParams): FakeApiResponse {
     if (plural === 'selfsubjectreviews')
       return { status: 201, body: { status: { userInfo: { username: this.analyst } } } };
+    if (plural === 'tasks' && name && body) return { body: this.#labelTask(name, body as LabelPatch) };
     if (plural === 'tasks' && body) return { status: 201, body: this.#createTask(body as KubeObject) };
+    if (plural === 'tasks' && !name)
+      return { body: { items: selected(this.#list('Task') as Task[], Object.fromEntries(query)) } };
     const kind = plural === 'configmaps' ? 'ConfigMap' : definitions.find((one) => one.plural === plural)?.kind;
     if (name === undefined) return { body: { items: this.#list(kind) } };
     const found =

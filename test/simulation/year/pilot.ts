@@ -62,10 +62,11 @@ export class Pilot implements AsyncDisposable {
   }
 
   async #install(): Promise<void> {
-    const server = await testApiServer((path, body) => {
+    const server = await testApiServer((path, body, { url = '' }) => {
+      const query = new URLSearchParams(url.split('?')[1]);
       const [, namespace = '', plural = '', name] = PATH.exec(path) ?? [];
       const site = plural === 'vaults' ? this.#hospitals.get(namespace) : undefined;
-      return site ? { body: site.object(body) } : this.masters.answer(plural, name, body);
+      return site ? { body: site.object(body) } : this.masters.answer(plural, name, body, query);
     });
     writeFileSync(this.at('kubeconfig'), this.#ending.use(server).kubeconfig);
     writeFileSync(this.at('genesis.bin'), encodeGenesis(this.world.genesis));
