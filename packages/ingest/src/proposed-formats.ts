@@ -65,17 +65,29 @@ const candidateFormats = (attribute: ImportAttribute, column: SampledColumn): re
 
 const isPlainFormat = (format: CellFormat): boolean => Object.keys(format).length === 0;
 
+/** Overrides a guessed format with the settings that the user gave. */
+const withGiven = (guess: CellFormat, { dateFormat, scale, decimal, round, currency }: CellFormat): CellFormat => ({
+  ...guess,
+  ...(dateFormat !== undefined && { dateFormat }),
+  ...(scale !== undefined && { scale }),
+  ...(decimal !== undefined && { decimal }),
+  ...(round !== undefined && { round }),
+  ...(currency !== undefined && { currency }),
+});
+
 /**
  * Returns the format that parses the most cells, and any rival that parses as many to different
- * values. Undefined if no format parses half of the cells.
+ * values. Both keep the user's settings. Undefined if no format parses half of the cells.
  */
 const bestFormatOf = (
   attribute: ImportAttribute,
   column: SampledColumn,
+  given: CellFormat = {},
 ): { readonly best: CellFormat; readonly rival: CellFormat | undefined } | undefined => {
   const cells = [...new Set(presentCells(column))];
   const tried = candidateFormats(attribute, column)
-    .map((format) => {
+    .map((guess) => {
+      const format = withGiven(guess, given);
       const read = cellReader(readingOf(attribute, format), column.type);
       return { format, values: cells.map(read).filter((value) => typeof value === 'string') };
     })
@@ -88,6 +100,10 @@ const bestFormatOf = (
   return { best, rival: isPlainFormat(best) ? undefined : rival };
 };
 
+/**
+ * Whether the cells suit the attribute's type, so that the column may be guessed for it. Any column
+ * suits a string, except one of floats or decimals with a value such as 4.5.
+ */
 export const mayHold = (attribute: ImportAttribute, column: SampledColumn): boolean => {
   if (attribute.type === 'boolean') return presentCells(column).every(isFlag);
   if (attribute.type === 'string') return !hasFractions(column.type) || !NONZERO_FRACTION.test(column.cells.join());
@@ -105,9 +121,11 @@ const inferredReading = (
   written: WrittenColumn,
 ): Reading | undefined => {
   if (type === 'string') return { spelling: {}, doubts: [] };
+  // `markedReading` only lists cells such as "?" as missing values.
   if (type === 'boolean') return markedReading(written);
   if (type === 'date' || type === 'timestamp') return dateReading(written) ?? serialReading(written);
-  // Inference does not find the scale that turns an amount into cents.
+  // Inference does not find the scale that turns an amount into cents. So it is used for cents only
+  // if the user gave a scale, a decimal mark, a currency or rounding.
   if (name.endsWith('cents') && !isAmount(written.given)) return undefined;
   const reading = numberReading(written);
   if (!reading || (type === 'integer' && reading.places > 0)) return undefined;
@@ -119,13 +137,14 @@ const inferredReading = (
 };
 
 /**
- * Proposes a column's format. A few wrong cells can make `inferredReading` fail, so the fallback is
- * the format that parses the most cells.
+ * Proposes a column's format. `written` is the same column as inference sees it: example cells of
+ * each shape, and the user's own settings in `given`. A few wrong cells can make `inferredReading`
+ * fail, so the fallback is the format that parses the most cells.
  */
 export const proposeReading = (attribute: ImportAttribute, column: SampledColumn, written: WrittenColumn): Reading => {
   const inferred = inferredReading(attribute, column, written);
   if (inferred) return inferred;
-  const { best, rival } = bestFormatOf(attribute, column) ?? {};
+  const { best, rival } = bestFormatOf(attribute, column, written.given) ?? {};
   const spelling = { ...best, ...markedReading(written).spelling };
   if (!rival) return { spelling, doubts: [] };
   const otherWay = isPlainFormat(rival) ? 'without a scale' : `with ${toYamlFlow(rival)}`;
