@@ -10,7 +10,8 @@ const STAFF = setOf(`employee emp staff personnel worker doctor physician surgeo
   caregiver therapist gp teacher instructor manager agent driver seller mitarbeiter`);
 /** One database may use several of these for the same people. */
 const ANYBODY = setOf('person subject participant respondent individual user member client');
-const OTHERS =
+/** Specific kinds of people who are not staff. */
+const NON_STAFF =
   setOf(`patient customer shopper household visitor guest student pupil applicant borrower subscriber player
   passenger donor recipient voter mother father parent child baby infant`);
 /** These tables hold things or organizations, so their `id` names no person. */
@@ -26,7 +27,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
 
 const kindCalled = (stem: string): string | undefined => {
   const word = Object.hasOwn(SYNONYMS, stem) ? SYNONYMS[stem]! : stem;
-  return [STAFF, ANYBODY, OTHERS].some((words) => words.has(word)) ? word : undefined;
+  return [STAFF, ANYBODY, NON_STAFF].some((words) => words.has(word)) ? word : undefined;
 };
 
 /** Returns the kind of people after which a table is named, such as "patient" for `patients`. */
@@ -40,6 +41,7 @@ export interface PersonPlace {
 /** The kind of people, or of things, that a column names. Undefined if its names don't tell. */
 const kindAt = ({ table, column }: PersonPlace): string | undefined => {
   const tableKind = kindOfTable(table);
+  // A stem is a name without its key word: "patient" for patient_id, and empty for `id`.
   const isBareId = column.stem === '';
   if (isBareId) return THINGS.has(thingOf(table)) ? thingOf(table) : tableKind;
   const columnKind = kindCalled(column.stem);
@@ -61,8 +63,8 @@ export const areOtherKinds = (a: PersonPlace, b: PersonPlace): boolean => {
   const kindOfB = kindAt(b);
   if (kindOfA === kindOfB) return false;
 
-  // Under one heading such as person_id, the tables decide.
-  // An employee may be one of the users, but is not one of the patients.
+  // The kinds under one heading such as person_id differ if a table of staff has narrowed one.
+  // So the tables decide: an employee may be one of the users, but is not one of the patients.
   const isSameHeading = a.column.name === b.column.name;
   if (isSameHeading && a.column.stem !== '')
     return isSpecific(kindOfTable(a.table)) && isSpecific(kindOfTable(b.table));
@@ -73,6 +75,8 @@ export const areOtherKinds = (a: PersonPlace, b: PersonPlace): boolean => {
   // The `id` of doctors and the `id` of visits may name the same people.
   if (isSameHeading && !areBothKnown) return false;
 
+  // Staff and things differ even from an unknown kind: doctor_id is not card_id.
   if (isStaffOrThing(kindOfA) || isStaffOrThing(kindOfB)) return true;
+  // mother_id is not child_id, but patient_id may be card_id.
   return isSpecific(kindOfA) && isSpecific(kindOfB);
 };

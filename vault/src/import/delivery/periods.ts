@@ -2,6 +2,9 @@
  * A delivery replaces the records that its source delivered for the same days. Only the difference
  * is written, so an export that repeats the last month costs what changed in it.
  *
+ * A file comes from a source in the manifest, which is its `origin`, or from a command such as
+ * `vault import`. A command has no `origin`, and the source name '' stands for commands.
+ *
  * The table `incoming` has the file's rows, and `held` the period's records. Records that must stay
  * are taken out of `held`, and the rest is removed from the Vault.
  */
@@ -19,7 +22,7 @@ import { periodOf, type Period } from './replaced-period.ts';
 
 export interface Replacement extends Replaces, Pick<Delivery, 'name' | 'alongside' | 'whole' | 'isConfirmed'> {
   readonly origin: Origin | undefined;
-  /** The source whose records a command replaces. */
+  /** The source whose records a command replaces. If undefined, the period must have only one. */
   readonly asSource: string | undefined;
 }
 const MAX_NAMED_PERIODS = 12;
@@ -40,13 +43,13 @@ const periodRecordsSql = ({ domain, again }: RecordStep, period: Period): string
  * path they have, or else for commands.
  */
 const findHeld = async (step: RecordStep, { origin }: Replacement, period: Period): Promise<void> => {
-  const source = `coalesce(i.source, CASE WHEN i.file = $path OR starts_with(i.file, rtrim($path, '/') || '/') THEN $source END, '')`;
+  const sourceSql = `coalesce(i.source, CASE WHEN i.file = $path OR starts_with(i.file, rtrim($path, '/') || '/') THEN $source END, '')`;
   const sourceFilter = origin?.name
-    ? `AND "import/id" IN (SELECT id FROM import_reports i WHERE ${source} = $source)`
+    ? `AND "import/id" IN (SELECT id FROM import_reports i WHERE ${sourceSql} = $source)`
     : '';
   await step.sql.run(
     `CREATE OR REPLACE TEMP TABLE held AS
-       SELECT r.*, ${source} AS source FROM (
+       SELECT r.*, ${sourceSql} AS source FROM (
          SELECT rowid AS place, *, ${period.name} AS period FROM ${periodRecordsSql(step, period)} ${sourceFilter}
        ) r LEFT JOIN import_reports i ON i.id = r."import/id"`,
     { path: origin?.path ?? null, source: origin?.name ?? null },
@@ -70,7 +73,6 @@ const sourceToReplace = async ({ sql, domain }: RecordStep, { origin, asSource }
     if (names.length > 1) throw ambiguousSource('the period has records of several sources', names);
     return names[0] ?? '';
   }
-  // The empty name stands for commands.
   if (asSource === '' || names.includes(asSource)) return asSource;
   throw ambiguousSource(`no source ${asSource} has delivered`, names);
 };
@@ -140,7 +142,8 @@ const otherSourceNotes = async (
   source: string,
 ): Promise<ImportNote[]> => {
   const { sql } = step;
-  // A table mentions other sources' records only at its first read, so later reads skip the count.
+  // With `whole`, the file is all that its source holds, as when a database's table is read.
+  // Only the source's first import then gets the note, so later ones skip the count.
   if (whole && (await sql.hasRows('import_reports WHERE source = $source', { source }))) return [];
   const allRecords = await sql.countRows(periodRecordsSql(step, period));
   const otherRecords = allRecords - (await sql.countRows('held'));
@@ -177,7 +180,8 @@ export const replacePeriod = async (
     // the unchanged ones for outdated.
     await spareOtherParts(step, replacement, source);
   } else {
-    const mayShrink = !replacement.period || replacement.whole || replacement.isConfirmed || again;
+    const hasFromAndTo = !replacement.period;
+    const mayShrink = hasFromAndTo || replacement.whole || replacement.isConfirmed || again;
     if (!mayShrink) await assertNoCollapse(step, period);
     duplicates = await dropUnchanged(step);
   }

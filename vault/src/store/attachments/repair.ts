@@ -1,6 +1,9 @@
 /**
- * Compares the journal's attachments with the database. Files are lacking after an upgrade from
- * release 7, and in a copy that is new or was rebuilt. A crash can leave one too many.
+ * An attachment is an encrypted file beside the journal's copy, with a person's name and at most
+ * one receipt (attach.ts). The table `attachments` lists those that the journal names.
+ *
+ * This module compares the files with the database. Files are lacking after an upgrade from release
+ * 7, and in a copy that is new or was rebuilt. A crash can leave one too many.
  */
 import { discardFiles, LISTED_IDS } from '../personal-files.ts';
 import type { VaultStore } from '../vault-store.ts';
@@ -36,6 +39,7 @@ const compareWithFiles = ({ database }: VaultStore, fileIds: readonly string[]):
     const lackingSql = `FROM ${NEEDED} ANTI JOIN ${PRESENT} USING (account, receipt) LIMIT ${MAX_WRITTEN}`;
     const lacking = await sql.rows(lackingSql, { ids });
     const stray = await sql.texts(`FROM ${STRAY}`, { ids });
+    // Even a removed receipt keeps its row in `parse_tasks`, so one without it was not restored.
     const lost = await sql.countRows(
       `attachments ANTI JOIN parse_tasks t ON t.id = receipt WHERE receipt <> ${NAME_ONLY}`,
     );
@@ -51,7 +55,8 @@ export const repairAttachments = async (store: VaultStore): Promise<Repair> => {
   const fileIds = await store.attachmentFiles.list();
   const { lacking, stray, lost } = await compareWithFiles(store, fileIds);
 
-  // The writer checks again, because a file's step may have been under way.
+  // The writer evaluates STRAY again, because a file is written before its row is committed.
+  // 'document' names the writer's step, and is no kind of file.
   if (stray.length > 0)
     await store.write('document', (sql) => discardFiles(sql, 'attachment', STRAY, { ids: stray.join() }));
   for (const { account, receipt } of lacking) {
