@@ -102,6 +102,7 @@ export const links = async (scale: number): Promise<BenchReport> => {
     work: [
       `A third of the customers of TPC-H at scale ${scale}, in one Vault, with the columns that the two questions need. Its volume has ${mebibytes(volume)}. Each figure covers all Tasks of a question, and is one run.`,
       "A wait is the timing padding on the reference machine, and the time to update the snapshot. The masters' steps are left out. All other times are CPU times. The import adds about 1 % of lines. A trial's time covers its snapshots and executors, without planning and printing. Its second question finds its table sorted by the first.",
+      "The second table has the slowest cases of following a link. Its padding is scaled by this machine's speed, as an executor's is, so a figure above 1 is an overrun.",
     ],
     tables: [{ head: ['figure', ...NAMES], rows }, hostileLinks(scale)],
   };

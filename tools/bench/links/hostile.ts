@@ -6,6 +6,7 @@
 import type { Plan } from '@scs/protocol/plan';
 import { jobOf } from '@scs/executor/internal/jobs.ts';
 import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
+import { slownessOf } from '@scs/executor/internal/machine.ts';
 import { prepare } from '@scs/executor/internal/prepare.ts';
 import { beginHold } from '@scs/executor/internal/release-time.ts';
 import type { PlanInputs } from '@scs/executor/internal/run-plan.ts';
@@ -34,8 +35,9 @@ const shareOfPadding = async (plan: Plan, files: PlanInputs): Promise<number> =>
   const prepared = await prepare({ ...LIMITS, database, plan, files }, jobOf);
   if (!prepared.ok) throw new Error(prepared.fault.message);
   using ready = prepared.value;
-  // This computes `publicMs`, the padded time. A slowness of 1 is the reference machine's.
-  using hold = await beginHold(ready, { now: () => 0, slowness: () => Promise.resolve(1) });
+  // This computes `publicMs`, the padded time, for this machine's speed. Like the work, that speed
+  // is taken from CPU time.
+  using hold = await beginHold(ready, { now: () => 0, slowness: () => slownessOf(database, 1) });
   const before = process.cpuUsage();
   await ready.finish();
   const { user, system } = process.cpuUsage(before);
