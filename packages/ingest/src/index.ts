@@ -96,6 +96,7 @@ export {
   readTextChunks,
   type FileFormat,
 } from './formats/text.ts';
+export { asSubquery } from './source-query.ts';
 export { tableFieldsOf } from './table-fields.ts';
 export { withPathInCommand } from './formats/conversions.ts';
 export type { DatabaseType } from './fields.ts';

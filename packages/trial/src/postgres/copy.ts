@@ -1,7 +1,7 @@
 /** Copies the rows of a query into a Parquet file, with the types that a Vault's source gives. */
 import { rm, writeFile } from 'node:fs/promises';
 import type { Client, FieldDef } from 'pg';
-import { ImportError, type FileColumn } from '@scs/ingest';
+import { asSubquery, ImportError, type FileColumn } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { TableCopy } from '../files/declarations.ts';
 import type { Scratch } from '../files/scratch.ts';
@@ -117,8 +117,7 @@ export const copyRows = async (
   select: string,
   { timeZone, times }: Copying,
 ): Promise<TableCopy> => {
-  // The user's query may end in a semicolon, or in a comment that the line break ends.
-  const query = `(${select.replace(/;\s*$/, '')}\n) q`;
+  const query = `${asSubquery(select)} q`;
   const columns = await columnsOf(client, query);
   const linesPath = scratch.newPath('jsonl');
   const path = scratch.newPath('parquet');

@@ -357,6 +357,7 @@ describe('table check', () => {
     ['schema=public', 'eu.care.adult', undefined, 'city-clinic/adult'],
     ['tables=adult', 'guest', undefined, 'city-clinic/adult'],
     ['tables=badge,chart', 'guest', 'TABLE adult', 'the query of guest'],
+    ['tables=badge,chart', 'guest', 'TABLE adult; -- all', 'the query of guest'],
   ])('with %s, %s and the query %s checks %s', async (choice, domain, query, name) => {
     const { refusal, said, notes } = await checked(choice, [domain], query);
     expect({ refusal, notes }).toEqual({ refusal: undefined, notes: [`Checking ${name}.`] });
@@ -374,6 +375,11 @@ describe('table check', () => {
       message: expect.stringContaining(message),
     }),
   );
+
+  test('blames no table for a wrong query', async () => {
+    const { refusal } = await checked('tables=badge,chart', ['guest'], 'SELECT aeg FROM adult');
+    expect(refusal).toMatchObject({ message: expect.stringMatching(/^The query can't be read: .*"aeg"/) });
+  });
 
   test('goes on after a refusal, and names what it has not checked', async () => {
     const { refusal, notes } = await checked('schema=public,old,shown', ['old.patient', 'eu.care.adult', 'guest']);

@@ -116,7 +116,7 @@ const asTables = (
     const copy: DatabaseTable['copy'] = (query = select) =>
       snapshot
         .read(() => copyRows(client, scratch, query, { timeZone: session.timeZone, times: relation.times }))
-        .catch(whileReading(path, connection));
+        .catch(whileReading(query === select ? path : 'The query', connection));
     const database = { ...keys.of(relation), relation, session, source: { ...source, query: select }, copy };
     return { name: relation.name, path, headings: relation.columns, database };
   });

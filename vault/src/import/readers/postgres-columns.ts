@@ -2,7 +2,7 @@
  * Builds the list of columns that PostgreSQL sends. The server converts the values that DuckDB's
  * extension would change or fail on.
  */
-import { ImportError } from '@scs/ingest';
+import { asSubquery, ImportError } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Engine } from './engine.ts';
 import { usesOf } from './read-columns.ts';
@@ -21,13 +21,9 @@ export interface Query {
 const blankRow = (from: string): string =>
   `(SELECT blank.* FROM (SELECT) one LEFT JOIN (SELECT * FROM ${from} LIMIT 0) blank ON true)`;
 
-/** The semicolon that ends a query, with any comment after it. */
-const FINAL_SEMICOLON = /;\s*(--[^'\n]*)?\s*$/;
-
 /** Asks PostgreSQL for the names of a query's columns, as the keys of a blank row in JSON. */
 export const describeQuery = async (engine: Engine, query: string): Promise<Query> => {
-  // The line break ends a comment in the query's last line.
-  const table = `(${query.replace(FINAL_SEMICOLON, '')}\n) AS source`;
+  const table = `${asSubquery(query)} AS source`;
   const keys = `SELECT k.name FROM ${blankRow(table)} t, json_object_keys(to_json(t.*)) WITH ORDINALITY k(name, place) ORDER BY k.place`;
   const names = (await remoteRow(engine, `SELECT array(${keys}) AS names`))['names'] as readonly string[];
   const aliases = names.map((_, i) => `c${i}`).join(', ');
