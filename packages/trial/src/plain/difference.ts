@@ -88,7 +88,10 @@ const displayText = (text: string | null, { type }: Column): string => {
   return Number.isNaN(Number(text)) ? text : Number(text).toLocaleString('en', { maximumSignificantDigits: 8 });
 };
 
-/** The relative difference of two numbers. Another boolean or label counts as 1. */
+/**
+ * The relative difference of two numbers. Another boolean or label counts as 1. NULL counts as 0,
+ * because SCS gives 0 for a sum of no values, where plain SQL gives NULL.
+ */
 const gapOf = (ours: string | null, truth: string | null, column: Column): number =>
   LABEL_OIDS.has(column.type) || NON_FINITE.test(truth ?? '')
     ? Number(displayText(ours, column) !== displayText(truth, column))
