@@ -27,6 +27,7 @@ const DEPOSIT = parseSym('1000');
 
 let devnet: TestDevnet;
 let contract: string;
+let contractWithoutSym: string;
 const publishFor = async (holders: readonly string[]): Promise<string> => {
   const genesis = {
     digest: genesisOfModel,
@@ -41,9 +42,11 @@ const publishFor = async (holders: readonly string[]): Promise<string> => {
   const publisher = await fundedAccount(devnet.aptos, 10_000_000_000);
   return (await publishScs({ aptos: devnet.aptos, publisher, genesis })).contract;
 };
+// All requests come first. A test may block the process until the devnet drops idle connections.
 beforeAll(async () => {
   devnet = await startDevnet();
   contract = await publishFor(accounts);
+  contractWithoutSym = await publishFor([]);
 });
 afterAll(() => devnet.stop());
 
@@ -117,10 +120,10 @@ test('P1, X4: a task of version 3 that pays 254 enterprises settles under versio
   expect(vm.view('settlement', 'proves_task', u64Bytes(2n), u64Bytes(0n), leaf, bcsVector([]))).toEqual([1n]);
 });
 
-test("A4: contracts without any SYM settle a pilot's task, whose submitter never touched the chain", async () => {
+test("A4: contracts without any SYM settle a pilot's task, whose submitter never touched the chain", () => {
   const world = World.ready(aPilot());
   const task = world.runTo(world.submit(aTask().epsilon('0.1').maxFee('0')), 'completed');
-  const vm = vmContracts(devnet.chain, await publishFor([]), accounts, BigInt(Math.ceil(Date.now() / 1000)));
+  const vm = vmContracts(devnet.chain, contractWithoutSym, accounts, BigInt(Math.ceil(Date.now() / 1000)));
   expect(vm.step({ kind: 'settle', votes, batch: decodeBatch(world.state.map.get(batchKey(1n))!) })).toBeUndefined();
   const leaf = bcsBytes(encodeSettlementLeaf(settlementLeafOf(task)));
   expect(vm.view('settlement', 'proves_task', u64Bytes(1n), u64Bytes(0n), leaf, bcsVector([]))).toEqual([1n]);
