@@ -18,7 +18,7 @@ const describe = (genesis: Genesis): string[] => [
   ...(genesis.policy.enclave.hostData ?? []).map((digest) => `host data         ${withCommit(digest, genesis)}`),
   `semantic version  ${semanticVersion(genesis.catalogue)}`,
   `yearly loss       ${lossUnder(genesis.policy, yearlyMicroRho(genesis.policy))} a person${genesis.policy.privacy.demo ? ': a demo, NOT for real people' : ''}`,
-  `max epsilon       ${formatEpsilon(genesis.policy.privacy.maxEpsilonPerTask)} a task`,
+  `max epsilon       ${formatEpsilon(genesis.policy.privacy.maxEpsilonPerTask)} a task: it sets each Vault's noise, and a person's loss can be larger`,
   ...genesis.masters.map((m, i) => `master ${i}          ${m.publicKey}`),
   ...genesis.actors.map(
     (a) =>

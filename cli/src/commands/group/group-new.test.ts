@@ -46,6 +46,7 @@ test('the example gives a pilot under the policy for a study, and all that its m
   const { code, out, err } = await found({ chain: DEVNET });
   expect([code, err]).toEqual([0, '']);
   expect(out).toMatch(/^No vote can change these choices:/);
+  expect(out).toMatch(/^max epsilon .* a person's loss can be larger$/m);
   const genesis = await loadGenesis(at('study/genesis.bin'));
   expect([genesis.profile, genesis.policy.privacy]).toEqual(['pilot', studyPolicy().privacy]);
   expect(parse(read('study/values.yaml'))).toMatchObject({
