@@ -13,6 +13,7 @@ import { run } from '../../tools/scripts/host/run.ts';
 import { tryDashboard } from './dashboard.ts';
 import { tryPartners } from './install/partners.ts';
 import { trySigner } from './install/signer.ts';
+import { tryStaging } from './install/staging.ts';
 import { onTwoClusters, tryInstall } from './install/trial.ts';
 import { tryTutorials } from './tutorials.ts';
 import { groupUpgrade } from './upgrade/group.ts';
@@ -78,6 +79,7 @@ const trials = [
     work: (release: string, folder: string) => onTwoClusters(release, folder, tryPartners),
   },
   { name: 'signer', title: 'a signer answers in a second cluster', work: trySigner },
+  { name: 'staging', title: 'the staging group of docs/operate/install-full.md', work: tryStaging },
   {
     name: 'upgrade',
     title: 'a running group of release 7 is upgraded',

@@ -1,4 +1,4 @@
-/** Runs the `sh` blocks of docs/operate/install.md, each by its parties, and checks the report. */
+/** Runs the `sh` blocks of an installation guide, each by its parties, and checks the report. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
@@ -42,12 +42,19 @@ export const handOverInvitations = (parties: SomeParties): void => {
   }
 };
 
+interface PagePart {
+  /** The page's path in the repository. The default is the guide for a pilot. */
+  readonly path?: string;
+  readonly from?: string;
+  readonly until?: string;
+}
+
 /** Runs the blocks between two headings, by default from the page's start to its end. */
 export const followPage = async (
   parties: SomeParties,
-  { from, until }: { readonly from?: string; readonly until?: string },
+  { path = 'docs/operate/install.md', from, until }: PagePart,
 ): Promise<void> => {
-  const page = readFileSync(join(repository, 'docs/operate/install.md'), 'utf8');
+  const page = readFileSync(join(repository, path), 'utf8');
   const placeOf = (heading: string): number => {
     assert.ok(page.includes(`## ${heading}\n`), `the page has no heading "${heading}"`);
     return page.indexOf(`## ${heading}\n`);

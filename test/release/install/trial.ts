@@ -22,7 +22,10 @@ const keepRunning = async (folder: string): Promise<void> => {
   while (existsSync(file)) await sleep(1000);
 };
 
-/** `outside` and `inside` open a party's shell, at the public site or behind the firewall. */
+/**
+ * `outside` and `inside` open a party's shell, at the public site or behind the firewall. A site's
+ * cluster starts with its first shell, so open one shell at a time.
+ */
 interface Sites extends Readonly<Record<'outside' | 'inside', (name: string) => Promise<Party>>> {
   readonly internet: Internet;
 }
@@ -37,15 +40,21 @@ export const onTwoSites = async (
   await using outside = await Site.make('foundation');
   await using inside = await Site.make('hospital');
   using internet = await connect(outside.nodes[0], inside.nodes[0]);
-  for (const site of [outside, inside]) await step(`the cluster of ${site.name}`, () => site.start(size));
-  for (const site of [outside, inside]) await startRegistry(site, join(folder, site.name));
   using shells = new DisposableStack();
-  const partyAt = (site: Site) => async (name: string) => shells.use(await Party.at(site, release, join(folder, name)));
+  const started = new Set<Site>();
+  const partyAt = (site: Site) => async (name: string) => {
+    if (!started.has(site)) {
+      await step(`the cluster of ${site.name}`, () => site.start(size));
+      await startRegistry(site, join(folder, site.name));
+      started.add(site);
+    }
+    return shells.use(await Party.at(site, release, join(folder, name)));
+  };
   try {
     await work({ outside: partyAt(outside), inside: partyAt(inside), internet });
   } catch (error) {
     say(String(error));
-    for (const site of [outside, inside]) say(await diagnose(site.kubeconfig, site.nodes[0].entering));
+    for (const site of started) say(await diagnose(site.kubeconfig, site.nodes[0].entering));
     throw error;
   } finally {
     if (process.env['SCS_TEST_KEEP']) await keepRunning(folder);
