@@ -1,5 +1,6 @@
 /** Finds the Vaults that would lose their journal's copy together with their node (rule B8). */
 import type { V1PersistentVolume } from '@kubernetes/client-node';
+import { ScsError } from '@scs/client/core';
 import type { HealthStatus } from '@scs/console/api';
 import { attempt } from './attempt.ts';
 import type { Workloads } from './workloads.ts';
@@ -12,6 +13,17 @@ const isOnNode = ({ spec = {} }: V1PersistentVolume): boolean => {
   const isPinned = terms.some(({ matchExpressions = [] }) => matchExpressions.some(({ key }) => NODE_LABEL.test(key)));
   return spec.local !== undefined || spec.hostPath !== undefined || isPinned;
 };
+
+/** A namespace's roles can't grant PersistentVolumes, so `helm test` always meets this refusal. */
+const explainRefusal =
+  (namespace: string) =>
+  (cause: unknown): never => {
+    if (!(cause instanceof ScsError) || cause.code !== 'Forbidden') throw cause;
+    throw new ScsError(
+      'Forbidden',
+      `It is not known whether its copy outlasts the Vault's node, because this account may not read PersistentVolumes. The cluster's administrator can check: kubectl symphony doctor -n ${namespace}`,
+    );
+  };
 
 export const journalDiskFindings = async (
   vault: { readonly namespace: string; readonly name: string },
@@ -26,5 +38,5 @@ export const journalDiskFindings = async (
   const message = `Its copy lies on a disk of the Vault's own node, and no restore works without it. Name a bucket in spec.journal, or a volumeClaim on storage that outlasts the node.`;
   const check = async (): Promise<HealthStatus[]> =>
     isOnNode(await readVolume(volume)) ? [{ name, mood: 'waiting', reason: 'JournalOnNode', message }] : [];
-  return attempt(name, check, 'waiting');
+  return attempt(name, () => check().catch(explainRefusal(vault.namespace)), 'waiting');
 };

@@ -124,7 +124,12 @@ test.each<[string, string, object | undefined, RegExp]>([
   ['without backups', 'BackupNotConfigured', {}, /note +alder\/shop backup .*\(BackupNotConfigured\)$/],
   ['on a host path', 'BackedUp', { hostPath: { path: '/data' } }, /note +alder\/shop journal .*\(JournalOnNode\)$/],
   ['on a local driver', 'BackedUp', pinnedBy('topology.topolvm.io/node'), /\(JournalOnNode\)$/],
-  ['on a disk that the user may not see', 'BackedUp', undefined, /note +alder\/shop journal .*not allowed/],
+  [
+    'on a disk that the user may not see',
+    'BackedUp',
+    undefined,
+    /note +alder\/shop journal .*not known.*administrator.*doctor -n alder$/,
+  ],
 ])('B8: a Vault %s', async (_, reason, disk, said) => {
   const condition = { type: 'Ready', status: 'True', reason: 'Registered', message: '', lastTransitionTime: '' };
   const restorable = { ...condition, type: 'Restorable', status: reason === 'BackedUp' ? 'True' : 'False', reason };
