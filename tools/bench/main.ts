@@ -1,6 +1,7 @@
 /** `make bench`: runs the benchmarks, prints their figures and writes them into the manual. */
 import { parseArgs } from 'node:util';
 import { interrupt } from '../scripts/host/interrupt.ts';
+import { step } from '../scripts/host/progress.ts';
 import { stopCommands } from '../scripts/host/run.ts';
 import { resized, SIZE_OPTIONS, usageOf, type Benchmark } from './benchmark.ts';
 import { BENCHMARKS } from './benchmarks.ts';
@@ -35,7 +36,7 @@ const main = async (): Promise<void> => {
   if (unused !== undefined) throw new Error(`--${unused} is no option of ${positionals.join(' or ')}. See --help.`);
   for (const one of chosen) {
     const size = resized(quick ? one.quick : one.full, sizes);
-    const run = () => one.run(size, attach);
+    const run = () => step(`the benchmark ${one.name}`, () => one.run(size, attach));
     if (quick)
       manual.print(`${plain(await run())}\n\nThe figures of a quick run mean nothing: ${JSON.stringify(size)}`);
     else if (printsOnly || sizes.questions !== undefined) await printOnly(run);
