@@ -19,6 +19,7 @@ import { domainsOfReadSet, sourcesOfReadSet } from './snapshots/read-set.ts';
 import { reservationOf, reservationOfTask, type Reservation } from './budget/reservations.ts';
 import { allRecordVersions } from './records.ts';
 import { SubjectSets } from './subject-sets.ts';
+import { isAnyUnnamed } from './subjects/aliases.ts';
 
 /** The number of IDs taken from the database's sequence at a time. */
 const ID_BATCH_SIZE = 64;
@@ -60,6 +61,7 @@ export class WriterCache {
   readonly #committedStates = new Map<string, CachedTask>();
   /** Numbers taken from the database's sequence and not used yet, the highest first. */
   #spareNumbers: bigint[] = [];
+  #isEveryoneNamed = false;
 
   private constructor(sets: SubjectSets, uses: QuotaUses, lost: boolean) {
     this.sets = sets;
@@ -167,6 +169,15 @@ export class WriterCache {
   }
   lastReservation(usage: string): bigint | undefined {
     return this.#lastReservations.get(usage);
+  }
+
+  /**
+   * Checks whether every account that is not erased has its name. The check reads all consents, so
+   * a yes is kept. Only a replay of the journal can end it, and the writer then loads a new cache.
+   */
+  async isEveryoneNamed(sql: Sql): Promise<boolean> {
+    this.#isEveryoneNamed ||= !(await isAnyUnnamed(sql));
+    return this.#isEveryoneNamed;
   }
 
   async nextNumber(sql: Sql): Promise<bigint> {

@@ -1,5 +1,6 @@
 /** A name finds the same people before and after a restore (rules B8, C4). */
-import { expect, test } from 'vitest';
+import { DuckDBConnection } from '@duckdb/node-api';
+import { expect, test, vi } from 'vitest';
 import { importConsents } from '../../import/import.ts';
 import { bought, fill, granted } from '../../testing/a-store.ts';
 import { aRestorableStore, type RestorableStore } from '../../testing/restorable-store.ts';
@@ -118,4 +119,35 @@ test('B8: the first start after an upgrade journals the aliases, and the next on
     'XY held',
     'xy held',
   ]);
+});
+
+test('without a restore, only the first revocation looks for accounts without a name', async () => {
+  const vault = await aRestorableStore();
+  await bring(vault, ['ann', 'bob', 'cy']);
+  await vault.store.erase('ann');
+  await revoke(vault, 'bob');
+
+  using run = vi.spyOn(DuckDBConnection.prototype, 'run');
+  await revoke(vault, 'cy');
+  const statements = run.mock.calls.map(([statement]) => statement);
+  expect(statements).toContain('COMMIT');
+  expect(statements.filter((statement) => statement.includes('nameless'))).toEqual([]);
+});
+
+test("C4: a revocation reaches an account that a running Vault has replayed from the journal's copy", async () => {
+  let isFailing = false;
+  const onStep = (step: string) => {
+    if (isFailing && step === 'consent:uncommitted') throw new Error('not committed');
+  };
+  const vault = await aRestorableStore({ onStep });
+  await bring(vault, ['bob']);
+  await revoke(vault, 'bob');
+  isFailing = true;
+  const grant = vault.store.consent({ subject: 'ab1', usage: 'marketing', state: 'granted', time: 1 });
+  await expect(grant).rejects.toThrow('the store failed');
+  isFailing = false;
+
+  await revoke(vault, 'AB1');
+  const history = "SELECT concat(id, ' ', granted) FROM consents WHERE id > 1 ORDER BY time";
+  expect(await vault.store.database.read((sql) => sql.texts(history))).toEqual(['2 true', '2 false']);
 });

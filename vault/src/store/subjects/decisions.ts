@@ -13,9 +13,9 @@ import type { NewAccounts } from './accounts.ts';
 import { updateAliases, WITHOUT_ALIAS } from './aliases.ts';
 import { addDecision, forgetOwnRevocation, journaledDecision, type Decision } from './decision-rows.ts';
 import { forgetImportedObjects } from './erasures.ts';
-import { namesakesOf } from './spellings.ts';
+import { namesakesOf, type NamedAccount } from './spellings.ts';
 import { enrolOne, recallName, subjectId } from './subjects.ts';
-import { accountsReachedBy } from './twins.ts';
+import { accountsReachedAmong, withUnnamed } from './twins.ts';
 
 const latestTime = (rows: readonly Row[], kind: 'consent' | 'erasure'): bigint | undefined => {
   let latest: bigint | undefined;
@@ -72,12 +72,14 @@ const decisionsOf = async (
   { sql, lastAccount }: WriterView,
   entry: ConsentEntry,
   subjectKey: string,
+  { isEveryoneNamed = false } = {},
 ): Promise<readonly Decision[] | undefined> => {
   const namesakes = await namesakesOf(sql, entry.subject);
-  const reached =
-    entry.state === 'revoked'
-      ? await accountsReachedBy(sql, entry.subject, 'revocation', subjectKey, namesakes)
-      : namesakes.own.slice(0, 1);
+  let reached: readonly NamedAccount[] = namesakes.own.slice(0, 1);
+  if (entry.state === 'revoked') {
+    const candidates = isEveryoneNamed ? namesakes : await withUnnamed(sql, namesakes, entry.subject, subjectKey);
+    reached = await accountsReachedAmong(sql, candidates, entry.subject, 'revocation');
+  }
   const decisions: Decision[] = [];
   for (const { id } of reached) decisions.push(await decisionOf(sql, id, entry));
   if (lastAccount === undefined) return decisions;
@@ -90,9 +92,10 @@ const tryToRecord = async (
   entry: ConsentEntry,
   subjectKey: string,
 ): Promise<boolean> => {
-  const { sql, journal, lastAccount } = transaction;
-  if (lastAccount === undefined) await recallName(sql, entry.subject, subjectKey);
-  const decisions = await decisionsOf(transaction, entry, subjectKey);
+  const { sql, cache, journal, lastAccount } = transaction;
+  const isEveryoneNamed = await cache.isEveryoneNamed(sql);
+  if (!isEveryoneNamed && lastAccount === undefined) await recallName(sql, entry.subject, subjectKey);
+  const decisions = await decisionsOf(transaction, entry, subjectKey, { isEveryoneNamed });
   if (!decisions) return false;
   for (const decision of decisions) await writeDecision(transaction, decision);
   if (decisions.length > 0) return true;

@@ -13,7 +13,12 @@ const hadRecordsSql = async (sql: Sql, ids: string): Promise<string> =>
   `${await withRecordsSql(sql, ids)} UNION ALL SELECT id FROM aliases WHERE records = 'lost' AND id IN (${ids})`;
 
 /** Adds the accounts that a restore has left without a name, under the form that found them. */
-const withUnnamed = async (sql: Sql, named: Namesakes, written: string, subjectKey: string): Promise<Namesakes> => {
+export const withUnnamed = async (
+  sql: Sql,
+  named: Namesakes,
+  written: string,
+  subjectKey: string,
+): Promise<Namesakes> => {
   if (!(await isAnyUnnamed(sql))) return named;
   const naming = await namingOf(sql);
   const matches = unnamedMatchesSql('(SELECT $name AS name)', naming.kind);
@@ -41,10 +46,18 @@ export const accountsReachedBy = async (
   name: string,
   act: 'revocation' | 'erasure',
   subjectKey: string,
-  found?: Namesakes,
 ): Promise<readonly NamedAccount[]> => {
-  const named = found ?? (await namesakesOf(sql, name));
-  const { own, caseTwins: twins } = await withUnnamed(sql, named, name, subjectKey);
+  const namesakes = await withUnnamed(sql, await namesakesOf(sql, name), name, subjectKey);
+  return accountsReachedAmong(sql, namesakes, name, act);
+};
+
+/** Does the same for a caller that has found the name's accounts, including the unnamed ones. */
+export const accountsReachedAmong = async (
+  sql: Sql,
+  { own, caseTwins: twins }: Namesakes,
+  name: string,
+  act: 'revocation' | 'erasure',
+): Promise<readonly NamedAccount[]> => {
   const isCode = guessSubjectKind(name) === 'code';
   if (isCode && act === 'erasure') return own;
   if (isCode && twins.length > 0 && own.length > 0) {
