@@ -36,7 +36,8 @@ const PEOPLE = `SELECT subject, bool_or(online) AS online, least(greatest(max(sp
   FROM purchase GROUP BY subject`;
 const FIT = ['fit', 'linear', '--label=cents', '--usage=training', '--budget=45%', PEOPLE];
 const IN_TEXT = 'birch/shoppers (retail.purchase.online)';
-const IN_CSV = /,unsupplied\n.*,birch\/shoppers:retail.purchase.online$/m;
+/** Noise sometimes marks a term of so small a fit as biased, which adds the column `noise_only`. */
+const IN_CSV = /,unsupplied(,noise_only)?\n.*,birch\/shoppers:retail.purchase.online(,(coef)?)?$/m;
 
 const ending = new AsyncDisposableStack();
 let system: ConsoleSystem;
