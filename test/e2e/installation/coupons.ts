@@ -95,6 +95,9 @@ export const startCoupons = async ({ cluster, kubectl }: DemoScenario): Promise<
           image: 'scs.local/node:24',
           imagePullPolicy: 'Never',
           args: ['-e', SERVE],
+          // Without a request, busy pods can starve this one for longer than a Vault waits for the
+          // TLS handshake of `requestFromCluster`.
+          resources: { requests: { cpu: '50m' } },
           readinessProbe: { tcpSocket: { port: 8443 }, periodSeconds: 1 },
           volumeMounts: [{ name: 'tls', mountPath: '/tls', readOnly: true }],
           securityContext: {
