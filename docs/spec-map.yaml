@@ -327,7 +327,7 @@ S1:
     - protocol/src/rules/governance/tables.test.ts
     - protocol/src/rules/governance/catalogue-versions.test.ts
     - protocol/src/rules/resolution/derivation.test.ts
-    - operator/src/master/projection/projection.test.ts
+    - operator/src/master/projection/cluster-objects.test.ts
     - vault/src/masters/catalogues.test.ts
     - cli/src/task/starter-catalogue.test.ts
 S2:
@@ -363,7 +363,7 @@ S3:
     - protocol/src/rules/governance/catalogue-versions.test.ts
     - protocol/src/rules/members/own-attributes.test.ts
     - operator/src/agent/vaults/decide-vault.test.ts
-    - operator/src/master/projection/projection.test.ts
+    - operator/src/master/projection/cluster-objects.test.ts
     - packages/client/src/verify/verify-task.test.ts
 S4:
   says: >-
@@ -1080,7 +1080,7 @@ P1:
   test:
     - protocol/src/rules/settlement/settle.test.ts
     - protocol/src/rules/properties.test.ts
-    - operator/src/master/projection/projection.test.ts
+    - operator/src/master/projection/cluster-objects.test.ts
     - contracts/decided-batches.long.test.ts
 P2:
   says: >-

@@ -28,6 +28,7 @@ import { aptosChain } from '@scs/operator/internal/master/settlement/testing/apt
 import { settledTask, submitterFolder, type SettledTask } from '@scs/client/testing/settled-task.ts';
 import { NOW, symphony, type CliRun } from '../../../cli/src/testing/cli.ts';
 import { startDevnet, type TestDevnet } from '../../../contracts/devnet/testing/devnet.ts';
+import { contractGenesisOf } from '../../../contracts/initialize.ts';
 import { publishScs } from '../../../contracts/publish.ts';
 import { type ControlPlane, startControlPlane } from '../../../tools/cluster/control-plane.ts';
 import { installCrds } from '../crds/installed.ts';
@@ -59,16 +60,7 @@ const publish = async (): Promise<void> => {
   await publishScs({
     aptos: devnet.aptos,
     publisher: accountOf(testKey('publisher').seed),
-    genesis: {
-      digest: genesisDigest(genesis),
-      masters: genesis.masters.map((m) => m.publicKey),
-      recoveryKeys: genesis.recoveryKeys,
-      simulated: true,
-      allocations: genesis.actors.map(({ address, allocation }) => ({ address, amount: allocation })),
-      treasuryReserve: chainOf(genesis).treasuryReserve,
-      escrowDelaySeconds: chainOf(genesis).escrowDelaySeconds,
-      escrowWindowSeconds: chainOf(genesis).escrowWindowSeconds,
-    },
+    genesis: contractGenesisOf(genesis),
   });
 };
 

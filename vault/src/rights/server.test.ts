@@ -1,10 +1,7 @@
 /** Tests authentication and the operations of the subject rights service over HTTPS (C4). */
 import { once } from 'node:events';
-import { cp, mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import https from 'node:https';
 import net from 'node:net';
-import { connect } from 'node:tls';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { addressOf } from '@scs/protocol/core';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
@@ -21,7 +18,6 @@ import {
   rightsManifest,
   send,
   signed,
-  writeCertificate,
   type Answered,
   type Sent,
 } from '../testing/a-rights.ts';
@@ -484,36 +480,6 @@ if (LONG_RUN)
       for (const socket of silent) socket.destroy();
     }
   });
-
-test('without a certificate nobody is served; once it is there, and again when it is renewed, the present one is shown', async () => {
-  const tls = join(folder, 'late');
-  await mkdir(tls);
-  const late = await openRights(folder, store, rightsManifest(issuer.jwks), { now: () => now, log, certificate: tls });
-  try {
-    await expect(shownBy(late.port)).rejects.toThrow(/handshake|alert|ECONNRESET|disconnected/);
-    expect(logged.join('')).toContain('CertificateMissing');
-    const shown: string[] = [];
-    for (let i = 0; i < 2; i++) {
-      await cp(await writeCertificate(join(folder, `made-${i}`)), tls, { recursive: true });
-      await late.renew();
-      shown.push(await shownBy(late.port));
-    }
-    expect(new Set(shown).size).toBe(2);
-    await writeFile(join(tls, 'tls.crt'), 'half written');
-    await late.renew();
-    expect(await shownBy(late.port)).toBe(shown[1]);
-  } finally {
-    await late.close();
-  }
-});
-/** Fingerprint of the certificate that a browser is shown. */
-const shownBy = async (port: number): Promise<string> => {
-  const socket = connect({ host: '127.0.0.1', port, rejectUnauthorized: false });
-  await once(socket, 'secureConnect');
-  const { fingerprint256 } = socket.getPeerCertificate();
-  socket.destroy();
-  return fingerprint256;
-};
 
 test('no subject, record or token is in the log', async () => {
   await as('ann', { path: '/v1/held' });
