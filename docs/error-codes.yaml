@@ -1132,8 +1132,8 @@ topics:
         cause: The Vault's manifest does not say how audiences are activated.
         fix: Add `spec.rights` for an offer, or `spec.activation` for a webhook.
       ActivationKeyMissing:
-        cause: The Secret that `spec.activation` names has no key.
-        fix: Add the entry `key`.
+        cause: The Secret that `spec.activation` names has no key, or one of its entries can't be read.
+        fix: Add the entry `key`, or make the named entry a file that the Vault's user may read.
       WebhookRefused:
         cause: The activation webhook answered with an error.
         fix: Fix the webhook, and run `activate` again. Nobody is sent twice.

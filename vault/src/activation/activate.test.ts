@@ -1,5 +1,5 @@
 import { createServer } from 'node:http';
-import { cp, writeFile } from 'node:fs/promises';
+import { cp, mkdir, writeFile } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { pino } from 'pino';
@@ -296,6 +296,16 @@ test('over HTTP: signed, no redirects, only https beyond this machine', async ()
   expect(() => webhookUrl('https://user:secret@example.org/')).toThrow('no password');
   expect(() => httpWebhook(webhookUrl('https://example.org/'), { key: new Uint8Array(8) }, now)).toThrow(
     'fewer than 32',
+  );
+});
+
+test.each(['key', 'ca.crt'])('an entry %s that is unreadable is not taken for absent', async (entry) => {
+  await mkdir(join(folder, entry));
+  if (entry !== 'key') await writeFile(join(folder, 'key'), new Uint8Array(32).fill(7));
+  const manifest = { activation: { url: 'https://127.0.0.1:1/', keySecret: 'coupons' } };
+  const commands = activationCommands({ store, manifest, keyFolder: folder, log, now });
+  await expect(commands.activate('t1', 'm')).rejects.toThrow(
+    `the entry "${entry}" of the Secret coupons can't be read (EISDIR)`,
   );
 });
 

@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { VaultSpec } from '@scs/protocol/resources';
 import type { ListedAudience, NewOffer, Offer } from '@scs/protocol/rules';
+import { errorCode } from '@scs/runtime';
 import type { Refusal } from '../refusal.ts';
 import {
   activate,
@@ -39,21 +40,29 @@ export interface ActivationOptions extends Omit<ActivationContext, 'webhook'> {
   readonly keyFolder: string | undefined;
 }
 
+/** Returns undefined if the mounted Secret has no such entry. */
+const readEntry = (folder: string, secret: string, entry: string): Promise<Buffer | undefined> =>
+  readFile(join(folder, entry)).catch((error: unknown) => {
+    const code = errorCode(error);
+    if (code === 'ENOENT') return undefined;
+    throw new ActivationError(
+      'ActivationKeyMissing',
+      `the entry "${entry}" of the Secret ${secret} can't be read (${code})`,
+    );
+  });
+
 const webhookOf = async ({ manifest, keyFolder, now }: ActivationOptions): Promise<Webhook> => {
   if (!manifest.activation || keyFolder === undefined)
     throw new ActivationError(
       'ActivationNotConfigured',
       "the manifest has no spec.activation: say where activations go, or give --code to show an offer on the subjects' page",
     );
-  const key = await readFile(join(keyFolder, 'key')).catch(() => {
-    throw new ActivationError(
-      'ActivationKeyMissing',
-      `the Secret ${manifest.activation!.keySecret} has no entry "key"`,
-    );
-  });
+  const { url, keySecret } = manifest.activation;
+  const key = await readEntry(keyFolder, keySecret, 'key');
+  if (!key) throw new ActivationError('ActivationKeyMissing', `the Secret ${keySecret} has no entry "key"`);
   // The file is absent if a public CA issued the certificate.
-  const ca = await readFile(join(keyFolder, 'ca.crt'), 'utf8').catch(() => undefined);
-  return httpWebhook(webhookUrl(manifest.activation.url), { key, ...(ca !== undefined && { ca }) }, now);
+  const ca = (await readEntry(keyFolder, keySecret, 'ca.crt'))?.toString();
+  return httpWebhook(webhookUrl(url), { key, ...(ca !== undefined && { ca }) }, now);
 };
 
 /** Resolves a task's uid, name or `namespace/name` to its uid. Several tasks may share a name. */
