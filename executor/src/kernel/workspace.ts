@@ -1,6 +1,7 @@
 /**
  * Lays out the temporary arrays of one routine of a compiled plan (rules A2, B4). The methods emit
- * code, and a `Word` is a 64-bit expression in that code.
+ * code, and a `Word` is a 64-bit expression in that code. A `Size` is a length that depends on the
+ * person's number of records: `word` computes it at run time, and `at` in advance.
  *
  * The arrays are wiped before each person. Each has one spare item at its end, and any index out of
  * bounds leads to that item. So no array shows another's contents.
@@ -28,6 +29,7 @@ const DEPTH = { prologue: 0, body: 1 };
 
 export class Workspace {
   readonly #routine: Routine;
+  /** The address at which the workspace begins. It is known only once the program is complete. */
   readonly #base: () => number;
   readonly #addresses: Addresses[] = [];
   readonly #reserved: Size[] = [];
@@ -39,12 +41,14 @@ export class Workspace {
    * moves into the prologue, ahead of the stores.
    */
   readonly #afterPrologue: Register;
+  /** The offset of the first free byte. */
   #end: Word = 0;
 
   constructor(routine: Routine, base: () => number) {
     this.#routine = routine;
     this.#base = base;
-    this.#afterPrologue = routine.register(DEPTH.body, true);
+    const isVariable = true;
+    this.#afterPrologue = routine.register(DEPTH.body, isVariable);
   }
 
   /** Returns unchecked loads and stores that add an offset of `words` words to each address. */
@@ -53,11 +57,12 @@ export class Workspace {
     return this.#addresses[words];
   }
 
-  /** Returns the address of so many items and the spare one. */
+  /** Makes room for so many items and the spare one. Returns their offset in the workspace. */
   reserve(items: Size, itemBytes: number): Word {
     const start = this.#end;
     const bytes = items.plus(1).times(itemBytes);
     this.#reserved.push(bytes);
+    // `operand` keeps the sum in a register, so that later arrays don't compute it again.
     this.#end = this.#routine.operand(add(start, bytes.word));
     return start;
   }
@@ -96,7 +101,10 @@ export class Workspace {
     };
   }
 
-  /** Emits the code that wipes all arrays from address `base` on. Call it once all are reserved. */
+  /**
+   * Emits the code that wipes all arrays. Call it once all are reserved. `base` is the workspace's
+   * address, as the running code reads it.
+   */
   wipeInPrologue(base: Word): void {
     if (this.#reserved.length === 0) return;
     this.#routine.assign(this.#afterPrologue, 0, DEPTH.prologue);

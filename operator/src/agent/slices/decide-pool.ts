@@ -75,28 +75,35 @@ export const poolSize = (
   { waiting, ready, waitedMs, stillMs, served, behindShort, patienceMs, soonMs }: PoolBacklog,
   most: number,
 ): number => {
+  const isStalled = stillMs >= STALLED_MS;
   // At the rate so far, all waiting tasks get a place within `soonMs`.
-  if (stillMs < STALLED_MS && waiting * waitedMs < served * soonMs) return size;
+  const drainsSoon = !isStalled && waiting * waitedMs < served * soonMs;
   // Each pod takes longer than `CONGESTED_MS` for a short slice.
-  if (behindShort && ready * waitedMs > served * CONGESTED_MS) return size;
-  const isLate = stillMs >= STALLED_MS || waitedMs >= patienceMs;
-  if (ready < size || (waitedMs < SCALE_UP_AFTER_MS && !isLate)) return size;
-  return Math.max(size, Math.min(ready + Math.min(ready, waiting), isLate ? Infinity : most));
+  const isCongested = behindShort && ready * waitedMs > served * CONGESTED_MS;
+  const isStillStarting = ready < size;
+  const isLate = isStalled || waitedMs >= patienceMs;
+  const isTooEarly = !isLate && waitedMs < SCALE_UP_AFTER_MS;
+  if (drainsSoon || isCongested || isStillStarting || isTooEarly) return size;
+
+  const doubled = ready + Math.min(ready, waiting);
+  const ceiling = isLate ? Infinity : most;
+  return Math.max(size, Math.min(doubled, ceiling));
 };
+
+/** A pod is asked for its tasks once it is ready, so this one is starting or broken. */
+const isUnready = ({ task }: WarmPodState): boolean => task === undefined;
+const isIdle = ({ task }: WarmPodState): boolean => task === '';
+/** A pod that is known to serve a task is never removed. */
+const isRemovable = (pod: WarmPodState): boolean => isUnready(pod) || isIdle(pod);
 
 export const decidePool = (input: PoolInput, { least, idleMs }: PoolLimits, now: number): PoolDecision => {
   const wanted = !input.open || least === 0 || now - input.lastTaskAt >= idleMs ? 0 : Math.max(least, input.size);
-  const isIdle = ({ task }: WarmPodState): boolean => !task;
   // A pod that failed during a task stays until the task's Slice has reported the failure.
-  const over = input.pods.filter((pod) => pod.over && isIdle(pod));
+  const over = input.pods.filter((pod) => pod.over && isRemovable(pod));
   const living = input.pods.filter((pod) => !pod.over);
-  const outdated = living.filter((pod) => !pod.current && isIdle(pod));
+  const outdated = living.filter((pod) => !pod.current && isRemovable(pod));
   const useful = living.filter((pod) => pod.current);
-  // A busy pod is not removed until it is idle.
-  const unreadyFirst = [
-    ...useful.filter(({ task }) => task === undefined),
-    ...useful.filter(({ task }) => task === ''),
-  ];
+  const unreadyFirst = [...useful.filter(isUnready), ...useful.filter(isIdle)];
   const surplus = unreadyFirst.slice(0, Math.max(0, useful.length - wanted));
   return {
     create: now < input.notBefore ? 0 : Math.max(0, wanted - useful.length),

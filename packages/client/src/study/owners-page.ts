@@ -94,7 +94,8 @@ export const studyToApprove = (
     microRho: String(microRho),
     page: withMarksFact(page.map(([heading, lines]) => [heading, lines.map(inOneLine)])),
     // A regression is listed with the sums of both its revisions, so that the approval holds under
-    // either version of the protocol.
+    // either version of the protocol. A revision that exceeds the approval's limit is left out, and
+    // that regression is then asked without it, with a warning.
     steps: [
       ...steps.map((step) => ({ name: step.name, ...step.question })),
       ...steps.flatMap((step) => (step.revisedQuestion ? { name: step.name, ...step.revisedQuestion } : [])),

@@ -129,10 +129,12 @@ export class Measures {
     return this.#sums.list;
   }
 
-  /** Gives the index of the measure. */
+  /** Adds the call's measure and its sums, unless equal ones exist. Returns the measure's index. */
   add(functionCall: FuncCall): number {
     const measure = this.#measure(functionCall);
+    // If each row lies in a declared range, a limit on rows bounds the other sums too.
     this.#sums.boundByRows(measure);
+    // This records the call's place in the text, to which a later refusal of a sum points.
     for (const index of measure.sums) withOrigin(this.sums[index]!.of, functionCall.location);
     const known = this.measures.findIndex((other) => JSON.stringify(other) === JSON.stringify(measure));
     return known >= 0 ? known : this.measures.push(measure) - 1;
@@ -150,10 +152,11 @@ export class Measures {
 
     const value = this.#number(input, functionCall);
     const text = labelText(argument, this.#scope);
-    const places = this.#scope.context.report.matching ? this.#placesOf(value) : undefined;
+    // A join across Vaults adds only whole numbers, so decimals are scaled up there.
+    const decimalPlaces = this.#scope.context.report.matching ? this.#decimalPlacesOf(value) : undefined;
     const possible = possibleValues(name, this.#sums.valuesWhere(value, input.filter));
-    const measure = places
-      ? this.#ofScaled(functionCall, value, input.filter, text, 10 ** places)
+    const measure = decimalPlaces
+      ? this.#ofScaled(functionCall, value, input.filter, text, 10 ** decimalPlaces)
       : this.#ofOne(functionCall, value, input.filter, text);
     return { ...measure, ...possible };
   }
@@ -222,15 +225,24 @@ export class Measures {
     if (!values?.length || type === 'key' || source?.groupable === false) return undefined;
     // A histogram has a limited number of edges, so a long list takes several.
     const parts = [...Map.groupBy(values, (_, i) => Math.floor(i / MAX_EDGES)).values()];
-    const sums = parts.map((from) => {
-      const to = from.map((_, i) => String(i + 1));
-      const value: Expression =
+    const sums = parts.map((listed) => {
+      const binNumbers = listed.map((_, i) => String(i + 1));
+      // True goes to bin 1, and false to bin 0. Other types take their place in the list.
+      const bin: Expression =
         type === 'boolean'
           ? call('case', expression, integer(1), not(expression), integer(0), constant('integer', null))
-          : { op: 'lookup', value: expression, from, to, type: 'integer', ...(type !== 'text' && { keys: type }) };
-      const of = { fn: 'histogram', value, edges: to, ...filterField(filter) } as const;
+          : {
+              op: 'lookup',
+              value: expression,
+              from: listed,
+              to: binNumbers,
+              type: 'integer',
+              ...(type !== 'text' && { keys: type }),
+            };
+      const of = { fn: 'histogram', value: bin, edges: binNumbers, ...filterField(filter) } as const;
       return this.#sums.add(of, { label, unit: 'people', scale: 'count', maxNorm: 1 });
     });
+    // A histogram has one bin more than edges: bin 0 lies below the first.
     const statistic = { kind: 'distinct', bins: parts.map(({ length }) => length + 1), most: values.length } as const;
     return { statistic, sums, type: 'bigint', unit: undefined, whole: true };
   }
@@ -268,6 +280,7 @@ export class Measures {
     const label = this.#sums.label('histogram', labelText(argument, this.#scope), functionCall);
     const isDiscrete = functionName(functionCall) === 'percentile_disc';
     return {
+      // With `damped`, the estimate discounts bins that hold little but noise.
       statistic: { kind: 'quantile', ...which, edges, whole: set.type === 'integer', damped: true },
       sums: [
         this.#sums.add(of, { label, unit: 'rows', scale: 'count', maxNorm: this.#sums.isPerPerson ? 1 : Infinity }),
@@ -336,12 +349,14 @@ export class Measures {
     const expression = call('round', call('multiply', value.expression, integer(divisor)));
     const measure = this.#ofOne(functionCall, { expression, type: value.type }, filter, `${text} * ${divisor}`);
     const { kind } = measure.statistic;
+    // The user reads a plain sum's bound, and gives its accuracy, in the value's own unit.
     if (kind === 'sum') this.#sums.update(measure.sums[0]!, { divisor });
     if (kind === 'variance') return { ...measure, divisor: divisor ** 2, whole: false };
     return { ...measure, divisor, unit: value.unit, whole: false };
   }
 
-  #placesOf({ expression, source }: Value): number | undefined {
+  /** Undefined if the value may have more places than a join can scale. */
+  #decimalPlacesOf({ expression, source }: Value): number | undefined {
     const places = placesIn(expression, this.#scope.relation);
     return source?.places ?? (places <= MAX_JOINED_PLACES ? places : undefined);
   }

@@ -1,6 +1,8 @@
 /**
  * Finds the days whose records a file replaces. `mapping.replaces` names all days, a range of days,
  * or a calendar unit. With `month`, a file with rows of March and May replaces those two months.
+ *
+ * The table `staged` holds the file's rows, and `incoming` those that add or delete a record.
  */
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Replaces } from '@scs/protocol/resources';
@@ -64,7 +66,10 @@ const namedRange = async (step: RecordStep, field: ImportField, { from = '', to 
   return { condition, name: quoteLiteral(`${from} to ${to}`), days: { first: from, last: to } };
 };
 
-/** Creates `periods`, with the first and last day of each day, month or year that the file has. */
+/**
+ * Creates the table `periods`, of the days, months or years that the file has. Each has two rows,
+ * whose `bound` is its first and its last day, so that one column spans all days.
+ */
 const periodsInFile = async (
   step: RecordStep,
   field: ImportField,
@@ -81,7 +86,7 @@ const periodsInFile = async (
   );
   // These are the periods of the whole file, including those of people and rows that are left out.
   const filtered = mapping.where
-    ? `UNION ALL SELECT ${column} FROM ${FILTERED_ROWS} AND NOT ${deletedSql(mapping)}`
+    ? `UNION ALL SELECT ${column} FROM ${FILTERED_ROWS} WHERE NOT ${deletedSql(mapping)}`
     : '';
   const rows = `(SELECT ${column} FROM staged ANTI JOIN (SELECT number FROM incoming WHERE deleted) USING (number) ${filtered})`;
   const start = `date_trunc('${period}', ${day})::DATE`;
@@ -90,8 +95,10 @@ const periodsInFile = async (
        FROM (SELECT DISTINCT ${start} AS start FROM ${rows} WHERE ${day} IS NOT NULL)`,
   );
   const [span] = await sql.rows('SELECT min(bound)::VARCHAR AS first, max(bound)::VARCHAR AS last FROM periods');
+  // The range changes no result. It lets the scan skip the row groups of other days.
+  const withinRange = await withinRangeSql(sql, day, 'bound', 'periods');
   return {
-    condition: `${await withinRangeSql(sql, day, 'bound', 'periods')} AND ${start} IN (SELECT start FROM periods)`,
+    condition: `${withinRange} AND ${start} IN (SELECT start FROM periods)`,
     name: `strftime(${day}, '${PERIOD_FORMATS[period]}')`,
     days: span!['first'] === null ? undefined : (span as unknown as Days),
   };

@@ -30,7 +30,7 @@ const flagsColumn = (field: string): string => quoteIdentifier(`flags/${field}`)
 /** The value of `wrong` in the rows that `mapping.where` leaves out. */
 const FILTERED = -1;
 /** The rows that `mapping.where` leaves out, with the columns of `staged`. They are not checked. */
-export const FILTERED_ROWS = `checked WHERE wrong = ${FILTERED}`;
+export const FILTERED_ROWS = `(SELECT * FROM checked WHERE wrong = ${FILTERED})`;
 interface Pass {
   readonly expected: readonly ExpectedField[];
   readonly inputs: readonly FieldInput[];

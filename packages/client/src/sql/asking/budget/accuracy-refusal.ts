@@ -2,6 +2,10 @@
  * Refuses a question whose limit can't buy a useful answer, or the accuracy that it must have. A
  * `limit` is the budget that one aggregate may take at most.
  *
+ * Before a question, a cheap Task may buy a histogram of what each person adds to a sum. It finds
+ * the sum's bound, and shows how large the cells are. So a question can be judged twice: by a
+ * forecast before the histograms, and by the histograms afterwards.
+ *
  * An error is the half width of the 95 % interval, as a share of a typical cell. `pricing` has the
  * target error: `isRequired` says that the user named it, and `pacing` is set with `--questions`.
  */
@@ -18,6 +22,8 @@ import { evenBudget, type AggregateBudget, type Basis } from './split.ts';
 import { isEarlierBlurred, type Pricing } from './target-error.ts';
 
 const OTHER_WAYS = 'coarser cells or a longer period';
+/** A large budget, with which to test whether any error can be expected yet. */
+const AMPLE_RHO = 1;
 
 /**
  * Returns the error above which the aggregate is refused. While a histogram is missing, the error
@@ -25,9 +31,11 @@ const OTHER_WAYS = 'coarser cells or a longer period';
  */
 const allowedError = (limit: AggregateBudget, pricing: Pricing, knowledge: Knowledge): number => {
   const { error, toSize, isRequired } = pricing;
-  const awaitingHistogram = [...limit.aggregate.sumKeys.entries()].filter(
-    ([i, key]) => (limit.sums[i]!.source === 'unknown' || toSize.has(key)) && !knowledge.known.histograms.has(key),
-  );
+  const awaitingHistogram = [...limit.aggregate.sumKeys.entries()].filter(([i, key]) => {
+    const needsBound = limit.sums[i]!.source === 'unknown';
+    const needsSize = toSize.has(key);
+    return (needsBound || needsSize) && !knowledge.known.histograms.has(key);
+  });
   if (awaitingHistogram.some(([i]) => isEarlierBlurred(limit, i, knowledge))) return Infinity;
   const isForecast = awaitingHistogram.length > 0;
   if (isRequired) return error * (isForecast ? TARGET_ERROR.refusalMargin : 1);
@@ -56,8 +64,8 @@ const isNoise = ({ aggregate, sums }: AggregateBudget, index: number, basis: Bas
   const histogram = known.histograms.get(aggregate.sumKeys[index]!);
   if (!histogram) return undefined;
   const { sum, rho, bound, source } = sums[index]!;
-  // With a bound from the statement, the histogram is too cheap to prove that nobody is there. It
-  // can only prevent a refusal, by a bin that stands out: `isAllNoise` needs a found bound too.
+  // A sum that the statement bounds gets only a very noisy histogram. A bin that stands out shows
+  // that people are there, but the lack of one proves little.
   if (source === 'statement') return histogram.values.every((people) => people! < Z95 * histogram.deviation);
   const { smooth, oddsOfNobody = 0 } = populationOf(histogram, sizedAs(sum));
   const meanAmount = total(smooth.map(({ amount }) => amount)) / smooth.length;
@@ -67,6 +75,10 @@ const isNoise = ({ aggregate, sums }: AggregateBudget, index: number, basis: Bas
   return oddsOfNobody > ALL_NOISE.odds || halfWidth > largestCell;
 };
 
+/**
+ * Whether each measure has a sum with a histogram, and all such sums are noise. At least one bound
+ * must come from a histogram, because the other histograms are too noisy to justify a refusal.
+ */
 const isAllNoise = ({ aggregate, rho }: AggregateBudget, knowledge: Knowledge): boolean => {
   const budget = evenBudget(aggregate, rho, knowledge);
   const { measures } = aggregate.block;
@@ -79,10 +91,11 @@ const isAllNoise = ({ aggregate, rho }: AggregateBudget, knowledge: Knowledge): 
 
 const allNoiseRefusal = (preparation: Preparation, { epochRho }: Pricing): string | undefined => {
   const { budgets, reused, budgetRequest } = preparation;
+  // A reused answer is not judged here, so the report may be more than noise.
   if (reused.size > 0 || !budgets.every((limit) => isAllNoise(limit, preparation))) return undefined;
-  const limit = percent(budgetRequest.rho / epochRho);
+  const share = percent(budgetRequest.rho / epochRho);
   const cells = budgets.some(({ aggregate }) => cellsIn(aggregate) > 1) ? ', ask for coarser cells,' : '';
-  return `Too few people add to this, so it would probably be all noise with ${limit} of your budget. Loosen its conditions${cells} or give a larger --budget. With --budget ${limit} it is asked anyway.`;
+  return `Too few people add to this, so it would probably be all noise with ${share} of your budget. Loosen its conditions${cells} or give a larger --budget. With --budget ${share} it is asked anyway.`;
 };
 
 /** Refuses if the policy's least charge alone is more than budget pacing gives a question. */
@@ -107,7 +120,9 @@ const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation
   const { aggregate, rho } = limit;
   const errorBySizeBands = pricing.people ? leastError(aggregate, rho, pricing.people.most, preparation.setting) : 0;
   const error = errorAt(aggregate, rho, preparation) ?? errorBySizeBands;
-  const isSizeKnown = errorAt(aggregate, 1, preparation) !== undefined;
+  const isSizeKnown = errorAt(aggregate, AMPLE_RHO, preparation) !== undefined;
+  // The guess of the cells' size is cautious. Unless the user named the error, the question is
+  // refused only if the largest plausible cells would miss it too.
   const bestCase = isSizeKnown && !pricing.isRequired ? bestCaseFactor(aggregate, preparation) : 1;
   if (error <= bestCase * allowedError(limit, pricing, preparation)) return undefined;
 
@@ -135,6 +150,8 @@ const refusalText = (preparation: Preparation): string | undefined => {
 
 /** Undefined if the question may be asked, as far as is known yet. */
 export const accuracyRefusal = (preparation: Preparation): ScsError | undefined => {
-  const text = refusalText({ ...preparation, earlier: new Map([...preparation.earlier, ...preparation.guesses]) });
+  // A sum without an earlier result is judged by its guessed histogram.
+  const earlier = new Map([...preparation.earlier, ...preparation.guesses]);
+  const text = refusalText({ ...preparation, earlier });
   return text === undefined ? undefined : new ScsError('AccuracyUnreachable', text);
 };
