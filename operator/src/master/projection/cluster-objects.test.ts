@@ -50,13 +50,7 @@ describe('G7: cluster-scoped objects', () => {
   test('one of each kind at least, with names that Kubernetes takes and specs that fit their schema', () => {
     const world = World.ready();
     const uid = world.submit(aTask().named('counted').signed(world.genesis));
-    world.answer(uid);
-    world.ready(uid);
-    world.release(uid);
-    world.aggregatorReady(uid);
-    world.aggregate(uid);
-    world.followUp();
-    world.settle();
+    world.runTo(uid, 'completed');
     const sources = sourcesOf(world);
     const names = desiredNames(sources);
     expect(new Set(names.map(([kind]) => kind))).toEqual(new Set(clusterKinds));
