@@ -6,12 +6,11 @@ import { step } from '../../../tools/scripts/host/progress.ts';
 import type { Internet } from '../../../tools/cluster/sites/internet.ts';
 import { assertCountNear } from './page.ts';
 import type { Party } from './party.ts';
-import { VAULTS_SLICE } from './policies.ts';
+import { pauseExecutors, VAULTS_SLICE } from './pods.ts';
 
 /** The length of the outage, which is within a task's windows. */
 const CUT_MS = 30_000;
-/** The delay that keeps a task from ending before its fault has begun. */
-const HOLDING_MS = 1_000;
+const POLL_MS = 1_000;
 
 const PATIENTS = 100_000;
 /** This is more than six standard deviations of a count's noise. */
@@ -34,6 +33,11 @@ ${IN_GROUP} wait task/${name} --for=create --timeout=5m`);
   async status(): Promise<NonNullable<Task['status']>> {
     return (await this.#asker.json<Task>(`${IN_GROUP} get ${this.#task} -o json`)).status!;
   }
+  async assertNotAnswered(): Promise<void> {
+    // A new Task has no state until the masters have seen it.
+    const state = await this.#asker.run(`${IN_GROUP} get ${this.#task} -o 'jsonpath={.status.state}'`);
+    assert.ok(['', 'accepted', 'resolving', 'dispatched'].includes(state), `${this.#task} is already ${state}`);
+  }
   async assertWhole(): Promise<void> {
     const answer = await this.#asker.run('wait $!; cat answer.txt');
     assert.deepEqual(
@@ -50,13 +54,22 @@ const slowLink = async (analyst: Party, internet: Internet): Promise<void> => {
   await (await Question.ask(analyst, 'slow')).assertWhole();
 };
 
-/** Asks, and cuts the link once cedar's slice is attested and at work. */
+const isSliceAttested = async (cedar: Party): Promise<boolean> => {
+  const reasons = '{.items[?(@.spec.role=="slice")].status.reason}';
+  return (await cedar.run(`kubectl -n cedar get slices -o 'jsonpath=${reasons}'`)).includes('EnclaveReady');
+};
+
+/**
+ * Asks, and cuts the link once cedar's slice is attested. A Slice shows only steps that last some
+ * seconds. So cedar's executor is paused until the cut, which keeps the slice at that step.
+ */
 const interrupted = async (name: string, analyst: Party, cedar: Party, internet: Internet): Promise<Question> => {
-  await internet.delay(HOLDING_MS);
+  using _paused = await pauseExecutors(cedar, 'cedar');
   const question = await Question.ask(analyst, name);
-  await cedar.run(
-    "until [[ $(kubectl -n cedar get slices -o 'jsonpath={..reason}') =~ EnclaveReady|OutputReleased ]]; do :; done",
-  );
+  while (!(await isSliceAttested(cedar))) {
+    await question.assertNotAnswered();
+    await sleep(POLL_MS);
+  }
   await internet.cut();
   return question;
 };

@@ -1,15 +1,13 @@
 /** Tries what the firewall and the enforced NetworkPolicies let through. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
 import { version } from '../../../tools/release/artefact.ts';
 import { dnsAddress, nodeAddress } from '../../../tools/cluster/components.ts';
 import { gatewayAddress, privateAddress, publicAddress, type Internet } from '../../../tools/cluster/sites/internet.ts';
 import { runBeside, type Namespace } from '../../../tools/cluster/sites/namespace.ts';
 import { PROXIES } from './one-port.ts';
 import type { Party } from './party.ts';
-
-export const VAULTS_SLICE = 'scs-slice,app.kubernetes.io/component!=aggregator';
+import { podOf, processIn, VAULTS_SLICE } from './pods.ts';
 
 const PROBE = `
   const opens = (target) => new Promise((resolve) => {
@@ -29,27 +27,6 @@ const reachedFrom = async (pid: number, targets: Targets): Promise<string[]> =>
 const listen = async (place: Namespace, port: number): Promise<void> => {
   const script = `net.createServer((socket) => socket.on('error', () => {}).end()).listen(${port}, '0.0.0.0', console.log)`;
   await once(place.start([process.execPath, '-e', script], ['ignore', 'pipe', 'inherit']).stdout!, 'data');
-};
-
-interface Pod {
-  readonly metadata: { readonly uid: string };
-  readonly status: { readonly podIP: string };
-}
-const podOf = async (party: Party, namespace: string, labels: string): Promise<Pod> => {
-  const chosen = `-n ${namespace} -l app.kubernetes.io/name=${labels} --field-selector status.phase=Running`;
-  const [pod] = (await party.json<{ items: Pod[] }>(`kubectl get pods ${chosen} -o json`)).items;
-  assert.ok(pod, `no pod ${labels} runs in ${namespace}`);
-  return pod;
-};
-const processIn = ({ metadata }: Pod): number => {
-  const isIn = (pid: string): boolean => {
-    try {
-      return readFileSync(`/proc/${pid}/cgroup`, 'utf8').includes(`/pod${metadata.uid}/`);
-    } catch {
-      return false; // no process, or it has ended
-    }
-  };
-  return Number(readdirSync('/proc').find(isIn));
 };
 
 /** A node reaches its own pods whatever the policies say, which shows that each target listens. */
