@@ -195,5 +195,6 @@ test('a policy that freezes the register is diagnosed, and analysts and owners a
   await until('the owner is told', () => owner.isReadOnly!(signal));
   await remove();
   await untilReason('roastery', 'frozen', 'Verified');
-  expect(await owner.isReadOnly!(signal)).toBe(false);
+  // A master learns that the others have recovered only when it next polls them.
+  await until('the owner is told of the recovery', async () => !(await owner.isReadOnly!(signal)));
 });
