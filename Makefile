@@ -21,7 +21,7 @@ needs = type node >/dev/null 2>&1 || { echo "There is no node on the PATH. Insta
 # $(call prepare,PART,NEED...) then installs npm's packages: all, or those of the demo.
 prepare = $(call needs,$(2)) && node tools/scripts/host/packages.mjs $(1)
 FOR_TESTS = python-3.11 git
-FOR_DEMO = python linux-x64 $(if $(CONTEXT),"context=$(CONTEXT)",root)
+FOR_DEMO = python linux-x64 $(if $(CONTEXT),"context=$(CONTEXT)",pods)
 
 .PHONY: node_modules
 node_modules:
@@ -63,7 +63,7 @@ verify: ## The checks alone: format, types, lint, imports, Python, generated fil
 	@node tools/scripts/test.ts checks
 
 FOR_integration = linux-x64
-FOR_e2e = linux-x64 root
+FOR_e2e = linux-x64 pods
 .PHONY: unit contracts integration e2e
 unit contracts integration e2e: ## One kind of test
 	@$(call prepare,all,$(FOR_TESTS) $(FOR_$@))
@@ -110,7 +110,7 @@ images: ## The images alone, or those in IMAGES, into dist/images
 	@$(call prepare,all,python linux-x64)
 	@node tools/release/main.ts images --out "$(DIST)" $(IMAGES)
 release-test: ## test-long; then build the last commit twice and compare, install it on two fresh clusters, and upgrade to it
-	@$(call needs,$(FOR_TESTS) linux-x64 root)
+	@$(call needs,$(FOR_TESTS) linux-x64 containers)
 	@$(MAKE) --no-print-directory release test-long
 	@node test/release/main.ts "$(DIST)"
 
@@ -132,7 +132,7 @@ generate: ## Regenerate protobuf code, CRDs, the page of rules, references, char
 
 .PHONY: cluster-up cluster-down
 cluster-up: ## The embedded cluster alone
-	@$(call prepare,demo,python linux-x64 root)
+	@$(call prepare,demo,python linux-x64 pods)
 	@node tools/cluster/cluster.ts up
 cluster-down: ## Stop it; it keeps its caches
 	@$(call prepare,demo)

@@ -2,44 +2,19 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { checkInterrupt } from '../../scripts/host/interrupt.ts';
 import { withLock } from '../../scripts/host/lock.ts';
+import { CNI_FOLDERS, missingPackages } from '../../scripts/host/needs.mjs';
 import { cacheFolder } from '../../scripts/host/paths.ts';
 import { findIn, pathFolders } from '../../scripts/host/programs.ts';
 import { say, step } from '../../scripts/host/progress.ts';
 import { tryRun, run } from '../../scripts/host/run.ts';
 
-/**
- * Programs that the full cluster needs from the system, and the Debian package that brings each.
- */
-const needed: readonly { program: string; pack: string; folders?: readonly string[] }[] = [
-  { program: 'containerd', pack: 'containerd' },
-  { program: 'ctr', pack: 'containerd' },
-  { program: 'runc', pack: 'runc' },
-  { program: 'nft', pack: 'nftables' },
-  { program: 'ip', pack: 'iproute2' },
-  {
-    program: 'ptp',
-    pack: 'containernetworking-plugins',
-    folders: ['/usr/lib/cni', '/opt/cni/bin', '/usr/libexec/cni'],
-  },
-];
-
 /** Where the network plugins are. */
 export const pluginFolder = (): string => {
-  const folder = ['/usr/lib/cni', '/opt/cni/bin', '/usr/libexec/cni'].find((candidate) =>
-    existsSync(`${candidate}/ptp`),
-  );
+  const folder = CNI_FOLDERS.find((candidate) => existsSync(`${candidate}/ptp`));
   if (folder === undefined)
     throw new Error('no network plugins (ptp, host-local) found: install containernetworking-plugins');
   return folder;
 };
-
-export const missingPackages = (): string[] => [
-  ...new Set(
-    needed
-      .filter(({ program, folders }) => findIn(folders ?? pathFolders(), program) === undefined)
-      .map(({ pack }) => pack),
-  ),
-];
 
 /**
  * Installs what is missing with apt-get, after saying what. Throws, naming the packages, where

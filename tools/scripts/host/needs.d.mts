@@ -1,5 +1,22 @@
 /** `context=NAME` is a kubeconfig context into which the demo can load its images. */
-export type Need = 'node' | 'python' | 'python-3.11' | 'git' | 'linux-x64' | 'root' | `context=${string}`;
+export type Need =
+  | 'node'
+  | 'python'
+  | 'python-3.11'
+  | 'git'
+  | 'linux-x64'
+  | 'containers'
+  | 'pods'
+  | `context=${string}`;
 
 /** Returns why the machine doesn't meet `need`, and the way that works. */
 export declare const unmet: (need: Need) => string | undefined;
+
+export type PodRuntime = 'containers' | 'processes';
+/** Says how a new embedded cluster runs its pods. Throws if SCS_PODS asks for the impossible. */
+export declare const podRuntime: () => PodRuntime;
+
+/** The folders in which systems keep the network plugins. */
+export declare const CNI_FOLDERS: readonly string[];
+/** Lists the Debian packages whose programs containers need and this machine lacks. */
+export declare const missingPackages: () => string[];

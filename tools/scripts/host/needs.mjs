@@ -43,23 +43,78 @@ const linuxX64 = () => {
   );
 };
 
-const root = () => {
-  if (process.getuid && process.getuid() === 0) return undefined;
-  return (
-    'The embedded cluster runs containers, which needs root. Run the command as root. ' +
-    'The demo also runs without root on a kind cluster: make demo CONTEXT=kind-NAME.'
-  );
+/** Root in an unprivileged container fails here too. The write stays inside the new namespace. */
+const namespaces = () => {
+  const trial = 'echo 1 > /proc/sys/net/ipv4/ip_forward';
+  if (outputOf('unshare', '--net', '--mount', 'sh', '-c', trial) === undefined)
+    return "this user can't set up network and mount namespaces, which takes root with all capabilities";
+};
+
+const canWrite = (path) => {
+  try {
+    fs.accessSync(path, fs.constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+};
+
+/** The first path is that of cgroup v2, and the second that of v1. */
+const cgroups = () => {
+  if (!['/sys/fs/cgroup/cgroup.procs', '/sys/fs/cgroup/memory/cgroup.procs'].some(canWrite))
+    return '/sys/fs/cgroup is read-only';
 };
 
 /** The kubelet exits on a line without six fields. Docker Desktop on WSL2 makes one. */
 const mounts = () => {
   const lines = fs.existsSync('/proc/mounts') ? fs.readFileSync('/proc/mounts', 'utf8').trim().split('\n') : [];
   const malformed = lines.map((line) => line.trim().split(/ +/)).find((fields) => fields.length > 6);
-  if (malformed === undefined) return undefined;
-  return (
-    `The embedded cluster's kubelet can't read the line of ${malformed[1]} in /proc/mounts, as with Docker Desktop on WSL2. ` +
-    'Unmount it, or run the demo on a kind cluster: make demo CONTEXT=kind-NAME.'
-  );
+  if (malformed !== undefined) return `the kubelet can't read the line of ${malformed[1]} in /proc/mounts`;
+};
+
+const searchPath = () => [...(process.env.PATH || '').split(':'), '/usr/sbin', '/sbin'];
+const isIn = (folders, program) => folders.some((folder) => fs.existsSync(`${folder}/${program}`));
+
+export const CNI_FOLDERS = ['/usr/lib/cni', '/opt/cni/bin', '/usr/libexec/cni'];
+
+/** Lists the Debian packages whose programs containers need and this machine lacks. */
+export const missingPackages = () => {
+  const has = (program) => isIn(searchPath(), program);
+  const isInstalled = {
+    containerd: has('containerd') && has('ctr'),
+    runc: has('runc'),
+    nftables: has('nft'),
+    iproute2: has('ip'),
+    'containernetworking-plugins': isIn(CNI_FOLDERS, 'ptp'),
+  };
+  return Object.keys(isInstalled).filter((name) => !isInstalled[name]);
+};
+
+const containerPrograms = () => {
+  const missing = missingPackages();
+  if (missing.length > 0 && !isIn(searchPath(), 'apt-get')) return `the machine lacks ${missing.join(', ')}`;
+};
+
+const containers = () => {
+  if (process.env.SCS_PODS === 'processes') return 'This needs containers, and SCS_PODS is processes.';
+  const obstacle = namespaces() || cgroups() || mounts() || containerPrograms();
+  if (obstacle) return `Containers don't work here: ${obstacle}.`;
+};
+
+/** Checks the user's choice of how the embedded cluster runs pods. */
+const pods = () => {
+  const choice = process.env.SCS_PODS;
+  if (!choice || choice === 'processes') return undefined;
+  if (choice !== 'containers') return `SCS_PODS is ${choice}. Set it to containers or processes, or unset it.`;
+  const reason = containers();
+  if (reason) return `${reason} Unset SCS_PODS, and pods run as processes.`;
+};
+
+/** Says how a new embedded cluster runs its pods. Throws if SCS_PODS asks for the impossible. */
+export const podRuntime = () => {
+  const refusal = pods();
+  if (refusal) throw new Error(refusal);
+  return containers() === undefined ? 'containers' : 'processes';
 };
 
 const kindCluster = (context) => {
@@ -83,8 +138,8 @@ const CHECKS = {
   'python-3.11': () => python(11),
   git,
   'linux-x64': linuxX64,
-  // Only the embedded cluster's node needs root.
-  root: () => root() || mounts(),
+  containers,
+  pods,
 };
 
 /** Returns why the machine doesn't meet `need`, and the way that works. */

@@ -8,7 +8,7 @@ import { findIn, pathFolders } from './programs.ts';
 interface Machine {
   readonly platform?: string;
   readonly arch?: string;
-  readonly uid?: number;
+  readonly hasReadOnlyCgroups?: boolean;
   readonly node?: string;
   /** The text of /proc/mounts. */
   readonly mounts?: string;
@@ -22,13 +22,20 @@ const CLONE = [
   '{*,packages/*,tools/scripts/node}/package.json',
   'tools/scripts/host/*.mjs',
 ];
-const PROGRAMS = { python3: 'echo 3.12 True', git: 'true', npm: 'echo npm was called >&2; exit 1' };
+const PROGRAMS = {
+  python3: 'echo 3.12 True',
+  git: 'true',
+  unshare: 'true',
+  'apt-get': 'true',
+  npm: 'echo npm was called >&2; exit 1',
+};
 const DOCKER_DESKTOP = String.raw`C:\134Program\040Files /Docker/host 9p rw,path=C:\Program Files\Docker 0 0`;
-const MAC = { platform: 'darwin', arch: 'arm64', uid: 501 };
+const UNPRIVILEGED = { programs: { unshare: 'exit 1' } };
+const MAC = { platform: 'darwin', arch: 'arm64' };
 
 /** Runs make in a bare clone on a feigned machine, and returns its errors. Its npm always fails. */
 const make = (command: string, machine: Machine): string => {
-  const { platform = 'linux', arch = 'x64', uid = 0, node, mounts = '/dev/sda / ext4 rw 0 0', programs } = machine;
+  const { platform = 'linux', arch = 'x64', node, mounts = '/dev/sda / ext4 rw 0 0', programs } = machine;
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-needs-'));
   const root = join(import.meta.dirname, '../../..');
   const bin = join(folder.path, 'bin');
@@ -42,10 +49,10 @@ const make = (command: string, machine: Machine): string => {
   writeFileSync(
     join(folder.path, 'feign.cjs'),
     `for (const [name, value] of Object.entries(${JSON.stringify(feigned)})) Object.defineProperty(process, name, { value });
-     process.getuid = () => ${uid};
      const fs = require('node:fs');
+     fs.accessSync = () => { if (${machine.hasReadOnlyCgroups}) throw new Error('EROFS'); };
      const { existsSync, readFileSync } = fs;
-     fs.existsSync = (path) => path === '/proc/mounts' || existsSync(path);
+     fs.existsSync = (path) => path === '/proc/mounts' || (!String(path).includes('sbin/') && existsSync(path));
      fs.readFileSync = (path, how) => (path === '/proc/mounts' ? ${JSON.stringify(mounts)} : readFileSync(path, how));`,
   );
   const { status, stderr } = spawnSync(findIn(pathFolders(), 'make')!, command.split(' '), {
@@ -58,16 +65,18 @@ const make = (command: string, machine: Machine): string => {
   return stderr;
 };
 
-const kindWith = (clusters: string): Machine => ({ uid: 1000, programs: { kind: `printf '${clusters}'` } });
+const kindWith = (clusters: string): Machine => ({ programs: { unshare: 'exit 1', kind: `printf '${clusters}'` } });
 
 test.each<[command: string, reason: string, machine: Machine]>([
   ['plugin', 'Node is at version 20.9.0', { node: '20.9.0' }],
   ['demo', 'this is darwin on arm64', MAC],
   ['release', 'this is linux on arm64', { arch: 'arm64' }],
-  ['tour', 'needs root', { uid: 1000 }],
-  ['demo', "can't read the line of /Docker/host", { mounts: DOCKER_DESKTOP }],
-  ['e2e', 'needs root', { uid: 1000 }],
-  ['cluster-up CONTEXT=kind-x', 'needs root', kindWith('x')],
+  ['tour SCS_PODS=containers', 'Unset SCS_PODS', UNPRIVILEGED],
+  ['demo SCS_PODS=containers', "can't read the line of /Docker/host", { mounts: DOCKER_DESKTOP }],
+  ['demo SCS_PODS=containers', '/sys/fs/cgroup is read-only', { hasReadOnlyCgroups: true }],
+  ['demo SCS_PODS=containers', 'lacks containerd, runc', { programs: { 'apt-get': undefined } }],
+  ['demo SCS_PODS=docker', 'Set it to containers or processes', {}],
+  ['release-test', "can't set up network and mount namespaces", UNPRIVILEGED],
   ['demo', 'no working python3', { programs: { python3: undefined } }],
   ['demo', 'python3 has no pip', { programs: { python3: 'echo 3.12 False' } }],
   ['quick', 'python3 is at version 3.9', { programs: { python3: 'echo 3.9 True' } }],
@@ -85,7 +94,10 @@ test.each<[command: string, reason: string, machine: Machine]>([
 test.each<[command: string, where: string, machine: Machine]>([
   ['test', 'a Mac, without root', MAC],
   ['quick', 'a Mac, without root', MAC],
-  ['tour', 'Linux, as root', {}],
+  ['tour SCS_PODS=containers', 'Linux, as root', {}],
+  ['tour', 'Linux, without root', UNPRIVILEGED],
+  ['e2e', 'Linux, without root', UNPRIVILEGED],
+  ['tour', 'WSL2, with Docker Desktop', { mounts: DOCKER_DESKTOP }],
   ['tour CONTEXT=kind-x', 'kind, with Docker Desktop', { ...kindWith('x'), mounts: DOCKER_DESKTOP }],
   ['tour CONTEXT=kind-x', 'kind, without root', kindWith('other\\nx')],
 ])('make %s goes on to npm on %s', (command, _, machine) => {

@@ -10,9 +10,9 @@ const FILES = [
 
 test.each([
   [[], []],
-  [['root'], ['Skipped test files: 1 in test/e2e. No root.']],
+  [['containers'], ['Skipped test files: 1 in test/e2e. No containers.']],
   [
-    ['root', 'linux-x64'],
+    ['containers', 'linux-x64'],
     ['Skipped test files: 1 in tools/images, 1 in test/integration, 1 in test/e2e. No linux-x64.'],
   ],
 ])('a machine that lacks %j skips only the files that need it, and says why', (lacking: string[], notices) => {

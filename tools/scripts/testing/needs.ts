@@ -13,7 +13,7 @@ const NEEDS: readonly (readonly [Need, files: string])[] = [
     '{cli/build,test/sql/serve/{clients,r},test/sql/exports/database,packages/python/tests/install}{,.long}.test.ts',
   ],
   // A node makes interfaces, mounts and control groups.
-  ['root', 'test/e2e/**'],
+  ['containers', 'test/e2e/**'],
 ];
 
 /** Says why this machine can't run the file, if it can't. */

@@ -5,7 +5,8 @@ import { devNull, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /** These variables steer the tests or locate their tools. Every other SCS_* variable is dropped. */
-const TEST_SETTINGS = /^SCS_(SEED|PICTURES|STARTERS|MOVE_LIBRARY_DIR|DEVNET_FRAMEWORK|(TEST|DIFFERENTIAL|BENCH)_\w+)$/;
+const TEST_SETTINGS =
+  /^SCS_(SEED|PODS|PICTURES|STARTERS|MOVE_LIBRARY_DIR|DEVNET_FRAMEWORK|(TEST|DIFFERENTIAL|BENCH)_\w+)$/;
 /** Kubernetes clients and Helm take a cluster from these, without any kubeconfig. */
 const CLUSTER_SETTINGS = /^(KUBERNETES_(MASTER|SERVICE_\w+)|HELM_(KUBE\w+|NAMESPACE))$/;
 
