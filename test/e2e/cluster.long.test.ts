@@ -19,8 +19,8 @@ import { processOf } from '../../tools/cluster/containers.ts';
 import { programStates } from '../../tools/cluster/full-cluster.ts';
 import { IN_OWN_NETWORK } from '../../tools/cluster/own-network.ts';
 import { runBeside } from '../../tools/cluster/sites/namespace.ts';
-import { buildImage, type Image, userId } from '../../tools/images/oci/build-image.ts';
-import { buildNodeImage } from '../../tools/cluster/system-images.ts';
+import { buildImage, type Image, packImage, userId } from '../../tools/images/oci/build-image.ts';
+import { NODE_IMAGE } from '../../tools/cluster/system-images.ts';
 import { type Kubectl, kubectlOf } from '../../tools/cluster/kubectl.ts';
 import { importImages } from '../../tools/cluster/load.ts';
 import { duckdbParts, moveParts } from '../../tools/images/oci/native-parts.ts';
@@ -78,7 +78,7 @@ useOwnCluster(async () => {
   await leavePodInterface();
   cluster = await up({ name: CLUSTER });
   kubectl = await kubectlOf(cluster.kubeconfig);
-  await importImages(cluster.folder, [await buildNodeImage()]);
+  await importImages(cluster.folder, [await packImage(NODE_IMAGE)]);
   await kubectl.apply({
     apiVersion: 'v1',
     kind: 'Namespace',

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { formatSym, parseSym } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
-import type { Image } from '../../tools/images/oci/build-image.ts';
+import type { UnpackedImage } from '../../tools/images/oci/build-image.ts';
 import { prepareData } from '../../tools/demo/data.ts';
 import type { DemoGroup } from '../../tools/demo/group.ts';
 import { demoScript, ESCROW, setUp, type DemoScenario } from '../../tools/demo/scenario.ts';
@@ -31,7 +31,7 @@ const MORE_ESCROW = '400';
 let scenario: DemoScenario;
 let masters: MastersUnderTest;
 let stream: TaskStream;
-let upgraded: Image;
+let upgraded: UnpackedImage;
 
 const install = async (): Promise<void> => {
   // A replacement takes effect at the end of an epoch, and a task's windows outlast the minute

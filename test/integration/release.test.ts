@@ -21,7 +21,8 @@ import { releaseKit } from '../../tools/release/kit.ts';
 import { signAdHoc } from '../../tools/release/mach-o.ts';
 import { releasePackage } from '../../tools/release/plugin.ts';
 import { writeRecords } from '../../tools/release/records.ts';
-import { buildNodeImage } from '../../tools/cluster/system-images.ts';
+import { packImage } from '../../tools/images/oci/build-image.ts';
+import { NODE_IMAGE } from '../../tools/cluster/system-images.ts';
 import { run } from '../../tools/scripts/host/run.ts';
 import { ensureHelm } from '../../tools/cluster/tools/tools.ts';
 
@@ -118,7 +119,7 @@ if (LONG_RUN)
   });
 
 test('the layer under all images is the same on every machine; only Node, tools/images/system.lock or the tar writer change it', async () =>
-  expect((await buildNodeImage()).blobs[0]?.digest).toBe(
+  expect((await packImage(NODE_IMAGE)).blobs[0]?.digest).toBe(
     'sha256:3483a87dfbb8f303cdb51482424b6b0cccf2f94618937f21d5785df29cef94af',
   ));
 

@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import { bundlePlugin, shebangFor } from '../../cli/build.ts';
 import { buildImages } from '../../tools/demo/cluster-under-test.ts';
 import { buildSigner } from '../../tools/demo/signer.ts';
-import { localRef } from '../../tools/images/oci/build-image.ts';
+import { localRef, packImages } from '../../tools/images/oci/build-image.ts';
 import { archiveEntries } from '../../tools/images/oci/oci.ts';
 import { textEntry } from '../../tools/images/oci/tar.ts';
 import { imageNames } from '../../tools/images/specs.ts';
@@ -20,9 +20,10 @@ const NOT_BUILT = `sha256:${'0'.repeat(64)}`;
 
 const writeImagesAndCharts = async (out: string): Promise<void> => {
   const [{ images }, signer] = await Promise.all([buildImages(['scs-reader', 'scs-devnet']), buildSigner()]);
+  const packed = await packImages([...images, signer]);
   const archives = await Promise.all(
     imageNames.map(async (name) => {
-      const image = [...images, signer].find(({ ref }) => ref === localRef(name));
+      const image = packed.find(({ ref }) => ref === localRef(name));
       if (image) await writeArtefact(out, `images/${name}.tar`, archiveEntries([image]));
       return { image: { name, digest: image?.digest ?? NOT_BUILT } };
     }),

@@ -12,7 +12,7 @@ import { decodeGenesis } from '@scs/protocol/governance';
 import type { Task } from '@scs/protocol/resources';
 import { isTerminal } from '@scs/protocol/rules';
 import { kubeconfigPath, loadImages, userKubeconfig } from '../cluster/cluster.ts';
-import { buildNodeImage } from '../cluster/system-images.ts';
+import { NODE_IMAGE } from '../cluster/system-images.ts';
 import { kubectlOf } from '../cluster/kubectl.ts';
 import { step } from '../scripts/host/progress.ts';
 import { makeGroup, type DemoGroup } from '../demo/group.ts';
@@ -248,17 +248,16 @@ const deleteJobs = async ({ kubeconfig }: Stage, prefix: string): Promise<void> 
 };
 
 export const latency = async (runs: number, burstSizes: readonly number[], attach: boolean): Promise<BenchReport> => {
-  const image = await buildNodeImage();
   const stage = await stageOf(attach);
   const prefix = `bench-${Date.now().toString(36)}`;
   try {
     await using tasks = await watched<TaskObject>(stage.submitter, scpKind('Task'), 'roastery');
     await using jobs = await watched<JobObject>(stage.kubeconfig, Job, 'default');
-    await loadImages([image]);
+    await loadImages([NODE_IMAGE]);
     await fund(stage, Math.max(...burstSizes) + 2 * runs);
 
     const settlements = await askInTurn(tasks, stage, prefix, runs);
-    const jobsMs = await timeJobs(jobs, prefix, image.ref);
+    const jobsMs = await timeJobs(jobs, prefix, NODE_IMAGE.ref);
     const measured = await step('their settlement', () => Promise.all(settlements));
     const bursts = await askInBursts(tasks, stage, prefix, burstSizes);
     const idle = await step('the idle system', () => clusterTimeOf(() => setTimeout(IDLE_MS)));

@@ -7,7 +7,7 @@ import { nodeAddress, type Rate, usualRate } from './components.ts';
 import { runControlPlane, stopControlPlane, writeSchedulerFiles } from './control-plane.ts';
 import { isAlive, type DaemonSpec, recordedProcesses, startDaemon, stopProcess } from './daemon.ts';
 import { ensureSystemPrograms } from './tools/debian.ts';
-import { type Image } from '../images/oci/build-image.ts';
+import { packImages, type UnpackedImage } from '../images/oci/build-image.ts';
 import { readAccess } from './pki/kubeconfig.ts';
 import { removeLeftovers } from './leftovers.ts';
 import { importImages } from './load.ts';
@@ -192,9 +192,10 @@ export const startProgram = async (name: string, program: string): Promise<void>
   if (program === 'containerd') await containerdReady(folder, record);
 };
 
-/** Puts built images into a running cluster; returns the references that it did not have yet. */
-export const loadImages = (images: readonly Image[], name = defaultName): Promise<string[]> =>
-  importImages(stateFolder(name), images);
+/** Puts images into a running cluster. */
+export const loadImages = async (images: readonly UnpackedImage[], name = defaultName): Promise<void> => {
+  await importImages(stateFolder(name), await packImages(images));
+};
 
 /**
  * Stops a cluster and removes its processes, mounts, interfaces, rules and control groups; with

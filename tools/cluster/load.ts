@@ -5,6 +5,7 @@ import { createWriteStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { containerdSocket } from './node-config.ts';
+import { packImages, type UnpackedImage } from '../images/oci/build-image.ts';
 import { archiveEntries, type Image } from '../images/oci/oci.ts';
 import { run } from '../scripts/host/run.ts';
 import { tarOf } from '../images/oci/tar.ts';
@@ -15,8 +16,8 @@ const ctrFlags = (folder: string): string[] => ['--address', containerdSocket(fo
 const ctr = (folder: string, ...args: readonly string[]): Promise<string> => run('ctr', [...ctrFlags(folder), ...args]);
 
 /** Writes images as one OCI archive that any tool can import. */
-export const writeArchive = (images: readonly Image[], file: string): Promise<void> =>
-  pipeline(Readable.from(tarOf(archiveEntries(images))), createWriteStream(file));
+export const writeArchive = async (images: readonly UnpackedImage[], file: string): Promise<void> =>
+  pipeline(Readable.from(tarOf(archiveEntries(await packImages(images)))), createWriteStream(file));
 
 /** Imports OCI archives into the cluster's containerd. */
 export const importArchives = async (folder: string, files: readonly string[]): Promise<void> => {

@@ -7,7 +7,7 @@ import { librariesOf } from '../images/testing/libraries.ts';
 import { pauseImage } from './node-config.ts';
 import { type Image, storeImage, storeLayer } from '../images/oci/oci.ts';
 import type { TarEntry } from '../images/oci/tar.ts';
-import { systemFiles, nodeLayer } from '../images/oci/build-image.ts';
+import { systemFiles, type UnpackedImage } from '../images/oci/build-image.ts';
 
 /** An image of one program of this machine and its libraries. */
 const programImage = async (ref: string, program: string, path: string, args: readonly string[]): Promise<Image> => {
@@ -28,5 +28,9 @@ export const buildCorednsImage = (coredns: string): Promise<Image> =>
   programImage(corednsImage, coredns, '/coredns', ['-conf', '/etc/coredns/Corefile']);
 
 /** A plain Node image (runs what a pod's command says), for tests of the cluster itself. */
-export const buildNodeImage = async (): Promise<Image> =>
-  storeImage('scs.local/node:24', { entrypoint: ['/usr/local/bin/node'] }, [await storeLayer(await nodeLayer())]);
+export const NODE_IMAGE: UnpackedImage = {
+  ref: 'scs.local/node:24',
+  config: { entrypoint: ['/usr/local/bin/node'] },
+  layers: [],
+  packages: [],
+};

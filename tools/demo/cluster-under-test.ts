@@ -9,7 +9,7 @@ import { hash, randomUUID } from 'node:crypto';
 import { chartImageNames, imageSpec } from '../images/specs.ts';
 import { defaultName } from '../scripts/testing/cluster-folders.ts';
 import { down, ensureKubectl, isRunning, loadImages, up, userKubeconfig } from '../cluster/cluster.ts';
-import { buildImage, bundleTogether, localRef, type Bundled, type Image } from '../images/oci/build-image.ts';
+import { assembleImage, bundleTogether, localRef, type UnpackedImage } from '../images/oci/build-image.ts';
 import { writeArchive } from '../cluster/load.ts';
 import { step } from '../scripts/host/progress.ts';
 import { run } from '../scripts/host/run.ts';
@@ -19,7 +19,7 @@ import type { Images } from './system.ts';
 export interface ClusterUnderTest {
   readonly kubeconfig: string;
   readonly userKubeconfig: (user: string) => Promise<string>;
-  readonly load: (images: readonly Image[]) => Promise<void>;
+  readonly load: (images: readonly UnpackedImage[]) => Promise<void>;
 }
 
 /** Starts the embedded cluster. With `fresh`, nothing from an earlier run remains. */
@@ -29,7 +29,7 @@ export const embeddedCluster = async (fresh: boolean, name = defaultName): Promi
   return {
     kubeconfig,
     userKubeconfig: (user) => Promise.resolve(userKubeconfig(user, [], name)),
-    load: async (images) => void (await loadImages(images, name)),
+    load: (images) => loadImages(images, name),
   };
 };
 
@@ -143,7 +143,7 @@ export const IMAGES: Images = {
 const SIDECAR = 'scs-enclave-sidecar';
 
 export interface BuiltImages {
-  readonly images: readonly Image[];
+  readonly images: readonly UnpackedImage[];
   /** The genesis must allow this measurement of the sidecar (A2). */
   readonly measurement: string;
 }
@@ -155,8 +155,7 @@ export interface BuiltImages {
 export const buildImages = async (unused: readonly string[] = []): Promise<BuiltImages> => {
   const names = chartImageNames.filter((name) => !unused.includes(name));
   const specs = await Promise.all(names.map((name) => imageSpec(name, ['httpfs'])));
-  const bundling = bundleTogether(specs);
-  const bundleAt = async (index: number): Promise<Bundled> => (await bundling)[index]!;
-  const images = await Promise.all(specs.map((spec, i) => buildImage(spec, 'amd64', bundleAt(i))));
-  return { images, measurement: hash('sha384', (await bundleAt(names.indexOf(SIDECAR))).program, 'hex') };
+  const bundles = await bundleTogether(specs);
+  const images = await Promise.all(specs.map((spec, i) => assembleImage(spec, bundles[i])));
+  return { images, measurement: hash('sha384', bundles[names.indexOf(SIDECAR)]!.program, 'hex') };
 };

@@ -13,7 +13,7 @@ import type { Task, TaskState, TaskStatus } from '@scs/protocol/resources';
 import { defaultName } from '../scripts/testing/cluster-folders.ts';
 import { isRunning, kubeconfigPath } from '../cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
-import type { Image } from '../images/oci/build-image.ts';
+import type { UnpackedImage } from '../images/oci/build-image.ts';
 import type { RunResult } from '../scripts/host/run.ts';
 import { step } from '../scripts/host/progress.ts';
 import {
@@ -96,7 +96,7 @@ export const ESCROW = '200';
 /** The work that runs beside the installation. Each step awaits only the parts that it needs. */
 interface Preparations<Data> {
   readonly group: Promise<DemoGroup>;
-  readonly signerImage: Promise<Image> | undefined;
+  readonly signerImage: Promise<UnpackedImage> | undefined;
   readonly data: Promise<Data>;
 }
 
@@ -154,11 +154,11 @@ const startPreparations = <Data>(
   return { group, signerImage, data: step(script.records, script.prepare) };
 };
 
-const isForMasters = ({ ref }: Image): boolean => ref === IMAGES.master || ref === IMAGES.devnet;
+const isForMasters = ({ ref }: UnpackedImage): boolean => ref === IMAGES.master || ref === IMAGES.devnet;
 
 const prepareCluster = async (
   cluster: ClusterUnderTest,
-  images: readonly Image[],
+  images: readonly UnpackedImage[],
   makingGroup: Promise<DemoGroup>,
   mayHoldOldDemo: boolean,
 ): Promise<PreparedCluster> => {
@@ -251,7 +251,7 @@ const openEnterprises = <Data>(
   });
 };
 
-const openSigner = (kubectl: Kubectl, prepared: PreparedCluster, image: Promise<Image>): Promise<void> =>
+const openSigner = (kubectl: Kubectl, prepared: PreparedCluster, image: Promise<UnpackedImage>): Promise<void> =>
   step("helm install scs-signer: the roastery's key, limits and admission policy", async () => {
     await prepared.otherImagesLoaded;
     await prepared.cluster.load([await image]);

@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import type { Task } from '@scs/protocol/resources';
 import type { Kubectl } from '../cluster/kubectl.ts';
-import { buildImage, localRef, type Image } from '../images/oci/build-image.ts';
+import { assembleImage, localRef, type UnpackedImage } from '../images/oci/build-image.ts';
 import { imageSpec } from '../images/specs.ts';
 import { repository } from './folders.ts';
 import type { DemoGroup } from './group.ts';
@@ -19,7 +19,7 @@ const ROASTERY = 'roastery';
 const LIMITS = 'limits.feePerTask=100,limits.feePerDay=5000,limits.epsilonPerTask=1,limits.epsilonPerDay=12';
 const ANSWER_MS = 15 * 60_000;
 
-export const buildSigner = async (): Promise<Image> => buildImage(await imageSpec(SIGNER));
+export const buildSigner = async (): Promise<UnpackedImage> => assembleImage(await imageSpec(SIGNER));
 
 /** The cluster needs the signer's image and the Task's definition. Resolves when it is ready. */
 export const installSigner = async (kubectl: Kubectl, group: DemoGroup): Promise<void> => {

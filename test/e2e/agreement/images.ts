@@ -3,15 +3,15 @@
  * digest.
  */
 import { imageSpec } from '../../../tools/images/specs.ts';
-import { buildImage, type Image } from '../../../tools/images/oci/build-image.ts';
+import { assembleImage, type UnpackedImage } from '../../../tools/images/oci/build-image.ts';
 
 const LOG = 'operator/src/master/log';
 /**
  * Builds the real bundle with three files replaced. This master proposes false blocks, signs
  * anything, and votes for two blocks at each height.
  */
-export const liarImage = async (): Promise<Image> =>
-  buildImage({
+export const liarImage = async (): Promise<UnpackedImage> =>
+  assembleImage({
     ...(await imageSpec('scs-master')),
     ref: 'scs.local/scs-master-liar:test',
     instead: {
@@ -20,8 +20,8 @@ export const liarImage = async (): Promise<Image> =>
       [`${LOG}/voting.ts`]: 'test/e2e/agreement/liar-voting.ts',
     },
   });
-export const nextImage = async (): Promise<Image> =>
-  buildImage({
+export const nextImage = async (): Promise<UnpackedImage> =>
+  assembleImage({
     ...(await imageSpec('scs-master')),
     ref: 'scs.local/scs-master:next',
     environment: { SCS_TEST_BUILD: 'next' },

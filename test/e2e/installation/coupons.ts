@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { issue, newAuthority } from '../../../tools/cluster/pki/certificates.ts';
 import { userId } from '../../../tools/images/oci/build-image.ts';
-import { buildNodeImage } from '../../../tools/cluster/system-images.ts';
+import { NODE_IMAGE } from '../../../tools/cluster/system-images.ts';
 import type { Kubectl } from '../../../tools/cluster/kubectl.ts';
 import type { DemoScenario } from '../../../tools/demo/scenario.ts';
 
@@ -68,7 +68,7 @@ export const vaultSecrets = (namespace: string, marksKey: string): readonly obje
 ];
 
 export const startCoupons = async ({ cluster, kubectl }: DemoScenario): Promise<void> => {
-  await cluster.load([await buildNodeImage()]);
+  await cluster.load([NODE_IMAGE]);
   const labels = { app: 'coupons' };
   await kubectl.apply(tlsSecret('coupons-tls', NAMESPACE, `coupons.${NAMESPACE}.svc`), {
     apiVersion: 'v1',

@@ -10,7 +10,7 @@ import { copyFileSync, cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { addressOf, publicKeyOf } from '@scs/protocol/core';
 import { issue, newAuthority } from '../../cluster/pki/certificates.ts';
-import { buildImage, localRef } from '../../images/oci/build-image.ts';
+import { assembleImage, localRef } from '../../images/oci/build-image.ts';
 import { imageSpec } from '../../images/specs.ts';
 import { repository } from '../folders.ts';
 import type { DemoScenario } from '../scenario.ts';
@@ -86,7 +86,7 @@ const installSponsor = async ({ kubectl, kubeconfig, group, images, chainUrl }: 
 };
 
 const loadReader = async ({ cluster }: DemoScenario): Promise<void> =>
-  cluster.load([await buildImage(await imageSpec('scs-reader'))]);
+  cluster.load([await assembleImage(await imageSpec('scs-reader'))]);
 
 export const prepareStories = async (scenario: DemoScenario): Promise<void> => {
   await certifyPage(scenario);

@@ -252,9 +252,8 @@ const layersAboveNode = (spec: ImageSpec, program: Buffer, shipped: readonly str
   return [packageLayer, nativeLayer, programLayer].filter((layer) => layer.length > 0);
 };
 
-const configOf = ({ environment, args }: ImageSpec, architecture: Architecture): ImageConfig => {
+const configOf = ({ environment, args }: ImageSpec): ImageConfig => {
   const config: ImageConfig = {
-    architecture,
     entrypoint: ENTRYPOINT,
     environment: { NODE_ENV: 'production', SSL_CERT_FILE: '/etc/ssl/certs/ca-certificates.crt', ...environment },
   };
@@ -262,18 +261,41 @@ const configOf = ({ environment, args }: ImageSpec, architecture: Architecture):
   return config;
 };
 
-/**
- * Builds an image into the cache, and lists the folders of its npm packages. The same sources give
- * the same digest.
- */
+/** An image before it is packed. A node that runs pods as processes takes it in this form. */
+export type UnpackedImage = {
+  ref: string;
+  config: ImageConfig;
+  /** The layers above that of Node and the system's libraries. */
+  layers: readonly (readonly TarEntry[])[];
+  /** The folders of its npm packages. */
+  packages: readonly string[];
+};
+
+/** Collects an image's files. It bundles the program, unless the caller has done that. */
+export const assembleImage = async (spec: ImageSpec, given?: Bundled): Promise<UnpackedImage> => {
+  const bundled = given ?? (await bundleWithPackages(spec));
+  const packages = shippedPackages(spec, bundled);
+  const layers = layersAboveNode(spec, bundled.program, packages);
+  return { ref: spec.ref ?? localRef(spec.name), config: configOf(spec), layers, packages };
+};
+
+/** Packs an image into the cache. The same sources give the same digest. */
+export const packImage = async (
+  { ref, config, layers }: UnpackedImage,
+  architecture: Architecture = 'amd64',
+): Promise<Image> => {
+  const packed = await Promise.all([nodeLayer(architecture).then(storeLayer), ...layers.map(storeLayer)]);
+  return storeImage(ref, { ...config, architecture }, packed);
+};
+
+export const packImages = (images: readonly UnpackedImage[]): Promise<Image[]> =>
+  Promise.all(images.map((image) => packImage(image)));
+
+/** Builds an image into the cache, and lists the folders of its npm packages. */
 export const buildImage = async (
   spec: ImageSpec,
-  architecture: Architecture = 'amd64',
-  bundling: Promise<Bundled> = bundleWithPackages(spec),
-): Promise<Image & { packages: readonly string[] }> => {
-  const [baseLayer, bundled] = await Promise.all([nodeLayer(architecture).then(storeLayer), bundling]);
-  const packages = shippedPackages(spec, bundled);
-  const upperLayers = await Promise.all(layersAboveNode(spec, bundled.program, packages).map(storeLayer));
-  const image = storeImage(spec.ref ?? localRef(spec.name), configOf(spec, architecture), [baseLayer, ...upperLayers]);
-  return { ...image, packages };
+  architecture?: Architecture,
+): Promise<Image & Pick<UnpackedImage, 'packages'>> => {
+  const unpacked = await assembleImage(spec);
+  return { ...(await packImage(unpacked, architecture)), packages: unpacked.packages };
 };

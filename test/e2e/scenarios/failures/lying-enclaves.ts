@@ -5,7 +5,7 @@
 import { beforeAll, expect, test } from 'vitest';
 import type { AccountOutput } from '@scs/cli/internal/money/account-view.ts';
 import { imageSpec } from '../../../../tools/images/specs.ts';
-import { buildImage } from '../../../../tools/images/oci/build-image.ts';
+import { assembleImage } from '../../../../tools/images/oci/build-image.ts';
 import { enterprises, type Enterprise } from '../../../../tools/demo/data.ts';
 import { COLD, followToEnd } from '../../../../tools/demo/scenario.ts';
 import { until } from '../../../../tools/demo/system.ts';
@@ -17,7 +17,7 @@ const HERE = 'test/e2e/challenges';
 
 const lyingImages = async (measurement: string) =>
   Promise.all([
-    buildImage({
+    assembleImage({
       ...(await imageSpec('scs-enclave-sidecar')),
       ref: 'scs.local/scs-enclave-sidecar-liar:test',
       environment: { SCS_TEST_MEASUREMENT: measurement },
@@ -27,7 +27,7 @@ const lyingImages = async (measurement: string) =>
         'enclave-sidecar/src/aggregator/masked-sum.ts': `${HERE}/liar-sum.ts`,
       },
     }),
-    buildImage({
+    assembleImage({
       ...(await imageSpec('scs-vault')),
       ref: 'scs.local/scs-vault-liar:test',
       instead: { 'vault/src/tasks/open-slice.ts': `${HERE}/liar-vault.ts` },
