@@ -3,16 +3,10 @@ import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import * as z from 'zod';
 import type { Note } from '@scs/protocol/core';
-import {
-  connect,
-  type AskOptions,
-  type Client,
-  type CodedError,
-  type ConnectOptions,
-  type FitOptions,
-} from '@scs/client';
+import type { AskOptions, Client, CodedError, ConnectOptions, FitOptions } from '@scs/client';
 import { ScsError, UsageError } from '@scs/client/errors';
 import type { KeptRecords } from '@scs/trial';
+import { connectAs, messageIn } from '@scs/client/sql';
 import { defineCommand, type Invocation } from '../shell/command.ts';
 
 const Request = z.object({ id: z.int(), method: z.string(), params: z.array(z.unknown()) });
@@ -28,7 +22,7 @@ const requestOf = (line: string): Request => {
 
 const errorOf = (cause: unknown): object => {
   if (cause instanceof ScsError)
-    return { code: cause.code, message: cause.message, position: (cause as CodedError).position };
+    return { code: cause.code, message: messageIn('python', cause.wording), position: (cause as CodedError).position };
   return { code: 'PluginFailed', message: cause instanceof Error ? cause.stack : String(cause) };
 };
 
@@ -83,7 +77,7 @@ class Calls implements Disposable {
       case 'connect':
         // A second client would count its spending from zero.
         if (this.#client) throw new UsageError('This process is connected already.');
-        this.#client = await connect({ ...(first as ConnectOptions), onWarning: this.#warn });
+        this.#client = await connectAs('python', { ...(first as ConnectOptions), onWarning: this.#warn });
         return null;
       case 'ask':
       case 'explain':

@@ -75,20 +75,17 @@ export const fitOptions = (invocation: FitInvocation): FitOptions => {
   const kind = fitKinds.find((name) => name === positionals[0]);
   if (!kind) throw new UsageError(`Say what to fit: ${fitKinds.join(', ')}. See kubectl symphony fit --help.`);
   const asking = askOptions(lacking(invocation, 'within', 'questions', 'bound', 'minimum'));
-  const fit = fitSpecOf(
-    {
-      kind,
-      formula: text('formula'),
-      risks: text('risks'),
-      label: text('label'),
-      time: text('time'),
-      event: text('event'),
-      by: text('by'),
-      until: option(invocation, 'until', 'a whole number in the unit of --time, such as 1825', whole(1e9)),
-      rounds: option(invocation, 'rounds', 'a number from 4 to 16', whole(16)),
-    },
-    '--',
-  );
+  const fit = fitSpecOf({
+    kind,
+    formula: text('formula'),
+    risks: text('risks'),
+    label: text('label'),
+    time: text('time'),
+    event: text('event'),
+    by: text('by'),
+    until: option(invocation, 'until', 'a whole number in the unit of --time, such as 1825', whole(1e9)),
+    rounds: option(invocation, 'rounds', 'a number from 4 to 16', whole(16)),
+  });
   return {
     ...asking,
     ...fit,

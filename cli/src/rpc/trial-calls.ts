@@ -6,10 +6,10 @@
 import * as z from 'zod';
 import type { Note } from '@scs/protocol/core';
 import type { AskOptions } from '@scs/client';
-import { fitExplanationOf, fitWarnings } from '@scs/client/fit';
+import { fitExplanationOf, fitIn, fitWarnings } from '@scs/client/fit';
 import { lookupsOfObjects } from '@scs/client/planner';
 import { fitJson } from '@scs/client/results';
-import { answerJson } from '@scs/client/sql';
+import { answerIn, answerJson } from '@scs/client/sql';
 import { studyExplanation, studyJson } from '@scs/client/study';
 import type { KeptRecords } from '@scs/trial';
 import { FIT_OPTIONS, fitOptions, fitStatement } from '../fit/options.ts';
@@ -43,7 +43,11 @@ const inputsOf = ({ params: [frames, ...flags], open, onNotes }: TrialCall) => {
   const { lookups, types: typesByFile } = Frames.parse(frames);
   // A data frame marks missing values itself, so no text, not even "null", counts as missing.
   const mappings = Object.entries(typesByFile).map(([file, types]) => ({ file, types, settings: { missing: [] } }));
-  return { flags: flags.map(String), lookups: lookupsOfObjects(lookups), hooks: { mappings, open, onNotes } };
+  return {
+    flags: flags.map(String),
+    lookups: lookupsOfObjects(lookups),
+    hooks: { mappings, open, onNotes, tool: 'python' as const },
+  };
 };
 
 export const report = async (call: TrialCall): Promise<unknown> => {
@@ -51,7 +55,7 @@ export const report = async (call: TrialCall): Promise<unknown> => {
   const invocation = await invocationOf({ words: ['try'], options: TRY_OPTIONS, arguments: 1 }, flags, call.io);
   // Imported here, because a group's studies must work where DuckDB is not installed.
   const { tryReport } = await import('../try/run.ts');
-  const answer = await tryReport(invocation, lookups, hooks);
+  const answer = answerIn('python', await tryReport(invocation, lookups, hooks));
   call.onNotes([...answer.warnings, ...answer.tables.flatMap(({ notes }) => notes)]);
   return JSON.parse(answerJson(answer, invocation.now()));
 };
@@ -61,9 +65,10 @@ export const fit = async (call: TrialCall): Promise<unknown> => {
   const invocation = await invocationOf({ words: ['fit'], options: FIT_OPTIONS, arguments: 2 }, flags, call.io);
   const options = fitOptions(invocation);
   const outcome = await fitFiles(invocation, { ...(await fitStatement(invocation)), lookups }, options, hooks);
-  if ('quote' in outcome) return fitExplanationOf(outcome.quote);
-  call.onNotes(fitWarnings(outcome.answer));
-  return JSON.parse(fitJson(outcome.answer, invocation.now()));
+  if ('quote' in outcome) return fitExplanationOf(outcome.quote, 'python');
+  const answer = fitIn('python', outcome.answer);
+  call.onNotes(fitWarnings(answer));
+  return JSON.parse(fitJson(answer, invocation.now()));
 };
 
 export const study = async (call: TrialCall): Promise<unknown> => {

@@ -4,8 +4,8 @@
  * A trial answers SQL from local files. A note is a remark on how they were read, such as a guess.
  * Its `about.columns` names the columns that it concerns.
  */
-import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
-import { formatNumber } from '@scs/client/sql';
+import { mention, msg, noteOf, type Note, type NoteCode } from '@scs/protocol/core';
+import { formatNumber, messageIn, type Tool } from '@scs/client/sql';
 import type { FileRecords } from '@scs/trial';
 
 /** Notes with these codes say which rows or people count, so they concern every statement. */
@@ -55,9 +55,9 @@ const rowCountText = (files: FileRecords['files']): string => {
 };
 
 /** For example "people by customer_id: 800 in north/main, 650 in south/main". */
-const peopleText = (records: FileRecords, isGuess: boolean): string => {
+const peopleText = (records: FileRecords, isGuess: boolean, tool: Tool = 'command'): string => {
   const personColumns = [...new Set(records.files.flatMap(({ subject }) => subject ?? []))];
-  const caveat = isGuess ? ' (a guess; see --subject)' : '';
+  const caveat = isGuess ? messageIn(tool, msg` (a guess; see ${mention('subject')})`) : '';
   const counts = records.vaults().map(({ vault, people }) => `${formatNumber(people)} in ${vault}`);
   return `people by ${personColumns.join(' and ')}${caveat}: ${counts.join(', ')}`;
 };
@@ -80,7 +80,7 @@ const detailSentences = ({ rates, unneeded, documents }: FileRecords): string[] 
 };
 
 /** Says what was read for each table, and which files were left out. */
-export const summaryNote = (records: FileRecords, hasStatement: boolean): Note => {
+export const summaryNote = (records: FileRecords, hasStatement: boolean, tool?: Tool): Note => {
   const filesByTable = Map.groupBy(records.files, ({ table }) => table);
   const details = detailSentences(records);
   // A statement may call the only table by any name.
@@ -89,6 +89,6 @@ export const summaryNote = (records: FileRecords, hasStatement: boolean): Note =
     omitsTableName ? rowCountText(files) : `${rowCountText(files)} in table ${table}`,
   );
   const isGuess = records.notes.some(({ code }) => code === 'person-guessed');
-  const overview = `Read ${sizes.join(', ')}, and ${peopleText(records, isGuess)}.`;
+  const overview = `Read ${sizes.join(', ')}, and ${peopleText(records, isGuess, tool)}.`;
   return noteOf(isGuess ? 'person-guessed' : 'files-read', [overview, ...details].join(' '));
 };

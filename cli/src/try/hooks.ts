@@ -1,4 +1,4 @@
-import type { Note } from '@scs/protocol/core';
+import type { Note, Tool } from '@scs/protocol/core';
 import type { FileMapping, KeptRecords } from '@scs/trial';
 
 /** The caller of a trial gives these besides its options. */
@@ -9,6 +9,8 @@ export interface TrialHooks {
   readonly onNotes?: (notes: readonly Note[]) => void;
   /** Prints only the warnings that could change a decision. `onNotes` still gets all. */
   readonly isBrief?: boolean;
+  /** The front end in whose words the notes on the files are, if it is not a command. */
+  readonly tool?: Tool;
   /** Each `--mapping` overrides these. */
   readonly mappings?: readonly FileMapping[];
   /** Opens the files, and may reuse the records of an earlier question. */

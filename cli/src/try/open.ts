@@ -1,7 +1,7 @@
 /** Opens the records that the options of `try` name, and says what was read. */
 import type { Policy } from '@scs/protocol/governance';
 import { readText, ScsError, UsageError } from '@scs/client/core';
-import { briefNotes } from '@scs/client/sql';
+import { briefNotes, notesIn } from '@scs/client/sql';
 import { withTableFile } from '@scs/client/tables';
 import { dummyRecords, fileRecords, optimiseKernelsEagerly, type FileRecords, type TrialRecords } from '@scs/trial';
 import { mappingsOption } from '../import/mapping.ts';
@@ -45,12 +45,12 @@ const reportFiles = (
   { err }: Invocation,
   records: FileRecords,
   statement: string | undefined,
-  { onNotes, isBrief }: TrialHooks,
+  { onNotes, isBrief, tool = 'command' }: TrialHooks,
 ): void => {
   const hasStatement = statement !== undefined;
   // The summary itself says if the person's column is a guess.
-  const notes = notesFor(records, statement).filter(({ code }) => code !== 'person-guessed');
-  const summary = summaryNote(records, hasStatement);
+  const notes = notesIn(tool, notesFor(records, statement)).filter(({ code }) => code !== 'person-guessed');
+  const summary = summaryNote(records, hasStatement, tool);
   onNotes?.([summary, ...notes]);
   err(isBrief ? briefSummary(records, hasStatement) : summary.text);
   const printedNotes = isBrief ? briefNotes(notes) : notes;

@@ -11,6 +11,7 @@ import { signManifest, type EarlierTasks, type PlanOptions } from '@scs/client/s
 import { checkQuorum, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 import { formatSym, type Note } from '@scs/protocol/core';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
+import { rethrowIn } from '@scs/client/sql';
 import { warningsAmong } from './answer.ts';
 import { costOf, Delay, QUESTION_LABEL, type AppliedTask } from './applied-task.ts';
 import { verifiedProof, type Group } from './group.ts';
@@ -82,7 +83,7 @@ const signAnswer = async (
     { yaml, file: `task/${question.name}`, validSeconds: VALID_SECONDS, missingBounds: 'find' },
     genesis,
     { ...options, rules: () => Promise.resolve(rules) },
-  );
+  ).catch(rethrowIn('signer'));
   // A rejection by the masters is final, so a Task that they would reject is not sent.
   const { refusal, resolved, vaults } = await preview();
   if (refusal) throw refusal;

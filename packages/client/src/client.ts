@@ -1,6 +1,6 @@
 /** The library's client checks a program's options, and gives a session's answers as objects. */
 import * as z from 'zod';
-import { formatSym, parseSym, textsOf } from '@scs/protocol/core';
+import { formatSym, parseSym } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import { FitSpec } from '@scs/protocol/plan';
 import type { SqlSource } from '@scs/planner';
@@ -8,7 +8,7 @@ import type { Answer } from './api/answer.ts';
 import type { Client } from './api/client.ts';
 import type { AskOptions, ConnectOptions, FitOptions } from './api/options.ts';
 import { UsageError } from './errors.ts';
-import { allNotesOfFit, plainFit } from './fit/answer.ts';
+import { allNotesOfFit, fitIn, plainFit } from './fit/answer.ts';
 import { fitExplanationOf } from './fit/output/explain.ts';
 import { fitLines } from './fit/output/text.ts';
 import { readPublicFile } from './keys/key-folder.ts';
@@ -22,6 +22,7 @@ import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { tableJson } from './sql/output/tables.ts';
 import { answerLines } from './sql/output/text.ts';
 import { failedChecks } from './verify/check.ts';
+import { answerIn, rethrowIn, textsIn, type Tool } from './sql/output/tools.ts';
 
 const decimal = (places: number, example: string) => {
   const error = `Give a text with at most ${places} decimals, such as '${example}'`;
@@ -111,7 +112,8 @@ const settingsOf = ({ systemNamespace, chainUrl, onWarning, ...options }: Connec
   };
 };
 
-const answerFrom = <R>(answer: PrintableAnswer): Answer<R> => {
+const answerFrom = <R>(tool: Tool, given: PrintableAnswer): Answer<R> => {
+  const answer = answerIn(tool, given);
   const plain = answerOf(answer, new Date());
   const rows = plain.statements[0]?.rows ?? [];
   const csv = () => `${answerCsv(answer)}\n`;
@@ -129,36 +131,45 @@ const fitOptions = (options: FitOptions): FitOptions => checkOptions(FitSchema, 
 const askOptions = (options: AskOptions = {}): AskOptions => checkOptions(AskSchema, options);
 
 /** Reads the group's catalogue and policy, so that a wrong option shows here. */
-export const connect = async (options: ConnectOptions = {}): Promise<Client> => {
-  checkOptions(ConnectSchema, options);
+const openSession = async (options: ConnectOptions, settings: Settings): Promise<Session> => {
   const { fee, budget } = options.cap ?? {};
-  const settings = settingsOf(options);
   const session = new Session(settings, { cap: { fee: fee === undefined ? undefined : parseSym(fee), budget } });
   const keys = keysIfGiven(settings);
   await Promise.all([session.rules(), keys === undefined ? undefined : readPublicFile(keys)]);
+  return session;
+};
+
+/** The client's notes and errors name options as `tool` spells them. */
+export const connectAs = async (tool: 'library' | 'python', options: ConnectOptions): Promise<Client> => {
+  const settings = settingsOf(checkOptions(ConnectSchema, options));
+  const rethrow = rethrowIn(tool);
+  const session = await openSession(options, settings).catch(rethrow);
   const onQuote = ({ warnings }: Pick<Quote, 'warnings'>): void => {
-    for (const warning of textsOf(warnings)) settings.err(`Warning: ${warning}`);
+    for (const warning of textsIn(tool, warnings)) settings.err(`Warning: ${warning}`);
   };
   return {
-    tables: async () => (await session.tables()).map(tableJson),
-    explain: async (sql, given) => explanationOf(await session.quote(sourceOf(sql), askOptions(given))),
-    ask: async (sql, given) => answerFrom(await session.ask(sourceOf(sql), { ...askOptions(given), onQuote })),
+    tables: async () => (await session.tables().catch(rethrow)).map(tableJson),
+    explain: async (sql, given) =>
+      explanationOf(await session.quote(sourceOf(sql), askOptions(given)).catch(rethrow), tool),
+    ask: async (sql, given) =>
+      answerFrom(tool, await session.ask(sourceOf(sql), { ...askOptions(given), onQuote }).catch(rethrow)),
     stored: async (sql, given) => {
-      const answer = await session.stored(sourceOf(sql), askOptions(given));
-      return answer && answerFrom(answer);
+      const answer = await session.stored(sourceOf(sql), askOptions(given)).catch(rethrow);
+      return answer && answerFrom(tool, answer);
     },
-    open: async (task, given) => answerFrom(await session.open(task, given)),
+    open: async (task, given) => answerFrom(tool, await session.open(task, given).catch(rethrow)),
     fit: async (sql, given) => {
-      const answer = await session.fit(sourceOf(sql), { ...fitOptions(given), onQuote });
+      const answer = fitIn(tool, await session.fit(sourceOf(sql), { ...fitOptions(given), onQuote }).catch(rethrow));
       return {
         ...plainFit(answer, new Date()),
         allNotes: allNotesOfFit(answer, new Date()),
         text: () => fitLines(answer, new Date()).join('\n'),
       };
     },
-    explainFit: async (sql, given) => fitExplanationOf(await session.quoteFit(sourceOf(sql), fitOptions(given))),
+    explainFit: async (sql, given) =>
+      fitExplanationOf(await session.quoteFit(sourceOf(sql), fitOptions(given)).catch(rethrow), tool),
     verify: async (task, given) => {
-      const { found, checks } = await session.verify(task, given);
+      const { found, checks } = await session.verify(task, given).catch(rethrow);
       return { ok: failedChecks(checks).length === 0, pinned: found.pinned, checks };
     },
     get spent() {
@@ -166,3 +177,5 @@ export const connect = async (options: ConnectOptions = {}): Promise<Client> => 
     },
   };
 };
+
+export const connect = (options: ConnectOptions = {}): Promise<Client> => connectAs('library', options);

@@ -16,17 +16,6 @@ export class ConnectionFailure extends ScsError {
   }
 }
 
-/** Too few Vaults can answer, but some can. A study takes no partial answer. */
-export class PartialQuorum extends ScsError {
-  /** The message for a study, without the advice to lower the quorum. */
-  readonly inStudy: string;
-  constructor(fault: string, answering: number, { canWait = true } = {}) {
-    const advice = canWait ? 'Wait, or ask for a partial answer with a quorum of' : 'Lower the quorum to';
-    super('QuorumUnreachable', `${fault} ${advice} ${answering} (--quorum).`);
-    this.inStudy = `${fault} Wait.`;
-  }
-}
-
 /**
  * Returns the message without the advice to check the kubeconfig, for a caller that knows the
  * kubeconfig to be right.

@@ -1,7 +1,7 @@
 /** Turns errors of the API server into messages for the user. */
 import { ApiException } from '@kubernetes/client-node';
 import { z } from 'zod';
-import { parseJsonAs } from '@scs/protocol/core';
+import { ifSettable, mention, msg, parseJsonAs } from '@scs/protocol/core';
 import { ConnectionFailure, ScsError, Unauthenticated } from './errors.ts';
 
 /** The API server answered 5xx, so it may have carried out the request all the same. */
@@ -22,7 +22,7 @@ export const toCliError = (what: string, cause: unknown): ScsError => {
   if (cause.code === 401)
     return new Unauthenticated(
       'Forbidden',
-      `The API server does not know you, so it refused ${what}: log in again, or give another --context. If you were invited, ask for a new invitation.`,
+      msg`The API server does not know you, so it refused ${what}: log in again${ifSettable(msg`, or give another ${mention('context')}`)}. If you were invited, ask for a new invitation.`,
     );
   if (cause.code === 403)
     return new ScsError('Forbidden', `The API server refused ${what}: not allowed. ${message ?? ''}`);
@@ -45,7 +45,7 @@ const notFound = (what: string, message: string | undefined): ScsError =>
   message === undefined || /could not find the requested resource/.test(message)
     ? new ScsError(
         'NotInstalled',
-        `This cluster can't be asked for ${what}: SCS is not installed in it. Is it the right --context?`,
+        msg`This cluster can't be asked for ${what}: SCS is not installed in it.${ifSettable(msg` Is it the right ${mention('context')}?`)}`,
       )
     : new ScsError('NotFound', `There is no ${what}: ${message}`);
 

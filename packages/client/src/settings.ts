@@ -1,3 +1,4 @@
+import { mention, msg } from '@scs/protocol/core';
 import { ScsError } from './errors.ts';
 import type { Kubeconfig } from './kubeconfig/kubeconfig.ts';
 import { rememberedGroup, type GroupChoice } from './remembered-group.ts';
@@ -50,7 +51,7 @@ export const keysOf = (settings: Settings): string => {
   if (!keys)
     throw new ScsError(
       'KeysMissing',
-      'Which key? Give --keys FOLDER (made by kubectl symphony keygen) or set SCS_KEYS.',
+      msg`Which key? Give ${mention('keys', 'FOLDER')} (made by kubectl symphony keygen) or set SCS_KEYS.`,
     );
   return keys;
 };

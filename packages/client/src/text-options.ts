@@ -1,5 +1,14 @@
 /** Parses a question's options from texts: the plugin's flags, or the settings of a SQL client. */
-import { formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/protocol/core';
+import {
+  formatEpsilon,
+  formatSym,
+  mention,
+  msg,
+  parseEpsilon,
+  parseSym,
+  SETTINGS,
+  type Message,
+} from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import { todayOf } from '@scs/planner';
 import type { AskOptions } from './api/options.ts';
@@ -14,7 +23,7 @@ export interface OptionTexts<Text extends string, Flag extends string = never> {
 }
 
 /** Parses an option's text. For an invalid one, it throws RangeError or a UsageError `problem`. */
-type Parser<T> = (text: string, problem: string) => T;
+type Parser<T> = (text: string, problem: Message) => T;
 
 const DECIMAL = /^\d+(\.\d+)?$/;
 /** Splits at the last "=", because the name may contain one itself. */
@@ -22,24 +31,24 @@ const NAME_AND_VALUE = /^(.+)=([^=]*)$/s;
 const MAX_BOUND = 1e18;
 
 /** Parses a number above 0 and up to `most`, or throws `problem` as a UsageError. */
-const parsePositive = (text: string, problem: string, most = Infinity): number => {
+const parsePositive = (text: string, problem: Message, most = Infinity): number => {
   const number = Number(text);
   if (DECIMAL.test(text) && number > 0 && number <= most) return number;
   throw new UsageError(problem);
 };
 
 /** For example, `5%` gives 5. */
-const parsePercent = (text: string, problem: string, most: number): number => {
+const parsePercent = (text: string, problem: Message, most: number): number => {
   if (!text.endsWith('%')) throw new UsageError(problem);
   return parsePositive(text.slice(0, -1).trim(), problem, most);
 };
 
-const parseTargetError = (text: string, problem: string): AskOptions['within'] =>
+const parseTargetError = (text: string, problem: Message): AskOptions['within'] =>
   text.endsWith('%') ? `${parsePercent(text, problem, 100)}%` : parsePositive(text, problem);
 
 /** Parses each `--bound NAME=NUMBER`. Throws UsageError. */
 export const boundsOption = (given: OptionTexts<'bound'>): Map<string, number> => {
-  const problem = '--bound takes a sum or a column and a number above 0, such as "sum(spend)=20000".';
+  const problem = msg`${mention('bound')} takes a sum or a column and a number above 0, such as "sum(spend)=20000".`;
   const bounds = new Map<string, number>();
   for (const text of given.texts('bound')) {
     const match = NAME_AND_VALUE.exec(text);
@@ -58,7 +67,9 @@ export const option = <Name extends string, T>(
   parse: Parser<T>,
 ): T | undefined => {
   const text = given.text(name);
-  const problem = `--${name} takes ${takes}.`;
+  const setting = [...SETTINGS.task, ...SETTINGS.accuracy].find((one) => one === name);
+  // Only the plugin has other options than these.
+  const problem = msg`${setting ? mention(setting) : `--${name}`} takes ${takes}.`;
   try {
     return text === undefined ? undefined : parse(text, problem);
   } catch (error) {
@@ -113,13 +124,14 @@ type AskOption =
 /** Throws UsageError. */
 export const askOptions = (given: OptionTexts<AskOption, 'fresh'>): AskOptions => {
   const usage = usages.find((name) => name === (given.text('usage') ?? 'analytics'));
-  if (!usage) throw new UsageError(`--usage takes ${usages.join(', ')}.`);
+  if (!usage) throw new UsageError(msg`${mention('usage')} takes ${usages.join(', ')}.`);
   const budget = percentOption(given, 'budget', 100);
   const epsilon = option(given, 'epsilon', 'a number above 0, such as 0.5', (text, problem) => {
     parsePositive(text, problem); // Only validates, because an epsilon is kept as an exact decimal.
     return formatEpsilon(parseEpsilon(text));
   });
-  if (budget !== undefined && epsilon !== undefined) throw new UsageError('Give --budget or --epsilon, not both.');
+  if (budget !== undefined && epsilon !== undefined)
+    throw new UsageError(msg`Give ${mention('budget')} or ${mention('epsilon')}, not both.`);
   // These two calls only validate. The options keep the texts.
   todayOption(given);
   vaultsOption(given.text('vaults'));

@@ -7,12 +7,16 @@ import { formatSym, textsOf, type Note } from '@scs/protocol/core';
 import type { AskOptions } from '@scs/client';
 import { ScsError, type Settings as ClientSettings } from '@scs/client/core';
 import {
+  answerIn,
+  askOptions,
   boundLines,
   explainLines,
   explanationOf,
+  messageIn,
   taskNotes,
-  askOptions,
+  textsIn,
   type PostProcessor,
+  type PrintableAnswer,
   type QuoteOptions,
   type ReportAnswer,
   type Session,
@@ -20,7 +24,7 @@ import {
 } from '@scs/client/sql';
 import type { Row } from '@scs/client/postgres';
 import { BoundedMap } from '@scs/runtime';
-import { errorNotes, inSettings, priceNote, rowsOf, stateErrorOf, type Display } from './answers.ts';
+import { errorNotes, priceNote, rowsOf, stateErrorOf, type Display } from './answers.ts';
 import { withRulesInComments } from './rule-comments.ts';
 import type { EnginePool } from './engine-pool.ts';
 import { JSON_TYPE, type Period, type Question, type Settings, type Shape } from './engine/calls.ts';
@@ -117,7 +121,7 @@ export class Answerer {
     try {
       return askOptions({ text, texts, flag: (name) => text(name) === 'on', now: this.#terminal.now });
     } catch (error) {
-      throw error instanceof ScsError ? sqlError('invalidParameterValue', inSettings(error.message)) : error;
+      throw error instanceof ScsError ? sqlError('invalidParameterValue', messageIn('serve', error.wording)) : error;
     }
   }
 
@@ -140,12 +144,12 @@ export class Answerer {
   async explain(asking: Asking, { types }: Shape): Promise<Row[]> {
     const { report, notices } = asking.question;
     const quote = await this.#withSession(asking, (options) => this.#session.quote(report, options));
-    const explanation = explanationOf(quote);
+    const explanation = explanationOf(quote, 'serve');
     const warnings = [...notices.map(({ message }) => message), ...explanation.warnings];
     if (types[0] === JSON_TYPE) return [[JSON.stringify({ ...explanation, warnings }, null, 2)]];
-    const lines = explainLines(quote.preparation, quote.quoteContext);
+    const lines = explainLines(quote.preparation, quote.quoteContext, 'serve');
     const unsaid = warnings.filter((one) => !lines.some((line) => line.includes(one)));
-    return [...unsaid, ...lines].map((line) => [inSettings(line)]);
+    return [...unsaid, ...lines].map((line) => [line]);
   }
 
   #postProcessor(signal: AbortSignal): PostProcessor {
@@ -171,33 +175,28 @@ export class Answerer {
           for (const one of question.notices) notify(one);
           if (quote.isStored) return;
           isPaid = true;
-          quoteWarnings = textsOf(quote.warnings).map(inSettings).map(warning);
+          quoteWarnings = textsIn('serve', quote.warnings).map(warning);
           for (const one of [notice(priceNote(quote)), ...quoteWarnings]) notify(one);
           this.#terminal.err(`${priceNote(quote)} ${shortText(question)}`);
         },
       }),
     );
-    const notices = this.#noticesOf(answer, display);
+    const notices = this.#noticesOf(answerIn('serve', answer), display);
     for (const one of notices) notify(one);
     this.#logNotices(question, answer, [...question.notices, ...quoteWarnings, ...notices], isPaid);
     if (isPaid) this.#logSpending();
     return rowsOf(answer.statements[0]!.result, display);
   }
 
-  #noticesOf(answer: ReportAnswer, display: Display): Notice[] {
+  #noticesOf(answer: PrintableAnswer, display: Display): Notice[] {
     const table = answer.tables[0]!;
     const explanations = [
       ...boundLines(table.result),
       ...errorNotes(table.result, display),
       ...textsOf(taskNotes(answer, this.#terminal.now())),
     ];
-    const asNotice = ({ severity, text }: Note): Notice =>
-      severity === 'critical' ? warning(inSettings(text)) : notice(inSettings(text));
-    return [
-      ...textsOf(answer.warnings).map(inSettings).map(warning),
-      ...table.notes.map(asNotice),
-      ...explanations.map(inSettings).map(notice),
-    ];
+    const asNotice = ({ severity, text }: Note): Notice => (severity === 'critical' ? warning(text) : notice(text));
+    return [...textsOf(answer.warnings).map(warning), ...table.notes.map(asNotice), ...explanations.map(notice)];
   }
 
   /**

@@ -5,8 +5,9 @@ import {
   figuresOf,
   formatRoughly,
   isMarked,
-  mayBeBiased,
   isNumberColumn,
+  mayBeBiased,
+  messageIn,
   percentOfEpoch,
   type Quote,
   type ResultColumn,
@@ -15,18 +16,10 @@ import {
 } from '@scs/client/sql';
 import type { Row } from '@scs/client/postgres';
 import type { Question } from './engine/calls.ts';
-import { QUESTION_OPTIONS } from './settings.ts';
 import { sqlError, type SQLSTATE, type SqlStateError } from './wire/errors.ts';
 
-const FLAGS = new RegExp(`--(${[...QUESTION_OPTIONS, 'fresh'].join('|')})\\b`, 'g');
 /** The OIDs of bigint, smallint and integer. */
 const WHOLE_TYPES = new Set([20, 21, 23]);
-
-/**
- * Rewrites --budget as scs.budget, and so on. The plugin's advice names flags, and a client has
- * settings in their place.
- */
-export const inSettings = (text: string): string => text.replaceAll(FLAGS, 'scs.$1');
 
 /**
  * The SQLSTATE for each error code. Class 08 would make a pool drop a connection that is sound, so
@@ -42,10 +35,10 @@ const STATES: readonly (readonly [codes: RegExp, state: keyof typeof SQLSTATE])[
 ];
 const CAP_HINT = 'The caps are --cap and --cap-budget of kubectl symphony serve, and count from its start.';
 
-export const stateErrorOf = ({ code, message }: ScsError): SqlStateError =>
+export const stateErrorOf = ({ code, wording }: ScsError): SqlStateError =>
   sqlError(
     STATES.find(([codes]) => codes.test(code))?.[1] ?? 'objectNotInPrerequisiteState',
-    `${inSettings(message)} (${code})`,
+    `${messageIn('serve', wording)} (${code})`,
     code === 'CapReached' ? CAP_HINT : undefined,
   );
 

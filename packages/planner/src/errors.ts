@@ -1,4 +1,4 @@
-import type { ErrorCode } from '@scs/protocol/core';
+import { spellOut, type ErrorCode, type Message } from '@scs/protocol/core';
 
 /**
  * An error that the user can fix. It is printed as one sentence, with exit code 1. Any other error
@@ -6,13 +6,26 @@ import type { ErrorCode } from '@scs/protocol/core';
  */
 export class ScsError extends Error {
   readonly code: ErrorCode;
-  constructor(code: ErrorCode, message: string) {
-    super(message);
+  /** Names settings as values, where `message` has the plugin's flags. */
+  wording: Message;
+  constructor(code: ErrorCode, message: Message) {
+    super(spellOut(message));
     this.code = code;
+    this.wording = message;
+  }
+
+  /** Gives the error another message, and keeps its class and fields. */
+  reword(message: Message): this {
+    const text = spellOut(message);
+    // Node prints an uncaught error by its stack, which begins with the message.
+    if (this.stack) this.stack = this.stack.replace(this.message, () => text);
+    this.message = text;
+    this.wording = message;
+    return this;
   }
 }
 export class UsageError extends ScsError {
-  constructor(message: string) {
+  constructor(message: Message) {
     super('Usage', message);
   }
 }

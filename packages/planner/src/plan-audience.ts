@@ -1,5 +1,6 @@
 /** Plans an audience: the people of a SELECT, or the first of them by its ORDER BY (ADR 0124). */
 import type { Node, SelectStmt } from 'libpg-query';
+import { ifSettable, mention, msg } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { MAX_AUDIENCE_SCORE, type Audience } from '@scs/protocol/resources';
 import { encodeSqlPlan, type Expression } from '@scs/protocol/sql';
@@ -18,7 +19,7 @@ export interface PlannedAudience extends Pick<PlannedRows, 'source' | 'today' | 
 const ASCENDING = '_ascending';
 const DESCENDING = '_descending';
 
-const BEST_OPTION = '--best 10%, or best: "0.1" in spec.audience';
+const BEST_OPTION = msg`${ifSettable(msg`${mention('best', '10%')}, or `)}best: "0.1" in spec.audience`;
 const NEEDS_ONE_KEY = 'The best part is chosen by one number or date, with NULL last, as in ORDER BY sum(spend) DESC.';
 
 const hasDistinctOn = ({ distinctClause = [] }: SelectStmt): boolean =>
@@ -46,14 +47,14 @@ const withOrderSelected = (select: SelectStmt): SelectStmt => {
 const rewritten = (select: SelectStmt, takesBest: boolean): SelectStmt => {
   const limit = select.limitCount ?? select.limitOffset;
   if (limit) {
-    const message = `With LIMIT, one person would push another out. Leave it out, and ask for a share by ORDER BY with ${BEST_OPTION}.`;
+    const message = msg`With LIMIT, one person would push another out. Leave it out, and ask for a share by ORDER BY with ${BEST_OPTION}.`;
     throw new Refusal('SqlMixesPeople', message, limit);
   }
   if (takesBest) return withOrderSelected(select);
   if (!select.sortClause || hasDistinctOn(select)) return select;
   throw new Refusal(
     'SqlInvalid',
-    `All of these people would be selected. Leave out ORDER BY, or add ${BEST_OPTION}.`,
+    msg`All of these people would be selected. Leave out ORDER BY, or add ${BEST_OPTION}.`,
     select.sortClause,
   );
 };

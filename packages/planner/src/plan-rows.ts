@@ -4,7 +4,7 @@
  */
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
-import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
+import { distinctNotes, noteOf, type Message, type Note } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
 import {
   MAX_ROW_COLUMNS,
@@ -43,7 +43,7 @@ export interface RowColumn extends Value {
   /** Equal for two columns that are computed alike. */
   readonly definition: string;
   /** Makes an error that points at the column. */
-  readonly refusal: (code: RefusalCode, message: string) => SqlError;
+  readonly refusal: (code: RefusalCode, message: Message) => SqlError;
 }
 
 export interface PlannedRows extends Pick<SignedText, 'source' | 'today'> {

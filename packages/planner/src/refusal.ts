@@ -1,4 +1,5 @@
 /** Why a statement can't be asked, and where in the text the cause lies. */
+import { msg, spellOut, type Message } from '@scs/protocol/core';
 import { ScsError } from './errors.ts';
 import type { FittedModel, LookalikeDesign } from './formats/model-file.ts';
 import { locationOf } from './postgres/syntax-tree.ts';
@@ -23,12 +24,14 @@ type RefusalDetail =
 /** The planner throws it. `located` turns it into the error that a user reads. */
 export class Refusal extends Error {
   readonly code: RefusalCode;
+  readonly wording: Message;
   /** A byte offset in the text. */
   readonly location: number | undefined;
   readonly detail: RefusalDetail | undefined;
   /** `at` is a part of the syntax tree, or a byte offset. */
-  constructor(code: RefusalCode, message: string, at: object | number | undefined, detail?: RefusalDetail) {
-    super(message);
+  constructor(code: RefusalCode, message: Message, at: object | number | undefined, detail?: RefusalDetail) {
+    super(spellOut(message));
+    this.wording = message;
     this.code = code;
     this.location = typeof at === 'number' ? at : locationOf(at);
     this.detail = detail;
@@ -56,11 +59,13 @@ export interface SqlSource {
 export class SqlError extends ScsError {
   /** The message without the excerpt of the text. */
   readonly reason: string;
+  readonly reasonWording: Message;
   /** Counts UTF-16 units of the text from zero. */
   readonly position: number;
-  constructor(code: RefusalCode, reason: string, source: SqlSource, position: number) {
-    super(code, `${excerpt(source, position)}\n${reason}`);
-    this.reason = reason;
+  constructor(code: RefusalCode, reason: Message, source: SqlSource, position: number) {
+    super(code, msg`${excerpt(source, position)}\n${reason}`);
+    this.reason = spellOut(reason);
+    this.reasonWording = reason;
     this.position = position;
   }
 }
@@ -78,5 +83,5 @@ const excerpt = ({ text, name }: SqlSource, position: number): string => {
 };
 
 /** `offset` is the byte of the text to point at. */
-export const located = ({ code, message }: Refusal, source: SqlSource, offset: number): SqlError =>
-  new SqlError(code, message, source, Buffer.from(source.text).toString('utf8', 0, offset).length);
+export const located = ({ code, wording }: Refusal, source: SqlSource, offset: number): SqlError =>
+  new SqlError(code, wording, source, Buffer.from(source.text).toString('utf8', 0, offset).length);

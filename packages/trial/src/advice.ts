@@ -1,5 +1,5 @@
 /** The notes that only a trial adds to an answer. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import { isMarked, type StatementResult } from '@scs/client/sql';
 
 const ALL_SUPPRESSED = noteOf(
@@ -8,7 +8,7 @@ const ALL_SUPPRESSED = noteOf(
 );
 const MORE_BUDGET = noteOf(
   'more-budget',
-  'Noise hides some of these numbers, or makes them NULL. A trial spends nothing, so try --budget 50%, which has less than half the noise.',
+  msg`Noise hides some of these numbers, or makes them NULL. A trial spends nothing, so try ${mention('budget', '50%')}, which has less than half the noise.`,
 );
 
 const isDrowned = ({ columns, rows }: StatementResult): boolean =>

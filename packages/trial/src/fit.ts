@@ -4,7 +4,7 @@
  * it.
  */
 import { randomUUID } from 'node:crypto';
-import { noteOf, type Note } from '@scs/protocol/core';
+import { mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { withRecordCap, type PlanTraining } from '@scs/protocol/plan';
 import { roundPlans } from '@scs/protocol/rules';
@@ -69,7 +69,7 @@ const lenient = <Quote extends FitQuote>(quote: Quote, { privacy }: Policy): Quo
   return {
     ...quote,
     obstacle: undefined,
-    warnings: [...warnings, ...lent, noteOf('too-few-people', `A group would refuse this fit. ${obstacle.message}`)],
+    warnings: [...warnings, ...lent, noteOf('too-few-people', msg`A group would refuse this fit. ${obstacle.wording}`)],
   };
 };
 
@@ -167,7 +167,8 @@ const trialFit = async (
   { seed = randomUUID(), runs, signal, onRun }: TrialFitOptions = {},
 ): Promise<FitAnswer> => {
   if ('joined' in quote) {
-    if (runs) throw new UsageError('A fit across Vaults has no intervals for --runs to test. Leave it out.');
+    if (runs)
+      throw new UsageError(msg`A fit across Vaults has no intervals for ${mention('runs')} to test. Leave it out.`);
     const seeded = { ...quote.options, seed };
     return askLookalike(new Trial(records, quote.quoteContext.policy), quote.joined, seeded);
   }

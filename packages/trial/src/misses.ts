@@ -2,7 +2,7 @@
  * Explains why a trial's interval missed the truth. Clipping limits each person's contribution to a
  * sum, their norm, to a bound. A note says how much that removed, and suggests a larger bound.
  */
-import { noteOf, withAdvice, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, MORE_BUDGET, msg, noteOf, withAdvice, type Message, type Note } from '@scs/protocol/core';
 import { assemble, overOf, type PrivateAggregate, type Report } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { ignoring } from '@scs/client/core';
@@ -88,7 +88,11 @@ const findSufficientBound = async (
 };
 
 /** The options that raise those bounds of a column which are too low. */
-const boundOptions = async (asked: Asked, index: number, { bounds = [] }: ResultColumn): Promise<string> => {
+const boundOptions = async (
+  asked: Asked,
+  index: number,
+  { bounds = [] }: ResultColumn,
+): Promise<Message | undefined> => {
   const { statements } = await asked.group.withKeysOf(asked.report, asked.answer);
   const wanted = new Map<string, number>();
   for (const aggregate of statements[index]!.aggregates)
@@ -99,7 +103,7 @@ const boundOptions = async (asked: Asked, index: number, { bounds = [] }: Result
       const bound = await findSufficientBound(asked, aggregate, i);
       if (bound > used.bound) wanted.set(label, Math.max(Math.ceil(bound), wanted.get(label) ?? 0));
     }
-  return [...wanted].map(([label, bound]) => `--bound "${label}=${bound}"`).join(' ');
+  return wanted.size > 0 ? mention('bound', Object.fromEntries(wanted)) : undefined;
 };
 
 /** A number whose interval missed. Clipping alone moves it from `truth` to `clipped`. */
@@ -134,15 +138,16 @@ const missNote = (
   { row, truth, clipped, share }: Miss,
   column: ResultColumn,
   columns: readonly ResultColumn[],
-  options: string,
+  options: Message | undefined,
 ): Note => {
   const keys = row.filter((_, at) => !columns[at]!.noised).map(({ text }) => text ?? 'NULL');
   const number = keys.length > 0 ? `${column.name} of ${keys.join(' / ')}` : column.name;
   const fault = `An interval missed. Clipping moved ${number} by ${Math.round(100 * share)} %, from ${formatRoughly(truth)} to ${formatRoughly(clipped)}.`;
   if (!options) return noteOf('interval-missed', fault, { columns: [column.name] });
-  const remedy = `${options} would keep ${100 * (1 - NOTABLE_LOSS)} % of what people add, with more noise.`;
-  const note = noteOf('interval-missed', `${fault} ${remedy}`, { columns: [column.name] });
-  return withAdvice(note, fault, { setting: 'bound', flags: options });
+  const remedy = msg` ${options} would keep ${100 * (1 - NOTABLE_LOSS)} % of what people add, with more noise.`;
+  const note = noteOf('interval-missed', msg`${fault}${ifSettable(remedy)}`, { columns: [column.name] });
+  // Under less noise, the search chooses a higher bound by itself.
+  return withAdvice(note, fault, ifSettable(msg`To clip less, give ${options}.`, MORE_BUDGET));
 };
 
 /** One note for each column in which clipping explains a miss. `compared` has the truths. */

@@ -7,7 +7,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
+import { ifSettable, mention, msg, noteOf, type Note, type NoteCode } from '@scs/protocol/core';
 import { ignoring } from '@scs/client/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Policy } from '@scs/protocol/governance';
@@ -83,7 +83,7 @@ const tooFewPeople = (vaults: readonly TrialVault[], { quoteContext }: Quote): S
   if (people >= threshold) return undefined;
   return new ScsError(
     'TooFewPeople',
-    `The files have ${people} ${people === 1 ? 'person' : 'people'}, and a group shows no number about fewer than ${threshold}. Check --subject, or give files with more people. To develop a statement without them, leave out --data and give --catalogue.`,
+    msg`The files have ${people} ${people === 1 ? 'person' : 'people'}, and a group shows no number about fewer than ${threshold}. Check ${mention('subject')}, or give files with more people.${ifSettable(msg` To develop a statement without them, leave out ${mention('data')} and give ${mention('catalogue')}.`)}`,
   );
 };
 

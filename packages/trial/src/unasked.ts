@@ -1,5 +1,5 @@
 /** Names what a question did not reach: the sites that lack a table, and what was not loaded. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { joinMessages, noteOf, type Note } from '@scs/protocol/core';
 import { matchingVaults } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
@@ -45,7 +45,7 @@ export const withUnknownNames = <T>({ beyondCatalogue = [] }: TrialRecords, plan
     return plan();
   } catch (cause) {
     if (cause instanceof ScsError && cause.code === 'SqlUnknownName')
-      cause.message = [cause.message, ...beyondCatalogue].join('\n');
+      cause.reword(joinMessages([cause.wording, ...beyondCatalogue], '\n'));
     throw cause;
   }
 };

@@ -42,6 +42,21 @@ export {
   type MerklePart,
 } from './merkle-parts.ts';
 export { MerkleMap, verifyEntryPath, type EvictedValueLoader } from './merkle.ts';
+export {
+  asFlag,
+  ifSettable,
+  joinMessages,
+  mention,
+  type Mention,
+  type Message,
+  msg,
+  perTool,
+  type Setting,
+  SETTINGS,
+  type Spelling,
+  spellOut,
+  type Tool,
+} from './message.ts';
 export { moveAbort } from './move-abort.ts';
 export { nearestName } from './nearest-name.ts';
 export { isNoteCode, type NoteCode } from './note-codes.ts';
@@ -50,13 +65,16 @@ export {
   advisingNote,
   distinctNotes,
   MORE_BUDGET,
+  moreBudget,
   type Note,
   noteOf,
   type NoteSeverity,
   type NoteSubject,
   prefixedNote,
+  reworded,
   textsOf,
   withAdvice,
+  wordingOf,
 } from './notes.ts';
 export {
   FIRST_PROTOCOL,

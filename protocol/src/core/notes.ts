@@ -2,6 +2,7 @@
  * Notes and warnings. Programs decide by a note's code, severity and subject, and only show its
  * text.
  */
+import { ifSettable, mention, msg, perTool, spellOut, type Message } from './message.ts';
 import { NOTE_SEVERITIES, type NoteCode } from './note-codes.ts';
 
 /**
@@ -23,20 +24,21 @@ export interface NoteSubject {
   readonly sites?: readonly string[];
 }
 
-/** Tools differ in how they take settings, so each printer words these remedies itself. */
-export type SettingRemedy =
-  /** `share` is a percentage, such as '26%'. Without it, any larger budget helps. */
-  | { readonly setting: 'budget'; readonly share?: string }
-  /** `flags` are those of a command, such as `--bound "sum(spend)=900"`. */
-  | { readonly setting: 'bound'; readonly flags: string };
-
 /** A warning at a glance: what is wrong, and the one thing to do about it. */
 export interface Advice {
   readonly fault: string;
-  readonly remedy: string | SettingRemedy;
+  readonly remedy: Message;
 }
 
-export const MORE_BUDGET: SettingRemedy = { setting: 'budget' };
+/** `share` is a percentage, such as '26%'. Without it, any larger budget helps. */
+export const moreBudget = (share?: string): Message => {
+  const larger = msg`Give a larger ${mention('budget')}.`;
+  return perTool(
+    { result: 'Ask again with a larger budget.', study: 'Give this step a larger budget.' },
+    share ? ifSettable(msg`For less noise, try ${mention('budget', share)}.`, larger) : larger,
+  );
+};
+export const MORE_BUDGET: Message = moreBudget();
 
 export interface Note {
   readonly code: NoteCode;
@@ -46,18 +48,28 @@ export interface Note {
   readonly text: string;
   /** Replaces the text in a brief answer. */
   readonly advice?: Advice;
-  /** Replaces the text in a study, where renaming its flags would not do. */
-  readonly inStudy?: string;
+  /** Present if the text names a setting. The text then has the plugin's flag for it. */
+  readonly wording?: Message;
 }
 
-export const noteOf = (code: NoteCode, text: string, about: NoteSubject = {}): Note => ({
+const textFields = (wording: Message): Pick<Note, 'text' | 'wording'> =>
+  typeof wording === 'string' ? { text: wording } : { text: spellOut(wording), wording };
+
+export const wordingOf = ({ wording, text }: Note): Message => wording ?? text;
+
+export const reworded = (note: Note, text: Message): Note => {
+  const { wording: _, ...rest } = note;
+  return { ...rest, ...textFields(text) };
+};
+
+export const noteOf = (code: NoteCode, text: Message, about: NoteSubject = {}): Note => ({
   code,
   severity: NOTE_SEVERITIES[code],
   about,
-  text,
+  ...textFields(text),
 });
 
-export const withAdvice = (note: Note, fault: string, remedy: Advice['remedy']): Note => ({
+export const withAdvice = (note: Note, fault: string, remedy: Message): Note => ({
   ...note,
   advice: { fault, remedy },
 });
@@ -65,9 +77,9 @@ export const withAdvice = (note: Note, fault: string, remedy: Advice['remedy']):
 /** Its text is the fault with all `remedies`. A brief answer gives only `remedy`. */
 export const advisingNote = (
   code: NoteCode,
-  { fault, remedies, remedy }: Advice & { readonly remedies: string },
+  { fault, remedies, remedy }: Advice & { readonly remedies: Message },
   about: NoteSubject = {},
-): Note => withAdvice(noteOf(code, `${fault} ${remedies}`, about), fault, remedy);
+): Note => withAdvice(noteOf(code, msg`${fault} ${remedies}`, about), fault, remedy);
 
 /** The sentences that a printer shows, and that released formats hold. */
 export const textsOf = (notes: readonly Note[]): string[] => notes.map(({ text }) => text);
@@ -76,9 +88,8 @@ export const textsOf = (notes: readonly Note[]): string[] => notes.map(({ text }
 export const prefixedNote = (prefix: string, note: Note, about: NoteSubject = {}): Note => ({
   ...note,
   about: { ...note.about, ...about },
-  text: `${prefix}${note.text}`,
+  ...textFields(msg`${prefix}${wordingOf(note)}`),
   ...(note.advice && { advice: { ...note.advice, fault: `${prefix}${note.advice.fault}` } }),
-  ...(note.inStudy !== undefined && { inStudy: `${prefix}${note.inStudy}` }),
 });
 
 /** Drops each note whose text is that of an earlier note, or of a note in `said`. */

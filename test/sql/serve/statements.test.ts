@@ -167,7 +167,7 @@ describe('questions', () => {
 
   test('a sum over nobody needs an explicit budget, and its guessed bound comes with a warning', async () => {
     const sql = 'SELECT sum(spend) FROM purchase WHERE spend > 1000000';
-    expect((await client.refusal(sql)).message).toContain('With scs.budget 10% it is asked anyway');
+    expect((await client.refusal(sql)).message).toContain("With scs.budget = '10%' it is asked anyway");
     await client.query(`SET scs.budget = '10%'; ${sql}; RESET scs.budget`);
     expect(said()).toContain('It was guessed');
   });

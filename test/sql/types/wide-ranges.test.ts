@@ -1,6 +1,6 @@
 /** Means and deviations find their bound within a wide declared range. */
 import { afterAll, describe, expect, test } from 'vitest';
-import { textsOf } from '@scs/protocol/core';
+import { spellOut, textsOf } from '@scs/protocol/core';
 import { reviewRequest } from '@scs/client/internal/permissions/whole-plan.ts';
 import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { total } from '@scs/statistics/internal/numbers/total.ts';
@@ -179,6 +179,8 @@ test('an answer that misses its target names a budget that meets it, and so does
     .numbers;
   expect((high - low) / 2 / value).toBeCloseTo(0.05, 2);
   await asks(MEAN);
-  expect(expectedMiss(await prepared(MEAN, { rho: 0.00005, target, fresh: true }))).toMatch(/will be about \d+%/);
+  expect(spellOut(expectedMiss(await prepared(MEAN, { rho: 0.00005, target, fresh: true }))!)).toMatch(
+    /will be about \d+%/,
+  );
   expect(expectedMiss(await prepared(MEAN, { target, fresh: true }))).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 /** `audience`: has each Vault keep the people of a SELECT, and prints their noised number. */
 import { randomBytes } from 'node:crypto';
-import { formatEpsilon, formatSym } from '@scs/protocol/core';
+import { formatEpsilon, formatSym, type Message } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { API_VERSION, TaskSpec, type Audience } from '@scs/protocol/resources';
 import { vaultLimit } from '@scs/protocol/rules';
@@ -88,7 +88,7 @@ const askOptionsOf = (invocation: AudienceInvocation): AskOptions =>
 const PERCENTAGE = /^(\d{1,2}(?:\.\d{1,4})?)%$/;
 
 /** Turns "12.5%" into "0.125". Throws a UsageError with `problem`. */
-const parseShare = (text: string, problem: string): string => {
+const parseShare = (text: string, problem: Message): string => {
   const percent = Number(PERCENTAGE.exec(text)?.[1] ?? 0);
   if (percent === 0) throw new UsageError(problem);
   return (percent / 100).toFixed(6).replace(/0+$/, '');
@@ -126,7 +126,7 @@ const plannedSpec = async (invocation: AudienceInvocation, { catalogue, policy }
   const planned = planAudience(source, audience, catalogue, await loadPostgres(), todayOption(invocation));
   if (planned.today) invocation.err(`current_date is ${planned.today}.`);
   for (const warning of planned.warnings) invocation.err(`Warning: ${warning.text}`);
-  const vaults = agreedChoice(planned, vaultsOption(chosen), '--vaults');
+  const vaults = agreedChoice(planned, vaultsOption(chosen));
   const keys = keysIfGiven(invocation);
   return TaskSpec.parse({
     ...PLACEHOLDER_SUBMITTER,

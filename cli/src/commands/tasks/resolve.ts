@@ -14,7 +14,7 @@ import {
 } from '@scs/client/tasks';
 import { connect, findGenesis, isOffline, type FoundGenesis } from '@scs/client/cluster';
 import { readPublicFile } from '@scs/client/core';
-import { explainJson, manifestLines } from '@scs/client/sql';
+import { explainJson, manifestLines, rethrowIn } from '@scs/client/sql';
 import {
   fetchAvailability,
   budgetOf,
@@ -109,7 +109,9 @@ catalogue and policy are those of that file.`,
     const manifest = await completeManifest(invocation, manifestText, genesis);
     // 'stand-in' plans with placeholders for missing contribution bounds, because finding the real
     // bounds takes a paid Task.
-    const { spec, sql } = await planManifest(invocation, manifest, genesis, 'stand-in', options);
+    const { spec, sql } = await planManifest(invocation, manifest, genesis, 'stand-in', options).catch(
+      rethrowIn('submit'),
+    );
     const planned = await resolveSpec(invocation, spec, genesis, options);
 
     const asksCluster = !invocation.text('vaults') && !isOffline(invocation);

@@ -16,6 +16,7 @@ import {
   type MissingBounds,
   type PlanOptions,
 } from '@scs/client/submit';
+import { rethrowIn, textsIn } from '@scs/client/sql';
 import { defineCommand, lacking, type InvocationOf, type Options } from '../../shell/command.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
@@ -76,7 +77,7 @@ the number of Vaults that take the task. For spec.sql it fills in spec.sqlPlan. 
       () => connect(invocation),
       missingBounds,
     );
-    const { task } = await signManifest(invocation, manifest, genesis, options);
+    const { task } = await signManifest(invocation, manifest, genesis, options).catch(rethrowIn('submit'));
     if (!fitsKubectlApply(task))
       invocation.err('Warning: this Task is too large for kubectl apply. Use kubectl create, or apply --server-side.');
     invocation.out(printYaml(task));
@@ -100,7 +101,7 @@ For spec.sql it first runs a small Task where bounds are missing, out of the man
     const { manifest, genesis, options } = await readInput(invocation, () => kube, dryRun ? 'stand-in' : 'find');
     const { created, replaced, warnings, isRepeated } = await submitOnce(invocation, manifest, genesis, options, {
       dryRun,
-    });
+    }).catch(rethrowIn('submit'));
     const { metadata, spec } = created;
     const done = dryRun ? 'would be submitted' : 'submitted';
     invocation.out(
@@ -110,7 +111,7 @@ For spec.sql it first runs a small Task where bounds are missing, out of the man
     );
     if (replaced)
       invocation.out(`It replaces a task of that name that failed (${replaced.status?.reason}) and cost nothing.`);
-    for (const warning of warnings) invocation.out(warning.text);
+    for (const warning of textsIn('submit', warnings)) invocation.out(warning);
     if (invocation.flag('wait') && !dryRun)
       await followTaskToEnd(invocation, () => kube.task(metadata.name, metadata.namespace));
   },

@@ -1,6 +1,6 @@
 /** Planning, quoting and printing a model that is fitted to a statement. */
 export type { FitNumbers } from '@scs/statistics/fit';
-export { briefFitWarnings, fitWarnings, notesOn, plainFit, type FitAnswer } from '../fit/answer.ts';
+export { briefFitWarnings, fitIn, fitWarnings, notesOn, plainFit, type FitAnswer } from '../fit/answer.ts';
 export { clippedFit } from '../fit/clip.ts';
 export { subjectsNeededFor } from '../fit/forecast.ts';
 export { fitOfRows, fitSpecOf, parseFormula, planFit, withNewestMethod } from '@scs/planner';

@@ -1,4 +1,5 @@
 /** Quotes and asks a planned report, and prints its answer. */
+export { connectAs } from '../client.ts';
 export { Session, type QuoteOptions } from '../session.ts';
 export {
   histogramEdges,
@@ -51,7 +52,7 @@ export { uncheckedWarning, withPlanForText } from '../sql/foreign-answer.ts';
 export { answerCsv, textField } from '../sql/output/csv.ts';
 export { explainJson, explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
 export { briefNotes, briefNotesOf, briefText } from '../sql/output/brief-notes.ts';
-export { messageIn, type Tool } from '../sql/output/tools.ts';
+export { answerIn, messageIn, notesIn, rethrowIn, textsIn, type Tool } from '../sql/output/tools.ts';
 export { clippingIn, clippingOfFit } from '../sql/output/closing-line.ts';
 export { answerJson } from '../sql/output/json.ts';
 export { guessedWarning, taskNotes } from '../sql/output/notes.ts';

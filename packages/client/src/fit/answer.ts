@@ -9,10 +9,10 @@ import { answerOf, plainNote } from '../sql/output/json.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import { briefNotes } from '../sql/output/brief-notes.ts';
 import { taskNotes } from '../sql/output/notes.ts';
-import type { Tool } from '../sql/output/tools.ts';
+import { notesIn, type Tool } from '../sql/output/tools.ts';
 
 export interface FitAnswer
-  extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 'trial' | 'fileNotes'>, Pick<PlainFit, 'runs'> {
+  extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 'trial' | 'fileNotes' | 'tool'>, Pick<PlainFit, 'runs'> {
   readonly sql: string;
   readonly fit: FitSpec;
   readonly statistics: ModelStatistics;
@@ -115,6 +115,21 @@ export const fitWarnings = ({ warnings, statistics: { problems, cautions = [] } 
   ...problems.map((problem, i) => (i === 0 ? prefixedNote('Do not trust this fit. ', problem) : problem)),
   ...cautions,
 ];
+
+const statisticsIn = (tool: Tool, statistics: ModelStatistics): ModelStatistics => ({
+  ...statistics,
+  problems: notesIn(tool, statistics.problems),
+  ...(statistics.cautions && { cautions: notesIn(tool, statistics.cautions) }),
+});
+
+export const fitIn = (tool: Tool, answer: FitAnswer): FitAnswer => ({
+  ...answer,
+  tool,
+  warnings: notesIn(tool, answer.warnings),
+  notes: notesIn(tool, answer.notes),
+  statistics: statisticsIn(tool, answer.statistics),
+  ...(answer.withoutNoise && { withoutNoise: statisticsIn(tool, answer.withoutNoise) }),
+});
 
 export const allNotesOfFit = (answer: FitAnswer, now: Date): Note[] =>
   [

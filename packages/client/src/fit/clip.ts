@@ -5,7 +5,16 @@
  * 2. A limit is chosen for each column from its histogram.
  * 3. The fit runs on a statement that clips to these limits, as if the user had written them.
  */
-import { formatEpsilon, formatSym, noteOf, parseSym, quoteIdentifier, type Note } from '@scs/protocol/core';
+import {
+  formatEpsilon,
+  formatSym,
+  mention,
+  msg,
+  noteOf,
+  parseSym,
+  quoteIdentifier,
+  type Note,
+} from '@scs/protocol/core';
 import {
   columnsUsed,
   decimalText,
@@ -157,7 +166,7 @@ const limitOf = (
       ? chooseUpperLimit(histogram, declared, { cells: 1, noise, power: 2 })
       : end;
   if (limit < Infinity) return limit < end ? limit : undefined;
-  const message = `Noise hides the size of ${column.name}, so only the search for its limit has run. Raise --budget, or give it a range.`;
+  const message = msg`Noise hides the size of ${column.name}, so only the search for its limit has run. Raise ${mention('budget')}, or give it a range.`;
   throw new ScsError('TooFewPeople', message);
 };
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { spellOut } from '@scs/protocol/core';
 import { RANGE_PARTS } from '@scs/protocol/plan';
 import { designOf, duration, listed, numeric } from '@scs/statistics/internal/fit/testing/studies.ts';
 import { total } from '@scs/statistics/numbers';
@@ -127,4 +128,6 @@ test.each<[RegExp, typeof design, Expectations]>([
   [/explain little; ill is 5%; died is 7%$/, cox, { ill: '5%', died: '7%' }],
   [/as in ward\[c\]=7%$/, design, { age: 1, cost: 1 }],
   [/^groups are of equal size/, curves, {}],
-])('a forecast says what it guessed: %s', (text, fit, expected) => expect(assumptionsOf(fit, expected)).toMatch(text));
+])('a forecast says what it guessed: %s', (text, fit, expected) =>
+  expect(spellOut(assumptionsOf(fit, expected))).toMatch(text),
+);

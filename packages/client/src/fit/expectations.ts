@@ -5,6 +5,7 @@
  * A column with `values` is categorical (listed), and a column with `step` is a survival time. The
  * last column is the label, which the model predicts.
  */
+import { ifSettable, mention, msg, type Message } from '@scs/protocol/core';
 import type { FitColumn } from '@scs/protocol/plan';
 import type { FitDesign } from '@scs/planner/formats';
 import { sum, termName } from '@scs/statistics/fit';
@@ -33,7 +34,8 @@ const checkNames = ({ columns, training }: FitDesign, expected: Expectations): v
   const known = ['people', ...columns.filter(({ step }) => isRegression && !step).flatMap(namesOf)];
   const unknown = Object.keys(expected).find((name) => !known.includes(name));
   const shown = known.filter((name) => !name.endsWith('[false]'));
-  if (unknown !== undefined) throw new UsageError(`--expect knows no ${unknown}. This fit has ${shown.join(', ')}.`);
+  if (unknown !== undefined)
+    throw new UsageError(msg`${mention('expect')} knows no ${unknown}. This fit has ${shown.join(', ')}.`);
 };
 
 /** Checks all names, and returns any number of people. Throws UsageError. */
@@ -42,7 +44,7 @@ export const expectedPeople = (design: FitDesign, expected: Expectations = {}): 
   if (expected['people'] === undefined || design.columns.some(({ name }) => name === 'people')) return undefined;
   const people = Number(expected['people']);
   if (Number.isInteger(people) && people > 0 && people <= MAX_PEOPLE) return people;
-  throw new UsageError('--expect people takes a whole number, as in people=5000.');
+  throw new UsageError(msg`${mention('expect')} people takes a whole number, as in people=5000.`);
 };
 
 const givenFor = (expected: Expectations, name: string): string | undefined =>
@@ -53,7 +55,7 @@ const shareOf = (expected: Expectations, name: string): number | undefined => {
   if (text === undefined) return undefined;
   const share = text.endsWith('%') ? Number(text.slice(0, -1)) / 100 : Number(text);
   if (share > 0 && share < 1) return share;
-  throw new UsageError(`--expect ${name} takes a share between 0 and 100%, as in ${name}=7%.`);
+  throw new UsageError(msg`${mention('expect')} ${name} takes a share between 0 and 100%, as in ${name}=7%.`);
 };
 
 /** Allows for figures that the analyst has rounded: shares may add up to 103 %. */
@@ -82,7 +84,9 @@ export const momentsOf = ({ name, low, high }: FitColumn, expected: Expectations
   // Values from 0 to 1 have a variance of at most mean * (1 - mean).
   const maxVariance = ROUNDED_WHOLE * mean * (1 - mean);
   if (more.length === 0 && deviation > 0 && deviation ** 2 <= maxVariance) return { mean, deviation };
-  throw new UsageError(`--expect ${name} takes MEAN+-DEVIATION, and both must fit its range from ${low} to ${high}.`);
+  throw new UsageError(
+    msg`${mention('expect')} ${name} takes MEAN+-DEVIATION, and both must fit its range from ${low!} to ${high!}.`,
+  );
 };
 
 const isExpected = (column: FitColumn, expected: Expectations): boolean =>
@@ -103,13 +107,13 @@ const defaultClauses = (guessed: readonly FitColumn[], label: FitColumn): string
   return clauses;
 };
 
-const expectHint = (example: FitColumn): string => {
+const expectHint = (example: FitColumn): Message => {
   const figure = example.values ? '7%' : 'MEAN+-DEVIATION';
-  return `Give your own figures with --expect, as in ${namesOf(example).at(-1)}=${figure}`;
+  return msg`. Give your own figures with ${mention('expect')}, as in ${namesOf(example).at(-1)!}=${figure}`;
 };
 
 /** Completes "This assumes that". */
-export const assumptionsOf = ({ columns, training }: FitDesign, expected: Expectations): string => {
+export const assumptionsOf = ({ columns, training }: FitDesign, expected: Expectations): Message => {
   if (training.kind === 'survival')
     return 'groups are of equal size, half of each has the event, and the other half is followed to the end';
   const label = columns.at(-1)!;
@@ -123,6 +127,6 @@ export const assumptionsOf = ({ columns, training }: FitDesign, expected: Expect
 
   const sentences = [clauses.join('; ')];
   if (!training.weighted) sentences.push('Skewed columns need far more people');
-  if (guessed.length > 0) sentences.push(expectHint(guessed.at(-1)!));
-  return sentences.join('. ');
+  const hint = guessed.length > 0 ? ifSettable(expectHint(guessed.at(-1)!)) : '';
+  return msg`${sentences.join('. ')}${hint}`;
 };

@@ -2,6 +2,7 @@
  * Foretells the width of a fit's intervals from public figures. It runs the real rounds over a few
  * made-up rows, each of which stands for many people.
  */
+import type { Message } from '@scs/protocol/core';
 import { noiseDraws, stepsOf } from '@scs/protocol/plan';
 import type { Estimate } from '@scs/statistics/estimates';
 import {
@@ -17,7 +18,7 @@ import type { FitExplanation } from '../api/explanation.ts';
 import { assumptionsOf, type Expectations } from './expectations.ts';
 import { madeUpPeople, type Stratum } from './made-up-people.ts';
 
-export type FitForecast = Pick<FitExplanation, 'peopleNeeded' | 'forecasts' | 'assumes'>;
+export type FitForecast = Pick<FitExplanation, 'peopleNeeded' | 'forecasts'> & { readonly assumes: Message };
 type ForecastIntervals = FitForecast['forecasts'][number]['intervals'];
 
 const halfWidth = (estimate: Estimate | undefined): number =>

@@ -13,7 +13,7 @@
  * permission of a Vault's owners to ask a statement.
  */
 import { randomBytes } from 'node:crypto';
-import { formatSym, INTRODUCED_IN, noteOf } from '@scs/protocol/core';
+import { formatSym, ifSettable, INTRODUCED_IN, mention, msg, noteOf, type Message } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
 import type { FitSpec } from '@scs/protocol/plan';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
@@ -104,16 +104,16 @@ class MethodQuoter {
 }
 
 /** Says why the legacy method is used although the group has the weighted one, if it is. */
-const reasonForLegacy = (newest: TrainingQuote, legacy: TrainingQuote): string | undefined => {
-  if (legacy.storedIn !== undefined) return 'it is stored. --fresh fits again';
+const reasonForLegacy = (newest: TrainingQuote, legacy: TrainingQuote): Message | undefined => {
+  if (legacy.storedIn !== undefined) return msg`it is stored${ifSettable(msg`. ${mention('fresh')} fits again`)}`;
   if (newest.quoteContext.lacksApproval && !legacy.quoteContext.lacksApproval)
-    return 'the owners have approved only that. With --formula, you ask them for the weighted one';
+    return msg`the owners have approved only that${ifSettable(msg`. With ${mention('formula')}, you ask them for the weighted one`)}`;
   const { maxFee } = newest.quoteContext.terms;
   const isCheapEnough = maxFee !== undefined && legacy.cost.price <= maxFee && maxFee < newest.cost.price;
   return isCheapEnough ? `the weighted one costs ${formatSym(newest.cost.price)} SYM, above your limit` : undefined;
 };
 
-const withMethodWarning = (quote: TrainingQuote, text: string): TrainingQuote => {
+const withMethodWarning = (quote: TrainingQuote, text: Message): TrainingQuote => {
   const warning = noteOf('older-method', text);
   const planned = { ...quote.planned, warnings: [...quote.planned.warnings, warning] };
   return { ...quote, planned, warnings: [...quote.warnings, warning] };
@@ -138,7 +138,10 @@ export const quoteOfRevision = async (
   const unrevised = await quoteOf(withoutRevision(fit));
   const drawback = "This fit does not measure each term's bias";
   if (unrevised.storedIn !== undefined)
-    return withMethodWarning(unrevised, `${drawback}, because it is stored. --fresh fits again.`);
+    return withMethodWarning(
+      unrevised,
+      msg`${drawback}, because it is stored.${ifSettable(msg` ${mention('fresh')} fits again.`)}`,
+    );
   if (missingApprovals(unrevised) >= missingApprovals(revised)) return revised;
   return withMethodWarning(
     unrevised,
@@ -164,7 +167,10 @@ const chooseMethod = async ({ options, group }: FitRequest, quoter: MethodQuoter
   const legacyQuote = await quoter.quote(legacySpec);
   const reason = reasonForLegacy(newestQuote, legacyQuote);
   if (reason === undefined) return newestQuote;
-  return withMethodWarning(legacyQuote, `This fit has the older method, which needs narrow ranges, because ${reason}.`);
+  return withMethodWarning(
+    legacyQuote,
+    msg`This fit has the older method, which needs narrow ranges, because ${reason}.`,
+  );
 };
 
 /** Quotes a fit, and chooses its method. Pays nothing. Throws ScsError. */

@@ -5,9 +5,12 @@ import {
   explain,
   formatEpsilon,
   formatSym,
+  mention,
   MORE_BUDGET,
+  msg,
   parseEpsilon,
   rhoOfEpsilon,
+  wordingOf,
   type Note,
 } from '@scs/protocol/core';
 import type { Plan } from '@scs/protocol/plan';
@@ -126,7 +129,7 @@ const forecastSizes = ({ fewest, most }: PeopleRange): number[] => [
 export const tooFewWarning = (needed: number, most: number): Note =>
   advisingNote('too-few-people', {
     fault: `At this budget the fit needs about ${formatNumber(needed)} people, and there are at most ${formatNumber(most)}.`,
-    remedies: 'Expect much noise. Fewer columns help, and so does a larger --budget, up to the limit of one Task.',
+    remedies: msg`Expect much noise. Fewer columns help, and so does a larger ${mention('budget')}, up to the limit of one Task.`,
     remedy: MORE_BUDGET,
   });
 
@@ -143,7 +146,7 @@ const checkPeople = (
   if (!hasTooFew) return { warnings: [] };
   const warning = tooFewWarning(peopleNeeded, people.most);
   if (people.most < HOPELESS * peopleNeeded && !namesBudget(options))
-    return { obstacle: new ScsError('TooFewPeople', warning.text), warnings: [] };
+    return { obstacle: new ScsError('TooFewPeople', wordingOf(warning)), warnings: [] };
   return { warnings: [warning] };
 };
 
@@ -155,7 +158,8 @@ export const fitQuoteOf = async (
   catalogue: Catalogue,
   known = peopleOf(quoteContext),
 ): Promise<TrainingQuote> => {
-  if (options.clip) throw new UsageError('The limits of --clip cost budget, so explain the fit without it.');
+  if (options.clip)
+    throw new UsageError(msg`The limits of ${mention('clip')} cost budget, so explain the fit without it.`);
   const tooExpensive = costProblem(planned.plan);
   if (tooExpensive) throw new ScsError('SqlTooLarge', explain({ code: 'SpecInvalid', problem: tooExpensive }));
 

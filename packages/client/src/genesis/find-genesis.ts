@@ -3,6 +3,7 @@
  * in the ConfigMap scs-genesis of the system namespace.
  */
 import { readFile } from 'node:fs/promises';
+import { ifSettable, mention, msg } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import { decodeGenesisFile } from '@scs/protocol/log';
 import { genesisFileOf, type Settings } from '../settings.ts';
@@ -34,7 +35,10 @@ export const findGenesis = async (settings: Settings, kube: () => KubeAccess): P
   const source = `ConfigMap ${namespace}/scs-genesis`;
   const bytes = (await kube().configMap(namespace, 'scs-genesis'))?.['genesis.bin'];
   if (!bytes)
-    throw new ScsError('GenesisMissing', `There is no ${source}. Give --genesis FILE, or --system-namespace.`);
+    throw new ScsError(
+      'GenesisMissing',
+      msg`There is no ${source}.${ifSettable(msg` Give ${mention('genesis', 'FILE')}, or ${mention('system-namespace')}.`)}`,
+    );
   return { genesis: decode(bytes, source), source, pinned: false };
 };
 

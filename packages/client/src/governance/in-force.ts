@@ -11,7 +11,7 @@ import {
   semanticVersion,
   type Catalogue,
 } from '@scs/protocol/catalogue';
-import { decodeCanonical, encodeCanonical, fromHex, hex } from '@scs/protocol/core';
+import { decodeCanonical, encodeCanonical, fromHex, hex, ifSettable, mention, msg } from '@scs/protocol/core';
 import { GROUP, Proof, VERSION } from '@scs/protocol/resources';
 import type { Genesis } from '@scs/protocol/governance';
 import { requestClusterObject } from '../kube/client.ts';
@@ -157,7 +157,7 @@ export const withCatalogueHint = <T>({ isCurrent }: Pick<RulesInForce, 'isCurren
     if (isCurrent || !(cause instanceof ScsError) || !UNKNOWN_NAME.test(cause.code)) throw cause;
     throw new ScsError(
       cause.code,
-      `${cause.message} This is the catalogue of the genesis. For the one in force, name the cluster with --context.`,
+      msg`${cause.wording} This is the catalogue of the genesis.${ifSettable(msg` For the one in force, name the cluster with ${mention('context')}.`)}`,
     );
   }
 };

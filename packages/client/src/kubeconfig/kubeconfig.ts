@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { KubeConfig, type Cluster, type RequestContext, type User } from '@kubernetes/client-node';
+import { mention, msg } from '@scs/protocol/core';
 import { proxyFor } from '@scs/runtime';
 import { ScsError } from '../errors.ts';
 import { rememberedGroup, type GroupChoice } from '../remembered-group.ts';
@@ -62,7 +63,7 @@ export class Kubeconfig extends KubeConfig {
       this.#deferProblem(
         new ScsError(
           'KubeconfigMissing',
-          'There is no kubeconfig. Give --kubeconfig FILE, or set KUBECONFIG to a file that exists.',
+          msg`There is no kubeconfig. Give ${mention('kubeconfig', 'FILE')}, or set KUBECONFIG to a file that exists.`,
         ),
       );
     if (context && context !== this.currentContext) throw unknownContext(context);
@@ -155,7 +156,7 @@ const unknownContext = (name: string): ScsError =>
 const noContext = (): ScsError =>
   new ScsError(
     'ContextUnknown',
-    'The kubeconfig has no current context. Give --context NAME, or run kubectl config use-context.',
+    msg`The kubeconfig has no current context. Give ${mention('context', 'NAME')}, or run kubectl config use-context.`,
   );
 
 interface ClusterChoice extends GroupChoice {

@@ -1,4 +1,5 @@
 /** Decrypts a sealed result, which requires the submitter's result key (rule M5). */
+import { ifSettable, mention, msg } from '@scs/protocol/core';
 import { decodeTaskResult, envelopeAad, type TaskResult } from '@scs/protocol/task';
 import type { Task } from '@scs/protocol/resources';
 import { open, seal, SealError, unpackSealed } from '@scs/proto';
@@ -26,7 +27,7 @@ const unseal = async (sealed: Uint8Array, resultSeed: string, envelope: string):
     if (!(cause instanceof SealError)) throw cause;
     throw new ScsError(
       'ResultKeyWrong',
-      'The result does not open with this key. Give --keys FOLDER of the submitter whose result key is in the task.',
+      msg`The result does not open with this key.${ifSettable(msg` Give ${mention('keys', 'FOLDER')} of the submitter whose result key is in the task.`)}`,
     );
   }
 };

@@ -3,7 +3,7 @@
  * and are named TABLE.COLUMN, or TABLE.* for a whole table. This file warns of them, and tells
  * whether a stored answer is outdated because they have arrived since.
  */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, msg, noteOf, type Message, type Note } from '@scs/protocol/core';
 import { mergedUnsupplied, unsuppliedText, type Coverage } from '@scs/protocol/task';
 import type { AskedVault } from '../task/vault-availability.ts';
 import { aboutLacking } from './notes.ts';
@@ -31,12 +31,14 @@ export const isSuppliedSince = (coverage: ColumnGaps, vaults: readonly AskedVaul
  * once that a gap has closed, so each reuse says how to ask again.
  */
 export const storedWithGaps = (task: string, coverage: Coverage | undefined): Note[] => {
-  const texts: string[] = [];
+  const texts: Message[] = [];
   if (coverage?.missing.some(({ reason }) => TEMPORARY_REASONS.has(reason)))
-    texts.push(`task/${task} was answered without those Vaults. If they have come back since, --fresh asks again.`);
+    texts.push(
+      msg`task/${task} was answered without those Vaults.${ifSettable(msg` If they have come back since, ${mention('fresh')} asks again.`)}`,
+    );
   if (coverage?.unsupplied)
     texts.push(
-      `task/${task} was answered without those columns. If they have been imported since, --fresh asks again.`,
+      msg`task/${task} was answered without those columns.${ifSettable(msg` If they have been imported since, ${mention('fresh')} asks again.`)}`,
     );
   return texts.map((text) => noteOf('outdated-result', text));
 };

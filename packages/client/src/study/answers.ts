@@ -12,7 +12,7 @@ import { withKeysOf, type Report } from '@scs/planner';
 import { mainTerms } from '@scs/statistics/fit';
 import { inconclusiveNote } from '../cohort/read-comparison.ts';
 import { ScsError } from '../errors.ts';
-import { fitWarnings, type FitAnswer } from '../fit/answer.ts';
+import { fitIn, fitWarnings, type FitAnswer } from '../fit/answer.ts';
 import { fitOfProof } from '../fit/task-fit.ts';
 import { openProof, type OpenedProof } from '../result/open-proof.ts';
 import type { TaskProof } from '../result/proof.ts';
@@ -22,7 +22,7 @@ import type { ReportAnswer } from '../sql/asking/report-answer.ts';
 import { MILLION } from '../sql/asking/request.ts';
 import { OF_PILOT, PROVISIONAL } from '../result/notes.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
-import { noteInStudy } from '../sql/output/tools.ts';
+import { answerIn, notesIn } from '../sql/output/tools.ts';
 import { answerOfTask, presentationOfTask } from '../sql/task-answer.ts';
 import { BudgetUnits, spendingOf } from './budget.ts';
 import { errorAt, percentOf, percentText } from './file.ts';
@@ -110,28 +110,10 @@ export const openStep = async (
   return { stepAnswer: { kind: step.kind, answer: table }, sources };
 };
 
-const statisticsInStudy = (statistics: FitAnswer['statistics']): FitAnswer['statistics'] => ({
-  ...statistics,
-  problems: statistics.problems.map(noteInStudy),
-  ...(statistics.cautions && { cautions: statistics.cautions.map(noteInStudy) }),
-});
-
-const fitInStudy = (answer: FitAnswer): FitAnswer => ({
-  ...answer,
-  statistics: statisticsInStudy(answer.statistics),
-  ...(answer.withoutNoise && { withoutNoise: statisticsInStudy(answer.withoutNoise) }),
-});
-
-const statementInStudy = (answer: PrintableAnswer): PrintableAnswer => ({
-  ...answer,
-  warnings: answer.warnings.map(noteInStudy),
-  tables: answer.tables.map((table) => ({ ...table, notes: table.notes.map(noteInStudy) })),
-});
-
-/** Rewords the answer's advice, because a study has fields where `sql` and `fit` have flags. */
+/** A study has fields where `sql` and `fit` have flags. */
 const inStudy = (given: StepAnswer): StepAnswer => {
-  if (given.kind === 'fit') return { ...given, answer: fitInStudy(given.answer) };
-  return given.kind === 'sql' ? { ...given, answer: statementInStudy(given.answer) } : given;
+  if (given.kind === 'fit') return { ...given, answer: fitIn('study', given.answer) };
+  return given.kind === 'sql' ? { ...given, answer: answerIn('study', given.answer) } : given;
 };
 
 /**
@@ -156,7 +138,7 @@ export const stepResult = (
     answered.kind === 'fit'
       ? [...fitWarnings(answered.answer), ...inconclusiveWarnings(answered.answer)]
       : answered.answer.warnings;
-  const all = distinctNotes([...warnings.map(noteInStudy), ...own, ...planned]);
+  const all = distinctNotes([...notesIn('study', warnings), ...own, ...planned]);
   return { name, title, where, sql: source.text, ...paid, warnings: all, ...answered };
 };
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { ifSettable, mention, msg } from '@scs/protocol/core';
 import { MAX_STUDY_STEPS } from '@scs/protocol/rules';
-import { PartialQuorum, ScsError, UsageError } from '../errors.ts';
+import { ScsError, UsageError } from '../errors.ts';
 import { errorAt, isStudyText, readStudy } from './file.ts';
 import { studyJsonSchema } from './schema.ts';
 
@@ -53,9 +54,11 @@ test('a formula becomes one line, and a reference a text', () => {
 });
 
 test.each([
-  [new ScsError('Usage', 'Set option by, not --bytes.'), 'Set the field by, not --bytes.'],
-  [new ScsError('Usage', 'It is wide. Narrow it with --clip now. Or wait.'), 'It is wide. Or wait.'],
-  [new PartialQuorum('One is away.', 2), 'One is away. Wait.'],
+  [new ScsError('Usage', msg`Set ${mention('by')}, not --until.`), 'Set the field by, not --until.'],
+  [
+    new ScsError('Usage', msg`It is wide.${ifSettable(msg` Narrow it with ${mention('clip')} now.`)} Or wait.`),
+    'It is wide. Or wait.',
+  ],
 ])('in a study, "%s" reads "%s"', (cause, text) =>
   expect(errorAt(readStudy(JSON.stringify(SPEC), 'a'), ['name'], cause).message).toBe(`a, line 1, name: ${text}`),
 );

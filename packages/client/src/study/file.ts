@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { SqlError } from '@scs/planner';
 import { MAX_STUDY_LENGTH } from '@scs/protocol/resources';
 import { SpecError } from '../cohort/columns.ts';
-import { PartialQuorum, ScsError } from '../errors.ts';
+import { ScsError } from '../errors.ts';
 import { parseWithSchema, parseYaml, type YamlPositions } from '../files/yaml-file.ts';
 import { messageIn } from '../sql/output/tools.ts';
 import { StudySpec } from './schema.ts';
@@ -48,10 +48,8 @@ const lineInBlock = (file: StudyFile, path: Path, before: string): number => {
   return line;
 };
 
-const reasonOf = (cause: ScsError): string => {
-  if (cause instanceof PartialQuorum) return cause.inStudy;
-  return messageIn('study', cause instanceof SqlError ? cause.reason : cause.message);
-};
+const reasonOf = (cause: ScsError): string =>
+  messageIn('study', cause instanceof SqlError ? cause.reasonWording : cause.wording);
 
 /**
  * Prefixes an error with its place, as in "study.yaml, line 7, cohort.sql: ". `before` is the part

@@ -4,7 +4,7 @@
  * interrupted goes on where it stopped. All methods throw ScsError.
  */
 import { randomBytes } from 'node:crypto';
-import { formatSym, parseSym } from '@scs/protocol/core';
+import { formatSym, mention, msg, parseSym } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
 import { MAX_PARENT_NAME } from '@scs/protocol/task';
 import { loadPostgres } from '@scs/planner/postgres';
@@ -49,6 +49,7 @@ import {
 import { asContinued } from './release-7.ts';
 import type { StudyResult } from './result.ts';
 import { answeringRun, cohortKeyOf, forAttempt, noteOn, runsIn, tasksOfStudy, type Run, type RunNote } from './runs.ts';
+import { messageIn } from '../sql/output/tools.ts';
 
 /** An earlier result's runs and proofs. They stand in for Tasks that were deleted since. */
 export interface SavedRuns {
@@ -133,7 +134,7 @@ export class GroupStudy {
     for (const { step, orders } of quote.steps.toSorted((a, b) => paymentRank(a) - paymentRank(b))) {
       for (const order of orders) {
         const obstacle = totalObstacle(this.#file, runs, [...unpaid], units);
-        if (obstacle) throw new ScsError(obstacle.code, `${obstacle.message} ${HOW_TO_RESUME}`);
+        if (obstacle) throw new ScsError(obstacle.code, `${messageIn('study', obstacle.wording)} ${HOW_TO_RESUME}`);
         // An earlier step may have asked the same.
         if (!answeringRun(study, step, order.site, runs)) await this.#pay(standing, step, order);
         unpaid.delete(order);
@@ -281,7 +282,7 @@ export class GroupStudy {
   #feeObstacles(price: bigint): ScsError[] {
     const { maxFee } = this.#options;
     if (maxFee === undefined || price <= parseSym(maxFee)) return [];
-    return [new ScsError('FeeAboveMaximum', `The steps cost ${formatSym(price)} SYM. Raise --max-fee.`)];
+    return [new ScsError('FeeAboveMaximum', msg`The steps cost ${formatSym(price)} SYM. Raise ${mention('max-fee')}.`)];
   }
 
   /** Prices the open steps, and gathers all that would stop them. */
@@ -338,7 +339,7 @@ export class GroupStudy {
       if (!(error instanceof ScsError)) throw error;
       // A site that has left meanwhile may be the cause.
       const lostSite = error.code === 'ClusterUnreachable' ? undefined : await sitesObstacle().catch(ignoring());
-      const message = `${error.message}\n${lostSite?.message ?? HOW_TO_RESUME}`;
+      const message = `${messageIn('study', error.wording)}\n${lostSite?.message ?? HOW_TO_RESUME}`;
       throw errorAt(this.#file, ['steps', step.name], new ScsError(error.code, message));
     }
   }

@@ -174,7 +174,7 @@ export const planCohort = (planning: Planning): PlannedCohort => {
   const { criteria, rows } = planCriteria(planning, sql);
   for (const column of Object.keys(labels)) atField(file, ['labels', column], () => columnNamed(rows, column, []));
   atField(file, ['cohort'], () => checkExpectations(rows, cohort.expect));
-  const choice = atField(file, ['vaults'], () => agreedChoice(rows, vaultsOption(vaults), '--vaults'));
+  const choice = atField(file, ['vaults'], () => agreedChoice(rows, vaultsOption(vaults)));
   return { ...planning, sql, criteria, rows, choice, printer: new SqlPrinter(planning.catalogue, postgres) };
 };
 

@@ -18,7 +18,7 @@ import { epsilonFor, MILLION } from '../sql/asking/request.ts';
 import { plannedRequests } from '../sql/asking/tasks.ts';
 import { inMicroRho, inPercent, unitsOf, type BudgetUnits } from './budget.ts';
 import { cohortPeople, ownExpectations, statesExpectations, subgroupNeed } from './expectations.ts';
-import { messageIn, noteInStudy } from '../sql/output/tools.ts';
+import { messageIn, notesIn } from '../sql/output/tools.ts';
 import { errorAt, failingAt, percentOf, percentText, type StudyFile } from './file.ts';
 import { lostSitesObstacle, type LostSites } from './lost-sites.ts';
 import { sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
@@ -159,7 +159,7 @@ const forecastFit = async (
     ...quote,
     tasks: quote.planned.training.rounds,
     precision: fitPrecision(quote),
-    assumes: [assumes, quote.forecast.assumes].filter(Boolean).join('; '),
+    assumes: [assumes, messageIn('study', quote.forecast.assumes)].filter(Boolean).join('; '),
   };
 };
 
@@ -221,10 +221,13 @@ const orderFor = async (standing: Standing, step: PlannedStep, note: RunNote, qu
     price: cost.price,
     tasks,
     precision,
-    assumes: assumes && messageIn('study', assumes),
+    assumes,
     // These two are dropped, because approvals and remaining budget are checked for the whole
     // study.
-    warnings: warnings.filter(({ code }) => code !== 'approval-lacking').map(noteInStudy),
+    warnings: notesIn(
+      'study',
+      warnings.filter(({ code }) => code !== 'approval-lacking'),
+    ),
     obstacle: obstacle?.code === 'BudgetExhausted' ? undefined : obstacle,
   };
 };

@@ -10,6 +10,7 @@ import { containing, failureOf } from '../testing/stubs.ts';
 import { aCluster, settingsWith } from '../testing/surroundings.ts';
 import { planManifest, type MissingBounds } from './plan-manifest.ts';
 import type { PlanOptions } from './plan-options.ts';
+import { rethrowIn } from '../sql/output/tools.ts';
 
 const genesis = aGenesis({ catalogue });
 const COUNT = 'SELECT count(*) FROM person';
@@ -111,7 +112,9 @@ test.each([
         run: ({ metadata }) => Promise.reject(new ScsError('Interrupted', `${metadata.namespace}/${metadata.name}`)),
       },
     };
-    expect(await failureOf(() => plan({ sql: SUM, maxFee }, options, missing, settings))).toContain(outcome);
+    expect(
+      await failureOf(() => plan({ sql: SUM, maxFee }, options, missing, settings).catch(rethrowIn('submit'))),
+    ).toContain(outcome);
     expect(settings.said).toEqual(
       outcome.startsWith('own') ? [expect.stringMatching(/^A Task finds.* SYM of its maxFee/)] : [],
     );

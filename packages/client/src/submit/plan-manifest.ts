@@ -40,7 +40,6 @@ import { planLookalike } from '../fit/joined/plan.ts';
 import type { CompletedSpec } from '../task/sign-task.ts';
 import { submitterOf } from './cluster-state.ts';
 import { delegatingRunner } from './earlier-tasks.ts';
-import { forManifest } from './manifest-advice.ts';
 import { refuse } from './resolve-task.ts';
 import { planManifestFit } from './plan-fit.ts';
 import { rulesFor, type PlanOptions } from './plan-options.ts';
@@ -149,7 +148,7 @@ const withBoundsFound = async (
     throw new ScsError('BoundsUnknown', missingBoundsText(preparation, price, runner !== undefined, missingBounds));
   const obstacle = obstacleTo(plannedRequests(preparation), quoteContext);
   // A resumed report has paid a part already. The check would count that part a second time.
-  if (obstacle && !runner.isResuming) throw forManifest(obstacle);
+  if (obstacle && !runner.isResuming) throw obstacle;
   settings.err(earlierTasksNotice(preparation, price));
   const { bounded } = await findBounds(preparation, runner);
   for (const warning of guessedWarning(faintSums(bounded))) settings.err(warning.text);

@@ -1,4 +1,5 @@
 /** A task that failed at no cost holds nothing worth keeping, so a corrected one may replace it. */
+import { mention, msg } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
 import { ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
@@ -21,7 +22,7 @@ const nameTaken = ({ metadata: { name, namespace } }: Task, other: Task | undefi
   const taken = (more: string): ScsError =>
     new ScsError(
       'AlreadyExists',
-      `task ${namespace}/${name} exists already, and a task's spec can't be changed: choose another name (--name).${more}`,
+      msg`task ${namespace!}/${name} exists already, and a task's spec can't be changed: choose another name (${mention('name')}).${more}`,
     );
   if (!other) return taken(` Before you delete it, see whether it has a result: kubectl symphony status ${task}.`);
   if (hasResult(other))

@@ -3,7 +3,7 @@
  * those that it would lack. Each Domain object publishes a slot for each of its Vaults, which says
  * what that Vault accepts.
  */
-import { INTRODUCED_IN, nearestName, noteOf, type Note } from '@scs/protocol/core';
+import { ifSettable, INTRODUCED_IN, msg, nearestName, noteOf, type Message, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { noiseSharesOf, sharedNoiseOf, type NoiseShares, type Plan } from '@scs/protocol/plan';
 import {
@@ -226,13 +226,13 @@ export const PROGRAM_WARNING = noteOf(
 );
 
 /** `setting` is the place where the user can lower the quorum. A join has none. */
-export const awayWarnings = ({ able, away }: VaultAvailability, quorum: number, setting?: string): Note[] => {
+export const awayWarnings = ({ able, away }: VaultAvailability, quorum: number, setting?: Message): Note[] => {
   if (away.length === 0) return [];
   const present = able.length - away.length;
   const missed = `${listed(away)} missed an earlier Task, and may still be away.`;
   if (present >= quorum) return [noteOf('vaults-away', `${missed} The answer is then incomplete.`, { sites: away })];
-  const instead = present > 0 && setting ? ` For a partial answer, set ${setting} to ${present}.` : '';
-  return [noteOf('vaults-away', `${missed} This Task then fails, and costs nothing.${instead}`, { sites: away })];
+  const instead = present > 0 && setting ? ifSettable(msg` For a partial answer, set ${setting} to ${present}.`) : '';
+  return [noteOf('vaults-away', msg`${missed} This Task then fails, and costs nothing.${instead}`, { sites: away })];
 };
 
 export const availabilityWarnings = (availability: VaultAvailability, quorum: number): Note[] => {

@@ -2,7 +2,7 @@
  * Presents a fit (a regression or survival model) and the forecast of its accuracy to the page,
  * with the figures that the terminal prints.
  */
-import { distinctNotes, textsOf } from '@scs/protocol/core';
+import { distinctNotes } from '@scs/protocol/core';
 import {
   briefFitWarnings,
   effectText,
@@ -17,11 +17,11 @@ import {
   type FitQuote,
 } from '@scs/client/fit';
 import { printFit } from '@scs/client/results';
-import { briefNotes, clippingOfFit } from '@scs/client/sql';
+import { briefNotes, clippingOfFit, messageIn, textsIn } from '@scs/client/sql';
 import type { ConsoleSettings } from '../settings.ts';
 import type { CurveView, EffectsView, FitView, TextTable } from '../api-fit.ts';
 import type { AnswerView, SqlEstimate } from '../api-sql.ts';
-import { costView, notesView, originOf, warningTexts, withFieldNames } from './sql-view.ts';
+import { costView, notesView, originOf, warningTexts } from './sql-view.ts';
 
 const rowsOf = (columns: readonly { readonly cells: readonly string[] }[]): TextTable =>
   columns[0]?.cells.map((_, row) => columns.map(({ cells }) => cells[row] ?? '')) ?? [];
@@ -37,7 +37,7 @@ export const fitEstimateView = (quote: FitQuote): SqlEstimate => {
     forecast: {
       peopleNeeded: peopleNeededText(forecast),
       intervals: rowsOf(forecastColumns(forecast)),
-      assumes: forecast.assumes,
+      assumes: messageIn('console', forecast.assumes),
     },
   };
 };
@@ -104,7 +104,7 @@ export const fitAnswerView = (answer: FitAnswer, settings: Pick<ConsoleSettings,
   const firstCritical = warnings.findIndex(({ severity }) => severity === 'critical');
   const allNotes = [...distinctNotes(fitWarnings(answer), warnings), ...shownNotes];
   return {
-    warnings: textsOf(warnings).map(withFieldNames),
+    warnings: textsIn('console', warnings),
     ...(firstCritical >= 0 && { verdict: firstCritical }),
     tables: [],
     fit: {

@@ -8,7 +8,14 @@ import type { FitOptions } from '@scs/client';
 import { ScsError, UsageError } from '@scs/client/core';
 import { fitColumnNames, type FitAnswer, type FitQuote } from '@scs/client/fit';
 import { loadPostgres } from '@scs/client/postgres';
-import type { PrintableAnswer, Quote, QuoteOptions, ShownTable } from '@scs/client/sql';
+import {
+  messageIn,
+  rethrowIn,
+  type PrintableAnswer,
+  type Quote,
+  type QuoteOptions,
+  type ShownTable,
+} from '@scs/client/sql';
 import { SqlError, todayOf, type Report, type SqlSource } from '@scs/client/planner';
 import type { ConsoleSettings } from '../settings.ts';
 import type { ApiReply } from '../api.ts';
@@ -16,7 +23,7 @@ import type { FitChoice } from '../api-fit.ts';
 import type { Asking, SqlApi, SqlQuestion } from '../api-sql.ts';
 import { fitAnswerView, fitEstimateView } from './fit-view.ts';
 import { kubeName, request } from '../requests.ts';
-import { answerView, estimateView, withFieldNames } from './sql-view.ts';
+import { answerView, estimateView } from './sql-view.ts';
 
 export interface SqlSources {
   readonly settings: ConsoleSettings;
@@ -130,8 +137,10 @@ export const quoteOf = async (sources: SqlSources, input: unknown): Promise<Retu
     return { estimate: estimateView(quote, (await session.rules()).catalogue) };
   } catch (error) {
     if (error instanceof SqlError)
-      return { refusal: { code: error.code, message: withFieldNames(error.reason), position: error.position } };
-    throw error instanceof ScsError ? new ScsError(error.code, withFieldNames(error.message)) : error;
+      return {
+        refusal: { code: error.code, message: messageIn('console', error.reasonWording), position: error.position },
+      };
+    return rethrowIn('console')(error);
   }
 };
 
@@ -178,7 +187,7 @@ export class Askings {
         const answer = await session.ask(source, withProgress);
         return answerView(answer, (await session.rules()).catalogue, settings.now());
       } catch (cause) {
-        if (cause instanceof ScsError) throw cause;
+        if (cause instanceof ScsError) rethrowIn('console')(cause);
         settings.err(inspect(cause));
         throw new ScsError('Defect', 'The plugin failed. Its terminal has the details.');
       }

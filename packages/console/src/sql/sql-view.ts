@@ -3,14 +3,12 @@ import { lineageOf, type Catalogue } from '@scs/protocol/catalogue';
 import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/core';
 import {
+  answerCsv,
   boundLines,
   briefNotesOf,
   briefText,
-  messageIn,
-  clippingIn,
   CLIPPED_COLUMN,
-  showsClipped,
-  answerCsv,
+  clippingIn,
   forecastIn,
   granularityText,
   JOIN_QUESTIONS,
@@ -18,10 +16,13 @@ import {
   joinStarter,
   KEY_USE,
   leftOutWarnings,
+  messageIn,
   needsEarlierTasks,
   percentOfEpoch,
+  showsClipped,
   sqlTypeOf,
   taskNotes,
+  textsIn,
   typeName,
   type PrintableAnswer,
   type PrintableTable,
@@ -100,9 +101,6 @@ export const joinStarterViews = (
     }
   });
 
-/** Replaces the command-line flags in a message by the names of the page's fields. */
-export const withFieldNames = (message: string): string => messageIn('console', message);
-
 export const warningTexts = (warnings: readonly Note[]): string[] =>
   warnings.map((note) => briefText(note, { tool: 'console' }));
 
@@ -115,7 +113,7 @@ export const costView = ({ quoteContext, cost, obstacle, isStored }: Priced): Co
   budget: { takes: percentOfEpoch(cost.rho, quoteContext), left: percentOfEpoch(quoteContext.leftRho, quoteContext) },
   privacyLoss: lossView(cost.privacyLoss, Math.max(1, quoteContext.vaults.length)),
   suppressedBelow: quoteContext.setting.threshold,
-  obstacle: obstacle && { code: obstacle.code, message: withFieldNames(obstacle.message) },
+  obstacle: obstacle && { code: obstacle.code, message: messageIn('console', obstacle.wording) },
 });
 
 export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate => {
@@ -154,7 +152,7 @@ export const notesView = (
   const criticalNotes = brief.flatMap(({ severity }, i) => (severity === 'critical' ? [i] : []));
   return {
     notes: [...textsOf(brief), ...clipping],
-    allNotes: textsOf(all).map(withFieldNames),
+    allNotes: textsIn('console', all),
     ...(criticalNotes.length > 0 && { criticalNotes }),
   };
 };
@@ -164,7 +162,7 @@ export const notesView = (
  * which stays visible. A reader must always see that an answer is old or provisional.
  */
 export const originOf = (answer: PrintableAnswer, now: Date): Pick<AnswerView, 'origin' | 'costs'> => {
-  const notes = taskNotes(answer, now, { namesFlags: false });
+  const notes = taskNotes(answer, now, 'console');
   const costs = textsOf(notes.filter(({ code }) => code === 'task-cost'));
   const [oldest] = answer.tasks.flatMap((task) => (task.stored ? task.createdAt.toISOString() : [])).toSorted();
   const stored = oldest ? [`This uses a stored result of ${oldest.slice(0, 16).replace('T', ' ')} UTC.`] : [];

@@ -18,6 +18,7 @@ import {
 } from '@scs/client/planner';
 import { findAll } from '@scs/client/syntax-tree';
 import { PostgresError, type Postgres } from '@scs/client/postgres';
+import { messageIn } from '@scs/client/sql';
 import { sqlError, SQLSTATE, SqlStateError, type Notice } from '../wire/errors.ts';
 import type { Period, Question } from './calls.ts';
 import { placeOf } from './catalogue.ts';
@@ -83,8 +84,14 @@ const nameDomain = (select: SelectStmt, table: Table, tables: readonly Table[]):
  * Turns the planner's error into PostgreSQL's form. A position is of use only in the client's own
  * text.
  */
-const refusalOf = ({ code, reason, position, message }: SqlError, ownText: string | undefined): SqlStateError => {
-  const diagnostic = { code: SQLSTATE[STATES[code as RefusalCode]], message: `${reason} (${code})` };
+const refusalOf = (
+  { code, reason, reasonWording, position, message }: SqlError,
+  ownText: string | undefined,
+): SqlStateError => {
+  const diagnostic = {
+    code: SQLSTATE[STATES[code as RefusalCode]],
+    message: `${messageIn('serve', reasonWording)} (${code})`,
+  };
   if (ownText === undefined) {
     const excerpt = message.slice(0, -reason.length).trimEnd();
     return new SqlStateError({ ...diagnostic, detail: excerpt });

@@ -3,7 +3,7 @@
  * scaled to a fixed range, and a category becomes indicators of 0 or 1. Each column also gets a
  * description, with which the fitted model is put back into the column's own units.
  */
-import { nearestName, quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
+import { ifSettable, mention, msg, nearestName, quoteIdentifier, quoteLiteral, type Message } from '@scs/protocol/core';
 import {
   MAX_CURVES,
   MAX_FEATURES,
@@ -75,12 +75,12 @@ const checkNumber = ({ name, type, refusal }: RowColumn): void => {
   throw refusal('SqlUnsupported', `${name} is of type ${type}. Compute a number from it, such as ${example}.`);
 };
 
-const noRangeMessage = ({ name, values }: RowColumn): string => {
+const noRangeMessage = ({ name, values }: RowColumn): Message => {
   let example = '...';
   if (!Number.isFinite(values.low)) example = `greatest(${example}, 0)`;
   if (!Number.isFinite(values.high)) example = `least(${example}, 100)`;
   if (values.nullable) example = `CASE WHEN ... IS NOT NULL THEN ${example} END`;
-  return `${name} has no range, and the noise must hide its largest value. Write ${example} AS ${name}, with limits that few people exceed, or give the column a range in its table. Within Vaults, --clip finds such limits.`;
+  return msg`${name} has no range, and the noise must hide its largest value. Write ${example} AS ${name}, with limits that few people exceed, or give the column a range in its table.${ifSettable(msg` Within Vaults, ${mention('clip')} finds such limits.`)}`;
 };
 
 /** Scales a number's range to the integers from 0 to RANGE_PARTS. */
@@ -219,7 +219,7 @@ export const timeColumns = (time: RowColumn, event: RowColumn, until = Infinity)
   if (end < MIN_RANGE_WIDTH)
     throw refusal('SqlInvalid', `${name} is never above zero. Subtract the start from the end, and not the reverse.`);
   if (end > MAX_RANGE_WIDTH)
-    throw refusal('SqlUnsupported', `${name} has no range. Say with --until where the follow-up ends.`);
+    throw refusal('SqlUnsupported', msg`${name} has no range. Say with ${mention('until')} where the follow-up ends.`);
   if (event.values.high === 0) throw event.refusal('SqlInvalid', `${event.name} is never true here. Widen WHERE.`);
   const whole = values.type === 'integer';
   const step = stepFor(end, whole);

@@ -1,4 +1,5 @@
 /** Turns a formula's terms into the columns of a fit. */
+import { ifSettable, mention, msg } from '@scs/protocol/core';
 import { integer } from '../algebra/value.ts';
 import type { PlannedRows, RowColumn } from '../plan-rows.ts';
 import { categoryColumn, featureColumn, named, referenceFirst, type EncodedColumn } from './columns.ts';
@@ -30,7 +31,7 @@ const vaultColumn = (
   if (vaults.length < 2)
     throw refusal(
       'SqlInvalid',
-      'The term vault needs two or more Vaults. Name the cluster with --context, or give --data for each.',
+      msg`The term vault needs two or more Vaults.${ifSettable(msg` Name the cluster with ${mention('context')}, or give ${mention('data')} for each.`)}`,
     );
   const values = referenceFirst({ name: 'vault', refusal }, vaults, reference).map((i) => vaults[i]!);
   return { description: { name: 'vault', values, vaults: true }, integers: values.slice(1).map(() => integer(0)) };

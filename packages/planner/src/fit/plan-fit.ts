@@ -3,7 +3,7 @@
  * (ADR 0122). The statement selects one row per person, whose columns are encoded as integers.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { explain } from '@scs/protocol/core';
+import { explain, joinMessages, mention, msg, perTool, SETTINGS, type Message } from '@scs/protocol/core';
 import { FitSpec, MAX_FEATURES } from '@scs/protocol/plan';
 import { fitOptionsProblem, fitTraining } from '@scs/protocol/rules';
 import type { RowsPlan } from '@scs/protocol/sql';
@@ -36,10 +36,16 @@ export interface PlannedFit
   readonly plan: RowsPlan;
 }
 
+const optionNamed = (name: string): Message => {
+  const setting = SETTINGS.model.find((one) => one === name);
+  return setting ? mention(setting) : name;
+};
+
 /** Takes the label, the time and the event from the formula. Throws UsageError. */
-const withRolesOfFormula = (fit: FitSpec, prefix: string): FitSpec => {
+const withRolesOfFormula = (fit: FitSpec): FitSpec => {
   if (fit.formula === undefined) return fit;
-  if (!withNewestMethod(fit).method) throw new UsageError(`A fit of kind ${fit.kind} takes no ${prefix}formula.`);
+  if (!withNewestMethod(fit).method)
+    throw new UsageError(msg`A fit of kind ${fit.kind} takes no ${mention('formula')}.`);
   const { roles } = parseFormula(fit.formula);
   const isCox = fit.kind === 'cox';
   const beginsWithSurv = roles.event !== undefined;
@@ -50,25 +56,25 @@ const withRolesOfFormula = (fit: FitSpec, prefix: string): FitSpec => {
   );
   if (conflicting)
     throw new UsageError(
-      `The formula names another ${conflicting} than ${prefix}${conflicting}. Leave that option out.`,
+      msg`The formula names another ${conflicting} than ${mention(conflicting)}. Leave that option out.`,
     );
   return { ...fit, ...roles };
 };
 
-/**
- * Validates the options that say what is fitted. Messages put `prefix` before an option's name.
- * Throws UsageError.
- */
-export const fitSpecOf = (options: FitSpec, prefix = 'option '): FitSpec => {
+/** Validates the options that say what is fitted. Throws UsageError. */
+export const fitSpecOf = (options: FitSpec): FitSpec => {
   const given = Object.entries(options).filter(([name, value]) => value !== undefined && name !== 'columns');
   const { data, error } = FitSpec.safeParse(Object.fromEntries(given));
-  if (!data)
-    throw new UsageError(error.issues.map(({ path, message }) => `${prefix}${path.join()}: ${message}.`).join(' '));
-  const fit = withRolesOfFormula(data, prefix);
-  const problem = fitOptionsProblem(withNewestMethod(fit), prefix);
-  // Each problem begins with "a", which becomes a capital here.
-  if (problem) throw new UsageError(`A${problem.slice(1)}. See kubectl symphony fit --help.`);
-  return fit;
+  if (!data) {
+    const problems = error.issues.map(({ path, message }) => msg`${optionNamed(path.join())}: ${message}.`);
+    throw new UsageError(joinMessages(problems, ' '));
+  }
+  const fit = withRolesOfFormula(data);
+  const problem = fitOptionsProblem(withNewestMethod(fit));
+  if (!problem) return fit;
+  const option = problem.option ? msg` ${optionNamed(problem.option)}` : '';
+  const help = perTool({ command: ' See kubectl symphony fit --help.' }, '');
+  throw new UsageError(msg`A fit of kind ${fit.kind} ${problem.text}${option}.${help}`);
 };
 
 /** PostgreSQL gives these names to columns without AS. They say nothing in a model. */
@@ -95,10 +101,10 @@ const survivalColumns = (rows: PlannedRows, fit: FitSpec): EncodedColumn[] => {
   const unused = rows.columns.find((column) => !used.has(column));
   if (unused) {
     const wanted = ['subject', ...[...used].map(({ name }) => name)].join(', ');
-    const grouping = by.length === 0 ? ', and at most one column that --by names' : '';
+    const grouping = by.length === 0 ? msg`, and at most one column that ${mention('by')} names` : '';
     throw unused.refusal(
       'SqlInvalid',
-      `Curves can't be adjusted for ${unused.name}. Select only ${wanted}${grouping}. For adjusted hazard ratios, use fit cox.`,
+      msg`Curves can't be adjusted for ${unused.name}. Select only ${wanted}${grouping}. For adjusted hazard ratios, use fit cox.`,
     );
   }
   const [encodedTime, encodedEvent] = timeColumns(time, event, fit.until);
@@ -155,7 +161,7 @@ const risksOf = (rows: PlannedRows, { risks }: FitSpec, columns: FitDesign['colu
   if (features.some((column) => column.name === name && column.values?.length === 2)) return { risks: name };
   throw refusal(
     'SqlInvalid',
-    `--risks compares the two values of a feature. Select a condition, as in ${name} = ... AS exposed.`,
+    msg`${mention('risks')} compares the two values of a feature. Select a condition, as in ${name} = ... AS exposed.`,
   );
 };
 

@@ -24,7 +24,7 @@
  * The choice of Vaults has left the tree, so all later phases read plain PostgreSQL.
  */
 import type { FuncCall, Node, ScanToken, SelectStmt } from 'libpg-query';
-import { nearestName, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, msg, nearestName, type Message, type Note } from '@scs/protocol/core';
 import { MAX_SQL_TEXT_LENGTH } from '@scs/protocol/sql';
 import { PostgresError, type Postgres } from '../postgres/postgres.ts';
 import { as, findAll, functionName, lastName, locationOf, walk } from '../postgres/syntax-tree.ts';
@@ -179,8 +179,8 @@ export const parseTrees = (
   }
 };
 
-const hintForOtherStatement = (statement: Node | undefined): string => {
-  if (as('ExplainStmt', statement)) return 'Leave out EXPLAIN, and add --explain.';
+const hintForOtherStatement = (statement: Node | undefined): Message => {
+  if (as('ExplainStmt', statement)) return msg`Leave out EXPLAIN${ifSettable(msg`, and add ${mention('explain')}`)}.`;
   if (as('VariableSetStmt', statement))
     return 'Leave out SET. Tables are found without their schema, and the time zone is UTC.';
   return 'Write a SELECT with aggregates.';
@@ -210,7 +210,7 @@ export const parseStatements = (text: string, postgres: Postgres): ParsedStateme
     const { tree: select, choices } = takeChoices(as('SelectStmt', stmt));
     if (!select) {
       const hint = hintForOtherStatement(stmt);
-      throw new Refusal('SqlUnsupported', `Only SELECT can be asked. ${hint}`, tokens[0]?.start);
+      throw new Refusal('SqlUnsupported', msg`Only SELECT can be asked. ${hint}`, tokens[0]?.start);
     }
     checkNodes(select);
     checkFunctions(select, postgres);

@@ -3,7 +3,7 @@
  * neither `verify` nor a Vault's owner needs the model's file (ADR 0124).
  */
 import type { FuncCall } from 'libpg-query';
-import { quoteIdentifier } from '@scs/protocol/core';
+import { mention, msg, quoteIdentifier } from '@scs/protocol/core';
 import { MAX_SQL_TEXT_LENGTH } from '@scs/protocol/sql';
 import { fitsItsTerms, scoreSql } from './score-sql.ts';
 import type { Postgres } from '../postgres/postgres.ts';
@@ -21,7 +21,7 @@ const formulaOf = (call: FuncCall, models: SqlSource['models']): string => {
   }
   const model = models?.get(name);
   if (!model) {
-    const message = `There is no model ${name}. Give kubectl symphony sql or audience its file with --model ${name}=FILE, or name it in spec.audience.models.`;
+    const message = msg`There is no model ${name}. Give kubectl symphony sql or audience its file with ${mention('model', `${name}=FILE`)}, or name it in spec.audience.models.`;
     throw new Refusal('SqlUnknownName', message, call);
   }
   if (!fitsItsTerms(model))

@@ -3,7 +3,7 @@
  * planned and signed, so it means the same on every later day.
  */
 import type { RangeFunction, ResTarget, ScanToken } from 'libpg-query';
-import { DAY_MS } from '@scs/protocol/core';
+import { DAY_MS, mention, msg } from '@scs/protocol/core';
 import { formatDay, parseDay } from '@scs/protocol/sql';
 import { UsageError } from '../errors.ts';
 import type { Postgres } from '../postgres/postgres.ts';
@@ -21,7 +21,7 @@ export const todayOf = (given: string | undefined, now: Date): string => {
     return formatDay(Math.floor(now.getTime() / DAY_MS) - daysAgo);
   }
   if (parseDay(given!) !== undefined) return given!;
-  throw new UsageError('--today takes a date such as 2017-12-25, or a weekday such as monday.');
+  throw new UsageError(msg`${mention('today')} takes a date such as 2017-12-25, or a weekday such as monday.`);
 };
 
 const MAY_READ_THE_CLOCK = /current_|timestamp|now|today|tomorrow|yesterday|\bage\b/i;

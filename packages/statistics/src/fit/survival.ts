@@ -5,7 +5,7 @@
  * `noise` is the standard deviation of one count, so a total of n counts has sqrt(n) times as much.
  * `threshold` is the fewest people about whom a number is shown.
  */
-import { advisingNote, MORE_BUDGET, noteOf, type Note } from '@scs/protocol/core';
+import { advisingNote, mention, MORE_BUDGET, msg, noteOf, type Note } from '@scs/protocol/core';
 import {
   range,
   stepsOf,
@@ -48,7 +48,7 @@ const timeProblems = (
   );
   const coarse = noteOf(
     'coarse-steps',
-    `Many events fall into one step of ${time.step}. End the follow-up earlier with --until, for shorter steps.`,
+    msg`Many events fall into one step of ${time.step!}. End the follow-up earlier with ${mention('until')}, for shorter steps.`,
     { columns: [time.name] },
   );
   const early = advisingNote(

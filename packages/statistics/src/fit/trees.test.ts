@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { MORE_BUDGET } from '@scs/protocol/core';
 import { ONE, roundRho, type ModelState } from '@scs/protocol/plan';
 import { about } from '../testing/about.ts';
 import { statisticsOf } from './statistics.ts';
@@ -44,10 +45,7 @@ test.each([
   ],
   [{ rounds: 2 }, [{ code: 'fit-unfinished' }]],
   [{ rounds: 2, stop: 'metric' }, []],
-  [
-    { stop: 'labels' },
-    [{ code: 'constant-label', about: { columns: ['y'] }, advice: { remedy: { setting: 'budget' } } }],
-  ],
+  [{ stop: 'labels' }, [{ code: 'constant-label', about: { columns: ['y'] }, advice: { remedy: MORE_BUDGET } }]],
   [{ quality: { value: 990, noise: 5 } }, [{ code: 'label-leaked', about: { columns: ['y'] } }]],
   [{ quality: { value: 989, noise: 5 } }, []],
 ])('a state with %j has the problems %j', (change, problems) => {

@@ -1,7 +1,7 @@
 /** Lists what each `--data` holds, and accounts for all that is not read. */
 import { stat } from 'node:fs/promises';
 import { relative, sep } from 'node:path';
-import { noteOf, textsOf, type Note } from '@scs/protocol/core';
+import { joinMessages, noteOf, wordingOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import { printable } from '@scs/ingest';
 import { entriesIn, isPlace, overlapOf, type Entry, type Search, type TablePlace, type Unread } from './discovery.ts';
@@ -29,12 +29,9 @@ export const unreadNotes = (unread: readonly Unread[]): Note[] =>
 
 /** Appends the notes to an error's message. They may explain it, and would otherwise be lost. */
 export const withNotes = (cause: unknown, notes: readonly Note[]): unknown => {
-  if (cause instanceof ScsError)
-    cause.message += textsOf(notes)
-      .filter((note) => !cause.message.includes(note))
-      .map((note) => `\nNote: ${note}`)
-      .join('');
-  return cause;
+  if (!(cause instanceof ScsError)) return cause;
+  const unsaid = notes.filter(({ text }) => !cause.message.includes(text));
+  return cause.reword(joinMessages([cause.wording, ...unsaid.map(wordingOf)], '\nNote: '));
 };
 
 /** A table directly in the site's folder has this depth. */

@@ -2,7 +2,7 @@
  * Describes tables from their files, for `try` and `table new` (ADR 0118). A proposal becomes
  * public, so it holds no value of fewer than `minimumPeople` people.
  */
-import { textsOf } from '@scs/protocol/core';
+import { mention, msg, textsOf } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/core';
 import { isWithoutPeople } from '@scs/protocol/catalogue';
 import { withFormatErrors } from '@scs/ingest/staging';
@@ -56,7 +56,7 @@ const checkNamedColumns = (
     const notes = layoutNotes(tables.flatMap(({ files }) => files));
     throw new ScsError(
       'ColumnMissing',
-      `--${option} names ${wanted}, but the columns are ${headingsOf(columns)}.${notes}`,
+      msg`${mention(option)} names ${wanted}, but the columns are ${headingsOf(columns)}.${notes}`,
     );
   }
 };

@@ -1,5 +1,5 @@
 /** Settles which column names the person, and has the sample count people by it. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import {
   doubtAbout,
@@ -30,12 +30,12 @@ export const settlesPerson = (heading: string): boolean => isPersonHeading(headi
 export const rivalNote = ({ name, heading }: TableColumn, subject: TableColumn): Note =>
   noteOf(
     'other-people',
-    `Column ${heading} seems to name people who have several values of ${subject.heading}; they are protected only with --subject ${name}.`,
+    msg`Column ${heading} seems to name people who have several values of ${subject.heading}; they are protected only with ${mention('subject', name)}.`,
     { columns: [heading] },
   );
 
 const guessNote = ({ heading }: TableColumn): Note =>
-  noteOf('person-guessed', `Column ${heading} is taken to name the person; --subject chooses another.`, {
+  noteOf('person-guessed', msg`Column ${heading} is taken to name the person; ${mention('subject')} chooses another.`, {
     columns: [heading],
   });
 
@@ -82,8 +82,7 @@ const checkInEveryFile = (subject: TableColumn, files: readonly SourceFile[]): v
   if (lacking)
     throw new ScsError(
       'ColumnsDiffer',
-      `${lacking.path} has no column ${subject.heading}. Name the person of each file, as in --mapping '${lacking.path}=subject: COLUMN'. ` +
-        'If the files are different tables, put each into a folder of its own.',
+      msg`${lacking.path} has no column ${subject.heading}.${ifSettable(msg` Name the person of each file, as in ${mention('mapping', `${lacking.path}=subject: COLUMN`)}.`)} If the files are different tables, put each into a folder of its own.`,
     );
 };
 
@@ -108,7 +107,7 @@ export const peopleOf = async (
   if (counted.people === 0)
     throw new ScsError(
       'NoSubjectColumn',
-      `Column ${subject.heading} of ${pathsOf(files)} is empty. Name another with --subject.`,
+      msg`Column ${subject.heading} of ${pathsOf(files)} is empty. Name another with ${mention('subject')}.`,
     );
   const rivals = repeatedReferences(subject, columns).filter(({ heading }) => mayNamePeople(heading));
   const notes = rivals.map((rival) => rivalNote(rival, subject));

@@ -1,5 +1,5 @@
 /** Tells the user what was assumed about a database's people and links, and what is left out. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, msg, noteOf, type Message, type Note } from '@scs/protocol/core';
 import { isBare, type InferredTable } from '../infer/index.ts';
 import { likelyPerson } from './person.ts';
 import type { FoundTable } from './schema.ts';
@@ -12,7 +12,7 @@ interface Named {
 const namesOf = (named: readonly Named[]): string => named.map(({ name }) => name).join(', ');
 
 /** Returns one note that lists the names, or none if there are no names. */
-const listNote = (code: Note['code'], named: readonly Named[], sentence: (names: string) => string): Note[] =>
+const listNote = (code: Note['code'], named: readonly Named[], sentence: (names: string) => Message): Note[] =>
   named.length > 0 ? [noteOf(code, sentence(namesOf(named)))] : [];
 
 export const guessedPersonNotes = (tables: readonly FoundTable[]): Note[] => {
@@ -20,7 +20,7 @@ export const guessedPersonNotes = (tables: readonly FoundTable[]): Note[] => {
   return listNote(
     'people-guessed',
     subjects,
-    (names) => `The person is taken to be named by ${names}; --subject chooses another.`,
+    (names) => msg`The person is taken to be named by ${names}; ${mention('subject')} chooses another.`,
   );
 };
 
@@ -44,7 +44,7 @@ export const otherPeopleNotes = (unreferenced: readonly FoundTable[], found: rea
     'other-people',
     unreferenced.filter((table) => tableOfOtherPeople(table, found)),
     (names) =>
-      `These tables seem to be about others than the protected people, and are not merged with them: ${names}. --subject chooses who is protected.`,
+      msg`These tables seem to be about others than the protected people, and are not merged with them: ${names}. ${mention('subject')} chooses who is protected.`,
   );
 
 export const bareTableNotes = (tables: readonly InferredTable[]): Note[] =>
@@ -93,6 +93,6 @@ export const roleNotes = (
     'table-left-out',
     undeclared,
     (names) =>
-      `No link leads from these tables to a person, so they are left out: ${names}. If no row of theirs is about a person and the group may know them all, add --without-people ${names.replaceAll(' ', '')}.`,
+      msg`No link leads from these tables to a person, so they are left out: ${names}.${ifSettable(msg` If no row of theirs is about a person and the group may know them all, add ${mention('without-people', names.replaceAll(' ', ''))}.`)}`,
   ),
 ];

@@ -7,7 +7,7 @@
  * patient_id, and "" for a bare `id`.
  */
 import { basename } from 'node:path';
-import type { Note } from '@scs/protocol/core';
+import { mention, msg, type Message, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import {
   columnFinder,
@@ -44,7 +44,10 @@ export const withSubjectOfTable = (
     const found = columnFinder(file.table.columns)(column)?.columns[0];
     if (found) return { ...file, settings: { subject: found.name, ...file.settings } };
     const headings = formatColumnNames(file.table.columns.map(({ name }) => name));
-    throw new ScsError('ColumnMissing', `--subject names ${subject}, but ${file.path} has ${headings}.`);
+    throw new ScsError(
+      'ColumnMissing',
+      msg`${mention('subject')} names ${subject!}, but ${file.path} has ${headings}.`,
+    );
   };
   return { files: files.map((file) => (isOfTable(file) ? withSubject(file) : file)), subject: undefined };
 };
@@ -64,15 +67,15 @@ interface PersonSearch {
 }
 
 const nameOf = ({ table, column }: Place): string => `${table.name}.${column.name}`;
-const subjectOption = (place: Place): string => `--subject ${nameOf(place)}`;
-const mappingOption = ({ table, column }: Place): string =>
-  `--mapping '${basename(table.files[0]!.path)}=subject: ${column.heading}'`;
+const subjectOption = (place: Place): Message => mention('subject', nameOf(place));
+const mappingOption = ({ table, column }: Place): Message =>
+  mention('mapping', `${basename(table.files[0]!.path)}=subject: ${column.heading}`);
 
-const ambiguityError = (places: readonly Place[], option: (first: Place) => string): ScsError => {
+const ambiguityError = (places: readonly Place[], option: (first: Place) => Message): ScsError => {
   const names = formatColumnNames(places.map(nameOf));
   return new ScsError(
     'NoSubjectColumn',
-    `Several columns could name the person: ${names}. Choose one, as in ${option(places[0]!)}.`,
+    msg`Several columns could name the person: ${names}. Choose one, as in ${option(places[0]!)}.`,
   );
 };
 

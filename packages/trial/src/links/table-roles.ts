@@ -3,6 +3,7 @@
  * a person is read on its own, is taken to have no people (as a list of products), or is left out.
  * A table is `owned` if it names its person or a link leads from it to a person.
  */
+import { mention, msg } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/errors';
 import { isPersonHeading, isSubjectHeading } from '@scs/ingest';
 import type { DataFile } from '../import/layout.ts';
@@ -56,7 +57,7 @@ const checkDeclared = (declared: readonly string[], unreached: readonly FoundTab
   const wrong = declared.find((name) => !unreached.some((table) => table.name === name));
   if (!wrong) return;
   const reason = given.has(wrong) ? 'whose rows lead to people' : `but the tables are ${[...given.keys()].join(', ')}`;
-  throw new UsageError(`--without-people names ${wrong}, ${reason}.`);
+  throw new UsageError(msg`${mention('without-people')} names ${wrong}, ${reason}.`);
 };
 
 /**

@@ -8,7 +8,7 @@
  *   import-vault.ts  a Vault's staging checks every cell, and the executor gets the records
  */
 import { tryChanges, type Catalogue } from '@scs/protocol/catalogue';
-import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
+import { distinctNotes, mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import { inferDatabase, type InferredDatabase } from '../links/index.ts';
 import { declaredMatchRates } from '../links/match-rates.ts';
@@ -64,7 +64,7 @@ const withCatalogue = ({ tables: inferred, notes, ...found }: InferredDatabase):
   if (faults[0])
     throw new ScsError(
       'CatalogueInvalid',
-      `These files make no tables: ${faults[0].message}. Describe them with --catalogue.`,
+      msg`These files make no tables: ${faults[0].message}. Describe them with ${mention('catalogue')}.`,
     );
   return {
     ...found,

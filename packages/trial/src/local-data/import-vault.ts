@@ -1,6 +1,6 @@
 /** Imports the files of one Vault of a trial, and opens the snapshot on which plans run. */
 import { storedTables, type Catalogue, type StoredTable as TableSchema } from '@scs/protocol/catalogue';
-import { noteOf, prefixedNote, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, msg, noteOf, prefixedNote, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import { formatNumber } from '@scs/client/sql';
 import { allRowsSql } from '@scs/executor';
@@ -53,7 +53,7 @@ const checkOneFilePerTable = (files: readonly MappedFile[]): void => {
     if (first && second)
       throw new ScsError(
         'TableUnclear',
-        `${first.file.path} and ${second.file.path} both hold ${first.domain}. A folder is one Vault, with one file for each table. Give each file its own --data.`,
+        msg`${first.file.path} and ${second.file.path} both hold ${first.domain}. A folder is one Vault, with one file for each table.${ifSettable(msg` Give each file its own ${mention('data')}.`)}`,
       );
   }
 };

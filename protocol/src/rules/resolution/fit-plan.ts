@@ -66,15 +66,15 @@ const OPTIONS: readonly Option[] = [
 ];
 const LEAST_ROUNDS = 4;
 
-/** Says which option is missing or out of place. `prefix` stands before an option's name. */
-export const fitOptionsProblem = (fit: FitSpec, prefix: string): string | undefined => {
+/** Says what a fit of this kind needs or takes. The name of `option` completes the text. */
+export const fitOptionsProblem = (fit: FitSpec): { text: string; option?: string } | undefined => {
   const { needs, takes } = rulesOf(fit);
   const missing = needs.find((name) => fit[name] === undefined);
-  if (missing) return `a fit of kind ${fit.kind} needs ${prefix}${missing}`;
+  if (missing) return { text: 'needs', option: missing };
   const stray = OPTIONS.find((name) => fit[name] !== undefined && !needs.includes(name) && !takes.includes(name));
-  if (stray) return `a fit of kind ${fit.kind} takes no ${prefix}${stray}`;
+  if (stray) return { text: 'takes no', option: stray };
   const { rounds = LEAST_ROUNDS } = fit;
-  return rounds < LEAST_ROUNDS ? `a fit of kind ${fit.kind} takes ${LEAST_ROUNDS} to ${MAX_ROUNDS} rounds` : undefined;
+  return rounds < LEAST_ROUNDS ? { text: `takes ${LEAST_ROUNDS} to ${MAX_ROUNDS} rounds` } : undefined;
 };
 
 const feature = (name: string, most: number): PlanFeature => ({
@@ -212,8 +212,9 @@ const trainingOver = (fit: FitSpec, columns: readonly FitColumn[]): PlanTraining
 };
 
 export const fitTraining = (fit: FitSpec): Resolved<PlanTraining> => {
-  const problem = fitOptionsProblem(fit, 'spec.fit.');
-  if (problem) return invalid(problem);
+  const problem = fitOptionsProblem(fit);
+  const field = problem?.option ? ` spec.fit.${problem.option}` : '';
+  if (problem) return invalid(`a fit of kind ${fit.kind} ${problem.text}${field}`);
   const { kind, columns } = fit;
   if (!columns) return invalid('spec.fit.columns is missing; kubectl symphony submit and sign fill it in');
   const training = trainingOver(fit, columns);

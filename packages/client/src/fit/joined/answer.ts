@@ -4,7 +4,7 @@
  * with the label (`yes`) from the others (`no`). Its inputs are the moments: the noised counts and
  * sums of its terms (features), and the sums of their products.
  */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import { inner } from '@scs/protocol/plan';
 import type { Estimate } from '@scs/statistics/estimates';
 import type { LookalikeDesign, ModelTerm } from '@scs/planner/formats';
@@ -63,7 +63,7 @@ const statisticsOf = (design: LookalikeDesign, moments: Moments | undefined): Mo
   if (!moments) {
     const problem = noteOf(
       'fit-suppressed',
-      `Too few people have ${label}, or too few lack it. Ask for the overlap with --usage training, to see how many match and consent.`,
+      msg`Too few people have ${label}, or too few lack it. Ask for the overlap with ${mention('usage', 'training')}, to see how many match and consent.`,
       { columns: [label] },
     );
     return { ...NO_INFERENCE, people: null, trusted: false, problems: [problem] };

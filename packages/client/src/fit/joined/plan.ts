@@ -2,6 +2,7 @@
  * Plans a lookalike: a fit whose statement matches people across Vaults (ADR 0126). It runs as one
  * join, which releases the moments: the sums of the features and of their products.
  */
+import { mention, msg } from '@scs/protocol/core';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import type { FitSpec } from '@scs/protocol/plan';
 import { tablesOf } from '@scs/protocol/sql';
@@ -91,9 +92,12 @@ export const planLookalike = (
       `Only fit logistic matches people across Vaults. For fit ${fit.kind}, read the tables of one Vault.`,
     );
   if (fit.rounds !== undefined)
-    throw rows.refusal('SqlUnsupported', 'A fit across Vaults is one Task. Leave out --rounds.');
+    throw rows.refusal('SqlUnsupported', msg`A fit across Vaults is one Task. Leave out ${mention('rounds')}.`);
   if ((fit.formula ?? fit.risks) !== undefined)
-    throw rows.refusal('SqlUnsupported', 'A fit across Vaults takes neither --formula nor --risks. Name its --label.');
+    throw rows.refusal(
+      'SqlUnsupported',
+      msg`A fit across Vaults takes neither ${mention('formula')} nor ${mention('risks')}. Name its ${mention('label')}.`,
+    );
   checkDistinct(rows.columns);
   const columns = modelColumns(rows, fit, MAX_JOINED_TERMS).map(({ description }) => description);
   for (const column of rows.columns) checkWhole(column);
@@ -103,6 +107,6 @@ export const planLookalike = (
     return { ...planReport({ name: source.name, text, lookalike }, catalogue, postgres), today: rows.today };
   } catch (error) {
     // The error's position refers to the generated SQL, which the user has not seen.
-    throw error instanceof SqlError ? rows.refusal('SqlUnsupported', error.reason) : error;
+    throw error instanceof SqlError ? rows.refusal('SqlUnsupported', error.reasonWording) : error;
   }
 };

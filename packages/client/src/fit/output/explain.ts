@@ -1,5 +1,5 @@
 /** Prints a fit's cost and the expected width of its intervals, before anything is paid. */
-import { formatSym, textsOf } from '@scs/protocol/core';
+import { formatSym, spellOut } from '@scs/protocol/core';
 import { personLossText } from '@scs/protocol/privacy';
 import { needsCoins } from '@scs/protocol/governance';
 import { formatNumber } from '@scs/statistics/numbers';
@@ -9,8 +9,9 @@ import { line, vaultsLine } from '../../sql/output/explain.ts';
 import { tableLines, type TextColumn } from '../../sql/output/text.ts';
 import type { FitForecast } from '../forecast.ts';
 import type { FitQuote } from '../quote.ts';
+import { messageIn, textsIn, type Tool } from '../../sql/output/tools.ts';
 
-export const fitExplanationOf = (quote: FitQuote): FitExplanation => {
+export const fitExplanationOf = (quote: FitQuote, tool: Tool = 'command'): FitExplanation => {
   const { planned, cost, forecast, obstacle, warnings, storedIn } = quote;
   const { availability, epochRho, leftRho } = quote.quoteContext;
   return {
@@ -20,8 +21,9 @@ export const fitExplanationOf = (quote: FitQuote): FitExplanation => {
     price: formatSym(cost.price),
     budget: { rho: cost.rho, epochRho, leftRho },
     privacyLoss: cost.privacyLoss,
-    warnings: [...(obstacle ? [obstacle.message] : []), ...textsOf(warnings)],
+    warnings: [...(obstacle ? [messageIn(tool, obstacle.wording)] : []), ...textsIn(tool, warnings)],
     ...forecast,
+    assumes: messageIn(tool, forecast.assumes),
   };
 };
 
@@ -46,7 +48,7 @@ export const forecastLines = (forecast: FitForecast): string[] => [
   line('people needed', peopleNeededText(forecast)),
   ...(forecast.forecasts.length > 0 ? ['', ...tableLines(forecastColumns(forecast))] : []),
   '',
-  `This assumes that ${forecast.assumes}.`,
+  `This assumes that ${spellOut(forecast.assumes)}.`,
 ];
 
 export const fitExplainLines = (quote: FitQuote): string[] => {

@@ -10,6 +10,7 @@
  * `prepare` is free. Each preliminary question is asked first, as a report of its own. Budgets are
  * in rho, the privacy cost that adds up over Tasks. A `release` is a Task's opened result.
  */
+import { msg } from '@scs/protocol/core';
 import {
   printableStatement,
   statementResult,
@@ -101,7 +102,7 @@ const buyHistograms = async (
   const bounded = { ...preparation, known: { ...known, histograms } };
   const refusal = accuracyRefusal(bounded);
   if (refusal)
-    throw new ScsError(refusal.code, `${refusal.message} Only task/${release.task} has run, which found that out.`);
+    throw new ScsError(refusal.code, msg`${refusal.wording} Only task/${release.task} has run, which found that out.`);
   return bounded;
 };
 

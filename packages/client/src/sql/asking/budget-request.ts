@@ -6,7 +6,7 @@
  *   --budget or --epsilon   alone: for exactly this budget
  *   --within 2%, or none    for a relative target error, with the budget as a limit
  */
-import { parseEpsilon, parseSym } from '@scs/protocol/core';
+import { mention, msg, parseEpsilon, parseSym, type Message } from '@scs/protocol/core';
 import { parseVaultChoice, vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
 import type { Report } from '@scs/planner';
 import { BOUND_SEARCH, PACING } from '@scs/statistics/tuning';
@@ -26,7 +26,7 @@ export const vaultsOption = (text = ''): VaultChoice | undefined => {
   try {
     return parseVaultChoice(text);
   } catch (error) {
-    throw error instanceof RangeError ? new UsageError(`--vaults: ${error.message}`) : error;
+    throw error instanceof RangeError ? new UsageError(msg`${mention('vaults')}: ${error.message}`) : error;
   }
 };
 
@@ -37,12 +37,12 @@ export const vaultsOption = (text = ''): VaultChoice | undefined => {
 export const agreedChoice = (
   { vaults }: Pick<Report, 'vaults'>,
   given: VaultChoice | undefined,
-  where: string,
+  where: Message = mention('vaults'),
 ): VaultChoice | undefined => {
   const inText = vaultChoiceText(vaults);
   const beside = vaultChoiceText(given);
   if (inText === '' || beside === '' || inText === beside) return vaults ?? given;
-  throw new UsageError(`The statement chooses the Vaults '${inText}', and ${where} chooses '${beside}'. Keep one.`);
+  throw new UsageError(msg`The statement chooses the Vaults '${inText}', and ${where} chooses '${beside}'. Keep one.`);
 };
 
 /** Throws UsageError. */
@@ -53,7 +53,7 @@ export const termsOf = (
 ): Terms => ({
   usage,
   minimum,
-  vaults: agreedChoice(report, vaultsOption(vaults), '--vaults'),
+  vaults: agreedChoice(report, vaultsOption(vaults)),
   quorum,
   maxFee: maxFee === undefined ? undefined : parseSym(maxFee),
   submitter,
@@ -124,7 +124,7 @@ export const budgetRequestOf = (
   if (epochRho === 0)
     throw new ScsError(
       'BudgetExhausted',
-      `The policy gives no budget to usage ${terms.usage}. Choose another with --usage.`,
+      msg`The policy gives no budget to usage ${terms.usage}. Choose another with ${mention('usage')}.`,
     );
   const givenRho = givenRhoOf(options, quoteContext);
   if (givenRho !== undefined && givenRho > taskRho)

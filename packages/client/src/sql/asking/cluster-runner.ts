@@ -4,7 +4,16 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { formatEpsilon, formatSym, noteOf, once, parseEpsilon, RecentCache, textsOf } from '@scs/protocol/core';
+import {
+  formatEpsilon,
+  formatSym,
+  joinMessages,
+  noteOf,
+  once,
+  parseEpsilon,
+  RecentCache,
+  wordingOf,
+} from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { reportOf } from '@scs/protocol/plan';
 import { API_VERSION, vaultChoiceText, type Task } from '@scs/protocol/resources';
@@ -138,10 +147,10 @@ const isStillValid = (opened: Opened, { vaults, quorum }: QuoteContext, tables: 
 /** Adds a note if asking again might cover more Vaults, columns or days. */
 const withOutdatedNote = (release: ReleasedTask, task: Task, { vaults }: QuoteContext): ReleasedTask => {
   const laterPeriod = laterPeriodWarning(task, release.createdAt, vaults);
-  const sentences = textsOf(storedWithGaps(release.task, release.coverage));
+  const sentences = storedWithGaps(release.task, release.coverage).map(wordingOf);
   if (laterPeriod !== undefined) sentences.push(laterPeriod);
   if (sentences.length === 0) return release;
-  return { ...release, outdated: noteOf('outdated-result', sentences.join(' ')) };
+  return { ...release, outdated: noteOf('outdated-result', joinMessages(sentences, ' ')) };
 };
 
 /** Returns undefined if the stored result is of no use. Throws ScsError if it is out of reach. */

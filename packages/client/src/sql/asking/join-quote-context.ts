@@ -1,4 +1,5 @@
 /** Chooses the Vaults of a join from their public offers, and says why a join can't run. */
+import { mention, msg, perTool } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { largestVaults, matchingRefusal, matchingVaults, type VaultChoice } from '@scs/protocol/resources';
 import { MAX_JOINED_VAULTS, type JoinMember, type Table } from '@scs/protocol/sql';
@@ -8,6 +9,9 @@ import { ScsError, UsageError } from '../../errors.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
 import { availabilityOf } from '../../task/vault-availability.ts';
 import { quoteContextOf, slotsOf, type PublishedOffers, type QuoteContext, type Terms } from './quote-context.ts';
+
+/** The libraries take a quorum only as a number. */
+const OR_ALL = perTool({ library: '', python: '' }, ', or write "all"');
 
 /** One side of a join: its tables, its choice of Vaults, and the Vaults that offer them. */
 interface Side {
@@ -27,7 +31,7 @@ const chooseAdvice = ({ name }: Table): string =>
 const readSides = ({ sides }: ReportJoin, { vaults, joined }: Terms, kube?: PublishedOffers): Promise<Side>[] => {
   if (vaults && sides.length > 1)
     throw new UsageError(
-      `Each table of a join has its own Vaults, so leave out --vaults. ${chooseAdvice(sides[0]!.table)}`,
+      msg`Each table of a join has its own Vaults, so leave out ${mention('vaults')}. ${chooseAdvice(sides[0]!.table)}`,
     );
   return sides.map(async ({ table, further, vaults: inText }) => {
     const names = joined?.filter(({ domain }) => domain === table.name).map(({ vault }) => vault);
@@ -57,7 +61,7 @@ const acceptingSlots = ({ table, choice, slots, slotsByTable }: Side, { usage, s
   if (able.length === 0 || (onlyNames(choice) && unable.length > 0))
     throw new ScsError(
       'QuorumUnreachable',
-      `A join needs the Vaults of ${table.name}, and these don't take it: ${missingText(unable)}. Check --usage, and see kubectl symphony describe ${table.name}.`,
+      msg`A join needs the Vaults of ${table.name}, and these don't take it: ${missingText(unable)}. Check ${mention('usage')}, and see kubectl symphony describe ${table.name}.`,
     );
   return slots.filter(({ vault }) => able.some((one) => one.vault === vault));
 };
@@ -122,7 +126,7 @@ const checkMembers = (members: readonly JoinMember[], { sides, namedVaults }: Re
     refuse(`The statement names ${nonMember}, and the Vaults of this join are ${names.join(', ')}.`);
   if (quorum !== undefined && quorum !== names.length)
     throw new UsageError(
-      `A missing Vault would change the question, so all ${names.length} Vaults of this join must answer. Leave out --quorum, or write "all".`,
+      msg`A missing Vault would change the question, so all ${names.length} Vaults of this join must answer. Leave out ${mention('quorum')}${OR_ALL}.`,
     );
 };
 

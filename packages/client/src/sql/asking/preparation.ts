@@ -3,6 +3,7 @@
  * Budgets are in rho, the privacy cost that adds up over Tasks. Each sum needs a contribution
  * bound, which is chosen from a histogram of what people add. A first Task buys missing histograms.
  */
+import { mention, msg } from '@scs/protocol/core';
 import { distinctAggregates, overOf, searchesOf, type PreliminaryQuestion, type Report } from '@scs/planner';
 import { withLimit } from '@scs/statistics/answer';
 import { BOUND_SEARCH } from '@scs/statistics/tuning';
@@ -132,13 +133,15 @@ const checkWithinApplies = (report: Report, { within }: BudgetRequest): void => 
   const aggregates = distinctAggregates(report.statements);
   const showsSums = aggregates.some((aggregate) => aggregate.sums.some((_, i) => isShownDirectly(aggregate, i)));
   if (!showsSums)
-    throw new UsageError('--within is the accuracy of counts and sums, and this report has none. Use --budget.');
+    throw new UsageError(
+      msg`${mention('within')} is the accuracy of counts and sums, and this report has none. Use ${mention('budget')}.`,
+    );
 };
 
 const checkTargetApplies = (report: Report, { target }: BudgetRequest): void => {
   if (target?.isRequired && pricedAmong(report, target).size === 0)
     throw new UsageError(
-      'An accuracy in percent is that of counts, sums and means, with no other statistic beside them. Use --budget.',
+      msg`An accuracy in percent is that of counts, sums and means, with no other statistic beside them. Use ${mention('budget')}.`,
     );
 };
 

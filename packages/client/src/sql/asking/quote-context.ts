@@ -5,7 +5,17 @@
  * Budgets are in rho, the privacy cost that adds up over Tasks. An odometer is the public record of
  * the rho spent in a Vault. A size band is the public range of a Vault's number of people.
  */
-import { formatSym, noteOf, rhoOfEpsilon, type Note } from '@scs/protocol/core';
+import {
+  formatSym,
+  ifSettable,
+  mention,
+  msg,
+  noteOf,
+  perTool,
+  rhoOfEpsilon,
+  type Message,
+  type Note,
+} from '@scs/protocol/core';
 import { overlapOf, type Policy, type Usage } from '@scs/protocol/governance';
 import { noiseDraws, type NoiseShares } from '@scs/protocol/plan';
 import { privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
@@ -22,7 +32,7 @@ import {
 } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
 import { resolvedPlan, sentencesOf } from '@scs/planner';
-import { PartialQuorum, ScsError } from '../../errors.ts';
+import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import type { PublicOdometer, PublishedSlot } from '../../kube/objects.ts';
 import { estimateBudget, tightestOdometers } from '../../task/budget-estimate.ts';
@@ -275,7 +285,7 @@ export const leftOutWarnings = ({ terms, availability, quorum, absent, ruleWarni
   if (availability) {
     const isJoined = terms.joined !== undefined;
     warnings.push(...lackWarnings(availability, isJoined));
-    warnings.push(...awayWarnings(availability, quorum, isJoined ? undefined : '--quorum'));
+    warnings.push(...awayWarnings(availability, quorum, isJoined ? undefined : mention('quorum')));
   }
   return [...warnings, ...ruleWarnings];
 };
@@ -296,29 +306,35 @@ const joinerProblem = ({ plan }: TaskRequest, { joinedTables = [], terms }: Quot
   }
 };
 
-const quorumAdvice = (missing: readonly { readonly reason: string }[], terms: Terms): string => {
+const quorumAdvice = (missing: readonly { readonly reason: string }[], terms: Terms): Message => {
   if (missing.some(({ reason }) => reason === 'ActorNotPermitted'))
     return 'Ask the owners to list you in spec.actors. If you have changed your key, they run vault accept-key instead.';
   return terms.class
     ? `A Vault must offer each table for class ${terms.class} and usage ${terms.usage}. Its owners add these in spec.domains.`
-    : 'A Vault must offer each table of the report for its usage. Check --usage, and see kubectl symphony tables.';
+    : msg`A Vault must offer each table of the report for its usage. Check ${mention('usage')}, and see kubectl symphony tables.`;
 };
 
 const quorumError = ({ unable }: VaultAvailability, { vaults, quorum, terms }: QuoteContext): ScsError => {
   const reasons = unable.length > 0 ? `: ${missingText(unable)}` : '';
   const fault = `${vaults.length} Vaults can answer, and ${quorum} must${reasons}.`;
+  if (vaults.length === 0) return new ScsError('QuorumUnreachable', msg`${fault} ${quorumAdvice(unable, terms)}`);
   const canWait = quorum <= vaults.length + unable.length;
-  if (vaults.length > 0) return new PartialQuorum(fault, vaults.length, { canWait });
-  return new ScsError('QuorumUnreachable', `${fault} ${quorumAdvice(unable, terms)}`);
+  const lower = canWait ? 'Wait, or ask for a partial answer with a quorum of' : 'Lower the quorum to';
+  const advice = ifSettable(msg`${lower} ${vaults.length} (${mention('quorum')}).`, 'Wait.');
+  return new ScsError('QuorumUnreachable', msg`${fault} ${advice}`);
 };
 
 const budgetError = (rho: number, quoteContext: QuoteContext): ScsError => {
   // This rounds down to a tenth of a percent, so that the advised budget is really left.
   const percentLeft = Math.floor((1000 * quoteContext.leftRho) / quoteContext.epochRho) / 10;
-  const instead = percentLeft > 0 ? `Ask with --budget ${percentLeft}% or less, or wait` : 'Wait';
+  const less = ifSettable(
+    msg`Ask with ${mention('budget', `${percentLeft}%`)} or less`,
+    msg`Lower ${mention('epsilon')} (half of it takes a quarter of the budget)`,
+  );
+  const instead = percentLeft > 0 ? msg`${less}, or wait` : 'Wait';
   return new ScsError(
     'BudgetExhausted',
-    `This takes ${percentOfEpoch(rho, quoteContext)} of your budget, and ${percentLeft}% is left. ${instead} until budget comes back.`,
+    msg`This takes ${percentOfEpoch(rho, quoteContext)} of your budget, and ${percentLeft}% is left. ${instead} until budget comes back.`,
   );
 };
 
@@ -332,9 +348,10 @@ export const spendingObstacle = (
   if (availability && vaults.length < quorum) return quorumError(availability, quoteContext);
   if (rho > leftRho) return budgetError(rho, quoteContext);
   if (terms.maxFee !== undefined && price > terms.maxFee && availability) {
+    const limit = perTool({ command: 'it' }, ifSettable(mention('max-fee'), 'it'));
     return new ScsError(
       'FeeAboveMaximum',
-      `This costs ${formatSym(price)} SYM${priceRemark}, and the maximum fee is ${formatSym(terms.maxFee)} SYM. Raise it.`,
+      msg`This costs ${formatSym(price)} SYM${priceRemark}, and the maximum fee is ${formatSym(terms.maxFee)} SYM. Raise ${limit}.`,
     );
   }
   return undefined;

@@ -5,6 +5,7 @@
  * the user asked for, and `pricing` is set for a target error in percent. A preparation's `bounds`
  * is the request for the Task that finds missing contribution bounds.
  */
+import { mention, msg } from '@scs/protocol/core';
 import { overOf } from '@scs/planner';
 import { ScsError } from '../../errors.ts';
 import { unknownSums } from './bounds/search.ts';
@@ -41,9 +42,12 @@ const accuracyUnreachable = (within: number, neededRho: number, availableRho: nu
   const reachable = Number((within * Math.sqrt(neededRho / availableRho) * ADVICE_MARGIN).toPrecision(2));
   const advice =
     availableRho > 0
-      ? `About --within ${reachable} is in reach. Coarser cells or fewer sums need less.`
+      ? msg`About ${mention('within', reachable)} is in reach. Coarser cells or fewer sums need less.`
       : 'Wait until budget comes back.';
-  return new ScsError('AccuracyUnreachable', `An accuracy of ${within} takes more budget than can be spent. ${advice}`);
+  return new ScsError(
+    'AccuracyUnreachable',
+    msg`An accuracy of ${within} takes more budget than can be spent. ${advice}`,
+  );
 };
 
 /**

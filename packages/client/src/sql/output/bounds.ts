@@ -1,5 +1,5 @@
 /** Names the bounds of clipped numbers in the user's terms, and warns where they may mislead. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import type { ResultColumn, ShownValue, StatedBound, StatementResult } from '@scs/statistics/answer';
 import { NOTABLE } from '@scs/statistics/tuning';
 import { formatRoughly } from '@scs/statistics/numbers';
@@ -68,7 +68,7 @@ const farBelowLimitNote = (bound: StatedBound): Note => {
   const { norm } = bound.limit!;
   return noteOf(
     'bound-far-below-limit',
-    `The total may be higher: the table allows a person ${amountText(bound, norm)}, far above the bound, and noise can hide a few such people. --bound "${bound.sum}=${Math.ceil(norm)}" counts them, with more noise.`,
+    msg`The total may be higher: the table allows a person ${amountText(bound, norm)}, far above the bound, and noise can hide a few such people.${ifSettable(msg` ${mention('bound', { [bound.sum]: Math.ceil(norm) })} counts them, with more noise.`)}`,
     { columns: [bound.sum] },
   );
 };

@@ -2,12 +2,22 @@
  * Decides which notes a reader sees by default, and in which words. A code without a rule shows in
  * its own words, unless its severity is `info`. So a new warning is never lost.
  */
-import { distinctNotes, MORE_BUDGET, type Advice, type Note, type NoteCode } from '@scs/protocol/core';
+import {
+  distinctNotes,
+  MORE_BUDGET,
+  moreBudget,
+  reworded,
+  wordingOf,
+  type Advice,
+  type Message,
+  type Note,
+  type NoteCode,
+} from '@scs/protocol/core';
 import { OTHER_KEY } from '@scs/planner/formats';
 import type { StatementResult } from '@scs/statistics/answer';
 import { suppressedCells } from './notes.ts';
 import type { PrintableTable } from './printable-answer.ts';
-import { messageIn, remedyIn, type Tool } from './tools.ts';
+import { messageIn, type Tool } from './tools.ts';
 
 interface Subject {
   /** The note's terms or columns, as a list. Empty if it names none. */
@@ -26,12 +36,12 @@ interface Rule {
 
 const SHOWN: Rule = { shows: true };
 const HIDDEN: Rule = { shows: false };
-const saying = (fault: string, remedy: Advice['remedy']): Rule => ({ advice: () => ({ fault, remedy }) });
-const naming = (fault: (names: string) => string, remedy: Advice['remedy']): Rule => ({
+const saying = (fault: string, remedy: Message): Rule => ({ advice: () => ({ fault, remedy }) });
+const naming = (fault: (names: string) => string, remedy: Message): Rule => ({
   advice: ({ names }) => (names === '' ? undefined : { fault: fault(names), remedy }),
 });
 /** Rewords only the notes that name no column. The code's other notes have a different cause. */
-const unlessNamed = (fault: string, remedy: Advice['remedy']): Rule => ({
+const unlessNamed = (fault: string, remedy: Message): Rule => ({
   advice: ({ names }) => (names === '' ? { fault, remedy } : undefined),
 });
 
@@ -94,7 +104,7 @@ const RULES: Partial<Record<NoteCode, Rule>> = {
   'more-budget': {
     shows: true,
     unless: ['target-missed'],
-    advice: () => ({ remedy: { setting: 'budget', share: '50%' } }),
+    advice: () => ({ remedy: moreBudget('50%') }),
   },
   'no-keys-found': saying(`No value was common enough to be found, so all count as ${OTHER_KEY}.`, NAME_VALUE),
   'no-test-of-association': saying(
@@ -149,9 +159,9 @@ interface Reading {
 export const briefText = (note: Note, { tool = 'command', result }: Reading = {}): string => {
   const names = (note.about.terms ?? note.about.columns ?? []).join(', ');
   const advice = note.advice ?? RULES[note.code]?.advice?.({ names, result });
-  if (!advice) return messageIn(tool, note.text);
+  if (!advice) return messageIn(tool, wordingOf(note));
   const { fault, remedy } = advice;
-  return [fault, remedy && remedyIn(tool, remedy)].filter(Boolean).join(' ');
+  return [fault, remedy && messageIn(tool, remedy)].filter(Boolean).join(' ');
 };
 
 export const briefNotes = (notes: readonly Note[], reading: Reading = {}): Note[] => {
@@ -160,7 +170,7 @@ export const briefNotes = (notes: readonly Note[], reading: Reading = {}): Note[
     const { shows = note.severity !== 'info', unless = [] } = RULES[note.code] ?? {};
     return shows && !unless.some((code) => codes.has(code));
   });
-  return distinctNotes(shown.map((note) => ({ ...note, text: briefText(note, reading) })));
+  return distinctNotes(shown.map((note) => reworded(note, briefText(note, reading))));
 };
 
 export const briefNotesOf = ({ notes, sql, result }: PrintableTable, tool?: Tool): Note[] =>

@@ -1,5 +1,15 @@
 /** The sentences that say what clipping did to an answer, and how much (ADR 0096). */
-import { MORE_BUDGET, noteOf, withAdvice, type Note } from '@scs/protocol/core';
+import {
+  ifSettable,
+  joinMessages,
+  mention,
+  MORE_BUDGET,
+  msg,
+  noteOf,
+  withAdvice,
+  type Message,
+  type Note,
+} from '@scs/protocol/core';
 import type { AddedBack, NoEstimate, People, StatementResult } from '@scs/statistics/answer';
 import { formatNumber } from '@scs/statistics/numbers';
 
@@ -8,10 +18,10 @@ export const peopleText = ({ value, interval }: People): string =>
     ? `About ${formatNumber(value)} people (${formatNumber(interval.low)} to ${formatNumber(interval.high)})`
     : `Up to ${formatNumber(Math.max(2, interval.high))} people`;
 
-const REASONS: Readonly<Record<NoEstimate, string>> = {
+const REASONS: Readonly<Record<NoEstimate, Message>> = {
   guessed: 'The contribution bound was guessed.',
   noHistogram: 'The contribution bound was given by hand, or the result is of an earlier release.',
-  outgrown: 'The data have outgrown the stored bound, and --fresh finds a new one.',
+  outgrown: msg`The data have outgrown the stored bound${ifSettable(msg`, and ${mention('fresh')} finds a new one`)}.`,
 };
 
 /** Warns of clipping for which nothing could be added back. This is the gravest note. */
@@ -20,7 +30,7 @@ export const biasNotes = ({ scaling, scaledDown, columns }: StatementResult): No
   if (reasons.length === 0) return [];
   const who = scaledDown ? peopleText(scaledDown).toLowerCase() : 'some people';
   const fault = `May be biased: ${who} were clipped, and nothing is added back for them.`;
-  const note = noteOf('clipping-uncorrected', `${fault} ${reasons.join(' ')}`, {
+  const note = noteOf('clipping-uncorrected', joinMessages([fault, ...reasons], ' '), {
     columns: columns.filter(({ noiseOnly }) => noiseOnly).map(({ name }) => name),
   });
   return [scaling?.withoutEstimate.includes('guessed') ? withAdvice(note, fault, MORE_BUDGET) : note];

@@ -62,10 +62,7 @@ const costSentences = ({ trial, tasks }: PrintableAnswer, now: Date): string[] =
   if (trial)
     return [...(trial.dummyData ? [] : ['Trial, not private.']), `A group would take ${trial.budget} of your budget.`];
   const stored = tasks.filter((task) => task.stored && task.purpose === 'answer');
-  return [
-    ...paidSentences(tasks.filter((task) => !task.stored)),
-    ...stored.map((task) => taskNote(task, now, true).text),
-  ];
+  return [...paidSentences(tasks.filter((task) => !task.stored)), ...stored.map((task) => taskNote(task, now).text)];
 };
 
 /** The warnings about the group, if any, and then the line itself. */

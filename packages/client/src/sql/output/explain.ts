@@ -1,5 +1,5 @@
 /** Prints a report's cost and accuracy before anything is paid. */
-import { formatEpsilon, formatSym, textsOf } from '@scs/protocol/core';
+import { formatEpsilon, formatSym } from '@scs/protocol/core';
 import { noiseSharesText } from '@scs/protocol/plan';
 import { personLossText } from '@scs/protocol/privacy';
 import { needsCoins } from '@scs/protocol/governance';
@@ -22,6 +22,7 @@ import type { Quote } from '../asking/quote.ts';
 import { plannedRequests } from '../asking/tasks.ts';
 import { carriedText } from './notes.ts';
 import { headingOf, tableLines } from './text.ts';
+import { messageIn, textsIn, type Tool } from './tools.ts';
 
 export const errorText = ({ halfWidth, timesBound, bound, unit, percent }: ExpectedError): string => {
   const share = percent === undefined ? '' : ` (about ${formatRoughly(percent)}% of a typical cell)`;
@@ -55,7 +56,7 @@ const cellsText = ({ statement, cells, storedIn }: StatementForecast): string =>
   return tasks.length > 0 ? `${count}, stored in ${tasks.join(' and ')}` : count;
 };
 
-const statementLines = (forecast: StatementForecast): string[] => {
+const statementLines = (forecast: StatementForecast, tool: Tool): string[] => {
   const { statement, columns, warnings } = forecast;
   const lines = ['', headingOf(statement), cellsText(forecast)];
   if (columns.length > 0) lines.push(...errorTableLines(columns));
@@ -64,13 +65,13 @@ const statementLines = (forecast: StatementForecast): string[] => {
     const verb = statement.aggregates.some(({ isJoined }) => isJoined) ? 'carries' : 'is joined with';
     lines.push(`A person's row ${verb} ${carried} in each Vault.`);
   }
-  return [...lines, ...textsOf(warnings).map((warning) => `Warning: ${warning}`)];
+  return [...lines, ...textsIn(tool, warnings).map((warning) => `Warning: ${warning}`)];
 };
 
 export const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;
 
-const forecastLines = (preparation: Preparation, quoteContext: QuoteContext): string[] =>
-  forecastIn(preparation, quoteContext).flatMap(statementLines);
+const forecastLines = (preparation: Preparation, quoteContext: QuoteContext, tool: Tool): string[] =>
+  forecastIn(preparation, quoteContext).flatMap((forecast) => statementLines(forecast, tool));
 
 const tasksText = (preparation: Preparation): string => {
   const { bounds, budgets, search, preliminary } = preparation;
@@ -89,7 +90,7 @@ const tasksText = (preparation: Preparation): string => {
   return `2: a small one finds ${findsBounds ? 'the bounds' : 'how many people there are'}, and one answers`;
 };
 
-const targetLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
+const targetLines = (preparation: Preparation, quoteContext: QuoteContext, tool: Tool): string[] => {
   const { pricing, budgets } = preparation;
   if (!pricing || !budgets.some(({ aggregate }) => pricing.priced.has(aggregate.key))) return [];
   const likely = likelyRho(preparation);
@@ -98,7 +99,7 @@ const targetLines = (preparation: Preparation, quoteContext: QuoteContext): stri
   const miss = expectedMiss(preparation);
   return [
     line('target error', `${formatRoughly(100 * pricing.error)}% of a typical cell${cost}`),
-    ...(miss ? [line('warning', miss)] : []),
+    ...(miss ? [line('warning', messageIn(tool, miss))] : []),
   ];
 };
 
@@ -124,7 +125,11 @@ const costLines = ({ price, rho }: Cost, preparation: Preparation, quoteContext:
   return lines;
 };
 
-export const explainLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
+export const explainLines = (
+  preparation: Preparation,
+  quoteContext: QuoteContext,
+  tool: Tool = 'command',
+): string[] => {
   const { today, join } = preparation.report;
   const { vaults, noiseShares, setting } = quoteContext;
   const requests = plannedRequests(preparation);
@@ -135,15 +140,15 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
   if (today) lines.push(line('current_date', today));
   lines.push(line('Tasks', tasksText(preparation)), vaultsLine(quoteContext));
   if (join) lines.push(line('matched by', `${join.identifier.name}, of the people who consent to matching`));
-  lines.push(...costLines(cost, preparation, quoteContext), ...targetLines(preparation, quoteContext));
+  lines.push(...costLines(cost, preparation, quoteContext), ...targetLines(preparation, quoteContext, tool));
   if (noiseShares) lines.push(line('shared noise', noiseSharesText(noiseShares, vaults.length)));
   lines.push(
     line('privacy loss', personLossText(cost.privacyLoss, Math.max(1, vaults.length))),
     line('suppressed', `cells whose noised count of people is below ${setting.threshold}`),
-    ...textsOf(leftOutWarnings(quoteContext)).map((warning) => line('warning', warning)),
+    ...textsIn(tool, leftOutWarnings(quoteContext)).map((warning) => line('warning', warning)),
   );
-  if (obstacle) lines.push(line('warning', obstacle.message));
-  return [...lines, ...forecastLines(preparation, quoteContext)];
+  if (obstacle) lines.push(line('warning', messageIn(tool, obstacle.wording)));
+  return [...lines, ...forecastLines(preparation, quoteContext, tool)];
 };
 
 /** For `resolve`, whose own lines are about one Task. */
@@ -153,10 +158,14 @@ export const manifestLines = (preparation: Preparation, quoteContext: QuoteConte
   const cost = price > 0n ? `cost ${atMost}${formatSym(price)} SYM and ` : '';
   const allOrBoth = preparation.search || preparation.preliminary ? 'all' : 'both';
   const sharing = needsEarlierTasks(preparation) ? `; ${allOrBoth} ${cost}share the epsilon` : '';
-  return [line('Tasks', `${tasksText(preparation)}${sharing}`), ...forecastLines(preparation, quoteContext)];
+  return [line('Tasks', `${tasksText(preparation)}${sharing}`), ...forecastLines(preparation, quoteContext, 'submit')];
 };
 
-export const explainJson = (preparation: Preparation, quoteContext: QuoteContext): Explanation => {
+export const explainJson = (
+  preparation: Preparation,
+  quoteContext: QuoteContext,
+  tool: Tool = 'command',
+): Explanation => {
   const requests = plannedRequests(preparation);
   const { price, rho, privacyLoss } = costOf(requests, quoteContext);
   const obstacle = obstacleTo(requests, quoteContext) ?? accuracyRefusal(preparation);
@@ -174,18 +183,23 @@ export const explainJson = (preparation: Preparation, quoteContext: QuoteContext
     },
     privacyLoss,
     threshold: quoteContext.setting.threshold,
-    warnings: obstacle ? [obstacle.message] : textsOf(quoteContext.ruleWarnings ?? []),
+    warnings: obstacle ? [messageIn(tool, obstacle.wording)] : textsIn(tool, quoteContext.ruleWarnings ?? []),
     statements: forecastIn(preparation, quoteContext).map(({ statement, ...rest }) => ({
       title: statement.title,
       sql: statement.text,
       ...rest,
-      warnings: textsOf(rest.warnings),
+      warnings: textsIn(tool, rest.warnings),
     })),
   };
 };
 
 /** Like `explainJson`, but with the quote's own obstacle, which may be the session's cap. */
-export const explanationOf = (quote: Pick<Quote, 'preparation' | 'quoteContext' | 'obstacle'>): Explanation => ({
-  ...explainJson(quote.preparation, quote.quoteContext),
-  warnings: quote.obstacle ? [quote.obstacle.message] : textsOf(quote.quoteContext.ruleWarnings ?? []),
+export const explanationOf = (
+  quote: Pick<Quote, 'preparation' | 'quoteContext' | 'obstacle'>,
+  tool: Tool = 'command',
+): Explanation => ({
+  ...explainJson(quote.preparation, quote.quoteContext, tool),
+  warnings: quote.obstacle
+    ? [messageIn(tool, quote.obstacle.wording)]
+    : textsIn(tool, quote.quoteContext.ruleWarnings ?? []),
 });

@@ -1,6 +1,6 @@
 /** The sentences beside an answer: what is missing from it, what is biased, and what it cost. */
 import { identifierName } from '@scs/protocol/catalogue';
-import { distinctNotes, noteOf, withAdvice, type Note } from '@scs/protocol/core';
+import { distinctNotes, ifSettable, mention, msg, noteOf, perTool, withAdvice, type Note } from '@scs/protocol/core';
 import { isJoin, MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
 import { personLossText } from '@scs/protocol/privacy';
 import { isPilot } from '@scs/protocol/governance';
@@ -16,6 +16,7 @@ import { rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
 import { estimateNotes, biasNotes, peopleText, unevenNotes } from './clipping-notes.ts';
 import { incompleteNotes, OF_PILOT, PROVISIONAL, unconfirmedNotes } from '../../result/notes.ts';
+import { messageIn, type Tool } from './tools.ts';
 
 const MAX_NAMED_CELLS = 6;
 
@@ -117,14 +118,19 @@ const dominanceNote = ({ statement: { aggregates }, answers }: AnsweredStatement
   return [
     noteOf(
       'dominant-cell',
-      `${part.value ?? 'NULL'} sets the noise of all cells. Asked again with --fresh, or for other days, the small cells get less noise, unless a Vault takes only approved statements.`,
+      msg`${String(part.value ?? 'NULL')} sets the noise of all cells. Asked again${ifSettable(msg` with ${mention('fresh')}, or`)} for other days, the small cells get less noise, unless a Vault takes only approved statements.`,
     ),
   ];
 };
 
 const derivationNote = ({ answers }: AnsweredStatement): Note[] =>
   answers.some(({ rollUp }) => rollUp)
-    ? [noteOf('rolled-up', 'The numbers follow from a finer table that is stored. --fresh asks for them directly.')]
+    ? [
+        noteOf(
+          'rolled-up',
+          msg`The numbers follow from a finer table that is stored.${ifSettable(msg` ${mention('fresh')} asks for them directly.`)}`,
+        ),
+      ]
     : [];
 
 /** Says that a search found `count` values of a free text, and that one row holds all others. */
@@ -196,7 +202,7 @@ export const statementNotes = (answered: AnsweredStatement): Note[] => [
 
 export const guessedWarning = (guessed: readonly string[]): Note[] => {
   if (guessed.length === 0) return [];
-  const text = `Too few people stood out from the noise to find a bound for ${guessed.join(', ')}. It was guessed, so these numbers may be far too low or mostly noise. Raise the budget, or give --bound.`;
+  const text = msg`Too few people stood out from the noise to find a bound for ${guessed.join(', ')}. It was guessed, so these numbers may be far too low or mostly noise. Raise the budget${ifSettable(msg`, or give ${mention('bound')}`)}.`;
   return [noteOf('bound-guessed', text, { columns: guessed })];
 };
 
@@ -258,11 +264,11 @@ const coveredText = ({ vaults, chosen, coverage }: PrintableTask): string => {
 export const deedText = (task: PrintableTask): string =>
   `task/${task.task} ${VERB_BY_PURPOSE[task.purpose]} ${coveredText(task)}`;
 
-export const taskNote = (printable: PrintableTask, now: Date, namesFlags: boolean): Note => {
+export const taskNote = (printable: PrintableTask, now: Date, tool: Tool = 'command'): Note => {
   const { task, stored, privacyLoss, price } = printable;
   if (stored) {
     const age = ageText(ageSeconds(printable, now));
-    const hint = namesFlags ? '; --fresh asks again' : '';
+    const hint = messageIn(tool, perTool({ console: '' }, ifSettable(msg`; ${mention('fresh')} asks again`)));
     return noteOf(
       'task-cost',
       `Stored result of task/${task}, ${age} old, from ${coveredText(printable)}. It cost nothing${hint}.`,
@@ -281,9 +287,9 @@ const trialNote = ({ budget, privacyLoss, vaults }: PrintableTrial): Note =>
   );
 
 /** The meaning of the intervals, and a line for each Task behind the answer or one for a trial. */
-export const taskNotes = (answer: PrintableAnswer, now: Date, { namesFlags = true } = {}): Note[] => [
+export const taskNotes = (answer: PrintableAnswer, now: Date, tool = answer.tool): Note[] => [
   ...unsampledNote(answer),
-  ...(answer.trial ? [trialNote(answer.trial)] : answer.tasks.map((task) => taskNote(task, now, namesFlags))),
+  ...(answer.trial ? [trialNote(answer.trial)] : answer.tasks.map((task) => taskNote(task, now, tool))),
   ...(answer.tasks.some(({ purpose, provisional }) => purpose === 'answer' && provisional) ? [PROVISIONAL] : []),
   ...(answer.tasks.some(isPilot) ? [OF_PILOT] : []),
 ];

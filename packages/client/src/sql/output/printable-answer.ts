@@ -2,7 +2,7 @@
  * The one form in which results reach the terminal, the console and the library. The answer to SQL
  * (`asking/report-answer.ts`) and the result of `spec.query` (`spec-query/`) both take it.
  */
-import type { Note } from '@scs/protocol/core';
+import type { Note, Tool } from '@scs/protocol/core';
 import type { PrivacyLoss } from '@scs/protocol/privacy';
 import type { Constant } from '@scs/protocol/sql';
 import type { LookalikeDesign } from '@scs/planner/formats';
@@ -56,6 +56,8 @@ export interface PrintableTrial {
 }
 
 export interface PrintableAnswer {
+  /** The front end in whose words the notes are, if it is not a command. */
+  readonly tool?: Tool;
   /** Set if the answer comes from a trial on the user's machine, and not from a group's Vaults. */
   readonly trial?: PrintableTrial;
   /** A reader must see these before any number. */

@@ -1,37 +1,63 @@
 import { expect, test } from 'vitest';
-import { MORE_BUDGET, noteOf, prefixedNote, withAdvice, type Advice } from '@scs/protocol/core';
+import {
+  ifSettable,
+  mention,
+  MORE_BUDGET,
+  moreBudget,
+  msg,
+  noteOf,
+  prefixedNote,
+  withAdvice,
+  type Message,
+} from '@scs/protocol/core';
+import { SqlError } from '@scs/planner';
 import { briefText } from './brief-notes.ts';
-import { messageIn, noteInStudy, type Tool } from './tools.ts';
+import { messageIn, notesIn, rethrowIn, textsIn, VOCABULARIES, type Tool } from './tools.ts';
 
-test.each<[Tool, string, string]>([
-  ['command', 'Bad. Give --bound.', 'Bad. Give --bound.'],
-  ['result', 'Bad, and --fresh helps.', 'Bad, and sql --fresh helps.'],
-  ['study', 'Use --until, option by or a larger --budget.', 'Use the field until, the field by or a larger budget.'],
-  ['study', 'Bad. --bound "sum(a.b)=1.5" helps. So may --max-fee.', 'Bad. So may --max-fee.'],
-  ['study', 'Leave out --quorum.', 'Leave out --quorum.'],
-  ['console', 'Give a larger --budget, or --budget 9%.', 'Give a larger budget, or a budget of 9%.'],
-  ['console', 'Old, and --fresh asks. Or use --clip.', 'Old, and "Ask again" asks.'],
-  ['console', 'No --constructor, and no --by-hand.', 'No --constructor, and no --by-hand.'],
-])('%s words "%s"', (tool, message, expected) => expect(messageIn(tool, message)).toBe(expected));
+const FRESH = msg`Old${ifSettable(msg`, and ${mention('fresh')} asks`)}.`;
+const BOUNDS = ifSettable(msg`Give ${mention('bound', { 'sum(a)': 9, b: 2 })}.`, MORE_BUDGET);
 
-const SHARE = { setting: 'budget', share: '26%' } as const;
-const BOUND = { setting: 'bound', flags: '--bound "x=9"' } as const;
-
-test.each<[Tool, Advice['remedy'], string]>([
-  ['command', MORE_BUDGET, 'Give a larger --budget.'],
-  ['command', SHARE, 'For less noise, try --budget 26%.'],
-  ['command', BOUND, 'To clip less, give --bound "x=9".'],
-  ['console', SHARE, 'For less noise, try a budget of 26%.'],
-  ['console', BOUND, 'Give a larger budget.'],
-  ['result', MORE_BUDGET, 'Ask again with a larger budget.'],
-  ['study', BOUND, 'Give this step a larger budget.'],
-  ['study', 'Lower --until.', 'Lower the field until.'],
-])('%s words the remedy %j, whatever the text says', (tool, remedy, expected) => {
-  const note = prefixedNote('north: ', withAdvice(noteOf('target-missed', 'Any --words.'), 'Bad.', remedy));
+test.each<[Tool, string, Message]>([
+  ['command', 'Old, and --fresh asks.', FRESH],
+  ['result', 'Old, and sql --fresh asks.', FRESH],
+  ['console', 'Old, and "Ask again" asks.', FRESH],
+  ['serve', 'Old, and scs.fresh asks.', FRESH],
+  ['library', 'Old, and `fresh: true` asks.', FRESH],
+  ['python', 'Old, and `fresh=True` asks.', FRESH],
+  ['study', 'Old.', FRESH],
+  ['signer', 'Old.', FRESH],
+  ['command', 'Give a larger --budget.', MORE_BUDGET],
+  ['result', 'Ask again with a larger budget.', MORE_BUDGET],
+  ['command', 'For less noise, try --budget 26%.', moreBudget('26%')],
+  ['console', 'For less noise, try a budget of 26%.', moreBudget('26%')],
+  ['python', 'For less noise, try `budget=26`.', moreBudget('26%')],
+  ['submit', 'Give a larger spec.privacy.epsilon.', moreBudget('26%')],
+  ['submit', 'Give --bound "sum(a)=9" --bound "b=2".', BOUNDS],
+  ['serve', "Give scs.bound = 'sum(a)=9; b=2'.", BOUNDS],
+  ['library', 'Give `bounds: {"sum(a)":9,"b":2}`.', BOUNDS],
+  ['console', 'Give a larger budget.', BOUNDS],
+  ['study', 'Give this step a larger budget.', BOUNDS],
+  ['study', 'Lower the field until.', msg`Lower ${mention('until')}.`],
+])('%s advises: %s', (tool, expected, advice) => {
+  const note = prefixedNote('north: ', withAdvice(noteOf('target-missed', advice), 'Bad.', advice));
+  expect(textsIn(tool, [note])).toEqual([`north: ${expected}`]);
   expect(briefText(note, { tool })).toBe(`north: Bad. ${expected}`);
 });
 
-test("a note's own text for studies keeps its prefix", () => {
-  const note = prefixedNote('Bad. ', { ...noteOf('not-converged', 'More --rounds.'), inStudy: 'Raise rounds.' });
-  expect(noteInStudy(note).text).toBe('Bad. Raise rounds.');
+test.each(Object.keys(VOCABULARIES) as Tool[])("%s leaves a user's text that looks like a flag", (tool) => {
+  const value = "'x. --budget 5' or option by. --clip";
+  expect(messageIn(tool, msg`${value} is rare. ${MORE_BUDGET}`)).toContain(`${value} is rare. `);
+});
+
+test("a study's note keeps its words when Python prints it", () => {
+  const notes = notesIn('study', [noteOf('not-converged', msg`Raise ${mention('rounds')}.`)]);
+  expect(textsIn('python', notes)).toEqual(['Raise the field rounds.']);
+});
+
+test("an error keeps its class, its position and the user's statement", async () => {
+  const refusal = new SqlError('SqlInvalid', msg`Give ${mention('until')}.`, { name: 'a', text: "x '$&' --until" }, 2);
+  const message = "a, line 1, column 3:\n  x '$&' --until\n    ^\nGive `until`.";
+  await expect(Promise.reject(refusal).catch(rethrowIn('library'))).rejects.toBe(refusal);
+  expect(refusal).toMatchObject({ position: 2, message });
+  expect(refusal.stack).toContain(message);
 });

@@ -1,82 +1,147 @@
-/**
- * Fits advice to the tool that shows it. Messages name settings by the flags of `sql` and `fit`.
- * The other tools have their own names for some of these settings, and lack the rest.
- */
-import type { Advice, Note } from '@scs/protocol/core';
+/** How each front end spells the settings that notes and errors name. */
+import {
+  asFlag,
+  quoteLiteral,
+  reworded,
+  SETTINGS,
+  spellOut,
+  wordingOf,
+  type Mention,
+  type Message,
+  type Note,
+  type Setting,
+  type Spelling,
+  type Tool,
+} from '@scs/protocol/core';
+import { ScsError } from '../../errors.ts';
+import type { PrintableAnswer } from './printable-answer.ts';
 
-/** `command` stands for any command that asks a question, such as `sql`, `try` or `fit`. */
-export type Tool = 'command' | 'result' | 'study' | 'console';
+export type { Tool };
 
-interface Vocabulary {
-  /** The tool's name for a flag. */
-  readonly names: Readonly<Record<string, string>>;
-  /** The same where a number follows the flag. */
-  readonly beforeNumber?: Readonly<Record<string, string>>;
-  readonly lacks: readonly string[];
-  readonly moreBudget: (share: string | undefined) => string;
-}
+/** A tool lacks each setting that its vocabulary leaves out. */
+type Vocabulary = Readonly<Partial<Record<Setting, Spelling>>>;
 
-const STUDY_FIELDS = ['until', 'rounds', 'risks', 'expect', 'formula', 'vaults', 'usage', 'by', 'time'];
+const each = (settings: readonly Setting[], spelling: Spelling): Vocabulary =>
+  Object.fromEntries(settings.map((setting) => [setting, spelling]));
 
-const VOCABULARIES: Readonly<Record<Tool, Vocabulary>> = {
-  command: {
-    names: {},
-    lacks: [],
-    moreBudget: (share) => (share ? `For less noise, try --budget ${share}.` : 'Give a larger --budget.'),
-  },
+/** A field of a file or a form. `beforeValue` replaces its name where a value follows. */
+const field =
+  (name: string, beforeValue = `${name}:`): Spelling =>
+  ({ value }) =>
+    value === undefined ? name : `${beforeValue} ${valueText(value)}`;
+
+const valueText = (value: NonNullable<Mention['value']>): string => {
+  if (typeof value !== 'object') return String(value);
+  const pairs = Object.entries(value).map(([name, number]) => `${name}=${number}`);
+  return pairs.join('; ');
+};
+
+const asSqlSetting: Spelling = ({ setting, value }) =>
+  value === undefined ? `scs.${setting}` : `scs.${setting} = ${quoteLiteral(valueText(value))}`;
+
+/** The options of a library. `assign` stands between a name and its value. */
+const libraryOptions = (assign: string, yes: string, names: Partial<Record<Setting, string>>): Vocabulary => {
+  const { task, accuracy, model, connection } = SETTINGS;
+  const settings = [...task, ...accuracy, ...model, ...connection, ...(Object.keys(names) as Setting[])];
+  return each([...settings, 'clip', 'expect'], ({ setting, value }) => {
+    const name = names[setting] ?? setting;
+    if (setting === 'fresh' || setting === 'clip') return `\`${name}${assign}${yes}\``;
+    if (value === undefined) return `\`${name}\``;
+    const literal = setting === 'budget' ? Number.parseFloat(valueText(value)) : JSON.stringify(value);
+    return `\`${name}${assign}${literal}\``;
+  });
+};
+
+const FLAGS = each(Object.values(SETTINGS).flat(), asFlag);
+const CONNECTION_FLAGS = each(SETTINGS.connection, asFlag);
+const TRIAL_FLAGS = each(SETTINGS.trial, asFlag);
+
+const MANIFEST_FIELDS: Vocabulary = {
+  ...each(SETTINGS.model, (one) => field(`spec.fit.${one.setting}`)(one)),
+  // A larger epsilon is a larger budget, but a manifest can't state a percentage.
+  budget: ({ value }) => (value === undefined ? 'spec.privacy.epsilon' : undefined),
+  epsilon: field('spec.privacy.epsilon'),
+  usage: field('spec.usage'),
+  vaults: field('spec.coordination.vaults'),
+  quorum: field('spec.coordination.quorum'),
+  'max-fee': field('spec.maxFee'),
+  name: field('metadata.name'),
+};
+
+export const VOCABULARIES: Readonly<Record<Tool, Vocabulary>> = {
+  command: FLAGS,
   // `result` only opens a result, so each remedy needs another command that runs a new Task.
   result: {
-    names: { fresh: 'sql --fresh', usage: 'sql --usage', budget: 'sql --budget', until: 'fit --until' },
-    lacks: [],
-    moreBudget: () => 'Ask again with a larger budget.',
+    ...FLAGS,
+    ...each(['fresh', 'usage', 'budget'], (one) => `sql ${asFlag(one)}`),
+    until: (one) => `fit ${asFlag(one)}`,
   },
   study: {
-    names: { ...Object.fromEntries(STUDY_FIELDS.map((name) => [name, `the field ${name}`])), budget: 'budget' },
-    beforeNumber: { budget: 'the field budget' },
-    lacks: ['bound', 'clip', 'fresh', 'quorum'],
-    moreBudget: () => 'Give this step a larger budget.',
+    ...CONNECTION_FLAGS,
+    ...TRIAL_FLAGS,
+    ...each(['max-fee', 'explain'], asFlag),
+    ...each(['formula', 'time', 'event', 'by', 'until', 'rounds', 'risks', 'expect', 'vaults', 'usage'], (one) =>
+      field(`the field ${one.setting}`)(one),
+    ),
+    budget: field('budget', 'the field budget'),
   },
+  submit: { ...MANIFEST_FIELDS, ...CONNECTION_FLAGS, ...each([...SETTINGS.accuracy, 'name', 'find-bounds'], asFlag) },
+  signer: MANIFEST_FIELDS,
   console: {
-    names: {
-      budget: 'budget',
-      within: '"Accuracy"',
-      questions: '"Questions to come"',
-      vaults: '"Vaults"',
-      quorum: '"Fewest Vaults"',
-      by: '"A curve for each"',
-      until: '"Until"',
-      usage: '"Purpose"',
-      fresh: '"Ask again"',
-    },
-    beforeNumber: { budget: 'a budget of', within: 'an accuracy of' },
-    lacks: ['bound', 'clip', 'formula', 'rounds'],
-    moreBudget: (share) => (share ? `For less noise, try a budget of ${share}.` : 'Give a larger budget.'),
+    ...CONNECTION_FLAGS,
+    budget: field('budget', 'a budget of'),
+    within: field('"Accuracy"', 'an accuracy of'),
+    questions: field('"Questions to come"'),
+    vaults: field('"Vaults"'),
+    quorum: field('"Fewest Vaults"'),
+    by: field('"A curve for each"'),
+    until: field('"Until"'),
+    usage: field('"Purpose"'),
+    fresh: field('"Ask again"'),
   },
+  serve: {
+    ...CONNECTION_FLAGS,
+    ...each([...SETTINGS.accuracy, 'budget', 'vaults', 'quorum', 'minimum', 'usage', 'fresh'], asSqlSetting),
+  },
+  library: libraryOptions(': ', 'true', {
+    bound: 'bounds',
+    'max-fee': 'maxFee',
+    'system-namespace': 'systemNamespace',
+    'chain-url': 'chainUrl',
+  }),
+  python: libraryOptions('=', 'True', {
+    bound: 'bounds',
+    'max-fee': 'max_fee',
+    'system-namespace': 'system_namespace',
+    'chain-url': 'chain_url',
+    catalogue: 'table',
+    subject: 'subject',
+    identifier: 'identifier',
+    runs: 'runs',
+  }),
 };
 
-/** The library's messages write `option until` for `--until`. */
-const FLAG = /(?:--|\boption )([a-z][a-z-]*)(?=( \d)?)/g;
-const SENTENCE_END = /(?<=\.) /;
+export const messageIn = (tool: Tool, message: Message): string =>
+  spellOut(message, tool, (one) => VOCABULARIES[tool][one.setting]?.(one));
 
-/** Renames the flags, and drops each sentence after the first that needs one which `tool` lacks. */
-export const messageIn = (tool: Tool, message: string): string => {
-  const { names, beforeNumber = {}, lacks } = VOCABULARIES[tool];
-  const canBeFollowed = (sentence: string): boolean =>
-    sentence.matchAll(FLAG).every(([, flag]) => !lacks.includes(flag!));
-  const renamed = (written: string, flag: string, number: string | undefined): string => {
-    const known = number === undefined ? names : { ...names, ...beforeNumber };
-    return Object.hasOwn(known, flag) ? known[flag]! : written;
+export const textsIn = (tool: Tool, notes: readonly Note[]): string[] =>
+  notes.map((note) => messageIn(tool, wordingOf(note)));
+
+/** The texts of the returned notes are final, whichever tool prints them later. */
+export const notesIn = (tool: Tool, notes: readonly Note[]): Note[] =>
+  notes.map((note) => reworded(note, messageIn(tool, wordingOf(note))));
+
+export const answerIn = (tool: Tool, answer: PrintableAnswer): PrintableAnswer => ({
+  ...answer,
+  tool,
+  warnings: notesIn(tool, answer.warnings),
+  ...(answer.fileNotes && { fileNotes: notesIn(tool, answer.fileNotes) }),
+  tables: answer.tables.map((table) => ({ ...table, notes: notesIn(tool, table.notes) })),
+});
+
+/** Returns a `catch` handler that throws the error again, in the tool's words. */
+export const rethrowIn =
+  (tool: Tool) =>
+  (cause: unknown): never => {
+    throw cause instanceof ScsError ? cause.reword(messageIn(tool, cause.wording)) : cause;
   };
-  const sentences = message.split(SENTENCE_END).filter((sentence, i) => i === 0 || canBeFollowed(sentence));
-  return sentences.join(' ').replaceAll(FLAG, renamed);
-};
-
-export const noteInStudy = (note: Note): Note => ({ ...note, text: note.inStudy ?? messageIn('study', note.text) });
-
-export const remedyIn = (tool: Tool, remedy: Advice['remedy']): string => {
-  const { moreBudget } = VOCABULARIES[tool];
-  if (typeof remedy === 'string') return messageIn(tool, remedy);
-  if (remedy.setting === 'budget') return moreBudget(remedy.share);
-  // Under less noise, the search chooses a higher bound by itself.
-  return tool === 'command' ? `To clip less, give ${remedy.flags}.` : moreBudget(undefined);
-};

@@ -1,4 +1,4 @@
-import { parseSym } from '@scs/protocol/core';
+import { mention, msg, parseSym } from '@scs/protocol/core';
 import { planReport } from '@scs/planner';
 import { quoteOf } from '../../sql/asking/quote.ts';
 import { catalogue, context, postgres } from './a-study.ts';
@@ -22,7 +22,7 @@ export const aQuote = (
       noise: { vaults: 2 },
       forecast: {
         peopleNeeded: 1,
-        assumes: '--expect is right',
+        assumes: msg`${mention('expect')} is right`,
         forecasts: (expect?.['people'] ? [Number(expect['people'])] : [10, 99]).map((people) => ({
           people,
           intervals,

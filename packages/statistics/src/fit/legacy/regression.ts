@@ -1,5 +1,5 @@
 /** A regression's table, in the units of its columns. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import { fromParameters, regressionSums, type Standardization } from '@scs/protocol/plan';
 import type { ModelTerm } from '@scs/planner/formats';
 import type { Coefficient } from '../../estimates.ts';
@@ -14,7 +14,7 @@ export const inferenceProblems = ({ hidden, hasConverged }: Inference, terms: re
   const named = terms.map(termName).filter((_, i) => hidden.some((direction) => direction.includes(i + 1)));
   const unclear = noteOf(
     'effect-hidden',
-    `The data can't tell the ${named.length === 1 ? 'effect' : 'effects'} of ${named.join(', ') || 'the features'} apart from noise or from the other features. Such a feature is collinear, rare, or fills little of its range, or the label is too rare for it. Remove it, narrow it with --clip, or raise the budget.`,
+    msg`The data can't tell the ${named.length === 1 ? 'effect' : 'effects'} of ${named.join(', ') || 'the features'} apart from noise or from the other features. Such a feature is collinear, rare, or fills little of its range, or the label is too rare for it. Remove it,${ifSettable(msg` narrow it with ${mention('clip')},`)} or raise the budget.`,
     { terms: named },
   );
   return [...(hidden.length > 0 ? [unclear] : []), ...(hasConverged ? [] : [NOT_CONVERGED])];

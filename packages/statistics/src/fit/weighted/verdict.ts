@@ -3,7 +3,16 @@
  * interval. A term lacks one if noise or collinearity hides it (`isHidden`), or if its coefficient
  * has not converged (`isMoving`).
  */
-import { advisingNote, MORE_BUDGET, noteOf, withAdvice, type Advice, type Note } from '@scs/protocol/core';
+import {
+  advisingNote,
+  mention,
+  MORE_BUDGET,
+  msg,
+  noteOf,
+  withAdvice,
+  type Message,
+  type Note,
+} from '@scs/protocol/core';
 import { LEAST_SIGNAL_TO_NOISE } from '@scs/protocol/plan';
 import { formatNumber } from '../../numbers/number-text.ts';
 import type { FitOutcome } from '../findings.ts';
@@ -55,7 +64,7 @@ export const verdictOn = (terms: readonly Term[]): Verdict => {
   return { problems, cautions: [], hasConverged: moving.every(({ isRare }) => isRare) };
 };
 
-const adviceOn = (kind: string, marked: readonly Term[]): { cause: string; remedy: Advice['remedy'] } => {
+const adviceOn = (kind: string, marked: readonly Term[]): { cause: string; remedy: Message } => {
   if (kind === 'cox' && marked.some(({ isRare }) => isRare))
     return {
       cause: 'people at a very high risk count only for a short time',
@@ -74,7 +83,7 @@ export const biasWarnings = ({ training }: FitOutcome, marked: readonly Term[]):
   if (marked.length === 0) return [];
   const { cause, remedy } = adviceOn(training.kind, marked);
   const fault = `${namesOf(marked)} may be biased, because ${cause}.`;
-  const text = `${fault} ${typeof remedy === 'string' ? remedy : 'Give the fit a larger --budget.'}`;
+  const text = msg`${fault} ${remedy === MORE_BUDGET ? msg`Give the fit a larger ${mention('budget')}.` : remedy}`;
   return [withAdvice(noteOf('term-biased', text, { terms: marked.map(({ name }) => name) }), fault, remedy)];
 };
 

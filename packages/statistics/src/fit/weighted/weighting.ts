@@ -10,7 +10,7 @@
  * The constants are empirical. tools/bench/fits/adjusted.ts lists the models that set them, and
  * measures the coverage on others.
  */
-import { advisingNote, MORE_BUDGET, noteOf, type Note } from '@scs/protocol/core';
+import { advisingNote, ifSettable, mention, MORE_BUDGET, msg, noteOf, perTool, type Note } from '@scs/protocol/core';
 import {
   hasUnitWeights,
   fitSizeOf,
@@ -190,14 +190,13 @@ const longTailNote = (label: string, limit: number, { training }: FitOutcome): N
   );
 };
 
-const manyClippedNote = (label: string): Note => ({
-  ...noteOf(
-    'many-residuals-clipped',
-    `Many residuals of ${label} were clipped. Give more --rounds, or fit its logarithm.`,
-    { columns: [label] },
-  ),
-  inStudy: `Many residuals of ${label} were clipped. Raise the field rounds, or fit its logarithm.`,
-});
+const manyClippedNote = (label: string): Note => {
+  const moreRounds = msg`${perTool({ study: 'Raise' }, 'Give more')} ${mention('rounds')}`;
+  const remedies = ifSettable(msg`${moreRounds}, or fit its logarithm.`, 'Fit its logarithm.');
+  return noteOf('many-residuals-clipped', msg`Many residuals of ${label} were clipped. ${remedies}`, {
+    columns: [label],
+  });
+};
 
 const constantLabelNote = (label: string): Note =>
   noteOf(

@@ -9,6 +9,7 @@
  * An error is the half width of the 95 % interval, as a share of a typical cell. `pricing` has the
  * target error: `isRequired` says that the user named it, and `pacing` is set with `--questions`.
  */
+import { ifSettable, mention, msg, type Message } from '@scs/protocol/core';
 import { populationOf } from '@scs/statistics/answer';
 import { total, Z95 } from '@scs/statistics/numbers';
 import { sizedAs, type PrivateAggregate, type Report } from '@scs/planner';
@@ -42,17 +43,17 @@ const allowedError = (limit: AggregateBudget, pricing: Pricing, knowledge: Knowl
   return error * (isForecast ? PACING.useless.byForecast : PACING.useless.byHistogram);
 };
 
-const adviceFor = (limit: AggregateBudget, pricing: Pricing, preparation: Preparation): string => {
+const adviceFor = (limit: AggregateBudget, pricing: Pricing, preparation: Preparation): Message => {
   const { aggregate } = limit;
   if (errorAt(aggregate, pricing.epochRho, preparation) === undefined)
-    return 'The Vaults hold too few people for it. It needs a larger --budget or coarser cells.';
+    return msg`The Vaults hold too few people for it. It needs a larger ${mention('budget')} or coarser cells.`;
   const needed = rhoForError(aggregate, pricing.error, pricing.epochRho, preparation);
   // This scales the aggregate's need up to the whole report, adds the share of a new search for
   // bounds, and expresses it as a part of the submitter's budget (`epochRho`).
   const budget = (preparation.budgetRequest.rho * needed) / limit.rho / (1 - BOUND_SEARCH.share) / pricing.epochRho;
-  return needed < pricing.epochRho && budget < 1
-    ? `About --budget ${percent(budget)} would give ±${percent(pricing.error)}. It needs less with ${OTHER_WAYS}.`
-    : `It needs a larger --budget, ${OTHER_WAYS}.`;
+  const larger = msg`It needs a larger ${mention('budget')}, ${OTHER_WAYS}.`;
+  const enough = msg`About ${mention('budget', percent(budget))} would give ±${percent(pricing.error)}. It needs less with ${OTHER_WAYS}.`;
+  return needed < pricing.epochRho && budget < 1 ? ifSettable(enough, larger) : larger;
 };
 
 /**
@@ -89,24 +90,24 @@ const isAllNoise = ({ aggregate, rho }: AggregateBudget, knowledge: Knowledge): 
   );
 };
 
-const allNoiseRefusal = (preparation: Preparation, { epochRho }: Pricing): string | undefined => {
+const allNoiseRefusal = (preparation: Preparation, { epochRho }: Pricing): Message | undefined => {
   const { budgets, reused, budgetRequest } = preparation;
   // A reused answer is not judged here, so the report may be more than noise.
   if (reused.size > 0 || !budgets.every((limit) => isAllNoise(limit, preparation))) return undefined;
   const share = percent(budgetRequest.rho / epochRho);
   const cells = budgets.some(({ aggregate }) => cellsIn(aggregate) > 1) ? ', ask for coarser cells,' : '';
-  return `Too few people add to this, so it would probably be all noise with ${share} of your budget. Loosen its conditions${cells} or give a larger --budget. With --budget ${share} it is asked anyway.`;
+  return msg`Too few people add to this, so it would probably be all noise with ${share} of your budget. Loosen its conditions${cells} or give a larger ${mention('budget')}.${ifSettable(msg` With ${mention('budget', share)} it is asked anyway.`)}`;
 };
 
 /** Refuses if the policy's least charge alone is more than budget pacing gives a question. */
 const leastChargeRefusal = (
   { bounds }: Preparation,
   { pacing, leastCharge, epochRho }: Pricing,
-): string | undefined => {
+): Message | undefined => {
   const tasks = bounds ? 2 : 1;
   const charge = tasks * leastCharge;
   if (pacing && charge > pacing.cap)
-    return `The policy charges this at least ${percent(charge / epochRho)} of your budget, and one of ${pacing.questions} questions may take ${percent(pacing.cap / epochRho)}. Lower --questions, and ask several statements as one report.`;
+    return msg`The policy charges this at least ${percent(charge / epochRho)} of your budget, and one of ${pacing.questions} questions may take ${percent(pacing.cap / epochRho)}. Lower ${mention('questions')}, and ask several statements as one report.`;
   return undefined;
 };
 
@@ -116,7 +117,7 @@ const statementName = ({ statements }: Report, aggregate: PrivateAggregate): str
 };
 
 /** Refuses if the aggregate's error would be too large even with all of its limit. */
-const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation: Preparation): string | undefined => {
+const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation: Preparation): Message | undefined => {
   const { aggregate, rho } = limit;
   const errorBySizeBands = pricing.people ? leastError(aggregate, rho, pricing.people.most, preparation.setting) : 0;
   const error = errorAt(aggregate, rho, preparation) ?? errorBySizeBands;
@@ -132,10 +133,10 @@ const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation
   const share = percent(preparation.budgetRequest.rho / pricing.epochRho);
   const taker = pricing.pacing ? `one of ${pricing.pacing.questions} questions` : 'it';
   const advice = adviceFor(limit, pricing, preparation);
-  return `${subject} would ${outcome} with the ${share} of your budget that ${taker} may take. ${advice}`;
+  return msg`${subject} would ${outcome} with the ${share} of your budget that ${taker} may take. ${advice}`;
 };
 
-const refusalText = (preparation: Preparation): string | undefined => {
+const refusalText = (preparation: Preparation): Message | undefined => {
   const { pricing, budgets } = preparation;
   if (!pricing || budgets.length === 0) return undefined;
   if (!pricing.isRequired && !pricing.pacing) return allNoiseRefusal(preparation, pricing);

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { moreBudget, spellOut } from '@scs/protocol/core';
 import type { AskOptions } from '../../../api/options.ts';
 import { quoteFor, storedAnswerTo, storedWith } from '../../../testing/small-reports.ts';
 import { containing, stub } from '../../../testing/stubs.ts';
@@ -16,9 +17,10 @@ test.each([
   [90, undefined],
   [86, containing('7.3%. The target of 5% takes about --budget 21%, or 1.5 times the people.')],
   [50, containing('13%. The target of 5% takes about 2.5 times the people, as no budget')],
-])('the warning for %i people', async (people, miss) =>
-  expect(expectedMiss((await knowing(people)).preparation)).toEqual(miss),
-);
+])('the warning for %i people', async (people, miss) => {
+  const warning = expectedMiss((await knowing(people)).preparation);
+  expect(warning && spellOut(warning)).toEqual(miss);
+});
 
 test.each<[number, AskOptions, RegExp]>([
   [125, { within: '5%' }, /^none/],
@@ -78,7 +80,7 @@ test('half the error takes four times all that was spent, the searches included'
     missedTarget(preparation, preparation.report.statements[0]!, stub({ answers: [], result }), spent)?.advice,
   ).toEqual({
     fault: 'The error is about 10%, and the target is 5%.',
-    remedy: { setting: 'budget', share: '44%' },
+    remedy: moreBudget('44%'),
   });
 });
 

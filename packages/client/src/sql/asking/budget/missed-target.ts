@@ -2,7 +2,17 @@
  * Says by how much an answer misses its target error, and what would meet it. An error is the half
  * width of the 95 % interval, as a share of a typical cell.
  */
-import { noteOf, withAdvice, type Advice, type Note } from '@scs/protocol/core';
+import {
+  ifSettable,
+  mention,
+  moreBudget,
+  msg,
+  noteOf,
+  withAdvice,
+  type Advice,
+  type Message,
+  type Note,
+} from '@scs/protocol/core';
 import type { ResultValue, StatementResult } from '@scs/statistics/answer';
 import { total } from '@scs/statistics/numbers';
 import type { PlannedStatement, PrivateAggregate } from '@scs/planner';
@@ -27,7 +37,7 @@ interface RelativeError {
 
 interface MissText extends Advice {
   /** It completes "The error is". */
-  readonly text: string;
+  readonly text: Message;
 }
 
 /** The rho of a whole report in which this aggregate has its budget. */
@@ -52,7 +62,8 @@ const describeMiss = ({ error, lasting = error }: RelativeError, reportRho: numb
     return { text: `${opening} ${morePeople}, as no budget is enough`, fault, remedy };
   }
   const share = percent(neededShare);
-  return { text: `${opening} --budget ${share}, or ${morePeople}`, fault, remedy: { setting: 'budget', share } };
+  const budget = ifSettable(mention('budget', share), `${share} of your budget`);
+  return { text: msg`${opening} ${budget}, or ${morePeople}`, fault, remedy: moreBudget(share) };
 };
 
 /** Describes the largest error that is clearly above the target. `spentRho` is all that is paid. */
@@ -76,11 +87,11 @@ const worstMiss = (
 };
 
 /** The warning for a quote, where earlier Tasks show that the limit is too low. */
-export const expectedMiss = (preparation: Preparation): string | undefined => {
+export const expectedMiss = (preparation: Preparation): Message | undefined => {
   const miss = worstMiss(preparation, 0, ({ aggregate, rho }) => ({
     error: errorAt(aggregate, rho, preparation) ?? 0,
   }));
-  return miss && `The error will be ${miss.text}.`;
+  return miss && msg`The error will be ${miss.text}.`;
 };
 
 interface PrintedCell {
@@ -156,5 +167,5 @@ export const missedTarget = (
   // No figure describes a number that is marked as biased.
   if (answered.result.rows.flat().some(({ mayBeBiased }) => mayBeBiased)) return undefined;
   const miss = worstMiss(preparation, spentRho, (budget) => answeredError(budget, statement, answered));
-  return miss && withAdvice(noteOf('target-missed', `The error is ${miss.text}.`), miss.fault, miss.remedy);
+  return miss && withAdvice(noteOf('target-missed', msg`The error is ${miss.text}.`), miss.fault, miss.remedy);
 };

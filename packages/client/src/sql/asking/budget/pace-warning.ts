@@ -1,5 +1,5 @@
 /** Warns a submitter whose budget would run out at this pace (ADR 0101). */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import { nextBudgetTime } from '@scs/protocol/governance';
 import type { AskOptions } from '../../../api/options.ts';
 import { percentOfEpoch, type QuoteContext } from '../quote-context.ts';
@@ -26,9 +26,10 @@ export const paceWarning = (
   const day = new Date(nextBudgetTime(policy.privacy.yearlyLimit, now.getTime())).toISOString().slice(0, 10);
   const returning =
     policy.privacy.yearlyLimit.schedule === 'carryOver' ? 'whose next fourth comes' : 'which comes back';
-  const advice = (budget ?? epsilon) === undefined ? 'Give --questions' : 'Ask with less';
+  const less = 'Ask with less';
+  const advice = (budget ?? epsilon) === undefined ? ifSettable(msg`Give ${mention('questions')}`, less) : less;
   return noteOf(
     'budget-pace',
-    `This takes ${takes} ${percentOfEpoch(rho, quoteContext)} of your budget, ${returning} on ${day}. The ${percentOfEpoch(leftRho, quoteContext)} that is left covers ${pays} ${count} such ${count === 1 ? 'question' : 'questions'}, this one included. ${advice} to make it last.`,
+    msg`This takes ${takes} ${percentOfEpoch(rho, quoteContext)} of your budget, ${returning} on ${day}. The ${percentOfEpoch(leftRho, quoteContext)} that is left covers ${pays} ${count} such ${count === 1 ? 'question' : 'questions'}, this one included. ${advice} to make it last.`,
   );
 };

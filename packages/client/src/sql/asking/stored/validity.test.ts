@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { spellOut } from '@scs/protocol/core';
 import type { AskedVault } from '../../../task/vault-availability.ts';
 import { lastDaysAnnotation, laterPeriodWarning } from './validity.ts';
 
@@ -17,7 +18,6 @@ test.each([
   [[], [21, 21, 21, 21], ['v/0', 'v/1', 'v/2', '1 more']],
 ])('asked on the 20th with data until %j, and now until %j', (before, now, named) => {
   const metadata = { name: 't', namespace: 'n', annotations: lastDaysAnnotation(until(...before)) };
-  expect(laterPeriodWarning({ metadata }, new Date('2024-01-20'), until(...now))?.match(/v\/\d|\d more/g)).toEqual(
-    named,
-  );
+  const warning = laterPeriodWarning({ metadata }, new Date('2024-01-20'), until(...now));
+  expect(warning && spellOut(warning).match(/v\/\d|\d more/g)).toEqual(named);
 });

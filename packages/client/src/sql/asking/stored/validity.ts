@@ -1,5 +1,6 @@
 /** Whether a stored answer still means what it meant, and whether the Vaults have newer data. */
 import { isDeepStrictEqual } from 'node:util';
+import { ifSettable, mention, msg, type Message } from '@scs/protocol/core';
 import { GROUP, type Task } from '@scs/protocol/resources';
 import { isJoin, type ResolvedJoin, type ResolvedSql, type Table } from '@scs/protocol/sql';
 import type { AskedVault } from '../../../task/vault-availability.ts';
@@ -34,7 +35,7 @@ export const laterPeriodWarning = (
   { metadata }: Pick<Task, 'metadata'>,
   askedAt: Date,
   vaults: readonly AskedVault[],
-): string | undefined => {
+): Message | undefined => {
   const notes = metadata.annotations?.[LAST_DAYS]?.split(',') ?? [];
   const noted = new Map(notes.map((note) => note.split('=', 2) as [string, string]));
   const later = vaults.flatMap(({ vault, period }) =>
@@ -44,5 +45,5 @@ export const laterPeriodWarning = (
   );
   if (later.length === 0) return undefined;
   const others = later.length > MAX_NAMED_VAULTS ? `, and ${later.length - MAX_NAMED_VAULTS} more` : '';
-  return `Vaults have announced later data since task/${metadata.name} was answered: ${later.slice(0, MAX_NAMED_VAULTS).join(', ')}${others}. The stored answer lacks it, and --fresh asks again.`;
+  return msg`Vaults have announced later data since task/${metadata.name} was answered: ${later.slice(0, MAX_NAMED_VAULTS).join(', ')}${others}. The stored answer lacks it${ifSettable(msg`, and ${mention('fresh')} asks again`)}.`;
 };
