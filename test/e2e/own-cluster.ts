@@ -2,11 +2,14 @@
 import { afterAll, beforeAll } from 'vitest';
 import { down } from '../../tools/cluster/cluster.ts';
 import { currentNetwork } from '../../tools/cluster/own-network.ts';
+import { podRuntime } from '../../tools/scripts/host/needs.mjs';
 import { CLUSTER, NETWORK_VARIABLE } from './names.ts';
 
 const MINUTES = 60_000;
 
-const isApart = (): boolean => ![undefined, currentNetwork()].includes(process.env[NETWORK_VARIABLE]);
+/** Pods that are processes use no address of the machine's network. */
+const isApart = (): boolean =>
+  podRuntime() === 'processes' || ![undefined, currentNetwork()].includes(process.env[NETWORK_VARIABLE]);
 
 /**
  * Gives a test file the cluster, which `start` brings up. `stop` runs before the cluster goes. The

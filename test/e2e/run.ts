@@ -1,6 +1,7 @@
 /**
- * Runs Vitest in a network namespace of its own, so that the tests' cluster and a demo's can run at
- * the same time. The arguments are Vitest's:
+ * Runs Vitest, and removes the tests' cluster however it ends. With containers, it runs in a
+ * network namespace of its own, so that a demo's cluster can run at the same time. The arguments
+ * are Vitest's:
  *
  *     node test/e2e/run.ts run --project e2e [FILES]
  */
@@ -13,6 +14,7 @@ import { nodeLayer } from '../../tools/images/oci/build-image.ts';
 import { chartImageNames, imageSpec } from '../../tools/images/specs.ts';
 import { checkInterrupt, interrupt, Interrupted } from '../../tools/scripts/host/interrupt.ts';
 import { withLock } from '../../tools/scripts/host/lock.ts';
+import { podRuntime } from '../../tools/scripts/host/needs.mjs';
 import { say, step } from '../../tools/scripts/host/progress.ts';
 import { stopCommands } from '../../tools/scripts/host/run.ts';
 import { stateFolder } from '../../tools/scripts/testing/cluster-folders.ts';
@@ -25,15 +27,16 @@ import { groupFolder, repository } from '../../tools/demo/folders.ts';
 import { CLUSTER, NETWORK_VARIABLE, SECOND_CLUSTER } from './names.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+const hasContainers = podRuntime() === 'containers';
 
 /** Nothing can be downloaded from within the namespace. */
 const fetchAll = (): Promise<unknown> =>
   Promise.all([
-    ensureSystemPrograms(),
+    hasContainers && ensureSystemPrograms(),
     ensureComponents(components).then(ensureCoredns),
     LONG_RUN && ensurePromtool(),
     prepareData(),
-    nodeLayer(),
+    hasContainers && nodeLayer(),
     ...chartImageNames.map((name) => imageSpec(name)),
   ]);
 
@@ -49,7 +52,7 @@ const signalGroup = (leader: number, signal: NodeJS.Signals): void => {
 const runVitest = async (args: readonly string[]): Promise<number> => {
   const withoutProxy = Object.entries(process.env).filter(([name]) => !/^(https?|all)_proxy$/i.test(name));
   const vitest = [process.execPath, join(repository, 'node_modules/vitest/vitest.mjs'), ...args];
-  const child = spawn('setpriv', ['--pdeathsig=KILL', ...IN_OWN_NETWORK, ...vitest], {
+  const child = spawn('setpriv', ['--pdeathsig=KILL', ...(hasContainers ? IN_OWN_NETWORK : []), ...vitest], {
     cwd: repository,
     env: { ...Object.fromEntries(withoutProxy), [NETWORK_VARIABLE]: currentNetwork() },
     stdio: 'inherit',
@@ -67,7 +70,6 @@ const removeAll = async (): Promise<void> => {
 };
 
 const main = async (): Promise<number> => {
-  if (process.getuid?.() !== 0) throw new Error('The e2e tests start a cluster, which needs root. Run them as root.');
   for (const signal of SIGNALS) process.on(signal, interrupt);
   for (const signal of SIGNALS) process.on(signal, stopCommands);
   await step("the cluster's programs, the images' parts and the records", fetchAll);

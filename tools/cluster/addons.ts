@@ -109,11 +109,12 @@ const storage = {
   reclaimPolicy: 'Retain',
 };
 
-/** Applies all add-ons. It is idempotent. */
-export const applyAddons = async (api: Api): Promise<void> => {
+export const applyStorageClass = (api: Api): Promise<void> =>
+  api.apply(`/apis/storage.k8s.io/v1/storageclasses/${storageClass}`, storage);
+
+export const applyDns = async (api: Api): Promise<void> => {
   const rbac = '/apis/rbac.authorization.k8s.io/v1';
   const inSystem = '/api/v1/namespaces/kube-system';
-  await api.apply(`/apis/storage.k8s.io/v1/storageclasses/${storageClass}`, storage);
   await api.apply(`${inSystem}/serviceaccounts/coredns`, { apiVersion: 'v1', kind: 'ServiceAccount', metadata });
   await api.apply(`${rbac}/clusterroles/coredns`, role);
   await api.apply(`${rbac}/clusterrolebindings/coredns`, binding);

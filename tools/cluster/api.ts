@@ -1,5 +1,7 @@
+import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
+import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { checkInterrupt } from '../scripts/host/interrupt.ts';
 import type { Access } from './pki/kubeconfig.ts';
@@ -17,6 +19,8 @@ export type Api = {
   get(path: string): Promise<unknown>;
   /** Server-side apply of one object at its full path. */
   apply(path: string, object: unknown): Promise<void>;
+  /** The lines of a long answer, such as a watch's, as they come. */
+  lines(path: string): AsyncIterable<string>;
   close(): void;
 };
 
@@ -46,10 +50,13 @@ const readAnswer = (
 export const apiOf = (access: Access): Api => {
   const { credential } = access;
   const agent = agentFor(access);
+  const authorization = 'token' in credential ? { authorization: `Bearer ${credential.token}` } : {};
   const send = (method: string, path: string, body?: unknown, contentType = 'application/json'): Promise<Answer> => {
-    const headers: Record<string, string> = { accept: 'application/json' };
-    if ('token' in credential) headers['authorization'] = `Bearer ${credential.token}`;
+    const headers: Record<string, string> = { accept: 'application/json', ...authorization };
+    const text = body === undefined ? '' : JSON.stringify(body);
     if (body !== undefined) headers['content-type'] = contentType;
+    // Node would not announce the body of a DELETE by itself.
+    headers['content-length'] = String(Buffer.byteLength(text));
     return new Promise((resolve, reject) => {
       const outgoing = request(new URL(path, access.server), { method, agent, timeout: REQUEST_TIMEOUT_MS, headers });
       outgoing.once('response', (incoming) => readAnswer(incoming, resolve, reject));
@@ -57,7 +64,7 @@ export const apiOf = (access: Access): Api => {
         outgoing.destroy(new Error(`${method} ${path}: no answer in ${REQUEST_TIMEOUT_MS} ms`)),
       );
       outgoing.on('error', reject);
-      outgoing.end(body === undefined ? undefined : JSON.stringify(body));
+      outgoing.end(text);
     });
   };
   const get = async (path: string): Promise<unknown> => {
@@ -74,7 +81,18 @@ export const apiOf = (access: Access): Api => {
     );
     if (answer.status >= 300) throw new Error(`apply ${path}: ${answer.status} ${answer.body.slice(0, 500)}`);
   };
-  return { send, get, apply, close: () => agent.destroy() };
+  const lines = async function* (path: string): AsyncIterable<string> {
+    const outgoing = request(new URL(path, access.server), { agent, headers: authorization }).end();
+    const [incoming] = (await once(outgoing, 'response')) as [IncomingMessage];
+    outgoing.on('error', (error) => incoming.destroy(error));
+    try {
+      if (incoming.statusCode !== 200) throw new Error(`GET ${path}: ${incoming.statusCode}`);
+      yield* createInterface({ input: incoming });
+    } finally {
+      incoming.destroy();
+    }
+  };
+  return { send, get, apply, lines, close: () => agent.destroy() };
 };
 
 type PollOptions = {

@@ -5,7 +5,8 @@ import { parseArgs } from 'node:util';
 import { checkedName, defaultName, knownNames, stateFolder } from '../scripts/testing/cluster-folders.ts';
 import { controlPlaneDown, controlPlaneStates, controlPlaneUp } from './control-plane-daemon.ts';
 import { purgeControlPlanes } from './control-plane.ts';
-import { down, isRunning, programStates, startProgram, stopProgram, up } from './full-cluster.ts';
+import { requireContainers, startProgram, stopProgram } from './container-runtime.ts';
+import { down, isRunning, programStates, up } from './full-cluster.ts';
 import { checkInterrupt, interrupt, Interrupted } from '../scripts/host/interrupt.ts';
 import { readAccess } from './pki/kubeconfig.ts';
 import { importArchives } from './load.ts';
@@ -17,7 +18,9 @@ import { components, ensureComponents, ensureCoredns, ensureHelm, ensureKubectl,
 
 export { startControlPlane, type ControlPlane } from './control-plane.ts';
 export { controlPlaneDown, controlPlaneUp } from './control-plane-daemon.ts';
-export { down, isRunning, loadImages, startProgram, stopProgram, up, type Cluster } from './full-cluster.ts';
+export { startProgram, stopProgram } from './container-runtime.ts';
+export { down, isRunning, loadImages, up } from './full-cluster.ts';
+export type { Cluster } from './runtime.ts';
 export { ensureHelm, ensureKubectl } from './tools/tools.ts';
 
 const help = `A Kubernetes cluster on this machine, without downloads beyond package registries.
@@ -25,8 +28,8 @@ const help = `A Kubernetes cluster on this machine, without downloads beyond pac
 usage: cluster.ts <command> [options]
 
   up                    start the cluster (etcd, control plane, one node, DNS, volumes), or find it running
-    --control-plane-only   only etcd, kube-apiserver and kube-controller-manager, on free ports of 127.0.0.1; needs no
-                           root; its name is then "control-plane" unless --name says otherwise
+    --control-plane-only   only etcd, kube-apiserver and kube-controller-manager, on a free port of 127.0.0.1;
+                           its name is then "control-plane" unless --name says otherwise
   down                  stop it; leaves logs and keys in the state folder
     --purge                removes the state folder too
     --all                  every cluster, whatever its name
@@ -39,7 +42,10 @@ usage: cluster.ts <command> [options]
   tools                 install what the cluster needs, and print where kubectl and helm are
     --kwok                 kwok too (benchmarks)
 
-  --name <name>         another state folder (default: "${defaultName}"); a network namespace takes one full cluster
+  --name <name>         another state folder (default: "${defaultName}")
+
+Pods run as containers where those work, and as processes elsewhere. SCS_PODS=containers or processes chooses by hand.
+load and restart need containers. A network namespace takes one cluster with containers.
 `;
 
 /**
@@ -129,6 +135,7 @@ const execute = async (command: string, words: readonly string[], values: Values
       print(userKubeconfig(first, values.group, name));
       return 0;
     case 'load':
+      requireContainers(name);
       await importArchives(stateFolder(name), words);
       return 0;
     case 'restart':

@@ -3,35 +3,39 @@
 export const flags = (values: Readonly<Record<string, string | number | boolean>>): string[] =>
   Object.entries(values).map(([name, value]) => `--${name}=${String(value)}`);
 
-export type EtcdOptions = { dataFolder: string; clientPort: number; peerPort: number };
+/**
+ * etcd has no authentication, so it listens on Unix sockets in the cluster's private folder, in
+ * which all programs start. etcd demands that a socket's name looks like a host with a port.
+ */
+const ETCD_CLIENT_URL = 'unix://localhost:2379';
+const ETCD_PEER_URL = 'unix://localhost:2380';
 
 /** Without fsync: a test cluster's data need not survive a power cut, and disks are slow. */
-export const etcdFlags = ({ dataFolder, clientPort, peerPort }: EtcdOptions): string[] =>
-  flags({
-    name: 'only',
-    'data-dir': dataFolder,
-    'listen-client-urls': `http://127.0.0.1:${clientPort}`,
-    'advertise-client-urls': `http://127.0.0.1:${clientPort}`,
-    'listen-peer-urls': `http://127.0.0.1:${peerPort}`,
-    'initial-advertise-peer-urls': `http://127.0.0.1:${peerPort}`,
-    'initial-cluster': `only=http://127.0.0.1:${peerPort}`,
-    'unsafe-no-fsync': true,
-    'quota-backend-bytes': 2 * 1024 ** 3,
-    'auto-compaction-mode': 'periodic',
-    'auto-compaction-retention': '10m',
-    'log-level': 'warn',
-  });
+export const ETCD_FLAGS: readonly string[] = flags({
+  name: 'only',
+  'data-dir': 'etcd',
+  'listen-client-urls': ETCD_CLIENT_URL,
+  'advertise-client-urls': ETCD_CLIENT_URL,
+  'listen-peer-urls': ETCD_PEER_URL,
+  'initial-advertise-peer-urls': ETCD_PEER_URL,
+  'initial-cluster': `only=${ETCD_PEER_URL}`,
+  // The gateway would dial the socket's name as a TCP address.
+  'enable-grpc-gateway': false,
+  'unsafe-no-fsync': true,
+  'quota-backend-bytes': 2 * 1024 ** 3,
+  'auto-compaction-mode': 'periodic',
+  'auto-compaction-retention': '10m',
+  'log-level': 'warn',
+});
 
 export type ApiserverOptions = {
   address: string;
   port: number;
-  etcdPort: number;
   pki: string;
-  /**
-   * Whether the cluster has nodes. They need the Node authorizer, kubelet credentials, and the
-   * endpoints of the Service `kubernetes`.
-   */
+  /** Whether the cluster has nodes. They need the Node authorizer and kubelet credentials. */
   nodes: boolean;
+  /** A file that names a tunnel to the nodes and pods. */
+  egressConfig?: string | undefined;
   /**
    * Turn this off if no controller makes service accounts, because no pod could then be created.
    */
@@ -55,7 +59,7 @@ export const apiserverFlags = (options: ApiserverOptions): string[] => [
     'bind-address': options.address,
     'advertise-address': options.address,
     'secure-port': options.port,
-    'etcd-servers': `http://127.0.0.1:${options.etcdPort}`,
+    'etcd-servers': ETCD_CLIENT_URL,
     'tls-cert-file': `${options.pki}/apiserver.crt`,
     'tls-private-key-file': `${options.pki}/apiserver.key`,
     'client-ca-file': `${options.pki}/ca.crt`,
@@ -68,6 +72,9 @@ export const apiserverFlags = (options: ApiserverOptions): string[] => [
     'allow-privileged': true,
     ...(!options.isOldest && NEWER_FEATURES),
     ...(options.maxTokenHours && { 'service-account-max-token-expiration': `${options.maxTokenHours}h` }),
+    ...(options.egressConfig && { 'egress-selector-config-file': options.egressConfig }),
+    // A loopback address can't be an endpoint of the Service `kubernetes`.
+    ...(options.address === '127.0.0.1' && { 'endpoint-reconciler-type': 'none' }),
     profiling: false,
   }),
   ...(options.nodes
@@ -78,7 +85,7 @@ export const apiserverFlags = (options: ApiserverOptions): string[] => [
         'kubelet-client-key': `${options.pki}/apiserver-kubelet.key`,
         'kubelet-certificate-authority': `${options.pki}/ca.crt`,
       })
-    : flags({ 'endpoint-reconciler-type': 'none' })),
+    : []),
   ...(options.serviceAccounts ? [] : flags({ 'disable-admission-plugins': 'ServiceAccount' })),
 ];
 

@@ -8,6 +8,7 @@ import { run } from '../scripts/host/run.ts';
  * it does not run.
  */
 export const processOf = async (containerId: string, name = defaultName): Promise<number | undefined> => {
+  if (containerId.startsWith('process://')) return Number(containerId.slice('process://'.length));
   const id = containerId.replace(/^containerd:\/\//, '');
   const list = await run('ctr', [
     '--address',

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stateFolder } from '../scripts/testing/cluster-folders.ts';
 import { runControlPlane, stopControlPlane } from './control-plane.ts';
-import { isAlive, recordedProcesses } from './daemon.ts';
+import { statesOf, type ProgramState } from './daemon.ts';
 import { withLock } from '../scripts/host/lock.ts';
 import { freePorts } from './ports.ts';
 import { say, step } from '../scripts/host/progress.ts';
@@ -16,19 +16,9 @@ import { ensureComponents } from './tools/tools.ts';
 const programs = ['etcd', 'kube-apiserver', 'kube-controller-manager'] as const;
 const markFile = (name: string): string => join(stateFolder(name), 'control-plane.json');
 
-export type ProgramState = { program: string; running: boolean; pid?: number };
-
 /** States of the programs of a control plane of this name; empty when the name stands for none. */
-export const controlPlaneStates = (name: string): ProgramState[] => {
-  if (!existsSync(markFile(name))) return [];
-  const records = new Map(recordedProcesses(stateFolder(name)).map((record) => [record.name, record]));
-  return programs.map((program) => {
-    const record = records.get(program);
-    return record !== undefined && isAlive(record)
-      ? { program, running: true, pid: record.pid }
-      : { program, running: false };
-  });
-};
+export const controlPlaneStates = (name: string): ProgramState[] =>
+  existsSync(markFile(name)) ? statesOf(stateFolder(name), programs) : [];
 
 const isRunning = (name: string): boolean => {
   const states = controlPlaneStates(name);
@@ -51,8 +41,8 @@ export const controlPlaneUp = async ({ name }: { name: string }): Promise<{ kube
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     writeFileSync(markFile(name), '{}');
-    const [etcdPort = 0, peerPort = 0, port = 0] = await freePorts(3);
-    const layout = { folder, address: '127.0.0.1', port, etcdPort, peerPort, nodes: false, context: `scs-${name}` };
+    const [port = 0] = await freePorts(1);
+    const layout = { folder, address: '127.0.0.1', port, nodes: false, context: `scs-${name}` };
     try {
       await step(`starting control plane "${name}" in ${folder}`, () =>
         runControlPlane(tools, layout, { dieWithParent: false, controllerManager: true }),

@@ -7,8 +7,9 @@ import { mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync, 
 import { dirname, join } from 'node:path';
 import { checkedName, controlPlanesFolder } from '../scripts/testing/cluster-folders.ts';
 import { type Api, apiOf, until } from './api.ts';
-import { apiserverFlags, controllerManagerFlags, etcdFlags, type Rate, usualRate } from './components.ts';
+import { apiserverFlags, controllerManagerFlags, ETCD_FLAGS, nodeAddress, type Rate, usualRate } from './components.ts';
 import {
+  firstExitReason,
   identify,
   isAlive,
   logTail,
@@ -25,7 +26,7 @@ import { schedulerConfig, schedulerFlags } from './node-config.ts';
 import { tally } from '../scripts/testing/tally.ts';
 import { ensurePki, type Pki, writeKubeconfig } from './pki/pki.ts';
 import { freePorts } from './ports.ts';
-import { ensureComponents, type Tools } from './tools/tools.ts';
+import { controlPlaneComponents, ensureComponents, type Tools } from './tools/tools.ts';
 import { runsOldest } from './tools/version.ts';
 
 export type ControlPlaneOptions = {
@@ -72,13 +73,13 @@ const MAX_START_TRIES = 3;
 const API_SERVICE_ADDRESS = '10.96.0.1';
 
 /**
- * Starts etcd and kube-apiserver on free loopback ports, for integration tests. Several can run at
- * once, even next to a full cluster, and they exit with the calling process. Throws with the end of
- * the failing program's log.
+ * Starts etcd, and kube-apiserver on a free loopback port, for integration tests. Several can run
+ * at once, even next to a full cluster, and they exit with the calling process. Throws with the end
+ * of the failing program's log.
  */
 export const startControlPlane = async (options: ControlPlaneOptions): Promise<ControlPlane> => {
   checkedName(options.name);
-  const tools = await ensureComponents(['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);
+  const tools = await ensureComponents(controlPlaneComponents);
   removeAbandonedFolders();
   for (let tries = 1; ; tries += 1) {
     try {
@@ -114,8 +115,8 @@ const startOnce = async (tools: Tools, options: ControlPlaneOptions): Promise<Co
     process.off('exit', onExit);
   };
   try {
-    const [etcdPort = 0, peerPort = 0, port = 0] = await freePorts(3);
-    const layout = { folder, address: '127.0.0.1', port, etcdPort, peerPort, nodes: false, context: options.name };
+    const [port = 0] = await freePorts(1);
+    const layout = { folder, address: '127.0.0.1', port, nodes: false, context: options.name };
     const pki = await runControlPlane(tools, layout, { dieWithParent: true, ...options });
     return {
       kubeconfig: join(folder, 'kubeconfig'),
@@ -151,14 +152,13 @@ const restartControllerManager = async (
   await startDaemon(folder, prepareControllerManager(tools, layout, pki, rate), true);
 };
 
-/** A control plane's folder and addresses. */
+/** A control plane's folder and address. Only its owner may enter the folder, which guards etcd. */
 export type ControlPlaneLayout = {
   folder: string;
   address: string;
   port: number;
-  etcdPort: number;
-  peerPort: number;
   nodes: boolean;
+  egressConfig?: string;
   context: string;
 };
 
@@ -178,13 +178,13 @@ export const runControlPlane = async (
   tally('API servers started');
   const { folder, context } = layout;
   const { rate = usualRate, dieWithParent } = options;
-  const pki = ensurePki(folder, [...new Set(['127.0.0.1', API_SERVICE_ADDRESS, layout.address])]);
+  const pki = ensurePki(folder, ['127.0.0.1', API_SERVICE_ADDRESS, nodeAddress]);
   const server = serverOf(layout);
   const adminAccess = { server, authority: pki.authority.certificate, credential: { token: pki.token } };
   writeFileSync(join(folder, 'kubeconfig'), kubeconfigText(context, 'admin', adminAccess), { mode: 0o600 });
 
   const start = (program: DaemonSpec): Promise<ProcessRecord> => startDaemon(folder, program, dieWithParent);
-  const etcd = await start(etcdProgram(tools, layout));
+  const etcd = await start({ name: 'etcd', command: tools.path('etcd'), args: ETCD_FLAGS });
   const apiServer = await start(apiServerProgram(tools, layout, pki, options));
   const api = apiOf(adminAccess);
   try {
@@ -203,12 +203,6 @@ export const runControlPlane = async (
   return pki;
 };
 
-const etcdProgram = (tools: Tools, { folder, etcdPort, peerPort }: ControlPlaneLayout): DaemonSpec => ({
-  name: 'etcd',
-  command: tools.path('etcd'),
-  args: etcdFlags({ dataFolder: join(folder, 'etcd'), clientPort: etcdPort, peerPort }),
-});
-
 const apiServerProgram = (
   tools: Tools,
   layout: ControlPlaneLayout,
@@ -220,7 +214,7 @@ const apiServerProgram = (
   args: apiserverFlags({
     address: layout.address,
     port: layout.port,
-    etcdPort: layout.etcdPort,
+    egressConfig: layout.egressConfig,
     pki: pki.folder,
     nodes: layout.nodes,
     serviceAccounts: options.controllerManager === true,
@@ -228,12 +222,6 @@ const apiServerProgram = (
     maxTokenHours: options.maxTokenHours,
   }),
 });
-
-const firstExitReason = (folder: string, records: readonly ProcessRecord[]): string | undefined => {
-  const exited = records.find((record) => !isAlive(record));
-  if (exited === undefined) return undefined;
-  return `${exited.name} ended:\n${logTail(folder, exited.name)}`;
-};
 
 /** Identity and configuration of a scheduler, in the files that `schedulerFlags` names. */
 export const writeSchedulerFiles = (folder: string, pki: Pki, context: string, server: string, rate: Rate): void => {

@@ -131,3 +131,20 @@ export const logTail = (folder: string, name: string, lines = 12): string => {
   const file = logFile(folder, name);
   return existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n').slice(-lines).join('\n') : '(no log)';
 };
+
+/** Returns the end of the log of the first of these programs that has exited. */
+export const firstExitReason = (folder: string, records: readonly ProcessRecord[]): string | undefined => {
+  const exited = records.find((record) => !isAlive(record));
+  if (exited === undefined) return undefined;
+  return `${exited.name} ended:\n${logTail(folder, exited.name)}`;
+};
+
+export type ProgramState = { program: string; running: boolean; pid?: number };
+
+export const statesOf = (folder: string, programs: readonly string[]): ProgramState[] => {
+  const alive = recordedProcesses(folder).filter(isAlive);
+  return programs.map((program) => {
+    const record = alive.find(({ name }) => name === program);
+    return record ? { program, running: true, pid: record.pid } : { program, running: false };
+  });
+};

@@ -1,37 +1,9 @@
 /** Removes what containers leave on a machine, without asking containerd: it may be long dead. */
 import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, rmdirSync, rmSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { cgroupOf, containerdSocket } from './node-config.ts';
+import { allPids, hasCode, killAll, parentOf, readProc } from './process-table.ts';
 import { tryRun } from '../scripts/host/run.ts';
-
-const KILL_TIMEOUT_MS = 10_000;
-
-const hasCode = (error: unknown, ...codes: readonly unknown[]): boolean =>
-  error instanceof Error && 'code' in error && codes.includes(error.code);
-
-const allPids = (): number[] =>
-  readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name))
-    .map(Number);
-
-const readProc = (pid: number, file: string): string => {
-  try {
-    return readFileSync(`/proc/${pid}/${file}`, 'utf8');
-  } catch {
-    return ''; // the process has exited
-  }
-};
-
-/** /proc/PID/stat reads `PID (COMMAND) STATE PARENT ...`, and the command may contain spaces. */
-const parentOf = (pid: number): number => {
-  const stat = readProc(pid, 'stat');
-  const afterCommand = stat.slice(stat.lastIndexOf(')') + 2);
-  const [_state, parent = '0'] = afterCommand.split(' ');
-  return Number(parent);
-};
-
-const isZombie = (pid: number): boolean => readProc(pid, 'stat').includes(') Z ');
 
 const isShimOf = (socket: string, pid: number): boolean => {
   const words = readProc(pid, 'cmdline').split('\0');
@@ -52,25 +24,6 @@ export const containerProcesses = (folder: string): number[] => {
     for (const [pid, parent] of parents) if (descendants.has(parent)) descendants.add(pid);
   } while (descendants.size > sizeBefore);
   return [...descendants];
-};
-
-const kill = (pid: number): void => {
-  try {
-    process.kill(pid, 'SIGKILL');
-  } catch (error) {
-    if (!hasCode(error, 'ESRCH')) throw error;
-  }
-};
-
-const killContainers = async (folder: string): Promise<void> => {
-  const deadline = Date.now() + KILL_TIMEOUT_MS;
-  for (;;) {
-    const alive = containerProcesses(folder).filter((pid) => !isZombie(pid));
-    if (alive.length === 0) return;
-    if (Date.now() > deadline) throw new Error(`container processes do not end: ${alive.join(' ')}`);
-    alive.forEach(kill);
-    await delay(50);
-  }
 };
 
 /** The mount point is a line's fifth field. It has octal escapes, such as \040 for a space. */
@@ -166,7 +119,7 @@ const removeNetworkResults = (folder: string): void => {
  */
 export const removeLeftovers = async (folder: string): Promise<void> => {
   const sockets = shimSockets(folder);
-  await killContainers(folder);
+  await killAll(() => containerProcesses(folder));
   await unmountAll(folder);
   sockets.forEach((socket) => rmSync(socket, { force: true }));
   const nodeCgroup = cgroupOf(folder);

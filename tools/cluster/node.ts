@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { tryRun } from '../scripts/host/run.ts';
 import { until } from './api.ts';
-import { isAlive, logTail, startDaemon, type DaemonSpec, type ProcessRecord } from './daemon.ts';
+import { firstExitReason, isAlive, startDaemon, type DaemonSpec, type ProcessRecord } from './daemon.ts';
 import { cgroupRoots } from './leftovers.ts';
 import { importImages } from './load.ts';
 import {
@@ -25,9 +25,9 @@ import type { Tools } from './tools/tools.ts';
 
 /** Empties a node's folder but for its images, and makes its control group. */
 export const prepareNode = async (node: NodeIdentity, folder: string, pki: string): Promise<NodePaths> => {
-  mkdirSync(folder, { recursive: true, mode: 0o711 });
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
   // etcd starts empty, so the old state of pods and containers is useless.
-  for (const part of ['etcd', 'kubelet', 'cni', 'volumes', 'pod-logs', 'logs', 'pids', 'containerd/state'])
+  for (const part of ['kubelet', 'cni', 'pod-logs', 'logs', 'pids', 'containerd/state'])
     rmSync(join(folder, part), { recursive: true, force: true });
   makeCgroup(cgroupOf(folder));
   return { node, folder, pki, plugins: pluginFolder(), snapshotter: await snapshotterFor(folder) };
@@ -98,12 +98,8 @@ export const containerdReady = (folder: string, record: ProcessRecord): Promise<
     const { code } = await tryRun('ctr', ['--address', containerdSocket(folder), 'version']);
     return code === 0 ? true : undefined;
   };
-  return until('containerd ready', probe, { timeoutMs: 120_000, failed: () => exitReasonOf(folder, record) });
+  return until('containerd ready', probe, { timeoutMs: 120_000, failed: () => firstExitReason(folder, [record]) });
 };
-
-/** Returns the end of a program's log if it has exited, and otherwise undefined. */
-export const exitReasonOf = (folder: string, record: ProcessRecord): string | undefined =>
-  isAlive(record) ? undefined : `${record.name} ended:\n${logTail(folder, record.name)}`;
 
 const resolvConf = (): string =>
   existsSync('/run/systemd/resolve/resolv.conf') ? '/run/systemd/resolve/resolv.conf' : '/etc/resolv.conf';
@@ -135,7 +131,7 @@ export const startKubelet = async (folder: string, program: DaemonSpec): Promise
     const record = await startDaemon(folder, program, false);
     const outcome = await until('kubelet healthy', () => probeKubelet(record), { timeoutMs: 60_000, everyMs: 200 });
     if (outcome === 'healthy') return;
-    if (starts === MAX_KUBELET_STARTS) throw new Error(exitReasonOf(folder, record));
+    if (starts === MAX_KUBELET_STARTS) throw new Error(firstExitReason(folder, [record]));
   }
 };
 

@@ -16,7 +16,7 @@ export const COUPONS_URL = `https://coupons.${NAMESPACE}.svc:8443/activate`;
 
 const SERVE = `
   const fs = require('fs');
-  const tls = { cert: fs.readFileSync('/tls/tls.crt'), key: fs.readFileSync('/tls/tls.key') };
+  const tls = { cert: fs.readFileSync(process.env.TLS + '/tls.crt'), key: fs.readFileSync(process.env.TLS + '/tls.key') };
   require('https').createServer(tls, (request, response) => {
     let body = '';
     request.on('data', (chunk) => (body += chunk));
@@ -29,7 +29,7 @@ const SERVE = `
 /** This script sends the request in its argument and prints the response. */
 const ASK = `
   const { url, method, headers, body, encoding } = JSON.parse(process.argv[1]);
-  const request = require('https').request(url, { method, headers, ca: require('fs').readFileSync('/tls/ca.crt') }, (response) => {
+  const request = require('https').request(url, { method, headers, ca: require('fs').readFileSync(process.env.TLS + '/ca.crt') }, (response) => {
     let text = '';
     response.on('data', (chunk) => (text += chunk));
     response.on('end', () => console.log(JSON.stringify({ status: response.statusCode, text })));
@@ -95,6 +95,7 @@ export const startCoupons = async ({ cluster, kubectl }: DemoScenario): Promise<
           image: 'scs.local/node:24',
           imagePullPolicy: 'Never',
           args: ['-e', SERVE],
+          env: [{ name: 'TLS', value: '/tls' }],
           // Without a request, busy pods can starve this one for longer than a Vault waits for the
           // TLS handshake of `requestFromCluster`.
           resources: { requests: { cpu: '50m' } },

@@ -9,15 +9,9 @@ import { cacheFolder, toolsFolder } from '../../scripts/host/paths.ts';
 import { canRun, findIn, pathFolders } from '../../scripts/host/programs.ts';
 import { tryRun } from '../../scripts/host/run.ts';
 
+export const controlPlaneComponents = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
 /** The programs of a control plane and a node, apart from the container runtime. */
-export const components = [
-  'etcd',
-  'kube-apiserver',
-  'kube-controller-manager',
-  'kube-scheduler',
-  'kubelet',
-  'kube-proxy',
-] as const;
+export const components = [...controlPlaneComponents, 'kubelet', 'kube-proxy'] as const;
 export type Component = (typeof components)[number];
 
 /** Oldest minor version that serves MutatingAdmissionPolicy v1beta1. */
