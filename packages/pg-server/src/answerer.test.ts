@@ -1,6 +1,6 @@
 /** test/sql/dominant-cell.long.test.ts holds a served answer with weights against its truth. */
 import { expect, test } from 'vitest';
-import { noteOf } from '@scs/protocol/core';
+import { mention, msg, noteOf } from '@scs/protocol/core';
 import type { QuoteOptions } from '@scs/client/sql';
 import { Answerer } from './answerer.ts';
 
@@ -14,7 +14,7 @@ const CELLS = {
 const QUOTE = {
   cost: { price: 0n, rho: 0.1 },
   quoteContext: { vaults: [], epochRho: 1 },
-  warnings: [noteOf('budget-pace', 'Give --questions to make it last.')],
+  warnings: [noteOf('budget-pace', msg`Give ${mention('questions')} to make it last.`)],
 };
 
 /** Asks one question, with fakes of the session and the engines. */

@@ -1,6 +1,16 @@
 /** The sentences beside an answer: what is missing from it, what is biased, and what it cost. */
 import { identifierName } from '@scs/protocol/catalogue';
-import { distinctNotes, ifSettable, mention, msg, noteOf, perTool, withAdvice, type Note } from '@scs/protocol/core';
+import {
+  distinctNotes,
+  ifSettable,
+  mention,
+  msg,
+  noteOf,
+  perTool,
+  reworded,
+  withAdvice,
+  type Note,
+} from '@scs/protocol/core';
 import { isJoin, MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
 import { personLossText } from '@scs/protocol/privacy';
 import { isPilot } from '@scs/protocol/governance';
@@ -187,7 +197,7 @@ export const statementNotes = (answered: AnsweredStatement): Note[] => [
   ...unevenNotes(answered.result),
   ...clippingNote(answered),
   ...limitNotes(answered.result),
-  ...answered.statement.notes.map((note) => ({ ...note, text: note.text.replaceAll(SPACES_AND_CONTROLS, ' ') })),
+  ...answered.statement.notes.map((note) => reworded(note, note.text.replaceAll(SPACES_AND_CONTROLS, ' '))),
   ...(countsValues(answered.statement) ? [DISTINCT_NOTE] : []),
   ...noisedTextNote(answered.result),
   ...foundKeysNotes(answered),
