@@ -3,9 +3,10 @@ import { readFileSync } from 'node:fs';
 import { step } from '../scripts/host/progress.ts';
 import { isRunning, kubeconfigPath } from '../cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
-import { embeddedCluster, IMAGES, namedCluster } from './cluster-under-test.ts';
+import { embeddedCluster, IMAGES } from './cluster-under-test.ts';
 import { prepareData } from './data.ts';
 import { existingGroup, type DemoGroup } from './group.ts';
+import { kindCluster } from './kind-cluster.ts';
 import { assertNamesFree } from './ownership.ts';
 import { REPORT_TASK } from './report.ts';
 import { fundAll, submittersOf, type DemoScenario } from './scenario.ts';
@@ -51,7 +52,7 @@ const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> 
 export const resumeDemo = async (name: string, context: string | undefined): Promise<DemoScenario | undefined> => {
   const group = existingGroup(name);
   if (!group || (!context && !isRunning('default'))) return undefined;
-  const cluster = await (context ? namedCluster(context, group.folder) : embeddedCluster(false));
+  const cluster = await (context ? kindCluster(context, group.folder) : embeddedCluster(false));
   const kubectl = await kubectlOf(cluster.kubeconfig);
   await assertNamesFree(kubectl, NAMESPACES);
   if (!(await awaitsTour(kubectl, group))) return undefined;

@@ -16,17 +16,11 @@ import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
 import type { UnpackedImage } from '../images/oci/build-image.ts';
 import type { RunResult } from '../scripts/host/run.ts';
 import { step } from '../scripts/host/progress.ts';
-import {
-  buildImages,
-  embeddedCluster,
-  IMAGES,
-  namedCluster,
-  type BuiltImages,
-  type ClusterUnderTest,
-} from './cluster-under-test.ts';
+import { buildImages, embeddedCluster, IMAGES, type BuiltImages, type ClusterUnderTest } from './cluster-under-test.ts';
 import { enterprises, prepareData, type DemoData, type Enterprise } from './data.ts';
 import { groupFolder, repository } from './folders.ts';
 import { compileContracts, demoFiles, installPlugin, makeGroup, type DemoGroup, type GroupFiles } from './group.ts';
+import { kindCluster } from './kind-cluster.ts';
 import { objectReaderFor } from './object-reader.ts';
 import { assertNamesFree, assertOnlyDemo, assertOnlyDemoVaults, labelDefinitions, removeDemo } from './ownership.ts';
 import { buildSigner, installSigner } from './signer.ts';
@@ -117,7 +111,7 @@ export const setUp = async <Data>(
   context: string | undefined,
   script: ScenarioScript<Data>,
 ): Promise<DemoScenario<Data>> => {
-  const userCluster = context === undefined ? undefined : await namedCluster(context, groupFolder(name));
+  const userCluster = context === undefined ? undefined : await kindCluster(context, groupFolder(name));
   if (userCluster || script.clusterName === undefined) await assertReplaceable(userCluster);
 
   // Each step starts as soon as it can, to keep all cores busy.
