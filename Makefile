@@ -30,11 +30,15 @@ node_modules:
 .PHONY: demo tour
 demo: ## The main job: a report over three Vaults on a real cluster, beside the truth
 	@$(call needs,$(FOR_DEMO))
+	@node tools/demo/introduction.mjs demo $(CONTEXT)
 	@# npm leaves a core idle, so the cluster's programs are fetched meanwhile.
 	@$(if $(CONTEXT),,node tools/demo/prefetch.mjs &) node tools/scripts/host/packages.mjs demo; code=$$?; wait; exit $$code
-	@node tools/demo/main.ts $(if $(CONTEXT),--context $(CONTEXT))
-tour: ## After the demo: a receipt, a coupon and a model, then settlement, joins, a new member, refusals
-	@$(call prepare,all,$(FOR_DEMO))
+	@# esbuild and Helm take less CPU time if they collect their garbage less often.
+	@GOGC=400 node tools/demo/main.ts $(if $(CONTEXT),--context $(CONTEXT))
+tour: ## After the demo: a receipt, a coupon and a model, then the proof, a join, a new member, refusals
+	@$(call needs,$(FOR_DEMO))
+	@node tools/demo/introduction.mjs tour $(CONTEXT)
+	@node tools/scripts/host/packages.mjs all
 	@node tools/demo/main.ts --tour $(if $(CONTEXT),--context $(CONTEXT))
 
 .PHONY: quick

@@ -1,7 +1,8 @@
 /** Makes decisions of two masters through the plugin, as their operators would (rule G5). */
 import { writeFile } from 'node:fs/promises';
 import type { DemoScenario } from '../../tools/demo/scenario.ts';
-import { forward, SYSTEM } from '../../tools/demo/system.ts';
+import { forward } from '../../tools/demo/port-forward.ts';
+import { SYSTEM } from '../../tools/demo/system.ts';
 
 /**
  * Returns the value for --masters. The three ports stay reachable until `signal`, even while a

@@ -2,11 +2,12 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { tryRun, type RunResult } from '../../tools/scripts/host/run.ts';
 import { startControlPlane, type ControlPlane } from '../../tools/cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../../tools/cluster/kubectl.ts';
 import { repository } from '../../tools/demo/folders.ts';
+import { kindCluster } from '../../tools/demo/kind-cluster.ts';
 import {
   assertNamesFree,
   assertOnlyDemo,
@@ -47,6 +48,14 @@ test('the demo refuses a cluster in which one of its namespaces is taken, and ch
   expect(stderr).toMatch(/^The demo needs the names namespace\/club, which .*\n.*kind create cluster/);
   expect(await namespaces()).toBe(before);
   expect(readdirSync(join(state, 'symphony-scs', `group-demo-${CONTEXT}`))).toEqual(['kubeconfig']);
+});
+
+test("on kind, the cluster certifies the demo's users", async ({ onTestFinished }) => {
+  vi.stubEnv('KUBECONFIG', plane.kubeconfig);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const cluster = await kindCluster(CONTEXT, state);
+  const asUser = await kubectlOf(await cluster.userKubeconfig('roastery'));
+  expect(await asUser('auth', 'whoami', '-o=jsonpath={.status.userInfo.username}')).toBe('roastery');
 });
 
 test("removing an earlier demo deletes its namespaces, and not another's of the same name", async () => {

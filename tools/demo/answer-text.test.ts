@@ -27,19 +27,9 @@ const answer: PrintedAnswer = {
     { ...noteOf('top-list-uncertain', 'A note.'), statement: 0 },
     { ...noteOf('both-signs', 'A detail.'), statement: 0 },
   ],
-  tasks: [
-    {
-      name: 'report',
-      purpose: 'answer',
-      vaults: 2,
-      price: '5.5',
-      privacyLoss: { epsilon: '5.11', delta: 1e-6 },
-      provisional: false,
-    },
-  ],
 };
 
-test('an answer is printed once, in dollars, with the truth, its warnings, its notes and its price', () => {
+test('an answer is printed once, in dollars, with the truth, its warnings and its notes', () => {
   const compared = [
     { ...january, cell: '2017-01-01', column: 'sales', truth: 249_439 },
     { ...february, cell: '2017-02-01', column: 'sales', truth: 400 },
@@ -54,6 +44,6 @@ month            sales     95 % interval   truth
 - A note.
 - Clipping: 9 % added back.
 
-1 of 2 confidence intervals hold the truth. In the long run, 95 of 100 should.
-The answer cost 5.5 SYM, and at most epsilon 5.11 for a person in all 2 Vaults (task/report).`);
+1 of 2 confidence intervals hold the truth. About one in twenty should miss it.
+Clipping caps what one household adds, so less noise hides it. "Added back" estimates what was cut off.`);
 });

@@ -1,5 +1,5 @@
 /** Prints an answer with the truth beside each number, and cents as dollars. */
-import type { AnsweringTask, CodedNote } from '@scs/client/internal/api/answer.ts';
+import type { CodedNote } from '@scs/client/internal/api/answer.ts';
 import { briefNotes } from '@scs/client/internal/sql/output/brief-notes.ts';
 import { clippingSentences } from '@scs/client/internal/sql/output/closing-line.ts';
 import { tableLines, type TextColumn } from '@scs/client/internal/sql/output/text.ts';
@@ -9,12 +9,10 @@ import { formatNumber } from '@scs/statistics/internal/numbers/number-text.ts';
 import { cellName, type ComparedNumber, type SqlAnswer } from './truth.ts';
 
 type Statement = SqlAnswer & { readonly addedBack: readonly { readonly share: number }[] };
-type Task = Pick<AnsweringTask, 'name' | 'purpose' | 'vaults' | 'price' | 'privacyLoss' | 'provisional'>;
 /** The parts of `kubectl symphony sql -o json` that the demo shows. */
 export interface PrintedAnswer {
   readonly warnings: readonly string[];
   readonly statements: readonly Statement[];
-  readonly tasks: readonly Task[];
   readonly allNotes: readonly (Note & CodedNote)[];
 }
 
@@ -103,29 +101,19 @@ const tableOf = (statement: Statement, notes: readonly Note[], numbers: readonly
   return [`-- ${title}`, ...lines, ...footnotes.map((note) => `- ${note}`)].join('\n');
 };
 
-const PURPOSES = {
-  keys: 'Finding the keys',
-  bounds: 'Finding the bounds',
-  subquery: 'A subquery',
-  answer: 'The answer',
-} as const;
+const CLIPPING =
+  'Clipping caps what one household adds, so less noise hides it. "Added back" estimates what was cut off.';
 
-const costOf = ({ name, purpose, vaults, price, privacyLoss }: Task): string =>
-  `${PURPOSES[purpose]} cost ${price} SYM, and at most epsilon ${privacyLoss?.epsilon} for a person in all ${vaults} Vaults (task/${name}).`;
-
-const summaryOf = (tasks: readonly Task[], numbers: readonly ComparedNumber[]): string => {
+const summaryOf = (statements: readonly Statement[], numbers: readonly ComparedNumber[]): string => {
   const hits = numbers.filter(holdsTruth).length;
-  const lines = [
-    `${hits} of ${numbers.length} confidence intervals hold the truth. In the long run, 95 of 100 should.`,
-    ...tasks.map(costOf),
-  ];
-  if (tasks.some(({ provisional }) => provisional)) lines.push('The answer can still be challenged.');
-  return lines.join('\n');
+  const coverage = `${hits} of ${numbers.length} confidence intervals hold the truth. About one in twenty should miss it.`;
+  const isClipped = statements.some(({ addedBack }) => addedBack.length > 0);
+  return isClipped ? `${coverage}\n${CLIPPING}` : coverage;
 };
 
 /** `compared` has the numbers of each statement. */
 export const answerText = (answer: PrintedAnswer, compared: readonly (readonly ComparedNumber[])[]): string => {
-  const summary = summaryOf(answer.tasks, compared.flat());
+  const summary = summaryOf(answer.statements, compared.flat());
   const tables = answer.statements.map((statement, index) => {
     const notes = answer.allNotes.filter((note) => note.statement === index);
     return tableOf(statement, notes, compared[index]!);

@@ -1,7 +1,7 @@
 /**
  * examples/campaign-lift: the roastery's loyalty club opens a Vault, and the roastery asks four
- * questions that match its members with the retailers' shoppers. The tour shows it, and e2e asserts
- * it.
+ * questions that match its members with the retailers' shoppers. The tour shows the first, and e2e
+ * asserts all.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -40,15 +40,14 @@ const installClub = async ({ kubectl, kubeconfig, group, images }: DemoScenario)
 
 /**
  * Votes the catalogue change in. A change of the catalogue takes effect with the next epoch, which
- * the masters begin at once. Returns the output of the deciding vote.
+ * the masters begin at once.
  */
-const approveJoins = async (scenario: DemoScenario): Promise<string> => {
-  const voteOutput = await decide(scenario, 'campaigns', 'Brands measure their campaigns.', '-f', CATALOGUE_CHANGE);
+const approveJoins = async (scenario: DemoScenario): Promise<void> => {
+  await decide(scenario, 'campaigns', 'Brands measure their campaigns.', '-f', CATALOGUE_CHANGE);
   await decide(scenario, 'campaigns-now', 'The club need not wait.', '--close-epoch');
   await until(`the domain ${DOMAIN}`, 300_000, async () =>
     (await scenario.kubectl.attempt('get', 'domain', DOMAIN)).code === 0 ? true : undefined,
   );
-  return voteOutput;
 };
 
 const importIntoVault = async ({ group, kubeconfig }: DemoScenario, ...options: readonly string[]): Promise<void> => {
@@ -75,12 +74,10 @@ const loadMembers = async (scenario: DemoScenario): Promise<void> => {
   await kubectl('wait', `domain/${DOMAIN}`, '--for=jsonpath={.status.vaults}=1', '--timeout=300s');
 };
 
-/** Returns the last lines of the deciding vote: the approval of joins, the votes and the state. */
-export const openClub = async (scenario: DemoScenario): Promise<string> => {
-  const [voteOutput] = await Promise.all([approveJoins(scenario), installClub(scenario)]);
+export const openClub = async (scenario: DemoScenario): Promise<void> => {
+  await Promise.all([approveJoins(scenario), installClub(scenario)]);
   await createVault(scenario);
   await loadMembers(scenario);
-  return voteOutput.split('\n').slice(-4).join('\n');
 };
 
 /**
@@ -90,7 +87,7 @@ export const openClub = async (scenario: DemoScenario): Promise<string> => {
 const BOUNDS: Partial<Record<JoinedQuestion, string>> = { attribution: 'sum(spend)=2000', lift: 'sum(cents)=2000' };
 
 /** Returns a question's options for `kubectl symphony sql`. */
-export const optionsOf = (name: JoinedQuestion, epsilon: string): readonly string[] => {
+const optionsOf = (name: JoinedQuestion, epsilon: string): readonly string[] => {
   const options = ['--epsilon', epsilon];
   const bound = BOUNDS[name];
   if (bound !== undefined) options.push('--bound', bound);

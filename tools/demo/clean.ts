@@ -1,4 +1,9 @@
 /** Removes the keys and groups of the demo, e2e tests and benchmarks. The data cache is kept. */
-import { removeGroups } from './folders.ts';
+import { rmSync } from 'node:fs';
+import { groupFolders } from './folders.ts';
+import { stopForwarders } from './forwarders.ts';
 
-removeGroups();
+for (const folder of groupFolders()) {
+  await stopForwarders(folder);
+  rmSync(folder, { recursive: true, force: true });
+}

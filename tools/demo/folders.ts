@@ -2,7 +2,7 @@
  * The folders for the demo's keys, genesis and prepared data. They lie outside the checkout, and
  * `make clean-cluster` removes them.
  */
-import { globSync, mkdirSync, rmSync } from 'node:fs';
+import { globSync, mkdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { cacheFolder } from '../scripts/host/paths.ts';
@@ -12,11 +12,8 @@ const state = (): string => join(process.env['XDG_STATE_HOME'] ?? join(homedir()
 
 /** The folder of one group's keys, genesis and plugin. */
 export const groupFolder = (name: string): string => made(join(state(), `group-${name}`));
-/** Removes every group: keys of demo, e2e and benchmarks. */
-export const removeGroups = (): void => {
-  for (const group of globSync('group-*', { cwd: state() }))
-    rmSync(join(state(), group), { recursive: true, force: true });
-};
+/** The folders of all groups: those of demo, e2e and benchmarks. */
+export const groupFolders = (): string[] => globSync('group-*', { cwd: state() }).map((name) => join(state(), name));
 /** The cache of downloaded and prepared records. */
 export const dataFolder = (): string => made(join(cacheFolder(), 'data'));
 

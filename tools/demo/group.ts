@@ -62,8 +62,6 @@ const pinnedNode = (): string => {
 
 const pluginIn = (folder: string): string => join(folder, 'bin', 'kubectl-symphony');
 
-export const hasPlugin = ({ folder }: DemoGroup): boolean => existsSync(pluginIn(folder));
-
 /** Builds the plugin that `trySymphony` and shells run. `symphony` needs no build. */
 export const installPlugin = async (name: string): Promise<void> => {
   const plugin = await buildPlugin(pluginIn(groupFolder(name)), pinnedNode());

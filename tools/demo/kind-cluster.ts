@@ -4,7 +4,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { ensureKubectl } from '../cluster/cluster.ts';
+import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
 import { writeArchive } from '../cluster/load.ts';
+import { newRequest } from '../cluster/pki/certificates.ts';
 import { run } from '../scripts/host/run.ts';
 import type { ClusterUnderTest } from './cluster-under-test.ts';
 import { MADE_BY_DEMO } from './ownership.ts';
@@ -29,7 +31,7 @@ export const kindCluster = async (context: string, folder: string): Promise<Clus
   return {
     kubeconfig,
     folder,
-    userKubeconfig: (user) => certifiedUser(kubectl, kubeconfig, user, folder),
+    userKubeconfig: (user) => certifiedUser(kubeconfig, user, folder),
     load: async (images) => {
       const archive = join(mkdtempSync(join(tmpdir(), 'scs-images-')), 'images.tar');
       await writeArchive(images, archive);
@@ -41,68 +43,37 @@ export const kindCluster = async (context: string, folder: string): Promise<Clus
   };
 };
 
-/** Creates a user through the cluster's certificate signing, as an administrator would. */
-const certifiedUser = async (kubectl: string, kubeconfig: string, user: string, folder: string): Promise<string> => {
-  const env = { ...process.env, KUBECONFIG: kubeconfig };
-  const userFile = (suffix: string) => join(folder, `user-${user}.${suffix}`);
-  await run('openssl', [
-    'req',
-    '-new',
-    '-newkey',
-    'ec',
-    '-pkeyopt',
-    'ec_paramgen_curve:prime256v1',
-    '-nodes',
-    '-subj',
-    `/CN=${user}`,
-    '-keyout',
-    userFile('key'),
-    '-out',
-    userFile('csr'),
-  ]);
+/** Has the cluster sign a certificate request, as an administrator would. Returns PEM. */
+const certify = async (kubectl: Kubectl, request: string): Promise<Buffer> => {
   // Kubernetes removes an issued request after an hour.
-  const name = `scs-demo-${user}-${randomUUID()}`;
-  const request = {
+  const name = `scs-demo-${randomUUID()}`;
+  await kubectl.apply({
     apiVersion: 'certificates.k8s.io/v1',
     kind: 'CertificateSigningRequest',
     metadata: { name, labels: MADE_BY_DEMO },
     spec: {
       signerName: 'kubernetes.io/kube-apiserver-client',
       usages: ['client auth'],
-      request: readFileSync(userFile('csr')).toString('base64'),
+      request: Buffer.from(request).toString('base64'),
     },
+  });
+  await kubectl('certificate', 'approve', name);
+  const field = 'jsonpath={.status.certificate}';
+  return Buffer.from(await kubectl('wait', 'csr', name, `--for=${field}`, '--timeout=300s', '-o', field), 'base64');
+};
+
+/** Returns the path of a new user's kubeconfig. */
+const certifiedUser = async (kubeconfig: string, user: string, folder: string): Promise<string> => {
+  const write = (suffix: string, content: string | Buffer): string => {
+    const file = join(folder, `user-${user}.${suffix}`);
+    writeFileSync(file, content, { mode: 0o600 });
+    return file;
   };
-  await run(kubectl, ['apply', '-f', '-'], { env, input: JSON.stringify(request) });
-  await run(kubectl, ['certificate', 'approve', name], { env });
-  const certificate = await run(
-    kubectl,
-    [
-      'wait',
-      'csr',
-      name,
-      '--for=jsonpath={.status.certificate}',
-      '--timeout=300s',
-      '-o',
-      'jsonpath={.status.certificate}',
-    ],
-    { env },
-  );
-  writeFileSync(userFile('crt'), Buffer.from(certificate, 'base64'));
-  const userConfig = userFile('kubeconfig');
-  writeFileSync(userConfig, readFileSync(kubeconfig), { mode: 0o600 });
-  const userEnv = { ...process.env, KUBECONFIG: userConfig };
-  await run(
-    kubectl,
-    [
-      'config',
-      'set-credentials',
-      user,
-      `--client-certificate=${userFile('crt')}`,
-      `--client-key=${userFile('key')}`,
-      '--embed-certs',
-    ],
-    { env: userEnv },
-  );
-  await run(kubectl, ['config', 'set-context', '--current', `--user=${user}`], { env: userEnv });
-  return userConfig;
+  const { request, key } = newRequest({ user });
+  const certificate = await certify(await kubectlOf(kubeconfig), request);
+  const credentials = [`--client-certificate=${write('crt', certificate)}`, `--client-key=${write('key', key)}`];
+  const asUser = await kubectlOf(write('kubeconfig', readFileSync(kubeconfig)));
+  await asUser('config', 'set-credentials', user, ...credentials, '--embed-certs');
+  await asUser('config', 'set-context', '--current', `--user=${user}`);
+  return asUser.kubeconfig;
 };

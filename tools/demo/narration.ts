@@ -1,2 +1,5 @@
-export const say = (line = ''): void => void process.stdout.write(`${line}\n`);
-export const title = (text: string): void => say(`\n\u001b[1m${text}\u001b[0m`);
+import { styleText } from 'node:util';
+import { printLine } from '../scripts/host/progress.ts';
+
+export const say = (line = ''): void => printLine(process.stdout, line);
+export const title = (text: string): void => say(`\n${styleText('bold', text)}`);

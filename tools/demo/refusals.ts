@@ -2,7 +2,8 @@
  * Rejected requests, each with its reason and advice. The tour shows them, and e2e asserts
  * them.
  */
-import type { Task } from '@scs/protocol/resources';
+import { parseDocument } from 'yaml';
+import { SUBMITTED_BY, type Task } from '@scs/protocol/resources';
 import { kubectlOf } from '../cluster/kubectl.ts';
 import { campaign, followToEnd, signedManifest, submit, type DemoScenario, type TaskManifest } from './scenario.ts';
 
@@ -18,8 +19,6 @@ export interface RefusalCase {
 }
 
 const TIMEOUT_MS = 600_000;
-
-const failedSubmission = (stderr: string): Observation => ({ lines: [stderr.trim()], asExpected: false });
 
 const statusLines = (status: Task['status']): string[] => [
   `${status?.state}: ${status?.reason}`,
@@ -49,11 +48,19 @@ const rejected = ({
     const manifest = campaign(change);
     manifest.metadata.namespace = submitter;
     const submitted = await submit(scenario, taskName, manifest, submitter);
-    if (submitted.code !== 0) return failedSubmission(submitted.stderr);
+    if (submitted.code !== 0) return { lines: [submitted.stderr.trim()], asExpected: false };
     const { status } = await followToEnd(scenario, taskName, TIMEOUT_MS, undefined, submitter);
     return { lines: statusLines(status), asExpected: status?.state === 'rejected' && status.reason === reason };
   },
 });
+
+/** A signed Task must name its user. Only a cluster with MutatingAdmissionPolicy fills that in. */
+const applySigned = async (scenario: DemoScenario, user: keyof DemoScenario['as'], manifest: string): Promise<void> => {
+  const task = parseDocument(manifest);
+  task.setIn(['metadata', 'annotations', SUBMITTED_BY], user);
+  const kubectl = await kubectlOf(scenario.as[user]);
+  await kubectl.applyText(task.toString());
+};
 
 /** The stranger signs a task, and then puts the roastery's address in place of its own. */
 const namedByAnother: RefusalCase = {
@@ -67,8 +74,7 @@ const namedByAnother: RefusalCase = {
       scenario.group.addressOf('submitter-stranger'),
       scenario.group.addressOf('submitter-roastery'),
     );
-    const kubectl = await kubectlOf(scenario.as.stranger);
-    await kubectl.applyText(forged);
+    await applySigned(scenario, 'stranger', forged);
     const { status } = await followToEnd(scenario, 'not-mine', TIMEOUT_MS, undefined, 'stranger');
     return { lines: statusLines(status), asExpected: status?.reason === 'PresenterNotAllowed' };
   },
@@ -82,76 +88,9 @@ const alteredAfterSigning: RefusalCase = {
     const name = 'altered';
     const manifest = await signedManifest(scenario, name, campaign());
     const altered = manifest.replace(/epsilon: ["']?0\.5["']?/, 'epsilon: "0.25"');
-    const kubectl = await kubectlOf(scenario.as.roastery);
-    await kubectl.applyText(altered);
+    await applySigned(scenario, 'roastery', altered);
     const { status } = await followToEnd(scenario, name, TIMEOUT_MS);
     return { lines: statusLines(status), asExpected: status?.reason === 'SignatureInvalid' };
-  },
-};
-
-/**
- * The youngest of six age bands has few households. The task is paid and spends budget, but its
- * small cells are suppressed.
- */
-const suppressed: RefusalCase = {
-  what: 'cells under the minimum cardinality: suppressed, paid, budget spent',
-  expected: 'at least one suppressed cell, and a charge',
-  show: async (scenario) => {
-    const name = 'coffee-by-band';
-    const manifest = campaign((spec) => {
-      spec.query.groupBy = 'age_band';
-    });
-    const submitted = await submit(scenario, name, manifest);
-    if (submitted.code !== 0) return failedSubmission(submitted.stderr);
-    const { status } = await followToEnd(scenario, name, TIMEOUT_MS);
-    const { stdout } = await scenario.group.trySymphony(
-      ['result', `task/${name}`, '--keys', scenario.group.keys('submitter-roastery'), '-n', 'roastery'],
-      { KUBECONFIG: scenario.as.roastery },
-    );
-    return {
-      lines: [...stdout.trimEnd().split('\n'), `charged ${status?.fee?.charged} SYM`],
-      asExpected: status?.state === 'completed' && /suppressed/.test(stdout) && status.fee?.charged !== undefined,
-    };
-  },
-};
-
-const outcomeLine = ({ metadata, status }: Task): string => {
-  const reason = status?.reason ? ` (${status.reason})` : '';
-  return `${metadata.name}: ${status?.state}${reason}`;
-};
-
-/** Lists how each task ended, and then the advice of the first one that was refused. */
-const observeExhaustion = (tasks: readonly Task[]): Observation => {
-  const lines = tasks.map(outcomeLine);
-  const refused = tasks.filter(({ status }) => status?.state !== 'completed');
-  const [firstRefused] = refused;
-  if (!firstRefused) return { lines, asExpected: false };
-  lines.push(firstRefused.status?.message ?? '');
-  return { lines, asExpected: refused.every(({ status }) => status?.reason === 'BudgetExhausted') };
-};
-
-/**
- * The roastery's share of each Vault covers four tasks of epsilon 0.5. A new epoch replenishes it,
- * so exhausting it may take more.
- */
-const MAX_TRIES = 12;
-
-/** Submits three tasks at a time, until one is rejected. */
-const exhausted: RefusalCase = {
-  what: 'the same query again and again: the budget ends',
-  expected: 'BudgetExhausted',
-  show: async (scenario) => {
-    const ended: Task[] = [];
-    while (ended.length < MAX_TRIES && !ended.some(({ status }) => status?.state === 'rejected')) {
-      const names = [1, 2, 3].map((n) => `again-${ended.length + n}`);
-      for (const name of names) {
-        const { code, stderr } = await submit(scenario, name, campaign());
-        if (code !== 0) return failedSubmission(stderr);
-      }
-      const round = await Promise.all(names.map((name) => followToEnd(scenario, name, TIMEOUT_MS)));
-      ended.push(...round);
-    }
-    return observeExhaustion(ended);
   },
 };
 
@@ -196,6 +135,4 @@ export const refusals: readonly RefusalCase[] = [
       spec.maxFee = '100000';
     },
   }),
-  suppressed,
-  exhausted,
 ];

@@ -1,10 +1,12 @@
 /** The demo's first question: a report in SQL, and its answer beside the truth. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { formatSym, parseSym } from '@scs/protocol/core';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { answerText, type PrintedAnswer } from './answer-text.ts';
 import { repository } from './folders.ts';
-import type { DemoScenario } from './scenario.ts';
+import { followToEnd, type DemoScenario } from './scenario.ts';
+import { signedNameOf } from './signer.ts';
 import { compareWithTruth, type SqlAnswer, type TruthTables } from './truth.ts';
 
 export const REPORT_FILE = join(repository, 'examples/sql/report.sql');
@@ -24,18 +26,29 @@ spec:
 ${readFileSync(REPORT_FILE, 'utf8')
   .trimEnd()
   .replaceAll(/^(?=.)/gm, '    ')}
-  privacy: { epsilon: "${REPORT_EPSILON}", minimumResultCardinality: 10 }
+  privacy: { epsilon: "${REPORT_EPSILON}", minimumResultCardinality: 10 } # ${REPORT_BUDGET_PERCENT} % of the roastery's privacy budget
   coordination: { quorum: all }
   maxFee: "20"
 `;
 
 /**
- * Describes the cost of the earlier Task that found the contribution bounds. The printed answer
- * states only the cost of the Task that answered.
+ * Waits until the report's signed Tasks are settled, and returns them. A small one finds the
+ * contribution bounds, and the last one answers.
  */
-export const boundsCost = ({ metadata, spec, status }: Task): string => {
-  const percent = Math.round(100 * (Number(spec.privacy.epsilon) / Number(REPORT_EPSILON)) ** 2);
-  return `Finding the bounds cost another ${status?.fee?.quoted} SYM, and ${percent} % of the question's budget (task/${metadata.name}).`;
+export const settledReport = async (scenario: DemoScenario): Promise<[bounds: Task, answer: Task]> => {
+  const settled = async (name: string): Promise<Task> => {
+    const task = await followToEnd(scenario, name, 600_000);
+    if (task.status?.state !== 'completed') throw new Error(`task/${name} failed: ${task.status?.message}`);
+    return task;
+  };
+  const signed = await signedNameOf(scenario.kubectl, REPORT_TASK);
+  return Promise.all([settled(`${signed}-1`), settled(signed)]);
+};
+
+/** Adds up what settled Tasks were charged. */
+export const totalFee = (tasks: readonly Task[]): string => {
+  const fees = tasks.map(({ status }) => parseSym(status!.fee!.charged!));
+  return `${formatSym(fees.reduce((sum, fee) => sum + fee))} SYM`;
 };
 
 /** Runs the plugin as the submitter, and returns what it printed. Throws if it fails. */
@@ -45,6 +58,10 @@ export const asRoastery = async ({ group, as }: DemoScenario, ...args: readonly 
   if (code !== 0) throw new Error(`kubectl symphony ${args[0]}: ${stdout}${stderr}`);
   return stdout.trimEnd();
 };
+
+/** Returns what `verify` prints for the report. Throws if a check fails. */
+export const verifyReport = (scenario: DemoScenario, ...options: readonly string[]): Promise<string> =>
+  asRoastery(scenario, 'verify', `task/${REPORT_TASK}`, '--chain-url', `${scenario.chainUrl}/v1`, ...options);
 
 export const sqlAnswersOf = async (scenario: DemoScenario, task: string): Promise<readonly SqlAnswer[]> =>
   (JSON.parse(await asRoastery(scenario, 'result', `task/${task}`, '-o', 'json')) as { statements: SqlAnswer[] })

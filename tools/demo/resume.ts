@@ -1,5 +1,5 @@
 /** Finds the system that `make demo` left, so that the tour can go on with it. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { step } from '../scripts/host/progress.ts';
 import { isRunning, kubeconfigPath } from '../cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
@@ -7,6 +7,7 @@ import { embeddedCluster, IMAGES } from './cluster-under-test.ts';
 import { prepareData } from './data.ts';
 import { existingGroup, type DemoGroup } from './group.ts';
 import { kindCluster } from './kind-cluster.ts';
+import { shellFile } from './own-question.ts';
 import { assertNamesFree } from './ownership.ts';
 import { REPORT_TASK } from './report.ts';
 import { fundAll, submittersOf, type DemoScenario } from './scenario.ts';
@@ -35,20 +36,20 @@ export const assertNoDemo = async (): Promise<void> => {
 };
 
 /**
- * Whether the demo has its answer and no tour has begun. A tour can run only once, because its
- * votes can't be cast twice. Its first change is to create `PAGE_SECRET`, the certificate of a
- * Vault's web page, so that Secret shows that a tour has begun.
+ * Whether the demo has ended and no tour has begun. The demo writes the shell's file last. A tour
+ * can run only once, because its votes can't be cast twice. Its first change is to create
+ * `PAGE_SECRET`, the certificate of a Vault's web page.
  */
 const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
   const [isOurGroup, report, tour] = await Promise.all([
     runsGroup(kubectl, group),
-    kubectl.attempt('get', 'task', REPORT_TASK, '-n', 'roastery', '-o=jsonpath={.status.signer.secret}'),
+    kubectl.attempt('get', 'task', REPORT_TASK, '-n', 'roastery'),
     kubectl.attempt('get', 'secret', PAGE_SECRET, '-n', RETAILER),
   ]);
-  return isOurGroup && report.stdout !== '' && tour.code !== 0;
+  return isOurGroup && existsSync(shellFile(group)) && report.code === 0 && tour.code !== 0;
 };
 
-/** Returns undefined unless the demo got its report's answer there, and no tour has followed. */
+/** Returns undefined unless the demo ran to its end there, and no tour has followed. */
 export const resumeDemo = async (name: string, context: string | undefined): Promise<DemoScenario | undefined> => {
   const group = existingGroup(name);
   if (!group || (!context && !isRunning('default'))) return undefined;

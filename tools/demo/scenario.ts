@@ -19,6 +19,7 @@ import { step } from '../scripts/host/progress.ts';
 import { buildImages, embeddedCluster, IMAGES, type BuiltImages, type ClusterUnderTest } from './cluster-under-test.ts';
 import { enterprises, prepareData, type DemoData, type Enterprise } from './data.ts';
 import { groupFolder, repository } from './folders.ts';
+import { stopForwarders } from './forwarders.ts';
 import { compileContracts, demoFiles, installPlugin, makeGroup, type DemoGroup, type GroupFiles } from './group.ts';
 import { kindCluster } from './kind-cluster.ts';
 import { objectReaderFor } from './object-reader.ts';
@@ -54,6 +55,10 @@ export interface ScenarioScript<Data> {
   readonly files: GroupFiles;
   /** Additional Helm arguments for each enterprise. */
   readonly enterpriseValues: readonly string[];
+  /** Additional Helm arguments for the masters. */
+  readonly masterValues?: readonly string[];
+  /** Called when the cluster is ready for the charts. */
+  readonly beforeInstall?: () => void;
   /** Images that no pod of the scenario runs. They are neither built nor loaded. */
   readonly unusedImages?: readonly string[];
   /** Leaves `installPlugin` to the caller, because that build takes long. */
@@ -116,11 +121,12 @@ export const setUp = async <Data>(
 
   // Each step starts as soon as it can, to keep all cores busy.
   const startingCluster = userCluster ?? embeddedCluster(true, script.clusterName);
-  const buildingImages = step('images of the programs, without Docker', () => buildImages(script.unusedImages));
+  const buildingImages = step('building the images, without Docker', () => buildImages(script.unusedImages));
   const preparations = startPreparations(name, script, buildingImages);
   const installWhenReady = async (): Promise<DemoScenario<Data>> => {
     const [cluster, { images }] = await Promise.all([startingCluster, buildingImages]);
     const prepared = await prepareCluster(cluster, images, preparations.group, userCluster !== undefined);
+    script.beforeInstall?.();
     const [installed] = await Promise.all([install(prepared, script, preparations), prepared.otherImagesLoaded]);
     return installed;
   };
@@ -173,10 +179,14 @@ const assertReplaceable = async (userCluster: ClusterUnderTest | undefined): Pro
   await assertOnlyDemoVaults(kubectl);
 };
 
-const openNamespaces = ({ kubeconfig }: ClusterUnderTest, group: DemoGroup, mayHoldOldDemo: boolean): Promise<void> =>
+const openNamespaces = (
+  { kubeconfig, folder }: ClusterUnderTest,
+  group: DemoGroup,
+  mayHoldOldDemo: boolean,
+): Promise<void> =>
   step('namespaces and Secrets', async () => {
     const kubectl = await kubectlOf(kubeconfig);
-    if (mayHoldOldDemo) await removeDemo(kubectl, NAMESPACES);
+    if (mayHoldOldDemo) await Promise.all([stopForwarders(folder), removeDemo(kubectl, NAMESPACES)]);
     await Promise.all([
       applySecrets(kubectl, group, SYSTEM, ...enterprises),
       kubectl('label', 'nodes', '--all', '--overwrite', `${TEE_LABEL}=true`),
@@ -192,7 +202,7 @@ const install = async <Data>(
   const { cluster, group } = prepared;
   const { kubeconfig } = cluster;
   const kubectl = await kubectlOf(kubeconfig);
-  await installMastersChart(kubectl, group);
+  await installMastersChart(kubectl, group, script.masterValues);
   const opening = waitForPod(kubectl, SYSTEM, 'scs-devnet-0').then(() => openSystem(kubeconfig, group));
   try {
     const [system] = await Promise.all([
@@ -210,17 +220,17 @@ const install = async <Data>(
   }
 };
 
-const installMastersChart = (kubectl: Kubectl, group: DemoGroup): Promise<void> =>
+const installMastersChart = (kubectl: Kubectl, group: DemoGroup, values?: readonly string[]): Promise<void> =>
   step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', async () => {
     try {
-      await installMasters(kubectl.kubeconfig, group, IMAGES);
+      await installMasters(kubectl.kubeconfig, group, IMAGES, values);
     } finally {
       await labelDefinitions(kubectl);
     }
   });
 
 const publishContractsAndFund = (group: DemoGroup, opening: Promise<DemoSystem>): Promise<DemoSystem> =>
-  step('kubectl symphony group publish, and deposits into the escrows', async () => {
+  step('publishing the contracts, and deposits into the escrows', async () => {
     const [system] = await Promise.all([opening, compileContracts(group)]);
     await group.symphony('group', 'publish', '--release', group.folder, '--chain-url', `${system.chainUrl}/v1`);
     await fundAll(system);
@@ -239,7 +249,7 @@ const openEnterprises = <Data>(
     await waitForVault(kubectl, enterprise);
     await script.load(kubectl, enterprise, await data);
   };
-  return step('helm install scs-enterprise, and a Vault with records and consents, three times', async () => {
+  return step('opening three Vaults: helm install scs-enterprise, records and consents', async () => {
     await otherImagesLoaded;
     await Promise.all(enterprises.map(openEnterprise));
   });

@@ -1,21 +1,22 @@
 /** The demo's narration: it installs a group, asks the report, and hands over to the reader. */
+import { rmSync } from 'node:fs';
 import type { ProofCheck } from '@scs/client/tasks';
 import { kubectlOf } from '../cluster/kubectl.ts';
-import { step } from '../scripts/host/progress.ts';
+import { foldSteps, step } from '../scripts/host/progress.ts';
 import { withClub } from './campaign-lift.ts';
 import type { DemoData } from './data.ts';
-import { hasPlugin, installPlugin } from './group.ts';
+import { installPlugin } from './group.ts';
 import { withFreePlace } from './joining.ts';
 import { say, title } from './narration.ts';
-import { ownQuestion } from './own-question.ts';
+import { ownQuestion, prepareShell, shellFile } from './own-question.ts';
 import { proofSummary } from './proof-summary.ts';
-import { asRoastery, besideTruth, boundsCost, REPORT_TASK, reportManifest } from './report.ts';
+import { besideTruth, REPORT_TASK, reportManifest, settledReport, totalFee, verifyReport } from './report.ts';
 import { resumeDemo } from './resume.ts';
 import { demoScript, setUp, type DemoScenario } from './scenario.ts';
 import { readAnswer, untilAnswered } from './signer.ts';
-import { pageAddress } from './stories/page-address.ts';
+import { loadCoffee, loadOtherPurchases } from './staged-records.ts';
 import { NAMESPACES, TEE_LABEL } from './system.ts';
-import { TOUR } from './tour.ts';
+import { playTour } from './tour.ts';
 import { purchaseView } from './truth.ts';
 
 /**
@@ -32,8 +33,12 @@ const announceChanges = (context: string): void => {
   say('All of that stays until you delete the cluster.');
 };
 
+/** introduction.mjs announces the first step, in which npm installs. */
+const announceStep = (number: number, text: string): void => title(`[${number}/5] ${text}`);
+
 /** The genesis has room for the enterprises that the tour adds. */
 const install = async (context: string | undefined, records: Promise<unknown>): Promise<DemoScenario> => {
+  announceStep(2, context ? 'Build the images, and load them into kind' : 'Start Kubernetes, and build the images');
   if (context) announceChanges(context);
   const files = withClub(await withFreePlace());
   const prepare = (): Promise<DemoData> => records.then(demoScript.prepare);
@@ -41,6 +46,11 @@ const install = async (context: string | undefined, records: Promise<unknown>): 
     ...demoScript,
     prepare,
     files,
+    load: loadCoffee,
+    // The demo never upgrades its masters, so it needs no pod that restarts them.
+    masterValues: ['--set=masters.restartOnUpgrade=false'],
+    beforeInstall: () =>
+      announceStep(3, 'Install the masters, the blockchain, and three Vaults with real sales of coffee'),
     unusedImages: ['scs-reader'],
     withoutPlugin: true,
     withSigner: true,
@@ -50,78 +60,65 @@ const install = async (context: string | undefined, records: Promise<unknown>): 
 const askReport = async (scenario: DemoScenario): Promise<void> => {
   const kubectl = await kubectlOf(scenario.as.roastery);
   const manifest = reportManifest();
-  title('kubectl apply -f -: two questions in one Task');
-  say(manifest);
-  const { status } = await step('the signer finds the bounds, asks, and verifies the result', async () => {
+  announceStep(4, 'Ask as the roastery, with kubectl apply');
+  say(manifest.trimEnd());
+  await step('the Vaults answer', async () => {
     await kubectl.applyText(manifest);
-    return untilAnswered(scenario, REPORT_TASK);
+    await untilAnswered(scenario, REPORT_TASK);
   });
   const json = await readAnswer(kubectl, REPORT_TASK, 'result.json');
   const text = await besideTruth(scenario, json, purchaseView);
-  title(`The answer, from Secret ${REPORT_TASK}-result, beside the truth`);
-  say('The truth is the same SQL on the raw files, with the same consents. In a real group nobody sees it.\n');
+  title('The answer has noise that hides each household. Only a demo can show the truth beside it.');
   say(text);
-  const boundsTask = scenario.tasks.get('roastery', `${status?.signer?.task}-1`);
-  if (boundsTask) say(boundsCost(boundsTask));
 };
 
-/** `verify` fails, and the demo with it, if any check does. */
-const summarizeProof = async (scenario: DemoScenario): Promise<void> => {
-  title(`kubectl symphony verify task/${REPORT_TASK}: the proof in short, without waiting for the chain`);
-  const printed = await asRoastery(scenario, 'verify', `task/${REPORT_TASK}`, '-o', 'json');
-  say(proofSummary((JSON.parse(printed) as { checks: ProofCheck[] }).checks));
+const settle = async (scenario: DemoScenario, context: string | undefined): Promise<void> => {
+  announceStep(5, 'Settle the fee, and load the rest of the 1,469,307 purchases for your own questions');
+  const [tasks] = await Promise.all([
+    step('settling', () => settledReport(scenario)),
+    step('loading the purchases', () => loadOtherPurchases(scenario.kubectl, scenario.data)),
+    step('building the plugin', () => installPlugin(groupNameOf(context))),
+  ]);
+  say(`The roastery paid ${totalFee(tasks)} in all, which is settled on the blockchain.`);
+  const proof = await step('verifying the proof', () => verifyReport(scenario, '-o', 'json'));
+  say(proofSummary((JSON.parse(proof) as { checks: ProofCheck[] }).checks));
 };
 
-const announceTour = (context: string | undefined): void => {
-  const command = context ? `make tour CONTEXT=${context}` : 'make tour';
-  title(`\`${command}\` goes on from here, and shows:`);
-  for (const { about } of TOUR) say(`- ${about}`);
+const playDemo = async (context: string | undefined, records: Promise<unknown>): Promise<DemoScenario> => {
+  const scenario = await install(context, records);
+  // An earlier demo's file would tell the tour that this one has ended.
+  rmSync(shellFile(scenario.group), { force: true });
+  await askReport(scenario);
+  await settle(scenario, context);
+  await prepareShell(scenario);
+  return scenario;
 };
 
-const handOver = async (scenario: DemoScenario, context: string | undefined): Promise<void> => {
+const handOver = (scenario: DemoScenario, context: string | undefined): void => {
+  scenario.stop();
   const removal = context ? `kind delete cluster --name ${context.slice('kind-'.length)}` : 'make clean-cluster';
-  title(`Done. The cluster goes on until \`${removal}\` removes it.`);
-  say(`To look around as its administrator: kubectl --kubeconfig ${scenario.kubeconfig} get scp -A`);
-  say('The shell below also has the plugin: kubectl symphony tables shows what you can ask.');
-  title('Now ask a question of your own, as the submitter. Paste this into a shell:');
-  say(await ownQuestion(scenario, context === undefined));
-};
-
-const buildPlugin = (context: string | undefined): Promise<void> => {
-  say();
-  return step('the plugin kubectl-symphony, for your own questions', () => installPlugin(groupNameOf(context)));
+  say(`The cluster runs until \`${removal}\` removes it.`);
+  title('Now ask a question of your own. Paste this into a shell:');
+  say(ownQuestion(scenario.group));
 };
 
 /** Plays `make demo`. */
 const showFirstAnswer = async (context: string | undefined, records: Promise<unknown>): Promise<void> => {
-  const scenario = await install(context, records);
-  try {
-    await askReport(scenario);
-    await summarizeProof(scenario);
-    await buildPlugin(context);
-    announceTour(context);
-    await handOver(scenario, context);
-  } finally {
-    scenario.stop();
-  }
+  const scenario = await playDemo(context, records);
+  const tour = context ? `make tour CONTEXT=${context}` : 'make tour';
+  say(`\n\`${tour}\` goes on with a receipt, a coupon, a model and a join.`);
+  handOver(scenario, context);
 };
 
 /** Plays `make tour`, on the group that the demo left if that is possible. */
 const showTour = async (context: string | undefined, records: Promise<unknown>): Promise<void> => {
+  title('Looking for the demo');
   await records;
   const resumed = await resumeDemo(groupNameOf(context), context);
-  if (!resumed) title('The tour needs a demo that has had no tour yet, so it starts a new one.');
-  const scenario = resumed ?? (await install(context, records));
-  try {
-    if (!resumed) await askReport(scenario);
-    if (!resumed || !hasPlugin(scenario.group)) await buildPlugin(context);
-    for (const { show } of TOUR) await show(scenario);
-    await handOver(scenario, context);
-    title("Or open Ann's page in a browser on this machine:");
-    say(await pageAddress(scenario, context === undefined));
-  } finally {
-    scenario.stop();
-  }
+  say(resumed ? 'It is running.' : 'The tour needs a finished demo that has had no tour yet, so it starts a new one.');
+  const scenario = resumed ?? (await playDemo(context, records));
+  await playTour(scenario);
+  handOver(scenario, context);
 };
 
 /**
@@ -129,4 +126,6 @@ const showTour = async (context: string | undefined, records: Promise<unknown>):
  * `records` ends when another process has prepared the records, or has failed to.
  */
 export const showDemo = (context: string | undefined, tour: boolean, records: Promise<unknown>): Promise<void> =>
-  tour ? showTour(context, records) : showFirstAnswer(context, records);
+  tour
+    ? foldSteps('the tour', () => showTour(context, records))
+    : foldSteps('the demo', () => showFirstAnswer(context, records));

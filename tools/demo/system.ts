@@ -3,7 +3,6 @@
  * records. Each step is idempotent.
  */
 import { readFileSync } from 'node:fs';
-import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseAllDocuments } from 'yaml';
@@ -18,6 +17,7 @@ import { repository } from './folders.ts';
 import type { DemoGroup } from './group.ts';
 import { objectReaderFor, watchTasks, type WatchedTasks } from './object-reader.ts';
 import { MADE_BY_DEMO } from './ownership.ts';
+import { forward } from './port-forward.ts';
 
 /** The masters' namespace. */
 export const SYSTEM = 'scs';
@@ -151,46 +151,6 @@ export const installEnterprise = (
 
 export const uninstall = (kubeconfig: string, release: string, namespace: string): Promise<void> =>
   helm(kubeconfig, 'uninstall', release, '-n', namespace, '--wait', '--timeout', '5m');
-
-const FORWARD_RESTART_MS = 500;
-/** kubectl prints a line such as "Forwarding from 127.0.0.1:41234 -> 8080". */
-const LOCAL_PORT = /127\.0\.0\.1:(\d+)/;
-
-/**
- * Starts a port-forward to `target` (service/NAME) that restarts when it ends, since pods may be
- * killed. Resolves with the local host and port.
- */
-export const forward = async (
-  kubeconfig: string,
-  namespace: string,
-  target: string,
-  port: number,
-  signal: AbortSignal,
-): Promise<string> => {
-  const kubectl = await ensureKubectl();
-  const listening = Promise.withResolvers<string>();
-  // With an empty port, kubectl chooses a free one. Each restart then asks for the same.
-  let localPort = '';
-  const start = (): void => {
-    const child = spawn(kubectl, ['port-forward', '-n', namespace, target, `${localPort}:${port}`], {
-      env: { ...process.env, KUBECONFIG: kubeconfig },
-      stdio: ['ignore', 'pipe', 'ignore'],
-      signal,
-    });
-    // The signal's abort arrives as an error.
-    child.on('error', () => undefined);
-    child.stdout.on('data', (chunk: Buffer) => {
-      const printedPort = LOCAL_PORT.exec(chunk.toString())?.[1];
-      if (printedPort !== undefined) listening.resolve(printedPort);
-    });
-    child.once('exit', () => {
-      if (!signal.aborted) setTimeout(start, FORWARD_RESTART_MS).unref();
-    });
-  };
-  start();
-  localPort = await listening.promise;
-  return `127.0.0.1:${localPort}`;
-};
 
 /** Gives gas to an account of the devnet. */
 export const faucet = async (url: string, address: string): Promise<void> => {

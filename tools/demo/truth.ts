@@ -62,13 +62,16 @@ export const purchaseView: TruthTables = (data, usage) =>
   `CREATE SCHEMA retail; CREATE VIEW retail.purchase AS ${purchasesSql(data, usage)}`;
 
 /** Keeps the purchases of people who can be matched, and keys them by their hashed address. */
-const matchablePurchasesSql = ({ records, consents }: DemoData): string => {
+const matchablePurchasesSql = (data: DemoData, usage: string): string => {
+  const { records, consents } = data;
   const accounts = enterprises.map(
     (name) =>
-      `SELECT DISTINCT subject, '${name}/shoppers' AS vault, sha256(lower("person.email")) AS email FROM '${records[name]}'`,
+      `SELECT subject, '${name}/shoppers' AS vault, sha256(lower("person.email")) AS email
+        FROM (SELECT DISTINCT subject, "person.email" FROM '${records[name]}')`,
   );
-  return `CREATE OR REPLACE TABLE retail.purchase AS
-    SELECT p.* EXCLUDE (subject), vault, email FROM retail.purchase p JOIN (${accounts.join(' UNION ALL ')}) a ON a.subject = 'household-' || p.subject
+  return `CREATE VIEW retail.purchase AS
+    SELECT p.* EXCLUDE (subject), vault, email FROM (${purchasesSql(data, usage)}) p
+    JOIN (${accounts.join(' UNION ALL ')}) a ON a.subject = 'household-' || p.subject
     WHERE email IS NOT NULL AND a.subject IN ${consentingSql(Object.values(consents), 'matching')}`;
 };
 
@@ -79,8 +82,8 @@ const matchableContactsSql = ({ club }: DemoData, usage: string): string =>
 
 /** The pooled rows of the people who have an address and also consent to matching. */
 export const joinedTables: TruthTables = (data, usage = 'analytics') =>
-  `${purchaseTable(data, usage)};
-    ${matchablePurchasesSql(data)};
+  `CREATE SCHEMA retail;
+    ${matchablePurchasesSql(data, usage)};
     CREATE MACRO sample_avg(x) AS avg(x);
     CREATE SCHEMA brand;
     ${matchableContactsSql(data, usage)}`;

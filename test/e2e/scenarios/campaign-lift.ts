@@ -15,8 +15,8 @@ import { asOperator, PATIENCE_MS, system } from '../installation/system.ts';
 const EPSILON = '2';
 const VAULTS = ['alder/shoppers', 'birch/shoppers', 'cedar/shoppers', `${CLUB}/members`];
 
-let opening: Promise<string> | undefined;
-export const clubIsOpen = (): Promise<string> => (opening ??= openClub(system));
+let opening: Promise<void> | undefined;
+export const clubIsOpen = (): Promise<void> => (opening ??= openClub(system));
 
 /** Resolves once the club's votes have closed their epoch, while its Vault may still be opening. */
 export const clubHasItsTable = async (): Promise<void> => {
@@ -38,7 +38,7 @@ const joinsSeenBy = async (matching: boolean): Promise<readonly object[]> => {
 };
 
 export const campaignLift = scenario('joins over four Vaults', () => {
-  beforeAll(async () => void (await clubIsOpen()));
+  beforeAll(clubIsOpen);
 
   for (const name of Object.keys(JOINED_QUESTIONS) as JoinedQuestion[])
     test(`J1, J2: ${name} is near its truth, and settles`, { concurrent: true }, async () => {

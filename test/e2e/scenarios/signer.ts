@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import type { Task } from '@scs/protocol/resources';
 import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
-import { ownQuestion } from '../../../tools/demo/own-question.ts';
+import { ownQuestion, prepareShell } from '../../../tools/demo/own-question.ts';
 import { campaign, manifestFile, type TaskManifest } from '../../../tools/demo/scenario.ts';
 import { readAnswer, signedNameOf, untilAnswered } from '../../../tools/demo/signer.ts';
 import { helm } from '../../../tools/demo/system.ts';
@@ -26,7 +26,8 @@ const taskCalled = async (name: string): Promise<Task> =>
 export const ownQuestionScenario = scenario('the block that the demo prints last', () => {
   test('in a fresh shell it prints an answer near the truth, and the plugin works there', async () => {
     const env = { HOME: homedir(), PATH: '/usr/local/bin:/usr/bin:/bin' };
-    const script = `${await ownQuestion(system)}\nkubectl symphony tables\nkubectl symphony account`;
+    await prepareShell(system);
+    const script = `${ownQuestion(system.group)}\nkubectl symphony tables\nkubectl symphony account`;
     const { code, stdout, stderr } = await tryRun('bash', ['-e', '-o', 'pipefail', '-c', script], { env });
     expect(code, stderr).toBe(0);
     expect(stdout).toMatch(/^45_and_over,\d+[^]*^retail\.purchase .* 2017-01-01 to 2018-01-01[^]*escrow/im);

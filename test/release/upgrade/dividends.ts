@@ -10,7 +10,8 @@ import { kubeconfigPath } from '../../../tools/cluster/cluster.ts';
 import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
 import { DOMAIN, prepareData, withDuckDb } from '../../../tools/demo/data.ts';
 import { publicFile } from '../../../tools/demo/group.ts';
-import { forward, importFile } from '../../../tools/demo/system.ts';
+import { forward } from '../../../tools/demo/port-forward.ts';
+import { importFile } from '../../../tools/demo/system.ts';
 import { completedTasks, enact, eventually, inGroup, operate } from './operator.ts';
 
 /** This account has gas, and no other income. */

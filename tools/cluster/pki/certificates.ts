@@ -126,6 +126,20 @@ export const newAuthority = (name: string): Certificate => build({ user: name },
 export const issue = (authority: Certificate, subject: Subject, hosts: readonly string[] = []): Certificate =>
   build(subject, { authority: false, hosts }, authority);
 
+/** A new key and its certificate request (RFC 2986), both in PEM. */
+export const newRequest = (subject: Subject): { request: string; key: string } => {
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const version1 = integer(Buffer.from([0]));
+  const noAttributes = explicit(0, Buffer.alloc(0));
+  const keyInfo = publicKey.export({ type: 'spki', format: 'der' });
+  const toBeSigned = sequence(version1, distinguishedName(subject), keyInfo, noAttributes);
+  const signature = sign('sha256', toBeSigned, privateKey);
+  return {
+    request: pem('CERTIFICATE REQUEST', sequence(toBeSigned, SIGNATURE_ALGORITHM, bits(signature))),
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+  };
+};
+
 /** Key pair that signs service-account tokens. */
 export const newServiceAccountKeys = (): { privateKey: string; publicKey: string } => {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });

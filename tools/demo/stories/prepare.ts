@@ -6,7 +6,7 @@
  * - the key and the records of Ann, the tutorials' shopper, and other people's receipts.
  */
 import { randomBytes } from 'node:crypto';
-import { copyFileSync, cpSync, writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { addressOf, publicKeyOf } from '@scs/protocol/core';
 import { issue, newAuthority } from '../../cluster/pki/certificates.ts';
@@ -44,7 +44,7 @@ const annsPurchases = (account: string): string[] => [
   ),
 ];
 
-const writeFiles = ({ group: { folder }, as }: DemoScenario): void => {
+const writeFiles = ({ group: { folder } }: DemoScenario): void => {
   const seed = randomBytes(32).toString('hex');
   const publicKey = publicKeyOf(seed);
   const files = {
@@ -56,7 +56,6 @@ const writeFiles = ({ group: { folder }, as }: DemoScenario): void => {
   for (const [name, lines] of Object.entries(files))
     writeFileSync(join(folder, name), `${lines.join('\n')}\n`, { mode: 0o600 });
   for (const file of EXAMPLES) cpSync(join(repository, 'examples', file), join(folder, 'examples', file));
-  copyFileSync(as.roastery, join(folder, 'roastery.kubeconfig'));
 };
 
 const certifyPage = async ({ kubectl, group }: DemoScenario): Promise<void> => {

@@ -13,11 +13,12 @@ import { ReceiptList, type Receipt } from '@scs/vault/internal/rights-api/receip
 import { ensureKubectl } from '../../cluster/cluster.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
+import { startForwarder } from '../forwarders.ts';
 import { say, title } from '../narration.ts';
 import { asRoastery } from '../report.ts';
 import type { DemoScenario } from '../scenario.ts';
-import { forward, until } from '../system.ts';
-import { KEY_FILE, PAGE_SERVICE, RETAILER } from './page-address.ts';
+import { until } from '../system.ts';
+import { KEY_FILE, PAGE_SERVICE, pageDirections, RETAILER } from './page-address.ts';
 import { Person } from './person.ts';
 import { AUTHORITY_FILE, OTHERS_AT_LUCKIN, prepareStories, today } from './prepare.ts';
 import { readTutorial } from './tutorial.ts';
@@ -84,7 +85,8 @@ const countAudience: FollowUp = async ({ scenario }) => {
   );
   const count = cells[0]?.count;
   if (count === undefined) throw new Error('the size of the audience was suppressed');
-  return `It learns no name, only their number: ${count} ±${Math.ceil(halfWidth95)}. The truth is ${OTHERS_AT_LUCKIN + 1}.`;
+  const truth = `The truth is ${OTHERS_AT_LUCKIN + 1}, and one such interval in twenty misses it.`;
+  return `It learns no name, only their number: ${count} ±${Math.ceil(halfWidth95)}. ${truth}`;
 };
 
 const readOffer: FollowUp = async (stage) => {
@@ -126,9 +128,9 @@ export const FOLLOW_UPS: Readonly<Record<string, FollowUp>> = {
   'Ann collects her earnings': collect,
 };
 
-const signIn = async ({ kubeconfig, group }: DemoScenario, signal: AbortSignal): Promise<Person> => {
-  const read = (file: string): string => readFileSync(join(group.folder, file), 'utf8').trim();
-  const host = await forward(kubeconfig, RETAILER, PAGE_SERVICE, 443, signal);
+/** Signs Ann in with her key file, which is in the group's `folder`. */
+export const signIn = async (folder: string, host: string): Promise<Person> => {
+  const read = (file: string): string => readFileSync(join(folder, file), 'utf8').trim();
   const ann = new Person({ host, ca: read(AUTHORITY_FILE), seed: read(KEY_FILE) });
   await ann.signIn();
   return ann;
@@ -149,24 +151,23 @@ const playTutorial = async (stage: Stage, page: string): Promise<void> => {
   const tutorial = readTutorial(page);
   title(`${tutorial.heading} (${page} has the commands)`);
   for (const { heading, script } of tutorial.steps) {
+    say(`- ${heading}`);
     const outcome = await step(heading, async () => {
       await runAsAdministrator(stage.scenario, script);
       return FOLLOW_UPS[heading]?.(stage);
     });
-    if (outcome !== undefined) say(outcome);
+    if (outcome !== undefined) say(`  ${outcome}`);
   }
 };
 
-export const showStories = async (scenario: DemoScenario): Promise<void> => {
-  title('Three stories about Ann, who shops at alder');
+/** Returns the directions to Ann's page. */
+export const showStories = async (scenario: DemoScenario): Promise<string> => {
   say(SHORTENED_PERIODS);
-  await step("the reader's image, and a sponsor who pays people's gas", () => prepareStories(scenario));
-  const forwarding = new AbortController();
+  await step('adding a reader of receipts and a sponsor', () => prepareStories(scenario));
+  let forwarder: Promise<string> | undefined;
+  const pageHost = () => (forwarder ??= startForwarder(scenario.cluster, RETAILER, PAGE_SERVICE, 443));
   let ann: Promise<Person> | undefined;
-  const stage = { scenario, ann: () => (ann ??= signIn(scenario, forwarding.signal)) };
-  try {
-    for (const page of PAGES) await playTutorial(stage, page);
-  } finally {
-    forwarding.abort();
-  }
+  const stage = { scenario, ann: () => (ann ??= pageHost().then((host) => signIn(scenario.group.folder, host))) };
+  for (const page of PAGES) await playTutorial(stage, page);
+  return pageDirections(await pageHost(), scenario.group);
 };

@@ -1,16 +1,12 @@
 /** Reports the progress of long steps on stderr. */
 
-const TERMINAL_TICK_MS = 1000;
-const LOG_TICK_MS = 10_000;
+const TICK_MS = 1000;
+/** A log gets a progress line after this long without any line. */
+const LOG_SILENCE_MS = 10_000;
 /** Moves a terminal's cursor to the start of its line, and erases the line. */
 const ERASE_LINE = '\r\u001b[K';
 
 const elapsedSince = (startMs: number): string => `${Math.round((Date.now() - startMs) / 1000)} s`;
-
-/** One line for a person, on stderr: stdout is for results. */
-export const say = (line: string): void => {
-  process.stderr.write(`${line}\n`);
-};
 
 interface Step {
   readonly title: string;
@@ -18,56 +14,89 @@ interface Step {
 }
 /** Steps that run now, in the order of their start: some run side by side. */
 const running = new Set<Step>();
+/** The work of `foldSteps`, while it runs. */
+let folding: Step | undefined;
 /** One timer serves all running steps. */
 let ticker: NodeJS.Timeout | undefined;
 /** The most recently printed step, whose completion line needs no title. */
 let lastPrinted: Step | undefined;
+let lastLineMs = 0;
+
+const eraseTick = (): void => {
+  if (ticker && process.stderr.isTTY) process.stderr.write(ERASE_LINE);
+};
+
+/** Prints a line without mixing it into a terminal's progress line. */
+export const printLine = (stream: NodeJS.WriteStream, line: string): void => {
+  eraseTick();
+  stream.write(`${line}\n`);
+  lastLineMs = Date.now();
+};
+
+/** One line for a person, on stderr: stdout is for results. */
+export const say = (line: string): void => printLine(process.stderr, line);
 
 /** A title's details begin at a colon, a comma, a parenthesis, or a place such as "into /path". */
 const TITLE_DETAILS = /[:,(].*| in(to)? \/.*/;
 const shortTitle = (title: string): string => title.replace(TITLE_DETAILS, '').trim();
 
-/** On a terminal, each tick overwrites the one before. */
+/** Folded steps have printed no title, so the line names the one that has run longest. */
+const tickText = (): string => {
+  const steps = [...running].filter((one) => one !== folding);
+  const shown = folding ? [steps[0] ?? folding] : steps;
+  return shown.map(({ title, startMs }) => `${shortTitle(title)} ${elapsedSince(startMs)}`).join(', ');
+};
+
+/** On a terminal, each tick overwrites the one before. A line that wrapped could not be erased. */
 const printTick = (): void => {
-  const times = [...running].map(({ title, startMs }) =>
-    running.size === 1 ? elapsedSince(startMs) : `${shortTitle(title)} ${elapsedSince(startMs)}`,
-  );
-  const line = times.join(', ');
-  if (process.stderr.isTTY) process.stderr.write(`${ERASE_LINE}    ${line}`);
-  else say(`    ... ${line}`);
+  const { isTTY, columns } = process.stderr;
+  const line = `    ... ${tickText()}`;
+  if (isTTY) process.stderr.write(ERASE_LINE + line.slice(0, columns || undefined));
+  else if (Date.now() - lastLineMs >= LOG_SILENCE_MS) say(line);
 };
 
 const printStepLine = (current: Step, line: string): void => {
-  say(process.stderr.isTTY ? ERASE_LINE + line : line);
+  if (folding) return;
+  say(line);
   lastPrinted = current;
 };
 
-const startTicking = (current: Step): void => {
+const whileTicking = async <T>(current: Step, work: () => Promise<T>): Promise<T> => {
   running.add(current);
-  ticker ??= setInterval(printTick, process.stderr.isTTY ? TERMINAL_TICK_MS : LOG_TICK_MS);
-};
-
-const stopTicking = (current: Step): void => {
-  running.delete(current);
-  if (running.size > 0) return;
-  clearInterval(ticker);
-  ticker = undefined;
+  ticker ??= setInterval(printTick, TICK_MS);
+  try {
+    return await work();
+  } finally {
+    running.delete(current);
+    eraseTick();
+    if (running.size === 0) {
+      clearInterval(ticker);
+      ticker = undefined;
+    }
+  }
 };
 
 /**
  * Runs a long step. It prints the title, then the elapsed time: every second on a terminal, and
- * every ten seconds otherwise. Steps may run concurrently.
+ * otherwise after ten silent seconds. Steps may run concurrently.
  */
 export const step = async <T>(title: string, work: () => Promise<T>): Promise<T> => {
   const current: Step = { title, startMs: Date.now() };
   printStepLine(current, `==> ${title}`);
-  startTicking(current);
-  try {
-    const result = await work();
-    const titleSuffix = lastPrinted === current ? '' : `: ${shortTitle(title)}`;
-    printStepLine(current, `    done in ${elapsedSince(current.startMs)}${titleSuffix}`);
-    return result;
-  } finally {
-    stopTicking(current);
-  }
+  const result = await whileTicking(current, work);
+  const titleSuffix = lastPrinted === current ? '' : `: ${shortTitle(title)}`;
+  printStepLine(current, `    done in ${elapsedSince(current.startMs)}${titleSuffix}`);
+  return result;
+};
+
+/**
+ * Runs work that prints its own headings. Its steps appear only in the progress line, which shows
+ * `title` while none of them runs.
+ */
+export const foldSteps = <T>(title: string, work: () => Promise<T>): Promise<T> => {
+  folding = { title, startMs: Date.now() };
+  lastLineMs = folding.startMs;
+  return whileTicking(folding, work).finally(() => {
+    folding = undefined;
+  });
 };
