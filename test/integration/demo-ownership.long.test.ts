@@ -45,7 +45,7 @@ test('the demo refuses a cluster in which one of its namespaces is taken, and ch
   const { code, stdout, stderr } = await demo(CONTEXT);
   expect(code).toBe(1);
   expect(stdout).toContain('The demo takes any cluster of kind');
-  expect(stderr).toMatch(/^The demo needs the names namespace\/club, which .*\n.*kind create cluster/);
+  expect(stderr).toMatch(/^The demo needs the names namespace\/club, which .*\n.*kind create cluster/m);
   expect(await namespaces()).toBe(before);
   expect(readdirSync(join(state, 'symphony-scs', `group-demo-${CONTEXT}`))).toEqual(['kubeconfig']);
 });

@@ -52,8 +52,9 @@ export interface BuiltImages {
  * Builds the charts' images without Docker. The Vault's leaves out 190 MB of DuckDB's extensions,
  * which only read PostgreSQL, Delta Lake and Iceberg.
  */
-export const buildImages = async (unused: readonly string[] = []): Promise<BuiltImages> => {
-  const names = chartImageNames.filter((name) => !unused.includes(name));
+export const buildImages = async (unused: readonly string[] = [], withSigner = false): Promise<BuiltImages> => {
+  const wanted = withSigner ? [...chartImageNames, 'scs-signer' as const] : chartImageNames;
+  const names = wanted.filter((name) => !unused.includes(name));
   const specs = await Promise.all(names.map((name) => imageSpec(name, ['httpfs'])));
   const bundles = await bundleTogether(specs);
   const images = await Promise.all(specs.map((spec, i) => assembleImage(spec, bundles[i])));

@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { interrupt, Interrupted } from '../scripts/host/interrupt.ts';
+import { foldSteps } from '../scripts/host/progress.ts';
 import { stopCommands, tryRun } from '../scripts/host/run.ts';
 
 const main = async (): Promise<void> => {
@@ -14,8 +15,10 @@ const main = async (): Promise<void> => {
   // Loading the modules occupies this process for seconds, so another prepares the records. If it
   // fails, the demo tries again and reports why.
   const records = tryRun(process.execPath, [join(import.meta.dirname, 'data.ts')]);
-  const { showDemo } = await import('./show.ts');
-  await showDemo(context, tour, records);
+  await foldSteps(tour ? 'the tour' : 'the demo', async () => {
+    const { showDemo } = await import('./show.ts');
+    await showDemo(context, tour, records);
+  });
 };
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const)

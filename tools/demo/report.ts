@@ -48,7 +48,7 @@ export const settledReport = async (scenario: DemoScenario): Promise<[bounds: Ta
 /** Adds up what settled Tasks were charged. */
 export const totalFee = (tasks: readonly Task[]): string => {
   const fees = tasks.map(({ status }) => parseSym(status!.fee!.charged!));
-  return `${formatSym(fees.reduce((sum, fee) => sum + fee))} SYM`;
+  return `${formatSym(fees.reduce((sum, fee) => sum + fee, 0n))} SYM`;
 };
 
 /** Runs the plugin as the submitter, and returns what it printed. Throws if it fails. */

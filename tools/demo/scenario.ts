@@ -24,7 +24,7 @@ import { compileContracts, demoFiles, installPlugin, makeGroup, type DemoGroup, 
 import { kindCluster } from './kind-cluster.ts';
 import { objectReaderFor } from './object-reader.ts';
 import { assertNamesFree, assertOnlyDemo, assertOnlyDemoVaults, labelDefinitions, removeDemo } from './ownership.ts';
-import { buildSigner, installSigner } from './signer.ts';
+import { installSigner } from './signer.ts';
 import {
   applySecrets,
   diagnose,
@@ -95,7 +95,6 @@ export const ESCROW = '200';
 /** The work that runs beside the installation. Each step awaits only the parts that it needs. */
 interface Preparations<Data> {
   readonly group: Promise<DemoGroup>;
-  readonly signerImage: Promise<UnpackedImage> | undefined;
   readonly data: Promise<Data>;
 }
 
@@ -121,7 +120,9 @@ export const setUp = async <Data>(
 
   // Each step starts as soon as it can, to keep all cores busy.
   const startingCluster = userCluster ?? embeddedCluster(true, script.clusterName);
-  const buildingImages = step('building the images, without Docker', () => buildImages(script.unusedImages));
+  const buildingImages = step('building the images, without Docker', () =>
+    buildImages(script.unusedImages, script.withSigner),
+  );
   const preparations = startPreparations(name, script, buildingImages);
   const installWhenReady = async (): Promise<DemoScenario<Data>> => {
     const [cluster, { images }] = await Promise.all([startingCluster, buildingImages]);
@@ -134,7 +135,7 @@ export const setUp = async <Data>(
   const buildingPlugin = script.withoutPlugin ? undefined : step('the plugin', () => installPlugin(name));
 
   // The work beside the installation is awaited too, so that its failure ends the set-up at once.
-  const [scenario] = await Promise.all([installing, preparations.data, preparations.signerImage, buildingPlugin]);
+  const [scenario] = await Promise.all([installing, preparations.data, buildingPlugin]);
   return scenario;
 };
 
@@ -149,9 +150,7 @@ const startPreparations = <Data>(
       makeGroup(name, measurement, true, script.files),
     ),
   );
-  // This build comes later, because a core is idle while the other images load and Helm installs.
-  const signerImage = script.withSigner ? group.then(() => step("the signer's image", buildSigner)) : undefined;
-  return { group, signerImage, data: step(script.records, script.prepare) };
+  return { group, data: step(script.records, script.prepare) };
 };
 
 const isForMasters = ({ ref }: UnpackedImage): boolean => ref === IMAGES.master || ref === IMAGES.devnet;
@@ -197,7 +196,7 @@ const openNamespaces = (
 const install = async <Data>(
   prepared: PreparedCluster,
   script: ScenarioScript<Data>,
-  { data, signerImage }: Preparations<Data>,
+  { data }: Preparations<Data>,
 ): Promise<DemoScenario<Data>> => {
   const { cluster, group } = prepared;
   const { kubeconfig } = cluster;
@@ -209,7 +208,7 @@ const install = async <Data>(
       publishContractsAndFund(group, opening),
       step('masters agree, and refuse a forged submitter', () => opening.then(mastersReady)),
       openEnterprises(kubectl, prepared, script, data),
-      signerImage === undefined ? undefined : openSigner(kubectl, prepared, signerImage),
+      script.withSigner ? openSigner(kubectl, prepared) : undefined,
     ]);
     await step('Vaults register with the masters', () => vaultsReady(system));
     return { ...system, cluster, data: await data, images: IMAGES, as: await submittersOf(cluster) };
@@ -255,10 +254,9 @@ const openEnterprises = <Data>(
   });
 };
 
-const openSigner = (kubectl: Kubectl, prepared: PreparedCluster, image: Promise<UnpackedImage>): Promise<void> =>
+const openSigner = (kubectl: Kubectl, prepared: PreparedCluster): Promise<void> =>
   step("helm install scs-signer: the roastery's key, limits and admission policy", async () => {
     await prepared.otherImagesLoaded;
-    await prepared.cluster.load([await image]);
     await installSigner(kubectl, prepared.group);
   });
 

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import type { ProofCheck } from '@scs/client/tasks';
 import { kubectlOf } from '../cluster/kubectl.ts';
-import { foldSteps, step } from '../scripts/host/progress.ts';
+import { step } from '../scripts/host/progress.ts';
 import { withClub } from './campaign-lift.ts';
 import type { DemoData } from './data.ts';
 import { installPlugin } from './group.ts';
@@ -112,10 +112,9 @@ const showFirstAnswer = async (context: string | undefined, records: Promise<unk
 
 /** Plays `make tour`, on the group that the demo left if that is possible. */
 const showTour = async (context: string | undefined, records: Promise<unknown>): Promise<void> => {
-  title('Looking for the demo');
   await records;
   const resumed = await resumeDemo(groupNameOf(context), context);
-  say(resumed ? 'It is running.' : 'The tour needs a finished demo that has had no tour yet, so it starts a new one.');
+  if (!resumed) say('The tour needs a finished demo that has had no tour yet, so it starts a new one.');
   const scenario = resumed ?? (await playDemo(context, records));
   await playTour(scenario);
   handOver(scenario, context);
@@ -126,6 +125,4 @@ const showTour = async (context: string | undefined, records: Promise<unknown>):
  * `records` ends when another process has prepared the records, or has failed to.
  */
 export const showDemo = (context: string | undefined, tour: boolean, records: Promise<unknown>): Promise<void> =>
-  tour
-    ? foldSteps('the tour', () => showTour(context, records))
-    : foldSteps('the demo', () => showFirstAnswer(context, records));
+  tour ? showTour(context, records) : showFirstAnswer(context, records);
