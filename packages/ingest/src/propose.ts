@@ -5,7 +5,7 @@
  * `preset`, override guesses, and anything ambiguous becomes a question.
  */
 import { domainNamed, namesItsPerson, type Catalogue } from '@scs/protocol/catalogue';
-import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
+import { noteOf, spellOut, type Note, type NoteCode } from '@scs/protocol/core';
 import type { Mapping, PostgresSource } from '@scs/protocol/resources';
 import type { ImportAttribute } from './attributes.ts';
 import { columnFinder, foldColumnName, wordsOf, type ColumnMatch } from './column-names.ts';
@@ -159,9 +159,9 @@ const takeGuessedSubject = (pool: ColumnPool, path: string, missingHeading: stri
     pool.unused.delete(guess.column);
     return { column: guess.column, needsConfirming: Boolean(missingHeading) };
   }
-  if (guess.isDoubt) return { question: guess.question };
+  if (guess.isDoubt) return { question: spellOut(guess.question) };
   const column = pool.takeByWord('subject', isId) ?? pool.takeByHeading('id');
-  return column ? { column, needsConfirming: true } : { question: guess.question };
+  return column ? { column, needsConfirming: true } : { question: spellOut(guess.question) };
 };
 
 type KeySettings = Pick<Mapping, 'key' | 'keyWith'>;

@@ -1,4 +1,6 @@
-import { spellOut, type ErrorCode, type Message } from '@scs/protocol/core';
+import type { ErrorCode } from '@scs/protocol/core';
+// Every start of the plugin loads this file, so it does not import all of `core`.
+import { spellOut, type Message } from '@scs/protocol/message';
 
 /**
  * An error that the user can fix. It is printed as one sentence, with exit code 1. Any other error

@@ -4,7 +4,7 @@
  */
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
-import { distinctNotes, noteOf, type Message, type Note } from '@scs/protocol/core';
+import { distinctNotes, msg, noteOf, type Message, type Note } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
 import {
   MAX_ROW_COLUMNS,
@@ -33,7 +33,7 @@ import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { signedText, type SignedText } from './parse/signed-text.ts';
 import { commonChoice } from './parse/vault-choice.ts';
 import { contextOf, refusalInJoin } from './plan-statement.ts';
-import { Refusal, type RefusalCode, type SqlError, type SqlSource } from './refusal.ts';
+import { Refusal, SUBJECT, type RefusalCode, type SqlError, type SqlSource } from './refusal.ts';
 import { planOutermost } from './split/query.ts';
 
 export interface RowColumn extends Value {
@@ -74,8 +74,7 @@ interface RowsOptions {
   readonly rewrite?: (select: SelectStmt) => SelectStmt;
 }
 
-const SEVERAL_ROWS =
-  'A person can have several rows here. Write GROUP BY subject, with an aggregate such as max(...) or count(*) for each other column.';
+const SEVERAL_ROWS = msg`A person can have several rows here. Write GROUP BY ${SUBJECT}, with an aggregate such as max(...) or count(*) for each other column.`;
 const ONE_ROW_HINT = ' A table that has one row for each person can say so, with rows: one-per-subject.';
 
 /** Turns refusals into errors that point into the user's text. */
@@ -150,8 +149,7 @@ const planPeople = (select: SelectStmt, context: Context): People => {
   const query = plannedInVault(select, context);
   const subject = query.kind === 'private' && query.columns.find(({ value }) => value.type === 'subject');
   if (!subject) {
-    const message =
-      'This needs the rows of people. Begin with SELECT subject, and aggregate only with GROUP BY subject.';
+    const message = msg`This needs the rows of people. Begin with SELECT ${SUBJECT}, and aggregate only with GROUP BY ${SUBJECT}.`;
     throw new Refusal('SqlInvalid', message, select.targetList);
   }
   const limit = select.limitCount ?? select.limitOffset;
@@ -176,7 +174,7 @@ const checkOneRowEach = (
 ): void => {
   if (mergesRows || hasOneRowEach(relation)) return;
   const hint = matchedBy ? '' : ONE_ROW_HINT;
-  throw new Refusal('SqlInvalid', SEVERAL_ROWS + hint, select.groupClause ?? select.fromClause);
+  throw new Refusal('SqlInvalid', msg`${SEVERAL_ROWS}${hint}`, select.groupClause ?? select.fromClause);
 };
 
 const rowColumnsOf = ({ relation, columns }: People, select: SelectStmt, errors: ErrorLocator): RowColumn[] => {

@@ -5,7 +5,7 @@
  */
 import type { SelectStmt } from 'libpg-query';
 import type { Identifier } from '@scs/protocol/catalogue';
-import { distinctNotes } from '@scs/protocol/core';
+import { distinctNotes, msg } from '@scs/protocol/core';
 import type { Table } from '@scs/protocol/sql';
 import { relationsIn } from './algebra/tables-read.ts';
 import { PostgresError, type Postgres } from './postgres/postgres.ts';
@@ -20,7 +20,7 @@ import type { PlannedStatement } from './model.ts';
 import type { ParsedStatement } from './parse/parse.ts';
 import { requirePublic, withPositiveDivisors } from './split/post-processing.ts';
 import { planOutermost, planQuery } from './split/query.ts';
-import { Refusal } from './refusal.ts';
+import { Refusal, withSubjectAs } from './refusal.ts';
 import type { Context } from './bind/scope.ts';
 import { PreliminaryQuestions } from './assemble/preliminary.ts';
 
@@ -147,15 +147,13 @@ const isUnknownColumn = ({ detail }: Refusal, name: string): boolean =>
 
 /** The identifier takes the subject's place in a join, and so it does in all advice. */
 export const refusalInJoin = (refusal: Refusal, { name }: Identifier): Refusal => {
-  const { code, message, location, detail } = refusal;
+  const { code, wording, location, detail } = refusal;
   const instead = `write ${name} in place of subject.`;
   if (detail?.kind === 'subjectLeavesVault')
-    return new Refusal(code, `${message} Outside of that subquery, ${instead}`, location);
+    return new Refusal(code, msg`${wording} Outside of that subquery, ${instead}`, location);
   if (isUnknownColumn(refusal, 'subject'))
     return new Refusal(code, `This statement matches people by ${name}, so ${instead}`, location);
-  // Such a table is joined within its Vault, where the subject stays.
-  if (detail?.kind === 'lacksIdentifier') return refusal;
-  return new Refusal(code, message.replaceAll(/\bsubject\b/g, name), location);
+  return new Refusal(code, withSubjectAs(name, wording), location);
 };
 
 /** Sources are planned once for each node, so a second attempt needs a tree of its own. */

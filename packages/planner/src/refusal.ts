@@ -1,5 +1,5 @@
 /** Why a statement can't be asked, and where in the text the cause lies. */
-import { msg, spellOut, type Message } from '@scs/protocol/core';
+import { joinMessages, msg, spellOut, type Message } from '@scs/protocol/core';
 import { ScsError } from './errors.ts';
 import type { FittedModel, LookalikeDesign } from './formats/model-file.ts';
 import { locationOf } from './postgres/syntax-tree.ts';
@@ -19,7 +19,16 @@ export type RefusalCode =
 /** Marks the refusals that a later phase recovers from, or has better advice for. */
 type RefusalDetail =
   | { readonly kind: 'unknownColumn'; readonly column: string }
-  | { readonly kind: 'subjectLeavesVault' | 'lacksIdentifier' | 'tooCorrelated' | 'joinedKey' };
+  | { readonly kind: 'subjectLeavesVault' | 'tooCorrelated' | 'joinedKey' };
+
+/** Stands for the person's column in advice. A join calls that column by its identifier. */
+export const SUBJECT: Message = { parts: ['subject'] };
+
+export const withSubjectAs = (name: string, message: Message): Message => {
+  if (message === SUBJECT) return name;
+  if (typeof message === 'string' || !('parts' in message)) return message;
+  return joinMessages(message.parts.map((part) => withSubjectAs(name, part)));
+};
 
 /** The planner throws it. `located` turns it into the error that a user reads. */
 export class Refusal extends Error {

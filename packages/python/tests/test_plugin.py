@@ -57,7 +57,7 @@ def test_a_change_shows_among_bytes_that_are_no_text(other: object) -> None:
 
 
 def test_an_error_has_the_code_and_the_advice_of_the_plugin(temporary: Path) -> None:
-    with pytest.raises(scs.ScsError, match=r"of frame 1 .*--subject COLUMN") as error:
+    with pytest.raises(scs.ScsError, match=r'of frame 1 .*`subject="COLUMN"`') as error:
         scs.trial(pd.DataFrame({"age": [1, 2]})).ask("SELECT count(*) FROM people")
     assert error.value.code == "NoSubjectColumn"
     assert list(temporary.iterdir()) == []

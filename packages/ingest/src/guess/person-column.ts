@@ -4,6 +4,7 @@
  * privacy would protect orders instead of people, so any doubt becomes a question for the user.
  */
 import { basename } from 'node:path';
+import { mention, msg, type Message } from '@scs/protocol/core';
 import { sqlNameOf, wordsOf } from '../column-names.ts';
 import { formatColumnNames } from '../fields.ts';
 import { examplesOf, isPresent, type Sketch } from './profile.ts';
@@ -19,7 +20,7 @@ interface SketchedColumn {
 /**
  * With a question, `isDoubt` is true if there are several candidates, and false if there is none.
  */
-export type SubjectGuess<C> = { readonly column: C } | { readonly question: string; readonly isDoubt: boolean };
+export type SubjectGuess<C> = { readonly column: C } | { readonly question: Message; readonly isDoubt: boolean };
 
 export const PERSON =
   'subject|person|patient|participant|respondent|individual|customer|cust|client|user|member|household|shopper|' +
@@ -102,26 +103,26 @@ export const repeatedReferences = <C extends SketchedColumn>(subject: C, columns
 
 const headingsOf = (columns: readonly SketchedColumn[]): string =>
   formatColumnNames(columns.map(({ heading }) => heading));
-const subjectFlag = ({ heading }: SketchedColumn): string => `--subject ${sqlNameOf(heading)}`;
+const asSubject = ({ heading }: Pick<SketchedColumn, 'heading'>): Message => mention('subject', sqlNameOf(heading));
+const OTHERWISE = msg`Otherwise name the person with ${mention('subject', 'COLUMN')}`;
 
-const adviceOn = (columns: readonly SketchedColumn[], rows: number): string => {
+const adviceOn = (columns: readonly SketchedColumn[], rows: number): Message => {
   const likely = columns.find(({ heading }) => isPersonHeading(heading) || SURVEY_RECORD.test(compact(heading)));
-  if (likely) return `If ${likely.heading} does, give ${subjectFlag(likely)}`;
+  if (likely) return msg`If ${likely.heading} does, give ${asSubject(likely)}`;
   // An export puts the number of a row first.
   const unique = columns.find(
     ({ heading, profile }, i) => (i === 0 || isKeyHeading(heading)) && profile.distinct === rows,
   );
   const step = unique
-    ? `give ${subjectFlag(unique)}, which differs in each row`
+    ? msg`give ${asSubject(unique)}, which differs in each row`
     : 'add a column id that numbers the rows';
-  return `If each row is another person, ${step}`;
+  return msg`If each row is another person, ${step}`;
 };
 
 /** Returns a question if nothing but a heading such as `id` says that a column is the person. */
-export const doubtAbout = (heading: string, path: string): string | undefined =>
+export const doubtAbout = (heading: string, path: string): Message | undefined =>
   ROW_OR_PERSON.test(compact(heading)) && !PEOPLE_FILE.test(basename(path))
-    ? `Column ${heading} of ${path} may only number the rows, and one person's values could then become public. ` +
-      `If each ${heading} is another person, add --subject ${sqlNameOf(heading)}. Otherwise name the person with --subject COLUMN.`
+    ? msg`Column ${heading} of ${path} may only number the rows, and one person's values could then become public. If each ${heading} is another person, add ${asSubject({ heading })}. ${OTHERWISE}.`
     : undefined;
 
 /** Accepts the column, unless it may only number the rows and another looks like the person. */
@@ -129,9 +130,7 @@ const unlessRivalled = <C extends SketchedColumn>(column: C, columns: readonly C
   const rivals = doubtAbout(column.heading, path) ? repeatedReferences(column, columns) : [];
   const rival = rivals.find(({ heading }) => isPersonHeading(heading)) ?? rivals[0];
   if (!rival) return { column };
-  const question =
-    `Which column of ${path} names the person? ${column.heading} may only number the rows, since the values of ${headingsOf(rivals)} repeat. ` +
-    `Give ${subjectFlag(rival)} if that is the person, or ${subjectFlag(column)} if each ${column.heading} is another person.`;
+  const question = msg`Which column of ${path} names the person? ${column.heading} may only number the rows, since the values of ${headingsOf(rivals)} repeat. Give ${asSubject(rival)} if that is the person, or ${asSubject(column)} if each ${column.heading} is another person.`;
   return { question, isDoubt: true };
 };
 
@@ -145,12 +144,10 @@ export const guessSubject = <C extends SketchedColumn>(columns: readonly C[], pa
     const candidates = varied.filter(({ heading }) => pattern.test(compact(heading)));
     if (candidates.length === 1) return unlessRivalled(candidates[0]!, columns, path);
     if (candidates.length > 1) {
-      const question = `Several columns of ${path} could name the person: ${headingsOf(candidates)}. Choose one, as in ${subjectFlag(candidates[0]!)}.`;
+      const question = msg`Several columns of ${path} could name the person: ${headingsOf(candidates)}. Choose one, as in ${asSubject(candidates[0]!)}.`;
       return { question, isDoubt: true };
     }
   }
-  const question =
-    `No column of ${path} seems to name the person whom a row is about. ${adviceOn(columns, rows)}. ` +
-    `Otherwise name the person with --subject COLUMN; the file has ${headingsOf(columns)}.`;
+  const question = msg`No column of ${path} seems to name the person whom a row is about. ${adviceOn(columns, rows)}. ${OTHERWISE}; the file has ${headingsOf(columns)}.`;
   return { question, isDoubt: false };
 };

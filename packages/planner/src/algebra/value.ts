@@ -1,5 +1,5 @@
 /** Expressions of the person's part, with the types that PostgreSQL would give them. */
-import { quoteLiteral } from '@scs/protocol/core';
+import { msg, quoteLiteral } from '@scs/protocol/core';
 import {
   parseDecimal,
   type Constant,
@@ -8,7 +8,7 @@ import {
   type TableColumn,
   type ValueType,
 } from '@scs/protocol/sql';
-import { Refusal } from '../refusal.ts';
+import { Refusal, SUBJECT } from '../refusal.ts';
 
 /** In the order in which PostgreSQL widens them. */
 const NUMBER_TYPES = ['integer', 'bigint', 'numeric', 'float8'] as const;
@@ -186,7 +186,7 @@ export const misusedIdentity = ({ type, source }: Value, at: object): Refusal =>
   if (type === 'subject')
     return new Refusal(
       'SqlNamesPerson',
-      'No statement can pick out or show a person: subject is only grouped by, joined on and counted. Describe the people by other columns, and use count(DISTINCT subject).',
+      msg`No statement can pick out or show a person: ${SUBJECT} is only grouped by, joined on and counted. Describe the people by other columns, and use count(DISTINCT ${SUBJECT}).`,
       at,
     );
   const name = source?.name ?? 'subject';

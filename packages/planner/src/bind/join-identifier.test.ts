@@ -23,6 +23,11 @@ test.each([
   expect(joinsOnSubject(parseStatements(`SELECT FROM ${from}`, postgres)[0]!.select, tablesOf(catalogue))).toBe(joins),
 );
 
+test("a join's advice names the identifier, and leaves the user's own words", () =>
+  expect(() => joinOf('(SELECT email, rank() OVER "my subject" AS r FROM sale) s WHERE r = 1')).toThrow(
+    'Add WINDOW my subject AS (PARTITION BY email ...)',
+  ));
+
 test('tables that are joined on the subject are one side, led by the one with the identifier', () =>
   expect(joinOf('person JOIN sale USING (subject)')?.sides).toMatchObject([
     { table: { name: 'sale' }, further: [{ name: 'person' }] },

@@ -90,7 +90,7 @@ const sideOf = (tables: readonly Table[], { column }: Identifier, reads: Matchin
   if (first) return [first, ...sorted.filter((table) => table !== first)];
   const message = `People are matched by ${column} here, and ${identifiersText(tables[0]!)}. Join it on its subject to a table of its Vault that has ${column}.`;
   const location = reads.find(({ table }) => table === tables[0])?.location;
-  throw new Refusal('SqlUnsupported', message, location, { kind: 'lacksIdentifier' });
+  throw new Refusal('SqlUnsupported', message, location);
 };
 
 /**

@@ -170,7 +170,7 @@ const personColumn = ({ subject }: Table, value: Value): Binding =>
 const lacksIdentifier = (table: Table, { column: wanted }: Matching['identifier'], range: RangeVar): Refusal => {
   const itsOwn = table.identifiers ? ` (${table.identifiers.map((one) => one.column).join(', ')})` : '';
   const message = `People are matched by ${wanted} here, and ${identifiersText(table)}${itsOwn}. Governance can give both tables one identifier. Or join it on its subject to a table of its Vault that has one.`;
-  return new Refusal('SqlUnsupported', message, range, { kind: 'lacksIdentifier' });
+  return new Refusal('SqlUnsupported', message, range);
 };
 
 /** A table in a join across Vaults. There the identifier is the person, and the subject a key. */

@@ -10,7 +10,7 @@ import type { RowsPlan } from '@scs/protocol/sql';
 import { UsageError } from '../errors.ts';
 import { and, isNotNull } from '../algebra/value.ts';
 import { planRows, type PlannedRows, type RowColumn } from '../plan-rows.ts';
-import type { SqlSource } from '../refusal.ts';
+import { SUBJECT, type SqlSource } from '../refusal.ts';
 import type { Postgres } from '../postgres/postgres.ts';
 import {
   amountColumn,
@@ -124,7 +124,7 @@ const termCountOf = (features: readonly EncodedColumn[]): number => {
 
 const checkTermCount = (rows: PlannedRows, outcomes: readonly RowColumn[], terms: number, most: number): void => {
   const names = outcomes.map(({ name }) => name).join(' and ');
-  if (terms === 0) throw rows.refusal('SqlInvalid', `Select at least one feature beside subject and ${names}.`);
+  if (terms === 0) throw rows.refusal('SqlInvalid', msg`Select at least one feature beside ${SUBJECT} and ${names}.`);
   if (terms > most) {
     const message = `A model has at most ${most} features, and this has ${terms}. A listed column counts once for each value but the first. Select fewer columns, or merge values with CASE.`;
     throw rows.refusal('SqlTooLarge', message);

@@ -63,8 +63,8 @@ const MAX_BRANCHES = 128;
  */
 export class UnknownValues extends Refusal {
   readonly needed: Pick<Scope, 'bindings'> & { readonly expression: Expression; readonly most: number };
-  constructor({ code, message, location }: Refusal, needed: UnknownValues['needed']) {
-    super(code, message, location);
+  constructor({ code, wording, location }: Refusal, needed: UnknownValues['needed']) {
+    super(code, wording, location);
     this.needed = needed;
   }
 }

@@ -17,6 +17,7 @@
  * A plan has no LIKE. PostgreSQL has tried it on each of the catalogue's categories (evaluate.ts).
  */
 import type { A_Const, BooleanTest, CaseExpr, Node, NullTest } from 'libpg-query';
+import { msg } from '@scs/protocol/core';
 import { MAX_EXPRESSION_NODES, type Expression } from '@scs/protocol/sql';
 import { as, findAll, functionName, locationOf } from '../postgres/syntax-tree.ts';
 import { evaluate, isConstantNode } from './evaluate.ts';
@@ -26,7 +27,7 @@ import { translateFunction } from './functions.ts';
 import { translateOperator } from './operator-syntax.ts';
 import { compare, condition, unify } from './operators.ts';
 import { translateWindow } from './windows.ts';
-import { Refusal } from '../refusal.ts';
+import { Refusal, SUBJECT } from '../refusal.ts';
 import { resolveColumn, type Scope } from '../bind/scope.ts';
 import { translateSubquery } from './subquery.ts';
 import { assuming, unless } from '../algebra/facts.ts';
@@ -176,7 +177,7 @@ const translateNode = (node: Node, scope: Scope): Value => {
     return translateFunction(node, node.FuncCall, scope);
   throw new Refusal(
     'SqlInvalid',
-    "An aggregate can't stand here. Use HAVING, or compute it in a subquery with GROUP BY subject.",
+    msg`An aggregate can't stand here. Use HAVING, or compute it in a subquery with GROUP BY ${SUBJECT}.`,
     node,
   );
 };

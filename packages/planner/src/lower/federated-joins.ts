@@ -4,12 +4,13 @@
  * columns of both sides. The join by that condition then replaces these pairs.
  */
 import type { JoinExpr, Node, SelectStmt } from 'libpg-query';
+import { msg } from '@scs/protocol/core';
 import type { Expression } from '@scs/protocol/sql';
 import { as, binaryOperation, directionOf, findOwn, locationOf } from '../postgres/syntax-tree.ts';
 import { sideOf } from '../algebra/product.ts';
 import { compare, condition } from './operators.ts';
 import { aggregateCalls } from './per-person-aggregates.ts';
-import { Refusal } from '../refusal.ts';
+import { Refusal, SUBJECT } from '../refusal.ts';
 import { carriedValue, filter, pairedWith, type Ordering, type PersonRelation } from '../algebra/relation.ts';
 import { bindsAll, namedTarget, selectList, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { enterWith, renamed } from '../bind/sources.ts';
@@ -177,8 +178,7 @@ export const joinLateral = (
   const select = as('SelectStmt', subquery)!;
   const picksOne = takesOneRow(select) && isPlainSelect(select, left.context);
   if (!left.relation || !isUnconditional(join) || !picksOne) {
-    const message =
-      'In a join, LATERAL picks one row: [LEFT] JOIN LATERAL (SELECT ... WHERE b.subject = a.subject AND ... ORDER BY ... LIMIT 1) b ON true. For aggregates, write LEFT JOIN and GROUP BY subject.';
+    const message = msg`In a join, LATERAL picks one row: [LEFT] JOIN LATERAL (SELECT ... WHERE b.${SUBJECT} = a.${SUBJECT} AND ... ORDER BY ... LIMIT 1) b ON true. For aggregates, write LEFT JOIN and GROUP BY ${SUBJECT}.`;
     throw new Refusal('SqlUnsupported', message, rarg);
   }
   const scope = { ...left, relation: left.relation };

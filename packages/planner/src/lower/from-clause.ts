@@ -8,13 +8,14 @@
  * statements over other tables don't get, because they must keep release 5's plans.
  */
 import type { JoinExpr, Node, SelectStmt } from 'libpg-query';
+import { msg } from '@scs/protocol/core';
 import { joinLateral } from './federated-joins.ts';
 import { findOwn, namesOf } from '../postgres/syntax-tree.ts';
 import { conditionsOf, sidesOf, usedColumn } from './equalities.ts';
 import { joinLinked, linkedTable, type LinkedTable } from './linked-tables.ts';
 import { lookUpRows, publicTable, type PublicTable } from './lookups.ts';
 import { condition } from './operators.ts';
-import { Refusal } from '../refusal.ts';
+import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter, type PersonRelation } from '../algebra/relation.ts';
 import { withoutPeople } from '../bind/links.ts';
 import { type Binding, type Context, type Scope } from '../bind/scope.ts';
@@ -178,7 +179,7 @@ const fromItem = (node: Node, context: Context, where: readonly Node[] = []): Jo
   if (isLateral(node))
     throw new Refusal(
       'SqlUnsupported',
-      'Private rows allow no LATERAL. Write a subquery with GROUP BY subject, and JOIN it.',
+      msg`Private rows allow no LATERAL. Write a subquery with GROUP BY ${SUBJECT}, and JOIN it.`,
       node,
     );
   const source = planSource(node, context);

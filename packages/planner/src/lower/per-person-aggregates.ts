@@ -4,6 +4,7 @@
  * only the condition that it is not NULL.
  */
 import type { CaseWhen, FuncCall, Node } from 'libpg-query';
+import { msg } from '@scs/protocol/core';
 import type { Aggregate, Expression } from '@scs/protocol/sql';
 import type { Postgres } from '../postgres/postgres.ts';
 import { as, binaryOperation, functionName, lastName, locationOf, walk } from '../postgres/syntax-tree.ts';
@@ -11,7 +12,7 @@ import { isAlwaysTrue } from '../algebra/facts.ts';
 import { underGuard } from './filled-nulls.ts';
 import { condition } from './operators.ts';
 import { keptInRange } from '../algebra/declared-ranges.ts';
-import { Refusal } from '../refusal.ts';
+import { Refusal, SUBJECT } from '../refusal.ts';
 import { aggregate, join, type PersonRelation } from '../algebra/relation.ts';
 import { isDeclaredKey, fingerprint, translate, type GroupKey, type Scope } from '../bind/scope.ts';
 import {
@@ -104,7 +105,7 @@ export const aggregateInput = (
   if (as('RowExpr', argument))
     throw new Refusal(
       'SqlUnsupported',
-      'count(DISTINCT ...) takes a pair of subject and one column. For other combinations, write a subquery with GROUP BY subject and these columns, and count its rows.',
+      msg`count(DISTINCT ...) takes a pair of ${SUBJECT} and one column. For other combinations, write a subquery with GROUP BY ${SUBJECT} and these columns, and count its rows.`,
       argument,
     );
   if (!argument) return { value: undefined, isSubject: false, isPerSubject: false, filter: and(...filters) };

@@ -5,10 +5,11 @@
  * - texts or numbers that the catalogue declares as such a key (`isDeclaredKey`);
  * - the columns of a link, which is a declared foreign key, to a table of people.
  */
+import { msg } from '@scs/protocol/core';
 import { identifies, misusedIdentity, type Value } from '../algebra/value.ts';
 import { linksOfValue, tableOfValue } from '../bind/links.ts';
 import { isDeclaredKey, type Scope } from '../bind/scope.ts';
-import { Refusal } from '../refusal.ts';
+import { Refusal, SUBJECT } from '../refusal.ts';
 import { unify } from './operators.ts';
 
 /** Two values that a join holds equal. */
@@ -76,7 +77,6 @@ export const checkSamePerson = (pairs: readonly Pair[], scope: Scope, at: object
     else if (left.type !== right.type || !isOneThing) throw misusedIdentity(identifies(left) ? left : right, at);
   }
   if (tiesPerson(pairs, scope)) return;
-  const message =
-    'This would combine the rows of different people. Match both sides on subject, as in USING (subject) or b.subject = a.subject, or on a key.';
+  const message = msg`This would combine the rows of different people. Match both sides on ${SUBJECT}, as in USING (${SUBJECT}) or b.${SUBJECT} = a.${SUBJECT}, or on a key.`;
   throw new Refusal('SqlMixesPeople', message, at);
 };

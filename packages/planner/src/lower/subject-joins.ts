@@ -6,6 +6,7 @@
  * - a pairing in the joiner, which matches people across Vaults (`report.matching`).
  */
 import type { Node } from 'libpg-query';
+import { msg } from '@scs/protocol/core';
 import type { Expression } from '@scs/protocol/sql';
 import { sideOf } from '../algebra/product.ts';
 import { isOnlyOver, isOver, sidesOf, usedColumn } from './equalities.ts';
@@ -14,7 +15,7 @@ import { locationOf } from '../postgres/syntax-tree.ts';
 import { compare, condition } from './operators.ts';
 import { multiplyRows } from './products.ts';
 import { checkSamePerson, type Pair } from './same-person.ts';
-import { Refusal } from '../refusal.ts';
+import { Refusal, SUBJECT } from '../refusal.ts';
 import {
   ANYBODY,
   carriedValue,
@@ -162,8 +163,7 @@ export interface JoinResult {
 const checkNeverNull = (pair: Pair, left: Scope, right: Scope, at: Node): void => {
   const isThere = ({ expression }: Value, { relation }: Scope): boolean => isAlwaysTrue(expression, relation.facts);
   if (isThere(pair.left, left) && isThere(pair.right, right)) return;
-  const message =
-    'After an outer join this subject can be NULL, and FULL JOIN would count such a person twice. Write USING (subject) in each of the joins.';
+  const message = msg`After an outer join this ${SUBJECT} can be NULL, and FULL JOIN would count such a person twice. Write USING (${SUBJECT}) in each of the joins.`;
   throw new Refusal('SqlUnsupported', message, at);
 };
 
@@ -211,8 +211,8 @@ const fullJoin = (equiJoin: EquiJoin): JoinResult => {
   const areSingle = hasOneRowPerSubject(left.relation) && hasOneRowPerSubject(right.relation);
   const isOnSubjectAlone = pairs.length + conditions.length <= 1 && pairs[0]!.left.type !== 'key';
   if (!isOnSubjectAlone || (isAcrossVaults(equiJoin) && !areSingle)) {
-    const takes = isAcrossVaults(equiJoin) ? 'takes two queries with GROUP BY subject, joined' : 'joins';
-    throw new Refusal('SqlUnsupported', `FULL JOIN ${takes} on subject alone. Use FILTER in one query.`, at);
+    const takes = isAcrossVaults(equiJoin) ? msg`takes two queries with GROUP BY ${SUBJECT}, joined` : 'joins';
+    throw new Refusal('SqlUnsupported', msg`FULL JOIN ${takes} on ${SUBJECT} alone. Use FILTER in one query.`, at);
   }
   checkNeverNull(pairs[0]!, left, right, at);
   return areSingle ? fullJoinOfSingleRows(equiJoin) : fullJoinByProducts(equiJoin);

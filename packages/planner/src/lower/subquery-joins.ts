@@ -4,12 +4,13 @@
  * belongs to the outer query and `right` to the subquery.
  */
 import type { Node, SubLink } from 'libpg-query';
+import { msg } from '@scs/protocol/core';
 import type { Aggregate, Expression } from '@scs/protocol/sql';
 import { as } from '../postgres/syntax-tree.ts';
 import { checkSamePerson, type Pair } from './same-person.ts';
 import { joinOnPairs } from './subject-joins.ts';
 import { compare } from './operators.ts';
-import { Refusal } from '../refusal.ts';
+import { Refusal, SUBJECT } from '../refusal.ts';
 import { aggregate, filter, join, type PersonRelation } from '../algebra/relation.ts';
 import { translate, type PrivateQuery, type Scope } from '../bind/scope.ts';
 import {
@@ -35,8 +36,7 @@ export interface Correlation {
   readonly outer: Node;
 }
 
-const TOO_CORRELATED =
-  'This subquery can refer to the outer row by equalities only. Write EXISTS, or compute the value for each subject in WITH and JOIN it.';
+const TOO_CORRELATED = msg`This subquery can refer to the outer row by equalities only. Write EXISTS, or compute the value for each ${SUBJECT} in WITH and JOIN it.`;
 export const tooCorrelated = (at: object): Refusal =>
   new Refusal('SqlUnsupported', TOO_CORRELATED, at, { kind: 'tooCorrelated' });
 

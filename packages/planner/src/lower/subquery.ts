@@ -11,6 +11,7 @@
  * the subquery's own WITH tables.
  */
 import type { ColumnRef, Node, SelectStmt, SubLink } from 'libpg-query';
+import { msg } from '@scs/protocol/core';
 import type { Expression } from '@scs/protocol/sql';
 import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
 import { allOf, as, binaryOperation, findOwn, lastName, targetsOf } from '../postgres/syntax-tree.ts';
@@ -24,7 +25,7 @@ import { fromScope } from './from-clause.ts';
 import { applyConditions } from './subject-joins.ts';
 import { condition, membership } from './operators.ts';
 import { aggregateCalls, joinAggregates } from './per-person-aggregates.ts';
-import { Refusal } from '../refusal.ts';
+import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter } from '../algebra/relation.ts';
 import { findBinding, translate, type Context, type PublicQuery, type Scope } from '../bind/scope.ts';
 import { joinsOnSubject } from '../bind/join-identifier.ts';
@@ -264,8 +265,7 @@ export const translateSubquery = (link: SubLink, scope: Scope): Value => {
     scope.relation = relationBefore;
     if (!isAcrossVaults) return overPairs(link, select, scope, fromScope(select, innerContext));
     if (link.subLinkType !== 'EXISTS_SUBLINK' || select.limitCount || !isPlainSelect(select, outerContext)) {
-      const message =
-        'With this condition, a subquery is EXISTS or has ORDER BY ... LIMIT 1. For an aggregate, write LEFT JOIN ... ON with the condition, and GROUP BY subject.';
+      const message = msg`With this condition, a subquery is EXISTS or has ORDER BY ... LIMIT 1. For an aggregate, write LEFT JOIN ... ON with the condition, and GROUP BY ${SUBJECT}.`;
       throw new Refusal('SqlUnsupported', message, error.location);
     }
     return booleanValue(joinFirstRow({ ...select, targetList: [], sortClause: [] }, scope, fromScope).matched);

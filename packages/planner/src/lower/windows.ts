@@ -1,10 +1,11 @@
 /** Windows and DISTINCT ON over the rows of one person (ADR 0111). */
 import type { FuncCall, Node, SelectStmt, WindowDef } from 'libpg-query';
+import { msg } from '@scs/protocol/core';
 import { MAX_WINDOW_OFFSET, type Expression, type WindowFunction } from '@scs/protocol/sql';
 import { as, directionOf, findOwn, functionName, locationOf } from '../postgres/syntax-tree.ts';
 import { unify } from './operators.ts';
 import { decompose, joinAggregates, separatesPeople } from './per-person-aggregates.ts';
-import { Refusal } from '../refusal.ts';
+import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter, VAULT, type Ordering, type PersonRelation } from '../algebra/relation.ts';
 import { windowed, type Sorting } from '../algebra/window.ts';
 import { namedTarget, translate, type Scope, type Target } from '../bind/scope.ts';
@@ -76,8 +77,7 @@ const frameOf = (
 const checkOneVault = (keys: readonly Value[], { context, relation }: Scope, at: object): void => {
   if (!context.report.matching || keys.some(({ type, isVault }) => type === 'key' || isVault)) return;
   if (relation.facts.get(keyOf(column(VAULT)))?.points?.length === 1) return;
-  const message =
-    "Across Vaults, each Vault orders its own rows of a person. Write PARTITION BY subject, vault or DISTINCT ON (subject, vault) over one table's rows. For the first row of all Vaults, use min or JOIN LATERAL (... ORDER BY ... LIMIT 1).";
+  const message = msg`Across Vaults, each Vault orders its own rows of a person. Write PARTITION BY ${SUBJECT}, vault or DISTINCT ON (${SUBJECT}, vault) over one table's rows. For the first row of all Vaults, use min or JOIN LATERAL (... ORDER BY ... LIMIT 1).`;
   throw new Refusal('SqlUnsupported', message, at);
 };
 
@@ -111,10 +111,10 @@ const checkedPartition = (functionCall: FuncCall, { partitionClause = [] }: Wind
   if (partition.some((value) => separatesPeople(value, scope))) return partition;
   const instead = /^(ntile|percent_rank|cume_dist)$/.test(functionName(functionCall))
     ? 'Ask for the limits with percentile_cont first, and then make the bands with CASE.'
-    : 'Write PARTITION BY subject, or aggregate first and put the window over the result, as in sum(sum(spend)) OVER (ORDER BY month).';
+    : msg`Write PARTITION BY ${SUBJECT}, or aggregate first and put the window over the result, as in sum(sum(spend)) OVER (ORDER BY month).`;
   throw new Refusal(
     'SqlMixesPeople',
-    `A window over rows would compare people with each other. ${instead}`,
+    msg`A window over rows would compare people with each other. ${instead}`,
     functionCall,
   );
 };
@@ -256,7 +256,7 @@ const definitionOf = (window: WindowDef, name: string | undefined, named: readon
   if (index < 0)
     throw new Refusal(
       'SqlUnknownName',
-      `There is no window ${wanted}. Add WINDOW ${wanted} AS (PARTITION BY subject ...).`,
+      msg`There is no window ${wanted}. Add WINDOW ${wanted} AS (PARTITION BY ${SUBJECT} ...).`,
       window,
     );
   const base = definitionOf(named[index]!, undefined, named.slice(0, index));
@@ -317,8 +317,7 @@ export const firstRows = (
   const keys = nodes.map((node) => translate(node, scope));
   const at = distinctOn.length > 0 ? distinctOn : nodes;
   if (!keys.some((value) => separatesPeople(value, scope))) {
-    const message =
-      "This DISTINCT would choose among people's rows. Add subject to its columns, as in DISTINCT ON (subject).";
+    const message = msg`This DISTINCT would choose among people's rows. Add ${SUBJECT} to its columns, as in DISTINCT ON (${SUBJECT}).`;
     throw new Refusal('SqlMixesPeople', message, at);
   }
   const sorting = sortingOf(keys, select.sortClause ?? [], scope, at, resolved);

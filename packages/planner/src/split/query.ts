@@ -18,6 +18,7 @@
  * Sum 0 counts people for suppression. The mean, `value0`, is sum 1 over sum 2.
  */
 import type { Node, SelectStmt } from 'libpg-query';
+import { msg } from '@scs/protocol/core';
 import { MAX_STATEMENTS } from '@scs/protocol/sql';
 import { as, conjuncts, findOwn, nameNodes, walk } from '../postgres/syntax-tree.ts';
 import { planBlock } from './block.ts';
@@ -27,7 +28,7 @@ import { applyConditions, joinEither } from '../lower/subject-joins.ts';
 import { aggregateCalls, groupPerPerson, isAggregateCall, separatesPeople } from '../lower/per-person-aggregates.ts';
 import { firstRows, withWindows } from '../lower/windows.ts';
 import { finishPublic, mergedColumn, planPublic, requirePublic } from './post-processing.ts';
-import { Refusal } from '../refusal.ts';
+import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter, join, subjectsIn } from '../algebra/relation.ts';
 import {
   findBinding,
@@ -269,8 +270,7 @@ const combinePeople = (
   const isSetOfPeople = ({ columns }: PrivateQuery): boolean =>
     columns.length === 1 && columns[0]!.value.type === 'subject' && isTrue(columns[0]!.value.expression);
   if (all || !sides.every(isSetOfPeople)) {
-    const message =
-      'Before they are aggregated, only queries that select subject alone can be combined, and without ALL. For a key, write WHERE key IN (SELECT key ...) or NOT EXISTS. For rows, write one query with OR, CASE or FILTER, or aggregate each side first.';
+    const message = msg`Before they are aggregated, only queries that select ${SUBJECT} alone can be combined, and without ALL. For a key, write WHERE key IN (SELECT key ...) or NOT EXISTS. For rows, write one query with OR, CASE or FILTER, or aggregate each side first.`;
     throw new Refusal('SqlUnsupported', message, rarg);
   }
   const people = sides.map(({ relation }) => ({ relation: subjectsIn(relation), values: [] }));

@@ -7,7 +7,7 @@
  * `report.matching` is set in a join across Vaults.
  */
 import type { FuncCall, Node } from 'libpg-query';
-import { noteOf } from '@scs/protocol/core';
+import { msg, noteOf } from '@scs/protocol/core';
 import { MAX_EDGES, MAX_LIST_LENGTH, type Contribution, type Expression } from '@scs/protocol/sql';
 import type { Statistic } from '../formats/presentation.ts';
 import { as, functionName } from '../postgres/syntax-tree.ts';
@@ -23,7 +23,7 @@ import {
 import { isDeclaredRange, type Factor } from '../algebra/declared-ranges.ts';
 import { binnedCall, binnedEdges } from './binned.ts';
 import { percentileGrid } from './percentile-grid.ts';
-import { Refusal } from '../refusal.ts';
+import { Refusal, SUBJECT } from '../refusal.ts';
 import { MAX_JOINED_PLACES, placesIn } from '../algebra/places.ts';
 import { isPerPerson } from '../algebra/relation.ts';
 import { translate, type Scope } from '../bind/scope.ts';
@@ -100,7 +100,7 @@ const checkCall = (functionCall: FuncCall, { relation }: Scope, keys: readonly E
     throw new Refusal('SqlInvalid', `${name}() takes ${takes}.`, functionCall);
   }
   if (OF_SAMPLES.includes(name) && !isPerPerson(relation, keys)) {
-    const message = `People are the units of a sample, so ${name}() takes one row of each in a group. Compute each person's value in a subquery with GROUP BY subject.`;
+    const message = msg`People are the units of a sample, so ${name}() takes one row of each in a group. Compute each person's value in a subquery with GROUP BY ${SUBJECT}.`;
     throw new Refusal('SqlUnsupported', message, functionCall);
   }
 };
@@ -190,7 +190,7 @@ export class Measures {
     }
     const ofValues = value && this.#distinctValues(value, filter, label);
     if (ofValues) return ofValues;
-    const message = `Across people, a distinct count takes subject, a key, or up to ${MAX_LIST_LENGTH} values that the catalogue or WHERE lists, because rare values stay hidden. Write count(DISTINCT (subject, x)) to count each value once for each person, or GROUP BY x to see the common ones.`;
+    const message = msg`Across people, a distinct count takes ${SUBJECT}, a key, or up to ${MAX_LIST_LENGTH} values that the catalogue or WHERE lists, because rare values stay hidden. Write count(DISTINCT (${SUBJECT}, x)) to count each value once for each person, or GROUP BY x to see the common ones.`;
     throw new Refusal('SqlMixesPeople', message, functionCall);
   }
 

@@ -71,7 +71,7 @@ const guessedSubject = (
   isProposal: boolean,
 ): SketchedColumn => {
   const guess = guessSubject(columns, pathsOf(files));
-  if ('question' in guess) throw new ScsError('NoSubjectColumn', guess.question + layoutNotes(files));
+  if ('question' in guess) throw new ScsError('NoSubjectColumn', msg`${guess.question}${layoutNotes(files)}`);
   const doubt = isProposal ? doubtAbout(guess.column.heading, pathsOf(files)) : undefined;
   if (doubt) throw new ScsError('NoSubjectColumn', doubt);
   return guess.column;

@@ -7,6 +7,7 @@
  * matches people across Vaults, merges their results. For a sum of spend by month, a slice sends
  * one partial sum for each person and month, in place of every purchase.
  */
+import { msg } from '@scs/protocol/core';
 import {
   givesFreeText,
   MAX_EXPRESSION_NODES,
@@ -15,7 +16,7 @@ import {
   type ValueType,
 } from '@scs/protocol/sql';
 import type { EventCut } from '../../algebra/product.ts';
-import { Refusal } from '../../refusal.ts';
+import { Refusal, SUBJECT } from '../../refusal.ts';
 import type { PartialAggregate, NamedExpression, PersonRelation, RelationTree } from '../../algebra/relation.ts';
 import {
   and,
@@ -139,7 +140,7 @@ export const mapTerm = (term: Term, change: (expression: Expression) => Expressi
 export const distinctKeyRefusal = ({ value }: Term): Refusal =>
   new Refusal(
     'SqlUnsupported',
-    'A key stays in its Vault, so its distinct count must not depend on single rows of the join. Count it in a subquery with GROUP BY subject and the day, and add those counts up after the join.',
+    msg`A key stays in its Vault, so its distinct count must not depend on single rows of the join. Count it in a subquery with GROUP BY ${SUBJECT} and the day, and add those counts up after the join.`,
     value && origins.get(value),
   );
 

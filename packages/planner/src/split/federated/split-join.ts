@@ -7,6 +7,7 @@
  * and terms, which are aggregates that can be computed in parts. Each relation answers with
  * `Parts`: a relation of the joiner, with an expression for each key and term.
  */
+import { msg } from '@scs/protocol/core';
 import {
   binCount,
   cellCount,
@@ -19,7 +20,7 @@ import {
   type ValueType,
 } from '@scs/protocol/sql';
 import type { Grouping } from '../../model.ts';
-import { Refusal } from '../../refusal.ts';
+import { Refusal, SUBJECT } from '../../refusal.ts';
 import { subjectsIn, type PartialAggregate, type PersonRelation, type RelationTree } from '../../algebra/relation.ts';
 import { assuming, valuesOf } from '../../algebra/facts.ts';
 import {
@@ -208,8 +209,7 @@ const contributionOf = (of: Contribution, merging: Merging, { facts }: PersonRel
     const rows = merging.term(ROWS);
     return (parts) => {
       if (isOne(rows(parts))) return { ...of, value: value(parts), ...filterField(passes(parts)) };
-      const message =
-        'In a join, a percentile takes the rows of a subquery with GROUP BY subject, such as the sum of each person. Group them first.';
+      const message = msg`In a join, a percentile takes the rows of a subquery with GROUP BY ${SUBJECT}, such as the sum of each person. Group them first.`;
       throw new Refusal('SqlUnsupported', message, origins.get(of));
     };
   }
