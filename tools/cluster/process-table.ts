@@ -30,11 +30,11 @@ export const parentOf = (pid: number): number => {
 
 const isZombie = (pid: number): boolean => readProc(pid, 'stat').includes(') Z ');
 
-/** Lists the other processes that were started with this environment variable. */
-export const markedProcesses = (variable: string, value: string): number[] =>
-  allPids().filter(
-    (pid) => pid !== process.pid && readProc(pid, 'environ').split('\0').includes(`${variable}=${value}`),
-  );
+/** Lists the other processes whose environment variable names this folder, or a path in it. */
+export const markedProcesses = (variable: string, folder: string): number[] => {
+  const isMark = (entry: string): boolean => `${entry}/`.startsWith(`${variable}=${folder}/`);
+  return allPids().filter((pid) => pid !== process.pid && readProc(pid, 'environ').split('\0').some(isMark));
+};
 
 /** Kills a process, or with a negative number a process group, unless it is gone. */
 export const kill = (pid: number): void => {

@@ -1,9 +1,7 @@
-/** Removes the keys and groups of the demo, e2e tests and benchmarks. The data cache is kept. */
+/** Ends the demo's commands, and removes the keys of all groups. The data cache is kept. */
 import { rmSync } from 'node:fs';
 import { groupFolders } from './folders.ts';
-import { stopForwarders } from './forwarders.ts';
+import { killCommandsOfAllRuns } from './stop.ts';
 
-for (const folder of groupFolders()) {
-  await stopForwarders(folder);
-  rmSync(folder, { recursive: true, force: true });
-}
+await killCommandsOfAllRuns();
+for (const folder of groupFolders()) rmSync(folder, { recursive: true, force: true });

@@ -4,14 +4,16 @@
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { interrupt, Interrupted } from '../scripts/host/interrupt.ts';
+import { interrupt } from '../scripts/host/interrupt.ts';
 import { foldSteps } from '../scripts/host/progress.ts';
 import { stopCommands, tryRun } from '../scripts/host/run.ts';
+import { markCommands, stopRun } from './stop.ts';
 
-const main = async (): Promise<void> => {
-  const { context, tour } = parseArgs({
-    options: { context: { type: 'string' }, tour: { type: 'boolean', default: false } },
-  }).values;
+const { context, tour } = parseArgs({
+  options: { context: { type: 'string' }, tour: { type: 'boolean', default: false } },
+}).values;
+
+const play = async (): Promise<void> => {
   // Loading the modules occupies this process for seconds, so another prepares the records. If it
   // fails, the demo tries again and reports why.
   const records = tryRun(process.execPath, [join(import.meta.dirname, 'data.ts')]);
@@ -21,19 +23,34 @@ const main = async (): Promise<void> => {
   });
 };
 
-for (const signal of ['SIGINT', 'SIGTERM'] as const)
-  process.once(signal, () => {
-    interrupt();
-    stopCommands();
-    process.stderr.write('\nstopping; make clean-cluster removes what was started\n');
-    setTimeout(() => process.exit(130), 5_000).unref();
-  });
+const reportFailure = (cause: unknown): void => {
+  process.stderr.write(`${cause instanceof Error ? cause.message : String(cause)}\n`);
+  process.exitCode = 1;
+};
+
+let isStopping = false;
+const stop = (): void => {
+  if (isStopping) return;
+  isStopping = true;
+  // The steps that are under way now fail, and the terminal may be gone.
+  process.on('uncaughtException', () => undefined);
+  interrupt();
+  stopCommands();
+  void stopRun(context)
+    .catch(reportFailure)
+    .finally(() => process.exit(130));
+};
+
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, stop);
+// If make is killed, no signal comes, but this process gets another parent.
+const parent = process.ppid;
+setInterval(() => process.ppid === parent || stop(), 500);
 // The Aptos SDK logs through console.info.
 console.info = () => undefined;
+markCommands();
 try {
-  await main();
+  await play();
 } catch (cause) {
-  process.exitCode = cause instanceof Interrupted ? 130 : 1;
-  process.stderr.write(`${cause instanceof Error ? cause.message : String(cause)}\n`);
+  if (!isStopping) reportFailure(cause);
 }
-process.exit();
+if (!isStopping) process.exit();

@@ -108,7 +108,10 @@ export class Container {
   #tryToStart(): ChildProcess | undefined {
     const { image: ref, command, args } = this.spec;
     const image = findImage(this.#sandbox.node.folder, ref);
-    if (!image) return void this.showWaiting('ErrImageNeverPull', `The image ${ref} is not loaded.`);
+    if (!image) {
+      this.showWaiting('ErrImageNeverPull', `The image ${ref} is not loaded.`);
+      return undefined;
+    }
     const words = command
       ? [...command, ...(args ?? [])]
       : [...image.config.entrypoint, ...(args ?? image.config.args ?? [])];
@@ -120,7 +123,8 @@ export class Container {
       this.#running = { launch, child: launch(words, ['ignore', log, log]) };
       return this.#running.child;
     } catch (error) {
-      return void this.showWaiting('CreateContainerConfigError', messageOf(error));
+      this.showWaiting('CreateContainerConfigError', messageOf(error));
+      return undefined;
     } finally {
       closeSync(log);
     }
