@@ -8,7 +8,7 @@ import { kubectlOf, type Kubectl } from '../../tools/cluster/kubectl.ts';
 import { markedProcesses } from '../../tools/cluster/process-table.ts';
 import { layoutOf, POD_MARK } from '../../tools/cluster/processes/layout.ts';
 import { NODE_IMAGE } from '../../tools/cluster/system-images.ts';
-import { forward } from '../../tools/demo/system.ts';
+import { forward } from '../../tools/demo/port-forward.ts';
 import { run } from '../../tools/scripts/host/run.ts';
 
 const name = 'process-node-test';
