@@ -98,6 +98,7 @@ describe.concurrent('a pod', () => {
 
   test.each([
     [['exec', 'echo', '--', 'node', '-e', 'console.error("why"); process.exit(7)'], 7, 'why'],
+    [['exec', 'echo', '--', 'node', '-e', 'net.createServer().listen(8080)'], 1, 'EADDRINUSE'],
     [['exec', 'echo', '--', 'sh'], 1, 'The image has no program sh'],
     [['logs', 'echo', '--since=1m'], 1, 'does not support --since'],
   ])('lets kubectl %j end with %i', async (args, code, message) => {

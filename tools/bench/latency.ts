@@ -12,6 +12,9 @@ import { decodeGenesis } from '@scs/protocol/governance';
 import type { Task } from '@scs/protocol/resources';
 import { isTerminal } from '@scs/protocol/rules';
 import { kubeconfigPath, loadImages, userKubeconfig } from '../cluster/cluster.ts';
+import { runtimeOf } from '../cluster/full-cluster.ts';
+import { podRuntime } from '../scripts/host/needs.mjs';
+import { defaultName } from '../scripts/testing/cluster-folders.ts';
 import { NODE_IMAGE } from '../cluster/system-images.ts';
 import { kubectlOf } from '../cluster/kubectl.ts';
 import { step } from '../scripts/host/progress.ts';
@@ -42,6 +45,8 @@ interface Stage {
 }
 /** Uses the running demo with `attach`, and otherwise sets up a new one. */
 export const stageOf = async (attach: boolean): Promise<Stage> => {
+  if ((attach ? runtimeOf(defaultName) : podRuntime()) !== 'containers')
+    throw new Error('This benchmark measures pods in containers. Run it as root, and without SCS_PODS=processes.');
   if (!attach) {
     await assertNoDemo();
     const scenario = await setUp('bench', undefined, demoScript);

@@ -1,4 +1,4 @@
-import { tryRun, run, type RunResult } from '../scripts/host/run.ts';
+import { tryRun, run, type RunOptions, type RunResult } from '../scripts/host/run.ts';
 import { ensureKubectl } from './tools/tools.ts';
 
 /** kubectl with one kubeconfig and the proxy variables cleared, for tests and scripts. */
@@ -19,9 +19,9 @@ export type Kubectl = {
 const withoutProxy = (): NodeJS.ProcessEnv =>
   Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(https?|all)_proxy$/i.test(name)));
 
-export const kubectlOf = async (kubeconfig: string): Promise<Kubectl> => {
+export const kubectlOf = async (kubeconfig: string, runOptions: RunOptions = {}): Promise<Kubectl> => {
   const command = await ensureKubectl();
-  const options = { env: { ...withoutProxy(), KUBECONFIG: kubeconfig } };
+  const options = { ...runOptions, env: { ...withoutProxy(), KUBECONFIG: kubeconfig } };
   return Object.assign((...args: readonly string[]) => run(command, args, options), {
     attempt: (...args: readonly string[]) => tryRun(command, args, options),
     kubeconfig,

@@ -20,7 +20,7 @@ export const killCommandsOfAllRuns = (): Promise<void> => killAll(() => markedPr
 /** Stopping empties the cluster, so it stays if the user has put a Vault or a namespace there. */
 const stopCluster = async (): Promise<void> => {
   if (isRunning(defaultName)) {
-    const kubectl = await kubectlOf(kubeconfigPath());
+    const kubectl = await kubectlOf(kubeconfigPath(), { uninterrupted: true, timeoutMs: 60_000 });
     await Promise.all([assertOnlyDemo(kubectl), assertOnlyDemoVaults(kubectl)]).catch((cause: unknown) => {
       throw new Error('The cluster keeps running, since it may hold objects of yours. make clean-cluster removes it.', {
         cause,

@@ -5,7 +5,7 @@ import { constants } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { V1ContainerStatus } from '@kubernetes/client-node';
-import { findImage } from './images.ts';
+import { findImage, type LoadedImage } from './images.ts';
 import { launcherOf, terminationLog, type Launcher } from './launch.ts';
 import type { ContainerSpec, PodSpec } from './pod-spec.ts';
 import { runProbes } from './probes.ts';
@@ -106,25 +106,27 @@ export class Container {
 
   /** If the container can't start yet, its status says why. */
   #tryToStart(): ChildProcess | undefined {
-    const { image: ref, command, args } = this.spec;
-    const image = findImage(this.#sandbox.node.folder, ref);
-    if (!image) {
-      this.showWaiting('ErrImageNeverPull', `The image ${ref} is not loaded.`);
-      return undefined;
+    try {
+      const image = findImage(this.#sandbox.node.folder, this.spec.image);
+      if (image) return this.#start(image);
+      this.showWaiting('ErrImageNeverPull', `The image ${this.spec.image} is not loaded.`);
+    } catch (error) {
+      this.showWaiting('CreateContainerConfigError', messageOf(error));
     }
-    const words = command
-      ? [...command, ...(args ?? [])]
-      : [...image.config.entrypoint, ...(args ?? image.config.args ?? [])];
+    return undefined;
+  }
+
+  #start(image: LoadedImage): ChildProcess {
+    const { command = image.config.entrypoint, args } = this.spec;
+    const imageArgs = this.spec.command ? undefined : image.config.args;
+    const launch = launcherOf(this.#sandbox, this.spec, image);
     rmSync(terminationLog(this.#sandbox, this.spec), { force: true });
     rmSync(this.logFile(this.#starts - 2), { force: true });
     const log = openSync(this.logFile(this.#starts), 'a');
     try {
-      const launch = launcherOf(this.#sandbox, this.spec, image);
-      this.#running = { launch, child: launch(words, ['ignore', log, log]) };
-      return this.#running.child;
-    } catch (error) {
-      this.showWaiting('CreateContainerConfigError', messageOf(error));
-      return undefined;
+      const child = launch([...command, ...(args ?? imageArgs ?? [])], ['ignore', log, log]);
+      this.#running = { launch, child };
+      return child;
     } finally {
       closeSync(log);
     }

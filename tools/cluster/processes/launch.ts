@@ -87,7 +87,7 @@ export const launcherOf = (sandbox: Sandbox, container: ContainerSpec, image: Lo
   ];
   const env = nodeVariables(sandbox, container);
   for (const [name, value] of stated) env[name] = onHost(mounts, value);
-  env['NODE_OPTIONS'] = `--require=${sandbox.node.preload} ${env['NODE_OPTIONS'] ?? ''}`;
+  env['NODE_OPTIONS'] = `--require=${JSON.stringify(sandbox.node.preload)} ${env['NODE_OPTIONS'] ?? ''}`;
 
   return ([program = '', ...args], stdio) => {
     if (!NODE_PROGRAM.includes(program)) throw new Error(`The image has no program ${program}. It has only node.`);

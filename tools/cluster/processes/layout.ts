@@ -1,5 +1,5 @@
 /** Says where the process node keeps what. Only their owner can enter these folders. */
-import { readlinkSync } from 'node:fs';
+import { lstatSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const NODE_ADDRESS = '127.0.0.1';
@@ -29,6 +29,10 @@ export const layoutOf = (folder: string): NodeLayout => {
     memory,
     network: join(memory, 'net'),
     tunnel: join(memory, 'tunnel'),
-    preload: join(memory, 'pod-network.mjs'),
+    preload: join(folder, 'pod-network.mjs'),
   };
 };
+
+/** A reboot or the user's last logout empties /dev/shm, and anybody may then take the name. */
+export const ownsMemory = ({ memory }: NodeLayout): boolean =>
+  lstatSync(memory, { throwIfNoEntry: false })?.uid === process.getuid!();

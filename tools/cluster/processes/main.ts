@@ -11,9 +11,10 @@ import { firstNode } from '../node-config.ts';
 import { issue } from '../pki/certificates.ts';
 import { readAccess } from '../pki/kubeconfig.ts';
 import { ensurePki } from '../pki/pki.ts';
+import { kill, markedProcesses } from '../process-table.ts';
 import { runVolumeProvisioner } from '../volumes.ts';
 import { serveKubeletApi, serveTunnel } from './kubelet-api.ts';
-import { KUBELET_PORT, layoutOf, NODE_ADDRESS } from './layout.ts';
+import { KUBELET_PORT, layoutOf, NODE_ADDRESS, ownsMemory, POD_MARK } from './layout.ts';
 import { PodWorker, STRATEGIC_MERGE } from './pod-worker.ts';
 import type { Pod } from './pod.ts';
 import type { NodeContext } from './sandbox.ts';
@@ -39,7 +40,14 @@ const nextAddress = (): string => {
   return `10.244.${addressesUsed >> 8}.${addressesUsed & 0xff}`;
 };
 
+const exitIfMemoryIsLost = (): void => {
+  if (ownsMemory(node)) return;
+  console.error(`${node.memory} was removed, and the pods' sockets with it. Start the cluster again.`);
+  process.exit(1);
+};
+
 const reconcilePods = (): void => {
+  exitIfMemoryIsLost();
   const objects = new Map(pods.all().map((object) => [object.metadata?.uid, object]));
   for (const [uid, object] of objects)
     if (!workersByUid.has(uid)) workersByUid.set(uid, new PodWorker(node, object, nextAddress()));
@@ -75,11 +83,15 @@ const reportNode = async (): Promise<void> => {
 
 const sendHeartbeats = async (): Promise<void> => {
   for await (const _ of setInterval(HEARTBEAT_MS)) {
+    exitIfMemoryIsLost();
     await reportNode().catch(console.error);
     for (const object of pods.all()) workersByUid.get(object.metadata?.uid)?.repairStatus(object);
   }
 };
 
+// Pods inherit the mask, so even a file outside their folders is private.
+process.umask(0o077);
+process.on('exit', () => markedProcesses(POD_MARK, folder).forEach(kill));
 const { authority } = ensurePki(folder, []);
 await serveKubeletApi(node, issue(authority, { user: firstNode.name }, [NODE_ADDRESS]), authority.certificate, findPod);
 await serveTunnel(node);

@@ -9,7 +9,7 @@
  * The node runs a copy of this file, which can therefore import only Node's own modules.
  */
 import dns from 'node:dns';
-import { openSync, readlinkSync, rmSync } from 'node:fs';
+import { existsSync, openSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { flushCompileCache, syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
 import { basename, dirname, join } from 'node:path';
@@ -71,7 +71,8 @@ const endpointOf = ([first, ...rest]: readonly unknown[]): Endpoint => {
 const callbacksOf = (args: readonly unknown[]): unknown[] => args.filter((one) => typeof one === 'function');
 
 const EPHEMERAL_PORTS = { first: 32_768, count: 28_000 };
-let portsUsed = 0;
+// Each of a pod's processes counts from its own start.
+let portsUsed = process.pid * 100;
 const ephemeralPort = (): number => EPHEMERAL_PORTS.first + (portsUsed++ % EPHEMERAL_PORTS.count);
 
 /** Servers tell their connections apart by the caller's port. All callers share one address. */
@@ -81,6 +82,10 @@ const nameCaller = (socket: net.Socket): void => {
     getpeername: (result: object): void => void Object.assign(result, caller),
   });
 };
+
+/** A killed container leaves its socket's file, which the kernel no longer lists. */
+const isAbandoned = (path: string): boolean =>
+  existsSync(path) && !readFileSync('/proc/net/unix', 'utf8').includes(` ${path}\n`);
 
 type Method<This> = (this: This, ...args: unknown[]) => This;
 
@@ -92,8 +97,7 @@ net.Server.prototype.listen = function (this: net.Server, ...args: unknown[]): n
   if (endpoint.path) return listen.call(this, { ...endpoint, path: shortened(endpoint.path) }, ...callbacksOf(args));
   const port = Number(endpoint.port) || ephemeralPort();
   const path = join(POD_NETWORK, `${POD_ADDRESS}:${port}`);
-  // A killed container leaves its socket.
-  rmSync(path, { force: true });
+  if (isAbandoned(path)) rmSync(path, { force: true });
   this.address = (): net.AddressInfo => ({ address: POD_ADDRESS, family: 'IPv4', port });
   this.prependListener('connection', nameCaller);
   return listen.call(this, path, ...callbacksOf(args));

@@ -22,6 +22,7 @@ test.each([
   ['runtimeClassName', { runtimeClassName: 'kata' }],
   ['hostNetwork', { hostNetwork: true }],
   ['aFutureField', { aFutureField: 1 }],
+  ['activeDeadlineSeconds', { activeDeadlineSeconds: 3_000_000 }],
   ['dnsPolicy', { dnsPolicy: 'None' }],
   ['volumes[0].hostPath', { volumes: [{ name: 'v', hostPath: { path: '/' } }] }],
   ['volumes[0].projected', { volumes: [{ name: 'v', projected: {} }] }],

@@ -6,7 +6,7 @@ import * as z from 'zod';
 
 /** These have no effect on a process. The scheduler still counts the requests in `resources`. */
 export const IGNORED_FIELDS = {
-  pod: ['securityContext', 'subdomain', 'enableServiceLinks', 'imagePullSecrets'],
+  pod: ['securityContext', 'subdomain', 'enableServiceLinks', 'imagePullSecrets', 'ephemeralContainers'],
   container: ['securityContext', 'resources', 'imagePullPolicy'],
   volumeMount: ['readOnly'],
   emptyDir: ['sizeLimit'],
@@ -31,21 +31,23 @@ const CONTROL_PLANE_FIELDS = [
 const unread = (fields: readonly string[]): Record<never, never> =>
   Object.fromEntries(fields.map((field) => [field, z.unknown().optional()]));
 
+/** Node's timers end at 24 days. */
+const Seconds = z.number().max(2_000_000);
 const Port = z.union([z.number(), z.string()]);
 
 const Probe = z.strictObject({
-  httpGet: z.strictObject({ path: z.string(), port: Port, scheme: z.literal('HTTP') }).optional(),
+  httpGet: z.strictObject({ path: z.string().regex(/^\/[!-~]*$/), port: Port, scheme: z.literal('HTTP') }).optional(),
   tcpSocket: z.strictObject({ port: Port }).optional(),
-  initialDelaySeconds: z.number().default(0),
-  periodSeconds: z.number(),
-  timeoutSeconds: z.number(),
+  initialDelaySeconds: Seconds.default(0),
+  periodSeconds: Seconds,
+  timeoutSeconds: Seconds,
   failureThreshold: z.number(),
   successThreshold: z.literal(1),
 });
 export type Probe = z.infer<typeof Probe>;
 
-/** A kubelet would replace `$(NAME)` by that variable's value. */
-const LiteralText = z.string().refine((text) => !/\$\(\w+\)/.test(text));
+/** A kubelet would replace `$(NAME)` by that variable's value, and `$$` by `$`. */
+const LiteralText = z.string().refine((text) => !/\$\([\w.-]+\)|\$\$/.test(text));
 const optional = z.boolean().default(false);
 
 const Variable = z.strictObject({
@@ -101,8 +103,8 @@ const PodSpec = z.strictObject({
   containers: z.array(ContainerSpec),
   volumes: z.array(Volume).default([]),
   restartPolicy: z.enum(['Always', 'OnFailure', 'Never']),
-  terminationGracePeriodSeconds: z.number(),
-  activeDeadlineSeconds: z.number().optional(),
+  terminationGracePeriodSeconds: Seconds,
+  activeDeadlineSeconds: Seconds.optional(),
   serviceAccountName: z.string(),
   hostname: z.string().optional(),
   dnsPolicy: z.literal('ClusterFirst'),

@@ -19,7 +19,7 @@ import { killAll, markedProcesses } from '../process-table.ts';
 import { untilNodeReady, withApi, type ClusterRuntime } from '../runtime.ts';
 import { controlPlaneComponents, ensureComponents } from '../tools/tools.ts';
 import { writeImage } from './images.ts';
-import { layoutOf, memoryLink, POD_MARK, type NodeLayout } from './layout.ts';
+import { layoutOf, memoryLink, ownsMemory, POD_MARK, type NodeLayout } from './layout.ts';
 
 export const PROCESS_NODE = 'process-node';
 
@@ -71,7 +71,8 @@ export const processRuntime: ClusterRuntime = {
     await killAll(() => markedProcesses(POD_MARK, folder));
     rmSync(join(folder, 'images'), { recursive: true, force: true });
     if (!lstatSync(memoryLink(folder), { throwIfNoEntry: false })) return;
-    rmSync(layoutOf(folder).memory, { recursive: true, force: true });
+    const layout = layoutOf(folder);
+    if (ownsMemory(layout)) rmSync(layout.memory, { recursive: true, force: true });
     unlinkSync(memoryLink(folder));
   },
 };

@@ -1,5 +1,5 @@
 /** The things that a pod's containers share: an address, volumes and a service account. */
-import { globSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, globSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { V1ConfigMap, V1PersistentVolume, V1PersistentVolumeClaim, V1Secret } from '@kubernetes/client-node';
 import type { Api } from '../api.ts';
@@ -112,7 +112,8 @@ export class Sandbox {
   #replaceFiles(folder: string, files: ReadonlyMap<string, Buffer>, mode: number): void {
     const partial = join(this.folder, 'partial');
     for (const [name, content] of files) {
-      writeFileSync(partial, content, { mode });
+      writeFileSync(partial, content);
+      chmodSync(partial, mode);
       renameSync(partial, join(folder, name));
     }
     for (const name of readdirSync(folder)) if (!files.has(name)) rmSync(join(folder, name), { recursive: true });
