@@ -1,6 +1,7 @@
 """Installs the packages of an explicit lock file (URL#sha256:SUM) into a folder: conda.py LOCK FOLDER PACKAGE_CACHE."""
 
 import asyncio
+import os
 import sys
 from pathlib import Path
 
@@ -22,3 +23,5 @@ def record(line: str) -> RepoDataRecord:
 lock, folder, cache = sys.argv[1:]
 lines = [line for line in Path(lock).read_text().splitlines() if line.startswith("https://")]
 asyncio.run(install([record(line) for line in lines], folder, cache_dir=cache, show_progress=False))
+# Rattler's threads can crash Python while it shuts down, so this exits without a shutdown.
+os._exit(0)
