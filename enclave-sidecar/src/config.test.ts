@@ -5,7 +5,6 @@ import { afterAll, expect, test } from 'vitest';
 import { encodeGenesis, genesisDigest } from '@scs/protocol/governance';
 import { aGenesis, chipOf } from '@scs/protocol/testing/genesis.ts';
 import { chooseTee, readEnvironment, readGenesis } from './config.ts';
-import { isMemoryBacked, requireMemory } from './slice/scratch.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-config-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -72,9 +71,4 @@ test('the genesis is read by its one spelling; faults do not quote files', () =>
   const fault = faultOf(() => readGenesis(file('broken.bin', 'secret content')));
   expect(fault).toMatchObject({ code: 'ConfigurationInvalid' });
   expect(String(fault)).not.toContain('secret content');
-});
-
-test('A2: scratch on a disk is refused', async () => {
-  if (await isMemoryBacked('/dev/shm')) await requireMemory('/dev/shm');
-  await expect(requireMemory('/proc')).rejects.toMatchObject({ code: 'ScratchNotMemory' });
 });

@@ -1,39 +1,66 @@
-/** Debian's PostgreSQL on loopback, with passwords and TLS. */
-import { spawn, type ChildProcess } from 'node:child_process';
+/** PostgreSQL on loopback, with passwords and TLS. */
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { globSync } from 'node:fs';
-import { appendFile, chmod, cp, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { existsSync, globSync, realpathSync } from 'node:fs';
+import { appendFile, chmod, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import pg from 'pg';
+import { installInto, installPackages, prefixOf } from '../scripts/host/conda.ts';
+import { withLock } from '../scripts/host/lock.ts';
+import { findIn, pathFolders } from '../scripts/host/programs.ts';
+import { step } from '../scripts/host/progress.ts';
+import { installing } from '../scripts/host/unavailable.ts';
 import { until } from './api.ts';
 import { freePorts } from './ports.ts';
-import { ensureUnpacked, librariesIn, starts } from './tools/unpack.ts';
+import { starts } from './tools/unpack.ts';
 
 /** The user nobody, because PostgreSQL does not run as root. */
 const USER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
 
-interface Programs {
-  readonly bin: string;
-  readonly environment: Readonly<Record<string, string>>;
-}
+const LOCK = join(import.meta.dirname, 'tools/postgresql.lock');
 
-/** Finds the newest version of one of PostgreSQL's programs in Debian's folders below `root`. */
-export const postgresProgram = (root: string, name: string): string | undefined =>
-  globSync(`usr/lib/postgresql/*/bin/${name}`, { cwd: root })
-    .map((path) => join(root, path))
-    .toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }))
-    .at(-1);
+/** Fedora packs the extensions apart from the server, and the tests need citext. */
+const lacksExtensions = (bin: string): boolean => {
+  const extensions = join(bin, '../share/pgsql/extension');
+  return existsSync(extensions) && !existsSync(join(extensions, 'citext.control'));
+};
 
-/** Takes the machine's server if it starts, and otherwise Debian's from the tool cache. */
-const programsFor = async (folder: string): Promise<Programs> => {
-  const installed = postgresProgram('/', 'postgres');
-  if (installed !== undefined && (await starts(installed))) return { bin: dirname(installed), environment: {} };
-  const cached = await ensureUnpacked('postgresql');
-  // No other user can read root's cache, so the server gets a copy.
-  const root = USER ? join(folder, 'programs') : cached;
-  if (USER) await cp(cached, root, { recursive: true, verbatimSymlinks: true });
-  return { bin: dirname(postgresProgram(root, 'postgres')!), environment: { LD_LIBRARY_PATH: librariesIn(root) } };
+/** Finds a server that its user can start: on the PATH, or the newest in Debian's folders. */
+const machinePrograms = (): string | undefined => {
+  if (findIn(pathFolders(), 'openssl') === undefined) return undefined;
+  const ofDebian = globSync('/usr/lib/postgresql/*/bin').toSorted((a, b) =>
+    b.localeCompare(a, 'en', { numeric: true }),
+  );
+  return [...pathFolders(), ...ofDebian]
+    .map((folder) => join(folder, 'postgres'))
+    .filter((server) => existsSync(server) && spawnSync(server, ['--version'], { ...USER, cwd: '/' }).status === 0)
+    .map((server) => dirname(realpathSync(server)))
+    .find((bin) => !lacksExtensions(bin));
+};
+
+/**
+ * Links conda-forge's packages into the server's own folder. They name their time zones by an
+ * absolute path, and the user nobody can't read root's cache.
+ */
+const installPrograms = async (folder: string): Promise<string> => {
+  const prefix = join(folder, 'programs');
+  const downloads = `${prefixOf(LOCK)}.downloads`;
+  const link = () => withLock(`${downloads}.lock`, () => installInto(LOCK, prefix, downloads));
+  try {
+    await step('PostgreSQL, from conda-forge', () => installing('PostgreSQL', link));
+  } catch (error) {
+    await rm(folder, { recursive: true, force: true });
+    throw error;
+  }
+  return join(prefix, 'bin');
+};
+
+/** Takes the machine's psql if it starts, and otherwise conda-forge's. */
+export const ensurePsql = async (): Promise<string> => {
+  if (await starts('psql')) return 'psql';
+  const prefix = await withLock(`${prefixOf(LOCK)}.lock`, () => installPackages('psql', LOCK));
+  return join(prefix, 'bin/psql');
 };
 
 export interface PostgresServer {
@@ -49,7 +76,8 @@ export interface PostgresServer {
 }
 
 /** One server's programs, its temporary folder and its port. */
-interface Installation extends Programs {
+interface Installation {
+  readonly bin: string;
   readonly folder: string;
   readonly port: number;
 }
@@ -59,8 +87,8 @@ const SELF_SIGNED_CERTIFICATE_ARGS =
   'req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=127.0.0.1 ' +
   '-addext subjectAltName=IP:127.0.0.1 -keyout data/server.key -out data/server.crt';
 
-const spawnIn = ({ folder, environment }: Installation, program: string, args: string): ChildProcess => {
-  const env = { PATH: process.env['PATH'], ...environment };
+const spawnIn = ({ folder, bin }: Installation, program: string, args: string): ChildProcess => {
+  const env = { PATH: [...pathFolders(), bin].join(delimiter) };
   return spawn(program, args.split(' '), { ...USER, cwd: folder, env, stdio: 'ignore' });
 };
 
@@ -73,10 +101,10 @@ const runIn = async (installation: Installation, program: string, args: string):
 const install = async (): Promise<Installation> => {
   const folder = await mkdtemp(join(tmpdir(), 'scs-postgres-'));
   await chmod(folder, 0o777);
-  const programs = await programsFor(folder);
+  const bin = machinePrograms() ?? (await installPrograms(folder));
   const [port] = await freePorts(1);
-  const installation = { ...programs, folder, port: port! };
-  await runIn(installation, join(programs.bin, 'initdb'), INITDB_ARGS);
+  const installation = { bin, folder, port: port! };
+  await runIn(installation, join(bin, 'initdb'), INITDB_ARGS);
   await runIn(installation, 'openssl', SELF_SIGNED_CERTIFICATE_ARGS);
   await appendFile(
     join(folder, 'data/postgresql.conf'),

@@ -161,23 +161,26 @@ test.each(WITH_DEFAULT_AGENTS)("%s needs one behind Node's proxy too", async (_,
 
 // Microsoft's SDK reads NO_PROXY only once, so each request needs a new process. Behind a proxy
 // it can't check a certificate against an IP address, so the servers have a name.
-test.runIf(LONG_RUN).each([
-  ['Blob Storage', folder],
-  ['Entra ID', ''],
-])(
-  "%s needs one behind the SDK's proxy too",
-  async (_, secretFolder) => {
-    const trusted = await proxiedServersTrusted((url) => {
-      useWorkloadIdentity(url);
-      vi.stubEnv('NODE_EXTRA_CA_CERTS', join(folder, 'own.ca.crt'));
-      const script = `import { signIn } from './azure/sign-in.ts';
+if (LONG_RUN)
+  test.each([
+    ['Blob Storage', folder],
+    ['Entra ID', ''],
+  ])(
+    "%s needs one behind the SDK's proxy too",
+    async (_, secretFolder) => {
+      const trusted = await proxiedServersTrusted((url) => {
+        useWorkloadIdentity(url);
+        vi.stubEnv('NODE_EXTRA_CA_CERTS', join(folder, 'own.ca.crt'));
+        const script = `import { signIn } from './azure/sign-in.ts';
       await (await signIn(...${JSON.stringify([containerAt(url), secretFolder])})).container.exists();`;
-      return promisify(execFile)(process.execPath, ['--input-type=module', '-e', script], { cwd: import.meta.dirname });
-    }, 'localhost');
-    expect(trusted).toEqual(['genuine']);
-  },
-  300_000,
-);
+        return promisify(execFile)(process.execPath, ['--input-type=module', '-e', script], {
+          cwd: import.meta.dirname,
+        });
+      }, 'localhost');
+      expect(trusted).toEqual(['genuine']);
+    },
+    300_000,
+  );
 
 test("a Secret's ca.crt names the authority, and turns no check off", async () => {
   expect(await httpsServersTrusted((url) => askCatalog(url, 'own'))).toEqual(['genuine']);

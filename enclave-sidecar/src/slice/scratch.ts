@@ -10,7 +10,7 @@ import { EnclaveFault } from '../fault.ts';
 const TMPFS = 0x0102_1994;
 const RAMFS = 0x8584_58f6;
 
-export const isMemoryBacked = async (folder: string): Promise<boolean> => {
+const isMemoryBacked = async (folder: string): Promise<boolean> => {
   const { type } = await statfs(folder);
   return type === TMPFS || type === RAMFS;
 };

@@ -4,6 +4,7 @@ import { chromium, type Browser } from 'playwright-core';
 import { step } from '../../../tools/scripts/host/progress.ts';
 import { findIn, pathFolders } from '../../../tools/scripts/host/programs.ts';
 import { run } from '../../../tools/scripts/host/run.ts';
+import { Unavailable } from '../../../tools/scripts/host/unavailable.ts';
 import { ensureUnpacked, librariesIn } from '../../../tools/cluster/tools/unpack.ts';
 
 /** The shell has no windows that could hide a page, and costs far less than the full browser. */
@@ -37,7 +38,8 @@ const fromPlaywright = async (): Promise<Browser> => {
 };
 
 /** Ubuntu's apt has no Chromium, but GitHub's runners and most desktops have a full browser. */
-const SOURCES = [fromMachine(SHELL), fromDebian, fromMachine('chromium'), fromMachine('google-chrome'), fromPlaywright];
+const FULL_BROWSERS = ['chromium', 'chromium-browser', 'google-chrome'];
+const SOURCES = [fromMachine(SHELL), fromDebian, ...FULL_BROWSERS.map(fromMachine), fromPlaywright];
 
 /** Takes the first browser that starts. */
 export const openBrowser = async (): Promise<Browser> => {
@@ -49,5 +51,5 @@ export const openBrowser = async (): Promise<Browser> => {
       problems.push(String(error));
     }
   }
-  throw new Error(`No browser starts. Install Chromium or Google Chrome.\n${problems.join('\n')}`);
+  throw new Unavailable(`No browser starts. Install Chromium or Google Chrome.\n${problems.join('\n')}`);
 };

@@ -15,7 +15,8 @@ import { sponsorClient } from '@scs/vault/internal/rights/sponsor-client.ts';
 import { pruneLeaves } from '@scs/vault/internal/store/dividends/leaves.ts';
 import { readSubjectConsents } from '@scs/vault/internal/store/subjects/subject-view.ts';
 import { keepAudience } from '@scs/vault/testing/an-audience.ts';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { symphony } from '../../../cli/src/testing/cli.ts';
 import { advanceTime } from '../../../contracts/devnet/testing/devnet.ts';
 import { openBrowser } from '../browser/chromium.ts';
@@ -24,7 +25,10 @@ import { NEWCOMER, onAPhone } from './phone.ts';
 
 // Chromium drops requests whenever an interface of the machine comes or goes.
 const again = { retry: 3 };
-const browser = await openBrowser();
+let browser: Browser;
+beforeAll(async () => {
+  browser = await openBrowser();
+});
 afterAll(() => browser.close());
 
 const aSponsoredChain = async (genesis: Genesis) => {

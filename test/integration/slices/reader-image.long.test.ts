@@ -13,6 +13,7 @@ import { layOut } from '../../../tools/images/lay-out.ts';
 import { imageSpec } from '../../../tools/images/specs.ts';
 import { buildImage, bundleProgram, type ImageSpec } from '../../../tools/images/oci/build-image.ts';
 import { blobFile } from '../../../tools/images/oci/oci.ts';
+import { unshareFlags } from '../../../tools/scripts/host/unavailable.ts';
 
 /**
  * Each fills a folder, and says what `unshare` runs there. The first has no /proc, of which ONNX
@@ -45,8 +46,7 @@ test.each(Object.entries(ways))('%s read receipts without a network, and leave n
     SCS_SOCKET: join(inside, 'reader.sock'),
     SCS_MODELS: 'app/models',
   };
-  const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
-  const child = spawn('unshare', [...user, '--net', ...command, 'app/main.mjs'], {
+  const child = spawn('unshare', [...unshareFlags('--net'), ...command, 'app/main.mjs'], {
     cwd: folder,
     env,
     stdio: ['ignore', 'pipe', 'inherit'],

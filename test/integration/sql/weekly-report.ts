@@ -14,6 +14,7 @@ import { blobFile } from '../../../tools/images/oci/oci.ts';
 import { imageSpec } from '../../../tools/images/specs.ts';
 import { tryRun } from '../../../tools/scripts/host/run.ts';
 import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
+import { unshareFlags } from '../../../tools/scripts/host/unavailable.ts';
 import { openHelm, theOne } from '../charts/helm.ts';
 import { scsValues } from '../charts/installed.ts';
 import type { ConsoleSystem } from '../console/system.ts';
@@ -72,11 +73,10 @@ export const weeklyReportScenario = (system: () => ConsoleSystem): void =>
     await fillRoot(system(), await install(system()));
     const { hostname, port } = new URL(group.plane.server);
     const runPod = (more: readonly string[], variables: Readonly<Record<string, string>> = {}) => {
-      const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
       const program = [`--root=${at('pod')}`, '/usr/local/bin/node', '/app/main.mjs'];
       const env = { PATH: process.env['PATH'], KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port };
       // The Vaults hold purchases of the first of March.
-      return tryRun('unshare', [...user, ...program, ...args, '--today=2017-03-06', ...more], {
+      return tryRun('unshare', [...unshareFlags(), ...program, ...args, '--today=2017-03-06', ...more], {
         env: { ...env, ...variables },
       });
     };

@@ -1,6 +1,7 @@
 /** The command lines of Debian's Squid and HAProxy, which are unpacked into the tool cache. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { findIn, pathFolders } from '../../scripts/host/programs.ts';
 import { ensureUnpacked, librariesIn } from '../tools/unpack.ts';
 
 /** This password has characters that a URL must encode. */
@@ -16,6 +17,8 @@ export const namesUnder = (domain: string): string[] =>
   ['master-0', 'master-1', 'master-2', 'api'].map((name) => `${name}.${domain}`);
 
 export const haproxyCommand = async (configuration: string): Promise<string[]> => {
+  const installed = findIn(pathFolders(), 'haproxy');
+  if (installed !== undefined) return [installed, '-db', '-f', configuration];
   const root = await ensureUnpacked('haproxy');
   return ['env', `LD_LIBRARY_PATH=${librariesIn(root)}`, join(root, 'usr/sbin/haproxy'), '-db', '-f', configuration];
 };

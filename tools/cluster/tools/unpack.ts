@@ -7,6 +7,7 @@ import { toolsFolder } from '../../scripts/host/paths.ts';
 import { findIn, pathFolders } from '../../scripts/host/programs.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { run, tryRun } from '../../scripts/host/run.ts';
+import { installing } from '../../scripts/host/unavailable.ts';
 
 /**
  * apt takes the machine's sources, and keeps all else in `folder`. The machine's lists may be old,
@@ -31,8 +32,9 @@ const isNeeded = (file: string): boolean => file.endsWith('.deb') && !file.start
 
 /** Unpacks the packages and all that they depend on into the folder `root`. */
 export const unpackDebian = async (packages: readonly string[], root: string): Promise<void> => {
-  const advice = `Install ${packages.join(' and ')}, and run the tests again.`;
-  if (findIn(pathFolders(), 'apt-get') === undefined) throw new Error(`This machine has no apt-get. ${advice}`);
+  if (findIn(pathFolders(), 'apt-get') === undefined)
+    throw new Error(`This machine has no apt-get to fetch ${packages.join(' and ')}.`);
+  if (process.arch !== 'x64') throw new Error('Unpacked programs find their libraries only on x86-64.');
   const apt = `${root}.apt`;
   const partial = `${root}.partial`;
   for (const folder of [apt, partial]) await rm(folder, { recursive: true, force: true });
@@ -43,7 +45,7 @@ export const unpackDebian = async (packages: readonly string[], root: string): P
   // An update also fails for a source that has none of these packages.
   const updated = await aptGet('update');
   const fetched = await aptGet('install', '--download-only', '--yes', '--no-install-recommends', ...packages);
-  if (fetched.code !== 0) throw new Error(`apt-get fetched nothing. ${advice}\n${updated.stderr}${fetched.stderr}`);
+  if (fetched.code !== 0) throw new Error(`apt-get fetched nothing.\n${updated.stderr}${fetched.stderr}`);
   for (const file of (await readdir(join(apt, 'archives'))).filter(isNeeded))
     await run('dpkg', ['--extract', join(apt, 'archives', file), partial]);
   await rename(partial, root);
@@ -55,7 +57,8 @@ export const ensureUnpacked = async (...packages: readonly [string, ...string[]]
   const root = join(toolsFolder(), `debian-${packages[0]}`);
   await withLock(`${root}.lock`, async () => {
     if (existsSync(root)) return;
-    await step(`${packages[0]}, from Debian's packages into the tool cache`, () => unpackDebian(packages, root));
+    const unpack = () => installing(packages[0], () => unpackDebian(packages, root));
+    await step(`${packages[0]}, from Debian's packages into the tool cache`, unpack);
   });
   return root;
 };

@@ -6,6 +6,7 @@ import { toolsFolder } from './paths.ts';
 import { findIn, pathFolders } from './programs.ts';
 import { step } from './progress.ts';
 import { tryRun, run } from './run.ts';
+import { installing } from './unavailable.ts';
 
 /** The PyPI package that installs conda-forge packages if the machine has no conda client. */
 const RATTLER = 'py-rattler==0.28.0';
@@ -28,10 +29,19 @@ const withPython = async (lock: string, folder: string, packages: string): Promi
     throw new Error(
       'please install micromamba, or Python 3 with pip: one of them brings the programs of the cluster from conda-forge',
     );
-  await run(python, ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', '--target', modules, RATTLER]);
+  if (!existsSync(join(modules, 'rattler')))
+    await run(python, ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', '--target', modules, RATTLER]);
   await run(python, [join(import.meta.dirname, 'conda.py'), lock, folder, join(packages, 'pkgs')], {
     env: { ...process.env, PYTHONPATH: modules },
   });
+};
+
+/** Installs into `folder`, and keeps the downloads in `packages`. The caller must lock those. */
+export const installInto = async (lock: string, folder: string, packages: string): Promise<void> => {
+  if (process.platform !== 'linux' || process.arch !== 'x64')
+    throw new Error('The pinned packages are for Linux on x86-64.');
+  const mamba = findIn(pathFolders(), 'micromamba') ?? findIn(pathFolders(), 'mamba');
+  await (mamba === undefined ? withPython(lock, folder, packages) : withMamba(mamba, lock, folder, packages));
 };
 
 /**
@@ -47,8 +57,7 @@ export const installPackages = async (title: string, lock: string): Promise<stri
     Promise.all([partial, packages].map((path) => rm(path, { recursive: true, force: true })));
   await step(`fetching ${title} from conda-forge into ${folder}`, async () => {
     await remove();
-    const mamba = findIn(pathFolders(), 'micromamba') ?? findIn(pathFolders(), 'mamba');
-    await (mamba === undefined ? withPython(lock, partial, packages) : withMamba(mamba, lock, partial, packages));
+    await installing(title, () => installInto(lock, partial, packages));
     await rename(partial, folder);
     await remove();
   });

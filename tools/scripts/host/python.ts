@@ -7,6 +7,7 @@ import { withLock } from './lock.ts';
 import { toolsFolder } from './paths.ts';
 import { step } from './progress.ts';
 import { run } from './run.ts';
+import { installing } from './unavailable.ts';
 
 /** Installs them once, and gives the folder for PYTHONPATH. pip's own flags may be among them. */
 export const installPythonBelow = async (parent: string, packages: readonly string[]): Promise<string> => {
@@ -18,9 +19,9 @@ export const installPythonBelow = async (parent: string, packages: readonly stri
     const partial = `${folder}.partial`;
     await rm(partial, { recursive: true, force: true });
     const pip = ['-m', 'pip', 'install', '--quiet', '--no-compile', '--disable-pip-version-check', '--target', partial];
-    await step(`pip install ${isShort ? packages.join(' ') : `${packages.length} packages`}`, () =>
-      run('python3', [...pip, ...packages], { timeoutMs: 1_800_000 }),
-    );
+    const title = isShort ? packages.join(' ') : `${packages.length} packages`;
+    const install = () => run('python3', [...pip, ...packages], { timeoutMs: 1_800_000 });
+    await step(`pip install ${title}`, () => installing(title, install));
     await rename(partial, folder);
   });
   return folder;

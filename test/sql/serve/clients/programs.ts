@@ -6,9 +6,10 @@ import { withLock } from '../../../../tools/scripts/host/lock.ts';
 import { toolsFolder } from '../../../../tools/scripts/host/paths.ts';
 import { step } from '../../../../tools/scripts/host/progress.ts';
 import { run, tryRun, type RunResult } from '../../../../tools/scripts/host/run.ts';
+import { installing } from '../../../../tools/scripts/host/unavailable.ts';
 import { installPythonPackages } from '../../../../tools/bench/python.ts';
-import { postgresProgram } from '../../../../tools/cluster/postgres.ts';
-import { ensureUnpacked, librariesIn, starts } from '../../../../tools/cluster/tools/unpack.ts';
+import { ensurePsql } from '../../../../tools/cluster/postgres.ts';
+import { starts } from '../../../../tools/cluster/tools/unpack.ts';
 
 const JDBC_VERSION = '42.7.8';
 const COPY_ARTIFACT = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy';
@@ -19,12 +20,6 @@ interface Program {
   readonly path: string;
   readonly environment?: Readonly<Record<string, string>>;
 }
-
-const findPsql = async (): Promise<Program> => {
-  if (await starts('psql')) return { path: 'psql' };
-  const root = await ensureUnpacked('postgresql-client');
-  return { path: postgresProgram(root, 'psql')!, environment: { LD_LIBRARY_PATH: librariesIn(root) } };
-};
 
 /** Debian's Java works only where it is installed, so this takes conda-forge's. */
 const findJavaProgram = async (name: 'java' | 'mvn'): Promise<Program> => {
@@ -41,8 +36,8 @@ export const cleanEnvironment = (): NodeJS.ProcessEnv =>
 
 /** Runs the script, and goes on after an error. Errors and notices have their SQLSTATE. */
 export const psql = async (url: string, script: string): Promise<RunResult> => {
-  const { path, environment } = await findPsql();
-  const env = { ...cleanEnvironment(), ...environment, LC_ALL: 'C.UTF-8' };
+  const path = await ensurePsql();
+  const env = { ...cleanEnvironment(), LC_ALL: 'C.UTF-8' };
   return tryRun(path, ['--no-psqlrc', '--no-password', '--set=VERBOSITY=verbose', url], { input: script, env });
 };
 
@@ -67,9 +62,9 @@ export const jdbc = async (url: string): Promise<string> => {
       ...maven.environment,
       MAVEN_OPTS: `${process.env['MAVEN_OPTS'] ?? ''} ${QUICK_JAVA}`,
     };
-    await step("PostgreSQL's JDBC driver, from Maven Central into the tool cache", () =>
-      run(maven.path, [...args, `-DoutputDirectory=${toolsFolder()}`], { env, cwd: toolsFolder() }),
-    );
+    const copy = () => run(maven.path, [...args, `-DoutputDirectory=${toolsFolder()}`], { env, cwd: toolsFolder() });
+    const driver = "PostgreSQL's JDBC driver";
+    await step(`${driver}, from Maven Central into the tool cache`, () => installing(driver, copy));
   });
   const { host, username, password } = new URL(url);
   const address = `jdbc:postgresql://${host}/scs?user=${username}&password=${password}`;

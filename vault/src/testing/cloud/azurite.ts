@@ -15,6 +15,7 @@ import { promisify } from 'node:util';
 import { UnsecuredJWT } from 'jose';
 import { vi } from 'vitest';
 import { freePort } from '@scs/runtime/testing/ports.ts';
+import { installing } from '../../../../tools/scripts/host/unavailable.ts';
 import { signIn } from '../../azure/sign-in.ts';
 
 const VERSION = '3.37.0';
@@ -92,7 +93,7 @@ const startEntra = async (folder: string, cleanup: AsyncDisposableStack) => {
 
 /** Starts Azurite with an empty container. It takes tokens only over HTTPS. */
 export const startAzurite = async (scheme: 'http' | 'https', cleanup: AsyncDisposableStack) => {
-  const program = await findAzurite();
+  const program = await installing('Azurite', findAzurite);
   // The SDK would send even these requests through the machine's proxy.
   vi.stubEnv('NO_PROXY', '127.0.0.1');
   // The user's identity stays out, and so does a region, which the SDK might ask the machine for.

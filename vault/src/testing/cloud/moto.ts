@@ -12,6 +12,7 @@ import { CreateKeyCommand, KMSClient } from '@aws-sdk/client-kms';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { freePort } from '@scs/runtime/testing/ports.ts';
 import { clientSettings, type CloudAccess } from '@scs/runtime/cloud';
+import { installing } from '../../../../tools/scripts/host/unavailable.ts';
 
 const MOTO = 'moto[server,s3,kms]==5.2.1';
 const run = promisify(execFile);
@@ -58,7 +59,7 @@ export class Moto {
   }
 
   static async start(): Promise<Moto> {
-    const [path, port] = await Promise.all([(motoPath ??= findMoto()), freePort()]);
+    const [path, port] = await Promise.all([(motoPath ??= installing('moto', findMoto)), freePort()]);
     const child = spawn('python3', ['-m', 'moto.server', '-H', '127.0.0.1', '-p', String(port)], {
       env: {
         ...process.env,
