@@ -52,9 +52,10 @@ test: ## The checks, and the short tests of every kind that this machine can run
 	@node tools/scripts/test.ts
 
 .PHONY: test-long
-test-long: ## All tests at full length, or one shard of about 15 minutes: SHARD=3
+test-long: ## The long tests: all, one shard of about 15 minutes (SHARD=3), or those that fit (MINUTES=30)
 	@$(call prepare,all,$(FOR_TESTS))
-	@SCS_TEST_SHARD="$(SHARD)" SCS_TEST_LONG=1 node tools/scripts/test.ts
+	@SCS_TEST_SHARD="$(SHARD)" SCS_TEST_MINUTES="$(MINUTES)" SCS_TEST_SEED="$(SEED)" SCS_TEST_SINCE="$(SINCE)" \
+		SCS_TEST_LONG=1 node tools/scripts/test.ts
 
 .PHONY: test-aptos
 test-aptos: ## Publish the contracts and settle a Task on a fresh `aptos node run-localnet`, which you start
@@ -113,9 +114,9 @@ release: ## Plugin, wheels, charts, images, bill of materials and provenance, in
 images: ## The images alone, or those in IMAGES, into dist/images
 	@$(call prepare,all,python linux-x64)
 	@node tools/release/main.ts images --out "$(DIST)" $(IMAGES)
-release-test: ## test-long; then build the last commit twice and compare, install it on two fresh clusters, and upgrade to it
+release-test: ## test and test-long; then build the last commit twice and compare, install it on two fresh clusters, and upgrade to it
 	@$(call needs,$(FOR_TESTS) linux-x64 containers)
-	@$(MAKE) --no-print-directory release test-long
+	@$(MAKE) --no-print-directory release test test-long
 	@node test/release/main.ts "$(DIST)"
 
 .PHONY: devnet

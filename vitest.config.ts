@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { LONG_RUN } from './protocol/src/testing/long-run.ts';
-import { isolateEnvironment } from './tools/scripts/testing/test-environment.ts';
+import { isolateEnvironment, runnerSettings } from './tools/scripts/testing/test-environment.ts';
 import { LongestFirst } from './tools/scripts/testing/longest-first.ts';
 import { FILES, LONG_FILES } from './tools/scripts/testing/projects.ts';
 
@@ -31,6 +31,7 @@ const project = (name: keyof typeof FILES, timeoutMs: number, more: object = {})
     expect: { poll: { timeout: 60_000 } },
     pool: 'forks' as const,
     setupFiles: [PROCESSOR_TIME],
+    ...runnerSettings(process.env),
     ...more,
   },
 });

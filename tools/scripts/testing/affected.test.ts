@@ -3,8 +3,8 @@ import { mkdtempDisposableSync, rmSync, writeFileSync } from 'node:fs';
 import { devNull, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { affectedTests, withinBudget } from './affected.ts';
-import { changedFiles } from './repository.ts';
+import { affectedTests, longTests, withinBudget } from './affected.ts';
+import { changedFiles, recentBase } from './repository.ts';
 
 const sources = new Map([
   ['app/task.test.ts', "import { task } from './task.ts';"],
@@ -60,4 +60,34 @@ test('changed are the files of unpushed commits, and edited, deleted and new fil
   expect(changedFiles(undefined, folder.path)).toEqual(['deleted', 'edited', 'new']);
   git('branch', '--set-upstream-to', 'pushed');
   expect(changedFiles(undefined, folder.path)).toEqual(['committed', 'deleted', 'edited', 'new']);
+});
+
+test.each(['tools/demo/main.ts', 'tools/cluster/node.ts'])('a change of %s reaches the test of the demo', (file) => {
+  const demo = 'test/integration/demo-without-root.long.test.ts';
+  expect(affectedTests([file], new Map([...sources, [demo, '']]), resolvePackage)).toEqual([demo]);
+});
+
+test('a long run takes only the short files that have a long mode', () => {
+  const withLong = new Map([
+    ...sources,
+    ['app/slow.long.test.ts', ''],
+    ['app/child.ts', "import { soak } from '../protocol/src/testing/long-run.ts';"],
+  ]);
+  expect(longTests(withLong, resolvePackage)).toEqual(['app/crash.test.ts', 'app/slow.long.test.ts']);
+});
+
+test.each([
+  { commits: 1, minutesApart: 1, recent: 0 },
+  { commits: 15, minutesApart: 1, recent: 14 },
+  { commits: 15, minutesApart: 31, recent: 12 },
+  { commits: 15, minutesApart: 600, recent: 10 },
+])('of $commits commits $minutesApart minutes apart, $recent are recent', ({ commits, minutesApart, recent }) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-recent-'));
+  const git = (args: string, input = ''): string =>
+    execFileSync('git', args.split(' '), { cwd: folder.path, input, encoding: 'utf8' });
+  const times = Array.from({ length: commits }, (_, index) => 1e9 + index * minutesApart * 60);
+  const history = times.map((time) => `commit refs/heads/main\ncommitter test <> ${time} +0000\ndata 0\n`);
+  git('init --quiet --initial-branch=main');
+  git('fast-import --quiet', history.join(''));
+  expect(Number(git(`rev-list --count ${recentBase(folder.path)}..HEAD`))).toBe(recent);
 });

@@ -1,4 +1,7 @@
-/** The tests that not every machine can run. A run counts them as skipped there, and says why. */
+/**
+ * The tests that not every platform can run. A run counts them as skipped there, and says why. A
+ * test that only needs a program is not listed: its fixture throws `Unavailable`.
+ */
 import { matchesGlob } from 'node:path';
 import { unmet } from '../host/needs.mjs';
 
@@ -7,13 +10,10 @@ type Need = Parameters<typeof unmet>[0];
 const NEEDS: readonly (readonly [Need, files: string])[] = [
   // Kubernetes, Helm, the images' libraries and Debian's packages are pinned for this platform.
   ['linux-x64', '{test/{integration,e2e,group,kata},tools/{cluster,images}}/**'],
-  // These run Node 20, psql, R and a wheel that were built for it.
-  [
-    'linux-x64',
-    '{cli/build,test/sql/serve/{clients,r},test/sql/exports/database,packages/python/tests/install}{,.long}.test.ts',
-  ],
-  // A node makes interfaces, mounts and control groups.
-  ['containers', 'test/e2e/**'],
+  // These run Node 20 and a wheel that were built for it.
+  ['linux-x64', '{cli/build,packages/python/tests/install}{,.long}.test.ts'],
+  // These test the images, and what only a kubelet enforces.
+  ['containers', 'test/e2e/**/*.long.test.ts'],
 ];
 
 /** Says why this machine can't run the file, if it can't. */

@@ -1,6 +1,5 @@
 /** The files of each kind of test. */
 import { matchesGlob } from 'node:path';
-import { LONG_RUN } from '../../../protocol/src/testing/long-run.ts';
 import { allFiles } from './repository.ts';
 
 export const FILES = {
@@ -22,6 +21,16 @@ export const projectOf = (file: string): Project => {
   return project;
 };
 
-/** Lists the test files of `make test`, or of `make test-long`. */
-export const testFiles = (isLongRun = LONG_RUN): string[] =>
-  allFiles().filter((file) => file.endsWith('.test.ts') && (isLongRun || !file.endsWith('.long.test.ts')));
+/** These files install a whole system, which keeps both cores busy. */
+export const runsAlone = (file: string): boolean =>
+  file.startsWith('test/e2e/') || file === 'test/integration/demo-without-root.long.test.ts';
+
+/** Files of the same batch can share one run of Vitest. */
+export const batchOf = (file: string): string => {
+  if (runsAlone(file)) return file;
+  return file.startsWith('test/integration/') ? 'integration' : 'unit and contracts';
+};
+
+/** Lists the test files of `make test`. */
+export const shortTests = (): string[] =>
+  allFiles().filter((file) => file.endsWith('.test.ts') && !file.endsWith('.long.test.ts'));

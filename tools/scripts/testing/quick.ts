@@ -1,27 +1,17 @@
 /** The stage of `make quick`: the checks, and the tests that are nearest to what changed. */
-import { readFileSync } from 'node:fs';
-import { join, matchesGlob, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { matchesGlob } from 'node:path';
 import { affectedTests, withinBudget } from './affected.ts';
 import { CHECKS, runChecks, type Check } from './checks.ts';
 import { countByFolder, skipNotices } from './needs.ts';
 import { FILES, LONG_FILES } from './projects.ts';
-import { allFiles, changedFiles, root } from './repository.ts';
-import { isInterrupted, NOTHING, say, sumOf, type Outcome } from './stage.ts';
+import { changedFiles } from './repository.ts';
+import { readSources, resolvePackage } from './sources.ts';
+import { say, sumOf, type Outcome } from './stage.ts';
 import { expectedSeconds, readTimes } from './times.ts';
 import { runTests } from './vitest.ts';
 
 /** Two cores take about 80 seconds for this. */
 const PROCESSOR_SECONDS = 150;
-
-const resolvePackage = (specifier: string): string | undefined => {
-  try {
-    return relative(root, fileURLToPath(import.meta.resolve(specifier)));
-  } catch {
-    // The text is no import, or the check of imports reports it.
-    return undefined;
-  }
-};
 
 const isQuick = (test: string): boolean =>
   [FILES.unit, FILES.contracts].some((files) => matchesGlob(test, files)) && !matchesGlob(test, LONG_FILES);
@@ -34,10 +24,9 @@ const checksOf = (code: readonly string[]): readonly Check[] => {
   return [...others, { name: 'lint of the changed files', command }];
 };
 
-export const runQuick = async (): Promise<Outcome> => {
+export const runQuick = async (stop: AbortSignal): Promise<Outcome> => {
   const changed = changedFiles(process.env['SCS_TEST_SINCE'] || undefined);
-  const code = allFiles().filter((file) => /\.tsx?$/.test(file));
-  const sources = new Map(code.map((file) => [file, readFileSync(join(root, file), 'utf8')]));
+  const sources = readSources();
   const affected = affectedTests(changed, sources, resolvePackage);
   const times = readTimes();
   const chosen = withinBudget(affected.filter(isQuick), (test) => expectedSeconds(test, times), PROCESSOR_SECONDS);
@@ -47,8 +36,8 @@ export const runQuick = async (): Promise<Outcome> => {
   for (const notice of skipNotices(chosen)) say(notice);
   if (changed.length === 0) say('To test commits that are pushed already: make quick SINCE=HEAD~3');
 
-  const checked = await runChecks(checksOf(changed.filter((file) => sources.has(file))));
-  const tested = isInterrupted() ? NOTHING : await runTests(chosen);
+  const checked = await runChecks(checksOf(changed.filter((file) => sources.has(file))), stop);
+  const tested = await runTests(chosen, stop);
 
   const leftOut = affected.filter((test) => !chosen.includes(test));
   if (leftOut.length > 0) say(`Left out, though the changes can affect them: ${countByFolder(leftOut)}.`);

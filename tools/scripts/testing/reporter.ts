@@ -2,7 +2,7 @@
  * The Vitest reporter of `tools/scripts/test.ts`. It records each file's time, and counts the
  * tests.
  */
-import { writeFileSync } from 'node:fs';
+import { renameSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import type { Reporter, SerializedError, TestCase, TestModule, TestSuite } from 'vitest/node';
 import { root } from './repository.ts';
@@ -36,7 +36,9 @@ const outcomeOfTest = (test: TestCase, isSetUpBroken: boolean): Outcome => {
   const { state, errors = [] } = test.result();
   if (state === 'passed') return { ...NOTHING, passed: 1 };
   if (state === 'failed') return { ...NOTHING, failed: 1, failures: [failure(nameOf(test), errors)] };
-  return isSetUpBroken ? { ...NOTHING, failed: 1 } : { ...NOTHING, skipped: 1 };
+  if (isSetUpBroken) return { ...NOTHING, failed: 1 };
+  const reason = test.meta().unavailable ?? 'A condition of the test does not hold here.';
+  return { ...NOTHING, skipped: 1, skips: [{ name: nameOf(test), reason }] };
 };
 
 /** A file that does not load, or a failed `afterAll`, fails no test. It counts as one. */
@@ -48,22 +50,51 @@ const outcomeOfSuite = (suite: TestSuite | TestModule, isSetUpBroken: boolean): 
       child.type === 'test' ? outcomeOfTest(child, isBroken) : outcomeOfSuite(child, isBroken),
     ),
   );
+  const reason = suite.meta().unavailable;
+  if (reason !== undefined) return { ...inner, skips: [{ name: nameOf(suite), reason }] };
   if (errors.length === 0) return inner;
   return sumOf([inner, { ...NOTHING, failed: inner.failed > 0 ? 0 : 1, failures: [failure(nameOf(suite), errors)] }]);
 };
 
+const outcomeOfModule = (module: TestModule): Outcome => ({
+  ...outcomeOfSuite(module, false),
+  files: [nameOf(module)],
+});
+
+/** The file is replaced in one step, because a run that is stopped reads it at any moment. */
+const writeOutcome = (outcomes: readonly Outcome[]): void => {
+  const file = process.env[OUTCOME_VARIABLE];
+  if (!file) return;
+  writeFileSync(`${file}.partial`, JSON.stringify(sumOf(outcomes)));
+  renameSync(`${file}.partial`, file);
+};
+
+/** Writes after each file and each failure, so that a run that is cut off leaves its results. */
 export default class CountingReporter implements Reporter {
-  /** Records each file when it ends, so that a run that is cut off leaves its times. */
+  #ofEndedFiles = NOTHING;
+  #failedInRunningFiles: TestCase[] = [];
+
+  onTestCaseResult(test: TestCase): void {
+    if (test.result().state !== 'failed') return;
+    this.#failedInRunningFiles.push(test);
+    this.#writeSoFar();
+  }
+
   onTestModuleEnd(module: TestModule): void {
     recordTimes({ files: { [nameOf(module)]: timeOf(module) } });
+    this.#ofEndedFiles = sumOf([this.#ofEndedFiles, outcomeOfModule(module)]);
+    this.#failedInRunningFiles = this.#failedInRunningFiles.filter((test) => test.module.id !== module.id);
+    this.#writeSoFar();
   }
 
   onTestRunEnd(modules: readonly TestModule[], unhandled: readonly SerializedError[]): void {
-    const outcome = sumOf([
-      ...modules.map((module) => ({ ...outcomeOfSuite(module, false), files: [nameOf(module)] })),
+    writeOutcome([
+      ...modules.map(outcomeOfModule),
       ...unhandled.map((error) => ({ ...NOTHING, failed: 1, failures: [failure('outside of a test', [error])] })),
     ]);
-    const file = process.env[OUTCOME_VARIABLE];
-    if (file) writeFileSync(file, JSON.stringify(outcome));
+  }
+
+  #writeSoFar(): void {
+    writeOutcome([this.#ofEndedFiles, ...this.#failedInRunningFiles.map((test) => outcomeOfTest(test, false))]);
   }
 }

@@ -20,6 +20,23 @@ export const allFiles = (folder = root): string[] =>
 export const commitCount = (): number =>
   Number(execFileSync('git', ['rev-list', '--count', 'HEAD'], { cwd: root, encoding: 'utf8' }));
 
+const RECENT_SECONDS = 6 * 60 * 60;
+const RECENT_COMMITS = 10;
+
+/**
+ * Finds the commit before the recent ones: those of the six hours up to HEAD, and at least ten. A
+ * fresh clone can't tell which commits came with the last push.
+ */
+export const recentBase = (folder = root): string => {
+  const commits = listed(folder, 'log', '--first-parent', '--max-count=1000', '--format=%h %ct').map((line) => {
+    const [name = '', time] = line.split(' ');
+    return { name, time: Number(time) };
+  });
+  const from = commits[0]!.time - RECENT_SECONDS;
+  const base = commits.slice(RECENT_COMMITS).find(({ time }) => time < from) ?? commits.at(-1)!;
+  return base.name;
+};
+
 /** Finds the last commit that was pushed. Without a remote, that is taken to be HEAD. */
 const lastPushed = (folder: string): string => {
   for (const remote of ['@{upstream}', 'origin/HEAD']) {

@@ -1,19 +1,23 @@
 import { expect, test } from 'vitest';
-import { projectOf, testFiles } from './projects.ts';
-import { LONG_SECONDS, SHARD_SECONDS, shardNumber, shardsOf } from './shards.ts';
+import { projectOf } from './projects.ts';
+import { allFiles } from './repository.ts';
+import { LONG_SECONDS, longSecondsOf, SHARD_SECONDS, shardNumber, shardsOf } from './shards.ts';
 
-const files = testFiles(true);
+const files = allFiles().filter((file) => file.endsWith('.test.ts'));
 
 test('every test file belongs to a kind of test, and to exactly one shard', () => {
   expect(() => files.map(projectOf)).not.toThrow();
   expect(shardsOf(files).flat().toSorted()).toEqual(files.toSorted());
 });
 
-test('long-seconds.json has every long file, and no file that is gone or exceeds a shard', () => {
+test('long-seconds.json has every long file, and no file that is gone', () => {
   expect(files.filter((file) => file.endsWith('.long.test.ts') && !(file in LONG_SECONDS))).toEqual([]);
-  expect(
-    Object.entries(LONG_SECONDS).filter(([file, seconds]) => !files.includes(file) || seconds > SHARD_SECONDS),
-  ).toEqual([]);
+  expect(Object.keys(LONG_SECONDS).filter((file) => !files.includes(file))).toEqual([]);
+});
+
+test("only the newcomer's test exceeds a shard, and it has its shard to itself", () => {
+  const exceeding = shardsOf(files).filter((shard) => shard.some((file) => longSecondsOf(file) > SHARD_SECONDS));
+  expect(exceeding).toEqual([['test/integration/demo-without-root.long.test.ts']]);
 });
 
 test('shards are even, and do not depend on the order of the files', () => {

@@ -9,8 +9,10 @@ import { join } from 'node:path';
 export const LONG_SECONDS = JSON.parse(
   readFileSync(join(import.meta.dirname, 'long-seconds.json'), 'utf8'),
 ) as Readonly<Record<string, number>>;
-const OTHER_FILE_SECONDS = 1;
+const OTHER_FILE_SECONDS = 3;
 export const SHARD_SECONDS = 15 * 60;
+
+export const longSecondsOf = (file: string): number => LONG_SECONDS[file] ?? OTHER_FILE_SECONDS;
 
 /** Gives each file, the slowest first, to the shard that has the least so far. */
 export const shardsOf = (files: readonly string[], known = LONG_SECONDS): string[][] => {
@@ -29,8 +31,8 @@ export const shardsOf = (files: readonly string[], known = LONG_SECONDS): string
 };
 
 /**
- * Reads `SHARD=`: a number from 1, or `commit`, with which successive commits take the shards in
- * turn. Returns undefined for anything else.
+ * Reads `SHARD=`: a number from 1, or `commit`, which is deprecated and takes the count of
+ * commits. Returns undefined for anything else.
  */
 export const shardNumber = (text: string, count: number, commits: () => number): number | undefined => {
   if (text === 'commit') return (commits() % count) + 1;

@@ -16,5 +16,9 @@ export const isolateEnvironment = (environment: NodeJS.ProcessEnv): void => {
   // Clients read ~/.kube/config when KUBECONFIG is unset, so it names an empty file.
   environment['KUBECONFIG'] = devNull;
   // The plugin keeps the remembered group there.
-  environment['XDG_CONFIG_HOME'] = join(tmpdir(), 'scs-test-configuration');
+  environment['XDG_CONFIG_HOME'] = join(tmpdir(), `scs-test-configuration-${process.getuid?.()}`);
 };
+
+/** Gives Vitest the runner that skips tests without their program, except in CI. */
+export const runnerSettings = (environment: NodeJS.ProcessEnv): { readonly runner?: string } =>
+  environment['CI'] ? {} : { runner: join(import.meta.dirname, 'skipping-runner.ts') };
