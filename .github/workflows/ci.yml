@@ -1,4 +1,4 @@
-# Every job calls a make target or .ci/run, so a failure can be repeated in any clone.
+# Every job calls a make target, so a failure can be repeated in any clone.
 name: CI
 
 on:
@@ -13,21 +13,32 @@ permissions:
   contents: read
 
 jobs:
+  # The stages of .ci/run, side by side. Without root, the pods of e2e are processes.
   test:
     if: github.event_name != 'schedule'
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { target: verify }
+          - { target: unit }
+          - { target: contracts }
+          - { target: integration }
+          - { target: e2e }
+          - { target: e2e, root: true }
+          - { target: test-long, variables: MINUTES=40, root: true }
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 65
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: ./.github/actions/make
         with:
-          node-version: 20
-      # The embedded cluster needs root, and git trusts only its own user's clones.
-      - run: sudo chown -R root .
-      - run: sudo --set-home env "PATH=$PATH" CI=true .ci/run
+          target: ${{ matrix.target }}
+          variables: ${{ matrix.variables }} SINCE=${{ github.event.pull_request.base.sha }}
+          root: ${{ matrix.root }}
 
   platforms:
     if: github.event_name != 'schedule'
@@ -48,6 +59,7 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: ${{ matrix.node }}
+          cache: npm
       - uses: actions/setup-python@v6
         with:
           python-version: '3.12'
@@ -117,8 +129,8 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: ./.github/actions/make
         with:
-          node-version: 20
-      - run: sudo chown -R root .
-      - run: sudo --set-home env "PATH=$PATH" CI=true make test-long SHARD=${{ matrix.shard }}
+          target: test-long
+          variables: SHARD=${{ matrix.shard }}
+          root: true
