@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { readFileSync } from 'node:fs';
-import { noteOf, textsOf } from '@scs/protocol/core';
+import { mention, msg, noteOf, textsOf } from '@scs/protocol/core';
 import { decodeGenesis } from '@scs/protocol/governance';
 import { loadPostgres } from '@scs/planner/postgres';
 import { OF_PILOT } from '../result/notes.ts';
@@ -92,7 +92,7 @@ test('a result defines the cohort, its criteria and the steps of SQL', () => {
 });
 
 test("all advice names the study's fields", () => {
-  const notes = [noteOf('coarse-steps', 'Set --until.')];
+  const notes = [noteOf('coarse-steps', msg`Set ${mention('until')}.`)];
   const statistics = { ...LOGISTIC.statistics, problems: notes, cautions: notes };
   const answers = [
     { kind: 'fit', answer: { ...LOGISTIC, statistics, withoutNoise: statistics } },
