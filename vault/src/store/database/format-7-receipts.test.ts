@@ -7,25 +7,25 @@ import { Dividends } from '../../dividends/dividends.ts';
 import { aFolder } from '../../testing/a-store.ts';
 import {
   manifest,
+  PRODUCERS,
   recorded,
   releasedStore,
   releasedWorld,
-  shownToProducers,
   WRITTEN_AT,
 } from '../../testing/releases/format-7-receipts.ts';
 import { openBackup, openVolume } from '../../testing/releases/released-stores.ts';
-import { vaultOf, type ReleasedVault } from '../../testing/releases/released-vault.ts';
+import {
+  shownToProducers,
+  vaultOf,
+  withoutSentences,
+  type ReleasedVault,
+} from '../../testing/releases/released-vault.ts';
 import { shownBy } from '../../testing/store-contents.ts';
 
 beforeAll(() => void vi.useFakeTimers({ toFake: ['Date'], now: WRITTEN_AT }));
 afterAll(() => void vi.useRealTimers());
 
 const shown = recorded<object>('shown.json');
-/** A reward's state and amount must stay, while its sentence may be reworded. */
-const withoutSentences = (value: object): object =>
-  JSON.parse(
-    JSON.stringify(value, (key, part: object) => (key === 'reward' ? { ...part, message: undefined } : part)),
-  ) as object;
 
 describe.each([
   ['volume', openVolume, shown],
@@ -40,7 +40,7 @@ describe.each([
   }, 120_000);
 
   test('shows the same keys, receipts, records and proofs', async () => {
-    expect({ ...(await shownBy(vault.store)), ...(await shownToProducers(vault)) }).toMatchObject(
+    expect({ ...(await shownBy(vault.store)), ...(await shownToProducers(vault, PRODUCERS)) }).toMatchObject(
       withoutSentences(before),
     );
   });

@@ -3,13 +3,17 @@ import { hash } from 'node:crypto';
 import type { VaultSpec } from '@scs/protocol/resources';
 import { policyInForce, useChecker } from '@scs/protocol/rules';
 import { isHeld, type TaskRecord } from '@scs/protocol/task';
+import { testKey } from '@scs/protocol/testing/keys.ts';
 import { roundCommand } from '@scs/protocol/testing/rounds.ts';
 import type { AdmitCommand } from '@scs/protocol/testing/task.ts';
 import type { World } from '@scs/protocol/testing/world.ts';
 import { PolicyCache } from '@scs/proto';
 import { silent as log } from '@scs/runtime/testing/loggers.ts';
+import { Dividends } from '../../dividends/dividends.ts';
 import { Approvals } from '../../permissions/approvals.ts';
+import { Receipts } from '../../receipts/receipts.ts';
 import { readAuditView } from '../../store/budget/audit-view.ts';
+import { readSubjectRecords } from '../../store/subjects/subject-view.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { Catalogues } from '../../masters/catalogues.ts';
 import type { TaskFollowerOptions } from '../../tasks/follower.ts';
@@ -84,6 +88,39 @@ export const shownToOwners = async ({ world, store, manifest, approvals, uses }:
     ),
   });
 };
+
+export interface Producers {
+  /** `testKey` gives each account's key from its name. */
+  readonly accounts: readonly string[];
+  readonly subjects: readonly string[];
+  readonly digestKeyFile: string;
+}
+
+/** Publishes what is due. Returns as JSON each account's proofs, and what each person sees. */
+export const shownToProducers = async (
+  vault: ReleasedVault,
+  { accounts, subjects, digestKeyFile }: Producers,
+): Promise<Record<string, unknown>> => {
+  const dividends = new Dividends(vault);
+  await dividends.runOnce();
+  const earnings: Record<string, unknown> = {};
+  for (const name of accounts) earnings[name] = await dividends.earnedBy(testKey(name).address);
+  const balances: Record<string, unknown> = {};
+  const receipts: Record<string, unknown> = {};
+  const records: Record<string, unknown> = {};
+  for (const subject of subjects) {
+    balances[subject] = await dividends.ofPerson(subject);
+    receipts[subject] = await new Receipts({ ...vault, digestKeyFile, now: Date.now }).list(subject);
+    records[subject] = await readSubjectRecords(vault.store, subject, 100);
+  }
+  return asJson({ earnings, balances, receipts, records });
+};
+
+/** A reward's state and amount must stay, while its sentence may be reworded. */
+export const withoutSentences = (shown: object): object =>
+  JSON.parse(
+    JSON.stringify(shown, (key, part: object) => (key === 'reward' ? { ...part, message: undefined } : part)),
+  ) as object;
 
 /**
  * Returns the record that the masters make of a signed Task, or of a training's first round. Their
