@@ -28,6 +28,9 @@ test.each([
   // `seventh-version-log.md` describes both.
   ['seventh-version', 228n, '51b40c706e7430c61b61c90cdabda09f292da55e6493f40582399e58c2b77bb2'],
   ['seventh-pilot', 512n, '7bb4e58fbde1cfed9ac5a1171ddc54875e718d60b61314dc2b1c1cf9519a6865'],
+  // `eighth-version-log.md` describes both.
+  ['eighth-version', 123n, 'abaf9d996a92f1fdffefcec146576f713bec30d2797bc05c4dc1783f936ee7b5'],
+  ['eighth-group', 219n, 'c5c553a5e4d157f54f253cad29d93792cb5523deca6abc01e14f7fc27e44de84'],
 ])('X1, X4: the %s log gives the same certified states, byte for byte', (name, count, root) => {
   const text = gunzipSync(readFileSync(join(folder, `${name}-log.gz`))).toString('utf8');
   const [first, ...blocks] = text.trimEnd().split('\n');

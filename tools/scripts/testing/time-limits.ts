@@ -22,7 +22,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['operator/src/master/{api,forgetting,log,settlement}/**', 60],
   ['packages/{console/src,console/src/sql,study-report/src}/*.test.ts', 60],
   [
-    'cli/{src/source/*,src/commands/tasks/{console*,sql,study,try,unsigned-and-restored},src/format-[4-7],src/task/sql-manifest}.test.ts',
+    'cli/{src/source/*,src/commands/tasks/{console*,sql,study,try,unsigned-and-restored},src/format-[4-8],src/task/sql-manifest}.test.ts',
     60,
   ],
   ['packages/client/src/{*,fit/**/*,sql/**/*,model/onnx,study/*,submit/*,task/*,verify/*}.test.ts', 60],
