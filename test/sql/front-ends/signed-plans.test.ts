@@ -1,0 +1,101 @@
+/**
+ * Pins what manifests and flags are signed as. Release 8 wrote signed-plans.json. A signer that
+ * plans otherwise after an upgrade loses the Tasks that a question has paid for.
+ */
+import { hash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { afterAll, expect, test } from 'vitest';
+import { plannedParts, PRESENTATION, unverifiedPresentation } from '@scs/client/internal/task/annotation.ts';
+import { sealRuleNote } from '@scs/proto';
+import { encodeCanonical } from '@scs/protocol/core';
+import type { Task } from '@scs/protocol/resources';
+import { vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { identifiersOf } from '@scs/protocol/catalogue';
+import { aManifest, aSlot, CATALOGUE, SettlingGroup, type Published } from './settling-group.ts';
+import { signerSteps } from './signer-steps.ts';
+
+const PINNED = JSON.parse(readFileSync(new URL('signed-plans.json', import.meta.url), 'utf8')) as Record<
+  string,
+  unknown
+>;
+
+const group = await SettlingGroup.start();
+afterAll(() => group[Symbol.asyncDispose]());
+group.settles = ({ metadata }) => /-(bounds|\d)$/.test(metadata.name);
+
+/** The digest covers all that is signed, except for nonce, expiry and sealed histograms. */
+const summaryOf = ({ metadata, spec: { authorization: _, ...spec } }: Task): string => {
+  const presentation = JSON.stringify(plannedParts(unverifiedPresentation(metadata.annotations![PRESENTATION]!)!));
+  const digest = hash('sha256', encodeCanonical({ spec, presentation })).slice(0, 24);
+  return `epsilon ${spec.privacy.epsilon}, ${spec.maxFee} SYM, quorum ${spec.coordination.quorum}, ${digest}`;
+};
+
+const COUNT = 'SELECT count(DISTINCT subject) FROM sale WHERE day > current_date - 30';
+const SUM = 'SELECT kind, sum(cents) FROM sale GROUP BY 1';
+const JOIN = 'SELECT count(DISTINCT email) FROM sale WHERE email IN (SELECT email FROM contact)';
+const ROWS = 'SELECT subject, age, left_us FROM person';
+const BUYERS = "SELECT subject FROM sale WHERE kind = 'tea'";
+const OLDEST = 'SELECT subject FROM person ORDER BY age DESC';
+
+const { address, publicKey } = actorKey('roastery');
+const approving = await Promise.all(
+  vaultNames.map(async (vault) => {
+    const sealed = await sealRuleNote(publicKey, vault, { rule: { statements: 'approved' }, statements: [] });
+    return aSlot(vault, { rules: [{ actor: address, sealed: sealed! }] });
+  }),
+);
+const UNDER_APPROVAL: Published = { slots: () => approving };
+const identifiers = identifiersOf(CATALOGUE, 'sale').map(({ column }) => column);
+const TWO_SIDES: Published = {
+  slots: (table) =>
+    (table === 'contact' ? vaultNames.slice(2) : vaultNames.slice(0, 2)).map((vault) =>
+      aSlot(vault, { matching: { identifiers, partners: [...vaultNames], hosts: ['alder'] } }),
+    ),
+};
+const aFit = (fit: object, usage = 'analytics') => ({ class: 'train', usage, sql: ROWS, fit });
+const anAudience = (sql: string, more: object = {}) => ({
+  class: 'compute',
+  usage: 'marketing',
+  sql,
+  audience: { expiresSeconds: 3600, ...more },
+});
+
+test.each<[string, object, Published?]>([
+  ['a count', { sql: COUNT }],
+  ['the default quorum', { sql: COUNT, coordination: undefined }],
+  ['chosen Vaults', { sql: COUNT, coordination: { quorum: 'all', vaults: vaultNames.slice(1).join() } }],
+  ['a sum', { sql: SUM }],
+  ['a sum under approval', { sql: SUM }, UNDER_APPROVAL],
+  ['a mean within a range', { sql: 'SELECT avg(age) FROM person' }],
+  ['a join', { sql: JOIN, coordination: undefined }, TWO_SIDES],
+  ['a linear fit', aFit({ kind: 'linear', label: 'age' })],
+  ['survival curves', aFit({ kind: 'survival', time: 'age', event: 'left_us' })],
+  ['trees', aFit({ kind: 'trees', label: 'left_us' }, 'training')],
+  ['an audience', anAudience(BUYERS)],
+  ['the best tenth', anAudience(OLDEST, { best: '0.1' })],
+])('the signer and submit sign %s as release 8 did', async (name, spec, published) => {
+  group.reset(published);
+  const steps = await signerSteps(group, spec);
+  const signed = steps.map(({ unsent }) => summaryOf(JSON.parse(unsent!) as Task));
+  expect({ task: steps.at(-1)!.name, signed }).toEqual(PINNED[name]);
+  group.reset(published);
+  const { err } = await group.run(['submit', '-f', '-'], { input: JSON.stringify(aManifest(spec)) });
+  expect(group.created.map(summaryOf), err).toEqual(signed);
+});
+
+test.each([
+  ['sql by default', ['sql', COUNT]],
+  ['sql with terms', ['sql', COUNT, '--budget', '3%', '--quorum', '2', '--minimum', '50', '--usage', 'marketing']],
+  ['sql with a sum', ['sql', SUM, '--epsilon', '0.3']],
+  ['submit with a bound', ['submit', '-f', '-', '--bound', 'sum(cents)=900']],
+  ['submit with pacing', ['submit', '-f', '-', '--questions', '20']],
+  ['fit by default', ['fit', 'linear', ROWS, '--label', 'age']],
+  ['audience by default', ['audience', BUYERS]],
+  ['audience with terms', ['audience', OLDEST, '--best', '10%', '--budget', '7%', '--quorum', '2', '--max-fee', '80']],
+])('%s is signed as in release 8', async (name, args) => {
+  group.reset();
+  const { err } = await group.run(args, { input: JSON.stringify(aManifest({ sql: SUM })) });
+  expect(err).toContain('The test needs no result');
+  expect(group.created.map(summaryOf)).toEqual(PINNED[name]);
+});
