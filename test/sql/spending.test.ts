@@ -2,13 +2,14 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { AskOptions } from '@scs/client';
 import { ask } from '@scs/client/internal/sql/asking/ask.ts';
-import { explainJson, explainLines } from '@scs/client/internal/sql/output/explain.ts';
+import { explanationOf, explainLines } from '@scs/client/internal/sql/output/explain.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import type { LocalGroup } from '@scs/trial';
+import { quoteOf } from '@scs/client/sql';
 import { compared } from './coverage.ts';
 import { groupOf, snapshotOf, somePurchases } from './purchases.ts';
 import { multiplied, Submitter } from './spending.ts';
@@ -37,8 +38,9 @@ const anAnalyst = (people: keyof typeof SIZE_BANDS, leastMicroRhoPerTask = 1n) =
   return {
     submitter,
     explain: async (text: string, options?: AskOptions) => {
-      const { preparation, quoteContext } = await quote(text, options);
-      return { ...explainJson(preparation, quoteContext), text: explainLines(preparation, quoteContext).join('\n') };
+      const { quoteContext, runner } = await quote(text, options);
+      const quoted = await quoteOf(reportOf(text), options ?? {}, quoteContext, new Date(0), runner);
+      return { ...explanationOf(quoted), text: explainLines(quoted).join('\n') };
     },
     /** Each payment is held against its quote. */
     ask: async (text: string, options?: AskOptions) => {

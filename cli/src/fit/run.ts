@@ -4,20 +4,14 @@ import { isOffline } from '@scs/client/cluster';
 import { UsageError } from '@scs/client/errors';
 import type { FitQuote, FitAnswer } from '@scs/client/fit';
 import type { SqlSource } from '@scs/client/planner';
-import { briefText, Session } from '@scs/client/sql';
-import { isBrief } from '../sql/notes-option.ts';
+import { Session } from '@scs/client/sql';
+import { printQuote } from '../sql/notes-option.ts';
 import { progressPrinter, runsOption } from '../sql/options.ts';
 import type { TrialHooks } from '../try/hooks.ts';
 import type { FitInvocation } from './options.ts';
 
 /** `--explain` gives a quote. */
 export type FitOutcome = { readonly quote: FitQuote } | { readonly answer: FitAnswer };
-
-const warn = (invocation: FitInvocation, { planned, warnings }: FitQuote): void => {
-  const { err } = invocation;
-  if (planned.today) err(`current_date is ${planned.today}.`);
-  for (const warning of warnings) err(`Warning: ${isBrief(invocation) ? briefText(warning) : warning.text}`);
-};
 
 const PROGRESS_MS = 5000;
 
@@ -44,7 +38,7 @@ export const fitFiles = async (
     () => hooks.progress?.(runs ? `Fitting: run ${finishedRuns + 1} of ${runs}.` : 'Still fitting.'),
     PROGRESS_MS,
   );
-  const onQuote = (quote: FitQuote) => warn(invocation, quote);
+  const onQuote = (quote: FitQuote) => printQuote(invocation, quote, quote.planned.today);
   const answer = await fitter.fit(source, { ...options, onQuote, runs, signal, onRun: () => finishedRuns++ });
   return { answer };
 };
@@ -67,7 +61,7 @@ export const fitInGroup = async (
     ...options,
     waitForApproval: true,
     onProgress: progressPrinter(invocation),
-    onQuote: (quote) => warn(invocation, quote),
+    onQuote: (quote) => printQuote(invocation, quote, quote.planned.today),
   });
   return { answer };
 };

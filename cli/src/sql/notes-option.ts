@@ -1,5 +1,6 @@
 /** `--notes` turns a brief answer into one with all notes. */
-import type { Tool } from '@scs/client/sql';
+import { briefText, lastingNotes, type Quote, type Tool } from '@scs/client/sql';
+import { distinctNotes, type Note } from '@scs/protocol/core';
 import type { Invocation, Options } from '../shell/command.ts';
 
 export const NOTES_OPTION = {
@@ -12,3 +13,12 @@ type Given = Invocation<'output', 'notes'>;
 export const isBrief = ({ text, flag }: Given): boolean => text('output') === 'text' && !flag('notes');
 
 export const printerOf = (invocation: Given, tool?: Tool) => ({ ...invocation, isBrief: isBrief(invocation), tool });
+
+export const noteLine = ({ severity, text }: Note): string => `${severity === 'info' ? 'Note' : 'Warning'}: ${text}`;
+
+/** Prints a quote's notes before the payment. A stored answer follows at once with the lasting ones. */
+export const printQuote = (invocation: Given, quote: Quote & { readonly isStored?: boolean }, today?: string): void => {
+  if (today) invocation.err(`current_date is ${today}.`);
+  for (const note of distinctNotes(quote.warnings, quote.isStored ? lastingNotes(quote) : []))
+    invocation.err(noteLine(isBrief(invocation) ? { ...note, text: briefText(note) } : note));
+};

@@ -44,7 +44,9 @@ const ownAttributes = async (invocation: Invocation<'vault-manifest'>): Promise<
 /** Throws UsageError. */
 export const planOptions = (
   invocation: Invocation<'vaults' | 'catalogue' | 'vault-manifest' | 'today' | 'within' | 'questions' | 'bound'>,
+  onNotes?: PlanOptions['onNotes'],
 ): PlanOptions => ({
+  onNotes,
   sizeBands: sizeBandsOf(invocation),
   rules: (genesis) => rulesWithOverride(invocation, genesis),
   ownAttributes: () => ownAttributes(invocation),

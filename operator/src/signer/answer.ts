@@ -2,7 +2,7 @@
 import { ignoring, keysOf, ScsError } from '@scs/client/core';
 import { resultFileOf } from '@scs/client/results';
 import type { TaskProof } from '@scs/client/tasks';
-import type { Note } from '@scs/protocol/core';
+import type { Note, NoteCode } from '@scs/protocol/core';
 import { errorCode } from '@scs/runtime';
 import type { EventOccurrence } from '../kube/events.ts';
 import { identityOf, scpKind } from '../kube/kinds.ts';
@@ -14,6 +14,19 @@ import type { Step, Warning } from './records.ts';
 
 /** Kubernetes' limit for the values of one Secret together. */
 const MAX_SECRET_BYTES = 1024 * 1024;
+
+/** These forecasts are outdated once there is a result, which says itself what it lacks. */
+const SETTLED_BY_RESULT: ReadonlySet<string> = new Set<NoteCode>([
+  'approval-lacking',
+  'bound-guessed',
+  'columns-unsupplied',
+  'noise-expected',
+  'rejection-expected',
+  'rule-refuses',
+  'suppression-expected',
+  'vaults-away',
+  'vaults-lacking',
+]);
 
 export interface Answer {
   readonly files: Readonly<Record<string, string>>;
@@ -46,7 +59,9 @@ const printAnswer = async ({ settings, genesis }: Group, step: Step, proof: Task
   // Some models cannot be printed as a table. They throw a `Usage` error, and get no CSV file.
   const csv = await resultFileOf(proof, { ...options, format: 'csv' }, settings.now()).catch(ignoring('Usage'));
   const resultWarnings = warningsAmong(json.notes);
-  const planWarnings = step.warnings.filter(({ text }) => !resultWarnings.some((one) => one.text.includes(text)));
+  const planWarnings = step.warnings.filter(
+    ({ code, text }) => !SETTLED_BY_RESULT.has(code) && !resultWarnings.some((one) => one.text.includes(text)),
+  );
   const warnings = [...planWarnings, ...resultWarnings];
   const printed = JSON.parse(json.content.toString()) as object;
   const whole = JSON.stringify({ ...printed, signer: { task: step.name, warnings } }, null, 2);

@@ -11,7 +11,7 @@ import { signManifest, type EarlierTasks, type PlanOptions } from '@scs/client/s
 import { checkQuorum, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 import { formatSym, type Note } from '@scs/protocol/core';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
-import { rethrowIn } from '@scs/client/sql';
+import { notesIn, rethrowIn } from '@scs/client/sql';
 import { warningsAmong } from './answer.ts';
 import { costOf, Delay, QUESTION_LABEL, type AppliedTask } from './applied-task.ts';
 import { verifiedProof, type Group } from './group.ts';
@@ -98,7 +98,7 @@ interface Planning {
   /** The verified results of the question's recorded steps. */
   readonly proofs: readonly TaskProof[];
   readonly signedAtMs: number;
-  /** The planner adds its notes here. */
+  /** The quote's notes are added here. */
   readonly notes: Note[];
 }
 
@@ -130,7 +130,7 @@ const stepOf = (planning: Planning, task: Task, { answers }: Pick<Step, 'answers
     signature,
     signedAtMs,
     chargedBefore: formatSym(proofs.reduce((sum, proof) => sum + chargeOf(proof), 0n)),
-    warnings: answers ? warningsAmong(notes) : [],
+    warnings: answers ? warningsAmong(notesIn('signer', notes)) : [],
     unsent: JSON.stringify({ ...task, metadata }),
   };
 };

@@ -10,7 +10,6 @@
  *   one join. Any other fit runs as a training, in rounds.
  */
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
-import { affiliationInGenesis } from '@scs/protocol/governance';
 import { tablesOf } from '@scs/protocol/sql';
 import {
   distinctAggregates,
@@ -30,14 +29,12 @@ import { clippedFit } from './fit/clip.ts';
 import { fitInGroup, quoteInGroup } from './fit/in-group.ts';
 import { askLookalike, quoteLookalike } from './fit/joined/ask.ts';
 import { planLookalike } from './fit/joined/plan.ts';
-import { groupHas, withoutFeature } from './governance/policy.ts';
+import { withoutFeature } from './governance/policy.ts';
 import type { FitQuote, TrainingQuote } from './fit/quote.ts';
 import { fitOfProof } from './fit/task-fit.ts';
-import { readPublicFile } from './keys/key-folder.ts';
 import { connect, taskName, type KubeAccess } from './kube/client.ts';
 import { pinned } from './kube/pinned.ts';
 import { tryCluster } from './genesis/optional-cluster.ts';
-import { withOwnRules } from './permissions/ruled-quote.ts';
 import { withOwnColumns } from './permissions/ruled-table.ts';
 import { queryAnswer } from './spec-query/answer.ts';
 import { noTableError, sqlResultTable } from './result-table.ts';
@@ -50,20 +47,19 @@ import { ask, findBounds, type PostProcessor } from './sql/asking/ask.ts';
 import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
 import { clusterRunner, OpenedResults, type Connection } from './sql/asking/cluster-runner.ts';
 import { waitForResult } from './sql/asking/waiting.ts';
-import { withAbsentSites } from './sql/asking/absent-sites.ts';
-import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
-import { domainObject, withCellLosses, type QuoteContext } from './sql/asking/quote-context.ts';
-import { quoteOf, type Quote } from './sql/asking/quote.ts';
+import { domainObject, withCellLosses } from './sql/asking/quote-context.ts';
+import { notesOfTask, quoteOf, readReportContext, type ReportQuote } from './sql/asking/quote.ts';
 import type { TaskRequest, TaskRunner } from './sql/asking/runner.ts';
-import type { ReportAnswer } from './sql/asking/report-answer.ts';
+import { withLasting, type ReportAnswer } from './sql/asking/report-answer.ts';
 import { plannedRequests } from './sql/asking/tasks.ts';
 import { Turns } from './sql/asking/turns.ts';
-import { termsOf } from './sql/asking/budget-request.ts';
 import { lookupsOfObjects } from './sql/lookup-rows.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { shownTable, type ShownTable } from './sql/output/tables.ts';
 import { catalogueOf } from './verify/bundle.ts';
 import { verifyProof, type VerifiedProof } from './verify-proof.ts';
+import { viewOf, type GroupView } from './quote/group-view.ts';
+import { lastingNotes } from './quote/quote.ts';
 
 export interface SessionOptions {
   readonly cap?: Cap | undefined;
@@ -82,7 +78,7 @@ interface Scope extends WaitOptions {
 
 export interface QuoteOptions extends AskOptions, Scope {
   /** `ask` calls it before it pays. It may throw, and nothing is paid then. */
-  readonly onQuote?: ((quote: Quote) => void) | undefined;
+  readonly onQuote?: ((quote: ReportQuote) => void) | undefined;
   /** Runs the statements' post-processing, in place of this thread's PostgreSQL. */
   readonly answer?: PostProcessor | undefined;
 }
@@ -93,7 +89,7 @@ export interface FitQuoteOptions extends FitOptions, Scope {
 }
 
 /** A text, or a report that was planned under the session's rules. */
-export type Question = SqlSource | Report;
+export type ReportSource = SqlSource | Report;
 
 interface PlannedQuestion {
   readonly report: Report;
@@ -101,20 +97,12 @@ interface PlannedQuestion {
 }
 
 interface QuotedQuestion {
-  readonly quote: Quote;
+  readonly quote: ReportQuote;
   /** Undefined without a cluster or without keys. */
   readonly runner: TaskRunner | undefined;
   readonly plannedSpending: Spent;
   /** The runner adds each Task that it creates. */
   readonly created: readonly TaskRequest[];
-}
-
-interface GroupAccess {
-  readonly settings: Settings;
-  /** Undefined in an offline session. */
-  readonly kube: KubeAccess | undefined;
-  /** The submitter's key folder. */
-  readonly keys: string | undefined;
 }
 
 /** The rules in force are cached for this long. */
@@ -131,24 +119,12 @@ const NOTHING_SPENT: Spent = { fee: 0n, budget: 0 };
 /** Throws ScsError if no key folder is named, before any work is done. */
 const requireKeys = (settings: Settings): void => void keysOf(settings);
 
-/** Gathers what a price depends on: the Vaults' offers, and their rules for this submitter. */
-const readQuoteContext = async (
-  { report, rules }: PlannedQuestion,
-  options: QuoteOptions,
-  { settings, kube, keys }: GroupAccess,
-): Promise<QuoteContext> => {
-  const submitter = keys === undefined ? undefined : (await readPublicFile(keys)).address;
-  const terms = {
-    ...termsOf(options, submitter, report),
-    affiliation: affiliationInGenesis(rules.genesis, submitter),
-  };
-  let context = await reportQuoteContext(report, rules.policy, terms, kube);
-  context = await withAbsentSites(context, report.tables, rules.catalogue, kube);
-  const reachableCluster = kube && rules.isCurrent ? settings : undefined;
-  // With the feature `cellLosses`, a Task can release how much clipping took from each cell.
-  const hasCellLosses = await groupHas(reachableCluster, rules.genesis, 'cellLosses').catch(withoutFeature);
-  context = withCellLosses(context, hasCellLosses);
-  return withOwnRules(context, report, { kube, keys, now: settings.now() });
+/** The answering Task carries the quote's lasting notes, and the answer shows them. */
+const askQuoted = async (quote: ReportQuote, runner: TaskRunner, { answer }: QuoteOptions): Promise<ReportAnswer> => {
+  const run: TaskRunner['run'] = (request) =>
+    runner.run(request.purpose === 'answer' ? { ...request, notes: notesOfTask(quote) } : request);
+  const engine = answer ?? (await loadPostgres());
+  return withLasting(await ask(quote.preparation, { ...runner, run }, engine), lastingNotes(quote));
 };
 
 export class Session {
@@ -196,7 +172,7 @@ export class Session {
     return (await this.#planQuestion(source, options)).report;
   }
 
-  async #planQuestion(source: Question, options: AskOptions): Promise<PlannedQuestion> {
+  async #planQuestion(source: ReportSource, options: AskOptions): Promise<PlannedQuestion> {
     if ('statements' in source) return { report: source, rules: await this.rules() };
     const today = todayOf(options.today, this.#settings.now());
     const [rules, postgres] = await Promise.all([this.rules(), loadPostgres()]);
@@ -207,6 +183,11 @@ export class Session {
   #settingsIn({ namespace, signal }: Scope): Settings {
     const settings = withTexts(this.#settings, { namespace });
     return signal ? { ...settings, signal: AbortSignal.any([settings.signal, signal]) } : settings;
+  }
+
+  #view(rules: Rules, scope: Scope): GroupView {
+    const settings = this.#settingsIn(scope);
+    return viewOf(settings, rules, this.#options.offline ? undefined : this.#connect(settings));
   }
 
   #connection(rules: Rules, kube: KubeAccess, options: AskOptions & Scope): Connection {
@@ -226,7 +207,7 @@ export class Session {
   }
 
   /** Prices a question, and pays nothing. Waits for an equal question that is under way. */
-  async quote(source: Question, options: QuoteOptions = {}): Promise<Quote> {
+  async quote(source: ReportSource, options: QuoteOptions = {}): Promise<ReportQuote> {
     const question = await this.#planQuestion(source, options);
     const { quote } = await this.#quoteQuestion(question, { ...options, waitForApproval: false });
     return quote;
@@ -235,44 +216,43 @@ export class Session {
   async #quoteQuestion({ report, rules }: PlannedQuestion, options: QuoteOptions): Promise<QuotedQuestion> {
     if (!report.table)
       throw new ScsError('SqlUnknownName', 'The statement reads no table. kubectl symphony tables lists them.');
-    const settings = this.#settingsIn(options);
-    const keys = keysIfGiven(settings);
-    const kube = this.#options.offline ? undefined : this.#connect(settings);
-    const quoteContext = await readQuoteContext({ report, rules }, options, { settings, kube, keys });
+    const view = this.#view(rules, options);
+    const { kube, keys, now } = view;
+    // With the feature `cellLosses`, a Task can release how much clipping took from each cell.
+    const { has } = rules.isCurrent ? view : viewOf(this.#settings, rules, undefined);
+    const context = await readReportContext(report, options, view);
+    const quoteContext = withCellLosses(context, await has('cellLosses').catch(withoutFeature));
     const created: TaskRequest[] = [];
     const onCreate = (request: TaskRequest): number => created.push(request);
     const runner =
       kube && keys !== undefined
         ? clusterRunner({ ...this.#connection(rules, kube, options), onCreate }, quoteContext, options.name)
         : undefined;
-    const quoted = await quoteOf(report, options, quoteContext, settings.now(), runner);
+    const quoted = await quoteOf(report, options, quoteContext, now, runner);
     const plannedSpending = spendingOn(plannedRequests(quoted.preparation), quoteContext);
     const quote = { ...quoted, obstacle: quoted.obstacle ?? this.#tally.obstacleTo(plannedSpending) };
     return { quote, runner, plannedSpending, created };
   }
 
   /** Pays nothing. Undefined unless the answer to every statement is stored. */
-  async stored(source: Question, options: QuoteOptions = {}): Promise<ReportAnswer | undefined> {
+  async stored(source: ReportSource, options: QuoteOptions = {}): Promise<ReportAnswer | undefined> {
     requireKeys(this.#settings);
     const question = await this.#planQuestion(source, options);
     const { quote, runner } = await this.#quoteQuestion(question, options);
-    if (!quote.isStored || !runner) return undefined;
-    const engine = options.answer ?? (await loadPostgres());
-    return ask(quote.preparation, runner, engine);
+    return quote.isStored && runner ? askQuoted(quote, runner, options) : undefined;
   }
 
   /**
    * Returns the stored answer, or pays for one. Questions that share an aggregate take turns, so
    * that the later one finds it stored.
    */
-  async ask(source: Question, options: QuoteOptions = {}): Promise<ReportAnswer> {
-    const engine = options.answer ?? (await loadPostgres());
-    return this.#payAndRun(source, options, (preparation, runner) => ask(preparation, runner, engine));
+  async ask(source: ReportSource, options: QuoteOptions = {}): Promise<ReportAnswer> {
+    return this.#payAndRun(source, options, (quote, runner) => askQuoted(quote, runner, options));
   }
 
   /** Pays only for the Tasks that come before the answer. */
-  findBounds(source: Question, options: QuoteOptions): ReturnType<typeof findBounds> {
-    return this.#payAndRun(source, options, findBounds);
+  findBounds(source: ReportSource, options: QuoteOptions): ReturnType<typeof findBounds> {
+    return this.#payAndRun(source, options, ({ preparation }, runner) => findBounds(preparation, runner));
   }
 
   /**
@@ -280,16 +260,16 @@ export class Session {
    * have changed since the question was planned.
    */
   async #payAndRun<T>(
-    source: Question,
+    source: ReportSource,
     options: QuoteOptions,
-    work: (preparation: Quote['preparation'], runner: TaskRunner) => Promise<T>,
+    work: (quote: ReportQuote, runner: TaskRunner) => Promise<T>,
   ): Promise<T> {
     requireKeys(this.#settings);
     const { report, rules } = await this.#planQuestion(source, options);
     const aggregateKeys = distinctAggregates(report.statements).map(({ key }) => key);
     const answer = await this.#turns.take(aggregateKeys, this.#settingsIn(options).signal, async () => {
       const { quote, runner, plannedSpending, created } = await this.#quoteQuestion({ report, rules }, options);
-      const { preparation, quoteContext, isStored } = quote;
+      const { quoteContext, isStored } = quote;
       if (!quoteContext.availability || !runner)
         throw new ScsError('QuorumUnreachable', `No Vault serves ${report.table!.name}. See kubectl symphony tables.`);
       const latest = isStored ? rules : await this.rules(RULES_BEFORE_PAYING_MS);
@@ -300,7 +280,7 @@ export class Session {
       if (obstacle) throw obstacle;
       options.onQuote?.(quote);
       const settle = this.#tally.reserve(plannedSpending);
-      return work(preparation, runner).finally(() => settle(spendingOn(created, quoteContext)));
+      return work(quote, runner).finally(() => settle(spendingOn(created, quoteContext)));
     });
     return answer ?? this.#payAndRun(source, options, work);
   }
@@ -319,21 +299,9 @@ export class Session {
   }
 
   async #quoteTraining(source: SqlSource, options: FitQuoteOptions): Promise<TrainingQuote> {
-    const settings = this.#settingsIn(options);
-    const now = settings.now();
     const [statement, , catalogue, postgres, today] = await this.#fitInputs(source, options);
     const rows = planRows(statement, catalogue, postgres, today);
-    const rules = await this.rules();
-    const kube = this.#options.offline ? undefined : this.#connect(settings);
-    const cluster = kube ? settings : undefined;
-    const hasWeightedFits = await groupHas(cluster, rules.genesis, 'weightedFits');
-    const hasRevisedFits = await groupHas(cluster, rules.genesis, 'revisedFits');
-    const quote = await quoteInGroup(
-      rows,
-      options,
-      { ...rules, hasWeightedFits, hasRevisedFits },
-      { kube, keys: keysIfGiven(settings), now },
-    );
+    const quote = await quoteInGroup(rows, options, this.#view(await this.rules(), options));
     if (quote.obstacle ?? quote.storedIn) return quote;
     return { ...quote, obstacle: this.#tally.obstacleTo(spendingAt(quote.cost, quote.quoteContext)) };
   }

@@ -27,7 +27,7 @@ import { BoundedMap } from '@scs/runtime';
 import { errorNotes, priceNote, rowsOf, stateErrorOf, type Display } from './answers.ts';
 import { withRulesInComments } from './rule-comments.ts';
 import type { EnginePool } from './engine-pool.ts';
-import { JSON_TYPE, type Period, type Question, type Settings, type Shape } from './engine/calls.ts';
+import { JSON_TYPE, type Period, type ServedReport, type Settings, type Shape } from './engine/calls.ts';
 import { notice, sqlError, warning, type Notice } from './wire/errors.ts';
 
 export type AskingSession = Pick<Session, 'rules' | 'tables' | 'quote' | 'ask' | 'spent'>;
@@ -40,7 +40,7 @@ export interface Caps {
 }
 
 export interface Asking {
-  readonly question: Question;
+  readonly question: ServedReport;
   readonly settings: Settings;
   readonly signal: AbortSignal;
   readonly notify: (notice: Notice) => void;
@@ -49,7 +49,7 @@ export interface Asking {
 const REMEMBERED_RESULTS = 32;
 const REMEMBERED_ANSWERS = 1000;
 
-const shortText = ({ report }: Question): string => report.source.text.replaceAll(/\s+/g, ' ').slice(0, 200);
+const shortText = ({ report }: ServedReport): string => report.source.text.replaceAll(/\s+/g, ' ').slice(0, 200);
 
 type ReleasedAnswer = Parameters<PostProcessor>[1][number];
 
@@ -147,7 +147,7 @@ export class Answerer {
     const explanation = explanationOf(quote, 'serve');
     const warnings = [...notices.map(({ message }) => message), ...explanation.warnings];
     if (types[0] === JSON_TYPE) return [[JSON.stringify({ ...explanation, warnings }, null, 2)]];
-    const lines = explainLines(quote.preparation, quote.quoteContext, 'serve');
+    const lines = explainLines(quote, 'serve');
     const unsaid = warnings.filter((one) => !lines.some((line) => line.includes(one)));
     return [...unsaid, ...lines].map((line) => [line]);
   }
@@ -181,9 +181,11 @@ export class Answerer {
         },
       }),
     );
-    const notices = this.#noticesOf(answerIn('serve', answer), display);
+    const said = [...question.notices, ...quoteWarnings];
+    const isNew = ({ message }: Notice): boolean => said.every((one) => one.message !== message);
+    const notices = this.#noticesOf(answerIn('serve', answer), display).filter(isNew);
     for (const one of notices) notify(one);
-    this.#logNotices(question, answer, [...question.notices, ...quoteWarnings, ...notices], isPaid);
+    this.#logNotices(question, answer, [...said, ...notices], isPaid);
     if (isPaid) this.#logSpending();
     return rowsOf(answer.statements[0]!.result, display);
   }
@@ -204,7 +206,7 @@ export class Answerer {
    * The notices of a stored answer are logged the first time only. They can't be skipped, because a
    * client that timed out while paying gets its answer as a stored one.
    */
-  #logNotices(question: Question, answer: ReportAnswer, notices: readonly Notice[], isPaid: boolean): void {
+  #logNotices(question: ServedReport, answer: ReportAnswer, notices: readonly Notice[], isPaid: boolean): void {
     const tasks = answer.statements[0]!.answers.map(({ release }) => release.task);
     const key = JSON.stringify([question.report.source.text, question.notices, tasks]);
     const isNew = !this.#logged.get(key);

@@ -9,13 +9,13 @@ import {
   mayBeBiased,
   messageIn,
   percentOfEpoch,
-  type Quote,
+  type ReportQuote,
   type ResultColumn,
   type ResultValue,
   type StatementResult,
 } from '@scs/client/sql';
 import type { Row } from '@scs/client/postgres';
-import type { Question } from './engine/calls.ts';
+import type { ServedReport } from './engine/calls.ts';
 import { sqlError, type SQLSTATE, type SqlStateError } from './wire/errors.ts';
 
 /** The OIDs of bigint, smallint and integer. */
@@ -42,7 +42,7 @@ export const stateErrorOf = ({ code, wording }: ScsError): SqlStateError =>
     code === 'CapReached' ? CAP_HINT : undefined,
   );
 
-export const priceNote = ({ cost, quoteContext }: Quote): string => {
+export const priceNote = ({ cost, quoteContext }: ReportQuote): string => {
   const fee = cost.price > 0n ? `${formatSym(cost.price)} SYM and ` : '';
   const share = percentOfEpoch(cost.rho, quoteContext);
   return `Asking ${quoteContext.vaults.length} Vaults for at most ${fee}${share} of your budget.`;
@@ -51,7 +51,7 @@ export const priceNote = ({ cost, quoteContext }: Quote): string => {
 /** How a connection wants a question's numbers. */
 export interface Display {
   /** For each column, what it shows in place of its value, as `low(x)` shows an interval's end. */
-  readonly ends: Question['ends'];
+  readonly ends: ServedReport['ends'];
   /** Whether a number that is mostly noise becomes NULL. The ends of its interval stay. */
   readonly hidesNoise: boolean;
 }

@@ -3,7 +3,7 @@ import type { Node, SelectStmt } from 'libpg-query';
 import { ifSettable, mention, msg } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { MAX_AUDIENCE_SCORE, type Audience } from '@scs/protocol/resources';
-import { encodeSqlPlan, type Expression } from '@scs/protocol/sql';
+import { encodeSqlPlan, type Expression, type RowsPlan } from '@scs/protocol/sql';
 import type { Postgres } from './postgres/postgres.ts';
 import { as, targetsOf } from './postgres/syntax-tree.ts';
 import { call, constant, integer, isDay, isNumber } from './algebra/value.ts';
@@ -11,7 +11,11 @@ import { namedTarget } from './bind/scope.ts';
 import { planRows, type PlannedRows, type RowColumn } from './plan-rows.ts';
 import { Refusal, type SqlSource } from './refusal.ts';
 
-export interface PlannedAudience extends Pick<PlannedRows, 'source' | 'today' | 'tables' | 'vaults' | 'warnings'> {
+export interface PlannedAudience extends Pick<
+  PlannedRows,
+  'source' | 'today' | 'tables' | 'vaults' | 'warnings' | 'relation'
+> {
+  readonly plan: RowsPlan;
   readonly sqlPlan: string;
 }
 
@@ -98,8 +102,8 @@ export const planAudience = (
   const takesBest = best !== undefined;
   const options = { mergesRows: true, rewrite: (select: SelectStmt) => rewritten(select, takesBest) };
   const { columns, plan, refusal, ...rows } = planRows(given, catalogue, postgres, today, options);
-  if (!takesBest) return { ...rows, sqlPlan: encodeSqlPlan(plan([integer(1)])) };
   const key = columns.findLast(({ name }) => name === ASCENDING || name === DESCENDING);
-  if (!key) throw refusal('SqlInvalid', NEEDS_ONE_KEY);
-  return { ...rows, sqlPlan: encodeSqlPlan(plan([scoreOf(key)])) };
+  if (takesBest && !key) throw refusal('SqlInvalid', NEEDS_ONE_KEY);
+  const planned = plan([takesBest && key ? scoreOf(key) : integer(1)]);
+  return { ...rows, plan: planned, sqlPlan: encodeSqlPlan(planned) };
 };

@@ -50,6 +50,7 @@ export interface PlannedRows extends Pick<SignedText, 'source' | 'today'> {
   readonly tables: readonly Table[];
   readonly vaults: VaultChoice | undefined;
   readonly warnings: readonly Note[];
+  readonly relation: PersonRelation;
   /** The name under which the statement selects the person. */
   readonly subject: string;
   /** Whether a report over these rows knows that a person has one, without grouping them. */
@@ -230,6 +231,7 @@ export const planRows = (
       tables: withColumnsLinkedIn([relation], tables, context.tables),
       vaults: options.matchedBy ? undefined : commonChoice([{ choices: parsed.choices, start: errors.statementStart }]),
       warnings: distinctNotes([...context.warnings, ...limitWarnings(relation)]),
+      relation,
       subject: columns.find(({ value }) => value.type === 'subject')!.name,
       isPerPerson: isPerPerson(relation),
       columns: rowColumnsOf(people, select, errors),

@@ -124,7 +124,7 @@ class Client:
         """Gives the price and the expected errors for free. It warns if asking would fail."""
         explained = self._call("explain", sql, _library_options(options))
         statements = explained["statements"]
-        warn(warning for part in (explained, *statements) for warning in part["warnings"])
+        warn([*explained["warnings"], *(note["text"] for note in explained["allNotes"])])
         errors = [
             (column["name"], one["label"], one.get("halfWidth"), one.get("percent"), one["timesBound"])
             for statement in statements
@@ -136,8 +136,8 @@ class Client:
 
     def fit(self, kind: FitKind, sql: str, **options: Unpack[FitOptions]) -> Fit:
         """Fits a model to a statement with one row for each person. A stored fit is free."""
-        fitted = self._call("fit", sql, {**_library_options(options), "kind": kind})
-        warn(fitted["warnings"])
+        fitted, quoted = self._plugin.call("fit", sql, {**_library_options(options), "kind": kind})
+        warn([*quoted, *fitted["warnings"]])
         return fit_of(fitted)
 
     def explain_fit(self, kind: FitKind, sql: str, **options: Unpack[FitOptions]) -> Explanation:

@@ -41,7 +41,7 @@ import type { LocalTask, LocalVault } from './resolve.ts';
 import { namedAsIn } from './table-names.ts';
 import { Trial, TRIAL_WARNING, type TrialOptions } from './trial.ts';
 import { fitUnitNotes } from './fit-units.ts';
-import { unaskedWarnings, withUnknownNames } from './unasked.ts';
+import { unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
 
 /** A fit is either a training in rounds, or a lookalike model from one join across Vaults. */
 type TrialFitQuote =
@@ -100,7 +100,10 @@ const quoteTrialFit = async (
   const planned = fitOfRows(rows, withNewestMethod(options), vaultNamesOf(context));
   const asked = vaults.filter(({ vault }) => context.vaults.some((one) => one.vault === vault));
   const people = asked.reduce((sum, vault) => sum + vault.people, 0);
-  const quote = await fitQuoteOf(planned, options, context, catalogue, { fewest: people, most: people });
+  const quote = await fitQuoteOf(planned, options, withoutUnasked(context), catalogue, {
+    fewest: people,
+    most: people,
+  });
   return { ...lenient(quote, givenPolicy), unasked: unaskedWarnings(records, vaults, rows.tables, context) };
 };
 

@@ -27,7 +27,7 @@ import {
   termsOf,
   withCellLosses,
   type PrintableAnswer,
-  type Quote,
+  type ReportQuote,
   type QuoteOptions,
   type ReportAnswer,
   type ShownTable,
@@ -42,7 +42,7 @@ import { plainTruth, type Truth } from './plain/index.ts';
 import { productionPolicy } from './policy.ts';
 import type { Snapshots, StoredTable, TrialRecords, TrialSnapshot, TrialVault } from './records.ts';
 import { namedAsIn } from './table-names.ts';
-import { unaskedWarnings, withUnknownNames } from './unasked.ts';
+import { unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
 import { unitNotes } from './units/notes.ts';
 
 export interface TrialOptions extends QuoteOptions, Pick<RunnerOptions, 'seed' | 'noise'> {
@@ -76,7 +76,7 @@ interface Asked {
   readonly warnings: readonly Note[];
 }
 
-const tooFewPeople = (vaults: readonly TrialVault[], { quoteContext }: Quote): ScsError | undefined => {
+const tooFewPeople = (vaults: readonly TrialVault[], { quoteContext }: ReportQuote): ScsError | undefined => {
   const { threshold } = quoteContext.setting;
   const asked = vaults.filter(({ vault }) => quoteContext.vaults.some((one) => one.vault === vault));
   const people = asked.reduce((sum, vault) => sum + vault.people, 0);
@@ -96,7 +96,7 @@ interface Member {
 }
 
 /** The quoted Vaults. A Vault of a join stands on one side, whatever other tables it has. */
-const membersOf = ({ vaults, report }: Planned, { quoteContext }: Quote, snapshots: Snapshots): Member[] =>
+const membersOf = ({ vaults, report }: Planned, { quoteContext }: ReportQuote, snapshots: Snapshots): Member[] =>
   quoteContext.vaults.map(({ vault }) => {
     const side = quoteContext.terms.joined?.find((member) => member.vault === vault)?.domain;
     const otherSides = report.join?.sides.map(({ table }) => table.name).filter((name) => name !== side) ?? [];
@@ -265,16 +265,16 @@ export class Trial {
     return notes.filter(({ code }) => this.#records.isDummy || !SEEN_IN_ROWS.has(code));
   }
 
-  async #quoted({ report, catalogue, vaults }: Planned, options: QuoteOptions): Promise<Quote> {
+  async #quoted({ report, catalogue, vaults }: Planned, options: QuoteOptions): Promise<ReportQuote> {
     const offers = offersOf(vaults, catalogue, this.#policy);
     const context = await reportQuoteContext(report, this.#policy, termsOf(options, undefined, report), offers);
-    const quote = await quoteOf(report, options, withCellLosses(context), this.#now());
+    const quote = await quoteOf(report, options, withCellLosses(withoutUnasked(context)), this.#now());
     const warnings = this.#withoutGuesses(quote.warnings);
     return { ...quote, warnings, obstacle: quote.obstacle ?? tooFewPeople(vaults, quote) };
   }
 
   /** The price and the errors that a group would quote. Throws ScsError. */
-  async quote(source: SqlSource, options: QuoteOptions = {}): Promise<Quote> {
+  async quote(source: SqlSource, options: QuoteOptions = {}): Promise<ReportQuote> {
     return this.#quoted(await this.#planned(source, options), options);
   }
 
@@ -308,7 +308,7 @@ export class Trial {
   async #withGroup<T>(
     source: SqlSource,
     options: TrialOptions,
-    work: (asked: Asked, quote: Quote) => Promise<T>,
+    work: (asked: Asked, quote: ReportQuote) => Promise<T>,
   ): Promise<T> {
     const planned = await this.#planned(source, options);
     const quote = await this.#quoted(planned, options);
@@ -351,7 +351,7 @@ export class Trial {
   }
 
   /** Answers with noise, and compares the first run that is not refused with the truth. */
-  async #compared(asked: Asked, quote: Quote, options: TrialOptions): Promise<PrintableAnswer> {
+  async #compared(asked: Asked, quote: ReportQuote, options: TrialOptions): Promise<PrintableAnswer> {
     const { runs, seed, noise = true, signal } = options;
     const { preparation, quoteContext } = quote;
     const postgres = await loadPostgres();

@@ -3,7 +3,7 @@ import { joinMessages, noteOf, type Note } from '@scs/protocol/core';
 import { matchingVaults } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
-import type { Quote } from '@scs/client/sql';
+import type { QuoteContext } from '@scs/client/sql';
 import type { TrialRecords, TrialVault } from './records.ts';
 
 /** The names of these tables, and of those that their linked columns read. */
@@ -20,7 +20,7 @@ export const unaskedWarnings = (
   { sites = new Map() }: TrialRecords,
   vaults: readonly TrialVault[],
   tables: readonly Table[],
-  { vaults: asked, terms }: Quote['quoteContext'],
+  { vaults: asked, terms }: QuoteContext,
 ): Note[] => {
   const needed = neededTables(tables);
   // A join needs only one side of each Vault, and its quote names those that it leaves out.
@@ -37,6 +37,13 @@ export const unaskedWarnings = (
       { sites: [vault] },
     );
   });
+};
+
+/** Keeps a quote from naming the sites that `unaskedWarnings` names, with their tables. */
+export const withoutUnasked = (context: QuoteContext): QuoteContext => {
+  const { availability, terms, vaults, quorum } = context;
+  if (!availability || terms.joined || vaults.length < quorum) return context;
+  return { ...context, availability: { ...availability, unable: [] } };
 };
 
 /** Runs `plan`. If that refuses an unknown name, adds what the files have but was not loaded. */

@@ -305,3 +305,6 @@ export const NOTE_SEVERITIES = {
 export type NoteCode = keyof typeof NOTE_SEVERITIES;
 
 export const isNoteCode = (code: string): code is NoteCode => Object.hasOwn(NOTE_SEVERITIES, code);
+
+/** Whether the planner gives this note, from a statement and the catalogue. */
+export const isStatementNote = (code: NoteCode): boolean => Object.hasOwn(OF_STATEMENTS, code);

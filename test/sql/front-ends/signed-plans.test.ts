@@ -25,7 +25,8 @@ afterAll(() => group[Symbol.asyncDispose]());
 group.settles = ({ metadata }) => /-(bounds|\d)$/.test(metadata.name);
 
 /** The digest covers all that is signed, except for nonce, expiry and sealed histograms. */
-const summaryOf = ({ metadata, spec: { authorization: _, ...spec } }: Task): string => {
+const summaryOf = ({ metadata, spec: signed }: Task): string => {
+  const { authorization: _, ...spec } = signed;
   const presentation = JSON.stringify(plannedParts(unverifiedPresentation(metadata.annotations![PRESENTATION]!)!));
   const digest = hash('sha256', encodeCanonical({ spec, presentation })).slice(0, 24);
   return `epsilon ${spec.privacy.epsilon}, ${spec.maxFee} SYM, quorum ${spec.coordination.quorum}, ${digest}`;

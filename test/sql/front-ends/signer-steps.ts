@@ -15,6 +15,7 @@ export const signerIn = ({ files }: SettlingGroup) =>
       genesisFile: files.genesis,
       groupKubeconfig: files.kubeconfig,
       groupNamespace: 'roastery',
+      systemNamespace: 'scs',
     },
     { ...realClock, now: () => NOW.getTime() },
     new AbortController().signal,

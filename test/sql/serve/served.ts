@@ -14,13 +14,12 @@ import { EnginePool } from '@scs/pg-server/internal/engine-pool.ts';
 import { startServer, type Limits } from '@scs/pg-server/internal/server.ts';
 import { DEFAULT_SETTINGS } from '@scs/pg-server/internal/settings.ts';
 import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
-import type { QuoteOptions, Question } from '@scs/client/internal/session.ts';
-import type { Quote } from '@scs/client/sql';
-import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import type { QuoteOptions, ReportSource } from '@scs/client/internal/session.ts';
+import { quoteOf, type ReportQuote } from '@scs/client/sql';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
 import { spendingOn, Tally } from '@scs/client/internal/sql/asking/budget/cap.ts';
 import { reportQuoteContext } from '@scs/client/internal/sql/asking/join-quote-context.ts';
-import { costOf } from '@scs/client/internal/sql/asking/quote-context.ts';
-import { termsOf, budgetRequestOf } from '@scs/client/internal/sql/asking/budget-request.ts';
+import { termsOf } from '@scs/client/internal/sql/asking/budget-request.ts';
 import { shownTable } from '@scs/client/internal/sql/output/tables.ts';
 import type { Report } from '@scs/planner/internal/model.ts';
 import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
@@ -35,22 +34,14 @@ const kube = { vaultSlots: async () => slots, odometers: async () => [] } as unk
 const sessionOf = (catalogue: Catalogue, vaults: LocalRunner, caps: Caps): AskingSession => {
   const rules = { genesis: aGenesis(), catalogue, policy: aPolicy(), isCurrent: true };
   const tally = new Tally(caps);
-  const quote = async (question: Question, options: QuoteOptions = {}): Promise<Quote> => {
+  const quote = async (question: ReportSource, options: QuoteOptions = {}): Promise<ReportQuote> => {
     const report = question as Report;
     const quoteContext = await reportQuoteContext(report, rules.policy, termsOf(options, undefined, report), kube);
-    const preparation = await prepare(report, budgetRequestOf(options, quoteContext), quoteContext.setting, vaults);
-    const requests = plannedRequests(preparation);
-    const obstacle = tally.obstacleTo(spendingOn(requests, quoteContext));
-    return {
-      preparation,
-      quoteContext,
-      cost: costOf(requests, quoteContext),
-      obstacle,
-      warnings: [],
-      isStored: requests.length === 0,
-    };
+    const quoted = await quoteOf(report, options, quoteContext, new Date(), vaults);
+    const obstacle = tally.obstacleTo(spendingOn(plannedRequests(quoted.preparation), quoteContext));
+    return { ...quoted, obstacle, warnings: [] };
   };
-  const answer = async (question: Question, options: QuoteOptions = {}) => {
+  const answer = async (question: ReportSource, options: QuoteOptions = {}) => {
     const quoted = await quote(question, options);
     if (quoted.obstacle) throw quoted.obstacle;
     options.onQuote?.(quoted);

@@ -14,17 +14,18 @@ import {
 } from '@scs/client/tasks';
 import { connect, findGenesis, isOffline, type FoundGenesis } from '@scs/client/cluster';
 import { readPublicFile } from '@scs/client/core';
-import { explainJson, manifestLines, rethrowIn } from '@scs/client/sql';
+import { explanationOf, manifestLines, rethrowIn } from '@scs/client/sql';
 import {
-  fetchAvailability,
   budgetOf,
+  fetchAvailability,
   fetchLongestDeadline,
   PLACEHOLDER_SUBMITTER,
+  planManifest,
   resolvedJson,
   resolvedLines,
-  withAvailability,
-  planManifest,
   resolveSpec,
+  withAvailability,
+  withNotesOf,
   type ResolvedTask,
 } from '@scs/client/submit';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
@@ -63,20 +64,12 @@ const completeManifest = async (
   };
 };
 
-/**
- * Prices the task by the Vaults that the cluster shows. Also returns the quorum, which is the
- * number of Vaults that must answer. The quorum `all` becomes undefined if no Vaults are known.
- */
-const applyVaults = (
-  planned: ResolvedTask,
-  vaults: VaultAvailability | undefined,
-  wantedQuorum: number | 'all',
-): { resolved: ResolvedTask; quorum: number | undefined } => {
-  const allVaults = vaults && quorumOfAll(vaults);
-  const quorum = wantedQuorum === 'all' ? allVaults : wantedQuorum;
-  if (!vaults || !quorum) return { resolved: { ...planned, quorum }, quorum };
+/** Prices the task by the Vaults that the cluster shows. Without any, `all` is no number. */
+const applyVaults = (planned: ResolvedTask, vaults: VaultAvailability | undefined, asksAll: boolean): ResolvedTask => {
+  const quorum = asksAll ? vaults && quorumOfAll(vaults) : planned.quorum;
+  if (!vaults || !quorum) return { ...planned, quorum };
   checkQuorum(vaults, quorum, planned.plan);
-  return { resolved: withAvailability(planned, vaults, quorum), quorum };
+  return withAvailability(planned, vaults, quorum);
 };
 
 export const resolve = defineCommand({
@@ -109,25 +102,25 @@ catalogue and policy are those of that file.`,
     const manifest = await completeManifest(invocation, manifestText, genesis);
     // 'stand-in' plans with placeholders for missing contribution bounds, because finding the real
     // bounds takes a paid Task.
-    const { spec, sql } = await planManifest(invocation, manifest, genesis, 'stand-in', options).catch(
+    const { spec, sql, quote } = await planManifest(invocation, manifest, genesis, 'stand-in', options).catch(
       rethrowIn('submit'),
     );
     const planned = await resolveSpec(invocation, spec, genesis, options);
 
     const asksCluster = !invocation.text('vaults') && !isOffline(invocation);
     const vaults = asksCluster ? await fetchAvailability(invocation, spec, planned) : undefined;
-    const { resolved, quorum } = applyVaults(planned, vaults, manifest.asksAll ? 'all' : spec.coordination.quorum);
-    const specWithQuorum = withQuorum(spec, quorum ?? resolved.expected.vaults);
+    const resolved = withNotesOf(applyVaults(planned, vaults, manifest.asksAll), quote, 'submit');
+    const specWithQuorum = withQuorum(spec, resolved.quorum ?? resolved.expected.vaults);
     const budget = invocation.flag('budget')
       ? await budgetOf(connect(invocation), specWithQuorum, resolved, vaults)
       : undefined;
 
     if (format === 'json') {
-      const explained = sql && { sql: explainJson(sql.preparation, sql.quoteContext) };
+      const explained = sql && { sql: explanationOf(sql, 'submit') };
       return invocation.out(resolvedJson({ ...resolved, ...explained }, budget && estimateJson(budget)));
     }
     for (const line of resolvedLines(resolved)) invocation.out(line);
     if (budget) for (const line of estimateLines(budget)) invocation.out(line);
-    if (sql) for (const line of manifestLines(sql.preparation, sql.quoteContext)) invocation.out(line);
+    if (sql) for (const line of manifestLines(sql)) invocation.out(line);
   },
 });

@@ -3,7 +3,6 @@ import { distinctNotes } from '@scs/protocol/core';
 import { UsageError, withTexts } from '@scs/client/core';
 import { isOffline, tryCluster } from '@scs/client/cluster';
 import {
-  briefText,
   checkCost,
   checkVaults,
   DEFAULT_BUDGET_PERCENT,
@@ -14,7 +13,6 @@ import {
   termsOf,
   FORMATS,
   printAnswer,
-  type Quote,
 } from '@scs/client/sql';
 import { planReport, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
@@ -33,7 +31,7 @@ import {
   TASK_OPTIONS,
   todayOption,
 } from '../../sql/options.ts';
-import { isBrief, NOTES_OPTION, printerOf } from '../../sql/notes-option.ts';
+import { NOTES_OPTION, printerOf, printQuote } from '../../sql/notes-option.ts';
 
 const OPTIONS = {
   file: { short: 'f', value: 'FILE', help: 'statements, separated by semicolons; - reads standard input' },
@@ -99,17 +97,7 @@ const explain = async (invocation: Given, source: SqlSource, format: string): Pr
       rulesWithOverride(withTexts(invocation, { namespace: settings.text('namespace') }), genesis),
   });
   const quote = await session.quote(source, { ...askOptions(invocation), onProgress: progressPrinter(invocation) });
-  const { preparation, quoteContext } = quote;
-  invocation.out(
-    format === 'json'
-      ? JSON.stringify(explanationOf(quote), null, 2)
-      : explainLines(preparation, quoteContext).join('\n'),
-  );
-};
-
-const printQuoteWarnings = (invocation: Given, { preparation: { report }, warnings }: Quote): void => {
-  if (report.today) invocation.err(`current_date is ${report.today}.`);
-  for (const warning of warnings) invocation.err(`Warning: ${isBrief(invocation) ? briefText(warning) : warning.text}`);
+  invocation.out(format === 'json' ? JSON.stringify(explanationOf(quote), null, 2) : explainLines(quote).join('\n'));
 };
 
 /** Asks the group, and prints the answer or writes it to --out. */
@@ -127,7 +115,7 @@ const ask = async (
   const answer = await new Session(invocation).ask(source, {
     ...options,
     today,
-    onQuote: (quote: Quote) => printQuoteWarnings(invocation, quote),
+    onQuote: (quote) => printQuote(invocation, quote, quote.preparation.report.today),
     onProgress,
     waitForApproval: true,
   });

@@ -16,13 +16,14 @@ import {
   type MissingBounds,
   type PlanOptions,
 } from '@scs/client/submit';
-import { rethrowIn, textsIn } from '@scs/client/sql';
+import { notesIn, rethrowIn, textsIn } from '@scs/client/sql';
 import { defineCommand, lacking, type InvocationOf, type Options } from '../../shell/command.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
 import { GENESIS_OPTIONS, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
 import { RESOLUTION_OPTIONS, planOptions } from '../../task/manifest-options.ts';
 import { BOUND_OPTIONS, MANIFEST_ACCURACY_OPTIONS } from '../../sql/options.ts';
+import { noteLine } from '../../sql/notes-option.ts';
 
 const VALID_SECONDS = 900;
 const SIGN_OPTIONS = {
@@ -41,7 +42,9 @@ const readInput = async (
   kube: () => KubeAccess,
   missingBounds: MissingBounds,
 ): Promise<{ manifest: ManifestToSign; genesis: Genesis; options: PlanOptions }> => {
-  const options = planOptions(invocation);
+  const options = planOptions(invocation, (notes) => {
+    for (const note of notesIn('submit', notes)) invocation.err(noteLine(note));
+  });
   // A forgotten option is reported before the cluster is asked.
   invocation.required('file');
   keysOf(invocation);

@@ -1,5 +1,5 @@
 /** The price and the expected error of a question or a fit. */
-import type { PrivacyLoss } from './answer.ts';
+import type { CodedNote, PrivacyLoss } from './answer.ts';
 
 export interface ExpectedError {
   readonly label: string;
@@ -41,6 +41,8 @@ export interface Explanation {
   readonly threshold: number;
   /** The reason why asking would fail, if it would. */
   readonly warnings: readonly string[];
+  /** Every note of the quote, including the statements' warnings. */
+  readonly allNotes: readonly CodedNote[];
   readonly statements: readonly {
     readonly title: string | undefined;
     readonly sql: string;

@@ -4,7 +4,6 @@ export { briefFitWarnings, fitIn, fitWarnings, notesOn, plainFit, type FitAnswer
 export { clippedFit } from '../fit/clip.ts';
 export { subjectsNeededFor } from '../fit/forecast.ts';
 export { fitOfRows, fitSpecOf, parseFormula, planFit, withNewestMethod } from '@scs/planner';
-export { quoteInGroup } from '../fit/in-group.ts';
 export { lookalikeOf } from '../fit/joined/answer.ts';
 export { askLookalike, quoteLookalike } from '../fit/joined/ask.ts';
 export { fitColumnNames, planLookalike } from '../fit/joined/plan.ts';

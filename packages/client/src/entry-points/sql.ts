@@ -18,17 +18,10 @@ export { ask, findBounds, prepare, type PostProcessor } from '../sql/asking/ask.
 export { epsilonFor, rhoFor } from '../sql/asking/request.ts';
 export { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
 export { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.ts';
-export {
-  agreedChoice,
-  withTargetError,
-  DEFAULT_BUDGET_PERCENT,
-  DEFAULT_ERROR_PERCENT,
-  termsOf,
-  vaultsOption,
-} from '../sql/asking/budget-request.ts';
+export { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT, termsOf, vaultsOption } from '../sql/asking/budget-request.ts';
 export { takesBound, type Setting } from '../sql/asking/bounds/sum-bound.ts';
 export { clusterRunner, releaseOf } from '../sql/asking/cluster-runner.ts';
-export { forecastIn } from '../sql/asking/forecast.ts';
+export { lastingNotes, withObstacleNoted, type Quote } from '../quote/quote.ts';
 export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
 export { accuracyRefusal } from '../sql/asking/budget/accuracy-refusal.ts';
 export { presentationOf } from '../sql/asking/present.ts';
@@ -44,13 +37,13 @@ export {
   type Terms,
   withCellLosses,
 } from '../sql/asking/quote-context.ts';
-export { checkCost, checkVaults, quoteOf, type Quote } from '../sql/asking/quote.ts';
+export { checkCost, checkVaults, generalNotes, quoteOf, type ReportQuote } from '../sql/asking/quote.ts';
 export type { ReportAnswer } from '../sql/asking/report-answer.ts';
 export { histogramsByIndex } from '../sql/asking/stored/reuse.ts';
 export type { ReleasedTask, TaskRequest, TaskRunner } from '../sql/asking/runner.ts';
 export { uncheckedWarning, withPlanForText } from '../sql/foreign-answer.ts';
 export { answerCsv, textField } from '../sql/output/csv.ts';
-export { explainJson, explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
+export { explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
 export { briefNotes, briefNotesOf, briefText } from '../sql/output/brief-notes.ts';
 export { answerIn, messageIn, notesIn, rethrowIn, textsIn, type Tool } from '../sql/output/tools.ts';
 export { clippingIn, clippingOfFit } from '../sql/output/closing-line.ts';
@@ -82,7 +75,6 @@ export { SqlPrinter } from '../review/sql-printer.ts';
 export { inOneLine, parameterText } from '../permissions/own-rules.ts';
 export { withOwnColumns } from '../permissions/ruled-table.ts';
 export { findingOf, withFinding } from '../sql/asking/preliminary.ts';
-export { settingUnderRules } from '../permissions/ruled-quote.ts';
 export {
   approvalOf,
   plannedForApproval,

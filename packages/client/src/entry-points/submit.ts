@@ -14,6 +14,7 @@ export {
   resolvedLines,
   resolveTask,
   withAvailability,
+  withNotesOf,
   type ResolvedTask,
 } from '../submit/resolve-task.ts';
 export { createOrReplace } from '../submit/reuse-name.ts';
@@ -22,3 +23,5 @@ export { submitOnce } from '../submit/submit-once.ts';
 export { inlineFiles } from '../submit/inline-files.ts';
 export { questionId } from '../submit/question.ts';
 export type { EarlierTasks } from '../submit/earlier-tasks.ts';
+export { createAudience, quoteAudience } from '../quote/audience.ts';
+export { readOrAssume, viewOf } from '../quote/group-view.ts';

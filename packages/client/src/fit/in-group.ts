@@ -14,52 +14,50 @@
  */
 import { randomBytes } from 'node:crypto';
 import { formatSym, ifSettable, INTRODUCED_IN, mention, msg, noteOf, type Message } from '@scs/protocol/core';
-import { affiliationInGenesis } from '@scs/protocol/governance';
 import type { FitSpec } from '@scs/protocol/plan';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { encodeSqlPlan, type RowsPlan } from '@scs/protocol/sql';
-import { fitOfRows, withLegacyMethod, withNewestMethod, withoutRevision, type PlannedRows } from '@scs/planner';
+import {
+  fitOfRows,
+  withLegacyMethod,
+  withNewestMethod,
+  withoutRevision,
+  type PlannedFit,
+  type PlannedRows,
+} from '@scs/planner';
 import type { FitOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
-import type { RulesInForce } from '../governance/in-force.ts';
-import { readPublicFile, type PublicFile } from '../keys/key-folder.ts';
-import type { KubeAccess } from '../kube/client.ts';
-import { withRulesOn, type Asker } from '../permissions/ruled-quote.ts';
+import { readPublicFile } from '../keys/key-folder.ts';
+import { withRulesOn } from '../permissions/ruled-quote.ts';
 import { openProof } from '../result/open-proof.ts';
 import { readProof } from '../result/proof.ts';
 import { runTask, type Connection } from '../sql/asking/cluster-runner.ts';
 import { waitForResult } from '../sql/asking/waiting.ts';
-import { withAbsentSites } from '../sql/asking/absent-sites.ts';
-import { quoteContextOf, type QuoteContext } from '../sql/asking/quote-context.ts';
+import type { QuoteContext } from '../sql/asking/quote-context.ts';
 import type { FitAnswer } from './answer.ts';
 import { listFits } from './listed-fits.ts';
 import { fitQuoteOf, fitTerms, vaultNamesOf, type TrainingQuote } from './quote.ts';
 import { fitOfProof, storedFit } from './task-fit.ts';
-
-interface Group extends Pick<RulesInForce, 'catalogue' | 'policy'>, Pick<Connection, 'genesis'> {
-  readonly hasWeightedFits: boolean;
-  readonly hasRevisedFits: boolean;
-}
-
-/** Both fields are absent for a quote without a key folder. */
-type Submitter = Partial<Pick<PublicFile, 'address' | 'resultKey'>>;
+import { readOffers, type GroupView } from '../quote/group-view.ts';
+import { lastingNotes } from '../quote/quote.ts';
 
 /** The inputs that the quotes of all methods share. */
 interface FitRequest {
   readonly rows: PlannedRows;
   readonly options: FitOptions;
-  readonly group: Group;
-  readonly asker: Asker<KubeAccess>;
-  readonly submitter: Submitter;
+  readonly view: GroupView;
 }
 
-/** Reads the Vaults that offer the fit's tables, and the budget that they have left. */
-const readOffers = async ({ rows, options, group, asker, submitter }: FitRequest): Promise<QuoteContext> => {
-  const { tables } = rows;
-  const { address } = submitter;
-  const terms = { ...fitTerms(rows, options, address), affiliation: affiliationInGenesis(group.genesis, address) };
-  const context = await quoteContextOf(tables[0]!, group.policy, terms, asker.kube, tables.slice(1));
-  return withAbsentSites(context, tables, group.catalogue, asker.kube);
+/** Quotes a fit whose method is settled. Throws ScsError. */
+export const quotePlannedFit = async (
+  planned: PlannedFit,
+  options: FitOptions,
+  offers: QuoteContext,
+  view: GroupView,
+): Promise<TrainingQuote> => {
+  const { tables, plan, fit } = planned;
+  const context = await withRulesOn(offers, { tables, plan: () => plan, terms: JSON.stringify({ fit }) }, view);
+  return fitQuoteOf(planned, options, context, view.catalogue);
 };
 
 /** Quotes one request under several methods. It lists the earlier Tasks of each plan only once. */
@@ -74,16 +72,13 @@ class MethodQuoter {
   }
 
   async quote(spec: FitSpec): Promise<TrainingQuote> {
-    const { rows, options, group, asker } = this.#request;
+    const { rows, options, view } = this.#request;
     const planned = fitOfRows(rows, spec, vaultNamesOf(this.#offers));
-    const { plan, fit } = planned;
-    const question = { tables: rows.tables, plan: () => plan, terms: JSON.stringify({ fit }) };
-    const context = await withRulesOn(this.#offers, question, asker);
-    const quote = await fitQuoteOf(planned, options, context, group.catalogue);
-    const storedIn = storedFit(await this.#earlierTasks(plan), quote, group.catalogue)?.metadata.name;
+    const quote = await quotePlannedFit(planned, options, this.#offers, view);
+    const storedIn = storedFit(await this.#earlierTasks(planned.plan), quote, view.catalogue)?.metadata.name;
     if (storedIn === undefined) return quote;
-    // A stored fit asks no Vault and costs nothing, so only the planner's warnings remain.
-    return { ...quote, storedIn, obstacle: undefined, warnings: planned.warnings };
+    // A stored fit asks no Vault and costs nothing, so only the lasting notes remain.
+    return { ...quote, storedIn, obstacle: undefined, warnings: lastingNotes(quote) };
   }
 
   /** Whether an earlier Task ran this fit's plan by the weighted method without a revision. */
@@ -94,11 +89,11 @@ class MethodQuoter {
   }
 
   async #earlierTasks(plan: RowsPlan): Promise<readonly Task[]> {
-    const { options, asker, submitter } = this.#request;
-    const { address, resultKey } = submitter;
-    if (!asker.kube || address === undefined || options.fresh) return [];
+    const { kube, keys } = this.#request.view;
+    if (!kube || keys === undefined || this.#request.options.fresh) return [];
+    const { address, resultKey } = await readPublicFile(keys);
     const sqlPlan = encodeSqlPlan(plan);
-    if (!this.#tasksByPlan.has(sqlPlan)) this.#tasksByPlan.set(sqlPlan, await listFits(asker.kube, address, sqlPlan));
+    if (!this.#tasksByPlan.has(sqlPlan)) this.#tasksByPlan.set(sqlPlan, await listFits(kube, address, sqlPlan));
     return this.#tasksByPlan.get(sqlPlan)!.filter(({ spec }) => spec.resultKey === resultKey);
   }
 }
@@ -149,9 +144,9 @@ export const quoteOfRevision = async (
   );
 };
 
-const chooseMethod = async ({ options, group }: FitRequest, quoter: MethodQuoter): Promise<TrainingQuote> => {
+const chooseMethod = async ({ options, view }: FitRequest, quoter: MethodQuoter): Promise<TrainingQuote> => {
   const legacySpec = withLegacyMethod(options);
-  if (!group.hasWeightedFits) {
+  if (!(await view.has('weightedFits'))) {
     if (legacySpec) return quoter.quote(legacySpec);
     throw new UsageError(
       `Poisson models, formulas, risks and a linear model's rounds need version ${INTRODUCED_IN.weightedFits} of the protocol, which this group has not begun.`,
@@ -160,7 +155,7 @@ const chooseMethod = async ({ options, group }: FitRequest, quoter: MethodQuoter
 
   const newestSpec = withNewestMethod(options);
   const mayBeStored = await quoter.hasUnrevisedTask(newestSpec);
-  const supportedSpec = group.hasRevisedFits ? newestSpec : withoutRevision(newestSpec);
+  const supportedSpec = (await view.has('revisedFits')) ? newestSpec : withoutRevision(newestSpec);
   const newestQuote = await quoteOfRevision(supportedSpec, (spec) => quoter.quote(spec), mayBeStored);
   if (!legacySpec || !newestQuote.planned.fit.method || newestQuote.storedIn !== undefined) return newestQuote;
 
@@ -174,28 +169,23 @@ const chooseMethod = async ({ options, group }: FitRequest, quoter: MethodQuoter
 };
 
 /** Quotes a fit, and chooses its method. Pays nothing. Throws ScsError. */
-export const quoteInGroup = async (
-  rows: PlannedRows,
-  options: FitOptions,
-  group: Group,
-  asker: Asker<KubeAccess>,
-): Promise<TrainingQuote> => {
-  const submitter: Submitter = asker.keys === undefined ? {} : await readPublicFile(asker.keys);
-  const request: FitRequest = { rows, options, group, asker, submitter };
-  const offers = await readOffers(request);
+export const quoteInGroup = async (rows: PlannedRows, options: FitOptions, view: GroupView): Promise<TrainingQuote> => {
+  const request = { rows, options, view };
+  const offers = await readOffers(rows, fitTerms(rows, options), view);
   return chooseMethod(request, new MethodQuoter(request, offers));
 };
 
 /** `onCreate` is called if a Task was created, or may have been. Throws ScsError. */
 export const fitInGroup = async (
-  { spec, storedIn, quoteContext }: TrainingQuote,
+  { spec, storedIn, quoteContext, warnings }: TrainingQuote,
   connection: Connection,
   onCreate: () => void,
   name = `fit-${randomBytes(4).toString('hex')}`,
 ): Promise<FitAnswer> => {
   const { kube, keys, signal } = connection;
   const manifest = { apiVersion: API_VERSION, kind: 'Task', metadata: { name }, spec };
-  if (storedIn === undefined) await runTask({ manifest, onCreate }, connection, quoteContext.policy);
+  const notes = lastingNotes({ warnings, quoteContext });
+  if (storedIn === undefined) await runTask({ manifest, notes, onCreate }, connection, quoteContext.policy);
   else await waitForResult(await kube.task(storedIn), connection);
   const proof = await readProof(kube, storedIn ?? name, signal);
   return fitOfProof(proof, await openProof(proof, keys), storedIn !== undefined);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { formatSym } from '@scs/protocol/core';
+import { formatSym, versionHas } from '@scs/protocol/core';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aStudy, catalogue, policy } from '../study/testing/a-study.ts';
 import type { FitOptions } from '../api/options.ts';
@@ -10,8 +10,15 @@ const quoteUnder = (version: number, options: Partial<FitOptions> = {}) =>
   quoteInGroup(
     rows,
     { kind: 'linear', label: 'age', ...options },
-    { catalogue, policy, genesis: aGenesis(), hasWeightedFits: version >= 7, hasRevisedFits: version >= 8 },
-    { kube: undefined, keys: undefined, now: new Date(0) },
+    {
+      catalogue,
+      policy,
+      genesis: aGenesis(),
+      has: async (feature) => versionHas(version, feature),
+      kube: undefined,
+      keys: undefined,
+      now: new Date(0),
+    },
   );
 
 test.each([

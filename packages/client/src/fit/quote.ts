@@ -24,25 +24,16 @@ import type { FitNoise } from '@scs/statistics/fit';
 import type { FitOptions } from '../api/options.ts';
 import { ScsError, UsageError } from '../errors.ts';
 import { budgetRequestOf, termsOf } from '../sql/asking/budget-request.ts';
-import {
-  leftOutWarnings,
-  peopleOf,
-  spendingObstacle,
-  type Cost,
-  type QuoteContext,
-  type Terms,
-} from '../sql/asking/quote-context.ts';
+import { peopleOf, specTermsOf, type Cost, type QuoteContext, type Terms } from '../sql/asking/quote-context.ts';
 import { expectedPeople } from './expectations.ts';
 import { forecastOf, type FitForecast } from './forecast.ts';
+import { statementWarnings } from '../sql/asking/period-warnings.ts';
+import { deprecationsIn, quoteAt, UNSIGNED, type Quote, type UnsignedSpec } from '../quote/quote.ts';
 
-export interface FitQuote {
+export interface FitQuote extends Quote {
   readonly planned: Pick<PlannedFit, 'today'> & { readonly training: { readonly rounds: number } };
-  readonly quoteContext: QuoteContext;
-  readonly cost: Cost;
   readonly noise: Pick<FitNoise, 'vaults'>;
   readonly forecast: FitForecast;
-  readonly obstacle: ScsError | undefined;
-  readonly warnings: readonly Note[];
   /** The Task that holds this fit already. */
   readonly storedIn?: string | undefined;
   /** Whether a lookalike's join is answered already. Its cost is then zero. */
@@ -59,17 +50,10 @@ export interface TrainingQuote extends FitQuote {
   readonly noise: FitNoise;
 }
 
-type UnpricedSpec = Omit<TrainingQuote['spec'], 'maxFee'>;
 type PeopleRange = NonNullable<ReturnType<typeof peopleOf>>;
 
-/** Placeholders that complete a spec before it is signed. Resolving its plan reads none of them. */
-const UNSIGNED = { submitter: `0x${'0'.repeat(64)}`, resultKey: '0'.repeat(64), deadlineSeconds: 600, maxFee: '1' };
-
-export const fitTerms = (planned: Pick<PlannedFit, 'vaults'>, options: FitOptions, submitter?: string): Terms => ({
-  ...termsOf(options, submitter, planned),
-  class: 'train',
-  usage: options.usage ?? (options.kind === 'trees' ? 'training' : 'analytics'),
-});
+export const fitTerms = (planned: Pick<PlannedFit, 'vaults'>, options: FitOptions): Terms =>
+  termsOf(options, undefined, planned, options.kind === 'trees' ? 'trees' : 'fit');
 
 /** Empty where no cluster shows the Vaults. */
 export const vaultNamesOf = ({ availability }: QuoteContext): string[] =>
@@ -85,14 +69,12 @@ const epsilonOf = (options: FitOptions, quoteContext: QuoteContext): bigint => {
     : parseEpsilon(options.epsilon);
 };
 
-const unpricedSpec = (planned: PlannedFit, epsilon: bigint, { terms, quorum }: QuoteContext): UnpricedSpec => ({
+const unpricedSpec = (planned: PlannedFit, epsilon: bigint, quoteContext: QuoteContext): UnsignedSpec => ({
+  ...specTermsOf(quoteContext, formatEpsilon(epsilon)),
   class: 'train',
-  usage: terms.usage,
   sql: planned.source.text,
   sqlPlan: encodeSqlPlan(planned.plan),
   fit: planned.fit,
-  privacy: { epsilon: formatEpsilon(epsilon), minimumResultCardinality: terms.minimum },
-  coordination: { quorum, ...(terms.vaults && { vaults: terms.vaults }) },
 });
 
 const resolvedPlan = (spec: TaskSpec, { policy }: QuoteContext, catalogue: Catalogue): Plan => {
@@ -173,15 +155,8 @@ export const fitQuoteOf = async (
   const people = expected === undefined ? known : { fewest: expected, most: expected };
   const forecast = await forecastOf(planned, noise, forecastSizes(people ?? ASSUMED_PEOPLE), options.expect);
   const peopleCheck = checkPeople(people, forecast, options);
-  return {
-    planned,
-    quoteContext,
-    spec: { ...unpriced, maxFee: formatSym(cost.price) },
-    plan,
-    cost,
-    noise,
-    forecast,
-    obstacle: quoteContext.ruleObstacle ?? spendingObstacle(cost, quoteContext) ?? peopleCheck.obstacle,
-    warnings: [...planned.warnings, ...leftOutWarnings(quoteContext), ...peopleCheck.warnings],
-  };
+  const notes = [...statementWarnings(planned, quoteContext), ...deprecationsIn(unpriced, quoteContext)];
+  const quote = quoteAt(cost, quoteContext, [...notes, ...peopleCheck.warnings]);
+  const spec = { ...unpriced, maxFee: formatSym(cost.price) };
+  return { ...quote, obstacle: quote.obstacle ?? peopleCheck.obstacle, planned, spec, plan, noise, forecast };
 };

@@ -16,6 +16,7 @@ import { notesOn, type FitAnswer } from './answer.ts';
 import type { TrainingQuote } from './quote.ts';
 import { isSuppliedSince, storedWithGaps } from '../result/unsupplied.ts';
 import { incompleteNotes, unconfirmedNotes } from '../result/notes.ts';
+import { carriedNotes } from '../task/carried-notes.ts';
 
 const VAULT_LEFT = noteOf(
   'rounds-differ',
@@ -61,7 +62,7 @@ const parentTask = (proof: TaskProof): Task => proof.training?.parent ?? proof.t
 
 const warningsOf = (proof: TaskProof, rounds: readonly TaskRecord[], stored: boolean): Note[] => {
   const coverage = coverageOfRounds(rounds);
-  const warnings = [...incompleteNotes(coverage)];
+  const warnings = [...carriedNotes(parentTask(proof)), ...incompleteNotes(coverage)];
   const outage = outageWarning(proof);
   if (outage) warnings.push(outage);
   if (stored) warnings.push(...storedWithGaps(parentTask(proof).metadata.name, coverage));

@@ -66,8 +66,8 @@ export const useIn = (plan: ReportPlan | RowsPlan, known: readonly Table[], doma
   return { tables: [...parts.flatMap(tablesIn), ...reads.map(({ table }) => table)], reads };
 };
 
-/** A question with all that a Vault's rule judges. */
-interface PlannedQuestion extends Pick<Question, 'usage' | 'terms'> {
+/** A planned use, with all that a Vault's rule judges. */
+interface JudgedUse extends Pick<Question, 'usage' | 'terms'> {
   readonly plan: ReportPlan | RowsPlan;
   readonly tables: readonly Table[];
   /** Empty unless the plan is a join. */
@@ -75,7 +75,7 @@ interface PlannedQuestion extends Pick<Question, 'usage' | 'terms'> {
   readonly nowMs: number;
 }
 
-const useAt = ({ plan, tables, joined }: PlannedQuestion, vault: string): VaultUse =>
+const useAt = ({ plan, tables, joined }: JudgedUse, vault: string): VaultUse =>
   useIn(plan, tables, joined.find((member) => member.vault === vault)?.domain);
 
 interface Refusal {
@@ -84,7 +84,7 @@ interface Refusal {
   readonly note: Note;
 }
 
-const refusalsOf = (rules: readonly OwnRule[], question: PlannedQuestion): Refusal[] =>
+const refusalsOf = (rules: readonly OwnRule[], question: JudgedUse): Refusal[] =>
   rules.flatMap(({ vault, rule }) => {
     const refusal = ruleRefusal(rule, { usage: question.usage, time: question.nowMs, ...useAt(question, vault) });
     if (!refusal) return [];
@@ -110,7 +110,7 @@ const approvalWarning = ({ vault, rule, statements }: OwnRule, question: Questio
     : `${vault} answers only approved statements, and this is none. kubectl symphony describe lists them.`;
 };
 
-const approvalNotesOf = (rules: readonly OwnRule[], question: PlannedQuestion): Note[] => {
+const approvalNotesOf = (rules: readonly OwnRule[], question: JudgedUse): Note[] => {
   const { terms, usage, plan, joined, nowMs } = question;
   return rules.flatMap((own) => {
     const partners = joined.map(({ vault }) => vault).filter((vault) => vault !== own.vault);
@@ -146,14 +146,6 @@ const budgetsLeft = async (
 const settingUnder = (rules: readonly OwnRule[], setting: Setting): Setting =>
   rules.some(({ rule }) => rule.statements === 'approved') ? { ...setting, needsApproval: true } : setting;
 
-/**
- * Returns the setting, with `needsApproval` if any Vault's rule demands approval. Throws ScsError.
- */
-export const settingUnderRules = async (
-  { vaults, setting }: QuoteContext,
-  keys: string | undefined,
-): Promise<Setting> => settingUnder(await ownRulesIn(vaults, keys), setting);
-
 export interface Asker<Kube = PublishedOffers> {
   readonly kube: Kube | undefined;
   readonly keys: string | undefined;
@@ -182,7 +174,7 @@ export const withRulesOn = async (
   if (!plan || !kube) return context;
 
   const { usage, joined = [] } = terms;
-  const question: PlannedQuestion = { ...asked, plan, usage, joined, nowMs: now.getTime() };
+  const question: JudgedUse = { ...asked, plan, usage, joined, nowMs: now.getTime() };
   const supplyNotes = supplyWarnings(vaults, (vault) =>
     useAt(question, vault).reads.map(({ table, column }) => `${table}.${column}`),
   );

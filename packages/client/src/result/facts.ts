@@ -3,6 +3,7 @@ import { spendingOf, type Plan } from '@scs/protocol/plan';
 import { privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
 import { vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { coverageOf, unansweredWarning, type Coverage, type TaskRecord, type TaskResult } from '@scs/protocol/task';
+import type { Note } from '@scs/protocol/core';
 
 export interface ResultFacts {
   /** Set if the group's genesis has the pilot profile. */
@@ -13,6 +14,8 @@ export interface ResultFacts {
   readonly coverage?: Coverage | undefined;
   /** The warning that a Vault did not answer a challenge. */
   readonly unconfirmed?: string | undefined;
+  /** The notes that the Task carries. */
+  readonly notes?: readonly Note[];
   readonly privacyLoss?: (PrivacyLoss & { readonly vaults: number }) | undefined;
 }
 
@@ -31,7 +34,7 @@ export const factsOf = (record: TaskRecord | undefined, result: TaskResult): Res
 };
 
 /** An answer gives these facts about each Task behind it. */
-export interface TaskFacts extends Omit<ResultFacts, 'plan' | 'unconfirmed'> {
+export interface TaskFacts extends Omit<ResultFacts, 'plan' | 'unconfirmed' | 'notes'> {
   readonly task: string;
   readonly createdAt: Date;
   /** In millionths. */

@@ -31,6 +31,7 @@ import {
 import { suppressionOf } from './suppression.ts';
 import { clippingNote, vectorSums } from './vector.ts';
 import { resultWarnings } from './warnings.ts';
+import { carriedNotes } from '../task/carried-notes.ts';
 
 /** Types by their OIDs in PostgreSQL. */
 const BIGINT = 20;
@@ -236,7 +237,7 @@ export const queryAnswer = (
   result: TaskResult,
   catalogue?: Catalogue,
 ): PrintableAnswer => {
-  const facts = factsOf(record, result);
+  const facts = { ...factsOf(record, result), notes: carriedNotes(task) };
   const opened: OpenedResult = { ...facts, spec: task.spec, result, catalogue };
   const domain = (task.spec.query ?? task.spec.compute ?? record?.plan)?.domain;
   const tasks: PrintableTask[] = [

@@ -10,7 +10,7 @@ export interface Suppression {
 }
 
 export const suppressionOf = (
-  { privacy }: Pick<TaskSpec, 'privacy'>,
+  { privacy }: { readonly privacy: Pick<TaskSpec['privacy'], 'minimumResultCardinality'> },
   { minimumResultCardinality: minimum, overlapBound }: Pick<Plan, 'minimumResultCardinality' | 'overlapBound'>,
 ): Suppression => {
   const asked = privacy.minimumResultCardinality;

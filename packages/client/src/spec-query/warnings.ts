@@ -33,4 +33,9 @@ const noiseWarning = (result: TaskResult, { plan }: ResultFacts): Note | undefin
 };
 
 export const resultWarnings = (result: TaskResult, facts: ResultFacts): Note[] =>
-  [incompleteNotes(facts.coverage), unconfirmedNotes(facts.unconfirmed), noiseWarning(result, facts) ?? []].flat();
+  [
+    facts.notes ?? [],
+    incompleteNotes(facts.coverage),
+    unconfirmedNotes(facts.unconfirmed),
+    noiseWarning(result, facts) ?? [],
+  ].flat();

@@ -21,7 +21,7 @@ const Value = z.object({
   isWithheld: z.boolean().optional(),
 });
 const names = z.array(z.string()).exactOptional();
-const NoteKind = z.object({
+export const NoteKind = z.object({
   code: z.string(),
   about: z.object({ table: z.string().exactOptional(), columns: names, terms: names, sites: names }),
 });

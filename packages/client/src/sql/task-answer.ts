@@ -16,12 +16,13 @@ import { openProof } from '../result/open-proof.ts';
 import { asPrinted, openPrinted, printedOf, sealPrinted } from './printed.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { releaseOf } from './asking/cluster-runner.ts';
-import { reportAnswer, type ReportAnswer } from './asking/report-answer.ts';
+import { reportAnswer, withLasting, type ReportAnswer } from './asking/report-answer.ts';
 import { answersByIndex } from './asking/stored/reuse.ts';
 import type { ReleasedTask } from './asking/runner.ts';
 import { replanAsRelease4 } from './legacy/release-4.ts';
 import { PRESENTATION, presentationIn } from '../task/annotation.ts';
 import { replan, type Replanned } from './replanning.ts';
+import { carriedNotes } from '../task/carried-notes.ts';
 
 /** Whether the Task found bounds or keys for another, and so holds no answer. */
 export const foundBoundsOnly = ({ plan }: Pick<ReleasedTask, 'plan'>): boolean =>
@@ -97,7 +98,7 @@ export const answerOfProof = async (
   release: ReleasedTask,
   keys: string,
 ) => {
-  const answer = await answerOfTask(presentation, release);
+  const answer = withLasting(await answerOfTask(presentation, release), carriedNotes(proof.task));
   if (!mayBeOlder(proof, presentation)) return answer;
   const seed = await readSeed(keys, 'result.key');
   return asPrinted(answer, proof.printed ? openPrinted(proof.printed, seed, proof.bundle.sealed) : undefined);

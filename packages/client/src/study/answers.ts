@@ -6,7 +6,7 @@
  * is absent if it only found bounds or keys. Runs with the same `attempt` work towards one answer.
  */
 import * as z from 'zod';
-import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
+import { distinctNotes, isStatementNote, noteOf, type Note } from '@scs/protocol/core';
 import { isPilot } from '@scs/protocol/governance';
 import { withKeysOf, type Report } from '@scs/planner';
 import { mainTerms } from '@scs/statistics/fit';
@@ -18,7 +18,7 @@ import { openProof, type OpenedProof } from '../result/open-proof.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { releaseOf } from '../sql/asking/cluster-runner.ts';
 import { presentationOf } from '../sql/asking/present.ts';
-import type { ReportAnswer } from '../sql/asking/report-answer.ts';
+import { withLasting, type ReportAnswer } from '../sql/asking/report-answer.ts';
 import { MILLION } from '../sql/asking/request.ts';
 import { OF_PILOT, PROVISIONAL } from '../result/notes.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
@@ -32,6 +32,7 @@ import { asAnswered } from './release-7.ts';
 import type { PaidRun, Spending, StepAnswer, StepResult, StudyResult } from './result.ts';
 import { answeringRun, microRhoOf, Run } from './runs.ts';
 import { sitesTable } from './sites.ts';
+import { carriedNotes } from '../task/carried-notes.ts';
 
 /** All that a result needs beside the file and the proofs. It is a stored format. */
 export const StudyRecord = z.object({
@@ -78,7 +79,9 @@ const reportAnswerOf = async (
     proof.task.spec.sql === report.source.text
       ? await presentationOfTask(proof.task, () => Promise.resolve(catalogue))
       : presentationOf(withKeysOf(report, release.plan).statements, release.plan);
-  return answerOfTask(presentation, release);
+  // A study plans its own SQL again, and so has the planner's warnings already.
+  const notes = carriedNotes(proof.task).filter(({ code }) => !isStatementNote(code));
+  return withLasting(await answerOfTask(presentation, release), notes);
 };
 
 interface OpenedStep {

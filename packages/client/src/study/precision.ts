@@ -3,10 +3,10 @@ import { formatNumber } from '@scs/statistics/numbers';
 import { widthText } from '../fit/output/explain.ts';
 import type { FitQuote } from '../fit/quote.ts';
 import { forecastIn } from '../sql/asking/forecast.ts';
-import type { Quote } from '../sql/asking/quote.ts';
+import type { ReportQuote } from '../sql/asking/quote.ts';
 import { errorText } from '../sql/output/explain.ts';
 
-export const sqlPrecision = ({ preparation, quoteContext }: Quote): string[] => {
+export const sqlPrecision = ({ preparation, quoteContext }: ReportQuote): string[] => {
   const columns = forecastIn(preparation, quoteContext).flatMap((statement) => statement.columns);
   return [...new Set(columns.flatMap(({ sums }) => sums.map((sum) => `${sum.label} ${errorText(sum)}`)))];
 };

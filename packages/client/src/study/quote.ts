@@ -13,7 +13,7 @@ import { ScsError } from '../errors.ts';
 import { vaultNamesOf, type FitQuote } from '../fit/quote.ts';
 import type { BudgetRequest } from '../sql/asking/preparation.ts';
 import { leftOutWarnings, peopleOf, type QuoteContext } from '../sql/asking/quote-context.ts';
-import type { Quote } from '../sql/asking/quote.ts';
+import type { ReportQuote } from '../sql/asking/quote.ts';
 import { epsilonFor, MILLION } from '../sql/asking/request.ts';
 import { plannedRequests } from '../sql/asking/tasks.ts';
 import { inMicroRho, inPercent, unitsOf, type BudgetUnits } from './budget.ts';
@@ -39,7 +39,7 @@ import { sharesOf, weightsByNeed, type Claim } from './shares.ts';
 
 /** A `Session` and a trial both have these. */
 export interface Quoter {
-  quote(source: SqlSource, options: AskOptions): Promise<Quote>;
+  quote(source: SqlSource, options: AskOptions): Promise<ReportQuote>;
   quoteFit(source: SqlSource, options: FitOptions): Promise<FitQuote>;
 }
 
@@ -126,7 +126,7 @@ export const vaultsFor = ({ study, context }: Standing, step: PlannedStep, site:
   return { vaults: hasNewcomer ? sites.join() : file.spec.vaults, quorum: sites.length };
 };
 
-type Forecast = Pick<Quote, 'cost' | 'quoteContext' | 'obstacle' | 'warnings'> &
+type Forecast = Pick<ReportQuote, 'cost' | 'quoteContext' | 'obstacle' | 'warnings'> &
   Pick<Order, 'tasks' | 'precision' | 'assumes'>;
 
 /** The people that a step's forecast is for. `assumes` is set if their number is a guess. */

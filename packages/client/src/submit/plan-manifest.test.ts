@@ -61,7 +61,8 @@ test.each([
 ])('%s is planned once, with its Vaults', async (sql, coordination) => {
   const { spec, presentation } = await plan({ sql, coordination: { quorum: coordination.quorum } });
   expect([spec.coordination, spec.privacy.epsilon]).toEqual([coordination, '0.1']);
-  expect(await plan(spec)).toEqual({ spec, presentation });
+  const again = await plan(spec);
+  expect([again.spec, again.presentation, again.sql]).toEqual([spec, presentation, undefined]);
   await expect(plan(spec, { questions: 5 })).rejects.toThrow('split already');
   expect(await replan(spec, catalogue)).toEqual({ presentation });
 });

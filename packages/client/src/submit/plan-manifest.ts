@@ -1,39 +1,51 @@
 /**
  * Fills in `spec.sqlPlan` of a manifest that has `spec.sql`, for `submit`, `sign` and `resolve`.
+ * The manifest becomes a request, and gets the same quote as flags and calls do.
+ *
  * Each sum of a report needs a contribution bound. Where one is missing, planning may run and pay
  * for an earlier Task that finds it.
  */
-import { distinctNotes, formatEpsilon, formatSym, parseEpsilon, parseSym, type Note } from '@scs/protocol/core';
-import { affiliationInGenesis, type Genesis } from '@scs/protocol/governance';
+import {
+  distinctNotes,
+  formatEpsilon,
+  formatSym,
+  parseEpsilon,
+  parseSym,
+  type Note,
+  type ProtocolFeature,
+} from '@scs/protocol/core';
+import type { Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
 import {
   nextToAsk,
   planAudience,
+  planFit,
   planMismatch,
   planReport,
+  planRows,
   todayOf,
   withKeysOf,
+  type PlannedFit,
   type Report,
   type SqlSource,
 } from '@scs/planner';
 import { loadPostgres, type Postgres } from '@scs/planner/postgres';
-import { connect, type KubeAccess } from '../kube/client.ts';
-import { isOffline, tryCluster } from '../genesis/optional-cluster.ts';
+import type { FitSpec } from '@scs/protocol/plan';
+import { connect } from '../kube/client.ts';
+import { isOffline } from '../genesis/optional-cluster.ts';
 import { ScsError, UsageError } from '../errors.ts';
-import { withTexts, keysIfGiven, keysOf, type Settings } from '../settings.ts';
-import { agreedChoice, withTargetError } from '../sql/asking/budget-request.ts';
+import { withTexts, keysIfGiven, type Settings } from '../settings.ts';
+import { agreedChoice, type QuoteRequest } from '../sql/asking/budget-request.ts';
 import { clusterRunner } from '../sql/asking/cluster-runner.ts';
-import { costOf, obstacleTo, type QuoteContext, type Terms } from '../sql/asking/quote-context.ts';
-import { findBounds, prepare } from '../sql/asking/ask.ts';
+import { costOf, type QuoteContext } from '../sql/asking/quote-context.ts';
+import { findBounds } from '../sql/asking/ask.ts';
 import { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
 import { guessedWarning } from '../sql/output/notes.ts';
-import { needsEarlierTasks, type BudgetRequest, type Preparation } from '../sql/asking/preparation.ts';
+import { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.ts';
 import { accuracyRefusal } from '../sql/asking/budget/accuracy-refusal.ts';
 import { presentationOf } from '../sql/asking/present.ts';
-import { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
 import { groupHas, withoutFeature } from '../governance/policy.ts';
-import { settingUnderRules } from '../permissions/ruled-quote.ts';
 import { rhoFor } from '../sql/asking/request.ts';
 import type { TaskRunner } from '../sql/asking/runner.ts';
 import { planLookalike } from '../fit/joined/plan.ts';
@@ -41,8 +53,17 @@ import type { CompletedSpec } from '../task/sign-task.ts';
 import { submitterOf } from './cluster-state.ts';
 import { delegatingRunner } from './earlier-tasks.ts';
 import { refuse } from './resolve-task.ts';
-import { planManifestFit } from './plan-fit.ts';
 import { rulesFor, type PlanOptions } from './plan-options.ts';
+import { quoteInGroup, quotePlannedFit } from '../fit/in-group.ts';
+import { asFitQuote } from '../fit/joined/ask.ts';
+import { fitTerms } from '../fit/quote.ts';
+import { quoteAudience } from '../quote/audience.ts';
+import { readOffers, readOrAssume, viewOf, type GroupView } from '../quote/group-view.ts';
+import { lastingNotes, quoteAt, withObstacleNoted, type Quote } from '../quote/quote.ts';
+import type { Rules } from '../session-rules.ts';
+import { statementWarnings } from '../sql/asking/period-warnings.ts';
+import { quoteOf, readReportContext, type ReportQuote } from '../sql/asking/quote.ts';
+import { lastDaysAnnotation } from '../sql/asking/stored/validity.ts';
 
 export interface SqlManifest {
   readonly spec: TaskSpec;
@@ -56,48 +77,70 @@ export interface SqlManifest {
 }
 
 export interface PlannedManifest extends CompletedSpec {
-  /** Absent where the manifest has no SQL, or brings its own plan. */
-  readonly sql?: { readonly preparation: Preparation; readonly quoteContext: QuoteContext };
+  /** Absent without SQL, and where the masters are left to say what is wrong. */
+  readonly quote?: Quote | undefined;
+  /** The same for a report that was planned here. */
+  readonly sql?: ReportQuote;
 }
 
 /** Where bounds are missing: pay a Task to find them, refuse, or plan with stand-ins for them. */
 export type MissingBounds = 'find' | 'refuse' | 'stand-in';
 
 /** The inputs that all steps of planning one manifest share. */
-interface Planning extends Pick<Genesis, 'catalogue' | 'policy'> {
+interface Planning {
+  readonly rules: Rules;
   readonly manifest: SqlManifest;
   /** They name the manifest's namespace, unless they are offline. */
   readonly settings: Settings;
-  /** The settings as the user gave them. */
-  readonly userSettings: Settings;
-  readonly genesis: Genesis;
   readonly missingBounds: MissingBounds;
   readonly options: PlanOptions;
   readonly postgres: Postgres;
   readonly today: string;
 }
 
-/** A report's Vaults, and the means to ask them. */
-interface GroupAccess {
-  readonly quoteContext: QuoteContext;
-  /** The submitter's key folder. */
-  readonly keys: string | undefined;
-  /** Undefined without keys, or if no cluster shows the Vaults. */
-  readonly runner: TaskRunner | undefined;
-}
-
 const invalid = (message: string): ScsError => new ScsError('ManifestInvalid', message);
 
-const termsOf = ({ spec, asksAll }: SqlManifest, genesis: Genesis): Terms => ({
+const requestOf = (spec: TaskSpec, asksAll: boolean): QuoteRequest => ({
   usage: spec.usage,
+  epsilon: spec.privacy.epsilon,
   minimum: spec.privacy.minimumResultCardinality,
-  vaults: spec.coordination.vaults,
-  joined: spec.join?.vaults,
   quorum: asksAll ? undefined : spec.coordination.quorum,
-  maxFee: parseSym(spec.maxFee),
-  submitter: submitterOf(spec),
-  affiliation: affiliationInGenesis(genesis, spec.submitter),
+  maxFee: spec.maxFee,
+  fresh: true,
+  manifest: { vaults: spec.coordination.vaults, joined: spec.join?.vaults, submitter: submitterOf(spec) },
 });
+
+/**
+ * With `earlierTasks`, planning again must give the same plan. So a slow cluster is waited for, and
+ * is not replaced by assumed Vaults.
+ */
+const inGroup = <T>({ settings, rules, options }: Planning, read: (view: GroupView) => Promise<T>): Promise<T> =>
+  options.earlierTasks ? read(viewOf(settings, rules, connect(settings))) : readOrAssume(settings, rules, read);
+
+/** Hands the quote's notes to the caller, and returns what the Task keeps of them. */
+const announce = ({ options }: Planning, quote: Quote): Omit<PlannedManifest, 'spec'> => {
+  const announced = withObstacleNoted(quote);
+  options.onNotes?.(announced.warnings);
+  return { quote: announced, notes: lastingNotes(quote), annotations: lastDaysAnnotation(quote.quoteContext.vaults) };
+};
+
+/** Quotes a complete spec. A person may sign one that has no quote, for the masters to judge. */
+const withQuote = async (
+  planning: Planning,
+  spec: TaskSpec,
+  warnings: readonly Note[],
+  quoteIn: (request: QuoteRequest, view: GroupView) => Promise<Quote>,
+): Promise<PlannedManifest> => {
+  const { manifest, options, settings } = planning;
+  try {
+    const quote = await inGroup(planning, (view) => quoteIn(requestOf(spec, manifest.asksAll), view));
+    return { spec, ...announce(planning, quote) };
+  } catch (error) {
+    if (!(error instanceof ScsError) || options.earlierTasks || settings.signal.aborted) throw error;
+    options.onNotes?.(warnings);
+    return { spec, notes: warnings };
+  }
+};
 
 /** Says which earlier Tasks the report needs, and how to allow or to avoid them. */
 const missingBoundsText = (
@@ -132,49 +175,28 @@ const earlierTasksNotice = ({ search, preliminary }: Preparation, price: bigint)
   return `A Task finds the bounds first, ${payment}.`;
 };
 
-/**
- * Runs the Tasks that must come first, and completes the spec. The manifest's epsilon and fee cover
- * all Tasks, so the answering one gets what the others leave. Throws ScsError.
- */
-const withBoundsFound = async (
-  { settings, missingBounds }: Planning,
-  spec: TaskSpec,
-  preparation: Preparation,
-  { quoteContext, runner }: GroupAccess,
-): Promise<CompletedSpec> => {
+/** Returns the price of the Tasks that must come first. Throws ScsError if they can't run. */
+const priceOfEarlierTasks = (
+  { missingBounds }: Planning,
+  quote: ReportQuote,
+  runner: TaskRunner | undefined,
+): bigint => {
+  const { preparation, quoteContext, obstacle } = quote;
   const earlierRequests = plannedRequests(preparation).filter(({ purpose }) => purpose !== 'answer');
   const { price } = costOf(earlierRequests, quoteContext);
   if (!runner || missingBounds === 'refuse')
     throw new ScsError('BoundsUnknown', missingBoundsText(preparation, price, runner !== undefined, missingBounds));
-  const obstacle = obstacleTo(plannedRequests(preparation), quoteContext);
-  // A resumed report has paid a part already. The check would count that part a second time.
-  if (obstacle && !runner.isResuming) throw obstacle;
-  settings.err(earlierTasksNotice(preparation, price));
-  const { bounded } = await findBounds(preparation, runner);
-  for (const warning of guessedWarning(faintSums(bounded))) settings.err(warning.text);
-  const { text, plan, presentation, epsilon, histograms } = requestFor(bounded)!;
-  const maxFee = formatSym(parseSym(spec.maxFee) - price);
-  const privacy = { ...spec.privacy, epsilon: formatEpsilon(epsilon) };
-  return { spec: { ...spec, sql: text, sqlPlan: encodeSqlPlan(plan), privacy, maxFee }, presentation, histograms };
+  if (obstacle) throw obstacle;
+  return price;
 };
 
-const withBoundsKnown = (spec: TaskSpec, preparation: Preparation): CompletedSpec => {
+/** The answering Task gets the epsilon that earlier Tasks leave, or that a target error takes. */
+const answeringSpec = (spec: TaskSpec, preparation: Preparation, hasPaid: boolean): CompletedSpec => {
   const refusal = accuracyRefusal(preparation);
   if (refusal) throw refusal;
   const { text, plan, presentation, epsilon, histograms } = requestFor(preparation)!;
-  const privacy = preparation.pricing ? { ...spec.privacy, epsilon: formatEpsilon(epsilon) } : spec.privacy;
+  const privacy = hasPaid || preparation.pricing ? { ...spec.privacy, epsilon: formatEpsilon(epsilon) } : spec.privacy;
   return { spec: { ...spec, sql: text, sqlPlan: encodeSqlPlan(plan), privacy }, presentation, histograms };
-};
-
-/** A manifest spends its epsilon, unless an option makes that a limit. Throws UsageError. */
-const budgetOf = (
-  rho: number,
-  { within, questions }: PlanOptions,
-  quoteContext: QuoteContext,
-): Pick<BudgetRequest, 'rho' | 'maxRho' | 'target'> => {
-  if (typeof within === 'number') throw new UsageError('With a manifest, --within takes a share, such as 5%.');
-  if (within === undefined && questions === undefined) return { rho, maxRho: rho };
-  return withTargetError(rho, { within, questions }, quoteContext);
 };
 
 /**
@@ -202,124 +224,132 @@ const asJoin = (manifest: SqlManifest, { source }: Report): SqlManifest => {
   return { ...manifest, lookalike: source.lookalike, spec: { ...spec, class: 'query', sql: source.text } };
 };
 
-const warn = ({ options, userSettings }: Planning, notes: readonly Note[]): void => {
-  options.onNotes?.(notes);
-  for (const { text } of notes) userSettings.err(`Warning: ${text}`);
-};
-
 /**
  * Keeps a plan that the manifest brings, if it follows from the text. A join must bring its Vaults
  * too. Throws UsageError.
  */
-const withOwnPlan = (
-  { manifest, catalogue, options }: Planning,
+const withOwnPlan = async (
+  planning: Planning,
   spec: TaskSpec,
   report: Report,
-): CompletedSpec | undefined => {
+): Promise<PlannedManifest | undefined> => {
+  const { manifest, rules, options } = planning;
   const { sqlPlan, join } = spec;
-  if (sqlPlan === undefined || planMismatch(sqlPlan, nextToAsk(report), tablesOf(catalogue))) return undefined;
+  if (sqlPlan === undefined || planMismatch(sqlPlan, nextToAsk(report), tablesOf(rules.catalogue))) return undefined;
   if (report.join && !join) return undefined;
   if (options.within !== undefined || options.questions !== undefined)
     throw new UsageError(
       `${manifest.file} has spec.sqlPlan, so its budget is split already. Remove that field to use --within or --questions.`,
     );
   const plan = decodeReportPlan(sqlPlan);
-  return {
-    spec: report.join && manifest.asksAll ? withJoined(spec, join?.vaults, manifest.file) : spec,
-    presentation: presentationOf(withKeysOf(nextToAsk(report), plan).statements, plan),
-  };
-};
-
-/** Reads the report's Vaults from the cluster, or assumes them if none answers. */
-const fetchQuoteContext = async (planning: Planning, report: Report, terms: Terms): Promise<QuoteContext> => {
-  const { settings, userSettings, policy, options } = planning;
-  const quoteWith = (kube?: KubeAccess): Promise<QuoteContext> => reportQuoteContext(report, policy, terms, kube);
-  if (isOffline(userSettings)) return quoteWith();
-  // With `earlierTasks`, planning again must give the same plan. So a slow cluster is waited for,
-  // and is not replaced by assumed Vaults.
-  if (options.earlierTasks) return quoteWith(connect(settings));
-  return (await tryCluster(settings, quoteWith)) ?? quoteWith();
+  const { statements, tables } = report;
+  const complete = report.join && manifest.asksAll ? withJoined(spec, join?.vaults, manifest.file) : spec;
+  const warnings = distinctNotes(statements.flatMap((statement) => statement.warnings));
+  const quoted = await withQuote(planning, complete, warnings, async (request, view) => {
+    const context = await readReportContext(report, request, view);
+    const notes = statements.flatMap((statement) => statementWarnings({ ...statement, tables }, context));
+    return quoteAt(costOf([{ plan, epsilon: parseEpsilon(spec.privacy.epsilon) }], context), context, notes);
+  });
+  return { ...quoted, presentation: presentationOf(withKeysOf(nextToAsk(report), plan).statements, plan) };
 };
 
 const runnerFor = (planning: Planning, quoteContext: QuoteContext, keys: string): TaskRunner => {
-  const { settings, genesis, catalogue, manifest } = planning;
+  const { settings, rules, manifest } = planning;
   const { signal, now } = settings;
   const { onProgress, earlierTasks } = planning.options;
-  const connection = { kube: connect(settings), genesis, catalogue, keys, signal, now, onProgress };
+  const connection = { ...rules, kube: connect(settings), keys, signal, now, onProgress };
   return earlierTasks
     ? delegatingRunner(connection, quoteContext, earlierTasks)
     : clusterRunner(connection, quoteContext, manifest.name);
 };
 
-const budgetRequestOf = ({ policy, options }: Planning, spec: TaskSpec, quoteContext: QuoteContext): BudgetRequest => {
-  const askedEpsilon = parseEpsilon(spec.privacy.epsilon);
-  const rho = rhoFor(askedEpsilon);
-  if (rho > quoteContext.taskRho)
-    refuse({ code: 'EpsilonAboveMaximum', asked: askedEpsilon, maximum: policy.privacy.maxEpsilonPerTask });
-  return {
-    ...budgetOf(rho, options, quoteContext),
-    fresh: true,
-    keepsBounds: true,
-    bounds: options.bounds ?? new Map<string, number>(),
-  };
+/** Throws ScsError. */
+const reportRequestOf = ({ manifest, options, rules }: Planning, spec: TaskSpec, { join }: Report): QuoteRequest => {
+  const { within, questions, bounds = [] } = options;
+  const asked = parseEpsilon(spec.privacy.epsilon);
+  const maximum = rules.policy.privacy.maxEpsilonPerTask;
+  if (rhoFor(asked) > rhoFor(maximum)) refuse({ code: 'EpsilonAboveMaximum', asked, maximum });
+  if (typeof within === 'number') throw new UsageError('With a manifest, --within takes a share, such as 5%.');
+  // A manifest without a quorum has the default, and in a join that stands for all.
+  const asksAll = manifest.asksAll || (join !== undefined && spec.coordination.quorum === DEFAULT_QUORUM);
+  return { ...requestOf(spec, asksAll), within, questions, bounds: Object.fromEntries(bounds) };
 };
 
-/** Splits the manifest's budget among the sums, and looks for their bounds in stored Tasks. */
-const prepareReport = async (
+/** There is no runner without keys, or if no cluster shows the Vaults. */
+const quoteReport = async (
   planning: Planning,
-  spec: TaskSpec,
+  request: QuoteRequest,
   report: Report,
-  { quoteContext, keys, runner }: GroupAccess,
-): Promise<Preparation> => {
-  const { settings, genesis, missingBounds, options } = planning;
-  const budgetRequest = budgetRequestOf(planning, spec, quoteContext);
+): Promise<{ quote: ReportQuote; runner: TaskRunner | undefined }> => {
+  const { settings, rules, missingBounds, options } = planning;
+  const context = await inGroup(planning, (view) => readReportContext(report, request, view));
+  const keys = keysIfGiven(settings);
+  const runner = context.availability && keys ? runnerFor(planning, context, keys) : undefined;
   // Measuring what clipping takes from each cell needs a newer protocol. It stays off without a
   // runner, because nothing then shows whether a Vault takes only approved statements.
-  const cellLossesInGroup = runner ? groupHas(settings, genesis, 'cellLosses') : Promise.resolve(false);
+  const cellLossesInGroup = runner ? groupHas(settings, rules.genesis, 'cellLosses') : Promise.resolve(false);
   const hasCellLosses = await (options.earlierTasks ? cellLossesInGroup : cellLossesInGroup.catch(withoutFeature));
-  const setting = {
-    ...(await settingUnderRules(quoteContext, keys)),
-    keepsRanges: !runner || missingBounds !== 'find',
-    hasCellLosses,
-  };
-  return prepare(report, budgetRequest, setting, runner ?? { stored: () => Promise.resolve([]) });
+  const setting = { ...context.setting, keepsRanges: !runner || missingBounds !== 'find', hasCellLosses };
+  const quote = await quoteOf(report, request, { ...context, setting }, settings.now(), runner);
+  // A resumed report has paid a part already, which the quote counts a second time.
+  return { quote: runner?.isResuming ? { ...quote, obstacle: undefined } : quote, runner };
 };
 
-/** Whether the Task will be signed. Only a preview plans with stand-ins for missing bounds. */
-const willSign = ({ missingBounds }: Planning): boolean => missingBounds !== 'stand-in';
-
+/** The manifest's epsilon and fee cover the earlier Tasks too. Throws ScsError. */
 const withNewPlan = async (planning: Planning, unplanned: TaskSpec, report: Report): Promise<PlannedManifest> => {
-  const { manifest, userSettings, genesis } = planning;
-  // A manifest without a quorum has the default, and in a join that stands for all.
-  const asksAll = manifest.asksAll || (report.join !== undefined && unplanned.coordination.quorum === DEFAULT_QUORUM);
-  const terms = termsOf({ ...manifest, spec: unplanned, asksAll }, genesis);
-  const keys = willSign(planning) ? keysOf(userSettings) : keysIfGiven(userSettings);
-  const quoteContext = await fetchQuoteContext(planning, report, terms);
+  const { manifest, settings, missingBounds, options } = planning;
+  const { quote, runner } = await quoteReport(planning, reportRequestOf(planning, unplanned, report), report);
+  const { preparation, quoteContext } = quote;
   const spec = report.join ? withJoined(unplanned, quoteContext.terms.joined, manifest.file) : unplanned;
-  const runner = quoteContext.availability && keys ? runnerFor(planning, quoteContext, keys) : undefined;
-  const access = { quoteContext, keys, runner };
+  const shown = manifest.lookalike ? asFitQuote(report, quote) : quote;
+  if (missingBounds === 'stand-in' || !needsEarlierTasks(preparation))
+    return { ...answeringSpec(spec, preparation, false), ...announce(planning, shown), sql: quote };
 
-  const preparation = await prepareReport(planning, spec, report, access);
-  const planned =
-    willSign(planning) && needsEarlierTasks(preparation)
-      ? await withBoundsFound(planning, spec, preparation, access)
-      : withBoundsKnown(spec, preparation);
-  return { ...planned, sql: { preparation, quoteContext } };
+  const price = priceOfEarlierTasks(planning, quote, runner);
+  const announced = announce(planning, shown);
+  settings.err(earlierTasksNotice(preparation, price));
+  const { bounded } = await findBounds(preparation, runner!);
+  options.onNotes?.(guessedWarning(faintSums(bounded)));
+  const maxFee = formatSym(parseSym(spec.maxFee) - price);
+  return { ...answeringSpec({ ...spec, maxFee }, bounded, true), ...announced, sql: quote };
 };
 
 const planManifestReport = async (planning: Planning, source: SqlSource): Promise<PlannedManifest> => {
-  const { manifest, catalogue, postgres, today } = planning;
+  const { manifest, rules, postgres, today } = planning;
   const { file } = manifest;
   if (manifest.spec.class === 'train')
     throw invalid(`${file}: SQL of class train needs a model. Add spec.fit: { kind: logistic, label: COLUMN }.`);
   if (manifest.spec.class === 'compute')
     throw invalid(`${file}: SQL of class compute selects an audience. Add spec.audience: { expiresSeconds: 604800 }.`);
-  const report = planReport({ ...source, lookalike: manifest.lookalike }, catalogue, postgres, today);
-  // `resolve` shows these in its forecast.
-  if (willSign(planning)) warn(planning, distinctNotes(report.statements.flatMap(({ warnings }) => warnings)));
+  const report = planReport({ ...source, lookalike: manifest.lookalike }, rules.catalogue, postgres, today);
   const spec = withSignedText(manifest, report);
   if (!report.table) throw invalid(`spec.sql of ${file} reads no table. See kubectl symphony tables.`);
-  return withOwnPlan(planning, spec, report) ?? withNewPlan(planning, spec, report);
+  return (await withOwnPlan(planning, spec, report)) ?? withNewPlan(planning, spec, report);
+};
+
+/** Plans a fit with the method that `fit` would choose, unless the manifest settles that. */
+const planManifestFit = async (planning: Planning, source: SqlSource, fit: FitSpec): Promise<PlannedManifest> => {
+  const { manifest, rules, postgres, today } = planning;
+  const specOf = (planned: PlannedFit): TaskSpec => ({
+    ...withSignedText(manifest, planned),
+    fit: planned.fit,
+    sqlPlan: encodeSqlPlan(planned.plan),
+  });
+  if (fit.columns || fit.kind === 'trees' || fit.kind === 'survival') {
+    const planned = planFit(source, fit, rules.catalogue, postgres, today);
+    return withQuote(planning, specOf(planned), planned.warnings, async (request, view) => {
+      const options = { ...fit, ...request };
+      return quotePlannedFit(planned, options, await readOffers(planned, fitTerms(planned, options), view), view);
+    });
+  }
+  const rows = planRows(source, rules.catalogue, postgres, today);
+  const options = { ...fit, ...requestOf(withSignedText(manifest, rows), manifest.asksAll) };
+  const isNamed = (feature: ProtocolFeature): boolean =>
+    (feature === 'weightedFits' ? fit.method : fit.revision) !== undefined;
+  const quote = await inGroup(planning, (view) =>
+    quoteInGroup(rows, options, { ...view, has: async (feature) => isNamed(feature) || view.has(feature) }),
+  );
+  return { spec: specOf(quote.planned), ...announce(planning, quote) };
 };
 
 /** Plans an audience, a fit or a report. Returns a spec without SQL unchanged. Throws ScsError. */
@@ -333,38 +363,21 @@ export const planManifest = async (
   const { spec, file } = manifest;
   if (spec.sql === undefined) return { spec };
   const settings = isOffline(userSettings) ? userSettings : withTexts(userSettings, { namespace: manifest.namespace });
-  const [{ catalogue, policy }, postgres] = await Promise.all([
-    rulesFor(userSettings, genesis, options),
-    loadPostgres(),
-  ]);
+  const [inForce, postgres] = await Promise.all([rulesFor(userSettings, genesis, options), loadPostgres()]);
   const today = todayOf(options.today, userSettings.now());
-  const planning = {
-    manifest,
-    settings,
-    userSettings,
-    genesis,
-    missingBounds,
-    options,
-    catalogue,
-    policy,
-    postgres,
-    today,
-  };
+  const planning = { manifest, settings, rules: { ...inForce, genesis }, missingBounds, options, postgres, today };
   const source = { text: spec.sql, name: `spec.sql of ${file}`, models: manifest.models };
 
-  // Audiences and fits plan rows, and need no bounds.
-  if (spec.audience) {
-    const audience = planAudience(source, spec.audience, catalogue, postgres, today);
-    warn(planning, audience.warnings);
-    return { spec: { ...withSignedText(manifest, audience), sqlPlan: audience.sqlPlan } };
+  const { audience, fit } = spec;
+  if (audience) {
+    const planned = planAudience(source, audience, inForce.catalogue, postgres, today);
+    const complete = { ...withSignedText(manifest, planned), sqlPlan: planned.sqlPlan };
+    return withQuote(planning, complete, planned.warnings, (request, view) =>
+      quoteAudience(planned, audience, request, view, options.sizeBands),
+    );
   }
-  if (spec.fit) {
-    const lookalike = planLookalike(source, spec.fit, catalogue, postgres, today);
-    if (lookalike) return planManifest(userSettings, asJoin(manifest, lookalike), genesis, missingBounds, options);
-    const rules = { catalogue, policy, genesis };
-    const planned = await planManifestFit(settings, source, { ...spec, fit: spec.fit }, rules, today);
-    warn(planning, planned.warnings);
-    return { spec: { ...withSignedText(manifest, planned), fit: planned.fit, sqlPlan: encodeSqlPlan(planned.plan) } };
-  }
-  return planManifestReport(planning, source);
+  if (!fit) return planManifestReport(planning, source);
+  const lookalike = planLookalike(source, fit, inForce.catalogue, postgres, today);
+  if (!lookalike) return planManifestFit(planning, source, fit);
+  return planManifest(userSettings, asJoin(manifest, lookalike), genesis, missingBounds, options);
 };

@@ -12,8 +12,8 @@ import { resolveTask, type ResolvedTask } from './resolve-task.ts';
 export interface PlanOptions extends Pick<AskOptions, 'today' | 'within' | 'questions' | 'onProgress'> {
   /** The most that one person adds to each of these sums. */
   readonly bounds?: ReadonlyMap<string, number>;
-  /** Gets the planner's warnings as values. */
-  readonly onNotes?: (notes: readonly Note[]) => void;
+  /** Gets the quote's notes before anything is paid, and any that the earlier Tasks add. */
+  readonly onNotes?: ((notes: readonly Note[]) => void) | undefined;
   readonly earlierTasks?: EarlierTasks;
   /** Replaces the rules in force. */
   readonly rules?: (genesis: Genesis) => Promise<RulesInForce>;

@@ -61,6 +61,9 @@ import { forecastOf, forecastText, forecastWarnings, type Forecast } from '../mo
 import { epsilonLine, line, listed, scopeLines, suppressionLine } from './plan-lines.ts';
 import { largestBands, quotesOf, type PriceQuote } from './price-quotes.ts';
 import { checkModule } from './resolve-compute.ts';
+import { beyondQuote, type Quote } from '../quote/quote.ts';
+import { generalNotes } from '../sql/asking/quote.ts';
+import { notesIn, type Tool } from '../sql/output/tools.ts';
 
 /** The noise and the privacy loss grow with the number of Vaults that answer. */
 export interface ExpectedAccuracy {
@@ -285,6 +288,12 @@ export const withAvailability = (
         : undefined,
     warnings: [...availabilityWarnings(availability, quorum), ...others, ...expected.warnings],
   };
+};
+
+/** Adds a quote's notes, except those that have their own place in the description. */
+export const withNotesOf = (resolved: ResolvedTask, quote: Quote | undefined, tool: Tool): ResolvedTask => {
+  const notes = quote ? generalNotes(quote).filter(({ code }) => code !== 'threshold-raised') : [];
+  return { ...resolved, warnings: notesIn(tool, [...notes, ...beyondQuote(resolved.warnings, quote)]) };
 };
 
 const limitOf = ({ privacy }: Policy, usage: Plan['usage']): ResolvedTask['limit'] => {

@@ -54,7 +54,7 @@ export const submitOnce = async (
   const isSame = existing?.spec.submitter === address && existing.metadata.annotations?.[MANIFEST_DIGEST] === digest;
   if (isSame && !hasFailed(existing)) return { created: existing, warnings: [], isRepeated: true };
 
-  const { task, preview } = await signManifest(settings, { ...manifest, mayNameFiles: true }, genesis, options);
+  const { task, ...signed } = await signManifest(settings, { ...manifest, mayNameFiles: true }, genesis, options);
   const annotations = { ...task.metadata.annotations, [MANIFEST_DIGEST]: digest };
-  return submitSigned(kube, { task: { ...task, metadata: { ...task.metadata, annotations } }, preview }, { dryRun });
+  return submitSigned(kube, { ...signed, task: { ...task, metadata: { ...task.metadata, annotations } } }, { dryRun });
 };

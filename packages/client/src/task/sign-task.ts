@@ -1,7 +1,7 @@
 /** Completes and signs a Task manifest (rule N5). */
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { sign } from '@scs/protocol/core';
+import { sign, type Note } from '@scs/protocol/core';
 import { chainIdOf, genesisDigest, type Genesis, type Policy } from '@scs/protocol/governance';
 import { API_VERSION, parseVaultChoice, TaskSpec, type Task } from '@scs/protocol/resources';
 import { authorizationMessage } from '@scs/protocol/task';
@@ -23,6 +23,7 @@ import { withFiles } from './task-files.ts';
 import { mostVaults } from './vault-availability.ts';
 import { unknownFields } from '../files/unknown-fields.ts';
 import { parseWithSchema, parseYaml, type YamlPositions, positionsWithin } from '../files/yaml-file.ts';
+import { NOTES, notesAnnotation } from './carried-notes.ts';
 
 const CODE = 'ManifestInvalid';
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
@@ -51,6 +52,9 @@ export interface CompletedSpec {
   readonly presentation?: Presentation | undefined;
   /** The histograms from which the plan's bounds were chosen. The presentation has them sealed. */
   readonly histograms?: PlanHistograms | undefined;
+  /** The Task carries these for its answer. */
+  readonly notes?: readonly Note[] | undefined;
+  readonly annotations?: Readonly<Record<string, string>>;
 }
 
 export interface SigningInput {
@@ -164,7 +168,7 @@ const specForActor = (
 /** Returns the user's annotations, without those of an earlier signature. Throws ScsError. */
 const ownAnnotationsOf = ({ metadata }: Manifest, spec: TaskSpec, file: string): Record<string, string> | undefined => {
   if (!metadata.annotations) return undefined;
-  const { [PRESENTATION]: _presentation, [LAST_APPLIED]: _copy, ...own } = metadata.annotations;
+  const { [PRESENTATION]: _presentation, [NOTES]: _notes, [LAST_APPLIED]: _copy, ...own } = metadata.annotations;
   if (spec.sql !== undefined && annotationBytes(own) > MAX_OWN_ANNOTATION_BYTES)
     throw new ScsError(
       CODE,
@@ -237,7 +241,8 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
   }
   if (presentation) {
     const annotation = presentationAnnotation(signed, { ...presentation, sealedHistograms }, seed);
-    annotations = { ...annotations, [PRESENTATION]: annotation };
+    annotations = { ...annotations, ...completed.annotations, [PRESENTATION]: annotation };
+    if (completed.notes?.length) annotations[NOTES] = notesAnnotation(signed, completed.notes, seed);
   }
   return {
     apiVersion: API_VERSION,

@@ -12,7 +12,7 @@ import {
   messageIn,
   rethrowIn,
   type PrintableAnswer,
-  type Quote,
+  type ReportQuote,
   type QuoteOptions,
   type ShownTable,
 } from '@scs/client/sql';
@@ -34,7 +34,7 @@ export interface SqlSources {
     /** A trial lets a text name its table. */
     catalogueFor?(text: string): Promise<Catalogue>;
     plan(source: SqlSource): Promise<Report>;
-    quote(source: SqlSource, options: QuoteOptions): Promise<Quote>;
+    quote(source: SqlSource, options: QuoteOptions): Promise<ReportQuote>;
     ask(source: SqlSource, options: QuoteOptions): Promise<PrintableAnswer>;
   };
   readonly fitter: {
@@ -46,7 +46,7 @@ export interface SqlSources {
 }
 
 const setting = z.string().max(100);
-const Question = z.object({
+const SqlForm = z.object({
   sql: z.string(),
   namespace: kubeName,
   usage: z.enum(usages),
@@ -59,7 +59,7 @@ const Question = z.object({
   fit: FitSpec.pick({ kind: true, label: true, time: true, event: true, by: true, until: true }).optional(),
 });
 const AskingId = z.object({ id: z.string().max(64) });
-const PaidQuestion = Question.extend({ ...AskingId.shape, maxFee: z.string().regex(/^\d{1,10}(\.\d{1,8})?$/) });
+const PaidForm = SqlForm.extend({ ...AskingId.shape, maxFee: z.string().regex(/^\d{1,10}(\.\d{1,8})?$/) });
 const KEPT_ANSWERS = 20;
 
 const MAX_ACCURACY = 1e18;
@@ -86,7 +86,7 @@ const accuracyOf = (text: string): QuoteOptions['within'] => {
   const number = numberOf(text, isShare ? 100 : MAX_ACCURACY, problem);
   return isShare && number !== undefined ? `${number}%` : number;
 };
-const optionsOf = ({ budget, within, questions, quorum, ...plain }: z.infer<typeof Question>): QuoteOptions => ({
+const optionsOf = ({ budget, within, questions, quorum, ...plain }: z.infer<typeof SqlForm>): QuoteOptions => ({
   namespace: plain.namespace,
   usage: plain.usage,
   vaults: plain.vaults,
@@ -114,7 +114,7 @@ const rowColumnsOf = async ({ session, settings }: SqlSources, source: SqlSource
   return fitColumnNames(source, catalogue, await loadPostgres(), todayOf(undefined, settings.now()));
 };
 export const rowColumns = (sources: SqlSources, input: unknown): Promise<string[]> =>
-  rowColumnsOf(sources, sourceOf(request(Question.pick({ sql: true }), input))).catch((error: unknown) => {
+  rowColumnsOf(sources, sourceOf(request(SqlForm.pick({ sql: true }), input))).catch((error: unknown) => {
     if (error instanceof SqlError) return [];
     throw error;
   });
@@ -125,7 +125,7 @@ export const rowColumns = (sources: SqlSources, input: unknown): Promise<string[
  */
 export const quoteOf = async (sources: SqlSources, input: unknown): Promise<ReturnType<SqlApi['quote']>> => {
   const { session, fitter } = sources;
-  const question = request(Question, input);
+  const question = request(SqlForm, input);
   try {
     if (question.fit) {
       // Columns can be chosen only from a valid statement, so its refusal comes first.
@@ -158,7 +158,7 @@ export class Askings {
   }
 
   begin(input: unknown): Asking {
-    const { id, maxFee, ...question } = request(PaidQuestion, input);
+    const { id, maxFee, ...question } = request(PaidForm, input);
     if (!this.#byId.has(id)) {
       const options = { ...optionsOf(question), maxFee };
       this.#forgetOldAnswers();

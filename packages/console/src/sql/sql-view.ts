@@ -9,13 +9,12 @@ import {
   briefText,
   CLIPPED_COLUMN,
   clippingIn,
-  forecastIn,
+  generalNotes,
   granularityText,
   JOIN_QUESTIONS,
   JOIN_STARTERS,
   joinStarter,
   KEY_USE,
-  leftOutWarnings,
   messageIn,
   needsEarlierTasks,
   percentOfEpoch,
@@ -26,7 +25,7 @@ import {
   typeName,
   type PrintableAnswer,
   type PrintableTable,
-  type Quote,
+  type ReportQuote,
   type ShownTable,
   type Tool,
 } from '@scs/client/sql';
@@ -104,7 +103,7 @@ export const joinStarterViews = (
 export const warningTexts = (warnings: readonly Note[]): string[] =>
   warnings.map((note) => briefText(note, { tool: 'console' }));
 
-type Priced = Pick<Quote, 'quoteContext' | 'cost' | 'obstacle' | 'isStored'>;
+type Priced = Pick<ReportQuote, 'quoteContext' | 'cost' | 'obstacle' | 'isStored'>;
 type CostView = Omit<SqlEstimate, 'findsBounds' | 'statements'>;
 export const costView = ({ quoteContext, cost, obstacle, isStored }: Priced): CostView => ({
   price: priceText(cost.price),
@@ -116,19 +115,17 @@ export const costView = ({ quoteContext, cost, obstacle, isStored }: Priced): Co
   obstacle: obstacle && { code: obstacle.code, message: messageIn('console', obstacle.wording) },
 });
 
-export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate => {
-  const { preparation, quoteContext } = quote;
-  const pace = quote.warnings.filter(({ code }) => code === 'budget-pace');
-  const reportWarnings = [...leftOutWarnings(quoteContext), ...pace];
+export const estimateView = (quote: ReportQuote, catalogue: Catalogue): SqlEstimate => {
+  const { preparation, forecasts } = quote;
   const { tables } = preparation.report;
   const unitOf = unitsIn(catalogue, ...tables.map(({ name }) => name));
   return {
     ...costView(quote),
     findsBounds: needsEarlierTasks(preparation),
-    statements: forecastIn(preparation, quoteContext).map(({ statement, cells, columns, warnings }, i) => ({
+    statements: forecasts.map(({ statement, cells, columns, warnings }, i) => ({
       title: statement.title,
       cells,
-      warnings: warningTexts(i === 0 ? [...reportWarnings, ...warnings] : warnings),
+      warnings: warningTexts(i === 0 ? [...generalNotes(quote), ...warnings] : warnings),
       errors: columns.flatMap(({ name, isSum, sums }) =>
         sums.map(({ label, unit, halfWidth, timesBound, percent }) => ({
           column: name,

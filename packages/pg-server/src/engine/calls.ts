@@ -96,7 +96,7 @@ export const INTERVAL_ENDS = ['low', 'high', 'noise_only', 'clipped', 'clipped_l
 export type IntervalEnd = (typeof INTERVAL_ENDS)[number];
 
 /** A statement that only the Vaults can answer. */
-export interface Question {
+export interface ServedReport {
   readonly report: Report;
   /** For each column, the end of its interval that it shows in place of its value. */
   readonly ends: readonly (IntervalEnd | undefined)[];
@@ -107,7 +107,7 @@ export interface Question {
 export type Outcome =
   /** `changed` has the settings that set_config() changed. */
   | { readonly kind: 'answered'; readonly output: Output; readonly changed?: Settings }
-  | { readonly kind: 'ask' | 'explain'; readonly question: Question; readonly shape: Shape };
+  | { readonly kind: 'ask' | 'explain'; readonly question: ServedReport; readonly shape: Shape };
 
 /**
  * pg_cancel_backend() and pg_terminate_backend() reach the server by raising a notice. The notice

@@ -24,7 +24,7 @@ import {
   type Outcome,
   type Output,
   type Query,
-  type Question,
+  type ServedReport,
   type Settings,
   type Shape,
   type Statement,
@@ -65,7 +65,7 @@ const sqlToRun = (node: Node, { sql, settings }: Query): string => {
 export class Engine {
   readonly #database: Database;
   readonly #postgres: Postgres;
-  readonly #plans = new BoundedMap<string, Question>(REMEMBERED_PLANS);
+  readonly #plans = new BoundedMap<string, ServedReport>(REMEMBERED_PLANS);
   #catalogue: Catalogue = { domains: [], canonicalAttributes: [], queryAttributes: [] };
   #tables: readonly Table[] = [];
 
@@ -199,7 +199,7 @@ export class Engine {
   }
 
   /** Plans the draft, unless the plan of an equal one is remembered. */
-  #planOnce(draft: Draft): Question {
+  #planOnce(draft: Draft): ServedReport {
     const { select, choices, text, tables, adapts } = draft;
     const key = JSON.stringify([
       text ?? this.#postgres.deparse({ SelectStmt: withChoices(select, choices) }),

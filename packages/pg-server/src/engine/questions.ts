@@ -20,7 +20,7 @@ import { findAll } from '@scs/client/syntax-tree';
 import { PostgresError, type Postgres } from '@scs/client/postgres';
 import { messageIn } from '@scs/client/sql';
 import { sqlError, SQLSTATE, SqlStateError, type Notice } from '../wire/errors.ts';
-import type { Period, Question } from './calls.ts';
+import type { Period, ServedReport } from './calls.ts';
 import { placeOf } from './catalogue.ts';
 import { takeIntervalEnds } from './interval-ends.ts';
 import { adaptSeries } from './series.ts';
@@ -111,7 +111,11 @@ const adapt = ({ select, tables }: Draft, { code }: Pick<SqlError, 'code'>, post
 };
 
 /** `plan` plans the draft as it stands. It is called again after the draft has been adapted. */
-const planOrAdapt = (draft: Draft, plan: () => Question['report'], postgres: Postgres): Omit<Question, 'ends'> => {
+const planOrAdapt = (
+  draft: Draft,
+  plan: () => ServedReport['report'],
+  postgres: Postgres,
+): Omit<ServedReport, 'ends'> => {
   if (!draft.adapts) return { report: plan(), notices: [] };
   try {
     const report = plan();
@@ -132,11 +136,11 @@ const planOrAdapt = (draft: Draft, plan: () => Question['report'], postgres: Pos
  * Plans the draft, and adapts it if it is refused or would need a search. PostgreSQL must have the
  * planner's settings. Throws SqlStateError.
  */
-export const planQuestion = (draft: Draft, catalogue: Catalogue, postgres: Postgres): Question => {
+export const planQuestion = (draft: Draft, catalogue: Catalogue, postgres: Postgres): ServedReport => {
   const { select, tables } = draft;
   const originalTree = JSON.stringify(select);
   const textIfUnchanged = (): string | undefined => (JSON.stringify(select) === originalTree ? draft.text : undefined);
-  const plan = (): Question['report'] => {
+  const plan = (): ServedReport['report'] => {
     const text = textIfUnchanged() ?? postgres.deparse({ SelectStmt: withChoices(select, draft.choices) });
     return planReport({ text, name: 'As the server wrote it' }, catalogue, postgres);
   };

@@ -30,7 +30,7 @@ import { withNewestMethod } from './method.ts';
 import type { FitDesign } from '../formats/fit-design.ts';
 
 export interface PlannedFit
-  extends FitDesign, Pick<PlannedRows, 'source' | 'today' | 'tables' | 'vaults' | 'warnings'> {
+  extends FitDesign, Pick<PlannedRows, 'source' | 'today' | 'tables' | 'vaults' | 'warnings' | 'relation'> {
   /** As it is signed, with its columns. */
   readonly fit: FitSpec;
   readonly plan: RowsPlan;

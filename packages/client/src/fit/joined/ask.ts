@@ -11,16 +11,16 @@ import { epsilonFor } from '../../sql/asking/request.ts';
 import { unitNoise } from '../../sql/asking/bounds/sum-bound.ts';
 import { evenBudget, sharesOf } from '../../sql/asking/budget/split.ts';
 import type { Preparation } from '../../sql/asking/preparation.ts';
-import { leftOutWarnings, peopleOf } from '../../sql/asking/quote-context.ts';
-import type { Quote } from '../../sql/asking/quote.ts';
+import { peopleOf } from '../../sql/asking/quote-context.ts';
+import type { ReportQuote } from '../../sql/asking/quote.ts';
 import type { PrintableAnswer } from '../../sql/output/printable-answer.ts';
 import type { FitAnswer } from '../answer.ts';
 import { namesBudget, tooFewWarning, type FitQuote } from '../quote.ts';
 import { lookalikeOf } from './answer.ts';
 
 interface Asker {
-  quote(source: SqlSource, options: AskOptions): Promise<Quote>;
-  ask(source: SqlSource, options: AskOptions & { onQuote: (quote: Quote) => void }): Promise<PrintableAnswer>;
+  quote(source: SqlSource, options: AskOptions): Promise<ReportQuote>;
+  ask(source: SqlSource, options: AskOptions & { onQuote: (quote: ReportQuote) => void }): Promise<PrintableAnswer>;
 }
 
 /** The forecast assumes that a term's own deviation is this share of its range. */
@@ -52,25 +52,21 @@ const peopleNeeded = ({ report, budgetRequest, known, setting }: Preparation): n
   return Number(people.toPrecision(2));
 };
 
-const asFitQuote = (
-  { today, statements }: Report,
-  { preparation, quoteContext, cost, obstacle, isStored }: Quote,
-): FitQuote => {
+/** These are about sums that the analyst did not write. */
+const ABOUT_SUMS: ReadonlySet<string> = new Set(['noise-expected', 'suppression-expected', 'budget-pace']);
+
+export const asFitQuote = ({ today }: Report, ofJoin: ReportQuote): FitQuote => {
+  const { preparation, forecasts: _, isStored, ...quote } = ofJoin;
   const needed = peopleNeeded(preparation);
-  const most = peopleOf(quoteContext)?.most ?? Infinity;
+  const most = peopleOf(quote.quoteContext)?.most ?? Infinity;
+  const tooFew = most < needed && !isStored ? [tooFewWarning(needed, most)] : [];
   return {
+    ...quote,
     planned: { today, training: { rounds: 1 } },
-    noise: { vaults: quoteContext.vaults.length },
-    quoteContext,
-    cost,
-    obstacle,
+    noise: { vaults: quote.quoteContext.vaults.length },
     isJoinStored: isStored,
     forecast: { peopleNeeded: needed, forecasts: [], assumes: ASSUMES },
-    warnings: [
-      ...statements.flatMap(({ warnings }) => warnings),
-      ...leftOutWarnings(quoteContext),
-      ...(most < needed && !isStored ? [tooFewWarning(needed, most)] : []),
-    ],
+    warnings: [...quote.warnings.filter(({ code }) => !ABOUT_SUMS.has(code)), ...tooFew],
   };
 };
 

@@ -17,6 +17,23 @@ import type { BudgetRequest } from './preparation.ts';
 import { peopleOf, percentOfEpoch, type QuoteContext, type Terms } from './quote-context.ts';
 import { rhoFor } from './request.ts';
 
+/** The options of a question, whether flags, a call or a manifest gave them. */
+export interface QuoteRequest extends AskOptions, Pick<BudgetRequest, 'sumWeights'> {
+  /**
+   * The terms as a manifest wrote them. A manifest must name an epsilon, so that does not replace
+   * budget pacing. It always makes a Task, but may take its bounds from stored ones.
+   */
+  readonly manifest?: Pick<Terms, 'vaults' | 'joined' | 'submitter'>;
+}
+
+/** The class of each kind of question, and its default usage. */
+const KINDS = {
+  report: { class: 'query', usage: 'analytics' },
+  fit: { class: 'train', usage: 'analytics' },
+  trees: { class: 'train', usage: 'training' },
+  audience: { class: 'compute', usage: 'marketing' },
+} as const;
+
 /** The most that a question takes, unless its options say otherwise. */
 export const DEFAULT_BUDGET_PERCENT = 10;
 export const DEFAULT_ERROR_PERCENT = 5;
@@ -47,16 +64,19 @@ export const agreedChoice = (
 
 /** Throws UsageError. */
 export const termsOf = (
-  { usage = 'analytics', minimum = 1, vaults, quorum, maxFee }: AskOptions,
+  { usage, minimum = 1, vaults, quorum, maxFee, manifest }: QuoteRequest,
   submitter?: string,
   report: Pick<Report, 'vaults'> = {},
+  kind: keyof typeof KINDS = 'report',
 ): Terms => ({
-  usage,
+  class: KINDS[kind].class,
+  usage: usage ?? KINDS[kind].usage,
   minimum,
   vaults: agreedChoice(report, vaultsOption(vaults)),
   quorum,
   maxFee: maxFee === undefined ? undefined : parseSym(maxFee),
   submitter,
+  ...manifest,
 });
 
 /**
@@ -115,13 +135,11 @@ const defaultLimit = (questions: number | undefined, defaultRho: number, quoteCo
 };
 
 /** Throws ScsError where the policy allows no such Task. */
-export const budgetRequestOf = (
-  options: AskOptions & Pick<BudgetRequest, 'sumWeights'>,
-  quoteContext: QuoteContext,
-): BudgetRequest => {
-  const { within, questions, sumWeights, fresh = false } = options;
+export const budgetRequestOf = (options: QuoteRequest, quoteContext: QuoteContext): BudgetRequest => {
+  const { within, questions, sumWeights, manifest, fresh = false } = options;
   const { epochRho, taskRho, terms } = quoteContext;
-  if (epochRho === 0)
+  // A manifest may be signed offline, under an older policy than the one that will judge it.
+  if (epochRho === 0 && (!manifest || quoteContext.availability))
     throw new ScsError(
       'BudgetExhausted',
       msg`The policy gives no budget to usage ${terms.usage}. Choose another with ${mention('usage')}.`,
@@ -132,16 +150,20 @@ export const budgetRequestOf = (
       'EpsilonAboveMaximum',
       `One Task may take at most ${percentOfEpoch(taskRho, quoteContext)} of your budget. Ask for less.`,
     );
-  const bounds = new Map(Object.entries(options.bounds ?? {}));
+  const reuse = {
+    fresh,
+    bounds: new Map(Object.entries(options.bounds ?? {})),
+    ...(manifest && { keepsBounds: true }),
+  };
   const defaultRho = Math.min(taskRho, (DEFAULT_BUDGET_PERCENT / 100) * epochRho);
   if (typeof within === 'number') {
     // With an accuracy, the budget is only a limit. Bounds and means get what they get by default.
     const maxRho = givenRho ?? defaultLimit(questions, defaultRho, quoteContext);
-    return { rho: Math.min(defaultRho, maxRho), maxRho, within, fresh, bounds };
+    return { rho: Math.min(defaultRho, maxRho), maxRho, within, ...reuse };
   }
-  if (givenRho !== undefined && within === undefined)
-    return { rho: givenRho, maxRho: givenRho, fresh, bounds, ...(sumWeights && { sumWeights }) };
   // A given budget takes the place of budget pacing.
-  const accuracy = { within, questions: givenRho === undefined ? questions : undefined };
-  return { ...withTargetError(givenRho ?? defaultRho, accuracy, quoteContext), fresh, bounds };
+  const accuracy = { within, questions: givenRho === undefined || manifest ? questions : undefined };
+  if (givenRho !== undefined && (within ?? accuracy.questions) === undefined)
+    return { rho: givenRho, maxRho: givenRho, ...reuse, ...(sumWeights && { sumWeights }) };
+  return { ...withTargetError(givenRho ?? defaultRho, accuracy, quoteContext), ...reuse };
 };

@@ -4,22 +4,12 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import {
-  formatEpsilon,
-  formatSym,
-  joinMessages,
-  noteOf,
-  once,
-  parseEpsilon,
-  RecentCache,
-  wordingOf,
-} from '@scs/protocol/core';
+import { joinMessages, noteOf, once, parseEpsilon, RecentCache, wordingOf } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { reportOf } from '@scs/protocol/plan';
 import { API_VERSION, vaultChoiceText, type Task } from '@scs/protocol/resources';
 import {
   decodeReportPlan,
-  encodeSqlPlan,
   tablesOf,
   type JoinMember,
   type ResolvedJoin,
@@ -36,7 +26,7 @@ import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
 import { readProof } from '../../result/proof.ts';
 import { longestDeadline, signTask, type CompletedSpec } from '../../task/sign-task.ts';
-import { costOf, type QuoteContext } from './quote-context.ts';
+import { specOf, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 import { hasFailed, labelTasks, listTasks, reportPlanOf } from './stored/listed-tasks.ts';
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';
@@ -203,8 +193,8 @@ interface Submission extends Omit<CompletedSpec, 'spec'> {
 
 /** Signs a manifest that has its plan already. Throws ScsError. */
 export const signPlanned = (
-  { manifest, presentation, histograms }: Omit<Submission, 'onCreate'>,
-  { kube, genesis, keys, now }: Connection,
+  { manifest, presentation, histograms, notes }: Omit<Submission, 'onCreate'>,
+  { kube, genesis, keys, now }: Pick<Connection, 'kube' | 'genesis' | 'keys' | 'now'>,
   policy: Policy,
   validSeconds = SIGNATURE_SECONDS,
 ): Promise<Task> =>
@@ -216,7 +206,7 @@ export const signPlanned = (
     validSeconds,
     yaml: JSON.stringify(manifest),
     file: 'the Task',
-    complete: (spec) => Promise.resolve({ spec, presentation, histograms }),
+    complete: (spec) => Promise.resolve({ spec, presentation, histograms, notes }),
     deadlineSeconds: longestDeadline(policy),
   });
 
@@ -244,24 +234,12 @@ export const runTask = async (submission: Submission, connection: Connection, po
   }
 };
 
-export const manifestOf = (request: TaskRequest, quoteContext: QuoteContext, name: string): object => {
-  const { terms, quorum } = quoteContext;
-  return {
-    apiVersion: API_VERSION,
-    kind: 'Task',
-    metadata: { name, annotations: lastDaysAnnotation(quoteContext.vaults) },
-    spec: {
-      class: 'query',
-      usage: terms.usage,
-      sql: request.text,
-      sqlPlan: encodeSqlPlan(request.plan),
-      ...(terms.joined && { join: { vaults: terms.joined } }),
-      privacy: { epsilon: formatEpsilon(request.epsilon), minimumResultCardinality: terms.minimum },
-      coordination: { quorum, ...(terms.vaults && { vaults: terms.vaults }) },
-      maxFee: formatSym(costOf([request], quoteContext).price),
-    },
-  };
-};
+export const manifestOf = (request: TaskRequest, quoteContext: QuoteContext, name: string): object => ({
+  apiVersion: API_VERSION,
+  kind: 'Task',
+  metadata: { name, annotations: lastDaysAnnotation(quoteContext.vaults) },
+  spec: specOf(request, quoteContext),
+});
 
 /** The last word in the name of a Task that runs before the answering one. */
 const stepOf = ({ purpose, plan }: TaskRequest): string => {

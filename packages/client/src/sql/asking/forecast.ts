@@ -2,7 +2,7 @@
  * The error that each column of a statement will have, before anything is paid. A column is
  * computed from noised sums, and a sum has one cell for each group of its GROUP BY.
  */
-import { advisingNote, distinctNotes, MORE_BUDGET, noteOf, type Note } from '@scs/protocol/core';
+import { advisingNote, MORE_BUDGET, noteOf, type Note } from '@scs/protocol/core';
 import { Z95 } from '@scs/statistics/numbers';
 import { withoutMiddles } from '@scs/planner/formats';
 import {
@@ -26,7 +26,7 @@ import {
   visiblePart,
 } from './budget/expected-error.ts';
 import { inUnitOf, isShownDirectly, rhoOf, type AggregateBudget } from './budget/split.ts';
-import { periodWarnings, type StatedPeriod } from './period-warnings.ts';
+import { statementWarnings, type StatedPeriod } from './period-warnings.ts';
 import type { Preparation } from './preparation.ts';
 import { peopleOf, type QuoteContext } from './quote-context.ts';
 import { rhoFor } from './request.ts';
@@ -219,8 +219,7 @@ export const forecast = (preparation: Preparation, population?: number, period?:
         .filter(({ measures }) => measures.length > 0)
         .map((column) => columnForecast(column, statement, preparation, budgets)),
       warnings: [
-        ...statement.warnings,
-        ...(period ? distinctNotes(report.tables.flatMap((table) => periodWarnings(statement, table, period))) : []),
+        ...statementWarnings({ ...statement, tables: report.tables }, { period }),
         ...asked.flatMap((budget) => sizeWarnings(budget, preparation, population)),
       ],
     };

@@ -218,5 +218,5 @@ export const reportQuoteContext = async (
       return quoteContextOf({ ...table, overlapBound }, policy, { ...terms, vaults, quorum: undefined }, kube, further);
     }),
   );
-  return mergeContexts(contexts, sides, members, tables);
+  return { ...mergeContexts(contexts, sides, members, tables), hasUnsignedChoice: terms.vaults !== undefined };
 };

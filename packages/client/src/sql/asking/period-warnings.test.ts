@@ -16,7 +16,7 @@ test.each([
 ])('%s beside Vaults that cover February', (where, facts) => {
   const statement = planned(`SELECT count(*) FROM person WHERE subject IN (SELECT subject FROM sale WHERE ${where})`);
   expect(
-    periodWarnings(statement, tableOf(catalogue, 'sale')!, { first: '2024-02-01', last: '2024-02-29' }),
+    periodWarnings(statement.aggregates, tableOf(catalogue, 'sale')!, { first: '2024-02-01', last: '2024-02-29' }),
   ).toMatchObject(
     facts.map((fact) => ({
       code: 'outside-period',

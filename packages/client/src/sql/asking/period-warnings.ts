@@ -1,7 +1,16 @@
 /** Warns of a statement that reads days for which the Vaults say that they have no records. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import { formatDay, parseDay, type Table } from '@scs/protocol/sql';
-import { assuming, column, scan, valuesOf, type Facts, type PlannedStatement, type RelationTree } from '@scs/planner';
+import {
+  assuming,
+  column,
+  scan,
+  valuesOf,
+  type Facts,
+  type PlannedRows,
+  type PlannedStatement,
+  type RelationTree,
+} from '@scs/planner';
 
 /** From the first day of any Vault to the last day of any. */
 export interface StatedPeriod {
@@ -25,8 +34,10 @@ const scansIn = (relation: RelationTree, table: Table): Facts[] => {
   return facts ? [facts] : relation.inputs.flatMap((input) => scansIn(input, table));
 };
 
+type Reading = { readonly relation: RelationTree };
+
 /** A period names no column, so a table with several dates gets no warning. */
-export const periodWarnings = ({ aggregates }: PlannedStatement, table: Table, period: StatedPeriod): Note[] => {
+export const periodWarnings = (readings: readonly Reading[], table: Table, period: StatedPeriod): Note[] => {
   const [date, ...otherDates] = table.columns.filter(({ type }) => type === 'date');
   if (!date || otherDates.length > 0) return [];
   const first = parseDay(period.first) ?? -Infinity;
@@ -34,7 +45,7 @@ export const periodWarnings = ({ aggregates }: PlannedStatement, table: Table, p
   const covered = `The Vaults say that they cover ${period.first} to ${period.last}`;
   const warning = (days: string): Note =>
     noteOf('outside-period', `${covered}, and this reads ${days}.`, { table: table.name, columns: [date.name] });
-  return aggregates
+  return readings
     .flatMap(({ relation }) => scansIn(relation, table))
     .flatMap((facts) => {
       const { low, high } = valuesOf(column(date.name), facts);
@@ -46,4 +57,14 @@ export const periodWarnings = ({ aggregates }: PlannedStatement, table: Table, p
       ];
       return outside.length > 0 ? [warning(`days ${outside.join(' ')}`)] : [];
     });
+};
+
+/** The planner's warnings about a statement, and those about the days that it reads. */
+export const statementWarnings = (
+  planned: Pick<PlannedRows, 'tables' | 'warnings'> & (Reading | Pick<PlannedStatement, 'aggregates'>),
+  { period }: { readonly period?: StatedPeriod | undefined },
+): Note[] => {
+  const readings = 'relation' in planned ? [planned] : planned.aggregates;
+  const outside = period ? planned.tables.flatMap((table) => periodWarnings(readings, table, period)) : [];
+  return distinctNotes([...planned.warnings, ...outside]);
 };

@@ -43,13 +43,13 @@ export interface BudgetRequest {
   readonly bounds?: ReadonlyMap<string, number>;
 }
 
-interface Question {
+interface BudgetedReport {
   readonly report: Report;
   readonly budgetRequest: BudgetRequest;
   readonly setting: Setting;
 }
 
-export interface Preparation extends Question, Knowledge {
+export interface Preparation extends BudgetedReport, Knowledge {
   readonly reused: ReadonlyMap<string, ReleasedAnswer>;
   /** Under budget pacing, the guessed histograms of sums that have no earlier result. */
   readonly guesses: EarlierResults;
@@ -230,7 +230,10 @@ const sumsToGuess = ({ budgets, earlier }: Allocation, { target }: BudgetRequest
  * Decides which answers are reused, what the others may spend, and whether a first Task must find
  * bounds. Pays nothing.
  */
-export const prepareSums = async (question: Question, runner: Pick<TaskRunner, 'stored'>): Promise<Preparation> => {
+export const prepareSums = async (
+  question: BudgetedReport,
+  runner: Pick<TaskRunner, 'stored'>,
+): Promise<Preparation> => {
   const { report, budgetRequest } = question;
   const setting = settingForSize(report, question.setting);
   checkWithinApplies(report, budgetRequest);
@@ -252,7 +255,10 @@ export const prepareSums = async (question: Question, runner: Pick<TaskRunner, '
 };
 
 /** Like `prepareSums`, but first looks up the keys of free texts, or budgets a search for them. */
-export const prepareKeys = async (question: Question, runner: Pick<TaskRunner, 'stored'>): Promise<Preparation> => {
+export const prepareKeys = async (
+  question: BudgetedReport,
+  runner: Pick<TaskRunner, 'stored'>,
+): Promise<Preparation> => {
   const { report, budgetRequest, setting } = question;
   if (searchesOf(report).length === 0) return prepareSums(question, runner);
   const { rho, maxRho } = budgetRequest;

@@ -6,6 +6,7 @@
  * the rho spent in a Vault. A size band is the public range of a Vault's number of people.
  */
 import {
+  formatEpsilon,
   formatSym,
   ifSettable,
   mention,
@@ -24,6 +25,7 @@ import { bandSubjects, priceOf, vaultLimit } from '@scs/protocol/rules';
 import {
   circuitOf,
   costProblem,
+  encodeSqlPlan,
   isJoin,
   PlanError,
   priceFactorOf,
@@ -32,6 +34,7 @@ import {
 } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
 import { resolvedPlan, sentencesOf } from '@scs/planner';
+import type { Catalogue } from '@scs/protocol/catalogue';
 import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import type { PublicOdometer, PublishedSlot } from '../../kube/objects.ts';
@@ -57,7 +60,7 @@ export type PublishedOffers = Pick<KubeAccess, 'vaultSlots' | 'odometers'>;
 /** The terms of a report's Tasks, beside their plans. */
 export interface Terms {
   /** The default is query. */
-  readonly class?: 'train';
+  readonly class?: 'query' | 'train' | 'compute';
   readonly usage: Usage;
   /** The policy's minimum applies where it is larger. */
   readonly minimum: number;
@@ -74,9 +77,18 @@ export interface Terms {
   readonly affiliation?: string | undefined;
 }
 
+interface Balance {
+  readonly vault: string;
+  readonly rho: number;
+}
+
 export interface QuoteContext {
   readonly policy: Policy;
+  /** Absent in a trial, whose catalogue deprecates nothing. */
+  readonly catalogue?: Catalogue;
   readonly terms: Terms;
+  /** These say how the policy changes the terms. */
+  readonly termsNotes?: readonly Note[];
   /** Undefined where no cluster shows the Vaults. */
   readonly availability: VaultAvailability | undefined;
   /** Without a cluster, these are as many and as large as they can be. */
@@ -87,6 +99,8 @@ export interface QuoteContext {
   readonly absent?: readonly string[];
   /** Set for a join. */
   readonly joinedTables?: readonly Table[];
+  /** Whether a join's Vaults follow from a choice that its spec may not show. */
+  readonly hasUnsignedChoice?: boolean;
   readonly quorum: number;
   /** Set if the Vaults will share their noise. */
   readonly noiseShares?: NoiseShares | undefined;
@@ -95,6 +109,8 @@ export interface QuoteContext {
   readonly epochRho: number;
   /** The rho that a quorum of the Vaults still has for this submitter. */
   readonly leftRho: number;
+  /** The same for each Vault, the largest first. */
+  readonly balances?: readonly Balance[];
   /** The most rho that one Task may cost. */
   readonly taskRho: number;
   /** Set if the Vaults' rules for this submitter leave no quorum. */
@@ -162,19 +178,18 @@ const allowanceOf = (policy: Policy, usage: Usage, places: number): Allowance =>
   return { limit, share: (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n };
 };
 
-/** The most rho that a quorum can still spend. A Vault without an odometer has the whole share. */
-const rhoLeftForQuorum = (
+/** The largest comes first. A Vault without an odometer has the whole share. */
+const balancesOf = (
   odometers: readonly PublicOdometer[],
   allowance: Allowance,
   { terms, vaults, quorum }: Pick<QuoteContext, 'terms' | 'vaults' | 'quorum'>,
-): number => {
+): Balance[] => {
   const { usage, submitter } = terms;
   const tightest = tightestOdometers([odometers], usage, allowance, submitter);
   const balances = estimateBudget(tightest, { usage, microRho: 1n }, quorum, submitter).vaults;
-  const largestFirst = vaults
-    .map(({ vault }) => Number(balances.find((balance) => balance.vault === vault)?.left ?? allowance.share))
-    .toSorted((a, b) => b - a);
-  return (largestFirst[quorum - 1] ?? 0) / MILLION;
+  const leftIn = (vault: string): bigint =>
+    balances.find((balance) => balance.vault === vault)?.left ?? allowance.share;
+  return vaults.map(({ vault }) => ({ vault, rho: Number(leftIn(vault)) / MILLION })).toSorted((a, b) => b.rho - a.rho);
 };
 
 /** Each Vault must have the table and the `further` ones. */
@@ -198,7 +213,7 @@ export const quoteContextOf = async (
   const quorum = terms.quorum ?? Math.max(1, vaults.length);
 
   const allowance = allowanceOf(policy, usage, places);
-  const leftRho = rhoLeftForQuorum(odometers ?? [], allowance, { terms, vaults, quorum });
+  const balances = balancesOf(odometers ?? [], allowance, { terms, vaults, quorum });
 
   const minimum = Math.max(terms.minimum, policy.privacy.minimumResultCardinality);
   const overlapBound = overlapOf(policy, places);
@@ -216,7 +231,8 @@ export const quoteContextOf = async (
       threshold: minimum * overlapBound,
     },
     epochRho: Number(allowance.share) / MILLION,
-    leftRho,
+    leftRho: balances[quorum - 1]?.rho ?? 0,
+    balances,
     taskRho: rhoFor(policy.privacy.maxEpsilonPerTask),
   };
 };
@@ -253,6 +269,22 @@ export const costOf = (
   return { price, rho: Number(microRho) / MILLION, privacyLoss: loss };
 };
 
+/** The fields of a Task's spec that follow from its terms. */
+export const specTermsOf = ({ terms, quorum }: QuoteContext, epsilon: string) => ({
+  class: terms.class ?? 'query',
+  usage: terms.usage,
+  ...(terms.joined && { join: { vaults: [...terms.joined] } }),
+  privacy: { epsilon, minimumResultCardinality: terms.minimum },
+  coordination: { quorum, ...(terms.vaults && { vaults: terms.vaults }) },
+});
+
+export const specOf = (request: TaskRequest, quoteContext: QuoteContext) => ({
+  ...specTermsOf(quoteContext, formatEpsilon(request.epsilon)),
+  sql: request.text,
+  sqlPlan: encodeSqlPlan(request.plan),
+  maxFee: formatSym(costOf([request], quoteContext).price),
+});
+
 /** The people that the size bands allow. A Vault usually has more than the band below its own. */
 export const peopleOf = ({ policy, vaults, availability }: QuoteContext): Target['people'] => {
   const most = availability?.able.reduce((sum, { sizeBand }) => sum + bandSubjects(policy, sizeBand), 0);
@@ -263,20 +295,22 @@ export const peopleOf = ({ policy, vaults, availability }: QuoteContext): Target
 export const percentOfEpoch = (rho: number, { epochRho }: QuoteContext): string =>
   `${Number(((100 * rho) / epochRho).toPrecision(3))}%`;
 
-/**
- * Warns of Vaults that can't answer. For a join it names them all, because the result will count as
- * complete without them. Otherwise it names only those that don't permit the submitter, who may
- * want to wait for that permission, for example after a change of keys.
- */
-const lackWarnings = ({ able, unable }: VaultAvailability, isJoined: boolean): Note[] => {
-  const named = isJoined ? unable : unable.filter(({ reason }) => reason === 'ActorNotPermitted');
+/** Warns of the Vaults that don't take the Task, and of spare ones that have less than `rho` left. */
+const lackWarnings = (
+  { able, unable }: VaultAvailability,
+  { balances = [], leftRho }: QuoteContext,
+  rho: number,
+): Note[] => {
+  const exhausted = rho > leftRho ? [] : balances.filter((balance) => balance.rho < rho);
+  const named = [...unable, ...exhausted.map(({ vault }) => ({ vault, reason: 'BudgetExhausted' }))];
   if (named.length === 0 || able.length === 0) return [];
   const sites = named.map(({ vault }) => vault);
   return [noteOf('vaults-lacking', `The answer will lack ${missingText(named)}.`, { sites })];
 };
 
 /** Names the Vaults that will not answer, or not yet. */
-export const leftOutWarnings = ({ terms, availability, quorum, absent, ruleWarnings = [] }: QuoteContext): Note[] => {
+export const leftOutWarnings = (context: QuoteContext, rho = 0): Note[] => {
+  const { terms, availability, quorum, absent, ruleWarnings = [] } = context;
   const warnings: Note[] = [];
   if (absent) {
     const text = `These Vaults offer only other tables, and are not asked: ${absent.join(', ')}.`;
@@ -284,7 +318,7 @@ export const leftOutWarnings = ({ terms, availability, quorum, absent, ruleWarni
   }
   if (availability) {
     const isJoined = terms.joined !== undefined;
-    warnings.push(...lackWarnings(availability, isJoined));
+    warnings.push(...lackWarnings(availability, context, rho));
     warnings.push(...awayWarnings(availability, quorum, isJoined ? undefined : mention('quorum')));
   }
   return [...warnings, ...ruleWarnings];
@@ -309,7 +343,7 @@ const joinerProblem = ({ plan }: TaskRequest, { joinedTables = [], terms }: Quot
 const quorumAdvice = (missing: readonly { readonly reason: string }[], terms: Terms): Message => {
   if (missing.some(({ reason }) => reason === 'ActorNotPermitted'))
     return 'Ask the owners to list you in spec.actors. If you have changed your key, they run vault accept-key instead.';
-  return terms.class
+  return terms.class && terms.class !== 'query'
     ? `A Vault must offer each table for class ${terms.class} and usage ${terms.usage}. Its owners add these in spec.domains.`
     : msg`A Vault must offer each table of the report for its usage. Check ${mention('usage')}, and see kubectl symphony tables.`;
 };

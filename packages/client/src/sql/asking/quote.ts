@@ -1,32 +1,30 @@
 /** The price of a report, its expected errors, and the reason why asking it would fail. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { costProblem } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
 import { boundText } from '@scs/statistics/answer';
 import { assemble, distinctAggregates, overOf, sumsStatement, type Report } from '@scs/planner';
-import type { AskOptions } from '../../api/options.ts';
 import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import { prepare } from './ask.ts';
-import { budgetRequestOf } from './budget-request.ts';
+import { budgetRequestOf, termsOf, type QuoteRequest } from './budget-request.ts';
 import { accuracyRefusal } from './budget/accuracy-refusal.ts';
 import { paceWarning } from './budget/pace-warning.ts';
-import { forecastIn, likelyRho } from './forecast.ts';
+import { forecastIn, likelyRho, type StatementForecast } from './forecast.ts';
 import { reportQuoteContext } from './join-quote-context.ts';
-import type { Preparation } from './preparation.ts';
-import { costOf, leftOutWarnings, obstacleTo, type Cost, type QuoteContext, type Terms } from './quote-context.ts';
+import { needsEarlierTasks, type Preparation } from './preparation.ts';
+import { costOf, obstacleTo, specOf, type QuoteContext, type Terms } from './quote-context.ts';
 import type { TaskRunner } from './runner.ts';
 import { plannedRequests } from './tasks.ts';
+import { withOwnRules } from '../../permissions/ruled-quote.ts';
+import { readOffers, type GroupView } from '../../quote/group-view.ts';
+import { deprecationsIn, lastingNotes, quoteAt, type Quote } from '../../quote/quote.ts';
 
-export interface Quote {
+export interface ReportQuote extends Quote {
   readonly preparation: Preparation;
-  readonly quoteContext: QuoteContext;
-  readonly cost: Cost;
-  /** The reason why asking would fail. */
-  readonly obstacle: ScsError | undefined;
-  /** These say why the answer may be of little use, and which Vaults a join lacks. */
-  readonly warnings: readonly Note[];
+  /** One for each statement. Their warnings are among the quote's. */
+  readonly forecasts: readonly StatementForecast[];
   readonly isStored: boolean;
 }
 
@@ -44,34 +42,62 @@ const roundedBounds = ({ budgets, known }: Preparation): Note[] =>
       ),
   );
 
+/** Whether the quote is an upper limit, because the earlier Tasks decide the cost. */
+export const mayCostLess = (preparation: Preparation): boolean =>
+  (preparation.budgetRequest.within ?? preparation.pricing) !== undefined && needsEarlierTasks(preparation);
+
 /**
  * Prices a report, and pays nothing. Without a runner it finds no stored answer. Throws ScsError.
  */
 export const quoteOf = async (
   report: Report,
-  options: AskOptions,
+  options: QuoteRequest,
   quoteContext: QuoteContext,
   now: Date,
   runner: Pick<TaskRunner, 'stored'> = { stored: () => Promise.resolve([]) },
-): Promise<Quote> => {
+): Promise<ReportQuote> => {
   const preparation = await prepare(report, budgetRequestOf(options, quoteContext), quoteContext.setting, runner);
   const requests = plannedRequests(preparation);
   const cost = costOf(requests, quoteContext);
   const pace = paceWarning({ most: cost.rho, likely: () => likelyRho(preparation) }, quoteContext, options, now);
+  const forecasts = forecastIn(preparation, quoteContext);
+  const notes = [
+    ...roundedBounds(preparation),
+    ...(pace ? [pace] : []),
+    ...requests.flatMap((request) => deprecationsIn(specOf(request, quoteContext), quoteContext)),
+    ...forecasts.flatMap(({ warnings }) => warnings),
+  ];
+  const leastCost = mayCostLess(preparation) ? costOf(requests.slice(0, 1), quoteContext) : cost;
   return {
-    preparation,
-    quoteContext,
-    cost,
+    ...quoteAt(cost, quoteContext, notes, leastCost.rho),
     obstacle: obstacleTo(requests, quoteContext) ?? accuracyRefusal(preparation),
-    warnings: [
-      ...leftOutWarnings(quoteContext),
-      ...roundedBounds(preparation),
-      ...(pace ? [pace] : []),
-      ...forecastIn(preparation, quoteContext).flatMap(({ warnings }) => warnings),
-    ],
+    preparation,
+    forecasts,
     isStored: requests.length === 0,
   };
 };
+
+/** The notes that concern no single statement. */
+export const generalNotes = ({ warnings, forecasts = [] }: Quote & Partial<ReportQuote>): Note[] =>
+  distinctNotes(
+    warnings,
+    forecasts.flatMap((forecast) => forecast.warnings),
+  );
+
+/** The lasting notes of the answering Task, which leaves out the statements that are stored. */
+export const notesOfTask = (quote: ReportQuote): Note[] => {
+  const asked = quote.forecasts.filter(({ storedIn }) => storedIn.length === 0);
+  const warnings = distinctNotes([...generalNotes(quote), ...asked.flatMap((forecast) => forecast.warnings)]);
+  return lastingNotes({ ...quote, warnings });
+};
+
+/** Reads the Vaults' offers for a report, and their rules for this submitter. Throws ScsError. */
+export const readReportContext = async (
+  report: Report,
+  request: QuoteRequest,
+  view: GroupView,
+): Promise<QuoteContext> =>
+  withOwnRules(await readOffers(report, termsOf(request, undefined, report), view), report, view);
 
 /** Throws ScsError if the masters would find the report too expensive. */
 export const checkCost = (report: Report): void => {

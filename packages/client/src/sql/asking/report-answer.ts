@@ -9,6 +9,7 @@
 import { isJoin, searchesKeys, tablesIn } from '@scs/protocol/sql';
 import { plainSum, type PrintableAggregate } from '@scs/statistics/answer';
 import { withoutFindings } from '@scs/planner';
+import { distinctNotes, type Note } from '@scs/protocol/core';
 import { cappedPeople } from '../output/capped.ts';
 import { matchedBy, releasesOf, statementNotes, warningsOf } from '../output/notes.ts';
 import type { GroupKey, PrintableAnswer, PrintableTable, PrintableTask } from '../output/printable-answer.ts';
@@ -91,4 +92,10 @@ export const reportAnswer = (statements: readonly AnsweredStatement[], paid: rea
     tables: statements.map((answered) => printableTable(answered, paid)),
     tasks: [...paid, ...stored].map((release) => printableTask(release, paid)),
   };
+};
+
+/** Puts a quote's lasting notes in front, unless a table has them already. */
+export const withLasting = (answer: ReportAnswer, notes: readonly Note[]): ReportAnswer => {
+  const said = answer.tables.flatMap((table) => table.notes);
+  return { ...answer, warnings: [...distinctNotes(notes, said), ...answer.warnings] };
 };

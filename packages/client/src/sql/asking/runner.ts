@@ -17,6 +17,8 @@ export interface TaskRequest {
   readonly presentation: Presentation;
   /** The histograms that the plan's bounds came from. The Task's result must bring them back. */
   readonly histograms?: PlanHistograms | undefined;
+  /** The Task carries these for its answer. */
+  readonly notes?: readonly Note[];
   /** In millionths. The Task costs a person epsilon^2 / 2 of rho in each Vault. */
   readonly epsilon: bigint;
 }

@@ -2,13 +2,10 @@ import { expect, test } from 'vitest';
 import { withBars } from '../../testing/made-up-answers.ts';
 import { quoteFor, storedAnswerTo } from '../../testing/small-reports.ts';
 import { containing, stub } from '../../testing/stubs.ts';
-import { errorText, explainJson, explainLines, manifestLines } from './explain.ts';
+import { errorText, explainLines, explanationOf, manifestLines } from './explain.ts';
 
 const COUNT = 'SELECT count(*) AS n FROM person';
-const linesOf = async (...given: Parameters<typeof quoteFor>) => {
-  const { preparation, quoteContext } = await quoteFor(...given);
-  return withBars(explainLines(preparation, quoteContext));
-};
+const linesOf = async (...given: Parameters<typeof quoteFor>) => withBars(explainLines(await quoteFor(...given)));
 
 test('a count at a rho of 0.02 has a noise of √50', async () => {
   expect(await linesOf(COUNT, { budget: 2 })).toEqual([
@@ -24,8 +21,8 @@ test('a count at a rho of 0.02 has a noise of √50', async () => {
     containing('column|'),
     'n|±13.9 people, where one person adds at most 1',
   ]);
-  const { preparation, quoteContext } = await quoteFor(COUNT, { budget: 2, maxFee: '1' });
-  expect(explainJson(preparation, quoteContext)).toMatchObject({
+  const quote = await quoteFor(COUNT, { budget: 2, maxFee: '1' });
+  expect(explanationOf(quote)).toMatchObject({
     tasks: [{ purpose: 'answer', epsilon: '0.2' }],
     vaults: ['a/a', 'b/b'],
     budget: { rho: 0.02, epochRho: 1, leftRho: 1 },
@@ -40,11 +37,9 @@ test('a count at a rho of 0.02 has a noise of √50', async () => {
       },
     ],
   });
-  expect(withBars(explainLines(preparation, { ...quoteContext, availability: undefined })).slice(1, 4)).toEqual([
-    containing('2 of the largest'),
-    containing('price|at most'),
-    'budget|2% of your budget',
-  ]);
+  expect(
+    withBars(explainLines({ ...quote, quoteContext: { ...quote.quoteContext, availability: undefined } })).slice(1, 4),
+  ).toEqual([containing('2 of the largest'), containing('price|at most'), 'budget|2% of your budget']);
 });
 
 test.each([
@@ -54,9 +49,9 @@ test.each([
   ['SELECT code, sum(n) FROM sale GROUP BY 1', {}, /\|4: two find .* the bounds.*; all cost/],
   [`${COUNT} WHERE age > (SELECT avg(age) FROM person)`, {}, /up to \d: preliminary ones answer a subquery,.*; all/],
 ] as const)('the Tasks of %s under %j share its budget', async (text, options, line) => {
-  const { preparation, quoteContext, cost } = await quoteFor(text, { budget: 10, ...options });
-  expect(withBars(manifestLines(preparation, quoteContext))[0]).toMatch(line);
-  expect(cost.rho).toBeCloseTo(0.1, 4);
+  const quote = await quoteFor(text, { budget: 10, ...options });
+  expect(withBars(manifestLines(quote))[0]).toMatch(line);
+  expect(quote.cost.rho).toBeCloseTo(0.1, 4);
 });
 
 test('a target makes the cost a limit, and a mean names both of its sums', async () => {

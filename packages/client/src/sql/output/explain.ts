@@ -7,22 +7,15 @@ import { formatRoughly } from '@scs/statistics/numbers';
 import type { ExpectedError, Explanation } from '../../api/explanation.ts';
 import { listed } from '../../task/vault-availability.ts';
 import { needsEarlierTasks, type Preparation } from '../asking/preparation.ts';
-import { forecastIn, likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
-import { accuracyRefusal } from '../asking/budget/accuracy-refusal.ts';
+import { likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
 import { expectedMiss } from '../asking/budget/missed-target.ts';
-import {
-  costOf,
-  leftOutWarnings,
-  obstacleTo,
-  percentOfEpoch,
-  type Cost,
-  type QuoteContext,
-} from '../asking/quote-context.ts';
-import type { Quote } from '../asking/quote.ts';
+import { percentOfEpoch, type QuoteContext } from '../asking/quote-context.ts';
+import { generalNotes, mayCostLess, type ReportQuote } from '../asking/quote.ts';
 import { plannedRequests } from '../asking/tasks.ts';
 import { carriedText } from './notes.ts';
 import { headingOf, tableLines } from './text.ts';
-import { messageIn, textsIn, type Tool } from './tools.ts';
+import { messageIn, notesIn, textsIn, type Tool } from './tools.ts';
+import { plainNote } from './json.ts';
 
 export const errorText = ({ halfWidth, timesBound, bound, unit, percent }: ExpectedError): string => {
   const share = percent === undefined ? '' : ` (about ${formatRoughly(percent)}% of a typical cell)`;
@@ -70,8 +63,8 @@ const statementLines = (forecast: StatementForecast, tool: Tool): string[] => {
 
 export const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;
 
-const forecastLines = (preparation: Preparation, quoteContext: QuoteContext, tool: Tool): string[] =>
-  forecastIn(preparation, quoteContext).flatMap((forecast) => statementLines(forecast, tool));
+const forecastLines = ({ forecasts }: ReportQuote, tool: Tool): string[] =>
+  forecasts.flatMap((forecast) => statementLines(forecast, tool));
 
 const tasksText = (preparation: Preparation): string => {
   const { bounds, budgets, search, preliminary } = preparation;
@@ -110,68 +103,57 @@ export const vaultsLine = ({ availability, vaults, quorum }: QuoteContext): stri
   return line('Vaults', `${names}; ${quorum} must answer`);
 };
 
-const costLines = ({ price, rho }: Cost, preparation: Preparation, quoteContext: QuoteContext): string[] => {
+const costLines = ({ cost: { price, rho }, preparation, quoteContext }: ReportQuote): string[] => {
   const { availability, policy, leftRho } = quoteContext;
-  const paysForAccuracy = preparation.budgetRequest.within !== undefined || preparation.pricing !== undefined;
-  const mayCostLess = paysForAccuracy && needsEarlierTasks(preparation);
+  const isLimit = mayCostLess(preparation);
   const lines: string[] = [];
   if (needsCoins(policy)) {
     const amount = `${formatSym(price)} SYM`;
-    lines.push(line('price', availability && !mayCostLess ? amount : `at most ${amount}`));
+    lines.push(line('price', availability && !isLimit ? amount : `at most ${amount}`));
   }
-  const atMost = mayCostLess ? 'at most ' : '';
+  const atMost = isLimit ? 'at most ' : '';
   const left = availability ? `; ${percentOfEpoch(leftRho, quoteContext)} is left` : '';
   lines.push(line('budget', `${atMost}${percentOfEpoch(rho, quoteContext)} of your budget${left}`));
   return lines;
 };
 
-export const explainLines = (
-  preparation: Preparation,
-  quoteContext: QuoteContext,
-  tool: Tool = 'command',
-): string[] => {
+export const explainLines = (quote: ReportQuote, tool: Tool = 'command'): string[] => {
+  const { preparation, quoteContext, cost, obstacle } = quote;
   const { today, join } = preparation.report;
   const { vaults, noiseShares, setting } = quoteContext;
-  const requests = plannedRequests(preparation);
-  const cost = costOf(requests, quoteContext);
-  const obstacle = obstacleTo(requests, quoteContext) ?? accuracyRefusal(preparation);
 
   const lines: string[] = [];
   if (today) lines.push(line('current_date', today));
   lines.push(line('Tasks', tasksText(preparation)), vaultsLine(quoteContext));
   if (join) lines.push(line('matched by', `${join.identifier.name}, of the people who consent to matching`));
-  lines.push(...costLines(cost, preparation, quoteContext), ...targetLines(preparation, quoteContext, tool));
+  lines.push(...costLines(quote), ...targetLines(preparation, quoteContext, tool));
   if (noiseShares) lines.push(line('shared noise', noiseSharesText(noiseShares, vaults.length)));
   lines.push(
     line('privacy loss', personLossText(cost.privacyLoss, Math.max(1, vaults.length))),
     line('suppressed', `cells whose noised count of people is below ${setting.threshold}`),
-    ...textsIn(tool, leftOutWarnings(quoteContext)).map((warning) => line('warning', warning)),
+    ...textsIn(tool, generalNotes(quote)).map((warning) => line('warning', warning)),
   );
   if (obstacle) lines.push(line('warning', messageIn(tool, obstacle.wording)));
-  return [...lines, ...forecastLines(preparation, quoteContext, tool)];
+  return [...lines, ...forecastLines(quote, tool)];
 };
 
 /** For `resolve`, whose own lines are about one Task. */
-export const manifestLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
-  const { price } = costOf(plannedRequests(preparation), quoteContext);
+export const manifestLines = (quote: ReportQuote): string[] => {
+  const { preparation, quoteContext } = quote;
+  const { price } = quote.cost;
   const atMost = quoteContext.availability ? '' : 'at most ';
   const cost = price > 0n ? `cost ${atMost}${formatSym(price)} SYM and ` : '';
   const allOrBoth = preparation.search || preparation.preliminary ? 'all' : 'both';
   const sharing = needsEarlierTasks(preparation) ? `; ${allOrBoth} ${cost}share the epsilon` : '';
-  return [line('Tasks', `${tasksText(preparation)}${sharing}`), ...forecastLines(preparation, quoteContext, 'submit')];
+  return [line('Tasks', `${tasksText(preparation)}${sharing}`), ...forecastLines(quote, 'submit')];
 };
 
-export const explainJson = (
-  preparation: Preparation,
-  quoteContext: QuoteContext,
-  tool: Tool = 'command',
-): Explanation => {
-  const requests = plannedRequests(preparation);
-  const { price, rho, privacyLoss } = costOf(requests, quoteContext);
-  const obstacle = obstacleTo(requests, quoteContext) ?? accuracyRefusal(preparation);
+export const explanationOf = (quote: ReportQuote, tool: Tool = 'command'): Explanation => {
+  const { preparation, quoteContext, obstacle } = quote;
+  const { price, rho, privacyLoss } = quote.cost;
   const likely = likelyRho(preparation);
   return {
-    tasks: requests.map(({ purpose, epsilon }) => ({ purpose, epsilon: formatEpsilon(epsilon) })),
+    tasks: plannedRequests(preparation).map(({ purpose, epsilon }) => ({ purpose, epsilon: formatEpsilon(epsilon) })),
     vaults: quoteContext.availability?.able.map(({ vault }) => vault) ?? null,
     quorum: quoteContext.quorum,
     price: formatSym(price),
@@ -184,7 +166,8 @@ export const explainJson = (
     privacyLoss,
     threshold: quoteContext.setting.threshold,
     warnings: obstacle ? [messageIn(tool, obstacle.wording)] : textsIn(tool, quoteContext.ruleWarnings ?? []),
-    statements: forecastIn(preparation, quoteContext).map(({ statement, ...rest }) => ({
+    allNotes: notesIn(tool, quote.warnings).map(plainNote),
+    statements: quote.forecasts.map(({ statement, ...rest }) => ({
       title: statement.title,
       sql: statement.text,
       ...rest,
@@ -192,14 +175,3 @@ export const explainJson = (
     })),
   };
 };
-
-/** Like `explainJson`, but with the quote's own obstacle, which may be the session's cap. */
-export const explanationOf = (
-  quote: Pick<Quote, 'preparation' | 'quoteContext' | 'obstacle'>,
-  tool: Tool = 'command',
-): Explanation => ({
-  ...explainJson(quote.preparation, quote.quoteContext, tool),
-  warnings: quote.obstacle
-    ? [messageIn(tool, quote.obstacle.wording)]
-    : textsIn(tool, quote.quoteContext.ruleWarnings ?? []),
-});

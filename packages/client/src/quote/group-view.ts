@@ -1,0 +1,58 @@
+/** Reads from a group what the quotes of reports, fits and audiences all need. */
+import { noteOf, type Note, type ProtocolFeature } from '@scs/protocol/core';
+import { affiliationInGenesis } from '@scs/protocol/governance';
+import type { Report } from '@scs/planner';
+import { isOffline, tryCluster } from '../genesis/optional-cluster.ts';
+import { groupHas } from '../governance/policy.ts';
+import { readPublicFile } from '../keys/key-folder.ts';
+import type { KubeAccess } from '../kube/client.ts';
+import type { Asker } from '../permissions/ruled-quote.ts';
+import type { Rules } from '../session-rules.ts';
+import { keysIfGiven, type Settings } from '../settings.ts';
+import { suppressionOf } from '../spec-query/suppression.ts';
+import { withAbsentSites } from '../sql/asking/absent-sites.ts';
+import { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
+import type { QuoteContext, Terms } from '../sql/asking/quote-context.ts';
+
+/** A group as one submitter sees it. Without `kube`, its Vaults are assumed. */
+export interface GroupView extends Omit<Rules, 'isCurrent'>, Asker<KubeAccess> {
+  readonly has: (feature: ProtocolFeature) => Promise<boolean>;
+}
+
+export const viewOf = (settings: Settings, rules: Rules, kube: KubeAccess | undefined): GroupView => ({
+  ...rules,
+  kube,
+  keys: keysIfGiven(settings),
+  now: settings.now(),
+  has: (feature) => groupHas(kube && settings, rules.genesis, feature),
+});
+
+/** Reads from the cluster, or assumes the Vaults if none answers in time. */
+export const readOrAssume = async <T>(
+  settings: Settings,
+  rules: Rules,
+  read: (view: GroupView) => Promise<T>,
+): Promise<T> => {
+  const readWith = (kube?: KubeAccess): Promise<T> => read(viewOf(settings, rules, kube));
+  return isOffline(settings) ? readWith() : ((await tryCluster(settings, readWith)) ?? readWith());
+};
+
+/** Explains a threshold above the minimum that was asked for. A minimum of 1 asks for none. */
+const thresholdNotes = (asked: number, { terms: { minimum }, setting }: QuoteContext): Note[] => {
+  const applied = { minimumResultCardinality: minimum, overlapBound: setting.threshold / minimum };
+  const { why } = suppressionOf({ privacy: { minimumResultCardinality: asked } }, applied);
+  return asked > 1 && why !== undefined ? [noteOf('threshold-raised', why)] : [];
+};
+
+/** Reads the Vaults that offer the planned tables, and the budget that they have left. */
+export const readOffers = async (
+  planned: Pick<Report, 'tables' | 'join'>,
+  terms: Terms,
+  { genesis, catalogue, policy, kube, keys }: GroupView,
+): Promise<QuoteContext> => {
+  const submitter = terms.submitter ?? (keys && (await readPublicFile(keys)).address);
+  const affiliation = affiliationInGenesis(genesis, submitter);
+  const offers = await reportQuoteContext(planned, policy, { ...terms, submitter, affiliation }, kube);
+  const context = await withAbsentSites(offers, planned.tables, catalogue, kube);
+  return { ...context, catalogue, termsNotes: thresholdNotes(terms.minimum, context) };
+};
