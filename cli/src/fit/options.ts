@@ -91,7 +91,6 @@ export const fitOptions = (invocation: FitInvocation): FitOptions => {
     ...fit,
     expect: Object.fromEntries(invocation.texts('expect').map(expectationOf)),
     clip: invocation.flag('clip'),
-    usage: text('usage') === undefined ? undefined : asking.usage,
   };
 };
 

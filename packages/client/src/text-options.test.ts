@@ -29,9 +29,7 @@ test.each([
     { name: 'q', today: '2024-02-29', vaults: 'a/b' },
     { name: 'q', today: '2024-02-29', vaults: 'a/b' },
   ],
-])('%j means %j', (texts, options) =>
-  expect(parsed(texts)).toEqual({ usage: 'analytics', bounds: {}, fresh: false, ...options }),
-);
+])('%j means %j', (texts, options) => expect(parsed(texts)).toEqual({ bounds: {}, fresh: false, ...options }));
 
 test.each([
   { usage: 'fun' },

@@ -123,8 +123,8 @@ type AskOption =
 
 /** Throws UsageError. */
 export const askOptions = (given: OptionTexts<AskOption, 'fresh'>): AskOptions => {
-  const usage = usages.find((name) => name === (given.text('usage') ?? 'analytics'));
-  if (!usage) throw new UsageError(msg`${mention('usage')} takes ${usages.join(', ')}.`);
+  const usage = usages.find((name) => name === given.text('usage'));
+  if (usage !== given.text('usage')) throw new UsageError(msg`${mention('usage')} takes ${usages.join(', ')}.`);
   const budget = percentOption(given, 'budget', 100);
   const epsilon = option(given, 'epsilon', 'a number above 0, such as 0.5', (text, problem) => {
     parsePositive(text, problem); // Only validates, because an epsilon is kept as an exact decimal.

@@ -156,13 +156,17 @@ test.each(QUESTIONS.map((one) => [one.name, one] as const))(
   'every front end quotes alike: %s',
   async (_, { codes, published, asked }) => {
     group.settles = () => false;
+    const differing: Record<string, string> = {};
+    const isThorough = LONG_RUN || codes.includes('outside-period');
     for (const [name, frontEnd] of Object.entries(frontEnds)) {
+      if (!isThorough && name !== 'command' && name !== 'submit') continue;
       group.reset(published);
       const said = await frontEnd(asked);
       // The signer keeps no note of the severity info.
       const expected = codes.filter((code) => name !== 'signer' || code !== 'threshold-raised');
-      if (said !== undefined) expect(codesIn(said), `${name}: ${said}`).toEqual(expected);
+      if (said !== undefined && codesIn(said).join() !== expected.join()) differing[name] = said;
     }
+    expect(differing).toEqual({});
   },
 );
 

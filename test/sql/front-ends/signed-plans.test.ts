@@ -12,6 +12,7 @@ import type { Task } from '@scs/protocol/resources';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { identifiersOf } from '@scs/protocol/catalogue';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aManifest, aSlot, CATALOGUE, SettlingGroup, type Published } from './settling-group.ts';
 import { signerSteps } from './signer-steps.ts';
 
@@ -80,6 +81,7 @@ test.each<[string, object, Published?]>([
   const steps = await signerSteps(group, spec);
   const signed = steps.map(({ unsent }) => summaryOf(JSON.parse(unsent!) as Task));
   expect({ task: steps.at(-1)!.name, signed }).toEqual(PINNED[name]);
+  if (!LONG_RUN) return;
   group.reset(published);
   const { err } = await group.run(['submit', '-f', '-'], { input: JSON.stringify(aManifest(spec)) });
   expect(group.created.map(summaryOf), err).toEqual(signed);

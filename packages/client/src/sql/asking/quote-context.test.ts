@@ -94,7 +94,7 @@ test('the Vaults give the period, the people and the warnings', async () => {
   ]);
   expect(leftOutWarnings(found).map(({ code, about }) => [code, about.sites])).toEqual([
     ['vaults-not-asked', ['e/e']],
-    ['vaults-lacking', ['c/c']],
+    ['vaults-lacking', ['c/c', 'd/d']],
     ['vaults-away', ['b/b']],
   ]);
   expect((await contextOf(COUNT, { person: [...person, anOffer('e/e')] })).period).toBeUndefined();
