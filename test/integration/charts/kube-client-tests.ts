@@ -3,15 +3,9 @@ import type { Cluster } from '@scs/operator/internal/kube/client.ts';
 import { ApiError } from '@scs/operator/internal/kube/errors.ts';
 import { setCondition } from '@scs/operator/internal/kube/conditions.ts';
 import { createEventRecorder } from '@scs/operator/internal/kube/events.ts';
-import {
-  ConfigMap,
-  CustomResourceDefinition,
-  Event,
-  Namespace,
-  Secret,
-  type ResourceKind,
-} from '@scs/operator/internal/kube/kinds.ts';
+import { ConfigMap, CustomResourceDefinition, Event, Namespace, Secret } from '@scs/operator/internal/kube/kinds.ts';
 import type { ConfigMap as ConfigMapObject, KubeEvent, KubeObject } from '@scs/operator/internal/kube/objects.ts';
+import { clusterContract, WIDGET } from '@scs/operator/internal/kube/testing/cluster-contract.ts';
 import { createWorkQueue } from '@scs/operator/internal/kube/work-queue.ts';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { clusterOf } from './installed.ts';
@@ -70,20 +64,6 @@ function heard<T extends KubeObject>() {
 }
 
 describe('objects', () => {
-  test('get, create, replace, delete and their refusals', async () => {
-    const ref = { kind: ConfigMap, namespace: 'work', name: 'life' };
-    expect(await cluster.get(ref)).toBeUndefined();
-    const created = await cluster.create(aConfigMap('life', { a: '1' }));
-    expect(created.metadata.creationTimestamp).toMatch(/^\d{4}-\d\d-\d\dT[\d:]+Z$/);
-    expect(await failureOf(cluster.create(aConfigMap('life')))).toMatchObject({ code: 'AlreadyExists', status: 409 });
-    await cluster.replace({ ...created, data: { a: '2' } });
-    expect(await failureOf(cluster.replace({ ...created, data: { a: '3' } }))).toMatchObject({ code: 'Conflict' });
-    expect(await cluster.delete(ref, { uid: '00000000-0000-0000-0000-000000000000' })).toBe('gone');
-    expect(await cluster.get(ref)).toBeDefined();
-    expect(await cluster.delete(ref, { uid: created.metadata.uid! })).toBe('deleted');
-    expect(await cluster.delete(ref)).toBe('gone');
-  });
-
   test('lists page by page, of one snapshot, with the kind on each item', async () => {
     const names = Array.from({ length: 23 }, (_, i) => `page-${String(i).padStart(2, '0')}`);
     await Promise.all(names.map((name) => cluster.apply(aConfigMap(name, {}, { test: 'page' }))));
@@ -112,11 +92,6 @@ describe('objects', () => {
     });
   });
 
-  test('a dry run says what would be, and leaves nothing', async () => {
-    expect((await cluster.apply(aConfigMap('dry', { a: '1' }), { dryRun: true })).data).toEqual({ a: '1' });
-    expect(await cluster.get({ kind: ConfigMap, namespace: 'work', name: 'dry' })).toBeUndefined();
-  });
-
   test('an unknown field is refused, by apply and by create', async () => {
     const wrong = { ...aConfigMap('strict'), surprise: 1 };
     expect(await failureOf(cluster.apply(wrong))).toMatchObject({
@@ -139,13 +114,6 @@ describe('objects', () => {
   });
 });
 
-const widget: ResourceKind = {
-  group: 'example.org',
-  version: 'v1',
-  plural: 'widgets',
-  kind: 'Widget',
-  namespaced: true,
-};
 type Widget = KubeObject & { spec?: { size: number }; status?: { conditions?: ReturnType<typeof setCondition> } };
 const aWidget = (rest: Partial<Widget> = {}): Widget => ({
   apiVersion: 'example.org/v1',
@@ -154,7 +122,7 @@ const aWidget = (rest: Partial<Widget> = {}): Widget => ({
   ...rest,
 });
 
-describe('status', () => {
+describe('custom resources', () => {
   beforeAll(async () => {
     const condition = {
       type: 'object',
@@ -177,9 +145,9 @@ describe('status', () => {
       kind: 'CustomResourceDefinition',
       metadata: { name: 'widgets.example.org' },
       spec: {
-        group: widget.group,
+        group: WIDGET.group,
         scope: 'Namespaced',
-        names: { plural: widget.plural, kind: widget.kind, singular: 'widget', listKind: 'WidgetList' },
+        names: { plural: WIDGET.plural, kind: WIDGET.kind, singular: 'widget', listKind: 'WidgetList' },
         versions: [
           {
             name: 'v1',
@@ -205,14 +173,16 @@ describe('status', () => {
     await crds.stop();
   });
 
+  describe('the contract of the cluster in memory', () => clusterContract(() => cluster));
+
   test('two managers each keep their own condition, and neither touches the spec', async () => {
-    await cluster.apply(aWidget({ spec: { size: 3 } }), { kind: widget });
+    await cluster.apply(aWidget({ spec: { size: 3 } }), { kind: WIDGET });
     const now = Date.UTC(2030, 0, 1);
     const mine = setCondition([], { type: 'Ready', status: 'True', reason: 'Ready', message: '' }, now);
     const theirs = setCondition([], { type: 'Attested', status: 'False', reason: 'Waiting', message: '' }, now);
-    await cluster.applyStatus(aWidget({ status: { conditions: mine } }), { kind: widget });
-    await other.applyStatus(aWidget({ status: { conditions: theirs } }), { kind: widget });
-    const stored = await cluster.get<Widget>({ kind: widget, namespace: 'work', name: 'w' });
+    await cluster.applyStatus(aWidget({ status: { conditions: mine } }), { kind: WIDGET });
+    await other.applyStatus(aWidget({ status: { conditions: theirs } }), { kind: WIDGET });
+    const stored = await cluster.get<Widget>({ kind: WIDGET, namespace: 'work', name: 'w' });
     expect(stored?.spec).toEqual({ size: 3 });
     expect(stored?.status?.conditions?.map((c) => [c.type, c.status])).toEqual([
       ['Ready', 'True'],
