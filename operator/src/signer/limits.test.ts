@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseEpsilon, parseSym } from '@scs/protocol/core';
-import { limitRefusal, type Spending } from './limits.ts';
+import { fitsWithin, limitRefusal, type Spending } from './limits.ts';
 
 const limits = {
   feePerTask: parseSym('10'),
@@ -33,4 +33,19 @@ test('a Task that waits is told when enough of the limit is free', () => {
 test('a Task that would fit into no day does not wait', () => {
   const tight = { ...limits, feePerDay: parseSym('5') };
   expect(limitRefusal({ maxFee: '6', epsilon: '1' }, [], tight, NOW)?.code).toBe('SignerLimitExceeded');
+});
+
+test.each([
+  ['11', '1', "spec.maxFee is above the signer's limit of 10 SYM. Lower it, or raise limits.feePerTask"],
+  ['1', '2', "spec.privacy.epsilon is above the signer's limit of 1. Lower it, or raise limits.epsilonPerTask"],
+])('the refusal of a fee of %s at epsilon %s names the field and the limit', (maxFee, epsilon, words) => {
+  expect(limitRefusal({ maxFee, epsilon }, [], limits, NOW)?.message).toContain(words);
+});
+
+test.each([
+  ['3', '0.5', true],
+  ['2.99', '0.5', false],
+  ['3', '0.49', false],
+])("steps' fees add up, and their epsilons add in squares: %s SYM at %s suffice: %s", (maxFee, epsilon, fits) => {
+  expect(fitsWithin([...signed('1', '0.3', 0), ...signed('2', '0.4', 0)], { maxFee, epsilon })).toBe(fits);
 });

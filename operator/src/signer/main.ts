@@ -11,6 +11,7 @@ import { startHealth } from '../kube/health.ts';
 import { inheriting } from '../kube/inherited.ts';
 import { readConfig } from './config.ts';
 import { openGroup } from './group.ts';
+import { mastersOf } from './masters.ts';
 import { runSigner } from './signer.ts';
 
 // V8 takes a gigabyte to optimize PostgreSQL's WebAssembly, which exceeds the pod's memory limit.
@@ -24,10 +25,10 @@ const run = async (signal: AbortSignal): Promise<void> => {
   kubeConfig.loadFromDefault();
   const client = createCluster(kubeConfig, { fieldManager: 'scs-signer', userAgent: 'scs-signer' });
   const cluster = inheriting(client, config.inherited);
-  const group = await openGroup(config, clock, signal);
+  const masters = mastersOf(await openGroup(config, clock, signal));
   const health = await startHealth({ port: config.healthPort, logger });
   // PostgreSQL takes a second to start, which the first question should not wait for.
-  await Promise.all([runSigner({ config, cluster, group, clock, logger }, health, signal), loadPostgres()]);
+  await Promise.all([runSigner({ config, cluster, masters, clock, logger }, health, signal), loadPostgres()]);
   await health.close();
 };
 

@@ -1,5 +1,5 @@
 /**
- * Decides whether a Task was created by one of the users listed in the signer's chart. An admission
+ * Finds since when all Tasks were created by the users listed in the signer's chart. An admission
  * policy keeps all others from creating unsigned Tasks. A Task's fields prove nothing, because its
  * creator chose all of them except the creation time. So the signer checks that the policy was in
  * force at that time.
@@ -73,16 +73,4 @@ const unchangedSinceMs = async ({ cluster, config }: Installation, kind: kinds.R
 export const inForceSinceMs = async (installation: Installation): Promise<number> => {
   const times = await Promise.all(POLICY_KINDS.map((kind) => unchangedSinceMs(installation, kind)));
   return Math.max(...times) + PROPAGATION_MS;
-};
-
-/** Throws ScsError unless a listed user created the Task. */
-export const checkCreator = async (installation: Installation, task: KubeObject): Promise<void> => {
-  // Probe first, and read the policy's age second. If the policy changes in between, it is then
-  // newer than the Task, and the Task is refused.
-  await probePolicy(installation);
-  if (createdAtMs(task) >= (await inForceSinceMs(installation))) return;
-  throw new ScsError(
-    'CreatorUnknown',
-    "This Task was created before the signer's present admission policy was in force, so anybody may have created it. If it is yours, delete it and apply it again.",
-  );
 };

@@ -9,9 +9,9 @@ import { scpKind } from '../kube/kinds.ts';
 import { informerMetrics, queueMetrics } from '../kube/metrics.ts';
 import { createWorkQueue } from '../kube/work-queue.ts';
 import type { AppliedTask } from './applied-task.ts';
+import type { SignerContext } from './context.ts';
 import { checkInTurns } from './finished-tasks.ts';
 import { inForceSinceMs, probePolicy } from './policy.ts';
-import type { Signer } from './questions.ts';
 import { Records } from './records.ts';
 import { reconcileTask } from './task-reconciler.ts';
 
@@ -27,20 +27,20 @@ const withoutSignedContent = (task: AppliedTask): AppliedTask => {
 
 /** The signer is ready while it would accept a Task that is applied now. */
 const followPolicy = async (
-  signer: Signer,
+  context: SignerContext,
   setReady: (isReady: boolean) => void,
   signal: AbortSignal,
 ): Promise<void> => {
-  const { clock, logger } = signer;
+  const { clock, logger } = context;
   let probedSinceMs: number | undefined;
   let lastProblem: string | undefined;
   while (!signal.aborted) {
     let isReady = false;
     try {
-      const sinceMs = await inForceSinceMs(signer);
+      const sinceMs = await inForceSinceMs(context);
       const isOldEnough = clock.now() > sinceMs;
       if (isOldEnough && sinceMs !== probedSinceMs) {
-        await probePolicy(signer);
+        await probePolicy(context);
         probedSinceMs = sinceMs;
       }
       isReady = isOldEnough;
@@ -57,24 +57,32 @@ const followPolicy = async (
 
 /** Resolves once the signal has stopped it. */
 export const runSigner = async (
-  parts: Pick<Signer, 'config' | 'cluster' | 'group' | 'clock' | 'logger'>,
-  health: Health,
+  parts: Pick<SignerContext, 'config' | 'cluster' | 'masters' | 'clock' | 'logger'>,
+  health: Pick<Health, 'registry' | 'require' | 'watchLoop'>,
   signal: AbortSignal,
 ): Promise<void> => {
-  const { config, cluster, logger } = parts;
+  const { config, cluster, clock, logger } = parts;
   let isReady = false;
   health.require({ name: 'admission policy', ready: () => isReady });
-  const events = createEventRecorder({ cluster, controller: `${GROUP}/signer`, instance: hostname(), logger });
+  const events = createEventRecorder({ cluster, controller: `${GROUP}/signer`, instance: hostname(), clock, logger });
   const records = new Records(cluster, config.namespace);
-  const signer: Signer = { ...parts, events, records, finished: new Set(), signing: new ConcurrencyLimiter(1) };
+  const context: SignerContext = {
+    ...parts,
+    events,
+    records,
+    signal,
+    finished: new Set(),
+    signing: new ConcurrencyLimiter(1),
+  };
   const queue = createWorkQueue<string>({
     concurrency: 8,
     observer: queueMetrics(health.registry, 'signer'),
+    clock,
     logger,
     reconcile: (name) => {
       const task = tasks.get(config.taskNamespace, name);
       const isAsked = task && isUnsigned(task.spec) && task.metadata.deletionTimestamp === undefined;
-      return reconcileTask(signer, name, isAsked ? task : undefined);
+      return reconcileTask(context, name, isAsked ? task : undefined);
     },
   });
   const tasks: Informer<AppliedTask> = startInformer<AppliedTask>({
@@ -83,11 +91,12 @@ export const runSigner = async (
     namespace: config.taskNamespace,
     keep: withoutSignedContent,
     observer: informerMetrics(health.registry, 'Task'),
+    clock,
     logger,
     signal,
     onChange: ({ type, object, old }) => {
       const isResync = type === 'modified' && old.metadata.resourceVersion === object.metadata.resourceVersion;
-      if (isResync && signer.finished.has(object.metadata.name)) return;
+      if (isResync && context.finished.has(object.metadata.name)) return;
       if (isUnsigned(object.spec)) queue.add(object.metadata.name);
     },
   });
@@ -99,8 +108,8 @@ export const runSigner = async (
     for (const { name, taskUid } of await records.all()) if (taskUid !== undefined) queue.add(name);
     logger.info({ namespace: config.taskNamespace }, 'the signer runs');
     await Promise.all([
-      followPolicy(signer, (ready) => (isReady = ready), signal),
-      checkInTurns(signer.finished, (name) => void queue.add(name), signer.clock, signal),
+      followPolicy(context, (ready) => (isReady = ready), signal),
+      checkInTurns(context.finished, (name) => void queue.add(name), clock, signal),
     ]);
   } finally {
     await Promise.all([tasks.stop(), queue.stop()]);

@@ -1,6 +1,7 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempDisposableSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { expect, onTestFinished, test } from 'vitest';
 import { Quotas } from './quotas.ts';
 
@@ -41,4 +42,18 @@ test('after a restart, a settled fee counts as charged and an open one in full, 
   now++;
   expect(() => quotas.reserve(BEN, 81n)).toThrow(refusal('SponsorExhausted'));
   quotas.reserve(BEN, 80n);
+});
+
+test('the file names no person for longer than her quota needs', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-quotas-'));
+  const file = join(folder.path, 'quotas');
+  for (const [sender, now] of [
+    [ANN, 0],
+    [BEN, 365 * DAY],
+  ] as const) {
+    using quotas = new Quotas(file, LIMITS, () => now);
+    quotas.reserve(sender, 1n);
+  }
+  using database = new DatabaseSync(file);
+  expect(database.prepare('SELECT person FROM fees').all()).toEqual([{ person: 'ben' }]);
 });

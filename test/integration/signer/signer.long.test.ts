@@ -5,6 +5,7 @@ import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeEvent, KubeObject, Secret } from '@scs/operator/internal/kube/objects.ts';
 import { readConfig } from '@scs/operator/internal/signer/config.ts';
 import { openGroup, type Group } from '@scs/operator/internal/signer/group.ts';
+import { mastersOf } from '@scs/operator/internal/signer/masters.ts';
 import { runSigner } from '@scs/operator/internal/signer/signer.ts';
 import { formatSym } from '@scs/protocol/core';
 import { realClock as clock } from '@scs/runtime';
@@ -40,10 +41,10 @@ const startSigner = async (variables: object = {}, shown = (_kube: Kube): Partia
   const config = readConfig({ ...rig.environment, SCS_GROUP_KUBECONFIG: kubeconfig, ...variables });
   const abort = new AbortController();
   const opened = await openGroup(config, clock, abort.signal);
-  const group = { ...opened, kube: { ...opened.kube, ...shown(opened.kube) } };
+  const masters = mastersOf({ ...opened, kube: { ...opened.kube, ...shown(opened.kube) } });
   const health = await startHealth({ host: '127.0.0.1', port: 0, logger });
   const cluster = rig.group.clusterAs(kubeconfig, 'scs-signer');
-  const running = runSigner({ config, cluster, group, clock, logger }, health, abort.signal);
+  const running = runSigner({ config, cluster, masters, clock, logger }, health, abort.signal);
   await until('the signer is ready', async () => (await fetch(`http://127.0.0.1:${health.port}/readyz`)).ok);
   return {
     [Symbol.asyncDispose]: async () => {

@@ -64,6 +64,8 @@ export const GUARDS: Readonly<Record<string, Target>> = {
     sources: ['protocol/src/rules/admission/', 'protocol/src/rules/settlement/', 'protocol/src/economy/'],
     tests: ['protocol/src/rules/', 'protocol/src/economy/', 'protocol/src/vectors.test.ts'],
   },
+  signer: { sources: ['operator/src/signer/'], tests: ['operator/src/signer/'] },
+  sponsor: { sources: ['operator/src/sponsor/'], tests: ['operator/src/sponsor/'] },
 };
 
 const ANALYSIS_PACKAGES = ['planner', 'statistics', 'client', 'trial', 'study-report'].map(
@@ -89,6 +91,8 @@ export const NAMED_TARGETS: Readonly<Record<string, Target>> = {
 
 export const isSource = (file: string): boolean =>
   /^(packages\/)?[\w-]+\/src\/.*\.ts$/.test(file) && !/\.(test|d)\.ts$|\/(testing|gen)\//.test(file);
+/** A run loads every source of its targets, and an entry point would start its program. */
+const isLoadable = (file: string): boolean => isSource(file) && !file.endsWith('/main.ts');
 /** These start a server or generate their statements, which takes too long for a mutant. */
 const SLOW_TESTS = /^test\/sql\/(serve\/|tables\/generated)/;
 const isShortTest = (file: string): boolean => /(?<!\.long)\.test\.ts$/.test(file) && !SLOW_TESTS.test(file);
@@ -105,14 +109,14 @@ const targetOf = (name: string): Target => {
 export const filesOf = (names: readonly string[], files: readonly string[]): Target => {
   const under = (starts: readonly string[]): string[] =>
     files.filter((file) => starts.some((start) => file.startsWith(start)));
-  const unknown = names.find((name) => !under(targetOf(name).sources).some(isSource));
+  const unknown = names.find((name) => !under(targetOf(name).sources).some(isLoadable));
   if (unknown !== undefined)
     throw new Error(
       `${unknown} has no source. Give a folder, a file, or one of ${Object.keys(NAMED_TARGETS).join(', ')}.`,
     );
   const targets = names.map(targetOf);
   return {
-    sources: under(targets.flatMap(({ sources }) => sources)).filter(isSource),
+    sources: under(targets.flatMap(({ sources }) => sources)).filter(isLoadable),
     tests: under(targets.flatMap(({ tests }) => tests)).filter(isShortTest),
   };
 };

@@ -1,0 +1,20 @@
+/** The ports and the state that all reconciles of one signer share. */
+import type { Clock, ConcurrencyLimiter, Logger } from '@scs/runtime';
+import type { EventRecorder } from '../kube/events.ts';
+import type { Masters } from './masters.ts';
+import type { Installation } from './policy.ts';
+import type { Records } from './records.ts';
+
+export interface SignerContext extends Installation {
+  readonly masters: Masters;
+  readonly records: Records;
+  /** Questions are signed one at a time, so that two can't both take the rest of a day's limit. */
+  readonly signing: ConcurrencyLimiter;
+  /** The names of old, finished Tasks, which `checkInTurns` rechecks one at a time. */
+  readonly finished: Set<string>;
+  readonly events: Pick<EventRecorder, 'record'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Aborts when the signer shuts down. */
+  readonly signal: AbortSignal;
+}

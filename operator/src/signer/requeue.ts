@@ -1,0 +1,57 @@
+/** Decides when a Task is reconciled next, or that its time to live is over. */
+import type { TaskStatus } from '@scs/protocol/resources';
+import { isTerminal } from '@scs/protocol/rules';
+import type { AppliedTask } from './applied-task.ts';
+import { isFinished } from './finished-tasks.ts';
+import { createdAtMs } from './policy.ts';
+import type { Progress } from './status.ts';
+
+/** Checking a running Task is cheap, and planning is not. */
+const CHECKING_PAUSE = { minMs: 100, maxMs: 15_000, ageDivisor: 100 };
+const PLANNING_PAUSE = { minMs: 2_000, maxMs: 300_000, ageDivisor: 10 };
+
+/** The pause before the next reconcile, which grows with the Task's age. */
+const pauseMs = ({ phase, latest }: Progress, ageMs: number): number => {
+  const isRunning = phase === 'Reconciling' && latest !== undefined;
+  const { minMs, maxMs, ageDivisor } = isRunning ? CHECKING_PAUSE : PLANNING_PAUSE;
+  return Math.min(maxMs, minMs + ageMs / ageDivisor);
+};
+
+/** A finished Task of this age is not polled. `checkInTurns` rechecks such Tasks one at a time. */
+const OLD_MS = 3_600_000;
+/** Node fires a longer timer at once. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+/**
+ * When the Task is to be deleted, or Infinity. The TTL counts from the answer or the rejection, and
+ * waits for the signed Task to end.
+ */
+const expiryMs = ({ spec }: AppliedTask, { state, conditions }: TaskStatus): number => {
+  const ttlSeconds = spec['ttlSecondsAfterFinished'];
+  if (typeof ttlSeconds !== 'number' || !state || !isTerminal(state)) return Infinity;
+  const finalType = state === 'completed' ? 'Ready' : 'Stalled';
+  const finalCondition = conditions?.find(({ type, status }) => type === finalType && status === 'True');
+  if (!finalCondition) return Infinity;
+  return Date.parse(finalCondition.lastTransitionTime) + ttlSeconds * 1000;
+};
+
+export type RequeueDecision =
+  | { readonly type: 'poll' | 'checkInTurns'; readonly requeueAfterMs?: number }
+  | { readonly type: 'delete'; readonly withSteps: boolean };
+
+export const decideRequeue = (
+  task: AppliedTask,
+  progress: Progress,
+  status: TaskStatus,
+  nowMs: number,
+): RequeueDecision => {
+  const ttlLeftMs = expiryMs(task, status) - nowMs;
+  // The signed Tasks are deleted only after a verified answer. The signer does not verify a
+  // reported failure, so a signed Task that seems to have failed may still have a result.
+  if (ttlLeftMs <= 0) return { type: 'delete', withSteps: progress.phase === 'Ready' };
+  const ageMs = Math.max(0, nowMs - createdAtMs(task));
+  if (ageMs <= OLD_MS || !isFinished(status))
+    return { type: 'poll', requeueAfterMs: Math.min(ttlLeftMs, pauseMs(progress, ageMs)) };
+  if (ttlLeftMs === Infinity) return { type: 'checkInTurns' };
+  return { type: 'checkInTurns', requeueAfterMs: Math.min(ttlLeftMs, MAX_TIMER_MS) };
+};

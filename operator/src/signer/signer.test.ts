@@ -1,0 +1,134 @@
+/** The signer's loops, with its real informer and queue. */
+import { setImmediate as turn } from 'node:timers/promises';
+import { Registry } from 'prom-client';
+import { expect, onTestFinished, test } from 'vitest';
+import type { LivenessCheck, ReadinessCheck } from '../kube/health.ts';
+import { runSigner } from './signer.ts';
+import { COMPLETED } from './testing/fake-masters.ts';
+import { BINDING, TestSigner } from './testing/test-signer.ts';
+
+/** Nothing here waits for I/O, so one turn of the event loop finishes all work that is due. */
+const start = async (signer: TestSigner) => {
+  const checks: ReadinessCheck[] = [];
+  const loops: LivenessCheck[] = [];
+  const addingTo =
+    <T>(list: T[]) =>
+    (item: T) => {
+      list.push(item);
+      return () => undefined;
+    };
+  const registry = new Registry();
+  const health = { registry, require: addingTo(checks), watchLoop: addingTo(loops) };
+  const running = runSigner(signer.context, health, signer.shutdown.signal);
+  const isReady = (): boolean => checks.every((check) => check.ready());
+  const stop = (): Promise<void> => {
+    signer.shutdown.abort();
+    return running;
+  };
+  onTestFinished(stop);
+  expect(isReady()).toBe(false);
+  await turn();
+  const pass = async (seconds: number): Promise<void> => {
+    for (let second = 0; second < seconds; second++) {
+      signer.clock.advance(1_000);
+      await turn();
+    }
+  };
+  return { isReady, pass, stop, checks, loops, registry };
+};
+const countOf = ({ requests }: TestSigner, name: string): number => requests.filter((one) => one === name).length;
+
+test('it answers an applied Task, and sends no request once it has stopped', async () => {
+  const signer = new TestSigner();
+  const { pass, stop } = await start(signer);
+  signer.apply();
+  await turn();
+  signer.masters.show(COMPLETED);
+  await pass(1);
+  expect([signer.shown(), signer.answer(), signer.masters.paid.size]).toEqual(['Ready Answered', 'completed', 1]);
+  await stop();
+  const event = { reason: 'Answered', reportingController: 'scp.symphony.foundation/signer' };
+  expect(signer.cluster.all('Event').at(-1)).toMatchObject(event);
+  expect(signer.logger.lines).toMatchObject([{ fields: { namespace: 'roastery' } }, { message: 'signed a Task' }]);
+  signer.requests = [];
+  await pass(10);
+  expect(signer.requests).toEqual([]);
+});
+
+test('it leaves signed Tasks and other namespaces alone', async () => {
+  const signer = new TestSigner();
+  const signed = signer.apply({ authorization: { signature: 'ab' } });
+  signer.cluster.put({ ...signed, metadata: { name: 'far', namespace: 'other' }, spec: {} });
+  await start(signer);
+  expect([signer.writes, signer.logger.lines.length]).toEqual([[], 1]);
+});
+
+const terminate = (signer: TestSigner): void => {
+  const task = signer.task()!;
+  signer.cluster.put({ ...task, metadata: { ...task.metadata, deletionTimestamp: '2030-01-01T00:01:00Z' } });
+};
+
+test.each<[string, (signer: TestSigner) => unknown]>([
+  ['is deleted', (signer) => signer.deleteTask()],
+  ['waits for a finalizer', terminate],
+  ['gives way to a signed one', (signer) => signer.apply({ authorization: { signature: 'ab' } })],
+])('a Task that %s is cancelled, also if no signer ran then', async (_, remove) => {
+  for (const isRunning of [true, false]) {
+    const signer = new TestSigner();
+    await signer.ask();
+    signer.writes = [];
+    if (!isRunning) remove(signer);
+    const { pass } = await start(signer);
+    if (isRunning) remove(signer);
+    await pass(1);
+    expect(signer.writes).toEqual(['delete step', 'replace record']);
+  }
+});
+
+test('old answers cost four requests a minute, and a change of a Task brings its own back at once', async () => {
+  const signer = new TestSigner();
+  signer.masters.firstStatus = COMPLETED;
+  for (const name of ['buyers', 'b', 'c']) await signer.ask({ maxFee: '1' }, name);
+  signer.clock.advance(7_200_000);
+  const { pass } = await start(signer);
+  signer.requests = [];
+  // The informer delivers every Task again after about ten minutes.
+  await pass(15 * 60);
+  expect(countOf(signer, 'get answer')).toBe(60);
+  signer.cluster.remove('Secret', 'buyers-result');
+  signer.cluster.put(signer.task()!);
+  await turn();
+  expect(signer.answer()).toBe('completed');
+  signer.deleteTask();
+  await turn();
+  expect(signer.answer()).toBeUndefined();
+});
+
+test('it is ready while its policy is in force, and probes and warns once for each change', async () => {
+  const signer = new TestSigner();
+  const { pass, isReady } = await start(signer);
+  const after = async (seconds: number) => {
+    await pass(seconds);
+    const warnings = signer.logger.lines.filter(({ level }) => level === 'warn').length;
+    return { isReady: isReady(), probes: countOf(signer, 'probe'), warnings };
+  };
+  expect(await after(10)).toEqual({ isReady: true, probes: 1, warnings: 0 });
+  expect(countOf(signer, `get ${BINDING}`)).toBe(3);
+  signer.cluster.remove(BINDING, 'only-users');
+  expect(await after(10)).toEqual({ isReady: false, probes: 1, warnings: 1 });
+  signer.install(BINDING);
+  expect(await after(5)).toEqual({ isReady: false, probes: 1, warnings: 1 });
+  expect(await after(1)).toEqual({ isReady: true, probes: 2, warnings: 1 });
+  signer.install(BINDING);
+  signer.failures.delete('probe');
+  expect(await after(7)).toEqual({ isReady: false, probes: 4, warnings: 2 });
+});
+
+test('its probes and metrics name its loops', async () => {
+  const signer = new TestSigner();
+  signer.apply();
+  const { checks, loops, registry } = await start(signer);
+  expect([...checks, ...loops].map(({ name }) => name)).toEqual(['admission policy', 'queue', 'tasks']);
+  for (const loop of loops) expect(loop.lastProgressAt()).toBe(signer.clock.now());
+  for (const label of ['="signer"', '="Task"']) expect(await registry.metrics()).toContain(label);
+});

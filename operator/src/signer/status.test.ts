@@ -1,0 +1,108 @@
+import { expect, test } from 'vitest';
+import { ServerFailure } from '@scs/client/cluster';
+import { ScsError } from '@scs/client/core';
+import type { TaskStatus } from '@scs/protocol/resources';
+import { ApiError } from '../kube/errors.ts';
+import { Delay, type AppliedTask } from './applied-task.ts';
+import type { Step } from './records.ts';
+import { answered, PLANNING, progressOfError, progressOfSigned, statusOf } from './status.ts';
+import { aSignedTask } from './testing/fake-masters.ts';
+import { anAppliedTask } from './testing/test-signer.ts';
+
+const TASK: AppliedTask = { ...anAppliedTask(), metadata: { name: 'buyers', generation: 1 } };
+const STEP: Step = {
+  name: 'buyers-1',
+  maxFee: '8',
+  epsilon: '0.4',
+  answers: true,
+  signature: '',
+  signedAtMs: 0,
+  chargedBefore: '1.5',
+  warnings: [],
+};
+const relayed = (status: TaskStatus | undefined, answers = true) =>
+  progressOfSigned({ ...STEP, answers }, aSignedTask(STEP.name, status));
+
+const holding = (holds: string, observedGeneration?: number): TaskStatus => ({
+  state: 'accepted',
+  observedGeneration,
+  conditions: ['Ready', 'Reconciling', 'Stalled'].map((type) => ({
+    type,
+    status: type === holds ? 'True' : 'False',
+    reason: `Why${type}`,
+    message: 'Because.',
+    lastTransitionTime: '',
+  })),
+});
+const AGAIN = 'To ask again, apply the Task under a new name.';
+const ACCEPTED = 'Reconciling Submitted: The signed Task is accepted.';
+
+test.each<[TaskStatus | undefined, string]>([
+  [undefined, 'Reconciling Submitted: The signed Task is waiting for the masters.'],
+  [{ reason: 'Round2', message: 'It runs.' }, 'Reconciling Round2: It runs.'],
+  [{ state: 'accepted', reason: 'two words', observedGeneration: 1 }, ACCEPTED],
+  [holding('Reconciling', 1), 'Reconciling WhyReconciling: Because.'],
+  [holding('Stalled', 1), 'Stalled WhyStalled: Because.'],
+  [holding('Ready', 1), ACCEPTED],
+  [holding('Stalled', 0), ACCEPTED],
+  [holding('Stalled'), ACCEPTED],
+  [{ state: 'timed_out' }, `Stalled Rejected: It ended timed_out. ${AGAIN}`],
+  [{ state: 'rejected', reason: 'Cancelled', message: 'Gone.' }, `Stalled Cancelled: Gone. ${AGAIN}`],
+])("the masters' status %# is relayed", (status, shown) => {
+  const { phase, reason, message } = relayed(status);
+  expect(`${phase} ${reason}: ${message}`).toBe(shown);
+  expect(relayed(status, false).message).toBe(`task/buyers-1 prepares the question. ${message}`);
+});
+
+test.each([
+  [new ScsError('PlanChanged', 'words'), 'Stalled'],
+  [new Delay('WaitingForGroup', 'words'), 'Reconciling'],
+  [new ServerFailure('Refused', 'words'), 'Reconciling'],
+  [new ScsError('ClusterUnreachable', 'words'), 'Reconciling'],
+  [new ScsError('Interrupted', 'words'), 'Reconciling'],
+  [new ScsError('NoResult', 'words'), 'Reconciling'],
+  [new ApiError('Forbidden', 403, 'words'), 'Stalled'],
+  [new ApiError('Internal', 500, 'words'), 'Reconciling'],
+  [new ApiError('Conflict', 409, 'words'), 'Reconciling'],
+])('error %# stalls a Task only if it needs a person', (error, phase) => {
+  expect(progressOfError(error)).toEqual({ phase, reason: error.code, message: expect.stringContaining('words') });
+});
+
+test("a bug's message stays out of the status, since it may quote the answer", () => {
+  const message = expect.not.stringContaining('412');
+  expect(progressOfError(new TypeError('412'))).toEqual({ phase: 'Stalled', reason: 'SignerFailed', message });
+});
+
+test.each([
+  [true, { quoted: '3', charged: '2' }, { quoted: '4.5', charged: '3.5' }],
+  [true, { quoted: '3' }, { quoted: '4.5' }],
+  [false, { quoted: '3', charged: '2' }, { charged: '3.5' }],
+])('the fee is that of all steps, and only the last has a quote: %s, %j', (answers, ofStep, total) => {
+  const progress = relayed({ fee: { maximum: '8', locked: '7', ...ofStep } }, answers);
+  expect(statusOf(TASK, progress, 0).fee).toEqual({ maximum: '10', locked: '7', ...total });
+});
+
+test('only an answered Task names its Secret, and keeps fields that were not read again', () => {
+  const task = { ...TASK, status: statusOf(TASK, relayed({ state: 'verifying' }), 0) };
+  const signer = { task: 'buyers-1', namespace: 'submitter' };
+  const ready = statusOf(task, answered(task), 0);
+  expect([ready.state, ready.signer]).toEqual(['verifying', { ...signer, secret: 'buyers-result' }]);
+  const planning = statusOf({ ...task, status: ready }, PLANNING, 0);
+  expect([planning.state, planning.signer]).toEqual([undefined, signer]);
+});
+
+test.each([
+  [1, ['Ready True 9', 'Reconciling False 9', 'Stalled False 1']],
+  [2, ['Ready True 9', 'Reconciling False 9', 'Stalled False 9']],
+])('a condition keeps its time while its status and generation stay: generation %i', (generation, expected) => {
+  const task = { ...TASK, metadata: { name: 'buyers', generation }, status: statusOf(TASK, PLANNING, 1_000) };
+  const { conditions = [], observedGeneration } = statusOf(task, answered(task), 9_000);
+  const shown = conditions.map((one) => `${one.type} ${one.status} ${Date.parse(one.lastTransitionTime) / 1000}`);
+  expect([observedGeneration, shown]).toEqual([generation, expected]);
+});
+
+test('a long message is cut', () => {
+  const { message = '', conditions } = statusOf(TASK, { ...PLANNING, message: 'ä'.repeat(2000) }, 0);
+  expect(Buffer.byteLength(message)).toBeLessThanOrEqual(2048);
+  expect(conditions?.[0]?.message).toBe(message);
+});
