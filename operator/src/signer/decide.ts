@@ -1,5 +1,5 @@
 /**
- * Decides what a question needs next, by pure functions. A restart may come between any two actions.
+ * Pure functions decide what a question needs. A restart may come between any two actions.
  *
  *     accept -> sign and record -> send -> wait -> verify -> write the Secret
  *                      ^                             |
@@ -70,7 +70,7 @@ export const isPaid = ({ steps }: Question): boolean =>
 
 const isAnswerTo = ({ id }: Question, secret: Secret): boolean => secret.metadata.labels?.[QUESTION_LABEL] === id;
 
-/** A delivered answer is provisional until its Task completes, since a challenge may overturn it. */
+/** A delivered answer is provisional until its Task completes. A challenge may overturn it. */
 export const isFinal = (task: AppliedTask): boolean => task.status?.state === 'completed';
 
 const markedSent = (record: Question): Question => ({

@@ -40,7 +40,7 @@ const reconcileOnce = async (context: SignerContext, task: AppliedTask): Promise
   });
 };
 
-/** Goes on until the question must wait. A lasting error becomes progress that a status can show. */
+/** Goes on until the question must wait. A lasting error becomes progress for the status. */
 const reconcileQuestion = async (context: SignerContext, task: AppliedTask): Promise<Progress> => {
   try {
     await reconcileDeleted(context, task.metadata.name, idOf(task));
