@@ -10,3 +10,7 @@ test('the files of an answer may fill a Secret together, and a larger answer say
   expect(withCsv(HALF_A_MEBIBYTE)).not.toThrow();
   expect(withCsv(`${HALF_A_MEBIBYTE}\n`)).toThrow(`${COMMAND} --keys FOLDER -o csv`);
 });
+
+test('a large answer without a table is to be fetched as JSON', () => {
+  expect(() => checkSize({ files: { 'result.json': HALF_A_MEBIBYTE.repeat(3) } }, COMMAND)).toThrow('-o json');
+});

@@ -7,7 +7,7 @@ import { ignoring, readPublicFile, readSeed, ScsError, type SettingName, type Se
 import { checkResultKey, failedChecks, readProof, verifyProof, type TaskProof } from '@scs/client/tasks';
 import type { Genesis } from '@scs/protocol/governance';
 import type { Task } from '@scs/protocol/resources';
-import { sleep, type Clock } from '@scs/runtime';
+import type { Clock } from '@scs/runtime';
 import { commonMetadata, type Inherited } from '../kube/inherited.ts';
 import type { GroupConfig } from './config.ts';
 import type { Step } from './records.ts';
@@ -17,6 +17,7 @@ export interface Group {
   readonly kube: KubeAccess;
   readonly genesis: Genesis;
   readonly resultKey: string;
+  readonly clock: Clock;
   readonly inherited?: Inherited | undefined;
 }
 
@@ -42,7 +43,7 @@ export const openGroup = async (config: GroupConfig, clock: Clock, signal: Abort
   if (!resultKey)
     throw new ScsError('KeyFolderKind', `The signer needs a submitter's keys, and these are of kind ${kind}.`);
   await Promise.all([checkResultKey(keysFolder, resultKey), readSeed(keysFolder, 'actor.key')]);
-  return { settings, kube: connect(settings), genesis: await loadGenesis(genesisFile), resultKey, inherited };
+  return { settings, kube: connect(settings), genesis: await loadGenesis(genesisFile), resultKey, clock, inherited };
 };
 
 /** The plugin's command for a signed Task. */
@@ -83,7 +84,7 @@ const REREAD_MS = 500;
 
 /** Returns the step's result after the checks of `verify`. Throws ScsError. */
 export const verifiedProof = async (group: Group, step: Step): Promise<TaskProof> => {
-  const { kube, settings } = group;
+  const { kube, settings, clock } = group;
   for (let reading = 1; ; reading += 1) {
     const proof = await readProof(kube, step.name, settings.signal);
     const { checks } = await verifyProof(settings, () => Promise.resolve(proof));
@@ -95,6 +96,6 @@ export const verifiedProof = async (group: Group, step: Step): Promise<TaskProof
         'ResultUnverified',
         `The result fails these checks: ${[...failed].join(', ')}. See ${commandFor(group, 'verify', step)}.`,
       );
-    await sleep(REREAD_MS, settings.signal);
+    await clock.sleep(REREAD_MS, settings.signal);
   }
 };

@@ -1,0 +1,86 @@
+/** Today's signer takes over the cluster that the eighth release left, and pays nothing again. */
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { loadPostgres } from '@scs/client/postgres';
+import { testApiServer } from '@scs/client/testing/api-server.ts';
+import type { Task } from '@scs/protocol/resources';
+import { ApiError } from '../kube/errors.ts';
+import { openGroup } from './group.ts';
+import { mastersOf } from './masters.ts';
+import { RELEASED_ENVIRONMENT, releasedCluster, releasedManifests } from './testing/released-signer.ts';
+import { replyFrom } from './testing/served-masters.ts';
+import { DENIAL, TestSigner } from './testing/test-signer.ts';
+
+await loadPostgres();
+
+const CLUSTERS = { stopped: releasedCluster('stopped'), later: releasedCluster('later') };
+
+const takeOver = async (moment: keyof typeof CLUSTERS) => {
+  const signer = new TestSigner(RELEASED_ENVIRONMENT);
+  const { cluster, clock, context } = signer;
+  const { time, objects } = CLUSTERS[moment];
+  clock.stepCivil(Date.parse(time) - clock.now());
+  for (const object of objects) cluster.put(object);
+  signer.failures.set('probe', new ApiError('Forbidden', 403, DENIAL.replaceAll('only-users', context.config.policy)));
+
+  const ending = new AsyncDisposableStack();
+  onTestFinished(() => ending.disposeAsync());
+  const server = ending.use(await testApiServer((path, body, { method }) => replyFrom(cluster, method, path, body)));
+  const groupKubeconfig = join(ending.use(mkdtempDisposableSync(join(tmpdir(), 'scs-signer-'))).path, 'kubeconfig');
+  writeFileSync(groupKubeconfig, server.kubeconfig);
+  const group = await openGroup({ ...context.config, groupKubeconfig }, clock, context.signal);
+  signer.context = { ...context, masters: mastersOf(group) };
+
+  const signatures = async () =>
+    (await context.records.all()).flatMap(({ steps }) => steps.map((step) => step.signature));
+  const released = await signatures();
+  const spending = async () => ({
+    signed: (await signatures()).filter((signature) => !released.includes(signature)).length,
+    sent: cluster
+      .written<Task>('create')
+      .filter(({ kind }) => kind === 'Task')
+      .map(({ spec }) => (released.includes(spec.authorization!.signature) ? 'recorded' : 'new')),
+  });
+  return { signer, spending };
+};
+
+const NOTHING = { signed: 0, sent: [] };
+
+test.each([
+  ['stopped', 'answered', 'Ready', NOTHING],
+  ['stopped', 'default-quorum', 'Ready', NOTHING],
+  ['stopped', 'fit', 'Ready', NOTHING],
+  ['stopped', 'provisional', 'Ready', NOTHING],
+  ['stopped', 'rejected', 'Stalled EscrowInsufficient', NOTHING],
+  ['stopped', 'misspelt', 'Stalled SqlUnknownName', NOTHING],
+  ['stopped', 'running', 'Reconciling', NOTHING],
+  ['stopped', 'unconfirmed', 'Reconciling', NOTHING],
+  ['stopped', 'finding-bounds', 'Reconciling', NOTHING],
+  ['stopped', 'unsent', 'Reconciling Submitted', { signed: 0, sent: ['recorded'] }],
+  ['later', 'provisional', 'Ready', NOTHING],
+  ['later', 'running', 'Ready', NOTHING],
+  ['later', 'unconfirmed', 'Ready', NOTHING],
+  ['later', 'finding-bounds', 'Reconciling Submitted', { signed: 1, sent: ['new'] }],
+] as const)('%s: the Task %s is %s, also when it is created again', async (moment, name, shown, spent) => {
+  const { signer, spending } = await takeOver(moment);
+  await signer.reconcile(name);
+  expect(signer.shown(name)).toContain(shown);
+  const answer = signer.answer(name);
+  const { status, ...task } = signer.task(name)!;
+
+  signer.cluster.put({ ...task, metadata: { name, namespace: 'roastery' } });
+  await signer.reconcile(name);
+  expect(signer.shown(name)).toContain(shown);
+  expect([signer.answer(name), signer.task(name)?.status?.signer]).toEqual([answer, status?.signer]);
+  expect(await spending()).toEqual(spent);
+  expect(signer.logger.lines.filter(({ level }) => level !== 'info')).toEqual([]);
+});
+
+test('a Task that was deleted gets its answer when it is applied again', async () => {
+  const { signer, spending } = await takeOver('stopped');
+  signer.cluster.put(releasedManifests().find(({ metadata }) => metadata.name === 'deleted')!);
+  await signer.reconcile('deleted');
+  expect([signer.shown('deleted'), await spending()]).toEqual(['Ready Answered', NOTHING]);
+});

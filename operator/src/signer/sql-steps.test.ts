@@ -1,0 +1,53 @@
+/** The real port with questions in SQL, which may take several steps. */
+import { expect, test } from 'vitest';
+import { loadPostgres } from '@scs/client/postgres';
+import { failureOf } from '@scs/client/testing/stubs.ts';
+import { DAY_MS } from '@scs/protocol/core';
+import { NAME, setUp, TERMS } from './testing/served-masters.ts';
+import { anAppliedTask, SUM } from './testing/test-signer.ts';
+
+// Its start blocks this process, in which the fake server would then close idle connections.
+await loadPostgres();
+
+test('planning waits while no Vault is shown to find bounds in', async () => {
+  const { served, sign } = await setUp(SUM);
+  served.vaults = [];
+  expect(await failureOf(sign)).toMatch(/^WaitingForGroup: .* does not show any Vault/);
+});
+
+test("planning goes on from the first step's verified bounds and date, unless the plan has changed", async () => {
+  const { served, masters, record, sign } = await setUp({ sql: `${SUM.sql} WHERE purchase_day < current_date` });
+  const first = await sign();
+  expect(first).toMatchObject({ name: `${NAME}-1`, answers: false, warnings: [] });
+  const { status } = await served.complete(first);
+  const steps = [first];
+  served.nowMs += DAY_MS;
+  const second = await sign({ steps });
+  expect(second).toMatchObject({ name: NAME, answers: true, chargedBefore: status!.fee!.charged });
+
+  expect(await failureOf(() => sign({ steps, epsilon: '0.49' }))).toMatch(/^PlanChanged/);
+  const otherPlan = anAppliedTask({ ...TERMS, ...SUM });
+  expect(await failureOf(() => masters.sign(otherPlan, { ...record, steps }))).toMatch(/^PlanChanged/);
+});
+
+test('planning begins only a question that fits the budget, and does not count its first step twice', async () => {
+  const { served, sign } = await setUp(SUM);
+  const first = await sign();
+  await served.complete(first);
+  // An epsilon of 0.5 costs 125,000 micro-rho, and 124,000 are left.
+  served.spent = '3876000';
+  expect(await failureOf(sign)).toMatch(/^Budget/);
+  expect(await sign({ steps: [first] })).toMatchObject({ answers: true });
+});
+
+test.each([
+  ['quotes no value if it cannot be printed', "(count(DISTINCT subject)::text || 'x')::int", 'AnswerUnprintable'],
+  ['may not fit into a Secret', "count(DISTINCT subject), repeat('x', 600000)", 'AnswerTooLarge'],
+])('an answer %s', async (_, columns, code) => {
+  const { served, masters, sign } = await setUp({ sql: `SELECT ${columns} AS n FROM retail.purchase` });
+  const step = await sign();
+  await served.complete(step);
+  const failure = await failureOf(() => masters.answer(step));
+  expect(failure).toMatch(new RegExp(`^${code}: .* kubectl symphony result task/${NAME} -n roastery --keys`));
+  expect(failure).not.toContain('412');
+});
