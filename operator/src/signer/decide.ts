@@ -73,10 +73,12 @@ const isAnswerTo = ({ id }: Question, secret: Secret): boolean => secret.metadat
 /** A delivered answer is provisional until its Task completes. A challenge may overturn it. */
 export const isFinal = (task: AppliedTask): boolean => task.status?.state === 'completed';
 
-const markedSent = (record: Question): Question => ({
-  ...record,
-  steps: record.steps.map(({ unsent: _, ...step }) => step),
-});
+const asSent = (step: Step): Step => {
+  const { unsent: _, ...sent } = step;
+  return sent;
+};
+
+const markedSent = (record: Question): Question => ({ ...record, steps: record.steps.map(asSent) });
 
 const newRecord = (task: AppliedTask): Question => ({
   version: 1,

@@ -173,7 +173,9 @@ describe('custom resources', () => {
     await crds.stop();
   });
 
-  describe('the contract of the cluster in memory', () => clusterContract(() => cluster));
+  describe('the contract of the cluster in memory', () => {
+    clusterContract(() => cluster);
+  });
 
   test('two managers each keep their own condition, and neither touches the spec', async () => {
     await cluster.apply(aWidget({ spec: { size: 3 } }), { kind: WIDGET });
