@@ -13,7 +13,7 @@ import { fitExplanationOf } from './fit/output/explain.ts';
 import { fitLines } from './fit/output/text.ts';
 import { readPublicFile } from './keys/key-folder.ts';
 import { Session } from './session.ts';
-import type { Quote } from './quote/quote.ts';
+import { withoutThreshold, type Quote } from './quote/quote.ts';
 import { keysIfGiven, type SettingName, type Settings } from './settings.ts';
 import { answerCsv } from './sql/output/csv.ts';
 import { explanationOf } from './sql/output/explain.ts';
@@ -145,7 +145,7 @@ export const connectAs = async (tool: 'library' | 'python', options: ConnectOpti
   const rethrow = rethrowIn(tool);
   const session = await openSession(options, settings).catch(rethrow);
   const onQuote = ({ warnings }: Quote): void => {
-    for (const warning of textsIn(tool, warnings)) settings.err(`Warning: ${warning}`);
+    for (const warning of textsIn(tool, withoutThreshold(warnings))) settings.err(`Warning: ${warning}`);
   };
   return {
     tables: async () => (await session.tables().catch(rethrow)).map(tableJson),

@@ -124,7 +124,8 @@ class Client:
         """Gives the price and the expected errors for free. It warns if asking would fail."""
         explained = self._call("explain", sql, _library_options(options))
         statements = explained["statements"]
-        warn([*explained["warnings"], *(note["text"] for note in explained["allNotes"])])
+        notes = [note["text"] for note in explained["allNotes"] if note["severity"] != "info"]
+        warn([*explained["warnings"], *notes])
         errors = [
             (column["name"], one["label"], one.get("halfWidth"), one.get("percent"), one["timesBound"])
             for statement in statements

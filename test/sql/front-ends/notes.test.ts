@@ -1,11 +1,11 @@
-/** A question gets the same notes through every front end, and its answer keeps the lasting ones. */
+/** Every front end gives a question the same notes, and its answer keeps the lasting ones. */
 import { afterAll, describe, expect, test } from 'vitest';
 import type { PublishedSlot } from '@scs/client/internal/kube/objects.ts';
 import { readProof } from '@scs/client/tasks';
 import { answerOf } from '@scs/operator/internal/signer/answer.ts';
 import { send } from '@scs/operator/internal/signer/group.ts';
 import { sealRuleNote } from '@scs/proto';
-import type { NoteCode } from '@scs/protocol/core';
+import { noteOf, type NoteCode } from '@scs/protocol/core';
 import { periodLimits, usages } from '@scs/protocol/governance';
 import { vaultLimit, type RuleNote } from '@scs/protocol/rules';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
@@ -155,15 +155,16 @@ const QUESTIONS = CASES.flatMap(([codes, published, { where = 'age > 17', epsilo
 test.each(QUESTIONS.map((one) => [one.name, one] as const))(
   'every front end quotes alike: %s',
   async (_, { codes, published, asked }) => {
-    group.settles = () => false;
+    // `submit` explains the threshold once its Task exists.
+    group.settles = ({ metadata }) => metadata.name === 'asked' && asked.minimum !== undefined;
     const differing: Record<string, string> = {};
     const isThorough = LONG_RUN || codes.includes('outside-period');
     for (const [name, frontEnd] of Object.entries(frontEnds)) {
       if (!isThorough && name !== 'command' && name !== 'submit') continue;
       group.reset(published);
       const said = await frontEnd(asked);
-      // The signer keeps no note of the severity info.
-      const expected = codes.filter((code) => name !== 'signer' || code !== 'threshold-raised');
+      const isWarningsOnly = name === 'signer' || name === 'python';
+      const expected = codes.filter((code) => !isWarningsOnly || noteOf(code, '').severity !== 'info');
       if (said !== undefined && codesIn(said).join() !== expected.join()) differing[name] = said;
     }
     expect(differing).toEqual({});

@@ -16,8 +16,7 @@ import {
   type MissingBounds,
   type PlanOptions,
 } from '@scs/client/submit';
-import { notesIn, rethrowIn, textsIn } from '@scs/client/sql';
-import type { Note } from '@scs/protocol/core';
+import { notesIn, rethrowIn, textsIn, withoutThreshold } from '@scs/client/sql';
 import { defineCommand, lacking, type InvocationOf, type Options } from '../../shell/command.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
@@ -42,10 +41,9 @@ const readInput = async (
   invocation: InvocationOf<typeof SIGN_OPTIONS & typeof RESOLUTION_OPTIONS>,
   kube: () => KubeAccess,
   missingBounds: MissingBounds,
-  isShown: (note: Note) => boolean = () => true,
 ): Promise<{ manifest: ManifestToSign; genesis: Genesis; options: PlanOptions }> => {
   const options = planOptions(invocation, (notes) => {
-    for (const note of notesIn('submit', notes.filter(isShown))) invocation.err(noteLine(note));
+    for (const note of notesIn('submit', withoutThreshold(notes))) invocation.err(noteLine(note));
   });
   // A forgotten option is reported before the cluster is asked.
   invocation.required('file');
@@ -81,7 +79,6 @@ the number of Vaults that take the task. For spec.sql it fills in spec.sqlPlan. 
       lacking(invocation, 'catalogue', 'vaults', 'vault-manifest'),
       () => connect(invocation),
       missingBounds,
-      ({ severity }) => severity !== 'info',
     );
     const { task } = await signManifest(invocation, manifest, genesis, options).catch(rethrowIn('submit'));
     if (!fitsKubectlApply(task))

@@ -21,7 +21,7 @@ export { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.t
 export { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT, termsOf, vaultsOption } from '../sql/asking/budget-request.ts';
 export { takesBound, type Setting } from '../sql/asking/bounds/sum-bound.ts';
 export { clusterRunner, releaseOf } from '../sql/asking/cluster-runner.ts';
-export { lastingNotes, withObstacleNoted, type Quote } from '../quote/quote.ts';
+export { lastingNotes, withObstacleNoted, withoutThreshold, type Quote } from '../quote/quote.ts';
 export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
 export { accuracyRefusal } from '../sql/asking/budget/accuracy-refusal.ts';
 export { presentationOf } from '../sql/asking/present.ts';

@@ -40,6 +40,10 @@ export const withObstacleNoted = (quote: Quote): Quote => {
   return { ...quote, warnings: [note, ...warnings] };
 };
 
+/** For a tool that states the threshold in another place. Nearly every minimum gets this note. */
+export const withoutThreshold = (notes: readonly Note[]): Note[] =>
+  notes.filter(({ code }) => code !== 'threshold-raised');
+
 /** Drops those of the masters' own checks that the quote has covered. */
 export const beyondQuote = (notes: readonly Note[], quote: Quote | undefined): Note[] =>
   notes.filter(({ code }) => !quote?.warnings.some((said) => said.code === code));

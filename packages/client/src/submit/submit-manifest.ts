@@ -123,7 +123,7 @@ export const signManifest = async (
   return { task, quote, preview: () => preview(task.spec) };
 };
 
-/** Creates the Task, and returns it with the warnings that its quote has not given. Throws ScsError. */
+/** Creates the Task, and returns it with the notes beyond its quote. Throws ScsError. */
 export const submitSigned = async (
   kube: KubeAccess,
   { task, quote, preview }: SignedManifest,
@@ -137,6 +137,6 @@ export const submitSigned = async (
   if (dryRun && resolved && vaults) checkQuorum(vaults, quorum, resolved.plan);
   const { suppression, warnings = [] } =
     (resolved && vaults ? withAvailability(resolved, vaults, quorum) : resolved) ?? {};
-  const raised = quote || suppression?.why === undefined ? [] : [noteOf('threshold-raised', suppression.why)];
-  return { ...(await createOrReplace(kube, task, dryRun)), warnings: beyondQuote([...raised, ...warnings], quote) };
+  const raised = suppression?.why === undefined ? [] : [noteOf('threshold-raised', suppression.why)];
+  return { ...(await createOrReplace(kube, task, dryRun)), warnings: [...raised, ...beyondQuote(warnings, quote)] };
 };

@@ -295,7 +295,7 @@ export const peopleOf = ({ policy, vaults, availability }: QuoteContext): Target
 export const percentOfEpoch = (rho: number, { epochRho }: QuoteContext): string =>
   `${Number(((100 * rho) / epochRho).toPrecision(3))}%`;
 
-/** Warns of the Vaults that don't take the Task, and of spare ones that have less than `rho` left. */
+/** Warns of the Vaults that don't take the Task, and of spare ones with less than `rho` left. */
 const lackWarnings = (
   { able, unable }: VaultAvailability,
   { balances = [], leftRho }: QuoteContext,
