@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { WriteOptions } from '../kube/client.ts';
 import { ApiError } from '../kube/errors.ts';
-import type { KubeObject, Pod } from '../kube/objects.ts';
+import type { Pod } from '../kube/objects.ts';
+import { MemoryCluster } from '../kube/testing/memory-cluster.ts';
 import { AdmissionGuard, whyNotAdmitted } from './admission-guard.ts';
 import { aConfig } from './testing/a-config.ts';
 import { anyTermination, isReady } from './pod-diagnosis.ts';
@@ -18,17 +18,16 @@ const { signal } = new AbortController();
 type Mutation = (parts: { spec: PodSpec; executor: Container; labels: Record<string, string> }) => unknown;
 
 const setUp = (mutate: Mutation, simulated = true) => {
-  const house = { mutate, now: 0, pods: [] as Pod[], reasons: [] as string[] };
-  const create = async <T extends KubeObject>(object: T, options?: WriteOptions): Promise<T> => {
-    const pod: T & Pod = structuredClone(object);
-    house.mutate({ spec: pod.spec!, executor: pod.spec!.containers[0]!, labels: pod.metadata.labels! });
-    if (!options?.dryRun) house.pods.push(pod);
-    return pod;
+  const cluster = new MemoryCluster();
+  const house = { mutate, now: 0, cluster, pods: () => cluster.all<Pod>('Pod'), reasons: [] as string[] };
+  cluster.onRequest = ({ object }) => {
+    const { spec, metadata } = object as Pod;
+    house.mutate({ spec: spec!, executor: spec!.containers[0]!, labels: metadata.labels! });
   };
   const guard = new AdmissionGuard({
-    cluster: { create, apply: create },
+    cluster,
     simulated,
-    pods: () => house.pods,
+    pods: house.pods,
     now: () => house.now,
     onRefusal: ({ reason }) => void house.reasons.push(reason),
   });
@@ -62,8 +61,8 @@ test.each<[string, Mutation]>([
 ])('%s is tolerated, and the pod counts as current', async (_, mutate) => {
   const { house, refusalOf } = setUp(mutate);
   expect(await refusalOf()).toBeUndefined();
-  expect(house.pods.map((pod) => hasOtherImages(pod, config))).toEqual([false]);
-  expect(hasOtherImages(house.pods[0]!, { ...config, images: { ...config.images, executor: 'f' } })).toBe(true);
+  expect(house.pods().map((pod) => hasOtherImages(pod, config))).toEqual([false]);
+  expect(hasOtherImages(house.pods()[0]!, { ...config, images: { ...config.images, executor: 'f' } })).toBe(true);
 });
 
 test.each<[string, string, Mutation, boolean?]>([
@@ -86,7 +85,7 @@ test.each<[string, string, Mutation, boolean?]>([
 ])('%s, and no pod is made: %s', async (reason, words, mutate, simulated) => {
   const { house, refusalOf } = setUp(mutate, simulated);
   expect(await refusalOf()).toEqual({ reason, message: expect.stringContaining(words) });
-  expect(house.pods).toEqual([]);
+  expect(house.pods()).toEqual([]);
 });
 
 test('a refusal is announced once, concerns one Vault, and ends with its cause', async () => {
@@ -99,7 +98,7 @@ test('a refusal is announced once, concerns one Vault, and ends with its cause',
   expect(await guard.troubleOf('orders', signal)).toBeUndefined();
   house.mutate = mirror;
   house.now += 15_000;
-  expect([await guard.troubleOf('shoppers', signal), house.pods]).toEqual([undefined, []]);
+  expect([await guard.troubleOf('shoppers', signal), house.pods()]).toEqual([undefined, []]);
 });
 
 test("a refused aggregator shows at each Vault, and doesn't stop it", async () => {
@@ -130,7 +129,7 @@ test('a pod serves on when an injected container has ended', () => {
 
 test('a pool that may not grow stops no Task, and is forgotten after the burst', async () => {
   const { house, guard, refusalOf } = setUp(quota);
-  house.pods.push(besideEndedScanner);
+  house.cluster.put(besideEndedScanner);
   await refusalOf();
   house.now += 60_000;
   expect(await guard.troubleOf('shoppers', signal)).toMatchObject({ stopsTasks: false });
@@ -146,6 +145,6 @@ test.each([
   ['enclave-sidecar', { waiting: { reason: 'ErrImagePull' } }, 'ImageUnavailable'],
 ])('init container %s with %j gives %s', async (name, state, reason) => {
   const { house, guard } = setUp(mirror);
-  house.pods.push({ ...podOf('shoppers'), status: { initContainerStatuses: [statusOf(name, state)] } });
+  house.cluster.put({ ...podOf('shoppers'), status: { initContainerStatuses: [statusOf(name, state)] } });
   expect((await guard.troubleOf('shoppers', signal))?.reason).toBe(reason);
 });

@@ -8,6 +8,7 @@ import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
 import { appointCommand } from '@scs/protocol/testing/statements.ts';
 import { World } from '@scs/protocol/testing/world.ts';
+import { MemoryCluster } from '../kube/testing/memory-cluster.ts';
 import { checkAgentKey, readAgentKey } from './agent-key.ts';
 import { deregisterDeletedVaults } from './vaults/deleted-vaults.ts';
 
@@ -75,7 +76,7 @@ test.each`
   await checkAgentKey(enterprise, masters, (message) => void warnings.push(message), signal);
   expect(warnings).toHaveLength(heard ? 0 : 1);
   // Its Vault was deleted.
-  const cluster = { get: () => Promise.resolve(undefined) };
+  const cluster = new MemoryCluster();
   await deregisterDeletedVaults(
     { cluster, masters, config: { namespace: 'alder' }, enterprise, genesisDigest: world.genesisDigest },
     signal,

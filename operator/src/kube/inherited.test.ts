@@ -1,22 +1,31 @@
 import { expect, test } from 'vitest';
 import { inheriting } from './inherited.ts';
+import type { KubeObject } from './objects.ts';
+import { MemoryCluster } from './testing/memory-cluster.ts';
 
-const echo = async <T>(object: T): Promise<T> => object;
-const cluster = inheriting(
-  { create: echo, apply: echo, replace: echo },
-  { commonLabels: { app: 'house', team: 'all' }, podLabels: { team: 'pods' }, podAnnotations: { scan: 'no' } },
-);
+const VALUES = {
+  commonLabels: { app: 'house', team: 'all' },
+  podLabels: { team: 'pods' },
+  podAnnotations: { scan: 'no' },
+};
 const metadata = { name: 'a', labels: { app: 'own' } };
 const ofObjects = { name: 'a', labels: { app: 'own', team: 'all' } };
 const ofPods = { name: 'a', labels: { app: 'own', team: 'pods' }, annotations: { scan: 'no' } };
 
 test.each(['create', 'apply', 'replace'] as const)("%s adds the values, and an object's own win", async (verb) => {
-  expect((await cluster[verb]({ kind: 'Pod', metadata })).metadata).toEqual(ofPods);
-  const set = await cluster[verb]({ kind: 'StatefulSet', metadata, spec: { template: { metadata } } });
-  expect([set.metadata, set.spec.template.metadata]).toEqual([ofObjects, ofPods]);
+  const version = verb === 'replace' ? { resourceVersion: '1' } : {};
+  const sent = async <T extends KubeObject>(object: T): Promise<T> => {
+    const cluster = new MemoryCluster(verb === 'replace' ? [object] : []);
+    await inheriting(cluster, VALUES)[verb]({ ...object, metadata: { ...metadata, ...version } });
+    return cluster.written<T>(verb)[0]!;
+  };
+  expect((await sent({ apiVersion: 'v1', kind: 'Pod', metadata })).metadata).toEqual({ ...ofPods, ...version });
+  const set = await sent({ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec: { template: { metadata } } });
+  expect([set.metadata, set.spec.template.metadata]).toEqual([{ ...ofObjects, ...version }, ofPods]);
 });
 
 test('an object that was read is written back with its own metadata', async () => {
-  const register = { kind: 'ConfigMap', metadata: { ...metadata, creationTimestamp: '2026-01-01T00:00:00Z' } };
-  expect(await cluster.replace(register)).toEqual(register);
+  const cluster = new MemoryCluster();
+  const register = cluster.put({ apiVersion: 'v1', kind: 'ConfigMap', metadata });
+  expect(await inheriting(cluster, VALUES).replace(register)).toEqual(register);
 });

@@ -13,8 +13,8 @@ import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
-import type { Cluster } from '../kube/client.ts';
 import { ApiError } from '../kube/errors.ts';
+import { MemoryCluster } from '../kube/testing/memory-cluster.ts';
 import { AdmissionProbe } from './admission-probe.ts';
 import { CandidateCollector } from './candidate-collector.ts';
 import { staleReadingReason } from './settlement/stale-reading.ts';
@@ -351,17 +351,13 @@ describe('N5: the admission policy is proven before anything is admitted', () =>
     ['a want of rights', 'NamespaceUnavailable'],
   ] as const)('%s', async (how, reason) => {
     const clock = fakeClock();
-    const create = async (task: TaskObject): Promise<TaskObject> =>
-      answers[task.metadata.namespace === 'other' ? 'enforced' : how](
-        task.metadata.annotations?.[SUBMITTED_BY] !== undefined,
-        task,
-      );
-    const probe = new AdmissionProbe(
-      { create } as Pick<Cluster, 'create'> as Cluster,
-      ['other', 'roastery'],
-      clock,
-      silent,
-    );
+    const cluster = new MemoryCluster();
+    cluster.onRequest = ({ object }) => {
+      const task = object as TaskObject;
+      const admit = answers[task.metadata.namespace === 'other' ? 'enforced' : how];
+      Object.assign(task, admit(task.metadata.annotations?.[SUBMITTED_BY] !== undefined, task));
+    };
+    const probe = new AdmissionProbe(cluster, ['other', 'roastery'], clock, silent);
     expect(probe.problems().get('roastery')?.reason).toBe('AdmissionPolicyUnproven');
     const over = new AbortController();
     const running = probe.run(over.signal);

@@ -13,8 +13,9 @@ import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { realClock } from '@scs/runtime';
 import { notFound, type FakeApiResponse } from '@scs/client/testing/api-server.ts';
 import { selected } from '@scs/client/testing/selectors.ts';
+import type { Cluster } from '@scs/operator/internal/kube/client.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
-import { memoryCluster } from '@scs/operator/internal/master/forgetting/testing/memory-cluster.ts';
+import { MemoryCluster } from '@scs/operator/internal/kube/testing/memory-cluster.ts';
 import { desiredNames, desiredObject } from '@scs/operator/internal/master/projection/cluster-objects.ts';
 import { TaskReconciler } from '@scs/operator/internal/master/projection/task-reconciler.ts';
 import { parseTaskObject, type TaskObject } from '@scs/operator/internal/master/task-objects.ts';
@@ -27,7 +28,7 @@ export class YearMasters extends WorldMasters {
   analyst = 'roastery';
   /** The Task of this round is not admitted, so that a fault can begin exactly before it. */
   heldRound: number | undefined;
-  readonly #objects = new Map<string, KubeObject>();
+  readonly #cluster = new MemoryCluster();
   readonly #names = new Map<string, string>();
   /** The uids of the Tasks whose final status is not written yet. */
   readonly #open = new Set<string>();
@@ -98,15 +99,15 @@ export class YearMasters extends WorldMasters {
   }
 
   #taskObject(uid: string): TaskObject | undefined {
-    return this.#objects.get(`Task/${this.#names.get(uid)}`) as TaskObject | undefined;
+    return this.#cluster.find('Task', this.#names.get(uid) ?? '');
   }
 
   #createTask<T extends KubeObject>(task: T): T {
     const { name } = task.metadata;
-    if (this.#objects.has(`Task/${name}`)) return task;
+    if (this.#cluster.find('Task', name)) return task;
     const uid = digestOf(`task ${this.#names.size}`).slice(0, 32);
     const created = { ...task, metadata: { ...task.metadata, uid, creationTimestamp: new Date().toISOString() } };
-    this.#objects.set(`Task/${name}`, created);
+    this.#cluster.put(created);
     this.#names.set(uid, name);
     this.#open.add(uid);
     this.changed();
@@ -114,24 +115,22 @@ export class YearMasters extends WorldMasters {
   }
 
   #labelTask(name: string, [, { path, value }]: LabelPatch): KubeObject {
-    const task = this.#objects.get(`Task/${name}`)!;
+    const task = this.#cluster.find('Task', name)!;
     const key = path.replace('/metadata/labels/', '').replace('~1', '/');
     const labels = typeof value === 'string' ? { ...task.metadata.labels, [key]: value } : value;
     const labelled = { ...task, metadata: { ...task.metadata, labels } };
-    this.#objects.set(`Task/${name}`, labelled);
+    this.#cluster.put(labelled);
     return labelled;
   }
 
   #reconciler(): TaskReconciler {
     const { world } = this;
-    const memory = memoryCluster(this.#objects);
+    const memory: Cluster = this.#cluster;
     return new TaskReconciler({
       cluster: {
         ...memory,
         user: async () => 'master',
         create: async (object) => (object.kind === 'Task' ? this.#createTask(object) : memory.create(object)),
-        applyStatus: (object) =>
-          memory.apply({ ...object, metadata: this.#taskObject(object.metadata.uid!)!.metadata }),
       },
       log: { state: () => world.state, leaf: (key) => this.leaf(key), isPrimary: () => true },
       tasks: () => ({ byUid: (uid) => this.#taskObject(uid) }),
@@ -155,18 +154,18 @@ export class YearMasters extends WorldMasters {
     if (plural === 'tasks' && body) return { status: 201, body: this.#createTask(body as KubeObject) };
     if (plural === 'tasks' && !name)
       return { body: { items: selected(this.#list('Task') as Task[], Object.fromEntries(query)) } };
-    const kind = plural === 'configmaps' ? 'ConfigMap' : definitions.find((one) => one.plural === plural)?.kind;
+    const kind =
+      plural === 'configmaps' ? 'ConfigMap' : (definitions.find((one) => one.plural === plural)?.kind ?? plural);
     if (name === undefined) return { body: { items: this.#list(kind) } };
-    const found =
-      this.#objects.get(`${kind}/${name}`) ?? this.#list(kind).find(({ metadata }) => metadata.name === name);
+    const found = this.#cluster.find(kind, name) ?? this.#list(kind).find(({ metadata }) => metadata.name === name);
     return found ? { body: found } : notFound(plural, name);
   }
 
-  #list(kind: string | undefined): Pick<KubeObject, 'metadata'>[] {
+  #list(kind: string): Pick<KubeObject, 'metadata'>[] {
     const sources = { genesis: this.world.genesis, state: this.world.state, leaf: (key: string) => this.leaf(key) };
     const projected = desiredNames(sources)
       .filter(([of]) => of === kind)
       .map(([of, name]) => ({ metadata: { name }, ...desiredObject(sources, of, name) }));
-    return [...projected, ...this.#objects.values().filter((object) => object.kind === kind)];
+    return [...projected, ...this.#cluster.all(kind)];
   }
 }

@@ -23,10 +23,9 @@ import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { decodeBundle } from '@scs/client/internal/verify/bundle.ts';
 import { failedChecks, passedChecks } from '@scs/client/internal/verify/check.ts';
 import { verifyTask } from '@scs/client/internal/verify/verify-task.ts';
-import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { BatchArchivist } from '@scs/operator/internal/master/forgetting/batch-archivist.ts';
 import { loneMaster } from '@scs/operator/internal/master/forgetting/testing/lone-master.ts';
-import { memoryCluster } from '@scs/operator/internal/master/forgetting/testing/memory-cluster.ts';
+import { MemoryCluster } from '@scs/operator/internal/kube/testing/memory-cluster.ts';
 import { Archivist } from '@scs/operator/internal/master/log/archive/archivist.ts';
 import type { Rules } from '@scs/operator/internal/master/log/rules-port.ts';
 import { loadStateInTurns } from '@scs/operator/internal/master/log/storage/load-state.ts';
@@ -99,13 +98,12 @@ const rules: Rules = {
 
 const { name, namespace, uid, spec } = firstTask;
 const task = { apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace, uid }, spec };
-const objects = new Map<string, KubeObject>([[`Task/${name}`, task]]);
 const clock = fakeClock(world.time);
 const { signal } = new AbortController();
 
 const began = performance.now();
 const storage = openStorage({ folder, genesis: world.genesisDigest, committee: committeeOf(world.genesis), master: 0 });
-const cluster = memoryCluster(objects);
+const cluster = new MemoryCluster([task]);
 const master = loneMaster({ ...storage, world, rules, clock, cluster, stored: await loadStateInTurns(storage.disk) });
 const startMs = performance.now() - began;
 const { log, archiveBatches, disk } = master;
@@ -135,7 +133,8 @@ const report = async (checks = 0): Promise<void> => {
 
 /** Reads the first task's result from the ConfigMap that the master has written. */
 const resultBundle = (): ReturnType<typeof decodeBundle> => {
-  const { data = {}, binaryData = {} }: Partial<ResultConfigMap> = objects.get(`ConfigMap/${name}-result`) ?? {};
+  const { data = {}, binaryData = {} }: Partial<ResultConfigMap> =
+    cluster.find<ResultConfigMap>('ConfigMap', `${name}-result`) ?? {};
   return decodeBundle({
     ...Object.fromEntries(Object.entries(data).map(([file, text]) => [file, utf8(text)])),
     'result.sealed': Buffer.from(binaryData['result.sealed'] ?? '', 'base64'),
@@ -148,7 +147,7 @@ const verifyFirst = async (): Promise<number> => {
   archiveBatches.checks.add([uid], 0);
   await master.check();
   const bundle = resultBundle();
-  const shown = objects.get(`Task/${name}`) as Task;
+  const shown = cluster.find<Task>('Task', name)!;
   const checks = verifyTask({
     task: shown,
     bundle,

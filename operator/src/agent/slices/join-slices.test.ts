@@ -4,6 +4,7 @@ import { JOIN, runningReview, type TaskRecord } from '@scs/protocol/task';
 import { challenge } from '@scs/protocol/testing/challenges.ts';
 import { aJoin, joiningWorld } from '@scs/protocol/testing/joins.ts';
 import type { Pod } from '../../kube/objects.ts';
+import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
 import { aConfig } from '../testing/a-config.ts';
 import { reconcileTask, SliceReconciler, type SliceContext } from './slice-reconciler.ts';
 
@@ -17,17 +18,10 @@ const challenged = world.task(uid);
 
 /** Returns the pods that the enterprise's agent creates for the task. Warm pods are at hand. */
 const podsFor = async (record: TaskRecord, enterprise: string, subjects: number): Promise<Pod[]> => {
-  const slices: Slice[] = [];
-  const pods: Pod[] = [];
+  const cluster = new MemoryCluster();
   const config = aConfig({ SCS_NAMESPACE: world.state.must('actor', enterprise).name, SCS_JOIN_BUCKETS: BUCKETS });
   const context: SliceContext = {
-    cluster: {
-      get: async () => undefined,
-      create: async (object) => (pods.push(object as Pod), object),
-      apply: async (object) => (slices.push(object as unknown as Slice), object),
-      applyStatus: async (object) => object,
-      delete: async () => 'deleted',
-    },
+    cluster,
     config,
     configAt: () => config,
     events: { record: () => undefined },
@@ -49,9 +43,8 @@ const podsFor = async (record: TaskRecord, enterprise: string, subjects: number)
   };
   const { signal } = new AbortController();
   await reconcileTask(context, record, signal);
-  for (const slice of slices)
-    await new SliceReconciler(context).reconcile({ ...slice, metadata: { ...slice.metadata, uid: 'slice' } }, signal);
-  return pods;
+  for (const slice of cluster.all<Slice>('Slice')) await new SliceReconciler(context).reconcile(slice, signal);
+  return cluster.all('Pod');
 };
 const sidecarOf = ({ spec }: Pod) => (spec!.initContainers ?? spec!.containers)[0]!;
 const shapeOf = (pod: Pod) => {

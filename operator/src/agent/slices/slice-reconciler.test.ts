@@ -3,6 +3,7 @@ import { World } from '@scs/protocol/testing/world.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { Slice } from '@scs/protocol/resources';
 import type { Pod } from '../../kube/objects.ts';
+import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
 import { aConfig } from '../testing/a-config.ts';
 import { podName, sliceObject, slicePod } from './slice-objects.ts';
 import { SliceReconciler, type SliceContext } from './slice-reconciler.ts';
@@ -30,19 +31,11 @@ const reconcileWith = async (
     status: { attempt },
   };
   const made = slicePod(slice, 1, { config, enterprise, simulated: true });
-  const created: string[] = [];
+  const cluster = new MemoryCluster([slice]);
+  const found = stored(made);
+  if (found) cluster.put(found);
   const context: SliceContext = {
-    cluster: {
-      get: async <T>({ name }: { name: string }) =>
-        name === made.metadata.name ? (stored(made) as T | undefined) : undefined,
-      create: async (object) => {
-        created.push(object.metadata.name);
-        return object;
-      },
-      apply: async (object) => object,
-      applyStatus: async (object) => object,
-      delete: async () => 'deleted',
-    },
+    cluster,
     config,
     configAt: () => config,
     events: { record: () => undefined },
@@ -64,7 +57,7 @@ const reconcileWith = async (
   };
   await new SliceReconciler(context).reconcile(slice, new AbortController().signal);
   expect(made.metadata.name).toBe(podName(slice.metadata.name, 1));
-  return created.map((name) => name.slice(slice.metadata.name.length));
+  return cluster.written('create').map(({ metadata }) => metadata.name.slice(slice.metadata.name.length));
 };
 
 test('no second pod while the first one lives, though the watch does not show it yet', async () => {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Slice, SliceStatus } from '@scs/protocol/resources';
+import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
 import { STATUS_DELAY_MS, SliceStatusWriter } from './slice-status.ts';
 
 const slice = (status?: SliceStatus): Slice => ({
@@ -19,13 +20,10 @@ const slice = (status?: SliceStatus): Slice => ({
 });
 const setUp = () => {
   const seen = { now: 0, written: [] as (string | undefined)[], events: [] as string[] };
+  const cluster = new MemoryCluster([slice()]);
+  cluster.onWrite = () => seen.written.push(cluster.all<Slice>()[0]!.status?.reason);
   const news = new SliceStatusWriter({
-    cluster: {
-      applyStatus: async (object) => {
-        seen.written.push((object as { status?: SliceStatus }).status?.reason);
-        return object;
-      },
-    },
+    cluster,
     events: { record: ({ reason }) => void seen.events.push(reason) },
     now: () => seen.now,
   });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Slice, Vault } from '@scs/protocol/resources';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import type { Pod } from '../../kube/objects.ts';
+import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
 import { NotAdmitted } from '../admission-guard.ts';
 import { aConfig } from '../testing/a-config.ts';
 import type { TaskLoad } from './warm-places.ts';
@@ -28,26 +29,21 @@ const never = new AbortController().signal;
 
 /** A cluster whose pods run as soon as they are made. Without `places` they are of release 3. */
 const setUp = (places = 0) => {
-  const pods = new Map<string, Pod>();
   const workers = new Map<string, { tasks: Map<string, string>; away: boolean }>();
   const time = { now: 0 };
   const line = new Set(['u1', 'u2', 'u3']);
   const turns: string[] = [];
+  const cluster = new MemoryCluster([], () => time.now);
+  const pods = () => cluster.all<Pod>('Pod');
+  cluster.onWrite = ({ verb, name }) => {
+    if (verb !== 'create') return;
+    const podIP = `10.0.0.${workers.size + 1}`;
+    workers.set(podIP, { tasks: new Map(), away: false });
+    const status = { phase: 'Running', podIP, conditions: [{ type: 'Ready', status: 'True' }] };
+    cluster.put({ ...cluster.find('Pod', name!)!, status });
+  };
   const context = {
-    cluster: {
-      create: async <T extends Pod>(pod: T): Promise<T> => {
-        const podIP = `10.0.0.${pods.size + 1}`;
-        workers.set(podIP, { tasks: new Map(), away: false });
-        const running = { phase: 'Running', podIP, conditions: [{ type: 'Ready', status: 'True' }] };
-        const metadata = { ...pod.metadata, uid: podIP, creationTimestamp: new Date(time.now).toISOString() };
-        pods.set(metadata.name, { ...pod, metadata, status: running });
-        return pod;
-      },
-      delete: async ({ name }: { name: string }) => {
-        pods.delete(name);
-        return 'deleted' as const;
-      },
-    },
+    cluster,
     config,
     enterprise: `0x${'a'.repeat(64)}`,
     aggregates: false,
@@ -60,7 +56,7 @@ const setUp = (places = 0) => {
     executionMs: 30_000,
     loadOf: (): TaskLoad => 'short',
     onNews: (task: string) => void turns.push(task),
-    pods: () => [...pods.values()],
+    pods,
     vaults: () => [shoppers],
     connect: (podIp: string): WorkerPort => {
       const worker = workers.get(podIp)!;
@@ -95,7 +91,7 @@ test('one pod is kept for a Vault; it serves one task after the other', async ()
   const { warm, pods } = setUp();
   await warm.reconcile('shoppers', never);
   await warm.reconcile('shoppers', never);
-  expect(pods.size).toBe(1);
+  expect(pods()).toHaveLength(1);
   for (const task of ['u1', 'u2']) {
     const pod = await warm.take(sliceOf(task), never);
     expect(pod).toMatchObject({ metadata: { name: expect.stringMatching(/^shoppers-warm-/) } });
@@ -104,7 +100,7 @@ test('one pod is kept for a Vault; it serves one task after the other', async ()
     await done(warm, task);
     expect(await warm.find(sliceOf(task), never)).toBeUndefined();
   }
-  expect(pods.size).toBe(1);
+  expect(pods()).toHaveLength(1);
 });
 
 test('a pod serves as many tasks at once as it and the settings allow, also for a restarted agent', async () => {
@@ -112,7 +108,7 @@ test('a pod serves as many tasks at once as it and the settings allow, also for 
   const limited = { ...context, loadOf: (): TaskLoad => 'none', config: { ...config, tasksPerWarmPod: 2 } };
   const warm = new WarmPods(limited);
   await warm.reconcile('shoppers', never);
-  const [pod] = pods.values();
+  const [pod] = pods();
   const taken = await Promise.all(['u3', 'u2', 'u1'].map((task) => warm.take(sliceOf(task), never)));
   expect(taken).toEqual(['waiting', pod, pod]);
   const restarted = new WarmPods(limited);
@@ -144,7 +140,7 @@ test.each([
   await warm.reconcile('shoppers', never);
   for (const task of ['u1', 'u2', 'u3']) await warm.take(sliceOf(task), never);
   for (time.now = 0; time.now <= 40_000; time.now += 40_000) await warm.reconcile('shoppers', never);
-  expect(pods.size).toBe(expected);
+  expect(pods()).toHaveLength(expected);
 });
 
 test('a task that fails in a pod is told why, and the pod goes on with the others', async () => {
@@ -152,10 +148,10 @@ test('a task that fails in a pod is told why, and the pod goes on with the other
   const told = Promise.withResolvers<void>();
   const warm: WarmPods = new WarmPods({
     ...context,
-    onNews: (task) => [...pods.values()].some((pod) => warm.faultOf(sliceOf(task), pod)) && told.resolve(),
+    onNews: (task) => pods().some((pod) => warm.faultOf(sliceOf(task), pod)) && told.resolve(),
   });
   await warm.reconcile('shoppers', never);
-  const pod = [...pods.values()][0]!;
+  const pod = pods()[0]!;
   for (const task of ['u1', 'u2']) await warm.take(sliceOf(task), never);
   workers.get('10.0.0.1')!.tasks.set('u1', 'MemoryExceeded');
   time.now = 2_000;
@@ -174,17 +170,17 @@ test('A2: a pod that is a day old ends its tasks and gets no more', async () => 
   expect(await warm.take(sliceOf('u2'), never)).toBe('waiting');
   await warm.reconcile('shoppers', never);
   const young = await warm.take(sliceOf('u2'), never);
-  expect([...pods.values()]).toEqual([old, young]);
+  expect(pods()).toEqual([old, young]);
   await done(warm, 'u1');
   await warm.reconcile('shoppers', never);
-  expect([...pods.values()]).toEqual([young]);
+  expect(pods()).toEqual([young]);
 });
 
 test('a Vault has none that is another’s, or that the masters do not know', async () => {
   const { warm, pods } = setUp();
   await warm.reconcile('unknown', never);
   await warm.reconcile(undefined, never);
-  expect(pods.size).toBe(0);
+  expect(pods()).toHaveLength(0);
   await warm.reconcile('shoppers', never);
   expect(await warm.take(sliceOf('u1', 'unknown'), never)).toBeUndefined();
 });
@@ -205,12 +201,12 @@ test('a line gets more pods; a pod that does not answer goes', async () => {
   await warm.take(sliceOf('u1'), never);
   expect(await warm.take(sliceOf('u2'), never)).toBe('waiting');
   await warm.reconcile('shoppers', never);
-  expect(pods.size).toBe(2);
+  expect(pods()).toHaveLength(2);
   await done(warm, 'u1');
   workers.get('10.0.0.1')!.away = true;
   expect(await warm.take(sliceOf('u2'), never)).toBe('waiting');
   expect(await warm.take(sliceOf('u2'), never)).toMatchObject({ status: { podIP: '10.0.0.2' } });
-  expect(pods.size).toBe(1);
+  expect(pods()).toHaveLength(1);
 });
 
 test('an idle pod is kept for the first in line, who is told', async () => {
@@ -223,7 +219,7 @@ test('an idle pod is kept for the first in line, who is told', async () => {
 });
 
 test('on a full node tasks stay in line for the pod that runs, however long it takes', async () => {
-  const { warm, time, pods } = setUp();
+  const { warm, context, time, pods } = setUp();
   await warm.reconcile('shoppers', never);
   const running = await warm.take(sliceOf('u1'), never);
   for (time.now = 0; time.now < 100_000; time.now += 10_000) {
@@ -232,9 +228,9 @@ test('on a full node tasks stay in line for the pod that runs, however long it t
       'waiting',
     ]);
     await warm.reconcile('shoppers', never);
-    for (const [name, pod] of pods) if (pod !== running) pods.set(name, { ...pod, status: { phase: 'Pending' } });
+    for (const pod of pods()) if (pod !== running) context.cluster.put({ ...pod, status: { phase: 'Pending' } });
   }
-  expect(pods.size).toBe(2);
+  expect(pods()).toHaveLength(2);
   await done(warm, 'u1');
   expect(await warm.take(sliceOf('u2'), never)).toBe(running);
 });
@@ -271,13 +267,14 @@ test('M1: a pod made from other images, or for another genesis, gets no task', a
 
 test('a refused pool backs off, and its slice gets a place once a pod is admitted', async () => {
   const { warm, context, pods, time } = setUp();
-  const { create } = context.cluster;
-  context.cluster.create = () => Promise.reject(new NotAdmitted({ reason: 'PodMutated', message: '' }));
+  context.cluster.onRequest = () => {
+    throw new NotAdmitted({ reason: 'PodMutated', message: '' });
+  };
   await warm.reconcile('shoppers', never);
   expect(await warm.take(sliceOf('u1'), never)).toBeUndefined();
-  context.cluster.create = create;
+  context.cluster.onRequest = () => undefined;
   await warm.reconcile('shoppers', never);
-  expect(pods.size).toBe(0);
+  expect(pods()).toHaveLength(0);
   time.now += 30_000;
   await warm.reconcile('shoppers', never);
   expect(await warm.take(sliceOf('u1'), never)).toMatchObject({ kind: 'Pod' });
@@ -286,13 +283,13 @@ test('a refused pool backs off, and its slice gets a place once a pod is admitte
 test('a pod that an injected container has stopped is replaced only after five minutes', async () => {
   const { warm, pods, time } = setUp();
   await warm.reconcile('shoppers', never);
-  const [name, pod] = [...pods][0]!;
+  const pod = pods()[0]!;
   const scanner = { name: 'scanner', image: '', imageID: '', ready: false, restartCount: 0 };
   pod.status = { phase: 'Failed', initContainerStatuses: [{ ...scanner, state: { terminated: { exitCode: 1 } } }] };
   time.now += 299_000;
   await warm.reconcile('shoppers', never);
-  expect([...pods.keys()]).toEqual([name]);
+  expect(pods()).toEqual([pod]);
   time.now += 1_000;
   await warm.reconcile('shoppers', never);
-  expect([pods.size, pods.has(name)]).toEqual([1, false]);
+  expect([pods().length, pods()[0]!.metadata.name === pod.metadata.name]).toEqual([1, false]);
 });

@@ -3,16 +3,21 @@ import { hex, type CertifiedLeaf } from '@scs/protocol/core';
 import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { World } from '@scs/protocol/testing/world.ts';
+import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
 import { deregisterDeletedVaults, type DeletedVaultsContext } from './deleted-vaults.ts';
 
 /** Builds alder's agent with masters faked by a test world. `objects` are its Vaults. */
 const agentOf = (world: World, objects: readonly string[], deleting: readonly string[] = []): DeletedVaultsContext => ({
-  cluster: {
-    get: async <T>({ name }: { name: string }) =>
-      objects.includes(name)
-        ? ({ metadata: { name, ...(deleting.includes(name) && { deletionTimestamp: '2026-01-01T00:00:00Z' }) } } as T)
-        : undefined,
-  },
+  cluster: new MemoryCluster(
+    objects.map((name) => ({
+      kind: 'Vault',
+      metadata: {
+        name,
+        namespace: 'alder',
+        ...(deleting.includes(name) && { deletionTimestamp: '2026-01-01T00:00:00Z' }),
+      },
+    })),
+  ),
   masters: {
     getLeaf: async (key) => {
       const value = world.state.map.get(key);

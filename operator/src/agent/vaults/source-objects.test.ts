@@ -1,6 +1,8 @@
 /** A Vault gets a database's password only from a Secret that allows it. */
 import { expect, test } from 'vitest';
-import type { Vault } from '@scs/protocol/resources';
+import { API_VERSION, VaultSpec } from '@scs/protocol/resources';
+import type { Secret } from '../../kube/objects.ts';
+import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
 import { databaseEgress, ensureSourceSecret } from './source-objects.ts';
 
 const postgres = { host: 'db.example.org', database: 'shop', secret: 'reader', query: 'SELECT 1' };
@@ -15,21 +17,26 @@ const optedIn = { 'scp.symphony.foundation/source': 'true' };
 const login = { username: 'YQ==', password: 'Yg==' };
 const copy = { 'reader.username': 'YQ==', 'reader.password': 'Yg==' };
 
+interface Content {
+  readonly metadata: object;
+  readonly data?: object;
+}
+const aSecret = (name: string, { metadata, data }: Content) => ({
+  kind: 'Secret',
+  metadata: { name, namespace: 'alder', ...metadata },
+  data,
+});
+
 /** Returns what the agent writes and reports, given the owner's Secret and the copy so far. */
-const ensured = async (secret: object, found?: object) => {
-  const written: { created?: object; replaced?: object } = {};
-  const cluster = {
-    get: ({ name }: { name: string }) => Promise.resolve(name === 'reader' ? secret : found),
-    create: ({ data }: { data: object }) => Promise.resolve((written.created = data)),
-    replace: ({ data }: { data: object }) => Promise.resolve((written.replaced = data)),
-  };
-  const diagnosis = await ensureSourceSecret(
-    cluster as unknown as Parameters<typeof ensureSourceSecret>[0],
-    { spec } as unknown as Vault,
-    { name: 'vault-orders-sources', namespace: 'alder' },
-    new AbortController().signal,
-  );
-  return { ...written, reason: diagnosis?.reason };
+const ensured = async (secret: Content, found?: Content) => {
+  const metadata = { name: 'vault-orders-sources', namespace: 'alder' };
+  const cluster = new MemoryCluster([aSecret('reader', secret)]);
+  if (found) cluster.put(aSecret(metadata.name, found));
+  const vault = { apiVersion: API_VERSION, kind: 'Vault', metadata: { name: 'orders' }, spec: VaultSpec.parse(spec) };
+  const diagnosis = await ensureSourceSecret(cluster, vault, metadata, new AbortController().signal);
+  const [created] = cluster.written<Secret>('create');
+  const [replaced] = cluster.written<Secret>('replace');
+  return { created: created?.data, replaced: replaced?.data, reason: diagnosis?.reason };
 };
 
 test.each([

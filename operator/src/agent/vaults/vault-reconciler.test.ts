@@ -5,8 +5,7 @@ import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { ApiError } from '../../kube/errors.ts';
-import type { ObjectRef } from '../../kube/kinds.ts';
-import type { KubeObject } from '../../kube/objects.ts';
+import { MemoryCluster, type ApiRequest } from '../../kube/testing/memory-cluster.ts';
 import { aConfig } from '../testing/a-config.ts';
 import { reconcileVault, type VaultContext } from './vault-reconciler.ts';
 
@@ -21,16 +20,23 @@ const vault: Vault = {
   }),
 };
 
-const contextOf = (cluster: Partial<VaultContext['cluster']>, more: Partial<VaultContext> = {}): VaultContext => ({
-  cluster: {
-    get: async () => undefined,
-    apply: async (object) => object,
-    applyStatus: async (object) => object,
-    create: async (object) => object,
-    replace: async (object) => object,
-    delete: async () => 'deleted',
-    ...cluster,
-  },
+const anObject = (kind: string, name: string, fields: object = {}, metadata: object = {}) => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: { name, namespace: 'alder', ...metadata },
+  ...fields,
+});
+const aPod = (fields?: object) => anObject('Pod', 'vault-shoppers-0', fields);
+const aDataKey = (data: object, metadata?: object) => anObject('Secret', 'vault-shoppers-data-key', { data }, metadata);
+
+const refusing = (error: ApiError, isRefused: (request: ApiRequest) => boolean) => (request: ApiRequest) => {
+  if (isRefused(request)) throw error;
+};
+const appliedKinds = (cluster: MemoryCluster) => cluster.written('apply').map(({ kind }) => kind);
+const statusIn = (cluster: MemoryCluster) => cluster.find<Vault>('Vault', 'shoppers')!.status!;
+
+const contextOf = (cluster: MemoryCluster, more: Partial<VaultContext>): VaultContext => ({
+  cluster,
   masters: { getLeaf: async () => undefined, submit: async () => ({ ok: true, height: 1n }) },
   config: aConfig({ SCS_SUBJECT_RIGHTS: 'true' }),
   events: { record: () => undefined },
@@ -44,49 +50,35 @@ const contextOf = (cluster: Partial<VaultContext['cluster']>, more: Partial<Vaul
   ...more,
 });
 
+const reconcile = (cluster: MemoryCluster, more: Partial<VaultContext> = {}, written = vault) =>
+  reconcileVault(contextOf(cluster, more), cluster.put(written), new Map(), new AbortController().signal);
+
 test('the event of a new state says why it is in that state', async () => {
   const told: string[] = [];
-  const context = contextOf(
-    {},
-    {
-      events: { record: ({ reason }) => void told.push(reason) },
-      enterprise: { address: `0x${'b'.repeat(64)}`, seed: '1'.repeat(64) },
-    },
-  );
-  await reconcileVault(context, vault, new Map(), new AbortController().signal);
+  await reconcile(new MemoryCluster(), {
+    events: { record: ({ reason }) => void told.push(reason) },
+    enterprise: { address: `0x${'b'.repeat(64)}`, seed: '1'.repeat(64) },
+  });
   expect(told).toEqual(['WrongEnterprise']);
 });
 
 const rights = { tlsSecret: 'cert', subjectKeys: true, auditorKeys: [] };
-const ours = { metadata: { name: 'vault-shoppers-rights', uid: 's-uid', ownerReferences: [{ uid: 'v-uid' }] } };
 test.each([
-  ['gone from the manifest', undefined, ours, ['vault-shoppers-rights s-uid']],
-  ['in the manifest', rights, ours, []],
+  ['gone from the manifest', undefined, 'v-uid', ['vault-shoppers-rights s-uid']],
+  ['in the manifest', rights, 'v-uid', []],
   ['never made', undefined, undefined, []],
-  [
-    "somebody else's of that name",
-    undefined,
-    { metadata: { ...ours.metadata, ownerReferences: [{ uid: 'other' }] } },
-    [],
-  ],
-])('C4: a Service for subjects, its rights %s', async (_, asked, found, deleted) => {
-  const applied: string[] = [];
-  const gone: string[] = [];
-  const context = contextOf({
-    get: async <T>({ kind }: ObjectRef) => (kind.kind === 'Service' ? (found as T | undefined) : undefined),
-    apply: async (object) => (applied.push(object.metadata?.name ?? ''), object),
-    delete: async ({ name }, options) => (gone.push(`${name} ${options?.uid}`), 'deleted'),
-  });
-  const spec = { ...vault.spec, ...(asked && { rights: asked }) };
-  await reconcileVault(context, { ...vault, spec }, new Map(), new AbortController().signal);
-  expect(gone).toEqual(deleted);
+  ["somebody else's of that name", undefined, 'other', []],
+])('C4: a Service for subjects, its rights %s', async (_, asked, owner, deleted) => {
+  const service = anObject('Service', 'vault-shoppers-rights', {}, { uid: 's-uid', ownerReferences: [{ uid: owner }] });
+  const cluster = new MemoryCluster(owner ? [service] : []);
+  await reconcile(cluster, {}, { ...vault, spec: { ...vault.spec, ...(asked && { rights: asked }) } });
+  const deletions = cluster.writes.filter(({ verb }) => verb === 'delete');
+  expect(deletions.map(({ name, options }) => `${name} ${options?.uid}`)).toEqual(deleted);
+  const applied = cluster.written('apply').map(({ metadata }) => metadata.name);
   expect(applied.includes('vault-shoppers-rights')).toBe(asked !== undefined);
 });
 
-const keyOwnedBy = (...ownerReferences: object[]) => ({
-  metadata: { name: 'vault-shoppers-data-key', namespace: 'alder', resourceVersion: '7', ownerReferences },
-  data: { key: 'a2V5' },
-});
+const keyOwnedBy = (...ownerReferences: object[]) => aDataKey({ key: 'a2V5' }, { ownerReferences });
 const byVault = {
   apiVersion: vault.apiVersion,
   kind: 'Vault',
@@ -102,30 +94,24 @@ test.each([
   ['something else alone', [other], []],
   ['nothing', [], []],
 ])('a data key that %s owns outlives the Vault', async (_, owners, replaced) => {
-  const written: KubeObject[] = [];
-  const context = contextOf({
-    get: async <T>({ kind }: ObjectRef) => (kind.kind === 'Secret' ? (keyOwnedBy(...owners) as T) : undefined),
-    replace: async (object) => (written.push(object), object),
-  });
-  await reconcileVault(context, vault, new Map(), new AbortController().signal);
-  expect(written).toEqual(replaced.map((left) => ({ apiVersion: 'v1', kind: 'Secret', ...keyOwnedBy(...left) })));
+  const cluster = new MemoryCluster();
+  const key = cluster.put(keyOwnedBy(...owners));
+  await reconcile(cluster);
+  expect(cluster.written('replace')).toEqual(
+    replaced.map((ownerReferences) => ({ ...key, metadata: { ...key.metadata, ownerReferences } })),
+  );
 });
 
 test('an agent that may not change the owners of a data key says what to run, and goes on', async () => {
   const told: string[] = [];
-  const applied: string[] = [];
-  const context = contextOf(
-    {
-      get: async <T>({ kind }: ObjectRef) => (kind.kind === 'Secret' ? (keyOwnedBy(byVault) as T) : undefined),
-      replace: () =>
-        Promise.reject(new ApiError('Forbidden', 403, 'cannot set an ownerRef on a resource you cannot delete')),
-      apply: async (object) => (applied.push(object.kind ?? ''), object),
-    },
-    { events: { record: ({ type, reason, note }) => void told.push(`${type} ${reason} ${note}`) } },
-  );
-  await reconcileVault(context, vault, new Map(), new AbortController().signal);
+  const cluster = new MemoryCluster([keyOwnedBy(byVault)]);
+  const error = new ApiError('Forbidden', 403, 'cannot set an ownerRef on a resource you cannot delete');
+  cluster.onRequest = refusing(error, ({ verb }) => verb === 'replace');
+  await reconcile(cluster, {
+    events: { record: ({ type, reason, note }) => void told.push(`${type} ${reason} ${note}`) },
+  });
   expect(told[0]).toMatch(/^Warning DataKeyOwned .*kubectl -n alder patch secret vault-shoppers-data-key/);
-  expect(applied).toContain('StatefulSet');
+  expect(appliedKinds(cluster)).toContain('StatefulSet');
 });
 
 const told = async (
@@ -134,12 +120,7 @@ const told = async (
 ): Promise<readonly string[]> => {
   const events: string[] = [];
   const record: VaultContext['events']['record'] = ({ type, reason }) => void events.push(`${type} ${reason}`);
-  await reconcileVault(
-    contextOf({}, { events: { record }, ...context }),
-    { ...vault, status },
-    new Map(),
-    new AbortController().signal,
-  );
+  await reconcile(new MemoryCluster(), { events: { record }, ...context }, { ...vault, status });
   return events;
 };
 const healthy = {
@@ -165,36 +146,27 @@ test.each([
 );
 
 test("B8: a quota that refuses the journal's default claim does not stop the Vault, and the status says what it lacks", async () => {
-  const applied: string[] = [];
-  const statuses: Vault['status'][] = [];
-  const context = contextOf({
-    create: async (object) => {
-      if (object.kind === 'PersistentVolumeClaim') throw new ApiError('Forbidden', 403, 'exceeded quota');
-      return object;
-    },
-    apply: async (object) => (applied.push(object.kind ?? ''), object),
-    applyStatus: async (object) => (statuses.push((object as Partial<Vault>).status), object),
-  });
-  await reconcileVault(context, vault, new Map(), new AbortController().signal);
-  expect(applied).toContain('StatefulSet');
-  expect(statuses[0]!.conditions!.map(({ reason }) => reason)).toEqual(
+  const cluster = new MemoryCluster();
+  const error = new ApiError('Forbidden', 403, 'exceeded quota');
+  cluster.onRequest = refusing(error, ({ verb, kind }) => verb === 'create' && kind === 'PersistentVolumeClaim');
+  await reconcile(cluster);
+  expect(appliedKinds(cluster)).toContain('StatefulSet');
+  expect(statusIn(cluster).conditions!.map(({ reason }) => reason)).toEqual(
     expect.arrayContaining(['LocalOnly', 'ClaimRefused']),
   );
 });
 
 test('what the API server refuses is said with its words', async () => {
-  const statuses: KubeObject[] = [];
-  const context = contextOf({
-    apply: () => Promise.reject(new ApiError('Invalid', 422, 'StatefulSet "vault-shoppers" is invalid: spec')),
-    applyStatus: async (object) => (statuses.push(object), object),
-  });
-  await reconcileVault(context, vault, new Map(), new AbortController().signal);
+  const cluster = new MemoryCluster();
+  const error = new ApiError('Invalid', 422, 'StatefulSet "vault-shoppers" is invalid: spec');
+  cluster.onRequest = refusing(error, ({ verb }) => verb === 'apply');
+  await reconcile(cluster);
   const condition = {
     type: 'Ready',
     reason: 'ObjectRefused',
     message: expect.stringContaining('"vault-shoppers" is invalid: spec') as unknown,
   };
-  expect(statuses).toMatchObject([
+  expect(cluster.written('applyStatus')).toMatchObject([
     { status: { conditions: expect.arrayContaining([expect.objectContaining(condition) as unknown]) as unknown } },
   ]);
 });
@@ -222,22 +194,17 @@ const withRuleOn = async (table: object, { protocolVersion = 6, isRunning = fals
   const genesis = aGenesis({ protocolVersion });
   const world = isRunning ? World.ready(genesis) : new World(genesis);
   world.observe();
-  const made: KubeObject[] = [];
-  const statuses: KubeObject[] = [];
+  const cluster = new MemoryCluster();
   const journal = { sequence: 1n, head: '' };
   const health = { ready: false, reason: 'Opening', message: '', publicKey: '', noiseKeyCommitment: '', journal };
-  const context = contextOf(
-    {
-      apply: async (object) => (made.push(object), object),
-      create: async (object) => (made.push(object), object),
-      applyStatus: async (object) => (statuses.push(object), object),
-    },
-    { masters: new WorldMasters(world), healthOf: async () => (isRunning ? health : undefined) },
-  );
+  const context = { masters: new WorldMasters(world), healthOf: async () => (isRunning ? health : undefined) };
   const spec = VaultSpec.parse({ ...vault.spec, rules: [{ actor: world.address('roastery'), tables: [table] }] });
-  await reconcileVault(context, { ...vault, spec }, new Map(), new AbortController().signal);
-  const conditions = (statuses[0] as Vault).status?.conditions;
-  return { isMade: made.length > 0, said: conditions?.find(({ reason }) => reason === 'RuleInvalid') };
+  await reconcile(cluster, context, { ...vault, spec });
+  const { conditions } = statusIn(cluster);
+  return {
+    isMade: cluster.written('apply', 'create').length > 0,
+    said: conditions?.find(({ reason }) => reason === 'RuleInvalid'),
+  };
 };
 
 test.each([
@@ -267,22 +234,15 @@ test.each([
   ['index/', hex(encodeCanonical(['no address']))],
 ])('C5: a running Vault gets its new manifest, though the masters certify nonsense under %s', async (prefix, value) => {
   const honest = new WorldMasters(World.ready());
-  const applied: KubeObject[] = [];
-  const context = contextOf(
-    {
-      get: async <T>({ kind }: ObjectRef) => (kind.kind === 'Pod' ? ({ metadata: {} } as T) : undefined),
-      apply: async (object) => (applied.push(object), object),
-    },
-    {
-      masters: {
-        getLeaf: async (key) => (key.startsWith(prefix) ? { ...honest.leaf('meta/')!, key, value } : honest.leaf(key)),
-        submit: (command) => honest.submit(command),
-      },
-    },
-  );
+  const cluster = new MemoryCluster([aPod()]);
+  const masters: VaultContext['masters'] = {
+    getLeaf: async (key) => (key.startsWith(prefix) ? { ...honest.leaf('meta/')!, key, value } : honest.leaf(key)),
+    submit: (command) => honest.submit(command),
+  };
   const rules = [{ actor: `0x${'c'.repeat(64)}`, tables: [{ name: 'retail.purchase' }], until: '2020-01-01' }];
   const changed = { ...vault, spec: { ...vault.spec, actors: ['newcomer'], rules } };
-  await Promise.allSettled([reconcileVault(context, changed, new Map(), new AbortController().signal)]);
+  await Promise.allSettled([reconcile(cluster, { masters }, changed)]);
+  const applied = cluster.written('apply');
   expect(applied.map(({ kind }) => kind)).toContain('StatefulSet');
   expect(JSON.stringify(applied)).toContain('2020-01-01');
   expect(JSON.stringify(applied)).not.toContain('no address');
@@ -292,20 +252,16 @@ test.each(['Forbidden', 'Internal', 'Timeout'] as const)(
   'C5: a running Vault is told its spec, though every write fails with %s',
   async (code) => {
     const declared: string[] = [];
-    const refuse = () => Promise.reject(new ApiError(code, 500, 'no'));
-    const get = async <T>({ kind }: ObjectRef) => (kind.kind === 'Pod' ? ({ metadata: {} } as T) : undefined);
+    const cluster = new MemoryCluster([aPod()]);
+    cluster.onRequest = refusing(new ApiError(code, 500, 'no'), ({ verb }) => verb === 'apply' || verb === 'create');
     const healthOf: VaultContext['healthOf'] = async (_, { declaration }) => void declared.push(declaration);
-    const context = contextOf({ get, apply: refuse, create: refuse }, { healthOf });
-    await Promise.allSettled([reconcileVault(context, vault, new Map(), new AbortController().signal)]);
+    await Promise.allSettled([reconcile(cluster, { healthOf })]);
     expect(declared).toEqual([expect.stringContaining('retail.purchase')]);
   },
 );
 
 const KMS = { encryption: { kms: { keyId: 'alias/vaults', region: 'eu-central-1' } } };
-const mounting = (optional: boolean) => ({
-  metadata: {},
-  spec: { volumes: [{ name: 'data-key', secret: { optional } }] },
-});
+const mounting = (optional: boolean) => aPod({ spec: { volumes: [{ name: 'data-key', secret: { optional } }] } });
 test.each([
   ['is new', '', {}, undefined, ['Secret', 'StatefulSet']],
   ['has a volume', 'data', {}, undefined, []],
@@ -314,16 +270,14 @@ test.each([
   ['runs under a KMS', 'data', KMS, mounting(true), ['StatefulSet']],
   ['has yet to move to its KMS', 'data', KMS, mounting(false), []],
 ])('B8: the objects made for a Vault that lacks its Secret and %s', async (_, claim, more, pod, made) => {
-  const found: Record<string, unknown> = { [`${claim}-vault-shoppers-0`]: { metadata: {} }, 'vault-shoppers-0': pod };
-  const written: unknown[] = [];
-  const write = async <T extends KubeObject>(object: T) => (written.push(object.kind), object);
-  const context = contextOf({ get: async <T>({ name }: ObjectRef) => found[name] as T, create: write, apply: write });
-  const spec = VaultSpec.parse({ ...vault.spec, ...more });
-  await reconcileVault(context, { ...vault, spec }, new Map(), new AbortController().signal);
+  const cluster = new MemoryCluster(pod ? [pod] : []);
+  if (claim) cluster.put(anObject('PersistentVolumeClaim', `${claim}-vault-shoppers-0`));
+  await reconcile(cluster, {}, { ...vault, spec: VaultSpec.parse({ ...vault.spec, ...more }) });
+  const written = cluster.written('create', 'apply').map(({ kind }) => kind);
   expect(written.filter((kind) => kind === 'Secret' || kind === 'StatefulSet')).toEqual(made);
 });
 
-const RUNNING = { metadata: { uid: 'p-uid' }, status: { phase: 'Running' } };
+const RUNNING = anObject('Pod', 'vault-shoppers-0', { status: { phase: 'Running' } }, { uid: 'p-uid' });
 /** The Vault enforces whatever it is told. */
 const enforcing =
   (wrappingKeyId = ''): VaultContext['healthOf'] =>
@@ -338,16 +292,9 @@ const enforcing =
     wrappingKeyId,
   });
 const reconcileRunning = async (written: Vault, more: Partial<VaultContext>, data = {}) => {
-  const found: Record<string, unknown> = { Pod: RUNNING, Secret: { metadata: {}, data } };
-  const applied: unknown[] = [];
-  const statuses: unknown[] = [];
-  const cluster: Partial<VaultContext['cluster']> = {
-    get: async <T>({ kind }: ObjectRef) => found[kind.kind] as T,
-    apply: async (object) => (applied.push(object.kind), object),
-    applyStatus: async (object) => (statuses.push(object), object),
-  };
-  await reconcileVault(contextOf(cluster, more), written, new Map(), new AbortController().signal);
-  return { applied, status: JSON.stringify(statuses) };
+  const cluster = new MemoryCluster([RUNNING, aDataKey(data)]);
+  await reconcile(cluster, more, written);
+  return { applied: appliedKinds(cluster), status: JSON.stringify(statusIn(cluster)) };
 };
 
 const OWN_KEY = 'ab'.repeat(32);

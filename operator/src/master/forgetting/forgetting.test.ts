@@ -18,7 +18,7 @@ import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { CloudError } from '@scs/runtime/cloud';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
-import type { KubeObject } from '../../kube/objects.ts';
+import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
 import { Archive } from '../log/archive/archive.ts';
 import { ArchiveError } from '../log/archive/archive-file.ts';
 import { folderStore, type ArchiveStore } from '../log/archive/archive-store.ts';
@@ -32,7 +32,6 @@ import { BatchArchivist, type BatchPeer } from './batch-archivist.ts';
 import { decodeArchiveBatch, encodeArchiveBatch, unpackArchiveBatch } from './batch-file.ts';
 import { ArchiveBatches, viewNow } from './archive-batches.ts';
 import { loneMaster, type LoneMaster } from './testing/lone-master.ts';
-import { memoryCluster } from './testing/memory-cluster.ts';
 
 const HOUR = 3_600_000;
 const DAY = 86_400_000;
@@ -58,7 +57,7 @@ const { signal } = new AbortController();
 interface Site {
   readonly folder: string;
   readonly bucket: Map<string, Uint8Array>;
-  readonly objects: Map<string, KubeObject>;
+  readonly cluster: MemoryCluster;
 }
 const root = mkdtempSync(join(tmpdir(), 'scs-forgetting-'));
 const running: LoneMaster[] = [];
@@ -66,10 +65,14 @@ afterAll(() => {
   for (const { disk } of running) disk.close();
   rmSync(root, { recursive: true });
 });
-const emptySite = (): Site => ({ folder: mkdtempSync(join(root, 'site-')), bucket: new Map(), objects: new Map() });
+const emptySite = (): Site => ({
+  folder: mkdtempSync(join(root, 'site-')),
+  bucket: new Map(),
+  cluster: new MemoryCluster(),
+});
 /** A copy of the files of a running master is what `kill -9` would leave at that moment. */
-const copyOf = ({ folder, bucket, objects }: Site): Site => {
-  const copy = { ...emptySite(), bucket: new Map(bucket), objects: new Map(objects) };
+const copyOf = ({ folder, bucket, cluster }: Site): Site => {
+  const copy = { ...emptySite(), bucket: new Map(bucket), cluster: new MemoryCluster(cluster.all()) };
   cpSync(folder, copy.folder, { recursive: true });
   return copy;
 };
@@ -107,7 +110,8 @@ const start = (site: Site, { step = (): void => {}, now = world.time + HOUR } = 
     }
   })({ file, store, genesis, committee });
   const archive = new Archive({ file, disk, store: storeOf('archive'), genesis, committee });
-  const cluster = memoryCluster(site.objects, step);
+  const { cluster } = site;
+  cluster.onWrite = step;
   const clock = fakeClock(now);
   const master = loneMaster({
     world,
@@ -137,9 +141,9 @@ const recalled = async (master: LoneMaster) => {
   return keys.map((key) => view.leaf(key)).map((leaf) => leaf && [leaf.value, leafFault(leaf, genesis, committee)]);
 };
 const CERTIFIED = keys.map((key) => [hex(world.state.map.get(key)!), undefined]);
-const taskIn = ({ objects }: Site, name: string): TaskObject | undefined => objects.get(`Task/${name}`);
-const resultIn = ({ objects }: Site, name: string): ResultConfigMap | undefined =>
-  objects.get(`ConfigMap/${name}-result`);
+const taskIn = ({ cluster }: Site, name: string): TaskObject | undefined => cluster.find('Task', name);
+const resultIn = ({ cluster }: Site, name: string): ResultConfigMap | undefined =>
+  cluster.find('ConfigMap', `${name}-result`);
 
 /** A master that has both tasks and their results, before it has forgotten anything. */
 const before = emptySite();
@@ -150,7 +154,7 @@ const before = emptySite();
     const { name, namespace, spec, sealedResult } = world.task(uid);
     disk.putBlob({ task: uid, name: `result/${sealedResult}`, bytes: sealedOf(uid) });
     const task = { apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace, uid }, spec };
-    before.objects.set(`Task/${name}`, task);
+    before.cluster.put(task);
   }
   disk.close();
 }
@@ -207,10 +211,11 @@ describe('the Task of a forgotten record', () => {
   test('gets its deleted result back from the archive', async () => {
     const master = await afterwards();
     const result = resultIn(master.site, 'kept');
-    master.site.objects.delete('ConfigMap/kept-result');
+    master.site.cluster.remove('ConfigMap', 'kept-result');
     await master.archiveBatches.recheck(0);
     await master.check();
-    expect(resultIn(master.site, 'kept')).toEqual(result);
+    const identity = { uid: expect.any(String), resourceVersion: expect.any(String) };
+    expect(resultIn(master.site, 'kept')).toEqual({ ...result, metadata: { ...result?.metadata, ...identity } });
   });
 
   test('takes its result along when it is deleted, by its owner or after its time to live (T7)', async () => {
@@ -224,7 +229,7 @@ describe('the Task of a forgotten record', () => {
     master.log.decideNext();
     await master.check();
     expect([taskIn(master.site, 'brief'), results()]).toEqual([undefined, [`results/${kept}.sealed`]]);
-    master.site.objects.delete('Task/kept');
+    master.site.cluster.remove('Task', 'kept');
     await master.archiveBatches.recheck(0);
     await master.check();
     expect(results()).toEqual([]);
@@ -241,8 +246,8 @@ describe('the Task of a forgotten record', () => {
 test('N6: a Task that a lying master marks as forgotten keeps its result, and is shown again', async () => {
   const master = start(copyOf(before), { now: world.time });
   const hidden = { ...taskIn(master.site, 'kept')!, status: { forgotten: true } };
-  master.site.objects.set('Task/kept', hidden);
-  master.site.objects.delete('Task/brief');
+  master.site.cluster.put(hidden);
+  master.site.cluster.remove('Task', 'brief');
   const stop = new AbortController();
   const objects = {
     byUid: () => undefined,
@@ -267,7 +272,7 @@ describe('a master that lacks archive batches', () => {
    */
   const fromSnapshot = async (bucket: Site['bucket'] = new Map()) => {
     const source = await afterwards();
-    const site = { ...emptySite(), bucket, objects: new Map(source.site.objects) };
+    const site = { ...emptySite(), bucket, cluster: new MemoryCluster(source.site.cluster.all()) };
     const { disk } = openMasterFile({ file: join(site.folder, 'log.db'), genesis, master: 0 });
     disk.append(source.disk.last()!, source.log.state().map.entries());
     disk.close();
@@ -358,7 +363,7 @@ test('a wide task leaves memory and the state with all its pieces, and comes bac
     return loneMaster({
       ...storage,
       world: wide,
-      cluster: memoryCluster(new Map()),
+      cluster: new MemoryCluster(),
       clock: fakeClock(wide.time + 7 * DAY),
     });
   };

@@ -8,6 +8,7 @@ import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import type { KubeObject } from '../../kube/objects.ts';
+import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
 import { Projector, type ProjectorOptions } from './projector.ts';
 
 /** The primary's log has the Task `running`, and lacks the Task `new`. */
@@ -19,18 +20,23 @@ const catchingUp = () => {
   const objects = new Map(
     tasks.map(({ uid, namespace, name, user, spec }) => [
       uid,
-      { metadata: { uid, namespace, name, creationTimestamp, annotations: { [SUBMITTED_BY]: user } }, spec },
+      {
+        kind: 'Task',
+        metadata: { uid, namespace, name, creationTimestamp, annotations: { [SUBMITTED_BY]: user } },
+        spec,
+      },
     ]),
   );
   const written: Record<string, string | undefined> = {};
-  const write = async (object: KubeObject & { status?: TaskStatus }) => {
-    written[`${object.kind}/${object.metadata.name}`] = object.status?.state ?? object.status?.reason;
-    return object;
+  const cluster = new MemoryCluster(objects.values());
+  cluster.onWrite = ({ kind, name }) => {
+    const { status } = cluster.find<KubeObject & { status?: TaskStatus }>(kind, name!)!;
+    written[`${kind}/${name}`] = status?.state ?? status?.reason;
   };
   const standing = { isCurrent: false, isReadOnly: false };
   const clock = fakeClock(world.time + 10_000);
   const parts: Partial<Record<keyof ProjectorOptions, unknown>> = {
-    cluster: { apply: write, applyStatus: write },
+    cluster,
     log: { state: () => world.state, leaf: () => undefined, isPrimary: () => true, onDecided: () => () => {} },
     tasks: () => ({ byUid: (uid: string) => objects.get(uid), uids: () => objects.keys() }),
     archiveBatches: { mayHaveForgotten: () => false },

@@ -1,16 +1,14 @@
-/**
- * A result's ConfigMap, and the end of a Task (rules M5, N6, T4, T7), on an API server that keeps
- * versions.
- */
+/** A result's ConfigMap, and the end of a Task (rules M5, N6, T4, T7). */
 import { expect, test } from 'vitest';
 import { utf8 } from '@scs/protocol/core';
 import { committeeOf } from '@scs/protocol/log';
-import type { TaskStatus } from '@scs/protocol/resources';
+import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { ApiError } from '../../kube/errors.ts';
 import type { EventOccurrence } from '../../kube/events.ts';
+import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
 import type { ResultConfigMap } from './results/result-files.ts';
 import { TaskReconciler, type TaskReconcilerOptions } from './task-reconciler.ts';
 
@@ -18,46 +16,29 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
   const world = World.ready();
   const { uid, name, namespace } = world.runTo(world.submit(aTask().with({ ttlSecondsAfterFinished: 60 })), until);
   const clock = fakeClock(world.time);
+  const cluster = new MemoryCluster([{ kind: 'Task', metadata: { uid, name, namespace } }]);
   const server = {
-    map: undefined as ResultConfigMap | undefined,
-    status: undefined as TaskStatus | undefined,
-    writes: 0,
-    reads: 0,
-    hasTask: true,
+    map: () => cluster.find<ResultConfigMap>('ConfigMap', `${name}-result`),
+    task: () => cluster.find<Task>('Task', name),
+    deleteTask: () => cluster.remove('Task', name),
     isReadOnly: false,
-    meanwhile: (): void => undefined,
   };
   /** A watch reports each write, the master's own too. */
-  const store = (map: ResultConfigMap): ResultConfigMap => {
-    const resourceVersion = String(++server.writes);
-    reconciler.resultChanged(uid, resourceVersion);
-    return (server.map = { ...map, metadata: { ...map.metadata, resourceVersion } });
+  const reportResult = (): void => reconciler.resultChanged(uid, server.map()?.metadata.resourceVersion);
+  cluster.onWrite = ({ kind }) => kind === 'ConfigMap' && reportResult();
+  const store = (map: Partial<ResultConfigMap>): void => {
+    cluster.put({ kind: 'ConfigMap', metadata: { name: `${name}-result`, namespace }, ...map });
+    reportResult();
   };
   const remove = (): void => {
-    server.map = undefined;
-    reconciler.resultChanged(uid);
-  };
-  const cluster = {
-    get: async () => {
-      server.reads += 1;
-      const found = server.map;
-      server.meanwhile();
-      return found;
-    },
-    create: async (map: ResultConfigMap) =>
-      server.map ? Promise.reject(new ApiError('AlreadyExists', 409, 'taken')) : store(map),
-    replace: async (map: ResultConfigMap) =>
-      map.metadata.resourceVersion === server.map?.metadata.resourceVersion
-        ? store(map)
-        : Promise.reject(new ApiError('Conflict', 409, 'stale')),
-    applyStatus: async ({ status }: { status: TaskStatus }) => Object.assign(server, { status }),
-    delete: async () => (server.hasTask = false),
+    cluster.remove('ConfigMap', `${name}-result`);
+    reportResult();
   };
   const events: EventOccurrence[] = [];
   const parts: Record<keyof TaskReconcilerOptions, unknown> = {
     cluster,
     log: { state: () => world.state, leaf: () => undefined, isPrimary: () => isPrimary },
-    tasks: () => ({ byUid: () => server.hasTask && { metadata: { uid, name, namespace }, status: server.status } }),
+    tasks: () => ({ byUid: server.task }),
     blobs: { find: async () => utf8('sealed') },
     blockAt: async (height: bigint) => world.blocks.find((block) => block.height === height),
     events: { record: (event: EventOccurrence) => events.push(event) },
@@ -88,49 +69,51 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
 };
 
 test('N6: a result is written once, and again when it was altered or deleted; labels that others gave it stay', async () => {
-  const { server, store, remove, look } = scenario();
+  const { server, cluster, store, remove, look } = scenario();
+  const verbs: string[] = [];
+  cluster.onRequest = ({ verb, kind }) => kind === 'ConfigMap' && verbs.push(verb);
   await look();
   expect(await look(86_400_000)).toBeUndefined();
-  expect(server).toMatchObject({ reads: 1, writes: 1 });
-  const { data, metadata } = server.map!;
+  expect(verbs).toEqual(['get', 'create']);
+  const { data, metadata } = server.map()!;
   store({
-    ...server.map!,
+    ...server.map()!,
     metadata: { ...metadata, labels: { ...metadata.labels, team: 'coffee' } },
     data: { ...data, extra: 'x' },
   });
   await look();
-  expect([server.map?.data, server.map?.metadata.labels?.['team']]).toEqual([data, 'coffee']);
+  expect([server.map()?.data, server.map()?.metadata.labels?.['team']]).toEqual([data, 'coffee']);
   remove();
   await look();
-  expect(server.map).toMatchObject({ data });
+  expect(server.map()).toMatchObject({ data });
 });
 
 test("a finished Task keeps the time of each Vault's release, and is not written again for it", async () => {
-  const { world, server, look } = scenario();
+  const { world, server, cluster, look } = scenario();
   await look();
   world.settle();
   await look(0);
   const times = world.blocks.flatMap(({ commands, time }) =>
     commands.filter(({ type }) => type === 'slice.release').map(() => ({ releasedAt: new Date(time).toISOString() })),
   );
-  const { status } = server;
-  expect(status).toMatchObject({ state: 'completed', vaults: times });
+  const writes = cluster.writes.length;
+  expect(server.task()?.status).toMatchObject({ state: 'completed', vaults: times });
   await look(0);
-  expect(server.status).toBe(status);
+  expect(cluster.writes).toHaveLength(writes);
 });
 
 test('a ConfigMap that somebody makes under the name of a result, just after it was looked for, stays theirs', async () => {
-  const { server, store, events, look } = scenario();
-  server.meanwhile = () => void (server.map ?? store({ metadata: { name: 'theirs' }, data: { own: 'words' } }));
+  const { server, cluster, store, events, look } = scenario();
+  cluster.onRequest = ({ verb }) => verb === 'create' && store({ data: { own: 'words' } });
   const again = await look();
   await look(again!.requeueAfterMs);
-  expect(server.map?.data).toEqual({ own: 'words' });
+  expect(server.map()?.data).toEqual({ own: 'words' });
   expect(events.map(({ reason }) => reason)).toContain('ResultNameTaken');
 });
 
 test('T4: a master that is not the primary also says what a deleted Task cost, in one event with the others', async () => {
   const { server, events, look, cancel } = scenario({ until: 'dispatched', isPrimary: false });
-  server.hasTask = false;
+  server.deleteTask();
   cancel();
   await look();
   expect(events).toMatchObject([
@@ -144,9 +127,9 @@ test.each([true, false])('T7: an ended Task is deleted after its time by the pri
   const { server, look, cancel } = scenario({ until: 'dispatched', isPrimary });
   cancel();
   await look(59_000);
-  expect(server.hasTask).toBe(true);
+  expect(server.task() !== undefined).toBe(true);
   await look(2_000);
-  expect(server.hasTask).toBe(!isPrimary);
+  expect(server.task() !== undefined).toBe(!isPrimary);
 });
 
 const readinessOf = (status: TaskStatus | undefined) => {
@@ -161,20 +144,21 @@ test.each([
   const { server, look } = scenario({ until });
   server.isReadOnly = true;
   await look();
-  expect(readinessOf(server.status)).toBe(meanwhile);
+  expect(readinessOf(server.task()?.status)).toBe(meanwhile);
   server.isReadOnly = false;
   await look();
-  expect(readinessOf(server.status)).toBe(afterwards);
+  expect(readinessOf(server.task()?.status)).toBe(afterwards);
 });
 
 test('a Task is not ready while a quota refuses its result', async () => {
   const { server, cluster, look } = scenario();
-  const { create } = cluster;
-  cluster.create = () => Promise.reject(new ApiError('Forbidden', 403, 'exceeded quota: maps'));
+  cluster.onRequest = ({ verb }) => {
+    if (verb === 'create') throw new ApiError('Forbidden', 403, 'exceeded quota: maps');
+  };
   await expect(look()).rejects.toThrow('exceeded quota');
-  expect(readinessOf(server.status)).toBe('Reconciling ResultRefused');
-  expect(server.status?.message).toContain('exceeded quota: maps');
-  cluster.create = create;
+  expect(readinessOf(server.task()?.status)).toBe('Reconciling ResultRefused');
+  expect(server.task()?.status?.message).toContain('exceeded quota: maps');
+  cluster.onRequest = () => undefined;
   await look();
-  expect(readinessOf(server.status)).toBe('Ready Verified');
+  expect(readinessOf(server.task()?.status)).toBe('Ready Verified');
 });

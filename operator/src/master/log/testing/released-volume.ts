@@ -10,9 +10,9 @@ import { encodeLogged, replayNext, replayStart } from '@scs/protocol/rules';
 import { aggregateCommand, readyCommand } from '@scs/protocol/testing/statements.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
+import { MemoryCluster } from '../../../kube/testing/memory-cluster.ts';
 import { viewNow } from '../../forgetting/archive-batches.ts';
 import { loneMaster, type LoneLog } from '../../forgetting/testing/lone-master.ts';
-import { memoryCluster } from '../../forgetting/testing/memory-cluster.ts';
 import { openStorage } from '../../storage.ts';
 
 export interface ReleasedVolume {
@@ -32,7 +32,7 @@ export const testReleasedVolume = ({ name, height, root, uids }: ReleasedVolume)
   const committee = committeeOf(world.genesis);
   const storage = openStorage({ folder, genesis: world.genesisDigest, committee, master: 0 });
   const clock = fakeClock(decodeBlock(storage.disk.last()!.bytes).time + 1_000);
-  const { log } = loneMaster({ world, ...storage, cluster: memoryCluster(new Map()), clock });
+  const { log } = loneMaster({ world, ...storage, cluster: new MemoryCluster(), clock });
   afterAll(() => {
     storage.disk.close();
     rmSync(folder, { recursive: true });
