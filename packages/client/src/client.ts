@@ -141,7 +141,7 @@ const openSession = async (options: ConnectOptions, settings: Settings): Promise
 
 /** The client's notes and errors name options as `tool` spells them. */
 export const connectAs = async (tool: 'library' | 'python', options: ConnectOptions): Promise<Client> => {
-  const settings = settingsOf(checkOptions(ConnectSchema, options));
+  const settings = { ...settingsOf(checkOptions(ConnectSchema, options)), tool };
   const rethrow = rethrowIn(tool);
   const session = await openSession(options, settings).catch(rethrow);
   const onQuote = ({ warnings }: Quote): void => {

@@ -1,4 +1,4 @@
-import { mention, msg } from '@scs/protocol/core';
+import { mention, msg, type Tool } from '@scs/protocol/core';
 import { ScsError } from './errors.ts';
 import type { Kubeconfig } from './kubeconfig/kubeconfig.ts';
 import { rememberedGroup, type GroupChoice } from './remembered-group.ts';
@@ -15,6 +15,8 @@ export type SettingName =
 
 /** How to reach a group. The plugin fills it from its flags, and `connect` from its options. */
 export interface Settings extends GroupChoice {
+  /** The front end in whose words `err` gets its warnings, if it is not a command. */
+  readonly tool?: Tool | undefined;
   readonly text: (name: SettingName) => string | undefined;
   /** Reads an environment variable. An empty one counts as unset. */
   readonly variable: (name: string) => string | undefined;

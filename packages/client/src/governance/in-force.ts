@@ -11,7 +11,18 @@ import {
   semanticVersion,
   type Catalogue,
 } from '@scs/protocol/catalogue';
-import { decodeCanonical, encodeCanonical, fromHex, hex, ifSettable, mention, msg } from '@scs/protocol/core';
+import {
+  decodeCanonical,
+  encodeCanonical,
+  fromHex,
+  hex,
+  ifSettable,
+  joinMessages,
+  mention,
+  msg,
+  perTool,
+  type Message,
+} from '@scs/protocol/core';
 import { GROUP, Proof, VERSION } from '@scs/protocol/resources';
 import type { Genesis } from '@scs/protocol/governance';
 import { requestClusterObject } from '../kube/client.ts';
@@ -19,6 +30,7 @@ import type { Settings } from '../settings.ts';
 import { ScsError } from '../errors.ts';
 import { isOffline, hasClusterOption, hasGenesisOption, withShortTimeout } from '../genesis/optional-cluster.ts';
 import { certifiedPolicy, checkCertified } from './policy.ts';
+import { messageIn } from '../sql/output/tools.ts';
 
 const Listed = z.object({
   items: z.array(
@@ -67,6 +79,14 @@ const definitionsOf = <T extends { readonly name: string }>({ schema, original, 
   return [...byName.values()];
 };
 
+const warn = ({ err, tool = 'command' }: Settings, message: Message): void =>
+  err(`Warning: ${messageIn(tool, message)}`);
+
+const PARTIAL_CATALOGUE = joinMessages([
+  'the cluster shows only part of the catalogue in force. Either it is just changing, or a definition is larger than 32 KiB.',
+  perTool({ command: msg` If that lasts, give ${mention('catalogue', 'FILE')}.` }, ''),
+]);
+
 /** Returns the catalogue of the genesis with all certified changes. Throws ScsError. */
 export const certifiedCatalogue = async (settings: Settings, genesis: Genesis): Promise<Catalogue> => {
   const { catalogue: first } = genesis;
@@ -84,10 +104,7 @@ export const certifiedCatalogue = async (settings: Settings, genesis: Genesis): 
     queryAttributes: definitionsOf(query),
   };
   const version = semanticVersion(catalogue);
-  if (layers.some(({ versions }) => versions.some((shown) => shown !== version)))
-    settings.err(
-      'Warning: the cluster shows only part of the catalogue in force. Either it is just changing, or a definition is larger than 32 KiB. If that lasts, give --catalogue FILE.',
-    );
+  if (layers.some(({ versions }) => versions.some((shown) => shown !== version))) warn(settings, PARTIAL_CATALOGUE);
   return catalogue;
 };
 
@@ -111,8 +128,8 @@ const warnOfFallback = (settings: Settings, unread: 'policy' | 'catalogue' | 'bo
   if (NO_GROUP.has(problem.code)) return;
   const part = unread === 'catalogue' ? 'catalogue' : 'policy';
   const also = unread === 'both' ? ' The catalogue is that of the genesis too.' : '';
-  const why = problem.code === 'Interrupted' ? 'The API server did not answer in time.' : problem.message;
-  settings.err(`Warning: this goes by the ${part} of the genesis.${also} ${why}`);
+  const why = problem.code === 'Interrupted' ? 'The API server did not answer in time.' : problem.wording;
+  warn(settings, msg`this goes by the ${part} of the genesis.${also} ${why}`);
 };
 
 const readRules = async (

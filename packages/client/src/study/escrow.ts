@@ -1,5 +1,5 @@
 /** Foretells whether the submitter's escrow pays for all of a study's open steps (rule K2). */
-import { formatSym, noteOf } from '@scs/protocol/core';
+import { formatSym, mention, msg, noteOf, type Message } from '@scs/protocol/core';
 import { parseChainInteger, type Ledger } from '../chain/ledger.ts';
 import { ScsError } from '../errors.ts';
 import type { StudyQuote } from './quote.ts';
@@ -22,15 +22,15 @@ export const checkEscrow = async (
   ledger: Pick<Ledger, 'check' | 'view'> | undefined,
   { submitter, price, locked }: Payment,
 ): Promise<EscrowCheck> => {
-  const unchecked = (why: string): EscrowCheck => ({
+  const unchecked = (why: Message): EscrowCheck => ({
     warnings: [
       noteOf(
         'escrow-unchecked',
-        `your escrow is not checked, and the study may stop unless it has ${formatSym(price)} SYM free. ${why}`,
+        msg`your escrow is not checked, and the study may stop unless it has ${formatSym(price)} SYM free. ${why}`,
       ),
     ],
   });
-  if (!ledger) return unchecked('Give --chain-url to check it.');
+  if (!ledger) return unchecked(msg`Give ${mention('chain-url')} to check it.`);
   try {
     const [held, withdrawing, , , debt] = await ledger.view('escrow::account', [submitter], await ledger.check());
     const lacking = price + locked + parseChainInteger(withdrawing) - parseChainInteger(held);

@@ -7,7 +7,7 @@
  * patient_id, and "" for a bare `id`.
  */
 import { basename } from 'node:path';
-import { mention, msg, type Message, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, msg, type Message, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import {
   columnFinder,
@@ -75,7 +75,7 @@ const ambiguityError = (places: readonly Place[], option: (first: Place) => Mess
   const names = formatColumnNames(places.map(nameOf));
   return new ScsError(
     'NoSubjectColumn',
-    msg`Several columns could name the person: ${names}. Choose one, as in ${option(places[0]!)}.`,
+    msg`Several columns could name the person: ${names}. Choose one${ifSettable(msg`, as in ${option(places[0]!)}`)}.`,
   );
 };
 

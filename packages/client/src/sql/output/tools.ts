@@ -52,9 +52,7 @@ const libraryOptions = (assign: string, yes: string, names: Partial<Record<Setti
   });
 };
 
-const FLAGS = each(Object.values(SETTINGS).flat(), asFlag);
 const CONNECTION_FLAGS = each(SETTINGS.connection, asFlag);
-const TRIAL_FLAGS = each(SETTINGS.trial, asFlag);
 
 const MANIFEST_FIELDS: Vocabulary = {
   ...each(SETTINGS.model, (one) => field(`spec.fit.${one.setting}`)(one)),
@@ -69,17 +67,16 @@ const MANIFEST_FIELDS: Vocabulary = {
 };
 
 export const VOCABULARIES: Readonly<Record<Tool, Vocabulary>> = {
-  command: FLAGS,
+  command: each(Object.values(SETTINGS).flat(), asFlag),
   // `result` only opens a result, so each remedy needs another command that runs a new Task.
   result: {
-    ...FLAGS,
-    ...each(['fresh', 'usage', 'budget'], (one) => `sql ${asFlag(one)}`),
-    until: (one) => `fit ${asFlag(one)}`,
+    ...CONNECTION_FLAGS,
+    ...each([...SETTINGS.task, ...SETTINGS.accuracy], (one) => `sql ${asFlag(one)}`),
+    ...each([...SETTINGS.model, 'clip', 'expect'], (one) => `fit ${asFlag(one)}`),
   },
   study: {
     ...CONNECTION_FLAGS,
-    ...TRIAL_FLAGS,
-    ...each(['max-fee', 'explain'], asFlag),
+    ...each([...SETTINGS.trial, 'max-fee', 'explain'], asFlag),
     ...each(['formula', 'time', 'event', 'by', 'until', 'rounds', 'risks', 'expect', 'vaults', 'usage'], (one) =>
       field(`the field ${one.setting}`)(one),
     ),
