@@ -9,8 +9,12 @@ import {
   distinctNotes,
   formatEpsilon,
   formatSym,
+  ifSettable,
+  mention,
+  msg,
   parseEpsilon,
   parseSym,
+  type Message,
   type Note,
   type ProtocolFeature,
 } from '@scs/protocol/core';
@@ -148,23 +152,23 @@ const missingBoundsText = (
   price: bigint,
   canRunTasks: boolean,
   missingBounds: MissingBounds,
-): string => {
+): Message => {
   const upTo = preparation.preliminary ? 'up to ' : '';
   const spend = price === 0n ? 'spend' : `pay ${upTo}${formatSym(price)} SYM and`;
   if (preparation.preliminary)
-    return `Preliminary Tasks must find the cells or answer a subquery. Add --find-bounds to ${spend} a part of the budget for them, or write the limits and values into the statement.`;
+    return msg`Preliminary Tasks must find the cells or answer a subquery. Add ${mention('find-bounds')} to ${spend} a part of the budget for them, or write the limits and values into the statement.`;
   if (preparation.search)
-    return `The common values of the free text are not known. Add --find-bounds to ${spend} a part of the budget for Tasks that find them, or name the values with WHERE ... IN (...).`;
+    return msg`The common values of the free text are not known. Add ${mention('find-bounds')} to ${spend} a part of the budget for Tasks that find them, or name the values with WHERE ... IN (...).`;
   const labels = preparation.budgets.flatMap(({ sums }) =>
     sums.filter(({ source }) => source === 'unknown').map(({ sum }) => sum.label),
   );
   if (labels.length === 0)
-    return 'An error in percent needs the size of the answer, which a first Task finds. Add --find-bounds, or leave out --within and --questions.';
-  const andFlag = missingBounds === 'refuse' ? ' and add --find-bounds' : '';
+    return msg`An error in percent needs the size of the answer, which a first Task finds. Add ${mention('find-bounds')}, or leave out ${mention('within')} and ${mention('questions')}.`;
+  const andFlag = missingBounds === 'refuse' ? msg` and add ${mention('find-bounds')}` : '';
   const advice = canRunTasks
-    ? `Add --find-bounds to ${spend} up to a fifth of the budget for a Task that finds them`
-    : `No cluster shows the Vaults, so no Task can find them. Name the cluster with --context${andFlag}`;
-  return `The bounds of ${[...new Set(labels)].join(', ')} are not known. ${advice}, or give each bound, as in --bound "${labels[0]}=1000".`;
+    ? msg`Add ${mention('find-bounds')} to ${spend} up to a fifth of the budget for a Task that finds them`
+    : msg`No cluster shows the Vaults, so no Task can find them${ifSettable(msg`. Name the cluster with ${mention('context')}${andFlag}`)}`;
+  return msg`The bounds of ${[...new Set(labels)].join(', ')} are not known. ${advice}${ifSettable(msg`, or give each bound, as in ${mention('bound', { [labels[0]!]: 1000 })}`)}.`;
 };
 
 const earlierTasksNotice = ({ search, preliminary }: Preparation, price: bigint): string => {
@@ -206,7 +210,7 @@ const answeringSpec = (spec: TaskSpec, preparation: Preparation, hasPaid: boolea
 const withJoined = (spec: TaskSpec, joined: readonly JoinMember[] | undefined, file: string): TaskSpec => {
   if (!joined)
     throw invalid(
-      `spec.sql of ${file} is a join, and no cluster shows its Vaults. Name the cluster with --context, or name the Vaults of each table, as in FROM retail.purchase(vaults => 'alder/main, birch/main').`,
+      msg`spec.sql of ${file} is a join, and no cluster shows its Vaults. Name${ifSettable(msg` the cluster with ${mention('context')}, or name`)} the Vaults of each table, as in FROM retail.purchase(vaults => 'alder/main, birch/main').`,
     );
   const { vaults: _, ...coordination } = spec.coordination;
   return { ...spec, join: { vaults: [...joined] }, coordination: { ...coordination, quorum: joined.length } };
@@ -239,7 +243,7 @@ const withOwnPlan = async (
   if (report.join && !join) return undefined;
   if (options.within !== undefined || options.questions !== undefined)
     throw new UsageError(
-      `${manifest.file} has spec.sqlPlan, so its budget is split already. Remove that field to use --within or --questions.`,
+      msg`${manifest.file} has spec.sqlPlan, so its budget is split already. Remove that field to use ${mention('within')} or ${mention('questions')}.`,
     );
   const plan = decodeReportPlan(sqlPlan);
   const { statements, tables } = report;
@@ -269,7 +273,8 @@ const reportRequestOf = ({ manifest, options, rules }: Planning, spec: TaskSpec,
   const asked = parseEpsilon(spec.privacy.epsilon);
   const maximum = rules.policy.privacy.maxEpsilonPerTask;
   if (rhoFor(asked) > rhoFor(maximum)) refuse({ code: 'EpsilonAboveMaximum', asked, maximum });
-  if (typeof within === 'number') throw new UsageError('With a manifest, --within takes a share, such as 5%.');
+  if (typeof within === 'number')
+    throw new UsageError(msg`With a manifest, ${mention('within')} takes a share, such as 5%.`);
   // A manifest without a quorum has the default, and in a join that stands for all.
   const asksAll = manifest.asksAll || (join !== undefined && spec.coordination.quorum === DEFAULT_QUORUM);
   return { ...requestOf(spec, asksAll), within, questions, bounds: Object.fromEntries(bounds) };

@@ -1,7 +1,7 @@
 /** Completes and signs a Task manifest (rule N5). */
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { sign, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, msg, sign, type Note } from '@scs/protocol/core';
 import { chainIdOf, genesisDigest, type Genesis, type Policy } from '@scs/protocol/governance';
 import { API_VERSION, parseVaultChoice, TaskSpec, type Task } from '@scs/protocol/resources';
 import { authorizationMessage } from '@scs/protocol/task';
@@ -160,7 +160,7 @@ const specForActor = (
   if (written.submitter !== actor.address)
     throw new ScsError(
       'WrongKey',
-      `${file} names submitter ${written.submitter}, but ${keys} is ${actor.address}. Leave submitter out, or give that actor's --keys.`,
+      msg`${file} names submitter ${written.submitter}, but ${keys} is ${actor.address}. Leave submitter out${ifSettable(msg`, or give that actor's ${mention('keys')}`)}.`,
     );
   return written;
 };
