@@ -2,7 +2,7 @@
  * From a report to its printed answer, through the real compiler and noise, with simulated Tasks.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { textsOf } from '@scs/protocol/core';
+import { rhoFor, textsOf } from '@scs/protocol/core';
 import { choicesOf } from '@scs/console/internal/spec-query/choices.ts';
 import { sqlOfQuestion } from '@scs/console/internal/spec-query/form-sql.ts';
 import { answerView, unitsIn } from '@scs/console/internal/sql/sql-view.ts';
@@ -10,7 +10,6 @@ import { Z95 } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
 import { forecast } from '@scs/client/internal/sql/asking/forecast.ts';
-import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
 import { answerJson } from '@scs/client/internal/sql/output/json.ts';
 import { answerLines } from '@scs/client/internal/sql/output/text.ts';

@@ -1,10 +1,10 @@
 /** A submitter with a budget and many people, for the tests and the benchmark of ADR 0097. */
+import { rhoFor } from '@scs/protocol/core';
 import type { AskOptions } from '@scs/client';
 import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
 import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { budgetRequestOf, termsOf } from '@scs/client/internal/sql/asking/budget-request.ts';
 import { costOf, obstacleTo, quoteContextOf } from '@scs/client/internal/sql/asking/quote-context.ts';
-import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
 import type { StoredTask, TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import type { Report } from '@scs/planner/internal/model.ts';

@@ -4,24 +4,38 @@
  * writes that status and may lie.
  */
 import { ScsError } from '@scs/client/core';
-import { DAY_MS, formatEpsilon, formatSym, parseEpsilon, parseSym, rhoOfEpsilon } from '@scs/protocol/core';
+import {
+  DAY_MS,
+  formatEpsilon,
+  formatSym,
+  parseEpsilon,
+  parseSym,
+  rhoOfEpsilon,
+  type MicroEpsilon,
+  type Sym,
+} from '@scs/protocol/core';
 import { rfc3339 } from '../kube/conditions.ts';
 import { Delay, type Cost } from './applied-task.ts';
 
-export type Limits = Readonly<Record<'feePerTask' | 'feePerDay' | 'epsilonPerTask' | 'epsilonPerDay', bigint>>;
+export interface Limits {
+  readonly feePerTask: Sym;
+  readonly feePerDay: Sym;
+  readonly epsilonPerTask: MicroEpsilon;
+  readonly epsilonPerDay: MicroEpsilon;
+}
 
 export interface Spending extends Cost {
   readonly signedAtMs: number;
 }
 
-const fitsFee = (costs: readonly Cost[], limit: bigint): boolean =>
+const fitsFee = (costs: readonly Cost[], limit: Sym): boolean =>
   costs.reduce((sum, { maxFee }) => sum + parseSym(maxFee), 0n) <= limit;
 
 /**
  * Epsilons are added up as rho, the unit of privacy budgets: a Task costs epsilon^2 / 2. For
  * example, four Tasks at epsilon 1 just fit a limit of 2.
  */
-const fitsEpsilon = (costs: readonly Cost[], limit: bigint): boolean =>
+const fitsEpsilon = (costs: readonly Cost[], limit: MicroEpsilon): boolean =>
   costs.reduce((sum, { epsilon }) => sum + rhoOfEpsilon(parseEpsilon(epsilon)), 0n) <= rhoOfEpsilon(limit);
 
 export const fitsWithin = (parts: readonly Cost[], whole: Cost): boolean =>
@@ -31,23 +45,27 @@ export const fitsWithin = (parts: readonly Cost[], whole: Cost): boolean =>
 interface LimitRule {
   readonly name: keyof Limits;
   readonly field: string;
-  readonly fits: (costs: readonly Cost[], limit: bigint) => boolean;
-  readonly format: (limit: bigint) => string;
+  readonly fits: (costs: readonly Cost[], limits: Limits) => boolean;
+  readonly format: (limits: Limits) => string;
 }
 
-const FEE = { field: 'spec.maxFee', fits: fitsFee, format: (limit: bigint): string => `${formatSym(limit)} SYM` };
-const EPSILON = { field: 'spec.privacy.epsilon', fits: fitsEpsilon, format: formatEpsilon };
-const PER_TASK: readonly LimitRule[] = [
-  { name: 'feePerTask', ...FEE },
-  { name: 'epsilonPerTask', ...EPSILON },
-];
-const PER_DAY: readonly LimitRule[] = [
-  { name: 'feePerDay', ...FEE },
-  { name: 'epsilonPerDay', ...EPSILON },
-];
+const feeRule = (name: 'feePerTask' | 'feePerDay'): LimitRule => ({
+  name,
+  field: 'spec.maxFee',
+  fits: (costs, limits) => fitsFee(costs, limits[name]),
+  format: (limits) => `${formatSym(limits[name])} SYM`,
+});
+const epsilonRule = (name: 'epsilonPerTask' | 'epsilonPerDay'): LimitRule => ({
+  name,
+  field: 'spec.privacy.epsilon',
+  fits: (costs, limits) => fitsEpsilon(costs, limits[name]),
+  format: (limits) => formatEpsilon(limits[name]),
+});
+const PER_TASK = [feeRule('feePerTask'), epsilonRule('epsilonPerTask')];
+const PER_DAY = [feeRule('feePerDay'), epsilonRule('epsilonPerDay')];
 
 const firstExceeded = (rules: readonly LimitRule[], costs: readonly Cost[], limits: Limits): LimitRule | undefined =>
-  rules.find(({ name, fits }) => !fits(costs, limits[name]));
+  rules.find(({ fits }) => !fits(costs, limits));
 
 /**
  * Returns when enough of `recent`, oldest first, has left the last 24 hours for `cost` to fit.
@@ -73,7 +91,7 @@ export const limitRefusal = (
     const { field, name, format } = exceededAlone;
     return new ScsError(
       'SignerLimitExceeded',
-      `${field} is above the signer's limit of ${format(limits[name])}. Lower it, or raise limits.${name} in the signer's chart.`,
+      `${field} is above the signer's limit of ${format(limits)}. Lower it, or raise limits.${name} in the signer's chart.`,
     );
   }
   const recent = others
@@ -85,6 +103,6 @@ export const limitRefusal = (
   const until = rfc3339(fitsAgainAtMs(cost, recent, limits));
   return new Delay(
     'DailyLimitReached',
-    `With the Tasks of the last 24 hours, this one would exceed limits.${name} of the signer's chart, ${format(limits[name])}. It waits until ${until} at least, unless you raise that limit.`,
+    `With the Tasks of the last 24 hours, this one would exceed limits.${name} of the signer's chart, ${format(limits)}. It waits until ${until} at least, unless you raise that limit.`,
   );
 };

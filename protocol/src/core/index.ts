@@ -1,5 +1,23 @@
 /** The basics that all rules use: encodings, amounts, keys, Merkle maps, certificates and codes. */
-export { formatEpsilon, formatSym, parseEpsilon, parseSym, percentText, rhoOfEpsilon, U64_MAX } from './amounts.ts';
+export {
+  asMicroRho,
+  asRho,
+  epsilonFor,
+  fitEpsilonFor,
+  formatEpsilon,
+  formatSym,
+  type InUnit,
+  type MicroEpsilon,
+  type MicroRhoNumber,
+  parseEpsilon,
+  parseSym,
+  percentText,
+  type Rho,
+  rhoFor,
+  rhoOfEpsilon,
+  type Sym,
+  U64_MAX,
+} from './amounts.ts';
 export {
   certificateFault,
   committeeIn,

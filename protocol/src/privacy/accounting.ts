@@ -9,7 +9,7 @@
  *   offset   = (ln(1/delta) + constant) / (a-1)
  *   constant = -(a-1) ln(a/(a-1)) - ln(a)
  */
-import type { MicroEpsilon } from '../core/amounts.ts';
+import type { InUnit, MicroLoss } from '../core/amounts.ts';
 import { bitLength, ceilDivide, lnOf, PRECISION } from './interval-arithmetic.ts';
 
 const MILLION = 1_000_000n;
@@ -82,13 +82,13 @@ const leastOverOrders = ({ numerator, denominator }: Delta, cost: (g: bigint, of
  * (Canonne, Kamath, Steinke 2020, proposition 12). The result is the minimum over a fixed list of
  * orders. Throws RangeError unless delta is between 0 and 1.
  */
-export const epsilonOfRho = (microRho: bigint, delta: Delta): MicroEpsilon => {
+export const epsilonOfRho = (microRho: InUnit<bigint, 'MicroRho'>, delta: Delta): MicroLoss => {
   const least = leastOverOrders(delta, (g, offset) => ceilDivide((STEPS + g) * microRho, STEPS) + offset);
-  return (microRho > 0n && least > 0n ? least : 0n) as MicroEpsilon;
+  return (microRho > 0n && least > 0n ? least : 0n) as MicroLoss;
 };
 
 /** Returns the largest micro-rho whose `epsilonOfRho` is at most `microEpsilon`. */
-export const largestRhoWithin = (microEpsilon: bigint, delta: Delta): bigint => {
+export const largestRhoWithin = (microEpsilon: InUnit<bigint, 'Loss'>, delta: Delta): bigint => {
   // An order allows rho = (epsilon - offset) / a. The least negated rho gives the largest rho.
   const negatedRho = (g: bigint, offset: bigint): bigint => ((offset - microEpsilon) * STEPS) / (STEPS + g);
   const largest = -leastOverOrders(delta, negatedRho);

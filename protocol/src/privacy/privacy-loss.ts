@@ -3,20 +3,21 @@
  * shows a privacy loss takes it from here. A Task's `epsilon` is not that loss: it sets the noise
  * of each Vault, and it bounds the loss in one Vault only where all noise is Laplace noise.
  */
+import type { InUnit } from '../core/amounts.ts';
 import { epsilonOfRho, type Delta } from './accounting.ts';
 
 export interface PrivacyLoss {
   /** A decimal, rounded up. */
-  readonly epsilon: string;
+  readonly epsilon: InUnit<string, 'Loss'>;
   readonly delta: number;
   /** Set if more Vaults answer than this. A person who is in more of them can lose more. */
   readonly upToVaults?: number;
 }
 export interface Spending {
   /** The cost in each Vault. */
-  readonly microRho: bigint;
+  readonly microRho: InUnit<bigint, 'MicroRho'>;
   /** The pure epsilon in each Vault, in millionths, if the mechanism has one. */
-  readonly pureEpsilon?: bigint | undefined;
+  readonly pureEpsilon?: InUnit<bigint, 'Epsilon'> | undefined;
   /** The number of Vaults that answer. */
   readonly vaults: number;
   /** The person is taken to be in at most this many. The default is all. */

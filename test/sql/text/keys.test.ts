@@ -1,7 +1,6 @@
 /** Keys that nobody listed are found by `ask`, over the real executor and noise (ADR 0115). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { textsOf } from '@scs/protocol/core';
-import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
+import { rhoFor, textsOf } from '@scs/protocol/core';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';

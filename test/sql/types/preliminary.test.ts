@@ -1,7 +1,6 @@
 /** Statements that need preliminary Tasks, and distinct counts, asked with noise. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { textsOf } from '@scs/protocol/core';
-import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
+import { rhoFor, textsOf } from '@scs/protocol/core';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { formatOf } from '@scs/planner/internal/formats/presentation.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';

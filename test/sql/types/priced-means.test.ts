@@ -1,8 +1,8 @@
 /** A mean over a declared range is priced, stored and approved as any other mean (ADR 0114). */
 import { afterAll, expect, test } from 'vitest';
+import { rhoFor } from '@scs/protocol/core';
 import { wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { isCovered, partsOf } from '@scs/protocol/rules';

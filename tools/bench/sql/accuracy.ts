@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import * as z from 'zod';
+import { rhoFor } from '@scs/protocol/core';
 import type { StatementResult } from '@scs/statistics/internal/answer/result.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';

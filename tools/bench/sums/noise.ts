@@ -1,6 +1,6 @@
 /** The error of a count over many Vaults, by simulation with the real mechanisms. */
 import { hash } from 'node:crypto';
-import { formatEpsilon } from '@scs/protocol/core';
+import { epsilonFor, formatEpsilon, rhoFor } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import {
   noiseDraws,
@@ -19,7 +19,6 @@ import { aPolicyWith } from '@scs/protocol/testing/privacy/shared-noise.ts';
 import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { noisedVectors, type ResolvedSql } from '@scs/protocol/sql';
-import { epsilonFor, rhoFor } from '@scs/client/internal/sql/asking/request.ts';
 import type { BenchReport } from '../report.ts';
 
 const QUESTIONS = 25n;

@@ -15,7 +15,6 @@ export {
 } from '@scs/statistics/answer';
 export { formatNumber, formatRoughly, Z95, formatRounded, roundDown, roundUp } from '@scs/statistics/numbers';
 export { ask, findBounds, prepare, type PostProcessor } from '../sql/asking/ask.ts';
-export { epsilonFor, rhoFor } from '../sql/asking/request.ts';
 export { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
 export { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.ts';
 export { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT, termsOf, vaultsOption } from '../sql/asking/budget-request.ts';

@@ -6,6 +6,7 @@
  * 3. The fit runs on a statement that clips to these limits, as if the user had written them.
  */
 import {
+  epsilonFor,
   formatEpsilon,
   formatSym,
   mention,
@@ -38,7 +39,6 @@ import { visiblePart } from '../sql/asking/budget/expected-error.ts';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
 import type { Preparation } from '../sql/asking/preparation.ts';
 import { costOf, percentOfEpoch, type Cost } from '../sql/asking/quote-context.ts';
-import { epsilonFor } from '../sql/asking/request.ts';
 import type { ReleasedTask } from '../sql/asking/runner.ts';
 import type { FitAnswer } from './answer.ts';
 import type { FitQuote } from './quote.ts';

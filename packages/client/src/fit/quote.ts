@@ -2,7 +2,9 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import {
   advisingNote,
+  asRho,
   explain,
+  fitEpsilonFor,
   formatEpsilon,
   formatSym,
   mention,
@@ -11,6 +13,7 @@ import {
   parseEpsilon,
   rhoOfEpsilon,
   wordingOf,
+  type MicroEpsilon,
   type Note,
 } from '@scs/protocol/core';
 import type { Plan } from '@scs/protocol/plan';
@@ -62,14 +65,12 @@ export const vaultNamesOf = ({ availability }: QuoteContext): string[] =>
 export const namesBudget = ({ budget, epsilon }: FitOptions): boolean => (budget ?? epsilon) !== undefined;
 
 /** The fit's epsilon in millionths: the given one, or else the one with rho = epsilon^2 / 2. */
-const epsilonOf = (options: FitOptions, quoteContext: QuoteContext): bigint => {
+const epsilonOf = (options: FitOptions, quoteContext: QuoteContext): MicroEpsilon => {
   const { maxRho } = budgetRequestOf(options, quoteContext);
-  return options.epsilon === undefined
-    ? BigInt(Math.floor(1e6 * Math.sqrt(2 * maxRho)))
-    : parseEpsilon(options.epsilon);
+  return options.epsilon === undefined ? fitEpsilonFor(maxRho) : parseEpsilon(options.epsilon);
 };
 
-const unpricedSpec = (planned: PlannedFit, epsilon: bigint, quoteContext: QuoteContext): UnsignedSpec => ({
+const unpricedSpec = (planned: PlannedFit, epsilon: MicroEpsilon, quoteContext: QuoteContext): UnsignedSpec => ({
   ...specTermsOf(quoteContext, formatEpsilon(epsilon)),
   class: 'train',
   sql: planned.source.text,
@@ -89,12 +90,12 @@ const costOfFit = (planned: PlannedFit, plan: Plan, { policy, vaults }: QuoteCon
   const spending = { microRho: plan.microRho, vaults: Math.max(1, vaults.length), overlapBound: plan.overlapBound };
   return {
     price: priceOf(policy, vaults, { ...plan, priceFactor: priceFactorOf(planned.plan) }),
-    rho: Number(plan.microRho) / 1e6,
+    rho: asRho(plan.microRho),
     privacyLoss: privacyLoss(spending, policy.privacy.deltaExponent),
   };
 };
 
-const noiseOfFit = (epsilon: bigint, { vaults, noiseShares, setting }: QuoteContext): FitNoise => ({
+const noiseOfFit = (epsilon: MicroEpsilon, { vaults, noiseShares, setting }: QuoteContext): FitNoise => ({
   vaults: Math.max(1, vaults.length),
   noiseShares,
   microRho: rhoOfEpsilon(epsilon),

@@ -5,7 +5,7 @@
  * approval only gives a warning here, and the Vault decides.
  */
 import { identifierName } from '@scs/protocol/catalogue';
-import { noteOf, type Note } from '@scs/protocol/core';
+import { asRho, noteOf, type Note, type Rho } from '@scs/protocol/core';
 import { DEFAULT_WAIT_DAYS } from '@scs/protocol/resources';
 import { ruleRefusal, standingOf, type ColumnRead, type Question } from '@scs/protocol/rules';
 import {
@@ -25,8 +25,6 @@ import { domainObject, type PublishedOffers, type QuoteContext } from '../sql/as
 import { inOneLine, ownRulesIn, type OwnRule } from './own-rules.ts';
 import { wholePlan } from './whole-plan.ts';
 import { supplyWarnings } from '../result/unsupplied.ts';
-
-const MILLION = 1_000_000;
 
 export const readOf = ({ name: table, columns }: Table, column: string): ColumnRead => {
   const from = columns.find(({ name }) => name === column)?.attribute.crossDomain?.from;
@@ -129,7 +127,7 @@ const budgetsLeft = async (
   tables: readonly Table[],
   { terms }: QuoteContext,
   kube: PublishedOffers,
-): Promise<number[]> => {
+): Promise<Rho[]> => {
   if (rules.every(({ rule }) => rule.budgetPercent === undefined)) return [];
   const odometers = (
     await Promise.all(tables.map(async (table) => (await kube.odometers(domainObject(table))) ?? []))
@@ -139,7 +137,7 @@ const budgetsLeft = async (
     if (!odometer || budgetPercent === undefined) return [];
     const taken = Number(odometer.actors.find(({ actor }) => actor === terms.submitter)?.taken ?? 0);
     const allowedMicroRho = Math.floor((Number(odometer.limit) * budgetPercent) / 100);
-    return [Math.max(0, allowedMicroRho - taken) / MILLION];
+    return [asRho(Math.max(0, allowedMicroRho - taken))];
   });
 };
 

@@ -1,6 +1,6 @@
 /** Quotes and creates an audience: the people of a SELECT, whom each Vault keeps. */
 import { randomBytes } from 'node:crypto';
-import { formatEpsilon, formatSym } from '@scs/protocol/core';
+import { asRho, epsilonFor, formatEpsilon, formatSym } from '@scs/protocol/core';
 import { API_VERSION, TaskSpec, type Audience } from '@scs/protocol/resources';
 import type { PlannedAudience } from '@scs/planner';
 import type { Genesis } from '@scs/protocol/governance';
@@ -8,7 +8,6 @@ import { withRulesOn } from '../permissions/ruled-quote.ts';
 import { DEFAULT_BUDGET_PERCENT, termsOf, type QuoteRequest } from '../sql/asking/budget-request.ts';
 import { statementWarnings } from '../sql/asking/period-warnings.ts';
 import { specTermsOf, type QuoteContext } from '../sql/asking/quote-context.ts';
-import { epsilonFor, MILLION } from '../sql/asking/request.ts';
 import { PLACEHOLDER_SUBMITTER } from '../submit/cluster-state.ts';
 import { resolveTask, withAvailability, type ResolvedTask } from '../submit/resolve-task.ts';
 import { longestDeadline, vaultsByGenesis, withQuorum } from '../task/sign-task.ts';
@@ -62,7 +61,7 @@ export const quoteAudience = async (
   const resolved = availability ? withAvailability(assumed, availability, quorum) : assumed;
   const { plan, expected } = resolved;
   const price = (resolved.price ?? resolved.quotes.at(-1)!).amount;
-  const cost = { price, rho: Number(plan.microRho) / MILLION, privacyLoss: expected.privacyLoss };
+  const cost = { price, rho: asRho(plan.microRho), privacyLoss: expected.privacyLoss };
   const notes = [...statementWarnings(planned, context), ...deprecationsIn(spec, context), ...expected.warnings];
   const maxFee = terms.maxFee ?? price;
   return {

@@ -3,7 +3,7 @@ import { spendingOf, type Plan } from '@scs/protocol/plan';
 import { privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
 import { vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { coverageOf, unansweredWarning, type Coverage, type TaskRecord, type TaskResult } from '@scs/protocol/task';
-import type { Note } from '@scs/protocol/core';
+import type { InUnit, Note } from '@scs/protocol/core';
 
 export interface ResultFacts {
   /** Set if the group's genesis has the pilot profile. */
@@ -38,7 +38,7 @@ export interface TaskFacts extends Omit<ResultFacts, 'plan' | 'unconfirmed' | 'n
   readonly task: string;
   readonly createdAt: Date;
   /** In millionths. */
-  readonly epsilon: bigint;
+  readonly epsilon: InUnit<bigint, 'Epsilon'>;
   readonly vaults: number;
   /** In SYM. */
   readonly price?: string | undefined;

@@ -6,7 +6,7 @@
  * is absent if it only found bounds or keys. Runs with the same `attempt` work towards one answer.
  */
 import * as z from 'zod';
-import { distinctNotes, isStatementNote, noteOf, type Note } from '@scs/protocol/core';
+import { asRho, distinctNotes, isStatementNote, noteOf, type Note } from '@scs/protocol/core';
 import { isPilot } from '@scs/protocol/governance';
 import { withKeysOf, type Report } from '@scs/planner';
 import { mainTerms } from '@scs/statistics/fit';
@@ -19,7 +19,6 @@ import type { TaskProof } from '../result/proof.ts';
 import { releaseOf } from '../sql/asking/cluster-runner.ts';
 import { presentationOf } from '../sql/asking/present.ts';
 import { withLasting, type ReportAnswer } from '../sql/asking/report-answer.ts';
-import { MILLION } from '../sql/asking/request.ts';
 import { OF_PILOT, PROVISIONAL } from '../result/notes.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import { answerIn, notesIn } from '../sql/output/tools.ts';
@@ -202,7 +201,7 @@ const runsUsedBy = (study: PlannedStudy, step: PlannedStep, runs: readonly Run[]
 };
 
 const paidRun = ({ step, task, microRho, state }: Run, steps: readonly StepResult[]): PaidRun => {
-  const rho = microRho / MILLION;
+  const rho = asRho(microRho);
   const usedBy = steps.find(({ tasks }) => tasks.includes(task));
   if (usedBy) return { step: usedBy.name, task, rho, outcome: 'used' };
   return { step, task, rho, outcome: state === 'failed' ? 'failed' : 'replaced' };

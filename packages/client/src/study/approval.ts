@@ -3,6 +3,7 @@
  * `Order` is an answer that is still to be paid for. An `OwnRule` is a Vault's note to this
  * submitter, whose `statements` are the owners' decisions on single statements and on studies.
  */
+import type { MicroRhoNumber } from '@scs/protocol/core';
 import { standingOf } from '@scs/protocol/rules';
 import { ScsError } from '../errors.ts';
 import { inOneLine, type OwnRule } from '../permissions/own-rules.ts';
@@ -43,12 +44,12 @@ const approvedTotalObstacle = (
   quote: StudyQuote,
   vault: string,
   orders: readonly Order[],
-  approvedMicroRho: number,
+  approvedMicroRho: MicroRhoNumber,
 ): ScsError | undefined => {
   const runsInVault = quote.runs.filter(({ site }) => site === undefined || site === vault);
   const needed = microRhoOf([...runsInVault, ...orders]);
   if (needed <= approvedMicroRho) return undefined;
-  const asPercent = (microRho: number): string => percentText(inPercent(microRho, unitsOf(quote.context)));
+  const asPercent = (microRho: MicroRhoNumber): string => percentText(inPercent(microRho, unitsOf(quote.context)));
   const message = `${vault} has approved a total of ${asPercent(approvedMicroRho)}, and the study needs ${asPercent(needed)}. ${howToApprove(vault)}`;
   return errorAt(quote.study.file, ['budget'], new ScsError('StudyExhausted', message));
 };

@@ -1,11 +1,11 @@
 /** Converts between a study's percentages, the Vaults' micro-rho, and a person's privacy loss. */
 import * as z from 'zod';
+import { asMicroRho, asRho, type MicroRhoNumber } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { privacyLoss } from '@scs/protocol/privacy';
 import { ScsError } from '../errors.ts';
 import { termsOf } from '../sql/asking/budget-request.ts';
 import { quoteContextOf, type PublishedOffers, type QuoteContext } from '../sql/asking/quote-context.ts';
-import { MILLION } from '../sql/asking/request.ts';
 import { errorAt } from './file.ts';
 import type { PlannedCohort } from './plan.ts';
 import type { Spending } from './result.ts';
@@ -24,14 +24,14 @@ export const unitsOf = ({ epochRho, policy: { privacy } }: Pick<QuoteContext, 'e
   vaultsPerPerson: privacy.vaultsPerPerson,
 });
 
-export const inMicroRho = (percent: number, { epochRho }: BudgetUnits): number =>
-  Math.floor((Math.round(epochRho * MILLION) * percent) / 100);
+export const inMicroRho = (percent: number, { epochRho }: BudgetUnits): MicroRhoNumber =>
+  Math.floor((asMicroRho(epochRho) * percent) / 100);
 
-export const inPercent = (microRho: number, { epochRho }: BudgetUnits): number =>
-  (100 * microRho) / Math.round(epochRho * MILLION);
+export const inPercent = (microRho: MicroRhoNumber, { epochRho }: BudgetUnits): number =>
+  (100 * microRho) / asMicroRho(epochRho);
 
-export const spendingOf = (microRho: number, vaults: number, units: BudgetUnits): Spending => ({
-  rho: microRho / MILLION,
+export const spendingOf = (microRho: MicroRhoNumber, vaults: number, units: BudgetUnits): Spending => ({
+  rho: asRho(microRho),
   percent: inPercent(microRho, units),
   privacyLoss: privacyLoss(
     { microRho: BigInt(microRho), vaults, overlapBound: units.vaultsPerPerson },

@@ -2,6 +2,7 @@
  * Describes a study for its owners and their ethics board. Only the title, the purpose and the
  * descriptions are the submitter's words. All else follows from the plans that the Vault enforces.
  */
+import type { MicroRhoNumber } from '@scs/protocol/core';
 import { overlapOf } from '@scs/protocol/governance';
 import { bestFactGuessPercent, lossText } from '@scs/protocol/privacy';
 import { MAX_STUDY_STEPS, type ApprovedStudy, type CataloguePin } from '@scs/protocol/rules';
@@ -39,7 +40,7 @@ const outputLine = (step: PlannedStep): string => {
   return `${[name, ...remarks.filter(Boolean)].join(', ')}: ${outputs.join('; ')}`;
 };
 
-const lossLines = ({ file, steps }: PlannedStudy, microRho: number, context: QuoteContext): string[] => {
+const lossLines = ({ file, steps }: PlannedStudy, microRho: MicroRhoNumber, context: QuoteContext): string[] => {
   const largestOverlap = Math.max(...steps.flatMap(({ tables }) => tables.map(({ overlapBound }) => overlapBound)));
   const vaults = overlapOf(context.policy, largestOverlap);
   const lossIn = (count: number): string => {

@@ -3,13 +3,13 @@
  * study's runs, one for each Task. Nobody signs it, whereas the masters certify the proofs.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { asRho, type MicroRhoNumber } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { decodeRecord } from '@scs/protocol/log';
 import { personLossText } from '@scs/protocol/privacy';
 import { vaultLimit } from '@scs/protocol/rules';
 import type { TaskProof } from '../result/proof.ts';
 import { recordsOfRounds } from '../result/rounds.ts';
-import { MILLION } from '../sql/asking/request.ts';
 import type { ProofCheck } from '../verify/check.ts';
 import { vaultsIn, type StudyRecord } from './answers.ts';
 import { BudgetUnits, spendingOf, unitsOf } from './budget.ts';
@@ -45,7 +45,7 @@ export const provenUnits = (
   const largestOverlap = Math.max(...rows.tables.map(({ overlapBound }) => overlapBound));
   const limit = vaultLimit(policy, file.spec.usage, largestOverlap);
   const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / BASIS_POINTS;
-  return unitsOf({ policy, epochRho: Number(share) / MILLION });
+  return unitsOf({ policy, epochRho: asRho(share) });
 };
 
 /**
@@ -122,7 +122,7 @@ const recordProblems = (
   return problems;
 };
 
-const spentText = (microRho: number, vaults: readonly string[], units: BudgetUnits): string => {
+const spentText = (microRho: MicroRhoNumber, vaults: readonly string[], units: BudgetUnits): string => {
   const { size } = new Set(vaults);
   const { rho, privacyLoss } = spendingOf(microRho, size, units);
   return `rho ${rho}, or ${personLossText(privacyLoss, size)}`;
@@ -132,7 +132,7 @@ const unprovenText = ({ runs, sites, units }: StudyRecord, proofs: ProofsByTask)
   const charges = runs.flatMap(({ task, microRho }) => {
     const proof = proofs.get(task);
     const unproven = microRho - (proof ? provenCharge(proof) : 0);
-    return unproven > 0 ? `rho ${unproven / MILLION} of task/${task}` : [];
+    return unproven > 0 ? `rho ${asRho(unproven)} of task/${task}` : [];
   });
   const charged = new Set([...proofs.values()].flatMap(chargedVaults));
   const vaults = [...new Set([...sites, ...vaultsIn(runs)])].filter((vault) => !charged.has(vault));

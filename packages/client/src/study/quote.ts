@@ -5,7 +5,7 @@
  * already, and a `RunNote` is the annotation that ties a Task to its step. `site` names one Vault
  * for a step that asks each Vault alone, and is undefined otherwise.
  */
-import { formatEpsilon, type Note } from '@scs/protocol/core';
+import { asMicroRho, asRho, epsilonFor, formatEpsilon, type Note } from '@scs/protocol/core';
 import type { SqlSource } from '@scs/planner';
 import type { AskOptions, FitOptions } from '../api/options.ts';
 import { statedPeople } from '../cohort/expected.ts';
@@ -14,7 +14,6 @@ import { vaultNamesOf, type FitQuote } from '../fit/quote.ts';
 import type { BudgetRequest } from '../sql/asking/preparation.ts';
 import { leftOutWarnings, peopleOf, type QuoteContext } from '../sql/asking/quote-context.ts';
 import type { ReportQuote } from '../sql/asking/quote.ts';
-import { epsilonFor, MILLION } from '../sql/asking/request.ts';
 import { plannedRequests } from '../sql/asking/tasks.ts';
 import { inMicroRho, inPercent, unitsOf, type BudgetUnits } from './budget.ts';
 import { cohortPeople, ownExpectations, statesExpectations, subgroupNeed } from './expectations.ts';
@@ -206,7 +205,7 @@ const orderFor = async (standing: Standing, step: PlannedStep, note: RunNote, qu
     );
   const options = {
     usage: study.file.spec.usage,
-    epsilon: formatEpsilon(epsilonFor(microRho / MILLION)),
+    epsilon: formatEpsilon(epsilonFor(asRho(microRho))),
     ...vaultsFor(standing, step, note.site),
     ...(step.kind === 'comparison' && { sumWeights: step.analysis.sumWeights }),
   };
@@ -217,7 +216,7 @@ const orderFor = async (standing: Standing, step: PlannedStep, note: RunNote, qu
     site: note.site,
     options,
     context: quoteContext,
-    microRho: Math.round(cost.rho * MILLION),
+    microRho: asMicroRho(cost.rho),
     price: cost.price,
     tasks,
     precision,
@@ -265,7 +264,7 @@ const remainingBudgetObstacle = (
 ): ScsError | undefined => {
   // Without a quorum, `leftRho` is zero whatever the Vaults have left.
   const answerable = orders.filter(({ context }) => context.vaults.length >= context.quorum);
-  const left = Math.round(MILLION * Math.min(...answerable.map(({ context }) => context.leftRho)));
+  const left = asMicroRho(Math.min(...answerable.map(({ context }) => context.leftRho)));
   const needed = microRhoOf(orders);
   if (needed <= left) return undefined;
   const leftRoundedDown = Math.floor(10 * inPercent(left, units)) / 10;

@@ -1,6 +1,6 @@
 /** A finished study, as the terminal and the report get it. */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import type { Note } from '@scs/protocol/core';
+import type { Note, Rho } from '@scs/protocol/core';
 import type { PrivacyLoss } from '@scs/protocol/privacy';
 import type { BaselineTable, Comparison, Estimate } from '@scs/statistics/cohort';
 import type { Expectations } from '../cohort/expected.ts';
@@ -47,7 +47,7 @@ export type StepAnswer =
 
 export interface Spending {
   /** In each Vault. */
-  readonly rho: number;
+  readonly rho: Rho;
   /** The same in percent of the submitter's budget. */
   readonly percent: number;
   /** For a person who is in all of the study's Vaults. */
@@ -71,7 +71,7 @@ export type StepResult = StepAnswer & {
 export interface PaidRun {
   readonly step: string;
   readonly task: string;
-  readonly rho: number;
+  readonly rho: Rho;
   /** A Task is `replaced` if it did not fail, but no current step uses it. */
   readonly outcome: 'used' | 'failed' | 'replaced';
 }

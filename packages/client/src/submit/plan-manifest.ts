@@ -14,6 +14,7 @@ import {
   msg,
   parseEpsilon,
   parseSym,
+  rhoFor,
   type Message,
   type Note,
   type ProtocolFeature,
@@ -50,7 +51,6 @@ import { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.t
 import { accuracyRefusal } from '../sql/asking/budget/accuracy-refusal.ts';
 import { presentationOf } from '../sql/asking/present.ts';
 import { groupHas, withoutFeature } from '../governance/policy.ts';
-import { rhoFor } from '../sql/asking/request.ts';
 import type { TaskRunner } from '../sql/asking/runner.ts';
 import { planLookalike } from '../fit/joined/plan.ts';
 import type { CompletedSpec } from '../task/sign-task.ts';
@@ -102,7 +102,7 @@ interface Planning {
   readonly today: string;
 }
 
-const invalid = (message: string): ScsError => new ScsError('ManifestInvalid', message);
+const invalid = (message: Message): ScsError => new ScsError('ManifestInvalid', message);
 
 const requestOf = (spec: TaskSpec, asksAll: boolean): QuoteRequest => ({
   usage: spec.usage,

@@ -3,11 +3,10 @@
  * Vaults. It is fitted from one SQL join, which releases the sums of the terms and of their
  * products. The `Asker` is a group's session or a local trial.
  */
-import { formatEpsilon } from '@scs/protocol/core';
+import { epsilonFor, formatEpsilon } from '@scs/protocol/core';
 import type { Report, SqlSource } from '@scs/planner';
 import type { AskOptions, FitOptions } from '../../api/options.ts';
 import { UsageError } from '../../errors.ts';
-import { epsilonFor } from '../../sql/asking/request.ts';
 import { unitNoise } from '../../sql/asking/bounds/sum-bound.ts';
 import { evenBudget, sharesOf } from '../../sql/asking/budget/split.ts';
 import type { Preparation } from '../../sql/asking/preparation.ts';

@@ -10,7 +10,7 @@
  * `prepare` is free. Each preliminary question is asked first, as a report of its own. Budgets are
  * in rho, the privacy cost that adds up over Tasks. A `release` is a Task's opened result.
  */
-import { msg } from '@scs/protocol/core';
+import { msg, rhoFor } from '@scs/protocol/core';
 import {
   printableStatement,
   statementResult,
@@ -35,7 +35,6 @@ import {
 } from './preparation.ts';
 import { presentedStatement } from './present.ts';
 import { reportAnswer, type ReportAnswer } from './report-answer.ts';
-import { rhoFor } from './request.ts';
 import type { ReleasedTask, TaskRequest, TaskRunner } from './runner.ts';
 import { answerIn, histogramsIn, type AnsweredStatement, type ReleasedAnswer } from './stored/reuse.ts';
 import { plannedRequests, requestFor } from './tasks.ts';

@@ -6,7 +6,7 @@
  *   --budget or --epsilon   alone: for exactly this budget
  *   --within 2%, or none    for a relative target error, with the budget as a limit
  */
-import { mention, msg, parseEpsilon, parseSym, type Message } from '@scs/protocol/core';
+import { asRho, mention, msg, parseEpsilon, parseSym, rhoFor, type Message, type Rho } from '@scs/protocol/core';
 import { parseVaultChoice, vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
 import type { Report } from '@scs/planner';
 import { BOUND_SEARCH, PACING } from '@scs/statistics/tuning';
@@ -15,7 +15,6 @@ import { ScsError, UsageError } from '../../errors.ts';
 import type { Target } from './budget/target-error.ts';
 import type { BudgetRequest } from './preparation.ts';
 import { peopleOf, percentOfEpoch, type QuoteContext, type Terms } from './quote-context.ts';
-import { rhoFor } from './request.ts';
 
 /** The options of a question, whether flags, a call or a manifest gave them. */
 export interface QuoteRequest extends AskOptions, Pick<BudgetRequest, 'sumWeights'> {
@@ -106,7 +105,7 @@ export const withTargetError = (
   { within, questions }: { readonly within?: `${number}%` | undefined; readonly questions?: number | undefined },
   quoteContext: QuoteContext,
 ): Pick<BudgetRequest, 'rho' | 'maxRho' | 'target'> => {
-  const leastCharge = Number(quoteContext.policy.privacy.leastMicroRhoPerTask ?? 0n) / 1_000_000;
+  const leastCharge = asRho(quoteContext.policy.privacy.leastMicroRhoPerTask ?? 0n);
   const pacing = pacingOf(questions, most, quoteContext);
   const rho = pacing ? rhoUnderCap(pacing.cap, leastCharge) : most;
   const target = {
@@ -122,13 +121,13 @@ export const withTargetError = (
 };
 
 /** The rho that `--epsilon` or `--budget` names, if either is given. */
-const givenRhoOf = ({ epsilon, budget }: AskOptions, { epochRho }: QuoteContext): number | undefined => {
+const givenRhoOf = ({ epsilon, budget }: AskOptions, { epochRho }: QuoteContext): Rho | undefined => {
   if (epsilon !== undefined) return rhoFor(parseEpsilon(epsilon));
   return budget && (budget / 100) * epochRho;
 };
 
 /** The most that an absolute error may cost, where the user names no budget. */
-const defaultLimit = (questions: number | undefined, defaultRho: number, quoteContext: QuoteContext): number => {
+const defaultLimit = (questions: number | undefined, defaultRho: Rho, quoteContext: QuoteContext): number => {
   const pacing = pacingOf(questions, defaultRho, quoteContext);
   if (pacing) return pacing.cap;
   return Math.min(quoteContext.taskRho, quoteContext.leftRho || defaultRho);

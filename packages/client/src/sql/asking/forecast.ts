@@ -2,7 +2,7 @@
  * The error that each column of a statement will have, before anything is paid. A column is
  * computed from noised sums, and a sum has one cell for each group of its GROUP BY.
  */
-import { advisingNote, MORE_BUDGET, noteOf, type Note } from '@scs/protocol/core';
+import { advisingNote, MORE_BUDGET, noteOf, rhoFor, type Note } from '@scs/protocol/core';
 import { Z95 } from '@scs/statistics/numbers';
 import { withoutMiddles } from '@scs/planner/formats';
 import {
@@ -29,7 +29,6 @@ import { inUnitOf, isShownDirectly, rhoOf, type AggregateBudget } from './budget
 import { statementWarnings, type StatedPeriod } from './period-warnings.ts';
 import type { Preparation } from './preparation.ts';
 import { peopleOf, type QuoteContext } from './quote-context.ts';
-import { rhoFor } from './request.ts';
 import type { ReleasedAnswer } from './stored/reuse.ts';
 import { finalBudgets } from './tasks.ts';
 

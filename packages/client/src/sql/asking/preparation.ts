@@ -3,7 +3,7 @@
  * Budgets are in rho, the privacy cost that adds up over Tasks. Each sum needs a contribution
  * bound, which is chosen from a histogram of what people add. A first Task buys missing histograms.
  */
-import { mention, msg } from '@scs/protocol/core';
+import { mention, msg, type Rho } from '@scs/protocol/core';
 import { distinctAggregates, overOf, searchesOf, type PreliminaryQuestion, type Report } from '@scs/planner';
 import { withLimit } from '@scs/statistics/answer';
 import { BOUND_SEARCH } from '@scs/statistics/tuning';
@@ -24,13 +24,13 @@ import { storedAnswer, type History, type ReleasedAnswer } from './stored/reuse.
 
 export interface BudgetRequest {
   /** The rho that the whole report may cost a person in each Vault. */
-  readonly rho: number;
+  readonly rho: Rho;
   /**
    * The half width that counts and sums should have. They then cost what that takes, up to
    * `maxRho`.
    */
   readonly within?: number | undefined;
-  readonly maxRho: number;
+  readonly maxRho: Rho;
   /** Splits a fixed `rho` among a statement's sums in these proportions, and not equally. */
   readonly sumWeights?: readonly number[] | undefined;
   /** With a target error, `rho` is only a limit. It does not go with `within`. */
@@ -146,7 +146,7 @@ const checkTargetApplies = (report: Report, { target }: BudgetRequest): void => 
 };
 
 /** Splits `rho` among the report's aggregates. Each part is the most that one may spend. */
-const spendingLimits = (report: Report, rho: number, basis: Basis): AggregateBudget[] => {
+const spendingLimits = (report: Report, rho: Rho, basis: Basis): AggregateBudget[] => {
   // Each Vault of a join draws its whole noise.
   const join = report.join && { vaults: basis.setting.draws, sides: report.join.sides.length };
   return sharesOf(report.statements).map(({ aggregate, share }) => {

@@ -6,6 +6,7 @@
  * the rho spent in a Vault. A size band is the public range of a Vault's number of people.
  */
 import {
+  asRho,
   formatEpsilon,
   formatSym,
   ifSettable,
@@ -13,9 +14,11 @@ import {
   msg,
   noteOf,
   perTool,
+  rhoFor,
   rhoOfEpsilon,
   type Message,
   type Note,
+  type Rho,
 } from '@scs/protocol/core';
 import { overlapOf, type Policy, type Usage } from '@scs/protocol/governance';
 import { noiseDraws, type NoiseShares } from '@scs/protocol/plan';
@@ -51,7 +54,6 @@ import {
 import type { Setting } from './bounds/sum-bound.ts';
 import type { Target } from './budget/target-error.ts';
 import type { StatedPeriod } from './period-warnings.ts';
-import { MILLION, rhoFor } from './request.ts';
 import type { TaskRequest } from './runner.ts';
 
 /** The Vaults of each table and their budgets, as the masters publish them. */
@@ -79,7 +81,7 @@ export interface Terms {
 
 interface Balance {
   readonly vault: string;
-  readonly rho: number;
+  readonly rho: Rho;
 }
 
 export interface QuoteContext {
@@ -106,13 +108,13 @@ export interface QuoteContext {
   readonly noiseShares?: NoiseShares | undefined;
   readonly setting: Setting;
   /** The rho that one submitter may spend in a Vault until budgets come back. */
-  readonly epochRho: number;
+  readonly epochRho: Rho;
   /** The rho that a quorum of the Vaults still has for this submitter. */
-  readonly leftRho: number;
+  readonly leftRho: Rho;
   /** The same for each Vault, the largest first. */
   readonly balances?: readonly Balance[];
   /** The most rho that one Task may cost. */
-  readonly taskRho: number;
+  readonly taskRho: Rho;
   /** Set if the Vaults' rules for this submitter leave no quorum. */
   readonly ruleObstacle?: ScsError | undefined;
   /** These say whose approval is needed, and which Vaults will refuse or lack a column. */
@@ -189,7 +191,7 @@ const balancesOf = (
   const balances = estimateBudget(tightest, { usage, microRho: 1n }, quorum, submitter).vaults;
   const leftIn = (vault: string): bigint =>
     balances.find((balance) => balance.vault === vault)?.left ?? allowance.share;
-  return vaults.map(({ vault }) => ({ vault, rho: Number(leftIn(vault)) / MILLION })).toSorted((a, b) => b.rho - a.rho);
+  return vaults.map(({ vault }) => ({ vault, rho: asRho(leftIn(vault)) })).toSorted((a, b) => b.rho - a.rho);
 };
 
 /** Each Vault must have the table and the `further` ones. */
@@ -230,7 +232,7 @@ export const quoteContextOf = async (
       draws: noiseDraws({ vaults: Math.max(1, vaults.length), noiseShares }),
       threshold: minimum * overlapBound,
     },
-    epochRho: Number(allowance.share) / MILLION,
+    epochRho: asRho(allowance.share),
     leftRho: balances[quorum - 1]?.rho ?? 0,
     balances,
     taskRho: rhoFor(policy.privacy.maxEpsilonPerTask),
@@ -250,7 +252,7 @@ export interface Cost {
   /** In base units of SYM. */
   readonly price: bigint;
   /** The charge to a person's budget in each Vault. */
-  readonly rho: number;
+  readonly rho: Rho;
   readonly privacyLoss: PrivacyLoss;
 }
 
@@ -266,7 +268,7 @@ export const costOf = (
     microRho += rhoOfEpsilon(epsilon) > least ? rhoOfEpsilon(epsilon) : least;
   }
   const loss = privacyLoss({ microRho, vaults: Math.max(1, vaults.length), overlapBound }, deltaExponent);
-  return { price, rho: Number(microRho) / MILLION, privacyLoss: loss };
+  return { price, rho: asRho(microRho), privacyLoss: loss };
 };
 
 /** The fields of a Task's spec that follow from its terms. */
@@ -292,14 +294,14 @@ export const peopleOf = ({ policy, vaults, availability }: QuoteContext): Target
   return most ? { fewest, most } : undefined;
 };
 
-export const percentOfEpoch = (rho: number, { epochRho }: QuoteContext): string =>
+export const percentOfEpoch = (rho: Rho, { epochRho }: QuoteContext): string =>
   `${Number(((100 * rho) / epochRho).toPrecision(3))}%`;
 
 /** Warns of the Vaults that don't take the Task, and of spare ones with less than `rho` left. */
 const lackWarnings = (
   { able, unable }: VaultAvailability,
   { balances = [], leftRho }: QuoteContext,
-  rho: number,
+  rho: Rho,
 ): Note[] => {
   const exhausted = rho > leftRho ? [] : balances.filter((balance) => balance.rho < rho);
   const named = [...unable, ...exhausted.map(({ vault }) => ({ vault, reason: 'BudgetExhausted' }))];
@@ -358,7 +360,7 @@ const quorumError = ({ unable }: VaultAvailability, { vaults, quorum, terms }: Q
   return new ScsError('QuorumUnreachable', msg`${fault} ${advice}`);
 };
 
-const budgetError = (rho: number, quoteContext: QuoteContext): ScsError => {
+const budgetError = (rho: Rho, quoteContext: QuoteContext): ScsError => {
   // This rounds down to a tenth of a percent, so that the advised budget is really left.
   const percentLeft = Math.floor((1000 * quoteContext.leftRho) / quoteContext.epochRho) / 10;
   const less = ifSettable(

@@ -1,5 +1,5 @@
 /** Makes the request for one Task from a plan and its budget. */
-import { rhoOfEpsilon } from '@scs/protocol/core';
+import { epsilonFor, rhoOfEpsilon, type Rho } from '@scs/protocol/core';
 import { checkBudget, PlanError, type ReportPlan } from '@scs/protocol/sql';
 import type { Report } from '@scs/planner';
 import { ScsError } from '../../errors.ts';
@@ -7,22 +7,12 @@ import { checkPresentation } from '../../task/annotation.ts';
 import { presentationOf } from './present.ts';
 import type { TaskRequest } from './runner.ts';
 
-export const MILLION = 1_000_000;
-
-/**
- * Solves rho = epsilon^2 / 2 for epsilon in millionths, rounded down. The 1e-3 keeps a
- * floating-point error from losing a whole millionth of rho.
- */
-export const epsilonFor = (rho: number): bigint =>
-  BigInt(Math.floor(Math.sqrt(2 * Math.floor(rho * MILLION + 1e-3) * MILLION)));
-export const rhoFor = (epsilon: bigint): number => Number(rhoOfEpsilon(epsilon)) / MILLION;
-
 /** The text leaves out the statements whose answers are `reused`. Throws ScsError. */
 export const requestOf = (
   purpose: TaskRequest['purpose'],
   { report, reused = new Map() }: { readonly report: Report; readonly reused?: ReadonlyMap<string, unknown> },
   plan: ReportPlan,
-  rho: number,
+  rho: Rho,
 ): TaskRequest => {
   const epsilon = epsilonFor(rho);
   try {

@@ -1,7 +1,7 @@
 /**
  * The port through which reports become Tasks. The asking logic knows nothing else of a cluster.
  */
-import type { Note } from '@scs/protocol/core';
+import type { InUnit, Note } from '@scs/protocol/core';
 import type { NoiseShares } from '@scs/protocol/plan';
 import type { ReportPlan } from '@scs/protocol/sql';
 import type { Report } from '@scs/planner';
@@ -20,7 +20,7 @@ export interface TaskRequest {
   /** The Task carries these for its answer. */
   readonly notes?: readonly Note[];
   /** In millionths. The Task costs a person epsilon^2 / 2 of rho in each Vault. */
-  readonly epsilon: bigint;
+  readonly epsilon: InUnit<bigint, 'Epsilon'>;
 }
 
 /** The opened result of a Task. */

@@ -5,7 +5,7 @@
  * the user asked for, and `pricing` is set for a target error in percent. A preparation's `bounds`
  * is the request for the Task that finds missing contribution bounds.
  */
-import { mention, msg } from '@scs/protocol/core';
+import { asRho, epsilonFor, mention, msg, rhoFor, type Rho } from '@scs/protocol/core';
 import { overOf } from '@scs/planner';
 import { ScsError } from '../../errors.ts';
 import { unknownSums } from './bounds/search.ts';
@@ -13,7 +13,7 @@ import { budgetForAccuracy, evenBudget, leastPart, rhoOf, sumsPlan, type Aggrega
 import { pricedBudgets } from './budget/target-error.ts';
 import { searchRequests } from './keys/search.ts';
 import type { Preparation } from './preparation.ts';
-import { epsilonFor, MILLION, requestOf, rhoFor } from './request.ts';
+import { requestOf } from './request.ts';
 import type { TaskRequest } from './runner.ts';
 
 /**
@@ -33,11 +33,11 @@ export const finalBudgets = (preparation: Preparation): AggregateBudget[] => {
 /** Rounding to two digits takes off less than 6 %, so advice with this margin stays in reach. */
 const ADVICE_MARGIN = 1.06;
 /** The sampler needs a millionth of rho for each sum. A second millionth allows for rounding. */
-const LEAST_RHO = 2 / MILLION;
+const LEAST_RHO = asRho(2);
 
 const rhoOfBoundSearch = ({ bounds }: Preparation): number => (bounds ? rhoFor(bounds.epsilon) : 0);
 
-const accuracyUnreachable = (within: number, neededRho: number, availableRho: number): ScsError => {
+const accuracyUnreachable = (within: number, neededRho: Rho, availableRho: Rho): ScsError => {
   // The error falls with the root of the budget.
   const reachable = Number((within * Math.sqrt(neededRho / availableRho) * ADVICE_MARGIN).toPrecision(2));
   const advice =
@@ -54,7 +54,7 @@ const accuracyUnreachable = (within: number, neededRho: number, availableRho: nu
  * The factor that raises the budgets' total `rho` by at least `LEAST_RHO`, and gives each noised
  * vector that much, however coarse the accuracy that is wanted.
  */
-const roundingFactor = (budgets: readonly AggregateBudget[], rho: number): number =>
+const roundingFactor = (budgets: readonly AggregateBudget[], rho: Rho): number =>
   Math.max(1 + LEAST_RHO / rho, LEAST_RHO / Math.min(...budgets.map(leastPart)));
 
 /**

@@ -7,6 +7,7 @@
  * - `pricingFor` decides what the first Task buys, from earlier results and size bands.
  * - `pricedBudgets` prices the answer, from all that is known by then.
  */
+import type { Rho } from '@scs/protocol/core';
 import { total } from '@scs/statistics/numbers';
 import { isMeasured, isOfPlainSums, type PrivateAggregate, type Report } from '@scs/planner';
 import { BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
@@ -38,9 +39,9 @@ export interface Target {
   /** The policy charges a Task at least this rho. */
   readonly leastCharge: number;
   /** The rho that one submitter may spend in a Vault until budgets come back. */
-  readonly epochRho: number;
+  readonly epochRho: Rho;
   /** The most rho that one Task may cost. */
-  readonly taskRho: number;
+  readonly taskRho: Rho;
   /** The range that the Vaults' size bands allow, if they are known. */
   readonly people: { readonly fewest: number; readonly most: number } | undefined;
 }

@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest';
+import { rhoFor } from '@scs/protocol/core';
 import { Z95 } from '@scs/statistics/numbers';
 import { quoteFor, reportOn, storedWith } from '../../../testing/small-reports.ts';
 import { stub } from '../../../testing/stubs.ts';
 import { findingOf } from '../preliminary.ts';
-import { rhoFor } from '../request.ts';
 import { findKeys } from './search.ts';
 
 const BY_CODE = 'SELECT code, count(DISTINCT subject) FROM sale GROUP BY 1';

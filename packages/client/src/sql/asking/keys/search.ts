@@ -3,6 +3,7 @@
  * fingerprints: short hashes that also give a text's length. The second, the spelling, finds the
  * bytes of those texts. decode.ts reads both results. Later questions reuse them for free.
  */
+import { rhoFor } from '@scs/protocol/core';
 import {
   FINGERPRINT_BYTES,
   isKeyBits,
@@ -23,7 +24,7 @@ import {
   type Report,
 } from '@scs/planner';
 import { ScsError } from '../../../errors.ts';
-import { requestOf, rhoFor } from '../request.ts';
+import { requestOf } from '../request.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from '../runner.ts';
 import { answersOf, type History } from '../stored/reuse.ts';
 import { commonFingerprints, spelledTexts } from './decode.ts';
