@@ -11,9 +11,9 @@ export const SETTINGS = {
   task: ['budget', 'epsilon', 'usage', 'vaults', 'quorum', 'minimum', 'max-fee', 'name', 'fresh', 'today'],
   accuracy: ['within', 'questions', 'bound'],
   model: ['formula', 'label', 'time', 'event', 'by', 'until', 'rounds', 'risks'],
-  connection: ['keys', 'genesis', 'kubeconfig', 'context', 'system-namespace', 'chain-url'],
-  trial: ['data', 'subject', 'identifier', 'catalogue', 'mapping', 'without-people', 'runs'],
-  other: ['clip', 'expect', 'best', 'model', 'explain', 'find-bounds'],
+  connection: ['keys', 'genesis', 'kubeconfig', 'context', 'system-namespace'],
+  trial: ['data', 'subject', 'identifier', 'catalogue', 'mapping', 'runs'],
+  other: ['clip', 'expect', 'best', 'model', 'explain', 'find-bounds', 'chain-url', 'without-people'],
 } as const;
 export type Setting = (typeof SETTINGS)[keyof typeof SETTINGS][number];
 

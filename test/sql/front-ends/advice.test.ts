@@ -59,7 +59,7 @@ const flagsOf = async (name: string): Promise<string[]> =>
   Object.keys((await commands.find(({ words }) => words.join(' ') === name)!.load()).options);
 
 test.each<[Tool, string[]]>([
-  ['command', ['sql', 'try', 'fit', 'audience', 'sign']],
+  ['command', ['sql', 'try', 'fit', 'audience', 'sign', 'study', 'table new']],
   ['result', ['result']],
   ['study', ['study']],
   ['submit', ['sign']],
@@ -119,7 +119,8 @@ const client = await connect({ ...group.files, onWarning: () => undefined });
 test.each(fieldsOf('library', valueOf))('the library takes the option for $setting', async ({ setting, words }) => {
   const isIn = (settings: readonly Setting[]) => settings.includes(setting);
   const call = (options: object) => {
-    if (isIn(SETTINGS.connection)) return connect({ ...group.files, onWarning: () => undefined, ...options });
+    if (isIn([...SETTINGS.connection, 'chain-url']))
+      return connect({ ...group.files, onWarning: () => undefined, ...options });
     return isIn(SETTINGS.accuracy) ? client.explain('', options) : client.explainFit('', { kind: 'cox', ...options });
   };
   expect(await refusalOf(call({ misspelt: 1 }))).toContain('The options are not valid');

@@ -76,7 +76,7 @@ export const VOCABULARIES: Readonly<Record<Tool, Vocabulary>> = {
   },
   study: {
     ...CONNECTION_FLAGS,
-    ...each([...SETTINGS.trial, 'max-fee', 'explain'], asFlag),
+    ...each([...SETTINGS.trial, 'max-fee', 'explain', 'chain-url'], asFlag),
     ...each(['formula', 'time', 'event', 'by', 'until', 'rounds', 'risks', 'expect', 'vaults', 'usage'], (one) =>
       field(`the field ${one.setting}`)(one),
     ),
