@@ -54,7 +54,7 @@ export const warningsEvent = (task: AppliedTask, { warnings }: Answer): EventOcc
 export const answerName = (task: string): string => `${task}-result`;
 
 const printAnswer = async ({ settings, genesis }: Group, step: Step, proof: TaskProof): Promise<Answer> => {
-  const options = { keys: keysOf(settings), findGenesis: () => Promise.resolve(genesis) };
+  const options = { keys: keysOf(settings), findGenesis: () => Promise.resolve(genesis), notesFor: 'signer' as const };
   const json = await resultFileOf(proof, { ...options, format: 'json' }, settings.now());
   // Some models cannot be printed as a table. They throw a `Usage` error, and get no CSV file.
   const csv = await resultFileOf(proof, { ...options, format: 'csv' }, settings.now()).catch(ignoring('Usage'));

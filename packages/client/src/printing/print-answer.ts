@@ -5,14 +5,16 @@ import { answerLines } from '../sql/output/text.ts';
 import { taskNotes } from '../sql/output/notes.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import type { Printer } from './printer.ts';
+import { answerIn } from '../sql/output/tools.ts';
 
 export const FORMATS = ['text', 'csv', 'json'] as const;
 
 export const printAnswer = (
-  { out, err, now, onNotes, isBrief, tool }: Printer,
+  { out, err, now, onNotes, isBrief, tool, notesFor }: Printer,
   format: (typeof FORMATS)[number],
-  answer: PrintableAnswer,
+  given: PrintableAnswer,
 ): void => {
+  const answer = notesFor ? answerIn(notesFor, given) : given;
   const notes = [...answer.warnings, ...answer.tables.flatMap((table) => table.notes), ...taskNotes(answer, now())];
   onNotes?.(notes);
   if (format === 'json') return out(answerJson(answer, now()));

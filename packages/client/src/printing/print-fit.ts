@@ -5,7 +5,7 @@ import { parseFormula } from '@scs/planner';
 import { ScsError, UsageError } from '../errors.ts';
 import { fitCsv } from '../fit/output/csv.ts';
 import { fitLines } from '../fit/output/text.ts';
-import { allNotesOfFit, fitWarnings, plainFit, type FitAnswer } from '../fit/answer.ts';
+import { allNotesOfFit, fitIn, fitWarnings, plainFit, type FitAnswer } from '../fit/answer.ts';
 import type { Printer } from './printer.ts';
 import { fittedOnnx } from '../model/onnx.ts';
 
@@ -31,10 +31,11 @@ export const fitJson = (answer: FitAnswer, now: Date): string =>
 
 /** Throws ScsError. */
 export const printFit = (
-  { out, outBytes, err, now, onNotes, isBrief, tool }: Printer,
+  { out, outBytes, err, now, onNotes, isBrief, tool, notesFor }: Printer,
   format: FitFormat,
-  answer: FitAnswer,
+  given: FitAnswer,
 ): void => {
+  const answer = notesFor ? fitIn(notesFor, given) : given;
   checkFitFormat(answer.fit, format);
   onNotes?.(allNotesOfFit(answer, now()));
   if (format === 'text') return out(fitLines(answer, now(), { isBrief, tool }).join('\n'));

@@ -67,7 +67,11 @@ export const printResult = async (printer: Printer, proof: TaskProof, options: R
 };
 
 /** Returns what `printResult` prints, and throws as it does. */
-export const resultFileOf = async (proof: TaskProof, options: ResultOptions, now: Date): Promise<ResultFile> => {
+export const resultFileOf = async (
+  proof: TaskProof,
+  options: ResultOptions & Pick<Printer, 'notesFor'>,
+  now: Date,
+): Promise<ResultFile> => {
   const parts: Uint8Array[] = [];
   const notes: Note[] = [];
   const printer: Printer = {
@@ -75,6 +79,7 @@ export const resultFileOf = async (proof: TaskProof, options: ResultOptions, now
     outBytes: (bytes) => parts.push(bytes),
     err: () => undefined,
     onNotes: (some) => notes.push(...some),
+    notesFor: options.notesFor,
     now: () => now,
   };
   await printResult(printer, proof, options);

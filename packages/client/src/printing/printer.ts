@@ -1,5 +1,5 @@
 /** Where a result is printed: a terminal, or a file in memory. */
-import type { Note } from '@scs/protocol/core';
+import type { Note, Tool } from '@scs/protocol/core';
 import type { TextStyle } from '../sql/output/text.ts';
 
 export interface Printer extends TextStyle {
@@ -9,5 +9,7 @@ export interface Printer extends TextStyle {
   readonly err: (line: string) => void;
   /** Gets all of a result's warnings and notes as values, in every format. */
   readonly onNotes?: ((notes: readonly Note[]) => void) | undefined;
+  /** The front end in whose words the full notes are. `tool` words only the brief ones. */
+  readonly notesFor?: Tool | undefined;
   readonly now: () => Date;
 }

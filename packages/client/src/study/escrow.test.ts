@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { noteOf, parseSym } from '@scs/protocol/core';
+import { parseSym } from '@scs/protocol/core';
 import { ScsError } from '../errors.ts';
 import { checkEscrow } from './escrow.ts';
 
@@ -27,9 +27,11 @@ test('K2: the deposit also covers a debt', async () => {
 test('an escrow that cannot be read gives a warning with the cause', async () => {
   const down = { ...aLedger('0', '0'), check: () => Promise.reject(new ScsError('ChainUnreachable', 'It is down.')) };
   expect(await checkEscrow(down, PAYMENT)).toEqual({
-    warnings: [noteOf('escrow-unchecked', expect.stringMatching(/10 SYM free\. It is down/))],
+    warnings: [
+      expect.objectContaining({ code: 'escrow-unchecked', text: expect.stringMatching(/10 SYM free\. It is down/) }),
+    ],
   });
   expect(await checkEscrow(undefined, PAYMENT)).toEqual({
-    warnings: [noteOf('escrow-unchecked', expect.stringContaining('--chain-url'))],
+    warnings: [expect.objectContaining({ code: 'escrow-unchecked', text: expect.stringContaining('--chain-url') })],
   });
 });

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { noteOf } from '@scs/protocol/core';
 import { flowOf, planFlow } from './flow.ts';
 import type { ReportAnswer } from '../sql/asking/report-answer.ts';
 
@@ -12,7 +11,7 @@ test('the chart adds up, and the totals before a suppressed count allow for it',
       { excluded: { value: 100, high: 100 }, remaining: { value: 500, high: 560 } },
       { excluded: null, remaining: { value: 500, high: 500 } },
     ],
-    warnings: [noteOf('cells-suppressed', expect.stringContaining('below 60'))],
+    warnings: [expect.objectContaining({ code: 'cells-suppressed', text: expect.stringContaining('below 60') })],
   });
 });
 

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { ApiException } from '@kubernetes/client-node';
 import { afterAll, expect, test, vi } from 'vitest';
 import { generateSealKey } from '@scs/proto';
-import { noteOf } from '@scs/protocol/core';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { tablesOf, withSources } from '@scs/protocol/sql';
 import { coverageFrom } from '@scs/protocol/task';
@@ -123,7 +122,10 @@ test.each([
     await opened.of(task, async () => ({ release, vaults: SERVING, resolved }));
     const vaults = quoteContext.vaults.map((vault) => ({ ...vault, unsupplied }));
     const [stored] = await clusterRunner(connection, { ...quoteContext, vaults }).stored();
-    const warned = { ...release, outdated: noteOf('outdated-result', expect.stringContaining('--fresh')) };
+    const warned = {
+      ...release,
+      outdated: expect.objectContaining({ code: 'outdated-result', text: expect.stringContaining('--fresh') }),
+    };
     expect(await stored!.open()).toEqual(isReused ? warned : undefined);
   },
 );

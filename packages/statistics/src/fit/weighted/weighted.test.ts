@@ -162,9 +162,12 @@ describe('with noise', { timeout: 300_000 }, () => {
     expect(fit).toMatchObject({
       trusted: true,
       cautions: expect.arrayContaining([
-        noteOf('term-without-interval', expect.stringContaining('no interval for rare'), {
-          terms: [expect.stringContaining('rare')],
-        }),
+        {
+          ...noteOf('term-without-interval', '', {
+            terms: [expect.stringContaining('rare')],
+          }),
+          text: expect.stringContaining('no interval for rare'),
+        },
       ]),
     });
     expect(fit.coefficients[4]).toMatchObject({ standardError: Infinity, p: NaN });
