@@ -22,7 +22,7 @@ test.each([
 ])('%s names %j', (source, flags) => expect(flagsIn(source)).toEqual(flags));
 
 const NO_MESSAGES = /\.test\.|\/(testing|gen)\/|eager-kernels/;
-/** Accounts, keys, proofs, models' files and imports lie beside the path from question to answer. */
+/** Accounts, keys, proofs, models' files and imports are no part of asking a question. */
 const OFF_THE_PATH = /^client\/src\/(chain|keys|masters|verify|model\/for-scoring)|^trial\/src\/(import|postgres)\//;
 
 /** Only commands show these. Python's studies and trials run commands too. */

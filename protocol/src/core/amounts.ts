@@ -6,7 +6,7 @@ declare const unit: unique symbol;
 type Unit = 'Sym' | 'Epsilon' | 'Loss' | 'Rho' | 'MicroRho';
 /** Only a conversion gives such a value. */
 type Branded<Value, U extends Unit> = Value & { readonly [unit]: U };
-/** Refuses a value of another unit. It takes a plain one, because arithmetic and JSON give those. */
+/** Refuses a value of another unit. It takes a plain one, as arithmetic and JSON give. */
 export type InUnit<Value, U extends Unit> = Value & { readonly [unit]?: U };
 
 /** Base units of SYM: 10^-8 SYM. */

@@ -11,6 +11,9 @@ import {
   type Message,
 } from '@scs/protocol/core';
 import { SqlError } from '@scs/planner';
+import { printFit } from '../../printing/print-fit.ts';
+import { LOGISTIC } from '../../testing/made-up-answers.ts';
+import { stub } from '../../testing/stubs.ts';
 import { briefText } from './brief-notes.ts';
 import { messageIn, notesIn, rethrowIn, textsIn, VOCABULARIES, type Tool } from './tools.ts';
 
@@ -52,6 +55,18 @@ test.each(Object.keys(VOCABULARIES) as Tool[])("%s leaves a user's text that loo
 test("a study's note keeps its words when Python prints it", () => {
   const notes = notesIn('study', [noteOf('not-converged', msg`Raise ${mention('rounds')}.`)]);
   expect(textsIn('python', notes)).toEqual(['Raise the field rounds.']);
+});
+
+test.each([
+  [undefined, '--budget'],
+  ['signer', 'spec.privacy.epsilon'],
+] as const)('JSON with notes for %s names %s', (notesFor, name) => {
+  let json = '';
+  const printer = { notesFor, now: () => new Date(0), out: (text: string) => void (json = text) };
+  const statistics = { ...LOGISTIC.statistics, cautions: [noteOf('term-biased', MORE_BUDGET)] };
+  printFit(stub(printer), 'json', { ...LOGISTIC, statistics });
+  expect(JSON.parse(json).cautions).toEqual([`Give a larger ${name}.`]);
+  expect(json).not.toContain('wording');
 });
 
 test("an error keeps its class, its position and the user's statement", async () => {
