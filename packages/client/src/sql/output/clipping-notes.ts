@@ -29,7 +29,9 @@ export const biasNotes = ({ scaling, scaledDown, columns }: StatementResult): No
   const reasons = (scaling?.withoutEstimate ?? []).map((reason) => REASONS[reason]);
   if (reasons.length === 0) return [];
   const who = scaledDown ? peopleText(scaledDown).toLowerCase() : 'some people';
-  const fault = `May be biased: ${who} were clipped, and nothing is added back for them.`;
+  const corrected = (scaling?.addedBack ?? []).map(({ sum }) => sum);
+  const exception = corrected.length > 0 ? `, except to ${corrected.join(', ')}` : '';
+  const fault = `May be biased: ${who} were clipped, and nothing is added back for them${exception}.`;
   const note = noteOf('clipping-uncorrected', joinMessages([fault, ...reasons], ' '), {
     columns: columns.filter(({ noiseOnly }) => noiseOnly).map(({ name }) => name),
   });

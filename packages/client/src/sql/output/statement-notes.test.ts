@@ -50,6 +50,10 @@ test.each<[object, object[]]>([
     [note('clipping-uncorrected', 'up to 2 people')],
   ],
   [
+    scaling({ withoutEstimate: ['noHistogram'], addedBack: [ADDED] }),
+    [note('clipping-uncorrected', 'nothing is added back for them, except to a.'), note('clipping-corrected', '5 %')],
+  ],
+  [
     {
       rows: [
         [{}, {}],
