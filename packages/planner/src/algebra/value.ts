@@ -189,8 +189,8 @@ export const misusedIdentity = ({ type, source }: Value, at: object): Refusal =>
       msg`No statement can pick out or show a person: ${SUBJECT} is only grouped by, joined on and counted. Describe the people by other columns, and use count(DISTINCT ${SUBJECT}).`,
       at,
     );
-  const name = source?.name ?? 'subject';
-  const message = `${name} belongs to one person, so it is only grouped by, joined on and counted. Use count(DISTINCT ${name}), or group by it in a subquery.`;
+  const name = source?.name ?? SUBJECT;
+  const message = msg`${name} belongs to one person, so it is only grouped by, joined on and counted. Use count(DISTINCT ${name}), or group by it in a subquery.`;
   return new Refusal('SqlNamesPerson', message, at);
 };
 

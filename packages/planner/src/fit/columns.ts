@@ -3,7 +3,16 @@
  * scaled to a fixed range, and a category becomes indicators of 0 or 1. Each column also gets a
  * description, with which the fitted model is put back into the column's own units.
  */
-import { ifSettable, mention, msg, nearestName, quoteIdentifier, quoteLiteral, type Message } from '@scs/protocol/core';
+import {
+  ifSettable,
+  joinMessages,
+  mention,
+  msg,
+  nearestName,
+  quoteIdentifier,
+  quoteLiteral,
+  type Message,
+} from '@scs/protocol/core';
 import {
   MAX_CURVES,
   MAX_FEATURES,
@@ -18,6 +27,7 @@ import { minus } from '../algebra/declared-ranges.ts';
 import { pointsOf, toConstant, type Point } from '../algebra/value-set.ts';
 import { and, call, constant, decimalText, integer, isNumber, literal, not } from '../algebra/value.ts';
 import type { PlannedRows, RowColumn } from '../plan-rows.ts';
+import { SUBJECT } from '../refusal.ts';
 
 export interface EncodedColumn {
   readonly description: FitColumn;
@@ -33,8 +43,8 @@ export const named = ({ columns, refusal }: PlannedRows, name = ''): RowColumn =
   if (found) return found;
   const names = columns.map((one) => one.name);
   const nearest = nearestName(name, names);
-  const hint = nearest ? `Did you mean ${nearest}?` : `It selects ${['subject', ...names].join(', ')}.`;
-  throw refusal('SqlUnknownName', `The statement selects no column ${name}. ${hint}`);
+  const hint = nearest ? `Did you mean ${nearest}?` : msg`It selects ${joinMessages([SUBJECT, ...names], ', ')}.`;
+  throw refusal('SqlUnknownName', msg`The statement selects no column ${name}. ${hint}`);
 };
 
 const MIN_RANGE_WIDTH = 0.001;

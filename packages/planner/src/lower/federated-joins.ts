@@ -92,7 +92,7 @@ const checkEqualSubjects = (
     if (equality?.operator !== '=' || isInner(equality.left) === isInner(equality.right)) continue;
     if ([equality.left, equality.right].every((side) => translate(side, scope).type === 'subject')) return;
   }
-  const message = 'This would combine the rows of different people. Add WHERE b.subject = a.subject.';
+  const message = msg`This would combine the rows of different people. Add WHERE b.${SUBJECT} = a.${SUBJECT}.`;
   throw new Refusal('SqlMixesPeople', message, at);
 };
 

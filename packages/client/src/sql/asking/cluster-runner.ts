@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { joinMessages, noteOf, once, parseEpsilon, RecentCache, wordingOf } from '@scs/protocol/core';
+import { joinMessages, msg, noteOf, once, parseEpsilon, RecentCache, wordingOf } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { reportOf } from '@scs/protocol/plan';
 import { API_VERSION, vaultChoiceText, type Task } from '@scs/protocol/resources';
@@ -159,7 +159,7 @@ const openStored = async (
     if (!(error instanceof ScsError) || OUT_OF_REACH.has(error.code)) throw error;
     if (error.code !== 'NoResult') return undefined;
     const instead = `Ask again then, or delete task/${task.metadata.name} to ask it again.`;
-    throw new ScsError(error.code, `${error.message} ${instead}`);
+    throw new ScsError(error.code, msg`${error.wording} ${instead}`);
   }
 };
 
