@@ -69,3 +69,20 @@ test.each([
   ];
   expect((await play(ranked, 1200, slowdown)).batches).toEqual(files.map((file) => [file]));
 });
+
+test.each([5, 25, 45])(
+  'in %d minutes, any batch may take twice its estimate without being stopped',
+  async (minutes) => {
+    const integration = rankAll('1').filter(({ file }) => file.startsWith('test/integration/'));
+    let left = minutes * 60;
+    const overruns: number[] = [];
+    const run = (_: unknown, plannedSeconds: number): Promise<void> => {
+      overruns.push(2 * plannedSeconds - left);
+      left -= plannedSeconds;
+      return Promise.resolve();
+    };
+    await fillTime(integration, { secondsLeft: () => left, run });
+    expect(overruns).not.toEqual([]);
+    expect(Math.max(...overruns)).toBeLessThanOrEqual(15 * 60);
+  },
+);

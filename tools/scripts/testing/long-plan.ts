@@ -10,6 +10,8 @@ const MAX_DISTANCE = 2;
 const START_SECONDS = 5;
 /** The first plan assumes the slowest machine, as if a minute of tests had taken two. */
 const ASSUMED = { expectedSeconds: 60, actualSeconds: 120 };
+/** Tests that are still running this long after the planned end are stopped. */
+export const OVERTIME_MINUTES = 15;
 
 export interface Candidate {
   readonly file: string;
@@ -54,11 +56,13 @@ export const secondsOfBatch = (batch: readonly Candidate[]): number => {
 };
 
 /** Takes the candidates in order, and passes over those that no longer fit. */
-const planBatches = (candidates: readonly Candidate[], budgetSeconds: number): Candidate[][] => {
+const planBatches = (candidates: readonly Candidate[], secondsLeft: number, slowdown: number): Candidate[][] => {
+  // A batch that takes twice its estimate must still end before it is stopped.
+  const maxBatchSeconds = (secondsLeft + OVERTIME_MINUTES * 60) / 2;
   const taken: Candidate[] = [];
   for (const candidate of candidates) {
-    const seconds = sum(batchesOf([...taken, candidate]).map(secondsOfBatch));
-    if (seconds <= budgetSeconds) taken.push(candidate);
+    const seconds = batchesOf([...taken, candidate]).map((batch) => secondsOfBatch(batch) * slowdown);
+    if (sum(seconds) <= secondsLeft && Math.max(...seconds) <= maxBatchSeconds) taken.push(candidate);
   }
   return batchesOf(taken);
 };
@@ -76,7 +80,7 @@ export const fillTime = async (ranked: readonly Candidate[], machine: Machine): 
     // Tests on pods mostly wait, so a faster machine hardly shortens them.
     const slowdown = Math.max(1, actualSeconds / expectedSeconds);
     const secondsLeft = machine.secondsLeft();
-    const [batch] = planBatches(waiting, secondsLeft / slowdown);
+    const [batch] = planBatches(waiting, secondsLeft, slowdown);
     if (batch === undefined) return waiting;
 
     await machine.run(batch, secondsOfBatch(batch) * slowdown);

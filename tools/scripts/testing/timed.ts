@@ -1,7 +1,7 @@
 /** The stage of `make test-long MINUTES=n`, with which CI fills its time. */
 import { randomInt } from 'node:crypto';
 import { distancesFrom } from './affected.ts';
-import { fillTime, rankLongTests, type Candidate } from './long-plan.ts';
+import { fillTime, OVERTIME_MINUTES, rankLongTests, type Candidate } from './long-plan.ts';
 import { unmetNeedOf } from './needs.ts';
 import { changedFiles, recentBase } from './repository.ts';
 import { longSecondsOf } from './shards.ts';
@@ -9,8 +9,6 @@ import { readSources, resolvePackage } from './sources.ts';
 import { NOTHING, say, sumOf, type Outcome } from './stage.ts';
 import { runTests } from './vitest.ts';
 
-/** Tests that are still running this long after the planned end are stopped. */
-const OVERTIME_MINUTES = 15;
 const MINUTE_MS = 60_000;
 
 const listOf = (candidates: readonly Candidate[]): string =>
@@ -27,11 +25,11 @@ const rank = (files: readonly string[], minutes: number): Candidate[] => {
   return rankLongTests(files, { secondsOf: longSecondsOf, distances, seed });
 };
 
-/** A file that was stopped has no verdict. It counts as one skipped test. */
+/** A file that was stopped may hang, so it counts as one failed test. */
 const unfinished = (files: readonly string[], outcome: Outcome): Outcome => {
-  const reason = `The run stopped these files ${OVERTIME_MINUTES} minutes after its planned end. They may hang.`;
-  const skips = files.filter((file) => !outcome.files.includes(file)).map((name) => ({ name, reason }));
-  return { ...NOTHING, skipped: skips.length, skips };
+  const reason = `It had not ended ${OVERTIME_MINUTES} minutes after the planned end of the run.`;
+  const failures = files.filter((file) => !outcome.files.includes(file)).map((file) => `✗ ${file}\n${reason}`);
+  return { ...NOTHING, failed: failures.length, failures };
 };
 
 export const runTimed = async (files: readonly string[], minutes: number, interrupt: AbortSignal): Promise<Outcome> => {
