@@ -18,6 +18,7 @@ interface Machine {
 
 const CLONE = [
   'Makefile',
+  'tools/demo/introduction.mjs',
   'package*.json',
   '{*,packages/*,tools/scripts/node}/package.json',
   'tools/scripts/host/*.mjs',
