@@ -9,7 +9,7 @@ import { identityOf, scpKind } from '../kube/kinds.ts';
 import type { Secret } from '../kube/objects.ts';
 import { ownerReference } from '../kube/owner.ts';
 import { QUESTION_LABEL, type AppliedTask } from './applied-task.ts';
-import { commandFor, type Group } from './group.ts';
+import { commandFor, type GroupClient } from './group.ts';
 import type { Step, Warning } from './records.ts';
 
 /** Kubernetes' limit for the values of one Secret together. */
@@ -53,7 +53,7 @@ export const warningsEvent = (task: AppliedTask, { warnings }: Answer): EventOcc
 
 export const answerName = (task: string): string => `${task}-result`;
 
-const printAnswer = async ({ settings, genesis }: Group, step: Step, proof: TaskProof): Promise<Answer> => {
+const printAnswer = async ({ settings, genesis }: GroupClient, step: Step, proof: TaskProof): Promise<Answer> => {
   const options = { keys: keysOf(settings), findGenesis: () => Promise.resolve(genesis), notesFor: 'signer' as const };
   const json = await resultFileOf(proof, { ...options, format: 'json' }, settings.now());
   // Some models cannot be printed as a table. They throw a `Usage` error, and get no CSV file.
@@ -75,7 +75,7 @@ const printAnswer = async ({ settings, genesis }: Group, step: Step, proof: Task
 };
 
 /** Prints a verified result as files that fit into a Secret. Throws ScsError. */
-export const answerOf = async (group: Group, step: Step, proof: TaskProof): Promise<Answer> => {
+export const answerOf = async (group: GroupClient, step: Step, proof: TaskProof): Promise<Answer> => {
   const command = commandFor(group, 'result', step);
   const answer = await printAnswer(group, step, proof).catch((error: unknown) => {
     // The error's own message may quote the answer, and more people can read a status.

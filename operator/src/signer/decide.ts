@@ -17,7 +17,7 @@ import { costOf, idOf, QUESTION_LABEL, type AppliedTask } from './applied-task.t
 import { hasFailed } from './group.ts';
 import { limitRefusal, type Limits } from './limits.ts';
 import { createdAtMs } from './policy.ts';
-import type { Question, Step } from './records.ts';
+import type { QuestionRecord, Step } from './records.ts';
 import { answered, progressOfError, progressOfSigned, type Progress } from './status.ts';
 
 /** The objects that exist for a question's record. */
@@ -33,17 +33,17 @@ export interface Dependents {
 export interface Observed extends Dependents {
   readonly task: AppliedTask;
   /** The record of the Task's question. */
-  readonly record: Question | undefined;
+  readonly record: QuestionRecord | undefined;
   /** The records of all questions. */
-  readonly records: readonly Question[];
+  readonly records: readonly QuestionRecord[];
   /** Since when the admission policy is in force. It is read only for a Task that is new. */
   readonly policySinceMs?: number;
 }
-type Accepted = Observed & { readonly record: Question };
+type Accepted = Observed & { readonly record: QuestionRecord };
 
 export type Action =
-  | { type: 'saveRecord'; record: Question; before: Question | undefined }
-  | { type: 'signStep'; task: AppliedTask; record: Question }
+  | { type: 'saveRecord'; record: QuestionRecord; before: QuestionRecord | undefined }
+  | { type: 'signStep'; task: AppliedTask; record: QuestionRecord }
   | { type: 'sendStep'; step: Step; json: string }
   | { type: 'cancelStep'; signed: Task }
   | { type: 'writeAnswer'; task: AppliedTask; step: Step; replaced: Secret | undefined }
@@ -62,13 +62,13 @@ export interface Decision {
 const report = (progress: Progress): Action => ({ type: 'report', progress });
 const refuse = (error: ScsError): Action => report(progressOfError(error));
 
-export const isAccepted = (task: AppliedTask, record: Question): boolean => record.taskUid === task.metadata.uid;
+export const isAccepted = (task: AppliedTask, record: QuestionRecord): boolean => record.taskUid === task.metadata.uid;
 
 /** Whether the answering step is sent, so that nothing more will be paid. */
-export const isPaid = ({ steps }: Question): boolean =>
+export const isPaid = ({ steps }: QuestionRecord): boolean =>
   steps.some(({ answers, unsent }) => answers && unsent === undefined);
 
-const isAnswerTo = ({ id }: Question, secret: Secret): boolean => secret.metadata.labels?.[QUESTION_LABEL] === id;
+const isAnswerTo = ({ id }: QuestionRecord, secret: Secret): boolean => secret.metadata.labels?.[QUESTION_LABEL] === id;
 
 /** A delivered answer is provisional until its Task completes. A challenge may overturn it. */
 export const isFinal = (task: AppliedTask): boolean => task.status?.state === 'completed';
@@ -78,9 +78,9 @@ const asSent = (step: Step): Step => {
   return sent;
 };
 
-const markedSent = (record: Question): Question => ({ ...record, steps: record.steps.map(asSent) });
+const markedSent = (record: QuestionRecord): QuestionRecord => ({ ...record, steps: record.steps.map(asSent) });
 
-const newRecord = (task: AppliedTask): Question => ({
+const newRecord = (task: AppliedTask): QuestionRecord => ({
   version: 1,
   id: idOf(task),
   namespace: task.metadata.namespace!,
@@ -170,7 +170,7 @@ export const decide = (observed: Observed, limits: Limits, nowMs: number): Decis
 };
 
 /** Cancels what a deleted Task started. Finished steps stay, in case the question comes back. */
-export const decideDeleted = (record: Question, { secret, signed, mastersError }: Dependents): Decision => {
+export const decideDeleted = (record: QuestionRecord, { secret, signed, mastersError }: Dependents): Decision => {
   const actions: Action[] = [];
   if (secret && isAnswerTo(record, secret)) actions.push({ type: 'deleteAnswer', secret });
   if (mastersError) return { actions: [...actions, { type: 'fail', error: mastersError }] };

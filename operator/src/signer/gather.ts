@@ -6,9 +6,9 @@ import { idOf, type AppliedTask } from './applied-task.ts';
 import type { SignerContext } from './context.ts';
 import { isAccepted, isFinal, isPaid, type Dependents, type Observed } from './decide.ts';
 import { inForceSinceMs, probePolicy } from './policy.ts';
-import type { Question, Step } from './records.ts';
+import type { QuestionRecord, Step } from './records.ts';
 
-const readSecret = ({ cluster }: SignerContext, { namespace, name }: Question): Promise<Secret | undefined> =>
+const readSecret = ({ cluster }: SignerContext, { namespace, name }: QuestionRecord): Promise<Secret | undefined> =>
   cluster.get<Secret>({ kind: kinds.Secret, namespace, name: answerName(name) });
 
 /** A failure is returned, because an answer is kept, adopted and deleted without the masters. */
@@ -18,7 +18,11 @@ const readSigned = ({ masters }: SignerContext, step: Step): Promise<Dependents>
     (mastersError: unknown) => ({ mastersError }),
   );
 
-const readDependents = async (context: SignerContext, task: AppliedTask, record: Question): Promise<Dependents> => {
+const readDependents = async (
+  context: SignerContext,
+  task: AppliedTask,
+  record: QuestionRecord,
+): Promise<Dependents> => {
   const secret = await readSecret(context, record);
   const step = record.steps.at(-1);
   if (!step) return { secret };
@@ -41,7 +45,7 @@ export const gather = async (context: SignerContext, task: AppliedTask): Promise
   return { ...known, policySinceMs: await inForceSinceMs(context) };
 };
 
-export const gatherDeleted = async (context: SignerContext, record: Question): Promise<Dependents> => {
+export const gatherDeleted = async (context: SignerContext, record: QuestionRecord): Promise<Dependents> => {
   const secret = await readSecret(context, record);
   const step = record.steps.at(-1);
   return step ? { secret, ...(await readSigned(context, step)) } : { secret };

@@ -12,7 +12,7 @@ import { commonMetadata, type Inherited } from '../kube/inherited.ts';
 import type { GroupConfig } from './config.ts';
 import type { Step } from './records.ts';
 
-export interface Group {
+export interface GroupClient {
   readonly settings: Settings;
   readonly kube: KubeAccess;
   readonly genesis: Genesis;
@@ -22,7 +22,7 @@ export interface Group {
 }
 
 /** Sends no request. Throws ScsError if the genesis or the keys are unusable. */
-export const openGroup = async (config: GroupConfig, clock: Clock, signal: AbortSignal): Promise<Group> => {
+export const openGroup = async (config: GroupConfig, clock: Clock, signal: AbortSignal): Promise<GroupClient> => {
   const { keysFolder, genesisFile, inherited } = config;
   const texts: Partial<Record<SettingName, string | undefined>> = {
     keys: keysFolder,
@@ -47,7 +47,7 @@ export const openGroup = async (config: GroupConfig, clock: Clock, signal: Abort
 };
 
 /** The plugin's command for a signed Task. */
-export const commandFor = ({ kube }: Group, verb: string, { name }: Step): string =>
+export const commandFor = ({ kube }: GroupClient, verb: string, { name }: Step): string =>
   `kubectl symphony ${verb} task/${name} -n ${kube.namespace}`;
 
 export const hasFailed = ({ status }: Task): boolean =>
@@ -57,7 +57,7 @@ const isOf = (step: Step, { metadata, spec }: Task): boolean =>
   metadata.name === step.name && spec.authorization?.signature === step.signature;
 
 /** Returns undefined if the step's Task is missing, or if another Task has its name. */
-export const findSigned = async ({ kube }: Group, step: Step): Promise<Task | undefined> => {
+export const findSigned = async ({ kube }: GroupClient, step: Step): Promise<Task | undefined> => {
   const task = await kube.task(step.name).catch(ignoring('NotFound', 'TaskMalformed', 'TaskUnsigned'));
   return task && isOf(step, task) ? task : undefined;
 };
@@ -66,7 +66,7 @@ export const findSigned = async ({ kube }: Group, step: Step): Promise<Task | un
  * Creates the step's signed Task. Repeating is safe, because the masters admit a signature only
  * once. Throws ScsError.
  */
-export const send = async (group: Group, step: Step, json: string): Promise<void> => {
+export const send = async (group: GroupClient, step: Step, json: string): Promise<void> => {
   const task = taskFrom(JSON.parse(json), "The signer's record");
   const created = await group.kube
     .createTask({ ...task, metadata: commonMetadata(task.metadata, group.inherited) }, false)
@@ -83,7 +83,7 @@ const PROOF_READINGS = 3;
 const REREAD_MS = 500;
 
 /** Returns the step's result after the checks of `verify`. Throws ScsError. */
-export const verifiedProof = async (group: Group, step: Step): Promise<TaskProof> => {
+export const verifiedProof = async (group: GroupClient, step: Step): Promise<TaskProof> => {
   const { kube, settings, clock } = group;
   for (let reading = 1; ; reading += 1) {
     const proof = await readProof(kube, step.name, settings.signal);

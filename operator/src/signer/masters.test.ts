@@ -105,19 +105,31 @@ describe('sending', () => {
 });
 
 describe('an answer', () => {
+  const FORECASTS = [
+    'approval-lacking',
+    'bound-guessed',
+    'columns-unsupplied',
+    'noise-expected',
+    'rejection-expected',
+    'rule-refuses',
+    'suppression-expected',
+    'vaults-away',
+    'vaults-lacking',
+  ];
   // The last Vault has one of the 412 buyers.
   const WITHOUT_A_VAULT: SettleOptions = {
     dropped: vaultNames.slice(2),
     alter: (result) => ({ ...result, cells: result.cells.map((cell) => ({ ...cell, count: 411n })) }),
   };
 
-  test("has both files, with the plan's and the result's warnings once each", async () => {
+  test("has both files, with the plan's and the result's warnings once each, and no forecast", async () => {
     const { served, masters, sign } = await setUp();
     const step = await sign();
     await served.complete(step, WITHOUT_A_VAULT);
     const ofPlan = { code: 'of-the-plan', severity: 'warning', text: 'Only the planner knew.' };
     const repeated = { ...ofPlan, code: 'repeated', text: '2 of 3' };
-    const { answer, signed } = await masters.answer({ ...step, warnings: [ofPlan, repeated] });
+    const outdated = FORECASTS.map((code) => ({ ...ofPlan, code }));
+    const { answer, signed } = await masters.answer({ ...step, warnings: [ofPlan, repeated, ...outdated] });
     expect(answer.warnings).toMatchObject([ofPlan, { code: 'incomplete-result' }]);
     expect(JSON.parse(answer.files['result.json']!).signer).toEqual({ task: NAME, warnings: answer.warnings });
     expect(answer.files['result.csv']).toMatch(/^.*value.*\n.*\b411\b.*\n$/);

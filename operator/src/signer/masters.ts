@@ -2,14 +2,14 @@
 import type { Task } from '@scs/protocol/resources';
 import { answerOf, type Answer } from './answer.ts';
 import type { AppliedTask } from './applied-task.ts';
-import { findSigned, send, verifiedProof, type Group } from './group.ts';
+import { findSigned, send, verifiedProof, type GroupClient } from './group.ts';
 import { nextStep } from './next-step.ts';
-import type { Question, Step } from './records.ts';
+import type { QuestionRecord, Step } from './records.ts';
 
 /** Each verb throws ScsError. */
 export interface Masters {
   /** Plans and signs the question's next Task. This costs nothing until the Task is sent. */
-  sign(task: AppliedTask, record: Question): Promise<Step>;
+  sign(task: AppliedTask, record: QuestionRecord): Promise<Step>;
   /** Creates the step's Task from its JSON. It may be repeated. */
   send(step: Step, json: string): Promise<void>;
   /** Returns the step's Task. Its status is the word of a single master. */
@@ -20,7 +20,7 @@ export interface Masters {
   delete(signed: Task): Promise<void>;
 }
 
-export const mastersOf = (group: Group): Masters => ({
+export const mastersOf = (group: GroupClient): Masters => ({
   sign: (task, record) => nextStep(group, task, record),
   send: (step, json) => send(group, step, json),
   find: (step) => findSigned(group, step),

@@ -14,9 +14,9 @@ import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { notesIn, rethrowIn } from '@scs/client/sql';
 import { warningsAmong } from './answer.ts';
 import { costOf, Delay, QUESTION_LABEL, type AppliedTask } from './applied-task.ts';
-import { verifiedProof, type Group } from './group.ts';
+import { verifiedProof, type GroupClient } from './group.ts';
 import { fitsWithin } from './limits.ts';
-import type { Question, Step } from './records.ts';
+import type { QuestionRecord, Step } from './records.ts';
 
 /** A step is never signed twice, so its signature must outlast an outage. */
 const VALID_SECONDS = 86_400;
@@ -25,7 +25,7 @@ const KEPT_NAME_LENGTH = 32;
 const KEPT_ID_LENGTH = 10;
 const TRAILING_PUNCTUATION = /[-.]+$/;
 
-const signedName = ({ name, id }: Question): string => {
+const signedName = ({ name, id }: QuestionRecord): string => {
   const shortName = name.slice(0, KEPT_NAME_LENGTH).replace(TRAILING_PUNCTUATION, '');
   return `${shortName}-${id.slice(0, KEPT_ID_LENGTH)}`;
 };
@@ -62,9 +62,9 @@ const replay = async (proof: TaskProof | undefined, wanted: Task): Promise<TaskP
  * catalogue or the Vaults, because it can try again later.
  */
 const signAnswer = async (
-  group: Group,
+  group: GroupClient,
   applied: AppliedTask,
-  question: Question,
+  question: QuestionRecord,
   options: PlanOptions,
 ): Promise<Task> => {
   const { settings, genesis } = group;
@@ -94,7 +94,7 @@ const signAnswer = async (
 
 /** One run of the planner over a question. */
 interface Planning {
-  readonly question: Question;
+  readonly question: QuestionRecord;
   /** The verified results of the question's recorded steps. */
   readonly proofs: readonly TaskProof[];
   readonly signedAtMs: number;
@@ -136,7 +136,7 @@ const stepOf = (planning: Planning, task: Task, { answers }: Pick<Step, 'answers
 };
 
 /** Signs the question's next Task, and neither records nor sends it. Throws ScsError. */
-export const nextStep = async (group: Group, applied: AppliedTask, question: Question): Promise<Step> => {
+export const nextStep = async (group: GroupClient, applied: AppliedTask, question: QuestionRecord): Promise<Step> => {
   const resultKey = applied.spec['resultKey'] ?? group.resultKey;
   if (resultKey !== group.resultKey)
     throw new ScsError(

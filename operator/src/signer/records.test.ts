@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Secret } from '../kube/objects.ts';
 import { MemoryCluster } from '../kube/testing/memory-cluster.ts';
-import { Records, type Question } from './records.ts';
+import { Records, type QuestionRecord } from './records.ts';
 
 const LABEL = 'scp.symphony.foundation/question';
 const COST = { maxFee: '10', epsilon: '0.5' };
@@ -15,7 +15,7 @@ const STEP = {
   warnings: [{ code: 'incomplete-result', severity: 'warning', text: 'Two of three.' }],
   unsent: '{}',
 };
-const RECORD: Question = { version: 1, id: 'ab', namespace: 'roastery', name: 'buyers', ...COST, steps: [STEP] };
+const RECORD: QuestionRecord = { version: 1, id: 'ab', namespace: 'roastery', name: 'buyers', ...COST, steps: [STEP] };
 const SECRET: Secret = {
   apiVersion: 'v1',
   kind: 'Secret',

@@ -35,7 +35,7 @@ const Step = Cost.extend({
 });
 export type Step = z.infer<typeof Step>;
 
-const Question = Cost.extend({
+const QuestionRecord = Cost.extend({
   version: z.literal(1),
   id: z.string(),
   namespace: z.string(),
@@ -44,17 +44,17 @@ const Question = Cost.extend({
   taskUid: z.string().optional(),
   steps: z.array(Step),
 });
-export type Question = z.infer<typeof Question>;
+export type QuestionRecord = z.infer<typeof QuestionRecord>;
 
 interface Stored {
-  readonly question: Question;
+  readonly question: QuestionRecord;
   readonly resourceVersion: string;
 }
 
 const FILE = 'question.json';
 
 const storedIn = ({ metadata, data }: Secret): Stored => {
-  const question = parseJsonAs(Question, Buffer.from(data?.[FILE] ?? '', 'base64').toString());
+  const question = parseJsonAs(QuestionRecord, Buffer.from(data?.[FILE] ?? '', 'base64').toString());
   if (!question)
     throw new ScsError(
       'RecordUnreadable',
@@ -74,12 +74,12 @@ export class Records {
     this.#namespace = namespace;
   }
 
-  all(): Promise<Question[]> {
+  all(): Promise<QuestionRecord[]> {
     return this.#inTurn.run(async () => Array.from((await this.#load()).values(), ({ question }) => question));
   }
 
   /** Stores `question` in place of `before`. Throws a Conflict if the record has changed since. */
-  save(question: Question, before: Question | undefined): Promise<Question> {
+  save(question: QuestionRecord, before: QuestionRecord | undefined): Promise<QuestionRecord> {
     return this.#inTurn.run(async () => {
       const cache = await this.#load();
       const stored = cache.get(question.id);

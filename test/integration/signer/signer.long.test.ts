@@ -4,7 +4,7 @@ import { startHealth } from '@scs/operator/internal/kube/health.ts';
 import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeEvent, KubeObject, Secret } from '@scs/operator/internal/kube/objects.ts';
 import { readConfig } from '@scs/operator/internal/signer/config.ts';
-import { openGroup, type Group } from '@scs/operator/internal/signer/group.ts';
+import { openGroup, type GroupClient } from '@scs/operator/internal/signer/group.ts';
 import { mastersOf } from '@scs/operator/internal/signer/masters.ts';
 import { runSigner } from '@scs/operator/internal/signer/signer.ts';
 import { formatSym } from '@scs/protocol/core';
@@ -33,7 +33,7 @@ beforeAll(async () => {
 });
 afterAll(() => ending.disposeAsync());
 
-type Kube = Group['kube'];
+type Kube = GroupClient['kube'];
 
 /** `shown` changes what the masters' cluster tells the signer. */
 const startSigner = async (variables: object = {}, shown = (_kube: Kube): Partial<Kube> => ({})) => {

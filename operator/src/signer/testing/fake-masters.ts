@@ -4,7 +4,7 @@ import { aTask } from '@scs/protocol/testing/task.ts';
 import type { Clock } from '@scs/runtime';
 import { costOf, type AppliedTask } from '../applied-task.ts';
 import type { Masters } from '../masters.ts';
-import type { Question, Step, Warning } from '../records.ts';
+import type { QuestionRecord, Step, Warning } from '../records.ts';
 
 const RESULT = { configMap: 'result', digest: '0'.repeat(64) };
 export const RUNNING: TaskStatus = { state: 'dispatched' };
@@ -44,7 +44,7 @@ export class FakeMasters implements Masters {
   }
 
   /** A sum takes two steps, of which the first finds its bounds. */
-  async sign(task: AppliedTask, { name, id, steps }: Question): Promise<Step> {
+  async sign(task: AppliedTask, { name, id, steps }: QuestionRecord): Promise<Step> {
     this.onRequest('sign');
     const answers = steps.length > 0 || !String(task.spec['sql']).includes('sum(');
     const signature = `signature-${++this.signatures}`;

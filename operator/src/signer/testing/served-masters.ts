@@ -17,7 +17,7 @@ import { costOf } from '../applied-task.ts';
 import type { GroupConfig } from '../config.ts';
 import { openGroup } from '../group.ts';
 import { mastersOf, type Masters } from '../masters.ts';
-import type { Question, Step } from '../records.ts';
+import type { QuestionRecord, Step } from '../records.ts';
 import { anAppliedTask } from './test-signer.ts';
 
 const GENESIS = aGenesis({ catalogue: aCatalogueOfNumbers() });
@@ -144,7 +144,14 @@ export const setUp = async (spec: object = QUERY) => {
   const served = await ServedMasters.start();
   const masters = await served.connect();
   const task = anAppliedTask({ ...TERMS, ...spec });
-  const record: Question = { version: 1, id: ID, namespace: 'roastery', name: 'buyers', ...costOf(task), steps: [] };
-  const sign = (change: Partial<Question> = {}) => masters.sign(task, { ...record, ...change });
+  const record: QuestionRecord = {
+    version: 1,
+    id: ID,
+    namespace: 'roastery',
+    name: 'buyers',
+    ...costOf(task),
+    steps: [],
+  };
+  const sign = (change: Partial<QuestionRecord> = {}) => masters.sign(task, { ...record, ...change });
   return { served, masters, record, sign };
 };
