@@ -19,11 +19,13 @@ const MAX_SECRET_BYTES = 1024 * 1024;
 const SETTLED_BY_RESULT: ReadonlySet<string> = new Set<NoteCode>([
   'approval-lacking',
   'bound-guessed',
+  'budget-pace',
   'columns-unsupplied',
   'noise-expected',
   'rejection-expected',
   'rule-refuses',
   'suppression-expected',
+  'too-few-people',
   'vaults-away',
   'vaults-lacking',
 ]);

@@ -108,11 +108,13 @@ describe('an answer', () => {
   const FORECASTS = [
     'approval-lacking',
     'bound-guessed',
+    'budget-pace',
     'columns-unsupplied',
     'noise-expected',
     'rejection-expected',
     'rule-refuses',
     'suppression-expected',
+    'too-few-people',
     'vaults-away',
     'vaults-lacking',
   ];
