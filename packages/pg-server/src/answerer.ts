@@ -13,8 +13,8 @@ import {
   explainLines,
   explanationOf,
   messageIn,
+  notesIn,
   taskNotes,
-  textsIn,
   type PostProcessor,
   type PrintableAnswer,
   type QuoteOptions,
@@ -175,7 +175,9 @@ export class Answerer {
           for (const one of question.notices) notify(one);
           if (quote.isStored) return;
           isPaid = true;
-          quoteWarnings = textsIn('serve', quote.warnings).map(warning);
+          quoteWarnings = notesIn('serve', quote.warnings).map(({ severity, text }) =>
+            severity === 'info' ? notice(text) : warning(text),
+          );
           for (const one of [notice(priceNote(quote)), ...quoteWarnings]) notify(one);
           this.#terminal.err(`${priceNote(quote)} ${shortText(question)}`);
         },

@@ -131,7 +131,9 @@ export const explainLines = (quote: ReportQuote, tool: Tool = 'command'): string
   lines.push(
     line('privacy loss', personLossText(cost.privacyLoss, Math.max(1, vaults.length))),
     line('suppressed', `cells whose noised count of people is below ${setting.threshold}`),
-    ...textsIn(tool, generalNotes(quote)).map((warning) => line('warning', warning)),
+    ...notesIn(tool, generalNotes(quote)).map(({ severity, text }) =>
+      line(severity === 'info' ? 'note' : 'warning', text),
+    ),
   );
   if (obstacle) lines.push(line('warning', messageIn(tool, obstacle.wording)));
   return [...lines, ...forecastLines(quote, tool)];
