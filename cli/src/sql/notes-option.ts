@@ -17,7 +17,7 @@ export const printerOf = (invocation: Given, tool?: Tool) => ({ ...invocation, i
 export const noteLine = ({ severity, text }: Note): string => `${severity === 'info' ? 'Note' : 'Warning'}: ${text}`;
 
 /** Prints a quote's notes before the payment. A stored answer shows the lasting ones itself. */
-export const printQuote = (invocation: Given, quote: Quote & { readonly isStored?: boolean }, today?: string): void => {
+export const printQuote = (invocation: Given, quote: Quote, today?: string): void => {
   if (today) invocation.err(`current_date is ${today}.`);
   for (const note of distinctNotes(quote.warnings, quote.isStored ? lastingNotes(quote) : []))
     invocation.err(noteLine(isBrief(invocation) ? { ...note, text: briefText(note) } : note));

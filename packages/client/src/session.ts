@@ -51,7 +51,6 @@ import { domainObject, withCellLosses } from './sql/asking/quote-context.ts';
 import { notesOfTask, quoteOf, readReportContext, type ReportQuote } from './sql/asking/quote.ts';
 import type { TaskRequest, TaskRunner } from './sql/asking/runner.ts';
 import { withLasting, type ReportAnswer } from './sql/asking/report-answer.ts';
-import { plannedRequests } from './sql/asking/tasks.ts';
 import { Turns } from './sql/asking/turns.ts';
 import { lookupsOfObjects } from './sql/lookup-rows.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
@@ -59,7 +58,7 @@ import { shownTable, type ShownTable } from './sql/output/tables.ts';
 import { catalogueOf } from './verify/bundle.ts';
 import { verifyProof, type VerifiedProof } from './verify-proof.ts';
 import { viewOf, type GroupView } from './quote/group-view.ts';
-import { lastingNotes } from './quote/quote.ts';
+import { lastingNotes, type Quote } from './quote/quote.ts';
 
 export interface SessionOptions {
   readonly cap?: Cap | undefined;
@@ -91,16 +90,15 @@ export interface FitQuoteOptions extends FitOptions, Scope {
 /** A text, or a report that was planned under the session's rules. */
 export type ReportSource = SqlSource | Report;
 
-interface PlannedQuestion {
+interface PlannedReport {
   readonly report: Report;
   readonly rules: Rules;
 }
 
-interface QuotedQuestion {
+interface QuotedReport {
   readonly quote: ReportQuote;
   /** Undefined without a cluster or without keys. */
   readonly runner: TaskRunner | undefined;
-  readonly plannedSpending: Spent;
   /** The runner adds each Task that it creates. */
   readonly created: readonly TaskRequest[];
 }
@@ -115,6 +113,8 @@ const RULES_BEFORE_PAYING_MS = 5_000;
 const versionOf = ({ catalogue, policy }: Rules): string => `${semanticVersion(catalogue)} ${policy.version}`;
 
 const NOTHING_SPENT: Spent = { fee: 0n, budget: 0 };
+const spendingOf = ({ isStored, cost, quoteContext }: Quote): Spent =>
+  isStored ? NOTHING_SPENT : spendingAt(cost, quoteContext);
 
 /** Throws ScsError if no key folder is named, before any work is done. */
 const requireKeys = (settings: Settings): void => void keysOf(settings);
@@ -169,10 +169,10 @@ export class Session {
   }
 
   async plan(source: SqlSource, options: Pick<AskOptions, 'today'> = {}): Promise<Report> {
-    return (await this.#planQuestion(source, options)).report;
+    return (await this.#planReport(source, options)).report;
   }
 
-  async #planQuestion(source: ReportSource, options: AskOptions): Promise<PlannedQuestion> {
+  async #planReport(source: ReportSource, options: AskOptions): Promise<PlannedReport> {
     if ('statements' in source) return { report: source, rules: await this.rules() };
     const today = todayOf(options.today, this.#settings.now());
     const [rules, postgres] = await Promise.all([this.rules(), loadPostgres()]);
@@ -206,14 +206,29 @@ export class Session {
     };
   }
 
+  #underCap<Q extends Quote>(quote: Q): Q {
+    return { ...quote, obstacle: quote.obstacle ?? this.#tally.obstacleTo(spendingOf(quote)) };
+  }
+
+  /** Throws the quote's obstacle, or else counts its cost until the real one is known. */
+  #reserve<Q extends Quote>(quote: Q, table: string, onQuote?: (quote: Q) => void): (real: Spent) => void {
+    if (!quote.quoteContext.availability)
+      throw new ScsError('QuorumUnreachable', `No Vault serves ${table}. See kubectl symphony tables.`);
+    // Other questions may have taken from the cap since the quote.
+    const { obstacle } = this.#underCap(quote);
+    if (obstacle) throw obstacle;
+    onQuote?.(quote);
+    return this.#tally.reserve(spendingOf(quote));
+  }
+
   /** Prices a question, and pays nothing. Waits for an equal question that is under way. */
   async quote(source: ReportSource, options: QuoteOptions = {}): Promise<ReportQuote> {
-    const question = await this.#planQuestion(source, options);
-    const { quote } = await this.#quoteQuestion(question, { ...options, waitForApproval: false });
+    const question = await this.#planReport(source, options);
+    const { quote } = await this.#quoteReport(question, { ...options, waitForApproval: false });
     return quote;
   }
 
-  async #quoteQuestion({ report, rules }: PlannedQuestion, options: QuoteOptions): Promise<QuotedQuestion> {
+  async #quoteReport({ report, rules }: PlannedReport, options: QuoteOptions): Promise<QuotedReport> {
     if (!report.table)
       throw new ScsError('SqlUnknownName', 'The statement reads no table. kubectl symphony tables lists them.');
     const view = this.#view(rules, options);
@@ -228,17 +243,14 @@ export class Session {
       kube && keys !== undefined
         ? clusterRunner({ ...this.#connection(rules, kube, options), onCreate }, quoteContext, options.name)
         : undefined;
-    const quoted = await quoteOf(report, options, quoteContext, now, runner);
-    const plannedSpending = spendingOn(plannedRequests(quoted.preparation), quoteContext);
-    const quote = { ...quoted, obstacle: quoted.obstacle ?? this.#tally.obstacleTo(plannedSpending) };
-    return { quote, runner, plannedSpending, created };
+    return { quote: this.#underCap(await quoteOf(report, options, quoteContext, now, runner)), runner, created };
   }
 
   /** Pays nothing. Undefined unless the answer to every statement is stored. */
   async stored(source: ReportSource, options: QuoteOptions = {}): Promise<ReportAnswer | undefined> {
     requireKeys(this.#settings);
-    const question = await this.#planQuestion(source, options);
-    const { quote, runner } = await this.#quoteQuestion(question, options);
+    const question = await this.#planReport(source, options);
+    const { quote, runner } = await this.#quoteReport(question, options);
     return quote.isStored && runner ? askQuoted(quote, runner, options) : undefined;
   }
 
@@ -265,22 +277,15 @@ export class Session {
     work: (quote: ReportQuote, runner: TaskRunner) => Promise<T>,
   ): Promise<T> {
     requireKeys(this.#settings);
-    const { report, rules } = await this.#planQuestion(source, options);
+    const { report, rules } = await this.#planReport(source, options);
     const aggregateKeys = distinctAggregates(report.statements).map(({ key }) => key);
     const answer = await this.#turns.take(aggregateKeys, this.#settingsIn(options).signal, async () => {
-      const { quote, runner, plannedSpending, created } = await this.#quoteQuestion({ report, rules }, options);
-      const { quoteContext, isStored } = quote;
-      if (!quoteContext.availability || !runner)
-        throw new ScsError('QuorumUnreachable', `No Vault serves ${report.table!.name}. See kubectl symphony tables.`);
-      const latest = isStored ? rules : await this.rules(RULES_BEFORE_PAYING_MS);
+      const { quote, runner, created } = await this.#quoteReport({ report, rules }, options);
+      const latest = quote.isStored ? rules : await this.rules(RULES_BEFORE_PAYING_MS);
       const haveRulesChanged = latest !== rules && versionOf(latest) !== versionOf(rules);
       if (haveRulesChanged) return undefined;
-      // Other questions may have taken from the cap since the quote.
-      const obstacle = quote.obstacle ?? this.#tally.obstacleTo(plannedSpending);
-      if (obstacle) throw obstacle;
-      options.onQuote?.(quote);
-      const settle = this.#tally.reserve(plannedSpending);
-      return work(quote, runner).finally(() => settle(spendingOn(created, quoteContext)));
+      const settle = this.#reserve(quote, report.table!.name, options.onQuote);
+      return work(quote, runner!).finally(() => settle(spendingOn(created, quote.quoteContext)));
     });
     return answer ?? this.#payAndRun(source, options, work);
   }
@@ -301,9 +306,7 @@ export class Session {
   async #quoteTraining(source: SqlSource, options: FitQuoteOptions): Promise<TrainingQuote> {
     const [statement, , catalogue, postgres, today] = await this.#fitInputs(source, options);
     const rows = planRows(statement, catalogue, postgres, today);
-    const quote = await quoteInGroup(rows, options, this.#view(await this.rules(), options));
-    if (quote.obstacle ?? quote.storedIn) return quote;
-    return { ...quote, obstacle: this.#tally.obstacleTo(spendingAt(quote.cost, quote.quoteContext)) };
+    return this.#underCap(await quoteInGroup(rows, options, this.#view(await this.rules(), options)));
   }
 
   /**
@@ -321,20 +324,11 @@ export class Session {
 
   async #payForTraining(source: SqlSource, options: FitQuoteOptions, settings: Settings): Promise<FitAnswer> {
     const quote = await this.#quoteTraining(source, options);
-    const { planned, quoteContext, cost, storedIn } = quote;
-    const rules = await this.rules();
-    if (!quoteContext.availability)
-      throw new ScsError('QuorumUnreachable', `No Vault serves ${planned.plan.domain}. See kubectl symphony tables.`);
-    const price = storedIn === undefined ? spendingAt(cost, quoteContext) : NOTHING_SPENT;
-    // Other questions may have taken from the cap since the quote.
-    const obstacle = quote.obstacle ?? this.#tally.obstacleTo(price);
-    if (obstacle) throw obstacle;
-    options.onQuote?.(quote);
-    const connection = this.#connection(rules, connect(settings), options);
-    const settle = this.#tally.reserve(price);
+    const connection = this.#connection(await this.rules(), connect(settings), options);
+    const settle = this.#reserve(quote, quote.planned.plan.domain, options.onQuote);
     let spent = NOTHING_SPENT;
     const onCreate = (): void => {
-      spent = price;
+      spent = spendingOf(quote);
     };
     return fitInGroup(quote, connection, onCreate, options.name).finally(() => settle(spent));
   }

@@ -4,9 +4,9 @@
  * that limit. An odometer is the public count of the budget that a Vault has spent for one usage.
  */
 import { usages, type Usage } from '@scs/protocol/governance';
-import { replenishmentTime, vaultLimit } from '@scs/protocol/rules';
+import { replenishmentTime } from '@scs/protocol/rules';
 import { tablesOf } from '@scs/protocol/sql';
-import { estimateBudget, tightestOdometers } from '@scs/client/tasks';
+import { allowanceOf, estimateBudget, tightestOdometers } from '@scs/client/tasks';
 import type { OwnBudget } from './api.ts';
 import type { ConsoleGroupView } from './in-force.ts';
 
@@ -18,8 +18,6 @@ export const returnOf = ({ genesis: { policy }, epoch }: ConsoleGroupView): stri
 
 type VaultBudget = OwnBudget['usages'][number]['vaults'][number];
 
-const BASIS_POINTS = 10_000n;
-
 /** Returns the percentage of the submitter's share that each Vault has left, as a quote does. */
 const budgetsInTable = (
   { name, overlapBound }: { readonly name: string; readonly overlapBound: number },
@@ -27,8 +25,7 @@ const budgetsInTable = (
   { genesis: { policy }, domains }: ConsoleGroupView,
   submitter: string,
 ): VaultBudget[] => {
-  const limit = vaultLimit(policy, usage, overlapBound);
-  const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / BASIS_POINTS;
+  const { limit, share } = allowanceOf(policy, usage, overlapBound);
   const published = domains.find(({ spec }) => spec.name === name)?.status.odometers ?? [];
   const odometers = tightestOdometers([published], usage, { limit, share }, submitter);
   // The budget that is left depends on neither the task's cost nor its quorum, so both are 1.

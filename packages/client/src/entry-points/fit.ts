@@ -1,18 +1,13 @@
 /** Planning, quoting and printing a model that is fitted to a statement. */
 export type { FitNumbers } from '@scs/statistics/fit';
-export { briefFitWarnings, fitIn, fitWarnings, notesOn, plainFit, type FitAnswer } from '../fit/answer.ts';
+export { briefFitWarnings, fitIn, fitWarnings, notesOn, type FitAnswer } from '../fit/answer.ts';
 export { clippedFit } from '../fit/clip.ts';
-export { subjectsNeededFor } from '../fit/forecast.ts';
-export { fitOfRows, fitSpecOf, parseFormula, planFit, withNewestMethod } from '@scs/planner';
+export { fitOfRows, fitSpecOf, planFit, withNewestMethod } from '@scs/planner';
 export { lookalikeOf } from '../fit/joined/answer.ts';
 export { askLookalike, quoteLookalike } from '../fit/joined/ask.ts';
 export { fitColumnNames, planLookalike } from '../fit/joined/plan.ts';
-export type { FittedModel, ModelTree } from '@scs/planner/formats';
-export { fitCsv } from '../fit/output/csv.ts';
 export { fitExplainLines, fitExplanationOf, forecastColumns, peopleNeededText } from '../fit/output/explain.ts';
 export { effectText, estimateText, estimateTexts, pText } from '../fit/output/figures.ts';
-export { fitLines, fitTables, fitTitle, medianText, summaryLines } from '../fit/output/text.ts';
+export { fitTables, fitTitle, medianText, summaryLines } from '../fit/output/text.ts';
 export { fitQuoteOf, fitTerms, vaultNamesOf, type FitQuote, type TrainingQuote } from '../fit/quote.ts';
-export { extentOf, fitInProcess, mainTerms, termName, withoutNoise } from '@scs/statistics/fit';
-export { fitOfProof } from '../fit/task-fit.ts';
-export { groupHas } from '../governance/policy.ts';
+export { fitInProcess, mainTerms, termName, withoutNoise } from '@scs/statistics/fit';

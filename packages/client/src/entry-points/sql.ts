@@ -13,41 +13,35 @@ export {
   type ResultValue,
   type StatementResult,
 } from '@scs/statistics/answer';
-export { formatNumber, formatRoughly, Z95, formatRounded, roundDown, roundUp } from '@scs/statistics/numbers';
-export { ask, findBounds, prepare, type PostProcessor } from '../sql/asking/ask.ts';
-export { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
-export { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.ts';
+export { formatNumber, formatRoughly, formatRounded, roundDown, roundUp } from '@scs/statistics/numbers';
+export { ask, findBounds, type PostProcessor } from '../sql/asking/ask.ts';
+export { needsEarlierTasks } from '../sql/asking/preparation.ts';
 export { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT, termsOf, vaultsOption } from '../sql/asking/budget-request.ts';
 export { takesBound, type Setting } from '../sql/asking/bounds/sum-bound.ts';
-export { clusterRunner, releaseOf } from '../sql/asking/cluster-runner.ts';
+export { releaseOf } from '../sql/asking/cluster-runner.ts';
 export { lastingNotes, withObstacleNoted, withoutThreshold, type Quote } from '../quote/quote.ts';
 export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
-export { accuracyRefusal } from '../sql/asking/budget/accuracy-refusal.ts';
-export { presentationOf } from '../sql/asking/present.ts';
 export {
   costOf,
   domainObject,
   leftOutWarnings,
-  obstacleTo,
   percentOfEpoch,
   quoteContextOf,
   type PublishedOffers,
   type QuoteContext,
-  type Terms,
   withCellLosses,
 } from '../sql/asking/quote-context.ts';
 export { checkCost, checkVaults, generalNotes, quoteOf, type ReportQuote } from '../sql/asking/quote.ts';
 export type { ReportAnswer } from '../sql/asking/report-answer.ts';
-export { histogramsByIndex } from '../sql/asking/stored/reuse.ts';
 export type { ReleasedTask, TaskRequest, TaskRunner } from '../sql/asking/runner.ts';
-export { uncheckedWarning, withPlanForText } from '../sql/foreign-answer.ts';
+export { withPlanForText } from '../sql/foreign-answer.ts';
 export { answerCsv, textField } from '../sql/output/csv.ts';
 export { explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
 export { briefNotes, briefNotesOf, briefText } from '../sql/output/brief-notes.ts';
 export { answerIn, messageIn, notesIn, rethrowIn, textsIn, type Tool } from '../sql/output/tools.ts';
 export { clippingIn, clippingOfFit } from '../sql/output/closing-line.ts';
 export { answerJson } from '../sql/output/json.ts';
-export { guessedWarning, taskNotes } from '../sql/output/notes.ts';
+export { taskNotes } from '../sql/output/notes.ts';
 export { describePlan } from '@scs/planner';
 export { unsampledNote } from '../sql/output/sampling.ts';
 export type { PrintableAnswer, PrintableTable } from '../sql/output/printable-answer.ts';
@@ -61,13 +55,12 @@ export {
   tablesLines,
   type ShownTable,
 } from '../sql/output/tables.ts';
-export { answerLines, tableLines } from '../sql/output/text.ts';
 export { figuresOf, isMarked, mayBeBiased, plainText, typeName } from '../sql/output/values.ts';
 export { cohortStarter } from '../sql/cohort-starter.ts';
 export { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, starterAndDoubts, type JoinStarter } from '../sql/starters.ts';
-export { answerOfProof, answerOfTask, foundBoundsOnly, presentationOfTask, withPrinted } from '../sql/task-answer.ts';
+export { answerOfTask, foundBoundsOnly, presentationOfTask, withPrinted } from '../sql/task-answer.ts';
 export { catalogueOf } from '../verify/bundle.ts';
-export { findingsIn, sketchPlan } from '../sql/asking/keys/search.ts';
+export { sketchPlan } from '../sql/asking/keys/search.ts';
 export { hasMarks, markConfusable, markQuoted, MARKS_EXPLAINED } from '@scs/planner/marks';
 export { marksFact } from '../review/page-marks.ts';
 export { SqlPrinter } from '../review/sql-printer.ts';
@@ -81,7 +74,7 @@ export {
   useOfRows,
   type ReviewedRequest,
 } from '../permissions/whole-plan.ts';
-export { boundLines, boundPhrase, CLIPPED_COLUMN, showsClipped } from '../sql/output/bounds.ts';
+export { boundLines, CLIPPED_COLUMN, showsClipped } from '../sql/output/bounds.ts';
 export { FORMATS, printAnswer } from '../printing/print-answer.ts';
 export { maxStarterEpsilon } from '../submit/starter-epsilon.ts';
 export { accuracyOf, askOptions, boundsOption, option, percentOption, todayOption, whole } from '../text-options.ts';

@@ -4,7 +4,6 @@ export {
   budgetOf,
   fetchAvailability,
   fetchLongestDeadline,
-  PLACEHOLDER_SUBMITTER,
   vaultRequirementsOf,
 } from '../submit/cluster-state.ts';
 export { planManifest, type MissingBounds } from '../submit/plan-manifest.ts';
@@ -25,3 +24,4 @@ export { questionId } from '../submit/question.ts';
 export type { EarlierTasks } from '../submit/earlier-tasks.ts';
 export { createAudience, quoteAudience } from '../quote/audience.ts';
 export { readOrAssume, viewOf } from '../quote/group-view.ts';
+export { PLACEHOLDER_SUBMITTER } from '../quote/quote.ts';

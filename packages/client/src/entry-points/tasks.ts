@@ -7,44 +7,28 @@ export { decodeSavedResult, readProof, readRound, type TaskProof } from '../resu
 export { readSavedResult, savedResultText, saveResult } from '../result/saved-result.ts';
 export { fitsKubectlApply, PRESENTATION, unverifiedPresentation } from '../task/annotation.ts';
 export {
+  allowanceOf,
   estimateBudget,
   estimateJson,
   estimateLines,
   tightestOdometers,
-  type BudgetEstimate,
 } from '../task/budget-estimate.ts';
-export type { PublicOdometer } from '../kube/objects.ts';
 export { lockedBy, lockedText, type LockedFees } from '../task/locked-fees.ts';
 export {
   asksAllVaults,
   completeSpec,
-  domainOf,
   longestDeadline,
   readManifest,
   signTask,
   vaultsByGenesis,
   withChoiceParsed,
   withQuorum,
-  type CompletedSpec,
 } from '../task/sign-task.ts';
 export { modelsOfManifest, readFittedModel } from '../task/task-files.ts';
-export {
-  availabilityOf,
-  availabilityWarnings,
-  checkQuorum,
-  expectedShares,
-  mostVaults,
-  ownProgram,
-  PROGRAM_WARNING,
-  quorumOfAll,
-  VERSION_WARNING,
-  type VaultAvailability,
-  type VaultRequirements,
-} from '../task/vault-availability.ts';
+export { availabilityOf, checkQuorum, quorumOfAll, type VaultAvailability } from '../task/vault-availability.ts';
 export { failedChecks, passedChecks, type ProofCheck } from '../verify/check.ts';
 export { missingCommitProblem, SOURCE, type AttestedBuild } from '../verify/source.ts';
 export { tryDecodeTaskRecord } from '../verify/task-record.ts';
 export { verifyProof, type VerifiedProof } from '../verify-proof.ts';
-export { coverageOfRounds, recordsOfRounds, roundsSpentInVain } from '../result/rounds.ts';
 export { findProof } from '../result/find-proof.ts';
 export { orUnsigned, type UnsignedTask } from '../kube/unsigned-task.ts';

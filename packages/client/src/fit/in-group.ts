@@ -78,7 +78,7 @@ class MethodQuoter {
     const storedIn = storedFit(await this.#earlierTasks(planned.plan), quote, view.catalogue)?.metadata.name;
     if (storedIn === undefined) return quote;
     // A stored fit asks no Vault and costs nothing, so only the lasting notes remain.
-    return { ...quote, storedIn, obstacle: undefined, warnings: lastingNotes(quote) };
+    return { ...quote, storedIn, isStored: true, obstacle: undefined, warnings: lastingNotes(quote) };
   }
 
   /** Whether an earlier Task ran this fit's plan by the weighted method without a revision. */
@@ -108,11 +108,10 @@ const reasonForLegacy = (newest: TrainingQuote, legacy: TrainingQuote): Message 
   return isCheapEnough ? `the weighted one costs ${formatSym(newest.cost.price)} SYM, above your limit` : undefined;
 };
 
-const withMethodWarning = (quote: TrainingQuote, text: Message): TrainingQuote => {
-  const warning = noteOf('older-method', text);
-  const planned = { ...quote.planned, warnings: [...quote.planned.warnings, warning] };
-  return { ...quote, planned, warnings: [...quote.warnings, warning] };
-};
+const withMethodWarning = (quote: TrainingQuote, text: Message): TrainingQuote => ({
+  ...quote,
+  warnings: [...quote.warnings, noteOf('older-method', text)],
+});
 
 const missingApprovals = ({ quoteContext: { ruleWarnings = [] } }: TrainingQuote): number =>
   ruleWarnings.filter(({ code }) => code === 'approval-lacking').length;

@@ -39,8 +39,6 @@ export interface FitQuote extends Quote {
   readonly forecast: FitForecast;
   /** The Task that holds this fit already. */
   readonly storedIn?: string | undefined;
-  /** Whether a lookalike's join is answered already. Its cost is then zero. */
-  readonly isJoinStored?: boolean;
 }
 
 /** The quote of a fit within each Vault, which is a Task of the class train. */

@@ -8,11 +8,10 @@ import { withRulesOn } from '../permissions/ruled-quote.ts';
 import { DEFAULT_BUDGET_PERCENT, termsOf, type QuoteRequest } from '../sql/asking/budget-request.ts';
 import { statementWarnings } from '../sql/asking/period-warnings.ts';
 import { specTermsOf, type QuoteContext } from '../sql/asking/quote-context.ts';
-import { PLACEHOLDER_SUBMITTER } from '../submit/cluster-state.ts';
 import { resolveTask, withAvailability, type ResolvedTask } from '../submit/resolve-task.ts';
 import { longestDeadline, vaultsByGenesis, withQuorum } from '../task/sign-task.ts';
 import { readOffers, type GroupView } from './group-view.ts';
-import { deprecationsIn, lastingNotes, quoteAt, type Quote } from './quote.ts';
+import { deprecationsIn, lastingNotes, quoteAt, UNSIGNED, type Quote } from './quote.ts';
 import { connect } from '../kube/client.ts';
 import { keysOf, type Settings } from '../settings.ts';
 import { signPlanned } from '../sql/asking/cluster-runner.ts';
@@ -23,9 +22,6 @@ export interface AudienceQuote extends Quote {
   readonly spec: TaskSpec;
   readonly resolved: ResolvedTask;
 }
-
-/** A placeholder for `maxFee` until the price is known. */
-const ANY_FEE = '1000000000';
 
 const epsilonOf = ({ budget = DEFAULT_BUDGET_PERCENT }: QuoteRequest, { epochRho, policy }: QuoteContext): string => {
   const epsilon = epsilonFor(epochRho * (budget / 100));
@@ -45,13 +41,13 @@ export const quoteAudience = async (
   const context = await withRulesOn(offers, use, view);
   const { availability, terms, policy } = context;
   const spec = TaskSpec.parse({
-    ...PLACEHOLDER_SUBMITTER,
+    ...UNSIGNED,
     ...(terms.submitter && { submitter: terms.submitter }),
     ...specTermsOf({ ...context, quorum: 1 }, request.epsilon ?? epsilonOf(request, context)),
     sql: planned.source.text,
     sqlPlan: planned.sqlPlan,
     audience,
-    maxFee: request.maxFee ?? ANY_FEE,
+    maxFee: request.maxFee ?? UNSIGNED.maxFee,
     deadlineSeconds: longestDeadline(policy),
   });
 

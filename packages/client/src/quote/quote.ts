@@ -5,13 +5,9 @@ import type { TaskSpec } from '@scs/protocol/resources';
 import type { ScsError } from '../errors.ts';
 import { leftOutWarnings, spendingObstacle, type Cost, type QuoteContext } from '../sql/asking/quote-context.ts';
 
-/** Placeholders that complete a spec before it is signed. Resolving its plan reads none of them. */
-export const UNSIGNED = {
-  submitter: `0x${'0'.repeat(64)}`,
-  resultKey: '0'.repeat(64),
-  deadlineSeconds: 600,
-  maxFee: '1',
-};
+/** These complete a spec before it is signed. Neither plan nor price depends on them. */
+export const PLACEHOLDER_SUBMITTER = { submitter: `0x${'0'.repeat(64)}`, resultKey: '0'.repeat(64) };
+export const UNSIGNED = { ...PLACEHOLDER_SUBMITTER, deadlineSeconds: 600, maxFee: '1000000000' };
 export type UnsignedSpec = Omit<TaskSpec, keyof typeof UNSIGNED>;
 
 export interface Quote {
@@ -22,12 +18,15 @@ export interface Quote {
   readonly obstacle: ScsError | undefined;
   /** All notes. A front end prints them, and adds none. */
   readonly warnings: readonly Note[];
+  /** Whether earlier Tasks hold the whole answer, so that asking is free. */
+  readonly isStored: boolean;
 }
 
 /** `own` are the notes of this kind of question. It is sure to cost `leastRho`. */
 export const quoteAt = (cost: Cost, quoteContext: QuoteContext, own: readonly Note[], leastRho = cost.rho): Quote => ({
   quoteContext,
   cost,
+  isStored: false,
   obstacle: quoteContext.ruleObstacle ?? spendingObstacle(cost, quoteContext),
   warnings: distinctNotes([...leftOutWarnings(quoteContext, leastRho), ...(quoteContext.termsNotes ?? []), ...own]),
 });

@@ -7,7 +7,6 @@ import { asRho, type MicroRhoNumber } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { decodeRecord } from '@scs/protocol/log';
 import { personLossText } from '@scs/protocol/privacy';
-import { vaultLimit } from '@scs/protocol/rules';
 import type { TaskProof } from '../result/proof.ts';
 import { recordsOfRounds } from '../result/rounds.ts';
 import type { ProofCheck } from '../verify/check.ts';
@@ -15,10 +14,10 @@ import { vaultsIn, type StudyRecord } from './answers.ts';
 import { BudgetUnits, spendingOf, unitsOf } from './budget.ts';
 import type { PlannedStudy } from './plan.ts';
 import { answeredBy, chargeOf, microRhoOf, ownChargeOf, stateOf, type Run } from './runs.ts';
+import { allowanceOf } from '../task/budget-estimate.ts';
 
 type ProofsByTask = ReadonlyMap<string, TaskProof>;
 
-const BASIS_POINTS = 10_000n;
 /** A proof shows what a Task asked for, without the policy's least charge. */
 const NO_LEAST_CHARGE = 0n;
 
@@ -43,8 +42,7 @@ export const provenUnits = (
 ): BudgetUnits => {
   const policy = newestPolicy(genesis, proofs);
   const largestOverlap = Math.max(...rows.tables.map(({ overlapBound }) => overlapBound));
-  const limit = vaultLimit(policy, file.spec.usage, largestOverlap);
-  const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / BASIS_POINTS;
+  const { share } = allowanceOf(policy, file.spec.usage, largestOverlap);
   return unitsOf({ policy, epochRho: asRho(share) });
 };
 

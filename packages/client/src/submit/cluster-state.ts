@@ -5,7 +5,6 @@
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { domainsRead, featuresToKeep, type Plan } from '@scs/protocol/plan';
 import type { TaskSpec } from '@scs/protocol/resources';
-import { vaultLimit } from '@scs/protocol/rules';
 import { ScsError } from '../errors.ts';
 import type { Settings } from '../settings.ts';
 import {
@@ -15,19 +14,17 @@ import {
   type VaultRequirements,
 } from '../task/vault-availability.ts';
 import { domainOf, longestDeadline } from '../task/sign-task.ts';
-import { estimateBudget, tightestOdometers, type BudgetEstimate } from '../task/budget-estimate.ts';
+import { allowanceOf, estimateBudget, tightestOdometers, type BudgetEstimate } from '../task/budget-estimate.ts';
 import type { PublicOdometer } from '../kube/objects.ts';
 import { certifiedPolicy } from '../governance/policy.ts';
 import { tryCluster } from '../genesis/optional-cluster.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import type { ResolvedTask } from './resolve-task.ts';
+import { domainObject } from '../sql/asking/quote-context.ts';
+import { PLACEHOLDER_SUBMITTER } from '../quote/quote.ts';
 
-/** Placeholders for values from the key folder. Neither the plan nor the price depends on them. */
-export const PLACEHOLDER_SUBMITTER = { submitter: `0x${'0'.repeat(64)}`, resultKey: '0'.repeat(64) };
 const POLICY_TIMEOUT_MS = 5_000;
 
-/** Kubernetes names can't have underscores, so the masters use dashes in a Domain's name. */
-const objectName = (domain: string): string => domain.replaceAll('_', '-');
 export const submitterOf = ({ submitter }: TaskSpec): string | undefined =>
   submitter === PLACEHOLDER_SUBMITTER.submitter ? undefined : submitter;
 
@@ -53,8 +50,7 @@ export const budgetFrom = (
   vaults?: VaultAvailability,
 ): BudgetEstimate & { readonly actorShare: bigint } => {
   const submitter = submitterOf(spec);
-  const limit = vaultLimit(policy, plan.usage, plan.overlapBound);
-  const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
+  const { limit, share } = allowanceOf(policy, plan.usage, plan.overlapBound);
   const able = vaults && new Set(vaults.able.map(({ vault }) => vault));
   const isAsked = ({ vault }: PublicOdometer): boolean => (plan.vault ?? vault) === vault && (able?.has(vault) ?? true);
   const asked = shown.map((odometers) => odometers.filter(isAsked));
@@ -84,7 +80,7 @@ const inEachDomain = async <T extends { readonly vault: string }>(
 
 const odometersOf = (kube: KubeAccess, spec: TaskSpec, plan: Plan): Promise<(readonly PublicOdometer[])[]> =>
   inEachDomain(spec, domainsRead(plan), async (domain) => {
-    const odometers = await kube.odometers(objectName(domain));
+    const odometers = await kube.odometers(domainObject({ name: domain }));
     if (!odometers)
       throw new ScsError(
         'OdometersMissing',
@@ -110,7 +106,7 @@ export const fetchAvailability = (
 ): Promise<VaultAvailability | undefined> =>
   tryCluster(settings, async (kube) => {
     const domains = resolved ? domainsRead(resolved.plan) : [domainOf(spec)];
-    const places = await inEachDomain(spec, domains, (domain) => kube.vaultSlots(objectName(domain)));
+    const places = await inEachDomain(spec, domains, (domain) => kube.vaultSlots(domainObject({ name: domain })));
     return availabilityOf(
       vaultRequirementsOf(spec, resolved?.plan),
       places,

@@ -42,7 +42,6 @@ import {
   resolveTerms,
   singleVaultMessage,
   specProblem,
-  vaultLimit,
 } from '@scs/protocol/rules';
 import { termsOf } from '@scs/protocol/task';
 import { ScsError } from '../errors.ts';
@@ -64,6 +63,7 @@ import { checkModule } from './resolve-compute.ts';
 import { beyondQuote, withoutThreshold, type Quote } from '../quote/quote.ts';
 import { generalNotes } from '../sql/asking/quote.ts';
 import { notesIn, type Tool } from '../sql/output/tools.ts';
+import { allowanceOf } from '../task/budget-estimate.ts';
 
 /** The noise and the privacy loss grow with the number of Vaults that answer. */
 export interface ExpectedAccuracy {
@@ -194,7 +194,8 @@ export const resolveTask = (
 
   const forecast = forecastOf(plan, policy, sizeBands ?? worstCaseBands);
   const expected = expectedOf(plan, policy, sizeBands, worstCaseBands.length, 'unknown');
-  const share = shareOf(policy, plan);
+  const { share: microRho } = allowanceOf(policy, plan.usage, plan.overlapBound);
+  const share = { microRho, basisPoints: policy.privacy.actorShareBasisPoints };
   return {
     expected,
     quorum,
@@ -301,11 +302,6 @@ const limitOf = ({ privacy }: Policy, usage: Plan['usage']): ResolvedTask['limit
   const microRho = subjectLimitMicroRho[usage] ?? 0n;
   if (deltaExponent === undefined) return { microRho };
   return { microRho, epsilon: privacyLoss({ microRho, vaults: 1 }, deltaExponent).epsilon, deltaExponent };
-};
-
-const shareOf = (policy: Policy, { usage, overlapBound }: Plan): ResolvedTask['share'] => {
-  const basisPoints = policy.privacy.actorShareBasisPoints;
-  return { microRho: (vaultLimit(policy, usage, overlapBound) * BigInt(basisPoints)) / 10_000n, basisPoints };
 };
 
 const aboveShareWarnings = ({ microRho, compute }: Plan, share: ResolvedTask['share']): Note[] => {

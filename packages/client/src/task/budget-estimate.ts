@@ -3,6 +3,8 @@
  * An odometer is the public count of the privacy budget that one Vault has used for one usage.
  */
 import type { Plan } from '@scs/protocol/plan';
+import type { Policy, Usage } from '@scs/protocol/governance';
+import { vaultLimit } from '@scs/protocol/rules';
 import type { PublicOdometer } from '../kube/objects.ts';
 
 export interface BudgetEstimate {
@@ -29,15 +31,19 @@ const remainingBudgetOf = (
   return usable > 0n ? usable : 0n;
 };
 
-/**
- * Limits that can be tighter than an odometer's own, because the task reads another domain with a
- * larger overlap bound (S4).
- */
-export interface BudgetBound {
+/** A Vault's whole budget for a usage, and one submitter's share of it, in millionths of rho. */
+export interface Allowance {
   readonly limit: bigint;
   readonly share: bigint;
 }
-const bounded = (odometer: PublicOdometer, { limit, share }: BudgetBound): PublicOdometer => ({
+
+export const allowanceOf = (policy: Policy, usage: Usage, overlapBound: number): Allowance => {
+  const limit = vaultLimit(policy, usage, overlapBound);
+  return { limit, share: (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n };
+};
+
+/** A task that also reads a domain with a larger overlap bound has a tighter allowance (S4). */
+const bounded = (odometer: PublicOdometer, { limit, share }: Allowance): PublicOdometer => ({
   ...odometer,
   limit: String(minBigInt(BigInt(odometer.limit), limit)),
   actorShare: String(minBigInt(BigInt(odometer.actorShare), share)),
@@ -49,7 +55,7 @@ const bounded = (odometer: PublicOdometer, { limit, share }: BudgetBound): Publi
 export const tightestOdometers = (
   domains: readonly (readonly PublicOdometer[])[],
   usage: Plan['usage'],
-  bound: BudgetBound,
+  bound: Allowance,
   submitter?: string,
 ): readonly PublicOdometer[] => {
   const [ofFirstDomain = [], ...ofOtherDomains] = domains.map((odometers) =>

@@ -28,10 +28,9 @@ const rowsOf = (columns: readonly { readonly cells: readonly string[] }[]): Text
 
 /** Presents a fit's quote. A fit whose result is stored costs no money and no budget (`rho`). */
 export const fitEstimateView = (quote: FitQuote): SqlEstimate => {
-  const { forecast, warnings, cost, storedIn, isJoinStored } = quote;
-  const isStored = isJoinStored ?? storedIn !== undefined;
+  const { forecast, warnings, cost, isStored } = quote;
   return {
-    ...costView({ ...quote, isStored, cost: isStored ? { ...cost, price: 0n, rho: 0 } : cost }),
+    ...costView({ ...quote, cost: isStored ? { ...cost, price: 0n, rho: 0 } : cost }),
     findsBounds: false,
     statements: [{ cells: 0, errors: [], warnings: warningTexts(warnings) }],
     forecast: {

@@ -25,6 +25,7 @@ import {
   typeName,
   type PrintableAnswer,
   type PrintableTable,
+  type Quote,
   type ReportQuote,
   type ShownTable,
   type Tool,
@@ -103,9 +104,8 @@ export const joinStarterViews = (
 export const warningTexts = (warnings: readonly Note[]): string[] =>
   warnings.map((note) => briefText(note, { tool: 'console' }));
 
-type Priced = Pick<ReportQuote, 'quoteContext' | 'cost' | 'obstacle' | 'isStored'>;
 type CostView = Omit<SqlEstimate, 'findsBounds' | 'statements'>;
-export const costView = ({ quoteContext, cost, obstacle, isStored }: Priced): CostView => ({
+export const costView = ({ quoteContext, cost, obstacle, isStored }: Quote): CostView => ({
   price: priceText(cost.price),
   stored: isStored,
   quorum: quoteContext.quorum,

@@ -55,15 +55,14 @@ const peopleNeeded = ({ report, budgetRequest, known, setting }: Preparation): n
 const ABOUT_SUMS: ReadonlySet<string> = new Set(['noise-expected', 'suppression-expected', 'budget-pace']);
 
 export const asFitQuote = ({ today }: Report, ofJoin: ReportQuote): FitQuote => {
-  const { preparation, forecasts: _, isStored, ...quote } = ofJoin;
+  const { preparation, forecasts: _, ...quote } = ofJoin;
   const needed = peopleNeeded(preparation);
   const most = peopleOf(quote.quoteContext)?.most ?? Infinity;
-  const tooFew = most < needed && !isStored ? [tooFewWarning(needed, most)] : [];
+  const tooFew = most < needed && !quote.isStored ? [tooFewWarning(needed, most)] : [];
   return {
     ...quote,
     planned: { today, training: { rounds: 1 } },
     noise: { vaults: quote.quoteContext.vaults.length },
-    isJoinStored: isStored,
     forecast: { peopleNeeded: needed, forecasts: [], assumes: ASSUMES },
     warnings: [...quote.warnings.filter(({ code }) => !ABOUT_SUMS.has(code)), ...tooFew],
   };

@@ -24,7 +24,7 @@ import { overlapOf, type Policy, type Usage } from '@scs/protocol/governance';
 import { noiseDraws, type NoiseShares } from '@scs/protocol/plan';
 import { privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
 import type { VaultChoice } from '@scs/protocol/resources';
-import { bandSubjects, priceOf, vaultLimit } from '@scs/protocol/rules';
+import { bandSubjects, priceOf } from '@scs/protocol/rules';
 import {
   circuitOf,
   costProblem,
@@ -41,7 +41,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import type { PublicOdometer, PublishedSlot } from '../../kube/objects.ts';
-import { estimateBudget, tightestOdometers } from '../../task/budget-estimate.ts';
+import { allowanceOf, estimateBudget, tightestOdometers, type Allowance } from '../../task/budget-estimate.ts';
 import {
   availabilityOf,
   awayWarnings,
@@ -167,17 +167,6 @@ const requirementsOf = (terms: Terms): VaultRequirements => ({
 const assumedVaults = (policy: Policy, count: number): AskedVault[] => {
   const largest = { vault: '', sizeBand: policy.fees.query.perSizeBand.length - 1 };
   return Array.from({ length: count }, () => largest);
-};
-
-/** A Vault's whole budget for a usage, and one submitter's share of it, in millionths of rho. */
-interface Allowance {
-  readonly limit: bigint;
-  readonly share: bigint;
-}
-
-const allowanceOf = (policy: Policy, usage: Usage, places: number): Allowance => {
-  const limit = vaultLimit(policy, usage, places);
-  return { limit, share: (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n };
 };
 
 /** The largest comes first. A Vault without an odometer has the whole share. */

@@ -25,7 +25,6 @@ export interface ReportQuote extends Quote {
   readonly preparation: Preparation;
   /** One for each statement. Their warnings are among the quote's. */
   readonly forecasts: readonly StatementForecast[];
-  readonly isStored: boolean;
 }
 
 /** Returns a note for each of the user's bounds that was moved onto an approval's grid. */

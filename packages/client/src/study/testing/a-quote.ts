@@ -30,6 +30,7 @@ export const aQuote = (
       },
       obstacle: undefined,
       warnings: [],
+      isStored: false,
       ...change,
     }),
   };
