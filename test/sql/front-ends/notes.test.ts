@@ -213,3 +213,13 @@ describe.each(ANSWERED.map((one) => [one.name, one] as const))(
     });
   },
 );
+
+test('a reused answer keeps the period of its Task after the Vaults have added earlier days', async () => {
+  const ask = ['sql', "SELECT count(*) FROM person WHERE since >= '2016-01-01'", '--epsilon', '0.08'];
+  group.settles = () => true;
+  group.reset(FIRST_QUARTER);
+  await group.run(ask);
+  group.published = everyVault({ period: { first: '2016-01-01', last: '2017-03-31' } });
+  const { out, err } = await group.run(ask);
+  expect([codesIn(out), group.created.length], err).toEqual([['outside-period'], 1]);
+});

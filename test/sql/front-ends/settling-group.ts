@@ -79,7 +79,9 @@ const offerTables = (world: World): void => {
     usages: [...usages],
     classes: [...CLASSES],
   }));
-  world.block(...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { revision: 1, domains }))));
+  world.block(
+    ...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { revision: 1, sizeBand: 0, domains }))),
+  );
 };
 
 /** The cluster shows these. By default, all three Vaults offer each table, with all its budget. */
@@ -134,10 +136,14 @@ export class SettlingGroup implements AsyncDisposable {
   async #answer(path: string, body: unknown): Promise<FakeApiResponse> {
     const [kind = '', name = ''] = path.split('/').slice(-2);
     if (name === 'selfsubjectreviews') return { body: { status: { userInfo: { username: 'roastery' } } } };
-    if (body) return this.#create(body as Task).catch((error: unknown) => forbidden(String(error)));
+    if (body && name === 'tasks') return this.#create(body as Task).catch((error: unknown) => forbidden(String(error)));
     if (kind === 'domains') {
       const { slots = () => vaultNames.map((vault) => aSlot(vault)), odometers = [] } = this.published;
       return { body: { status: { places: slots(name), odometers } } };
+    }
+    if (name === 'tasks') {
+      const items = this.created.flatMap(({ metadata }) => this.#objects.get(metadata.name) ?? []);
+      return { body: { items } };
     }
     if (kind !== 'tasks' && kind !== 'configmaps') return { body: { items: [] } };
     const object = this.#objects.get(name);

@@ -13,6 +13,7 @@ import { vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { identifiersOf } from '@scs/protocol/catalogue';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import type { RuleNote } from '@scs/protocol/rules';
 import { aManifest, aSlot, CATALOGUE, SettlingGroup, type Published } from './settling-group.ts';
 import { signerSteps } from './signer-steps.ts';
 
@@ -41,13 +42,17 @@ const BUYERS = "SELECT subject FROM sale WHERE kind = 'tea'";
 const OLDEST = 'SELECT subject FROM person ORDER BY age DESC';
 
 const { address, publicKey } = actorKey('roastery');
-const approving = await Promise.all(
-  vaultNames.map(async (vault) => {
-    const sealed = await sealRuleNote(publicKey, vault, { rule: { statements: 'approved' }, statements: [] });
-    return aSlot(vault, { rules: [{ actor: address, sealed: sealed! }] });
-  }),
-);
-const UNDER_APPROVAL: Published = { slots: () => approving };
+const underRule = async (rule: RuleNote['rule']): Promise<Published> => {
+  const slots = await Promise.all(
+    vaultNames.map(async (vault) => {
+      const sealed = await sealRuleNote(publicKey, vault, { rule, statements: [] });
+      return aSlot(vault, { rules: [{ actor: address, sealed: sealed! }] });
+    }),
+  );
+  const unspent = { limit: '500000', actorShare: '500000', reserved: '0', spent: '0', actors: [] };
+  return { slots: () => slots, odometers: vaultNames.map((vault) => ({ vault, usage: 'analytics', ...unspent })) };
+};
+const UNDER_APPROVAL = await underRule({ statements: 'approved' });
 const identifiers = identifiersOf(CATALOGUE, 'sale').map(({ column }) => column);
 const TWO_SIDES: Published = {
   slots: (table) =>
@@ -101,4 +106,10 @@ test.each([
   const { err } = await group.run(args, { input: JSON.stringify(aManifest({ sql: SUM })) });
   expect(err).toContain('The test needs no result');
   expect(group.created.map(summaryOf)).toEqual(PINNED[name]);
+});
+
+test("a rule's budget does not change the pacing of a manifest", async () => {
+  group.reset(await underRule({ budgetPercent: 10 }));
+  await group.run(['submit', '-f', '-', '--questions', '20'], { input: JSON.stringify(aManifest({ sql: SUM })) });
+  expect(group.created.map(summaryOf)).toEqual(PINNED['submit with pacing']);
 });

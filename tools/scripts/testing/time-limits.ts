@@ -26,7 +26,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
     'cli/{src/source/*,src/commands/tasks/{console*,sql,study,try,unsigned-and-restored},src/format-[4-8],src/task/sql-manifest}.test.ts',
     60,
   ],
-  ['packages/client/src/{*,fit/**/*,sql/**/*,model/onnx,study/*,submit/*,task/*,verify/*}.test.ts', 60],
+  ['packages/client/src/{*,fit/**/*,sql/**/*,model/onnx,quote/*,study/*,submit/*,task/*,verify/*}.test.ts', 60],
   ['packages/{planner,statistics}/src/**', 60],
   // These check statistics, or properties over many generated cases.
   ['protocol/src/{privacy/samplers,rules/budget/total-loss}.test.ts', 180],

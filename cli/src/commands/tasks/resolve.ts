@@ -28,6 +28,7 @@ import {
   withNotesOf,
   type ResolvedTask,
 } from '@scs/client/submit';
+import { isStatementNote } from '@scs/protocol/core';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { readManifestFile, type ManifestText } from '../../shell/manifest-file.ts';
 import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
@@ -109,7 +110,13 @@ catalogue and policy are those of that file.`,
 
     const asksCluster = !invocation.text('vaults') && !isOffline(invocation);
     const vaults = asksCluster ? await fetchAvailability(invocation, spec, planned) : undefined;
-    const resolved = withNotesOf(applyVaults(planned, vaults, manifest.asksAll), quote, 'submit');
+    // --vaults describes other Vaults than those of the quote.
+    const warnings = quote?.warnings.filter(({ code }) => !options.sizeBands || isStatementNote(code)) ?? [];
+    const resolved = withNotesOf(
+      applyVaults(planned, vaults, manifest.asksAll),
+      quote && { ...quote, warnings },
+      'submit',
+    );
     const specWithQuorum = withQuorum(spec, resolved.quorum ?? resolved.expected.vaults);
     const budget = invocation.flag('budget')
       ? await budgetOf(connect(invocation), specWithQuorum, resolved, vaults)

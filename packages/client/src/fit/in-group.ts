@@ -108,10 +108,11 @@ const reasonForLegacy = (newest: TrainingQuote, legacy: TrainingQuote): Message 
   return isCheapEnough ? `the weighted one costs ${formatSym(newest.cost.price)} SYM, above your limit` : undefined;
 };
 
-const withMethodWarning = (quote: TrainingQuote, text: Message): TrainingQuote => ({
-  ...quote,
-  warnings: [...quote.warnings, noteOf('older-method', text)],
-});
+const withMethodWarning = (quote: TrainingQuote, text: Message): TrainingQuote => {
+  const warning = noteOf('older-method', text);
+  const planned = { ...quote.planned, warnings: [...quote.planned.warnings, warning] };
+  return { ...quote, planned, warnings: [...quote.warnings, warning] };
+};
 
 const missingApprovals = ({ quoteContext: { ruleWarnings = [] } }: TrainingQuote): number =>
   ruleWarnings.filter(({ code }) => code === 'approval-lacking').length;

@@ -28,13 +28,12 @@ const epsilonOf = ({ budget = DEFAULT_BUDGET_PERCENT }: QuoteRequest, { epochRho
   return formatEpsilon(epsilon < policy.privacy.maxEpsilonPerTask ? epsilon : policy.privacy.maxEpsilonPerTask);
 };
 
-/** Pays nothing. `sizeBands` describe the Vaults where no cluster shows them. Throws ScsError. */
+/** Pays nothing. Throws ScsError. */
 export const quoteAudience = async (
   planned: PlannedAudience,
   audience: Audience,
   request: QuoteRequest,
   view: GroupView,
-  sizeBands?: readonly number[],
 ): Promise<AudienceQuote> => {
   const offers = await readOffers(planned, termsOf(request, undefined, planned, 'audience'), view);
   const use = { tables: planned.tables, plan: () => planned.plan, terms: JSON.stringify({ audience }) };
@@ -53,7 +52,7 @@ export const quoteAudience = async (
 
   const rules = { ...view.genesis, catalogue: view.catalogue, policy };
   const quorum = availability ? context.quorum : (terms.quorum ?? vaultsByGenesis(rules, spec));
-  const assumed = resolveTask(spec, rules, sizeBands);
+  const assumed = resolveTask(spec, rules, undefined);
   const resolved = availability ? withAvailability(assumed, availability, quorum) : assumed;
   const { plan, expected } = resolved;
   const price = (resolved.price ?? resolved.quotes.at(-1)!).amount;

@@ -43,10 +43,6 @@ export const withObstacleNoted = (quote: Quote): Quote => {
 export const withoutThreshold = (notes: readonly Note[]): Note[] =>
   notes.filter(({ code }) => code !== 'threshold-raised');
 
-/** Drops those of the masters' own checks that the quote has covered. */
-export const beyondQuote = (notes: readonly Note[], quote: Quote | undefined): Note[] =>
-  notes.filter(({ code }) => !quote?.warnings.some((said) => said.code === code));
-
 /** Resolves the Task as the masters will, if the catalogue has anything deprecated. */
 export const deprecationsIn = (spec: UnsignedSpec, { catalogue, policy }: QuoteContext): Note[] => {
   if (!catalogue) return [];

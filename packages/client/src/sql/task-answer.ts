@@ -22,7 +22,6 @@ import type { ReleasedTask } from './asking/runner.ts';
 import { replanAsRelease4 } from './legacy/release-4.ts';
 import { PRESENTATION, presentationIn } from '../task/annotation.ts';
 import { replan, type Replanned } from './replanning.ts';
-import { carriedNotes } from '../task/carried-notes.ts';
 
 /** Whether the Task found bounds or keys for another, and so holds no answer. */
 export const foundBoundsOnly = ({ plan }: Pick<ReleasedTask, 'plan'>): boolean =>
@@ -98,7 +97,7 @@ export const answerOfProof = async (
   release: ReleasedTask,
   keys: string,
 ) => {
-  const answer = withLasting(await answerOfTask(presentation, release), carriedNotes(proof.task));
+  const answer = withLasting(await answerOfTask(presentation, release), release.notes);
   if (!mayBeOlder(proof, presentation)) return answer;
   const seed = await readSeed(keys, 'result.key');
   return asPrinted(answer, proof.printed ? openPrinted(proof.printed, seed, proof.bundle.sealed) : undefined);

@@ -6,7 +6,7 @@
  * is absent if it only found bounds or keys. Runs with the same `attempt` work towards one answer.
  */
 import * as z from 'zod';
-import { asRho, distinctNotes, isStatementNote, noteOf, type Note } from '@scs/protocol/core';
+import { asRho, distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import { isPilot } from '@scs/protocol/governance';
 import { withKeysOf, type Report } from '@scs/planner';
 import { mainTerms } from '@scs/statistics/fit';
@@ -31,7 +31,6 @@ import { asAnswered } from './release-7.ts';
 import type { PaidRun, Spending, StepAnswer, StepResult, StudyResult } from './result.ts';
 import { answeringRun, microRhoOf, Run } from './runs.ts';
 import { sitesTable } from './sites.ts';
-import { carriedNotes } from '../task/carried-notes.ts';
 
 /** All that a result needs beside the file and the proofs. It is a stored format. */
 export const StudyRecord = z.object({
@@ -78,9 +77,7 @@ const reportAnswerOf = async (
     proof.task.spec.sql === report.source.text
       ? await presentationOfTask(proof.task, () => Promise.resolve(catalogue))
       : presentationOf(withKeysOf(report, release.plan).statements, release.plan);
-  // A study plans its own SQL again, and so has the planner's warnings already.
-  const notes = carriedNotes(proof.task).filter(({ code }) => !isStatementNote(code));
-  return withLasting(await answerOfTask(presentation, release), notes);
+  return withLasting(await answerOfTask(presentation, release));
 };
 
 interface OpenedStep {

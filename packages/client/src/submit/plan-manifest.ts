@@ -10,6 +10,7 @@ import {
   formatEpsilon,
   formatSym,
   ifSettable,
+  isStatementNote,
   mention,
   msg,
   parseEpsilon,
@@ -63,7 +64,7 @@ import { asFitQuote } from '../fit/joined/ask.ts';
 import { fitTerms } from '../fit/quote.ts';
 import { quoteAudience } from '../quote/audience.ts';
 import { readOffers, readOrAssume, viewOf, type GroupView } from '../quote/group-view.ts';
-import { lastingNotes, quoteAt, withObstacleNoted, type Quote } from '../quote/quote.ts';
+import { deprecationsIn, lastingNotes, quoteAt, withObstacleNoted, type Quote } from '../quote/quote.ts';
 import type { Rules } from '../session-rules.ts';
 import { statementWarnings } from '../sql/asking/period-warnings.ts';
 import { quoteOf, readReportContext, type ReportQuote } from '../sql/asking/quote.ts';
@@ -142,7 +143,7 @@ const withQuote = async (
   } catch (error) {
     if (!(error instanceof ScsError) || options.earlierTasks || settings.signal.aborted) throw error;
     options.onNotes?.(warnings);
-    return { spec, notes: warnings };
+    return { spec, notes: warnings.filter(({ code }) => isStatementNote(code)) };
   }
 };
 
@@ -252,7 +253,8 @@ const withOwnPlan = async (
   const quoted = await withQuote(planning, complete, warnings, async (request, view) => {
     const context = await readReportContext(report, request, view);
     const notes = statements.flatMap((statement) => statementWarnings({ ...statement, tables }, context));
-    return quoteAt(costOf([{ plan, epsilon: parseEpsilon(spec.privacy.epsilon) }], context), context, notes);
+    const cost = costOf([{ plan, epsilon: parseEpsilon(spec.privacy.epsilon) }], context);
+    return quoteAt(cost, context, [...notes, ...deprecationsIn(complete, context)]);
   });
   return { ...quoted, presentation: presentationOf(withKeysOf(nextToAsk(report), plan).statements, plan) };
 };
@@ -332,29 +334,18 @@ const planManifestReport = async (planning: Planning, source: SqlSource): Promis
   return (await withOwnPlan(planning, spec, report)) ?? withNewPlan(planning, spec, report);
 };
 
-/** Plans a fit with the method that `fit` would choose, unless the manifest settles that. */
-const planManifestFit = async (planning: Planning, source: SqlSource, fit: FitSpec): Promise<PlannedManifest> => {
+/** Chooses the method as `fit` would for all Vaults, unless the manifest settles it. */
+const planManifestFit = async (planning: Planning, source: SqlSource, fit: FitSpec): Promise<PlannedFit> => {
   const { manifest, rules, postgres, today } = planning;
-  const specOf = (planned: PlannedFit): TaskSpec => ({
-    ...withSignedText(manifest, planned),
-    fit: planned.fit,
-    sqlPlan: encodeSqlPlan(planned.plan),
-  });
-  if (fit.columns || fit.kind === 'trees' || fit.kind === 'survival') {
-    const planned = planFit(source, fit, rules.catalogue, postgres, today);
-    return withQuote(planning, specOf(planned), planned.warnings, async (request, view) => {
-      const options = { ...fit, ...request };
-      return quotePlannedFit(planned, options, await readOffers(planned, fitTerms(planned, options), view), view);
-    });
-  }
+  if (fit.columns || fit.kind === 'trees' || fit.kind === 'survival')
+    return planFit(source, fit, rules.catalogue, postgres, today);
   const rows = planRows(source, rules.catalogue, postgres, today);
-  const options = { ...fit, ...requestOf(withSignedText(manifest, rows), manifest.asksAll) };
-  const isNamed = (feature: ProtocolFeature): boolean =>
-    (feature === 'weightedFits' ? fit.method : fit.revision) !== undefined;
-  const quote = await inGroup(planning, (view) =>
-    quoteInGroup(rows, options, { ...view, has: async (feature) => isNamed(feature) || view.has(feature) }),
+  const options = { ...fit, ...requestOf(withSignedText(manifest, rows), true) };
+  const named: Partial<Record<ProtocolFeature, unknown>> = { weightedFits: fit.method, revisedFits: fit.revision };
+  const { planned } = await inGroup(planning, (view) =>
+    quoteInGroup(rows, options, { ...view, has: async (feature) => named[feature] !== undefined || view.has(feature) }),
   );
-  return { spec: specOf(quote.planned), ...announce(planning, quote) };
+  return planned;
 };
 
 /** Plans an audience, a fit or a report. Returns a spec without SQL unchanged. Throws ScsError. */
@@ -378,11 +369,16 @@ export const planManifest = async (
     const planned = planAudience(source, audience, inForce.catalogue, postgres, today);
     const complete = { ...withSignedText(manifest, planned), sqlPlan: planned.sqlPlan };
     return withQuote(planning, complete, planned.warnings, (request, view) =>
-      quoteAudience(planned, audience, request, view, options.sizeBands),
+      quoteAudience(planned, audience, request, view),
     );
   }
   if (!fit) return planManifestReport(planning, source);
   const lookalike = planLookalike(source, fit, inForce.catalogue, postgres, today);
-  if (!lookalike) return planManifestFit(planning, source, fit);
-  return planManifest(userSettings, asJoin(manifest, lookalike), genesis, missingBounds, options);
+  if (lookalike) return planManifest(userSettings, asJoin(manifest, lookalike), genesis, missingBounds, options);
+  const planned = await planManifestFit(planning, source, fit);
+  const complete = { ...withSignedText(manifest, planned), fit: planned.fit, sqlPlan: encodeSqlPlan(planned.plan) };
+  return withQuote(planning, complete, planned.warnings, async (request, view) => {
+    const asked = { ...fit, ...request };
+    return quotePlannedFit(planned, asked, await readOffers(planned, fitTerms(planned, asked), view), view);
+  });
 };

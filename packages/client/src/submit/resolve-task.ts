@@ -60,7 +60,7 @@ import { forecastOf, forecastText, forecastWarnings, type Forecast } from '../mo
 import { epsilonLine, line, listed, scopeLines, suppressionLine } from './plan-lines.ts';
 import { largestBands, quotesOf, type PriceQuote } from './price-quotes.ts';
 import { checkModule } from './resolve-compute.ts';
-import { beyondQuote, withoutThreshold, type Quote } from '../quote/quote.ts';
+import { withoutThreshold, type Quote } from '../quote/quote.ts';
 import { generalNotes } from '../sql/asking/quote.ts';
 import { notesIn, type Tool } from '../sql/output/tools.ts';
 import { allowanceOf } from '../task/budget-estimate.ts';
@@ -294,7 +294,8 @@ export const withAvailability = (
 /** Adds a quote's notes, except those that have their own place in the description. */
 export const withNotesOf = (resolved: ResolvedTask, quote: Quote | undefined, tool: Tool): ResolvedTask => {
   const notes = quote ? withoutThreshold(generalNotes(quote)) : [];
-  return { ...resolved, warnings: notesIn(tool, [...notes, ...beyondQuote(resolved.warnings, quote)]) };
+  const own = resolved.warnings.filter(({ code }) => notes.every((note) => note.code !== code));
+  return { ...resolved, warnings: notesIn(tool, [...notes, ...own]) };
 };
 
 const limitOf = ({ privacy }: Policy, usage: Plan['usage']): ResolvedTask['limit'] => {

@@ -15,7 +15,6 @@ import { withAvailability, type ResolvedTask } from './resolve-task.ts';
 import { createOrReplace } from './reuse-name.ts';
 import { planManifest, type MissingBounds } from './plan-manifest.ts';
 import { resolveSpec, type PlanOptions } from './plan-options.ts';
-import { beyondQuote, type Quote } from '../quote/quote.ts';
 
 export interface ManifestToSign {
   /** YAML or JSON. */
@@ -33,7 +32,6 @@ export interface ManifestToSign {
 
 export interface SignedManifest {
   readonly task: Task;
-  readonly quote: Quote | undefined;
   /** Resolves the task and reads its Vaults, at most once. */
   readonly preview: () => Promise<SubmitPreview>;
 }
@@ -96,7 +94,6 @@ export const signManifest = async (
     );
   const asksAll = asksAllVaults(written);
   const models = modelsOfManifest(written, file);
-  let quote: Quote | undefined;
   let cachedPreview: Promise<SubmitPreview> | undefined;
   const preview = (spec: TaskSpec): Promise<SubmitPreview> =>
     (cachedPreview ??= previewSubmission(settings, spec, resolveSpec(settings, spec, genesis, options)));
@@ -112,21 +109,17 @@ export const signManifest = async (
     explicitNamespace: settings.text('namespace'),
     now: settings.now(),
     deadlineSeconds: await fetchLongestDeadline(settings, genesis),
-    complete: async (spec, metadata) => {
-      const unplanned = { ...metadata, spec, file, asksAll, models };
-      const planned = await planManifest(settings, unplanned, genesis, missingBounds, options);
-      quote = planned.quote;
-      return planned;
-    },
+    complete: (spec, metadata) =>
+      planManifest(settings, { ...metadata, spec, file, asksAll, models }, genesis, missingBounds, options),
     countVaults: async (spec) => countQuorumVaults(settings, await preview(spec), spec, genesis),
   });
-  return { task, quote, preview: () => preview(task.spec) };
+  return { task, preview: () => preview(task.spec) };
 };
 
-/** Creates the Task, and returns it with the notes beyond its quote. Throws ScsError. */
+/** Creates the Task. One without SQL has no quote, and gets its warnings here. Throws ScsError. */
 export const submitSigned = async (
   kube: KubeAccess,
-  { task, quote, preview }: SignedManifest,
+  { task, preview }: SignedManifest,
   { dryRun = false } = {},
 ): Promise<Submission> => {
   const { resolved, refusal, vaults } = await preview();
@@ -137,6 +130,7 @@ export const submitSigned = async (
   if (dryRun && resolved && vaults) checkQuorum(vaults, quorum, resolved.plan);
   const { suppression, warnings = [] } =
     (resolved && vaults ? withAvailability(resolved, vaults, quorum) : resolved) ?? {};
+  const unquoted = task.spec.sql === undefined ? warnings : [];
   const raised = suppression?.why === undefined ? [] : [noteOf('threshold-raised', suppression.why)];
-  return { ...(await createOrReplace(kube, task, dryRun)), warnings: [...raised, ...beyondQuote(warnings, quote)] };
+  return { ...(await createOrReplace(kube, task, dryRun)), warnings: [...raised, ...unquoted] };
 };

@@ -32,6 +32,7 @@ import { hasFailed, labelTasks, listTasks, reportPlanOf } from './stored/listed-
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';
 import { isSuppliedSince, storedWithGaps } from '../../result/unsupplied.ts';
 import { waitForResult, type Waiting } from './waiting.ts';
+import { carriedNotes } from '../../task/carried-notes.ts';
 
 export interface Connection extends Waiting {
   readonly genesis: Genesis;
@@ -89,6 +90,7 @@ export const releaseOf = (task: Task, { record, result, histograms }: OpenedProo
     numbers: result.numbers,
     recordCap: plan.recordCap,
     histograms,
+    notes: carriedNotes(task),
     threshold: plan.minimumResultCardinality * plan.overlapBound,
   };
 };

@@ -83,7 +83,7 @@ export const generalNotes = ({ warnings, forecasts = [] }: Quote & Partial<Repor
     forecasts.flatMap((forecast) => forecast.warnings),
   );
 
-/** The lasting notes of the answering Task, which leaves out the statements that are stored. */
+/** The lasting notes of the answering Task, without those of statements that are reused whole. */
 export const notesOfTask = (quote: ReportQuote): Note[] => {
   const asked = quote.forecasts.filter(({ storedIn }) => storedIn.length === 0);
   const warnings = distinctNotes([...generalNotes(quote), ...asked.flatMap((forecast) => forecast.warnings)]);
@@ -95,8 +95,12 @@ export const readReportContext = async (
   report: Report,
   request: QuoteRequest,
   view: GroupView,
-): Promise<QuoteContext> =>
-  withOwnRules(await readOffers(report, termsOf(request, undefined, report), view), report, view);
+): Promise<QuoteContext> => {
+  const offers = await readOffers(report, termsOf(request, undefined, report), view);
+  const context = await withOwnRules(offers, report, view);
+  // A manifest with a target error goes by the public budgets, so that no rule changes its plan.
+  return request.manifest && (request.within ?? request.questions) ? { ...context, leftRho: offers.leftRho } : context;
+};
 
 /** Throws ScsError if the masters would find the report too expensive. */
 export const checkCost = (report: Report): void => {

@@ -9,7 +9,7 @@
 import { isJoin, searchesKeys, tablesIn } from '@scs/protocol/sql';
 import { plainSum, type PrintableAggregate } from '@scs/statistics/answer';
 import { withoutFindings } from '@scs/planner';
-import { distinctNotes, type Note } from '@scs/protocol/core';
+import { distinctNotes, isStatementNote, prefixedNote, type Note } from '@scs/protocol/core';
 import { cappedPeople } from '../output/capped.ts';
 import { matchedBy, releasesOf, statementNotes, warningsOf } from '../output/notes.ts';
 import type { GroupKey, PrintableAnswer, PrintableTable, PrintableTask } from '../output/printable-answer.ts';
@@ -94,8 +94,16 @@ export const reportAnswer = (statements: readonly AnsweredStatement[], paid: rea
   };
 };
 
-/** Puts a quote's lasting notes in front, unless a table has them already. */
-export const withLasting = (answer: ReportAnswer, notes: readonly Note[]): ReportAnswer => {
+/**
+ * Puts lasting notes in front, unless a table has them already. A Task behind the answer adds what
+ * it was told of the Vaults, which may have changed since.
+ */
+export const withLasting = (answer: ReportAnswer, notes: readonly Note[] = []): ReportAnswer => {
+  const earlier = releasesOf(answer.statements).flatMap(({ task, notes: carried = [] }) =>
+    distinctNotes(carried, notes)
+      .filter(({ code }) => !isStatementNote(code))
+      .map((note) => prefixedNote(`When task/${task} was asked: `, note)),
+  );
   const said = answer.tables.flatMap((table) => table.notes);
-  return { ...answer, warnings: [...distinctNotes(notes, said), ...answer.warnings] };
+  return { ...answer, warnings: [...distinctNotes(notes, said), ...earlier, ...answer.warnings] };
 };

@@ -24,7 +24,7 @@ export interface TaskRequest {
 }
 
 /** The opened result of a Task. */
-export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'histograms'> {
+export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'histograms' | 'notes'> {
   /**
    * Set for a Task that has just run ahead of the answering one. The plan alone does not show that
    * a Task answered a preliminary question.
