@@ -9,7 +9,7 @@ import type { KubeAccess } from '../kube/client.ts';
 import type { Asker } from '../permissions/ruled-quote.ts';
 import type { Rules } from '../session-rules.ts';
 import { keysIfGiven, type Settings } from '../settings.ts';
-import { suppressionOf } from '../spec-query/suppression.ts';
+import { suppressionOf } from './suppression.ts';
 import { withAbsentSites } from '../sql/asking/absent-sites.ts';
 import { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
 import type { QuoteContext, Terms } from '../sql/asking/quote-context.ts';

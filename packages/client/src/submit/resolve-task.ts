@@ -46,7 +46,7 @@ import {
 import { termsOf } from '@scs/protocol/task';
 import { ScsError } from '../errors.ts';
 import { measureName } from '../spec-query/measures.ts';
-import { suppressionOf, type Suppression } from '../spec-query/suppression.ts';
+import { suppressionOf, type Suppression } from '../quote/suppression.ts';
 import {
   availabilityWarnings,
   expectedShares,
