@@ -18,7 +18,8 @@ import type { VaultStore } from './store/vault-store.ts';
 import { aGroup, genesisFor, OTHERS, OURS } from './testing/a-group.ts';
 import { serveVault, type ServedVault } from './testing/a-server.ts';
 import { SliceEnclave } from './testing/a-slice.ts';
-import { aFolder, bought, fill, granted, openStore } from './testing/a-store.ts';
+import { aFolder, bought, granted, openStore } from './testing/a-store.ts';
+import { writeFilledStore } from './testing/filled-store.ts';
 
 const SUBJECTS = Array.from({ length: 500 }, (_, i) => `household-${i}`);
 let store: VaultStore;
@@ -33,8 +34,8 @@ beforeEach(async () => {
   const { folder, remove: removeFolder } = await aFolder();
   remove = removeFolder;
   tls = await certify(genesisFor(4));
+  await writeFilledStore(folder, SUBJECTS.map(bought), SUBJECTS.map(granted), { vault: OURS });
   store = await openStore(folder, { vault: OURS });
-  await fill(store, SUBJECTS.map(bought), SUBJECTS.map(granted));
   const group = aGroup(store, tls.genesis);
   ({ masters } = group);
   server = await serveVault(tls, group.context, { onCall: (method, code) => calls.push(`${method} ${code}`) });

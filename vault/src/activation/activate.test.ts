@@ -10,6 +10,7 @@ import { CONSENTS_OVERDUE } from '../import/consent-deadlines.ts';
 import { isBitmapOfSize } from '../store/audiences.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, bought, copiedIn, DOMAIN, fill, granted, openStore, VAULT } from '../testing/a-store.ts';
+import { writeFilledStore } from '../testing/filled-store.ts';
 import { activate, listReadyAudiences } from './activate.ts';
 import { activationRefusal } from './activation-check.ts';
 import { activationCommands } from './commands.ts';
@@ -33,8 +34,11 @@ beforeEach(async () => {
   time = START;
   logs.length = 0;
   ({ folder, remove } = await aFolder());
+  await writeFilledStore(join(folder, 'a'), people.map(bought), people.map(granted), {
+    time: START,
+    journalIn: folder,
+  });
   store = await open('a');
-  await fill(store, people.map(bought), people.map(granted));
 });
 afterEach(async () => {
   await store.close();

@@ -14,15 +14,14 @@ import type { ReleaseContext } from '../tasks/release.ts';
 import { columnsOf } from '../store/database/schema.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aGroup, OURS } from '../testing/a-group.ts';
-import { bought, DOMAIN, fill, granted } from '../testing/a-store.ts';
-import { aStore } from '../testing/store-for-test.ts';
+import { bought, DOMAIN, granted } from '../testing/a-store.ts';
+import { aFilledStore } from '../testing/store-for-test.ts';
 
 let store: VaultStore;
 let masters: WorldMasters;
 let context: ReleaseContext & { readonly masters: WorldMasters };
 beforeEach(async () => {
-  ({ store } = await aStore({ vault: OURS }));
-  await fill(store, ['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted));
+  ({ store } = await aFilledStore(['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted), OURS));
   ({ masters, context } = aGroup(store));
 });
 

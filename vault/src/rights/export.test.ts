@@ -6,8 +6,8 @@ import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { importRecords } from '../import/import.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { Issuer, openRights, rightsManifest, send, type Answered } from '../testing/a-rights.ts';
-import { bought, DOMAIN, fill, granted, parquetOf, PRODUCER } from '../testing/a-store.ts';
-import { aStore } from '../testing/store-for-test.ts';
+import { bought, DOMAIN, granted, parquetOf, PRODUCER } from '../testing/a-store.ts';
+import { aFilledStore } from '../testing/store-for-test.ts';
 import { Export } from '../rights-api/api.ts';
 import type { RightsServer } from './server.ts';
 
@@ -20,11 +20,10 @@ let folder: string;
 let refusals: string[];
 beforeEach(async () => {
   refusals = [];
-  ({ store, folder } = await aStore());
+  ({ store, folder } = await aFilledStore(['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted)));
   issuer = await Issuer.make();
   server = await openRights(folder, store, rightsManifest(issuer.jwks), { onRefusal: (code) => refusals.push(code) });
   onTestFinished(() => server.close());
-  await fill(store, ['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted));
 });
 const authorization = async (subject: string): Promise<string> => `Bearer ${await issuer.token({ sub: subject })}`;
 const as = async (subject: string, path: string): Promise<Answered> =>

@@ -22,6 +22,7 @@ import {
   type Sent,
 } from '../testing/a-rights.ts';
 import { aFolder, bought, DOMAIN, fill, granted, openStore } from '../testing/a-store.ts';
+import { writeFilledStore } from '../testing/filled-store.ts';
 import type { RightsServer } from './server.ts';
 
 const began = Date.UTC(2026, 5, 1);
@@ -40,8 +41,8 @@ beforeEach(async () => {
   now = began;
   [logged, refusals] = [[], []];
   ({ folder, remove } = await aFolder());
+  await writeFilledStore(folder, ['ann', 'ann', 'bob'].map(bought), ['ann', 'bob'].map(granted), { time: began });
   store = await openStore(folder, { now: () => now });
-  await fill(store, ['ann', 'ann', 'bob'].map(bought), ['ann', 'bob'].map(granted));
   issuer = await Issuer.make();
   server = await openRights(folder, store, rightsManifest(issuer.jwks), {
     now: () => now,

@@ -22,6 +22,7 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { aGroup, OTHERS, OURS } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
 import { aFolder, bought, fill, granted, openStore } from '../testing/a-store.ts';
+import { writeFilledStore } from '../testing/filled-store.ts';
 
 /**
  * Each task asks epsilon 0.5; there is room for four in a subject's budget, and in the odometer.
@@ -45,8 +46,11 @@ const open = (volume: string): Promise<VaultStore> =>
 beforeEach(async () => {
   ({ folder, remove } = await aFolder());
   await mkdir(join(folder, 'copy'));
+  await writeFilledStore(folder, ['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted), {
+    vault: OURS,
+    journalIn: folder,
+  });
   store = await open(folder);
-  await fill(store, ['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted));
   ({ masters, context } = aGroup(store));
 });
 afterEach(async () => {

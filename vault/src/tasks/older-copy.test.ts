@@ -18,7 +18,8 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { aGroup, OTHERS, OURS } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
 import { serveVault } from '../testing/a-server.ts';
-import { aFolder, bought, fill, granted, openStore } from '../testing/a-store.ts';
+import { aFolder, bought, granted, openStore } from '../testing/a-store.ts';
+import { writeFilledStore } from '../testing/filled-store.ts';
 
 let store: VaultStore;
 let masters: WorldMasters;
@@ -27,8 +28,8 @@ let folder: string;
 let remove: () => Promise<void>;
 beforeEach(async () => {
   ({ folder, remove } = await aFolder());
+  await writeFilledStore(folder, ['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted), { vault: OURS });
   store = await openStore(folder, { vault: OURS });
-  await fill(store, ['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted));
   ({ masters, context } = aGroup(store));
 });
 afterEach(async () => {

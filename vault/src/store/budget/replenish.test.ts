@@ -2,7 +2,8 @@ import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { aFolder, bought, copiedIn, DOMAIN, fill, granted, openStore } from '../../testing/a-store.ts';
+import { aFolder, bought, copiedIn, DOMAIN, granted, openStore } from '../../testing/a-store.ts';
+import { writeFilledStore } from '../../testing/filled-store.ts';
 import { readSubjectUses } from '../subjects/subject-view.ts';
 import type { VaultStore } from '../vault-store.ts';
 
@@ -15,8 +16,10 @@ const open = (name: string): Promise<VaultStore> =>
 beforeEach(async () => {
   now = Date.now();
   ({ folder, remove } = await aFolder());
+  await writeFilledStore(join(folder, 'a'), [bought('ann'), bought('bob')], [granted('ann'), granted('bob')], {
+    journalIn: folder,
+  });
   store = await open('a');
-  await fill(store, [bought('ann'), bought('bob')], [granted('ann'), granted('bob')]);
 });
 afterEach(async () => {
   await store.close();

@@ -19,6 +19,7 @@ import {
   openStore,
   parquetOf,
 } from '../../testing/a-store.ts';
+import { writeFilledStore } from '../../testing/filled-store.ts';
 import { anOutput } from '../../testing/budget/task-requests.ts';
 import { chargesOf } from '../../testing/store-contents.ts';
 import type { VaultStore } from '../vault-store.ts';
@@ -54,8 +55,8 @@ const withoutSnapshots = async (): Promise<void> => {
 };
 
 test('B5: who revokes after a commit stays charged, though the task asks again without its snapshot', async () => {
+  await writeFilledStore(folder, people.map(bought), people.map(granted));
   store = await openStore(folder);
-  await fill(store, people.map(bought), people.map(granted));
   await store.reserve(ask);
   await store.commit('t1', 10n, 1n);
   await withoutSnapshots();
@@ -66,8 +67,8 @@ test('B5: who revokes after a commit stays charged, though the task asks again w
 });
 
 test('B3, B5: who revokes after the output was stored stays charged, though the task asks again without its snapshot', async () => {
+  await writeFilledStore(folder, people.map(bought), people.map(granted));
   store = await openStore(folder);
-  await fill(store, people.map(bought), people.map(granted));
   await store.reserve(ask);
   expect(await store.storeOutput(await anOutput(store, 't1'))).toMatchObject({ ok: true });
   await withoutSnapshots();
@@ -102,8 +103,8 @@ test('B8, C2: with the journal lost, an open reservation stores no output of tho
 
 if (LONG_RUN)
   test('B5: after a new key the ledger is the same, and goes on', async () => {
+    await writeFilledStore(folder, people.map(bought), people.map(granted));
     store = await openStore(folder);
-    await fill(store, people.map(bought), people.map(granted));
     await store.reserve(ask);
     let file = '';
     await store.rekey('cd'.repeat(32), (taken) => Promise.resolve(void (file = taken)));
@@ -124,8 +125,8 @@ const GROWN = {
   canonicalAttributes: [...CATALOGUE.canonicalAttributes, { ...first!, name: 'purchase.shop' }],
 };
 test('S1: a task after a new catalogue has a snapshot with its columns', async () => {
+  await writeFilledStore(folder, people.map(bought), people.map(granted));
   store = await openStore(folder);
-  await fill(store, people.map(bought), people.map(granted));
   const before = await store.reserve(ask);
   await store.learn(GROWN);
   const after = await store.reserve({ ...ask, task: 't2', nonce: 't2' });
@@ -149,8 +150,8 @@ if (LONG_RUN)
     await store.learn(GROWN);
     await store.write('forget', (sql) => sql.run("DELETE FROM meta WHERE key = 'catalogue'"));
     await store.close();
+    await writeFilledStore(folder, people.map(bought), people.map(granted));
     store = await openStore(folder);
-    await fill(store, people.map(bought), people.map(granted));
     const before = await store.reserve(ask);
     await store.learn(GROWN);
     const after = await store.reserve({ ...ask, task: 't2', nonce: 't2' });

@@ -14,7 +14,8 @@ import { FolderBackupStorage } from '../../backup/storage.ts';
 import { importRecords } from '../../import/import.ts';
 import { KeyManager } from '../../keys/key-file.ts';
 import { SecretSource } from '../../keys/secret-source.ts';
-import { aFolder, bought, copiedIn, DOMAIN, fill, openStore, PRODUCER, VAULT } from '../../testing/a-store.ts';
+import { aFolder, bought, copiedIn, DOMAIN, openStore, PRODUCER, VAULT } from '../../testing/a-store.ts';
+import { writeFilledStore } from '../../testing/filled-store.ts';
 import {
   addDocument,
   listDocuments,
@@ -37,8 +38,8 @@ const open = (more: object = {}): Promise<VaultStore> =>
 beforeEach(async () => {
   free = 1024 * MIB;
   ({ folder, remove } = await aFolder());
+  await writeFilledStore(folder, ['ann', 'bob'].map(bought), [], { journalIn: folder });
   store = await open();
-  await fill(store, ['ann', 'bob'].map(bought), []);
 });
 afterEach(async () => {
   await store.close();
