@@ -7,6 +7,8 @@ import { FILES, LONG_FILES } from './tools/scripts/testing/projects.ts';
 
 // The workers of every project inherit this process' environment.
 isolateEnvironment(process.env);
+// With fewer garbage collections, esbuild takes a third less CPU time, and a third more memory.
+process.env['GOGC'] ??= '400';
 
 const PROCESSOR_TIME = 'tools/scripts/testing/processor-time.ts';
 /** Node imports the sources itself, as in the programs. Vite's copies load and run more slowly. */

@@ -78,6 +78,7 @@ const weekly = (from: string, to: string): string =>
 
 beforeAll(async () => {
   system = await startSystem(ending, {
+    bundlesPlugin: false,
     rulesOf: (vault) => (OWNERS.some((name) => vault.startsWith(name)) ? [rule] : undefined),
     onContext: (context) => contexts.set(context.store.vault, context),
   });

@@ -24,7 +24,7 @@ const COUNT = 'SELECT count(DISTINCT subject) AS people FROM retail.purchase';
 const ending = new AsyncDisposableStack();
 let system: ConsoleSystem;
 beforeAll(async () => {
-  system = await startSystem(ending, { isPilot: true, chain: 'none' });
+  system = await startSystem(ending, { bundlesPlugin: false, isPilot: true, chain: 'none' });
   const described = async () => JSON.parse(await system.command(['describe', 'purchase', '-o', 'json']));
   await until('the Vaults are shown', async () => (await described()).vaults?.length === 3);
   for (const name of ['0', '1']) {

@@ -11,7 +11,7 @@ const numberIn = (text: string, place: RegExp): number => Number(place.exec(text
 const ending = new AsyncDisposableStack();
 let system: ConsoleSystem;
 beforeAll(async () => {
-  system = await startSystem(ending, { isPilot: true });
+  system = await startSystem(ending, { bundlesPlugin: false, isPilot: true });
   const described = async () => JSON.parse(await system.command(['describe', 'purchase', '-o', 'json']));
   await until('the Vaults are shown', async () => (await described()).vaults?.length === 3, 60_000);
 });

@@ -103,7 +103,7 @@ const counted = async (truth: number, name: string): Promise<PlainAnswer> => {
 };
 
 beforeAll(async () => {
-  system = await startSystem(ending, { isPilot: true, learnsCatalogues: true });
+  system = await startSystem(ending, { bundlesPlugin: false, isPilot: true, learnsCatalogues: true });
   const { genesis, genesisDigest, masters } = system.group;
   pin(semanticVersion(genesis.catalogue));
   await serveOwner();

@@ -107,6 +107,8 @@ export interface SystemOptions extends ServingOptions {
   readonly isPilot?: boolean;
   /** Only for a pilot. */
   readonly chain?: 'none';
+  /** False saves half a CPU minute, if the test runs the plugin only through `command`. */
+  readonly bundlesPlugin?: boolean;
   readonly extend?: (demo: Catalogue) => Catalogue;
 }
 
@@ -120,6 +122,7 @@ export const startSystem = async (
     challengeMs = 10_000,
     isPilot,
     chain,
+    bundlesPlugin = true,
     ...serving
   }: SystemOptions = {},
 ) => {
@@ -134,7 +137,8 @@ export const startSystem = async (
     subjectLimitMicroRho: { ...limits, training: trainingMicroRho ?? limits.training },
   };
   const windows = { ...policy.windows, challengeMs };
-  const [group, plugin] = await Promise.all([
+  const plugin = at('kubectl-symphony');
+  const [group] = await Promise.all([
     InProcessGroup.start('console', undefined, undefined, {
       actors,
       catalogue,
@@ -142,7 +146,7 @@ export const startSystem = async (
       policy: { ...policy, privacy, windows },
       ...(isPilot && { profile: 'pilot', policy: asPilotPolicy({ ...policy, windows }) }),
     }),
-    buildPlugin(at('kubectl-symphony')),
+    bundlesPlugin ? buildPlugin(plugin) : undefined,
   ]);
   ending.defer(() => group.stop());
   await Promise.all([...[0, 1, 2].map((i) => group.startMaster(i)), writeKeys(group, at)]);

@@ -51,7 +51,7 @@ export const TOTAL_SPEND = {
 export const TRUE_SPEND = 3 * 12 * 300 * (600 + 2 * 299);
 
 export const startRig = async (ending: AsyncDisposableStack, options: SystemOptions = {}) => {
-  const system = await startSystem(ending, options);
+  const system = await startSystem(ending, { bundlesPlugin: false, ...options });
   const { group } = system;
   const { admin, plane } = group;
   group.chain.deposit(actorKey('roastery').address, parseSym('900'));
