@@ -132,7 +132,10 @@ module.exports = {
       name: 'libraries-by-their-entry-points',
       severity: 'error',
       from: { path: '^(packages/[^/]+|[^/]+)/' },
-      to: { path: `^(protocol|${libraries})/src/`, pathNot: '^$1/|/testing/|/(index|protocol-version|core/message)\\.ts$' },
+      to: {
+        path: `^(protocol|${libraries})/src/`,
+        pathNot: '^$1/|/testing/|/(index|protocol-version|core/message)\\.ts$',
+      },
     },
     ...phases.slice(0, -1).map((phase, i) => ({
       name: `planner-${phase}-imports-earlier-phases`,

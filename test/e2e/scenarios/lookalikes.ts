@@ -19,7 +19,7 @@ const ROUNDING = 1e-4;
 
 export const lookalikes = scenario("lookalikes of the club's list", () => {
   let fit: PlainFit;
-  beforeAll(async () => void (await clubIsOpen()));
+  beforeAll(clubIsOpen);
 
   test('J1: a join over four Vaults fits the model', async () => {
     const options = ['--label', 'chosen', '--epsilon', '1', '--name', 'lookalike', '-o', 'json'];
