@@ -13,7 +13,7 @@ import { fitExplanationOf } from './fit/output/explain.ts';
 import { fitLines } from './fit/output/text.ts';
 import { readPublicFile } from './keys/key-folder.ts';
 import { Session } from './session.ts';
-import { withoutThreshold, type Quote } from './quote/quote.ts';
+import { withoutThreshold, type Quote } from './sql/quote/quote.ts';
 import { keysIfGiven, type SettingName, type Settings } from './settings.ts';
 import { answerCsv } from './sql/output/csv.ts';
 import { explanationOf } from './sql/output/explain.ts';

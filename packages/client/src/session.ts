@@ -48,7 +48,7 @@ import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/askin
 import { clusterRunner, OpenedResults, type Connection } from './sql/asking/cluster-runner.ts';
 import { waitForResult } from './sql/asking/waiting.ts';
 import { domainObject, withCellLosses } from './sql/asking/quote-context.ts';
-import { notesOfTask, quoteOf, readReportContext, type ReportQuote } from './sql/asking/quote.ts';
+import { notesOfTask, quoteOf, type ReportQuote } from './sql/asking/quote.ts';
 import type { TaskRequest, TaskRunner } from './sql/asking/runner.ts';
 import { withLasting, type ReportAnswer } from './sql/asking/report-answer.ts';
 import { Turns } from './sql/asking/turns.ts';
@@ -57,8 +57,8 @@ import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { shownTable, type ShownTable } from './sql/output/tables.ts';
 import { catalogueOf } from './verify/bundle.ts';
 import { verifyProof, type VerifiedProof } from './verify-proof.ts';
-import { viewOf, type GroupView } from './quote/group-view.ts';
-import { lastingNotes, type Quote } from './quote/quote.ts';
+import { readReportContext, viewOf, type GroupView } from './offers/group-view.ts';
+import { lastingNotes, type Quote } from './sql/quote/quote.ts';
 
 export interface SessionOptions {
   readonly cap?: Cap | undefined;

@@ -8,5 +8,5 @@ export {
   type NoiseParameters,
 } from '../spec-query/interval.ts';
 export { measureName, type MeasureDisplay } from '../spec-query/measures.ts';
-export { suppressionOf, type Suppression } from '../quote/suppression.ts';
+export { suppressionOf, type Suppression } from '../sql/quote/suppression.ts';
 export { clippingNote, featureBounds } from '../spec-query/vector.ts';

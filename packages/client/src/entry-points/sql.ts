@@ -19,7 +19,7 @@ export { needsEarlierTasks } from '../sql/asking/preparation.ts';
 export { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT, termsOf, vaultsOption } from '../sql/asking/budget-request.ts';
 export { takesBound, type Setting } from '../sql/asking/bounds/sum-bound.ts';
 export { releaseOf } from '../sql/asking/cluster-runner.ts';
-export { lastingNotes, withObstacleNoted, withoutThreshold, type Quote } from '../quote/quote.ts';
+export { lastingNotes, withObstacleNoted, withoutThreshold, type Quote } from '../sql/quote/quote.ts';
 export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
 export {
   costOf,
@@ -64,7 +64,8 @@ export { sketchPlan } from '../sql/asking/keys/search.ts';
 export { hasMarks, markConfusable, markQuoted, MARKS_EXPLAINED } from '@scs/planner/marks';
 export { marksFact } from '../review/page-marks.ts';
 export { SqlPrinter } from '../review/sql-printer.ts';
-export { inOneLine, parameterText } from '../permissions/own-rules.ts';
+export { inOneLine } from '../one-line.ts';
+export { parameterText } from '../permissions/own-rules.ts';
 export { withOwnColumns } from '../permissions/ruled-table.ts';
 export { findingOf, withFinding } from '../sql/asking/preliminary.ts';
 export {

@@ -38,8 +38,8 @@ import type { FitAnswer } from './answer.ts';
 import { listFits } from './listed-fits.ts';
 import { fitQuoteOf, fitTerms, vaultNamesOf, type TrainingQuote } from './quote.ts';
 import { fitOfProof, storedFit } from './task-fit.ts';
-import { readOffers, type GroupView } from '../quote/group-view.ts';
-import { lastingNotes } from '../quote/quote.ts';
+import { readOffers, type GroupView } from '../offers/group-view.ts';
+import { lastingNotes } from '../sql/quote/quote.ts';
 
 /** The inputs that the quotes of all methods share. */
 interface FitRequest {

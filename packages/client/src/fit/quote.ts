@@ -31,7 +31,7 @@ import { peopleOf, specTermsOf, type Cost, type QuoteContext, type Terms } from 
 import { expectedPeople } from './expectations.ts';
 import { forecastOf, type FitForecast } from './forecast.ts';
 import { statementWarnings } from '../sql/asking/period-warnings.ts';
-import { deprecationsIn, quoteAt, UNSIGNED, type Quote, type UnsignedSpec } from '../quote/quote.ts';
+import { deprecationsIn, quoteAt, UNSIGNED, type Quote, type UnsignedSpec } from '../sql/quote/quote.ts';
 
 export interface FitQuote extends Quote {
   readonly planned: Pick<PlannedFit, 'today'> & { readonly training: { readonly rounds: number } };

@@ -4,7 +4,7 @@ import { DEFAULT_WAIT_DAYS, type SealedRule } from '@scs/protocol/resources';
 import { allowsTable, hasEnded, type Parameter, type RuleNote } from '@scs/protocol/rules';
 import { openRuleNote } from '@scs/proto';
 import { readPublicFile, readSeed } from '../keys/key-folder.ts';
-import { markInvisible } from '@scs/planner/marks';
+import { inOneLine } from '../one-line.ts';
 
 export interface OwnRule extends RuleNote {
   readonly vault: string;
@@ -32,12 +32,6 @@ export const ownRulesIn = async (vaults: readonly RuledVault[], keys: string | u
   );
   return opened.flat();
 };
-
-/**
- * Collapses white space and marks invisible characters. Another party wrote the text, so it may
- * neither begin a line nor steer a terminal.
- */
-export const inOneLine = (text: string): string => markInvisible(text.replaceAll(/[ \t\r\n]+/g, ' '));
 
 export const parameterText = ({ column, values, from, to }: Parameter): string => {
   if (values) return `${column}=${values.join(',')}`;

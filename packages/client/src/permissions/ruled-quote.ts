@@ -22,7 +22,8 @@ import type { Report } from '@scs/planner';
 import { ScsError } from '../errors.ts';
 import type { Setting } from '../sql/asking/bounds/sum-bound.ts';
 import { domainObject, type PublishedOffers, type QuoteContext } from '../sql/asking/quote-context.ts';
-import { inOneLine, ownRulesIn, type OwnRule } from './own-rules.ts';
+import { inOneLine } from '../one-line.ts';
+import { ownRulesIn, type OwnRule } from './own-rules.ts';
 import { wholePlan } from './whole-plan.ts';
 import { supplyWarnings } from '../result/unsupplied.ts';
 

@@ -37,7 +37,7 @@ import { loadPostgres, type Postgres } from '@scs/planner/postgres';
 import { markConfusable, markQuoted } from '@scs/planner/marks';
 import { storedPage } from '../review/page-marks.ts';
 import { SqlPrinter } from '../review/sql-printer.ts';
-import { inOneLine } from './own-rules.ts';
+import { inOneLine } from '../one-line.ts';
 import { pinOf, type PlannedText } from './pin.ts';
 
 /**

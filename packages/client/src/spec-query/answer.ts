@@ -28,7 +28,7 @@ import {
   measureWords,
   type MeasureDisplay,
 } from './measures.ts';
-import { suppressionOf } from '../quote/suppression.ts';
+import { suppressionOf } from '../sql/quote/suppression.ts';
 import { clippingNote, vectorSums } from './vector.ts';
 import { resultWarnings } from './warnings.ts';
 import { carriedNotes } from '../task/carried-notes.ts';

@@ -9,6 +9,7 @@ import * as z from 'zod';
 import { isNoteCode, noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { extendedNumber, presentationJson, storedNote } from '@scs/planner/formats';
 import { ScsError } from '../errors.ts';
+import { NoteKind } from '../task/carried-notes.ts';
 import type { PrintableAnswer } from './output/printable-answer.ts';
 
 /** JSON writes NaN as null, which prints as an open end. */
@@ -19,11 +20,6 @@ const Value = z.object({
   mostlyNoise: z.boolean().optional(),
   mayBeBiased: z.boolean().optional(),
   isWithheld: z.boolean().optional(),
-});
-const names = z.array(z.string()).exactOptional();
-export const NoteKind = z.object({
-  code: z.string(),
-  about: z.object({ table: z.string().exactOptional(), columns: names, terms: names, sites: names }),
 });
 
 /**

@@ -5,7 +5,7 @@ import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { coverageFrom, coverageWarning, unsuppliedText, type Coverage } from '@scs/protocol/task';
 import { describePlan } from '@scs/planner';
 import type { TaskEvent } from '../kube/objects.ts';
-import { suppressionOf, type Suppression } from '../quote/suppression.ts';
+import { suppressionOf, type Suppression } from '../sql/quote/suppression.ts';
 import type { UnsignedTask } from '../kube/unsigned-task.ts';
 import { derivedCoverage, derivedDeadlines, embeddedRecord } from './legacy/older-status.ts';
 

@@ -6,7 +6,8 @@
 import type { MicroRhoNumber } from '@scs/protocol/core';
 import { standingOf } from '@scs/protocol/rules';
 import { ScsError } from '../errors.ts';
-import { inOneLine, type OwnRule } from '../permissions/own-rules.ts';
+import { inOneLine } from '../one-line.ts';
+import type { OwnRule } from '../permissions/own-rules.ts';
 import { inPercent, unitsOf } from './budget.ts';
 import { errorAt, percentText } from './file.ts';
 import type { PlannedStep } from './plan.ts';

@@ -2,7 +2,7 @@
 import { formatSym, textsOf } from '@scs/protocol/core';
 import { needsCoins } from '@scs/protocol/governance';
 import { personLossText } from '@scs/protocol/privacy';
-import { inOneLine } from '../permissions/own-rules.ts';
+import { inOneLine } from '../one-line.ts';
 import { percentOfEpoch } from '../sql/asking/quote-context.ts';
 import { line, vaultsLine } from '../sql/output/explain.ts';
 import { tableLines } from '../sql/output/text.ts';

@@ -7,7 +7,7 @@ import type { Expectations } from '../cohort/expected.ts';
 import { cohortText } from '../cohort/text.ts';
 import { briefFitWarnings, fitWarnings, plainFit } from '../fit/answer.ts';
 import { fitLines } from '../fit/output/text.ts';
-import { inOneLine } from '../permissions/own-rules.ts';
+import { inOneLine } from '../one-line.ts';
 import { briefNotes } from '../sql/output/brief-notes.ts';
 import { answerOf, plainNote } from '../sql/output/json.ts';
 import { answerLines, tableLines, type TextStyle } from '../sql/output/text.ts';

@@ -7,7 +7,7 @@ import { overlapOf } from '@scs/protocol/governance';
 import { bestFactGuessPercent, lossText } from '@scs/protocol/privacy';
 import { MAX_STUDY_STEPS, type ApprovedStudy, type CataloguePin } from '@scs/protocol/rules';
 import { decodeSignedPlan, isJoin } from '@scs/protocol/sql';
-import { inOneLine } from '../permissions/own-rules.ts';
+import { inOneLine } from '../one-line.ts';
 import { pinOf } from '../permissions/pin.ts';
 import { useIn } from '../permissions/ruled-quote.ts';
 import { withMarksFact } from '../review/page-marks.ts';

@@ -21,7 +21,7 @@ import { tryCluster } from '../genesis/optional-cluster.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import type { ResolvedTask } from './resolve-task.ts';
 import { domainObject } from '../sql/asking/quote-context.ts';
-import { PLACEHOLDER_SUBMITTER } from '../quote/quote.ts';
+import { PLACEHOLDER_SUBMITTER } from '../sql/quote/quote.ts';
 
 const POLICY_TIMEOUT_MS = 5_000;
 

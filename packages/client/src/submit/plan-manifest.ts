@@ -62,12 +62,12 @@ import { rulesFor, type PlanOptions } from './plan-options.ts';
 import { quoteInGroup, quotePlannedFit } from '../fit/in-group.ts';
 import { asFitQuote } from '../fit/joined/ask.ts';
 import { fitTerms } from '../fit/quote.ts';
-import { quoteAudience } from '../quote/audience.ts';
-import { readOffers, readOrAssume, viewOf, type GroupView } from '../quote/group-view.ts';
-import { deprecationsIn, lastingNotes, quoteAt, withObstacleNoted, type Quote } from '../quote/quote.ts';
+import { quoteAudience } from './audience.ts';
+import { readOffers, readOrAssume, readReportContext, viewOf, type GroupView } from '../offers/group-view.ts';
+import { deprecationsIn, lastingNotes, quoteAt, withObstacleNoted, type Quote } from '../sql/quote/quote.ts';
 import type { Rules } from '../session-rules.ts';
 import { statementWarnings } from '../sql/asking/period-warnings.ts';
-import { quoteOf, readReportContext, type ReportQuote } from '../sql/asking/quote.ts';
+import { quoteOf, type ReportQuote } from '../sql/asking/quote.ts';
 import { lastDaysAnnotation } from '../sql/asking/stored/validity.ts';
 
 export interface SqlManifest {

@@ -46,7 +46,7 @@ import {
 import { termsOf } from '@scs/protocol/task';
 import { ScsError } from '../errors.ts';
 import { measureName } from '../spec-query/measures.ts';
-import { suppressionOf, type Suppression } from '../quote/suppression.ts';
+import { suppressionOf, type Suppression } from '../sql/quote/suppression.ts';
 import {
   availabilityWarnings,
   expectedShares,
@@ -60,7 +60,7 @@ import { forecastOf, forecastText, forecastWarnings, type Forecast } from '../mo
 import { epsilonLine, line, listed, scopeLines, suppressionLine } from './plan-lines.ts';
 import { largestBands, quotesOf, type PriceQuote } from './price-quotes.ts';
 import { checkModule } from './resolve-compute.ts';
-import { withoutThreshold, type Quote } from '../quote/quote.ts';
+import { withoutThreshold, type Quote } from '../sql/quote/quote.ts';
 import { generalNotes } from '../sql/asking/quote.ts';
 import { notesIn, type Tool } from '../sql/output/tools.ts';
 import { allowanceOf } from '../task/budget-estimate.ts';

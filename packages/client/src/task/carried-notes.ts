@@ -14,14 +14,18 @@ import {
   type Note,
 } from '@scs/protocol/core';
 import { GROUP, type Task, type TaskSpec } from '@scs/protocol/resources';
-import { NoteKind } from '../sql/printed.ts';
-import { inOneLine } from '../permissions/own-rules.ts';
+import { inOneLine } from '../one-line.ts';
 
 export const NOTES = `${GROUP}/notes`;
 /** The presentation and a manifest's own annotations leave this much room. */
 const MAX_BYTES = 4096;
 const SIGNATURE_LENGTH = 128;
 
+const names = z.array(z.string()).exactOptional();
+export const NoteKind = z.object({
+  code: z.string(),
+  about: z.object({ table: z.string().exactOptional(), columns: names, terms: names, sites: names }),
+});
 const Carried = z.array(NoteKind.extend({ text: z.string() }));
 const OMITTED = noteOf('stored-note', 'This Task had no room for further warnings. Explain its SQL to see them.');
 const DAMAGED = noteOf(

@@ -8,7 +8,7 @@ import { assemble, distinctAggregates, overOf, sumsStatement, type Report } from
 import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import { prepare } from './ask.ts';
-import { budgetRequestOf, termsOf, type QuoteRequest } from './budget-request.ts';
+import { budgetRequestOf, type QuoteRequest } from './budget-request.ts';
 import { accuracyRefusal } from './budget/accuracy-refusal.ts';
 import { paceWarning } from './budget/pace-warning.ts';
 import { forecastIn, likelyRho, type StatementForecast } from './forecast.ts';
@@ -17,9 +17,7 @@ import { needsEarlierTasks, type Preparation } from './preparation.ts';
 import { costOf, obstacleTo, specOf, type QuoteContext, type Terms } from './quote-context.ts';
 import type { TaskRunner } from './runner.ts';
 import { plannedRequests } from './tasks.ts';
-import { withOwnRules } from '../../permissions/ruled-quote.ts';
-import { readOffers, type GroupView } from '../../quote/group-view.ts';
-import { deprecationsIn, lastingNotes, quoteAt, type Quote } from '../../quote/quote.ts';
+import { deprecationsIn, lastingNotes, quoteAt, type Quote } from '../quote/quote.ts';
 
 export interface ReportQuote extends Quote {
   readonly preparation: Preparation;
@@ -88,18 +86,6 @@ export const notesOfTask = (quote: ReportQuote): Note[] => {
   const asked = quote.forecasts.filter(({ storedIn }) => storedIn.length === 0);
   const warnings = distinctNotes([...generalNotes(quote), ...asked.flatMap((forecast) => forecast.warnings)]);
   return lastingNotes({ ...quote, warnings });
-};
-
-/** Reads the Vaults' offers for a report, and their rules for this submitter. Throws ScsError. */
-export const readReportContext = async (
-  report: Report,
-  request: QuoteRequest,
-  view: GroupView,
-): Promise<QuoteContext> => {
-  const offers = await readOffers(report, termsOf(request, undefined, report), view);
-  const context = await withOwnRules(offers, report, view);
-  // A manifest with a target error goes by the public budgets, so that no rule changes its plan.
-  return request.manifest && (request.within ?? request.questions) ? { ...context, leftRho: offers.leftRho } : context;
 };
 
 /** Throws ScsError if the masters would find the report too expensive. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { noteOf } from '@scs/protocol/core';
-import type { QuoteContext } from '../sql/asking/quote-context.ts';
-import { notesOfTask } from '../sql/asking/quote.ts';
-import { quoteFor, storedAnswerTo } from '../testing/small-reports.ts';
+import type { QuoteContext } from '../asking/quote-context.ts';
+import { notesOfTask } from '../asking/quote.ts';
+import { quoteFor, storedAnswerTo } from '../../testing/small-reports.ts';
 import { lastingNotes } from './quote.ts';
 
 const COUNT = 'SELECT count(*) FROM person';

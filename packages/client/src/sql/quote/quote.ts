@@ -2,8 +2,8 @@
 import { distinctNotes, isStatementNote, msg, noteOf, type Note, type NoteCode } from '@scs/protocol/core';
 import { resolveTerms } from '@scs/protocol/rules';
 import type { TaskSpec } from '@scs/protocol/resources';
-import type { ScsError } from '../errors.ts';
-import { leftOutWarnings, spendingObstacle, type Cost, type QuoteContext } from '../sql/asking/quote-context.ts';
+import type { ScsError } from '../../errors.ts';
+import { leftOutWarnings, spendingObstacle, type Cost, type QuoteContext } from '../asking/quote-context.ts';
 
 /** These complete a spec before it is signed. Neither plan nor price depends on them. */
 export const PLACEHOLDER_SUBMITTER = { submitter: `0x${'0'.repeat(64)}`, resultKey: '0'.repeat(64) };

@@ -6,11 +6,12 @@ import { isOffline, tryCluster } from '../genesis/optional-cluster.ts';
 import { groupHas } from '../governance/policy.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
 import type { KubeAccess } from '../kube/client.ts';
-import type { Asker } from '../permissions/ruled-quote.ts';
+import { withOwnRules, type Asker } from '../permissions/ruled-quote.ts';
 import type { Rules } from '../session-rules.ts';
 import { keysIfGiven, type Settings } from '../settings.ts';
-import { suppressionOf } from './suppression.ts';
+import { suppressionOf } from '../sql/quote/suppression.ts';
 import { withAbsentSites } from '../sql/asking/absent-sites.ts';
+import { termsOf, type QuoteRequest } from '../sql/asking/budget-request.ts';
 import { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
 import type { QuoteContext, Terms } from '../sql/asking/quote-context.ts';
 
@@ -55,4 +56,16 @@ export const readOffers = async (
   const offers = await reportQuoteContext(planned, policy, { ...terms, submitter, affiliation }, kube);
   const context = await withAbsentSites(offers, planned.tables, catalogue, kube);
   return { ...context, catalogue, termsNotes: thresholdNotes(terms.minimum, context) };
+};
+
+/** Reads the Vaults' offers for a report, and their rules for this submitter. Throws ScsError. */
+export const readReportContext = async (
+  report: Report,
+  request: QuoteRequest,
+  view: GroupView,
+): Promise<QuoteContext> => {
+  const offers = await readOffers(report, termsOf(request, undefined, report), view);
+  const context = await withOwnRules(offers, report, view);
+  // A manifest with a target error goes by the public budgets, so that no rule changes its plan.
+  return request.manifest && (request.within ?? request.questions) ? { ...context, leftRho: offers.leftRho } : context;
 };

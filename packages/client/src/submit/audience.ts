@@ -8,14 +8,14 @@ import { withRulesOn } from '../permissions/ruled-quote.ts';
 import { DEFAULT_BUDGET_PERCENT, termsOf, type QuoteRequest } from '../sql/asking/budget-request.ts';
 import { statementWarnings } from '../sql/asking/period-warnings.ts';
 import { specTermsOf, type QuoteContext } from '../sql/asking/quote-context.ts';
-import { resolveTask, withAvailability, type ResolvedTask } from '../submit/resolve-task.ts';
+import { resolveTask, withAvailability, type ResolvedTask } from './resolve-task.ts';
 import { longestDeadline, vaultsByGenesis, withQuorum } from '../task/sign-task.ts';
-import { readOffers, type GroupView } from './group-view.ts';
-import { deprecationsIn, lastingNotes, quoteAt, UNSIGNED, type Quote } from './quote.ts';
+import { readOffers, type GroupView } from '../offers/group-view.ts';
+import { deprecationsIn, lastingNotes, quoteAt, UNSIGNED, type Quote } from '../sql/quote/quote.ts';
 import { connect } from '../kube/client.ts';
 import { keysOf, type Settings } from '../settings.ts';
 import { signPlanned } from '../sql/asking/cluster-runner.ts';
-import { createOrReplace } from '../submit/reuse-name.ts';
+import { createOrReplace } from './reuse-name.ts';
 
 export interface AudienceQuote extends Quote {
   /** Its result key is a placeholder. */
