@@ -10,7 +10,7 @@ Three retailers (alder, birch and cedar) each keep their shoppers' purchases in 
 A coffee roastery learns what sells there, without seeing any purchase. It pays in SYM, the group's token.
 Three servers, the masters, certify each step and settle the fee on a test blockchain.`;
 
-const TOUR = `The tour goes on from the demo, and takes about 8 minutes and 6 GiB of memory.
+const TOUR = `The tour goes on from the demo, and takes about 6 minutes and 6 GiB of memory.
 It follows a shopper's receipt, coupon and dividends. A proof, a join, a new member and refusals come next.`;
 
 const [target, context] = process.argv.slice(2);
