@@ -80,7 +80,7 @@ export const frontEndsOf = (group: SettlingGroup): Record<string, FrontEnd> => {
   const printed = async (args: readonly string[], asked: Asked): Promise<string> => {
     const { out, err } = await group.run(args, { input: JSON.stringify(aManifest(specOf(asked))) });
     // The description of a plan always explains its threshold, in a line of its own.
-    return `${asked.minimum ? out : out.replace(/^note .*/m, '')}\n${err}`;
+    return `${asked.minimum ? out : out.replace(/^note .*though the task's minimum.*/m, '')}\n${err}`;
   };
   const withManifest = (command: string, asked: Asked): Promise<string> =>
     printed([command, '-f', '-', ...flagsOf({ bound: boundText(asked) })], asked);
