@@ -134,17 +134,34 @@ const FIRST_APPLIED = 'applied-first';
 /** The names of the Tasks that went to the signer. */
 const applied = new Set<string>();
 
-const askBySigner = async (name: string): Promise<string> => {
+const applyTask = async (name: string): Promise<void> => {
   applied.add(name);
-  await asSubmitter(`sed 's/name: coffee-by-age/name: ${name}/' task.yaml | kubectl apply -f -
-    kubectl wait -n roastery task/${name} --for=condition=Ready --timeout=10m`);
+  await asSubmitter(`sed 's/name: coffee-by-age/name: ${name}/' task.yaml | kubectl apply -f -`);
+};
+
+const signersAnswer = async (name: string): Promise<string> => {
+  await asSubmitter(`kubectl wait -n roastery task/${name} --for=condition=Ready --timeout=10m`);
   const printed = await readAnswer(await kubectlOf(userKubeconfig('roastery')), name, 'result.json');
   await checkCounts(name, printed);
   return printed;
 };
 
+const askBySigner = (name: string): Promise<string> => applyTask(name).then(() => signersAnswer(name));
+
 const ask = async (): Promise<void> => {
   await Promise.all([askByPlugin(`during-${Date.now()}`), askBySigner(`during-applied-${Date.now()}`)]);
+};
+
+/**
+ * The old signer signs a Task just before its upgrade. As the upgrade notes say, no other is
+ * applied until Helm has finished.
+ */
+const upgradeBusySigner = async (): Promise<void> => {
+  const name = `during-applied-${Date.now()}`;
+  await applyTask(name);
+  await asSubmitter(`kubectl wait -n roastery task/${name} --for=jsonpath='{.status.signer.task}' --timeout=10m`);
+  await Promise.all([upgradeSigner(), askByPlugin(`during-${Date.now()}`)]);
+  await Promise.all([signersAnswer(name), ask()]);
 };
 
 const escrow = async (): Promise<bigint> =>
@@ -223,7 +240,7 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
     ['release 8 publishes more dividends', saveOldProofs],
     ['a master that does not come back stops the upgrade', () => whileAsking(ask, failOneMaster)],
     ['helm upgrade scs', () => whileAsking(ask, () => upgradeMasters('--set masters.resources.requests.cpu=100m'))],
-    ['helm upgrade scs-signer', () => whileAsking(ask, upgradeSigner)],
+    ['helm upgrade scs-signer', upgradeBusySigner],
     ['helm upgrade scs-enterprise, three times', () => whileAsking(ask, upgradeEnterprises)],
     ['the new plugin asks the old enclaves', () => upgradePlugin(plugin).then(askInSql)],
     ['the vote for the new enclaves and version 9', () => whileAsking(ask, activate)],
