@@ -43,7 +43,7 @@ export const HEADLINES: readonly Headline[] = [
     peer: { name: 'lifelines, without privacy', row: 'flchain: hazard ratio of high', column: 'lifelines' },
   },
   {
-    title: "A predictor's AUC for Telco's churn",
+    title: "A predictor's AUC on the Telco churn data: mean (worst run)",
     section: 'predictors',
     benchmark: 'predictor',
     own: { row: 'Telco churn, AUC', column: 'SCS' },
