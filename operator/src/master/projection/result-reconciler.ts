@@ -9,7 +9,7 @@ import type { Block } from '@scs/protocol/log';
 import { API_VERSION } from '@scs/protocol/resources';
 import { isTerminal } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
-import type { Clock } from '@scs/runtime';
+import { monotonic, type Clock } from '@scs/runtime';
 import type { Cluster } from '../../kube/client.ts';
 import { isApiError, REFUSALS } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
@@ -18,6 +18,7 @@ import type { Blobs } from '../api/blobs.ts';
 import type { Log } from '../log/log.ts';
 import type { TaskObject, TaskObjects } from '../task-objects.ts';
 import { sameJson } from './compare-status.ts';
+import { pruneProofs } from './results/cancellation-proof.ts';
 import { evidenceInConfigMap, evidenceInLog } from './results/result-evidence.ts';
 import {
   isOwnedByMasters,
@@ -110,6 +111,8 @@ export class ResultReconciler {
   readonly #checks = new Map<string, ResultCheck>();
   /** The versions of each result's ConfigMaps that were reported since its last check. */
   readonly #changes = new Map<string, readonly string[]>();
+  /** When each namespace's proofs of cancellations last had to make room. */
+  readonly #prunedAt = new Map<string, number>();
 
   constructor(options: ResultReconcilerOptions) {
     this.#options = options;
@@ -189,9 +192,19 @@ export class ResultReconciler {
       return await this.#writeWithPages({ record, owner, parent }, wanted, found);
     } catch (thrown) {
       if (isApiError(thrown, 'AlreadyExists', 'Conflict')) return 'raced';
+      if (isApiError(thrown, 'Forbidden') && thrown.message.includes('exceeded quota')) await this.#makeRoom(record);
       if (!found.main && isApiError(thrown, ...REFUSALS)) throw new ResultRefused(thrown.message);
       throw thrown;
     }
+  }
+
+  /** Thousands of results may wait for one quota, so they share one try a minute. */
+  async #makeRoom({ namespace }: TaskRecord): Promise<void> {
+    const { cluster, clock } = this.#options;
+    if (monotonic(clock) - (this.#prunedAt.get(namespace) ?? -Infinity) < RECHECK_MS.fresh) return;
+    this.#prunedAt.set(namespace, monotonic(clock));
+    // The status must name the quota, even if this fails.
+    await pruneProofs(cluster, namespace, 0).catch(() => undefined);
   }
 
   async #writeWithPages(owners: ResultOwners, wanted: ResultFiles, found: FoundResult): Promise<ConfigMaps> {

@@ -6,9 +6,11 @@ import { cancellationName, QUESTION_LABEL, type Task, type TaskStatus } from '@s
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
+import { rfc3339 } from '../../kube/conditions.ts';
 import { ApiError } from '../../kube/errors.ts';
 import type { EventOccurrence } from '../../kube/events.ts';
 import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
+import { cancellationProof } from './results/cancellation-proof.ts';
 import type { ResultConfigMap } from './results/result-files.ts';
 import { TaskReconciler, type TaskReconcilerOptions } from './task-reconciler.ts';
 
@@ -16,7 +18,7 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
   const world = World.ready();
   const { uid, name, namespace } = world.runTo(world.submit(aTask().with({ ttlSecondsAfterFinished: 60 })), until);
   const clock = fakeClock(world.time);
-  const cluster = new MemoryCluster([{ kind: 'Task', metadata: { uid, name, namespace } }]);
+  const cluster = new MemoryCluster([{ kind: 'Task', metadata: { uid, name, namespace } }], () => clock.now());
   const server = {
     map: () => cluster.find<ResultConfigMap>('ConfigMap', `${name}-result`),
     task: () => cluster.find<Task>('Task', name),
@@ -64,6 +66,13 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
     store,
     events,
     look,
+    /** Stores the proof of an earlier cancellation. */
+    storeProof: (task: string, ageMs: number, changes: Partial<ResultConfigMap> = {}) => {
+      const proof = cancellationProof({ ...world.task(uid), name: task }, { leaf: () => undefined });
+      const metadata = { ...proof.metadata, creationTimestamp: rfc3339(clock.now() - ageMs) };
+      cluster.put({ ...proof, metadata, ...changes });
+    },
+    mapNames: () => cluster.all('ConfigMap').map(({ metadata }) => metadata.name),
     cancel: () => world.block({ type: 'task.cancel', uid }),
   };
 };
@@ -174,4 +183,40 @@ test.each([true, false])("a cancelled Task leaves a proof only if it is a signer
   cancel();
   await look();
   expect(cluster.find('ConfigMap', cancellationName(metadata.name)) !== undefined).toBe(isOfSigner);
+});
+
+test('a namespace keeps the proofs of its last 100 cancellations, also after an outage', async () => {
+  const { server, cluster, look, cancel, storeProof, mapNames } = scenario({ until: 'dispatched' });
+  const earlier = Array.from({ length: 105 }, (_, age) => `earlier-${age}`);
+  for (const [age, name] of earlier.entries()) storeProof(name, age * 1000);
+  const { metadata, ...task } = server.task()!;
+  cluster.put({ ...task, metadata: { ...metadata, labels: { [QUESTION_LABEL]: 'id' } } });
+  await look();
+  server.deleteTask();
+  cancel();
+  cluster.onRequest = ({ verb }) => {
+    if (verb === 'delete') throw new ApiError('Internal', 500, 'etcd is down');
+  };
+  await expect(look()).rejects.toThrow('etcd is down');
+  cluster.onRequest = () => undefined;
+  await look();
+  expect(mapNames()).toEqual([...earlier.slice(0, 99), metadata.name].map(cancellationName));
+});
+
+test.each([
+  ['exceeded quota: maps', 'Ready Verified', false],
+  ['a policy denies it', 'Reconciling ResultRefused', true],
+])('proofs of cancellations make room for a result only under a quota: %s', async (message, readiness, isKept) => {
+  const { server, cluster, look, storeProof, mapNames } = scenario();
+  storeProof('regretted', 0);
+  // The result of a Task "orders-cancelled" has taken over this ConfigMap, with its labels.
+  storeProof('orders', 0, { data: {} });
+  cluster.onRequest = ({ verb }) => {
+    if (verb === 'create' && mapNames().length >= 2) throw new ApiError('Forbidden', 403, message);
+  };
+  await expect(look()).rejects.toThrow(message);
+  await Promise.allSettled([look()]);
+  expect(readinessOf(server.task()?.status)).toBe(readiness);
+  expect(mapNames().includes(cancellationName('regretted'))).toBe(isKept);
+  expect(mapNames()).toContain(cancellationName('orders'));
 });

@@ -24,7 +24,7 @@ import {
   ResultRefused,
   type ResultReconcilerOptions,
 } from './result-reconciler.ts';
-import { cancellationProof } from './results/cancellation-proof.ts';
+import { cancellationProof, pruneProofs } from './results/cancellation-proof.ts';
 import { expiryOf } from './resync-queue.ts';
 import { RoundStarter } from './round-starter.ts';
 import { sameStatus } from './compare-status.ts';
@@ -119,8 +119,10 @@ export class TaskReconciler {
     const { cluster, log } = this.#options;
     if (!this.#ofSigners.has(uid) || (record && !isTerminal(record.state))) return;
     // The namespace may be full or deleted.
-    if (record?.rejection?.code === 'Cancelled')
+    if (record?.rejection?.code === 'Cancelled') {
       await cluster.create(cancellationProof(record, log)).catch(ignoring('AlreadyExists', 'Forbidden', 'NotFound'));
+      await pruneProofs(cluster, record.namespace).catch(ignoring('Forbidden'));
+    }
     this.#ofSigners.delete(uid);
   }
 
