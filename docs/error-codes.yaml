@@ -34,9 +34,11 @@ topics:
         fix: Ask the operator for a vote on [the homes](guides/homes.md). A waiting Task then runs.
       HomeRateLimited:
         cause: |-
-          In a group with homes, a namespace or a master has used up
+          In a group with homes, a namespace, a master or an enterprise has used up
           [what it may add to the log free of charge](design/homes.md#limits).
-        fix: Wait. Find what sends Tasks that end without a result, and stop it.
+        fix: |-
+          Wait. Find what sends Tasks that end without a result, or what keeps changing a Vault, and stop it. If nothing
+          changes your Vaults, the agent's key may be stolen: appoint a new one.
       WaitingForTurn:
         cause: The group lists several submitter namespaces, and 32 Tasks of this one are running.
         fix: |-

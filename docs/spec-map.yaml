@@ -180,9 +180,10 @@ N11:
 N12:
   says: >-
     In a group with homes, each namespace has a rate limit for tasks without a result, and each
-    master has one for statements that cost nothing.
+    master and enterprise has one for statements that cost nothing.
   code:
     - protocol/src/rules/homes/limits.ts#homeLimitFault
+    - protocol/src/rules/homes/limits.ts#limitOffers
   test:
     - protocol/src/rules/homes/homes.test.ts
 

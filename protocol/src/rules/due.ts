@@ -27,7 +27,9 @@ export const isOpen = (state: Pick<State, 'get'>, [kind, uid]: readonly string[]
  */
 export const nextCommands = (state: State, now: number, genesis: Genesis): Command[] => {
   const { nextBatch, policyVersion } = state.must('meta');
-  const commands = firstItems(state, NEXT_BLOCK_QUEUE, MAX_NEXT)
+  // One home could fill the first places, and the homes' rate limits keep the queue short (N12).
+  const commands = firstItems(state, NEXT_BLOCK_QUEUE, state.get('homes') ? Infinity : MAX_NEXT)
+    .filter(([, uid]) => !state.map.isEvicted(`task/${uid}`)) // It has ended, so spare the disk.
     .filter((item) => isOpen(state, item))
     .map(commandOf);
   if (nextTick(state, { genesis }, now) <= now) commands.push({ type: 'tick' });

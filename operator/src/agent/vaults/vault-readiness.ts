@@ -12,6 +12,7 @@ const OUTAGES: ReadonlySet<string> = new Set([
   'CloudUnavailable',
   'JournalUnavailable',
   'Unschedulable',
+  'HomeRateLimited',
   'Busy',
   'Unavailable',
   'TimedOut',

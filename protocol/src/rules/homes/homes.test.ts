@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { NEWEST_PROTOCOL } from '../../core/protocol-version.ts';
 import { signStatement } from '../../core/statements.ts';
 import { Genesis } from '../../governance/genesis.ts';
-import type { Command } from '../../log/commands.ts';
+import type { Command, VaultOffer } from '../../log/commands.ts';
 import { challengeCommand } from '../../testing/challenges.ts';
-import { aGenesis, submitters } from '../../testing/genesis.ts';
+import { aGenesis, submitters, vaultNames } from '../../testing/genesis.ts';
 import {
   admissionAt,
   anOpenWorld,
@@ -18,9 +18,10 @@ import { aProposal, aVote, closeEpoch, enact } from '../../testing/governance/pr
 import { masterKey } from '../../testing/keys.ts';
 import { aChainlessGenesis } from '../../testing/pilot.ts';
 import { aJoin } from '../../testing/joins.ts';
-import { appointCommand } from '../../testing/statements.ts';
+import { anOffer, appointCommand, registerCommand, removeCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
+import { nextCommands } from '../due.ts';
 import { isForgettable } from '../retention/finished.ts';
 import { retentionMs } from '../../governance/policy.ts';
 
@@ -171,6 +172,53 @@ describe('N12: a flood', () => {
   test('of joins ends sooner, because a block resolves only one', () => {
     const world = anOpenWorld(genesis);
     expect(flood(world, () => admissionAt(world, LIAR, aJoin()))).toEqual([32, 'HomeRateLimited']);
+  });
+
+  test("of cancelled Tasks behind a join hides no other home's Task from the proposer", () => {
+    const world = anOpenWorld(genesis);
+    const join = admissionAt(world, LIAR, aJoin().by(ACCOMPLICE));
+    const fillers = Array.from({ length: 200 }, () => admissionAt(world, LIAR, aTask().by(ACCOMPLICE))).flatMap(
+      (admit): Command[] => [admit, vouchedBy(world, LIAR, { type: 'task.cancel', uid: admit.uid })],
+    );
+    const victim = admissionAt(world, 0, aTask());
+    world.block(join, ...fillers, victim);
+    expect(nextCommands(world.state, world.time, genesis)).toEqual(
+      [join, victim].map(({ uid }) => ({ type: 'task.resolve', uid })),
+    );
+  });
+
+  /** Such an offer takes 17 units. Each has new notes to its submitters. */
+  const largeOffer = (world: World, changes: Partial<VaultOffer> = {}, vault = vaultNames[0]!): Command => {
+    const revision = (world.state.get('vault', vault)?.revision ?? 0) + 1;
+    const note = { actor: world.address('roastery'), sealed: String(revision).padEnd(8192, 'A') };
+    const journal = { ...anOffer(vault).journal, sequence: BigInt(revision) };
+    const rules = Array.from({ length: 32 }, () => note);
+    return registerCommand(world, anOffer(vault, { revision, journal, rules, ...changes }));
+  };
+
+  test('of offers ends, and holds back no other enterprise, new agent or removal', () => {
+    const world = anOpenWorld(genesis);
+    expect(flood(world, (n) => largeOffer(world, { sizeBand: n % 2 }))).toEqual([60, 'HomeRateLimited']);
+    expect(world.faultOf(largeOffer(world, {}, vaultNames[1]))).toBeUndefined();
+    world.block(appointCommand(world, 'alder', masterKey(0).publicKey, 1), removeCommand(world, vaultNames[0]!));
+    for (const vault of [vaultNames[0], 'alder/another'])
+      expect(world.faultOf(largeOffer(world, {}, vault))).toBe('HomeRateLimited');
+    world.time += 170_000;
+    expect(flood(world, (n) => largeOffer(world, { sizeBand: n % 2 }))).toEqual([1, 'HomeRateLimited']);
+  });
+
+  test("of notes, which submitters' requests change, does not hold back the owner's edit", () => {
+    const world = anOpenWorld(genesis);
+    world.block(largeOffer(world));
+    expect(flood(world, () => largeOffer(world))).toEqual([60, 'HomeRateLimited']);
+    expect(world.faultOf(largeOffer(world, { actors: [] }))).toBeUndefined();
+  });
+
+  test("of an enterprise's appointments ends, and leaves other enterprises alone", () => {
+    const world = anOpenWorld(genesis);
+    const key = masterKey(LIAR).publicKey;
+    expect(flood(world, (n) => appointCommand(world, 'alder', key, n + 1))).toEqual([60, 'HomeRateLimited']);
+    expect(world.faultOf(appointCommand(world, 'birch', key, 1))).toBeUndefined();
   });
 
   test("of a made-up applicant's appointments never begins", () => {

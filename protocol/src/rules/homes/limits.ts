@@ -1,9 +1,9 @@
 /**
- * Limits what one operator can add to the log free of charge (rule N12). Each namespace and each
- * master has buckets of its own, so a flood delays no other home.
+ * Limits what one operator can add to the log free of charge (rule N12). Each namespace, master and
+ * enterprise has buckets of its own, so a flood delays no other home.
  */
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
-import type { Command, CommandOf } from '../../log/commands.ts';
+import type { Command, CommandOf, VaultOffer } from '../../log/commands.ts';
 import { challengeId } from '../../task/challenge.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import { fault, type Fault, type RuleContext } from '../common/context.ts';
@@ -13,6 +13,8 @@ import { returnUnits, takeUnits, unitsLeft, type Bucket } from '../common/rate-l
 
 const TASK_RATE = { atOnce: 256, everyMs: 30_000 } as const;
 const STATEMENT_RATE = { atOnce: 60, everyMs: 60_000 } as const;
+/** An enterprise can register a thousand Vaults at once. */
+const OFFER_RATE = { atOnce: 1_024, everyMs: 10_000 } as const;
 const UNIT_BYTES = 16 * 1024;
 /** A block resolves only one join, so hundreds would keep other homes' tasks from their turn. */
 const JOIN_UNITS = 8;
@@ -21,8 +23,10 @@ const MAX_REGISTRATIONS = 3_000;
 
 const taskBucket = (namespace: string): Bucket => ({ ...TASK_RATE, index: `rate/task.admit/${namespace}` });
 
+const unitsOf = (value: object): number => Math.ceil(encodeCanonical(value).length / UNIT_BYTES);
+
 export const taskUnitsOf = ({ spec }: Pick<CommandOf<'task.admit'>, 'spec'>): number =>
-  Math.max(Math.ceil(encodeCanonical(spec).length / UNIT_BYTES), spec.join ? JOIN_UNITS : 1);
+  Math.max(unitsOf(spec), spec.join ? JOIN_UNITS : 1);
 
 export const taskUnitsLeft = (state: ReadableState, namespace: string, now: number): number =>
   state.get('homes') ? unitsLeft(state, taskBucket(namespace), now) : Infinity;
@@ -52,6 +56,27 @@ const limitRegistrations = (draft: Draft, master: number): Fault | undefined => 
   return undefined;
 };
 
+/**
+ * Submitters' requests change an offer's notes. These count apart, so that no submitter can hold
+ * back an owner's new terms.
+ */
+export const limitOffers = (
+  draft: Draft,
+  offer: VaultOffer,
+  change: 'terms' | 'notes',
+  now: number,
+): Fault | undefined => {
+  const bucket = { ...OFFER_RATE, index: `rate/vault.register/${offer.enterprise}/${change}` };
+  return !draft.get('homes') || takeUnits(draft, bucket, unitsOf(offer), now)
+    ? undefined
+    : fault('HomeRateLimited', `the enterprise of ${offer.vault} has sent too many offers, so this one must wait`);
+};
+
+const limitAppointments = (draft: Draft, enterprise: string, now: number): Fault | undefined =>
+  takeUnits(draft, { ...STATEMENT_RATE, index: `rate/agent.appoint/${enterprise}` }, 1, now)
+    ? undefined
+    : fault('HomeRateLimited', `${enterprise} has appointed too many agents: try again in a minute`);
+
 /** A home can make up applicants, and an appointment has no voucher by which to count it. */
 const applicantFault = (draft: Draft, enterprise: string, genesis: RuleContext['genesis']): Fault | undefined =>
   enterprisesIn(draft, genesis).some(({ address }) => address === enterprise)
@@ -60,8 +85,10 @@ const applicantFault = (draft: Draft, enterprise: string, genesis: RuleContext['
 
 /** Counts a command that its rule has just applied. */
 export const homeLimitFault = (draft: Draft, command: Command, { time, genesis }: RuleContext): Fault | undefined => {
-  if (command.type === 'agent.appoint' && draft.get('homes'))
-    return applicantFault(draft, command.statement.enterprise, genesis);
+  if (command.type === 'agent.appoint' && draft.get('homes')) {
+    const { enterprise } = command.statement;
+    return applicantFault(draft, enterprise, genesis) ?? limitAppointments(draft, enterprise, time);
+  }
   if (command.type === 'version.announce' && draft.get('homes'))
     return limitStatements(draft, command, command.statement.master, time);
   if (!('voucher' in command) || !command.voucher) return undefined;

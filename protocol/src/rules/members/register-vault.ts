@@ -21,6 +21,7 @@ import { slotFault, slotsIn } from '../budget/slots.ts';
 import { catalogueInForce } from '../governance/catalogue-versions.ts';
 import { joinedIndex, offeringIndex } from '../common/domain-index.ts';
 import { endWithdrawnJoins } from '../joins/withdrawal.ts';
+import { limitOffers } from '../homes/limits.ts';
 import { has } from '../common/versions.ts';
 
 type Register = CommandOf<'vault.register'>;
@@ -51,6 +52,10 @@ export const sameOffer = (known: VaultRecord, offer: VaultOffer): boolean => {
   const { registeredAt: _, removedAt: _removed, away: _away, ...offered } = known;
   return equalBytes(offerBytes(offered), offerBytes(offer));
 };
+
+const changesOnlyNotes = (known: VaultRecord, offer: VaultOffer): boolean =>
+  known.removedAt === undefined &&
+  sameOffer({ ...known, rules: [] }, { ...offer, rules: [], revision: known.revision });
 
 const revisionFault = (known: VaultRecord, offer: VaultOffer): Fault | undefined => {
   if (offer.revision > known.revision) {
@@ -147,7 +152,8 @@ export const registerVault: Rule<'vault.register'> = (draft, command, ctx) => {
     enterpriseFault(draft, command, ctx) ??
     (known && revisionFault(known, offer)) ??
     offerFault(draft, offer, ctx) ??
-    journalFault(draft, offer.vault, offer.journal);
+    journalFault(draft, offer.vault, offer.journal) ??
+    limitOffers(draft, offer, known && changesOnlyNotes(known, offer) ? 'notes' : 'terms', ctx.time);
   if (refusal) return refusal;
   const ownAttributes = updateOwnAttributes(draft.get('own', offer.vault), offer, draft.must('meta').epoch + 1);
   if (typeof ownAttributes === 'string') return fault('OfferInvalid', ownAttributes);

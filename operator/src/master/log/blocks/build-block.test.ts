@@ -25,18 +25,18 @@ test('a block resolves one join, and other tasks pass those that wait', () => {
   expect(world.state.get('queue', 'next')).toBeUndefined();
 });
 
-test("N12: one namespace's joins don't hold up another's", () => {
+test.each([0n, 1n, 2n])("N12: others' joins don't hold up a namespace, though master %s resolves none", (liar) => {
   const world = joiningWorld();
   const rules = rulesOf(world.genesis, world.genesisDigest);
-  const tasks = [aJoin(), aJoin(), aJoin(), aJoin().in('bakery')].map((task) => task.signed(world.genesis));
-  world.block(...tasks);
-  const decided = [1, 2].flatMap(() => {
+  const flood = ['mill', 'press'].flatMap((namespace) => [1, 2, 3].map(() => aJoin().in(namespace)));
+  const victim = aJoin().in('bakery');
+  world.block(...[...flood, victim].map((task) => task.signed(world.genesis)));
+  for (let blocks = 0; blocks < 6; blocks += 1) {
     const base = { height: world.height + 1n, generation: 0n, parent: '', time: world.time, proposer: 0 };
-    const { commands } = buildBlock({ rules, state: world.state, base, commands: [], refused: () => {} })!;
-    world.block(...commands);
-    return commands.flatMap((command) => (command.type === 'task.resolve' ? [command.uid] : []));
-  });
-  expect(new Set(decided)).toEqual(new Set([tasks[0]!.uid, tasks[3]!.uid]));
+    if (base.height % 3n === liar) world.block();
+    else world.block(...buildBlock({ rules, state: world.state, base, commands: [], refused: () => {} })!.commands);
+  }
+  expect(world.task(victim.uid).state).not.toBe('accepted');
 });
 
 test('P3: after an outage in which a submitter could withdraw, a batch follows a new reading', () => {

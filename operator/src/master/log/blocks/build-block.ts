@@ -42,12 +42,15 @@ const forgets = ({ type }: Command): boolean => type === 'records.forget';
 const resolvesJoin = (state: State, command: Command): boolean =>
   command.type === 'task.resolve' && state.get('task', command.uid)?.spec.join !== undefined;
 
+/** With turns of one block, each turn of a namespace could fall to the same lying proposer. */
+const BLOCKS_PER_TURN = 2n;
+
 /** Namespaces take turns, so that one's joins can't hold up another's until its deadline. */
 const withJoinInTurn = (due: readonly Command[], state: State, height: bigint): readonly Command[] => {
   const joins = due.filter((command) => command.type === 'task.resolve').filter((one) => resolvesJoin(state, one));
   const queues = Map.groupBy(joins, ({ uid }) => state.must('task', uid).namespace);
   if (queues.size < 2) return due;
-  const namespace = [...queues.keys()].toSorted()[Number(height) % queues.size]!;
+  const namespace = [...queues.keys()].toSorted()[Number(height / BLOCKS_PER_TURN) % queues.size]!;
   const chosen = queues.get(namespace)![0]!;
   return [chosen, ...due.filter((command) => command !== chosen)];
 };
