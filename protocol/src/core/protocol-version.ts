@@ -202,6 +202,8 @@ export const INTRODUCED_IN = {
   largeParseBatches: 9,
   /** A submitter who may become a debtor shares no batch with another (P3). */
   debtorsSettleApart: 9,
+  /** A root of dividends is decided only once the batches that pay for it have landed (K6). */
+  rootsFollowBatches: 9,
   /** In a group founded with it, a missed review raises penalties for only 90 days (G3). */
   absencesExpire: 9,
   /** Masters can run in separate clusters, each of which is the home of some namespaces. */

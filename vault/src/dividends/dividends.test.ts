@@ -22,7 +22,7 @@ import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
-import { silent } from '@scs/runtime/testing/loggers.ts';
+import { memoryLogger } from '@scs/runtime/testing/loggers.ts';
 import { importConsents, importRecords } from '../import/import.ts';
 import { firstBrokenSequence } from '../store/journaling/table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -79,9 +79,9 @@ const storeWith = async (
 };
 /**
  * One settled task that charged everybody in the store; the epoch of its batch is closed, unless it
- * is to stay `open`.
+ * is to stay `open`. A batch that `isLate` has not landed.
  */
-const scenario = async (people: People, open = false, onStep?: (step: string) => void) => {
+const scenario = async (people: People, { open = false, isLate = false } = {}, onStep?: (step: string) => void) => {
   const { store, folder } = await storeWith(people, onStep);
   const world = World.ready(genesis);
   const uid = world.submit(aTask().named('drawn').signed(genesis));
@@ -97,7 +97,7 @@ const scenario = async (people: People, open = false, onStep?: (step: string) =>
   });
   expect(reserved.ok).toBe(true);
   await store.commit(uid, plan.microRho, 5n);
-  world.runTo(uid, 'completed');
+  world.runTo(uid, isLate ? 'awaiting_settlement' : 'completed');
   const { publicKey, noiseKeyCommitment } = anOffer(OURS);
   expect(publicKey).not.toBe(store.keys.publicKey);
   world.block(
@@ -113,10 +113,11 @@ const scenario = async (people: People, open = false, onStep?: (step: string) =>
   );
   if (!open) world.advance(LENGTH);
   const masters = mastersOf(world);
-  const options = { store, masters, genesis, genesisDigest: world.genesisDigest, manifest: manifestOf(), log: silent };
+  const log = memoryLogger();
+  const options = { store, masters, genesis, genesisDigest: world.genesisDigest, manifest: manifestOf(), log };
   const dividends = new Dividends(options);
   const again = (other: VaultStore = store): Dividends => new Dividends({ ...options, store: other });
-  return { store, folder, world, masters, dividends, uid, again };
+  return { store, folder, world, masters, dividends, uid, again, log };
 };
 const isPublished = (world: World): boolean => world.state.map.get(dividendKey(1n)) !== undefined;
 
@@ -181,7 +182,7 @@ describe('K6: a Vault publishes its dividends', () => {
   });
 
   test('not while the epoch is open, and not while a task of it is missing here', async () => {
-    const { world, dividends } = await scenario({ s1: ANNA }, true);
+    const { world, dividends } = await scenario({ s1: ANNA }, { open: true });
     await dividends.runOnce();
     expect(isPublished(world)).toBe(false);
     world.advance(LENGTH);
@@ -192,6 +193,18 @@ describe('K6: a Vault publishes its dividends', () => {
     world.state = world.state.put('pot', potName(0, OURS), pot);
     await dividends.runOnce();
     expect(isPublished(world)).toBe(true);
+  });
+
+  test('while a batch has not landed, earnings stay pending through an erasure and a restart', async () => {
+    const { world, dividends, store, again, log } = await scenario({ s1: ANNA }, { isLate: true });
+    await dividends.runOnce();
+    const amount = 26_250_000n / 2n ** 14n;
+    expect(await dividends.earnedBy(ANNA)).toMatchObject({ pending: amount, claims: [] });
+    await store.erase('s1');
+    world.observe();
+    await again().runOnce();
+    expect(await dividends.earnedBy(ANNA)).toMatchObject({ pending: 0n, claims: [{ amount }] });
+    expect(log.lines.filter(({ level }) => level !== 'info')).toEqual([]);
   });
 
   if (LONG_RUN)
@@ -243,7 +256,7 @@ describe('K6: a Vault publishes its dividends', () => {
           if (step === `${kind}:before` && ++parts === 2) throw new Error('the Vault was killed');
         };
         const people = Object.fromEntries(accounts.map((account, i) => [`s${i}`, account]));
-        const { store, folder, world, dividends, again } = await scenario(people, false, failSecondPart);
+        const { store, folder, world, dividends, again } = await scenario(people, {}, failSecondPart);
         await mkdir(join(folder, 'restored', 'data'), { recursive: true });
         await store.database.copyTo(join(folder, 'data', 'store', 'old.db'), 'ab'.repeat(32));
         await rename(join(folder, 'data', 'store', 'old.db'), join(folder, 'restored', 'data', 'vault.db'));

@@ -196,6 +196,7 @@ export class Dividends {
       const statement = { vault: store.vault, epoch, root };
       const signature = signStatement(store.keys.signSeed, 'vault.dividends', genesisDigest, statement);
       const reply = await masters.submit({ type: 'vault.dividends', statement, signature });
+      if (!reply.ok && reply.code === 'NotDue') return log.info({ epoch }, 'dividends wait for their settlement');
       if (!reply.ok && reply.code !== 'AlreadyDecided')
         return log.warn({ epoch, code: reply.code }, 'the masters did not take the dividends');
     }

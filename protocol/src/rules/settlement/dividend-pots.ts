@@ -155,6 +155,17 @@ const payableTotal = (pot: PotRecord, statement: Publish['statement']): bigint |
   return total;
 };
 
+/**
+ * Anybody can bring a decided root to the chain, and after a recovery the contracts take it even
+ * before its coins. Batches land in order, and none fills a pot of an earlier epoch than its own.
+ */
+const awaitsBatch = (draft: Draft, pot: PotRecord): boolean => {
+  const { chain, nextBatch } = draft.must('meta');
+  const nextToLand = (chain?.settled ?? 0n) + 1n;
+  const lastEpoch = pot.period?.epochs.at(-1) ?? pot.epoch;
+  return nextToLand < nextBatch && draft.must('settlement', String(nextToLand)).epoch <= lastEpoch;
+};
+
 const toSeconds = (timeMs: number): bigint => BigInt(Math.floor(timeMs / 1000));
 
 /** Creates the leaf `dividends/<n>` under the policy of the pot's epoch, and returns its number. */
@@ -191,6 +202,8 @@ export const publishDividends: Rule<'vault.dividends'> = (draft, { statement, si
   if (!pot) return fault('NotDue', `${vault} has no pot of epoch ${epoch}`);
   const total = payableTotal(pot, statement);
   if (typeof total !== 'bigint') return total;
+  if (has(draft, 'rootsFollowBatches') && awaitsBatch(draft, pot))
+    return fault('NotDue', `the dividends of ${vault} for epoch ${epoch} wait for a batch to land`);
 
   const number = decideRootLeaf(draft, statement, total, ctx);
   for (const paidEpoch of pot.period?.epochs ?? [epoch]) {

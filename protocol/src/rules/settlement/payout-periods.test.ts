@@ -7,6 +7,7 @@ import { Genesis } from '../../governance/genesis.ts';
 import { aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import { digestOf, vaultKey } from '../../testing/keys.ts';
 import { removeCommand } from '../../testing/statements.ts';
+import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 import { epochOfFinished } from '../retention/finished.ts';
 import { economyIn } from './chain-leaves.ts';
@@ -54,6 +55,26 @@ test.each([
   const world = aWorld(policy);
   earn(world, ...amounts);
   expect([publishAll(world), publishAll(world)]).toEqual([totals, []]);
+});
+
+/** Each step is an epoch with one task, whose batch the chain takes at once, or `late`. */
+test.each([
+  { version: 9, period: undefined, steps: ['late'], roots: [0, 1] },
+  { version: 9, period: undefined, steps: ['landed', 'late'], roots: [1, 1] },
+  { version: 9, period: 2, steps: ['landed', 'late'], roots: [0, 1] },
+  { version: 9, period: 2, steps: ['landed', 'landed', 'late'], roots: [1, 0] },
+  { version: 8, period: undefined, steps: ['late'], roots: [1, 0] },
+])('version $version, period $period, $steps: $roots roots before and after all batches land', (row) => {
+  const world = aWorld(policyOf(row.period), row.version);
+  for (const step of row.steps) {
+    world.observe();
+    const uid = world.submit(aTask().expiring(new Date(world.time + LENGTH).toISOString()));
+    world.runTo(uid, step === 'late' ? 'awaiting_settlement' : 'completed');
+    world.advance(world.state.must('meta').epochStart + LENGTH - world.time);
+  }
+  const before = publishAll(world);
+  world.observe();
+  expect([before.length, publishAll(world).length]).toEqual(row.roots);
 });
 
 test('a Vault that leaves closes its own period, and its last pot does not wait', () => {
