@@ -6,11 +6,12 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { onnxOf } from '@scs/client/internal/model/older-onnx.ts';
 import { fittedOnnx } from '@scs/client/internal/model/onnx.ts';
 import { readFittedModel } from '@scs/client/tasks';
 import { PLANNER_VERSION } from '@scs/planner/internal/version.ts';
 import { decodeGenesis } from '@scs/protocol/governance';
-import { fittedScores, trainedScores } from './testing/model-scores.ts';
+import { fittedScores, plannedModel, trainedScores } from './testing/model-scores.ts';
 import {
   savedResults,
   testChecks,
@@ -79,6 +80,18 @@ test.each([
 ])('the model file %s gives the released scores, in 4096ths', (name, rows, scores) => {
   const { catalogue } = decodeGenesis(readFileSync(at('genesis.bin')));
   expect(trainedScores(at(`models/${name}.json`), catalogue, rows)).toEqual(scores);
+});
+
+test.each(['train-logistic', 'train-trees'])('the model file %s gives the released ONNX graph', (name) => {
+  const { catalogue } = decodeGenesis(readFileSync(at('genesis.bin')));
+  const written = onnxOf(plannedModel(at(`models/${name}.json`), catalogue), {});
+  expect(Buffer.from(written)).toEqual(readFileSync(at(`models/${name}.onnx`)));
+});
+
+// A recommender's model file scores one item, so its graph needs the whole training's parameters.
+test("a recommender's training gives the released ONNX graph", () => {
+  const written = onnxOf(JSON.parse(readFileSync(at('models/train-all-items.json'), 'utf8')), {});
+  expect(Buffer.from(written)).toEqual(readFileSync(at('models/train-all-items.onnx')));
 });
 
 /** The study has a rate and medians of signed amounts, whose plans have changed since. */

@@ -5,7 +5,7 @@ import { loadPostgres } from '@scs/client/postgres';
 import { readFittedModel } from '@scs/client/tasks';
 import { textWithScores } from '@scs/planner/internal/parse/score-text.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { scorer, TrainedModel, unguardedScratch } from '@scs/protocol/plan';
+import { scorer, TrainedModel, unguardedScratch, type PlanModel } from '@scs/protocol/plan';
 import { computing, offerCompute } from '@scs/protocol/testing/compute.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { World } from '@scs/protocol/testing/world.ts';
@@ -18,13 +18,17 @@ export const fittedScores = async (file: string, people: string): Promise<(numbe
   return postgres.query(text).rows.map(([score]) => (score === null ? null : Number(score)));
 };
 
-/** The masters plan a Task with the model, and a slice's scorer takes each row of features. */
-export const trainedScores = (file: string, catalogue: Catalogue, rows: readonly number[][]): number[] => {
+/** Returns the model as the masters plan it for a Task that scores with the file. */
+export const plannedModel = (file: string, catalogue: Catalogue): PlanModel => {
   const model = TrainedModel.parse(JSON.parse(readFileSync(file, 'utf8')));
   const world = offerCompute(World.ready(aGenesis({ catalogue })));
   const task = computing({ score: { model }, output: { audience: { best: '0.1', expiresSeconds: 600 } } });
   const { plan, rejection } = world.task(world.submit(task));
   const program = plan?.compute?.program;
   assert.ok(program?.kind === 'score', rejection?.code);
-  return rows.map(scorer(program.model, unguardedScratch));
+  return program.model;
 };
+
+/** A slice's scorer takes each row of features. */
+export const trainedScores = (file: string, catalogue: Catalogue, rows: readonly number[][]): number[] =>
+  rows.map(scorer(plannedModel(file, catalogue), unguardedScratch));
