@@ -1,5 +1,6 @@
+import { rm } from 'node:fs/promises';
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { demandsOf } from '@scs/executor/demands';
 import { planOfVault } from '@scs/protocol/plan';
 import { aJoin, joiningWorld } from '@scs/protocol/testing/joins.ts';
@@ -7,8 +8,11 @@ import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { sizeClassOf } from '../store/snapshots/size-class.ts';
-import { OURS } from '../testing/a-group.ts';
-import { estimateSlice, type SliceEstimate } from './slice-estimate.ts';
+import { manifestOf, mastersOf, OURS } from '../testing/a-group.ts';
+import { aFolder, bought, granted, openStore } from '../testing/a-store.ts';
+import { aRequest } from '../testing/budget/task-requests.ts';
+import { writeFilledStore } from '../testing/filled-store.ts';
+import { estimateSlice, podsOfTask, type SliceEstimate } from './slice-estimate.ts';
 
 const world = World.ready();
 const { policy } = world.genesis;
@@ -64,4 +68,22 @@ test('B4: no task is refused that would fit at half the reference speed, however
     { numRuns: 40 },
   );
   expect(refused).toBeGreaterThan(0);
+});
+
+test('M1: a task whose snapshot is lost is sized only when it has a new one', async () => {
+  const { folder, remove } = await aFolder();
+  onTestFinished(remove);
+  await writeFilledStore(folder, [bought('ann')], [granted('ann')]);
+  const before = await openStore(folder);
+  await before.reserve(aRequest('t1'));
+  await before.close();
+  await rm(before.folders.sealed, { recursive: true });
+  const store = await openStore(folder);
+  onTestFinished(() => store.close());
+  const { genesis, genesisDigest } = world;
+  const context = { store, masters: mastersOf(world), genesis, genesisDigest, manifest: manifestOf() };
+
+  await expect(podsOfTask('t1', context)).rejects.toMatchObject({ code: 'NotReady' });
+  await store.reserve(aRequest('t1'));
+  expect(await podsOfTask('t1', context)).toBe(1);
 });

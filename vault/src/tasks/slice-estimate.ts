@@ -8,10 +8,12 @@ import { planOfVault, programMs } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
 import type { LinkedSize } from '@scs/protocol/sql';
 import type { TaskRecord } from '@scs/protocol/task';
+import { CodedError } from '@scs/runtime';
 import { certifiedTask } from '../masters/certified.ts';
 import { partOf } from '../masters/duty.ts';
 import { taskPolicy } from '../permissions/task-checks.ts';
 import { sizeClassOf, type SizeClass } from '../store/snapshots/size-class.ts';
+import { lacksSnapshot } from '../store/tasks/attempts.ts';
 import { withinCpuLimit } from './cpu-limit.ts';
 import { linkFormOf } from './link-form.ts';
 import type { ReleaseContext } from './release.ts';
@@ -85,11 +87,19 @@ const estimate = ({ record, vault, policy, size, linked, mostPods = MOST_PODS }:
 /** Throws if the plan can't be compiled. */
 export const estimateSlice = (facts: SliceFacts): SliceEstimate => withinCpuLimit(COMPILING_MS, () => estimate(facts));
 
-/** Returns the pods for a task's slice or review. Throws MastersUnavailable and StoreError. */
+/** The agent keeps any number that it gets, and asks again only after an error. */
+class SizeUnknown extends CodedError<'NotReady'> {}
+
+/**
+ * Returns the pods for a task's slice or review. Throws SizeUnknown, MastersUnavailable and
+ * StoreError.
+ */
 export const podsOfTask = async (task: string, context: ReleaseContext): Promise<number> => {
   const { store, masters, mostPods } = context;
   const reservation = await store.reservation(task);
-  if (!reservation || reservation.ended || reservation.snapshot === 0n) return 1;
+  if (!reservation || reservation.ended) return 1;
+  if (lacksSnapshot(reservation)) throw new SizeUnknown('NotReady', 'the task waits for a new snapshot');
+  if (reservation.snapshot === 0n) return 1;
   const size = sizeClassOf(await store.snapshot(reservation.snapshot));
   if (size.ranges <= RANGES_PER_POD || reservation.join) return 1;
 
