@@ -2370,7 +2370,7 @@ topics:
         fix: Believe the chain, and ask the masters' operators.
       SupplyInconsistent:
         cause: The sums of SYM do not add up. The genesis is another group's, or a contract is broken.
-        fix: Check `--genesis`, and then tell the Foundation.
+        fix: Check `--genesis`, and then tell the masters' operators.
 
   - topic: Settlement does not go on
     about: |-
