@@ -51,6 +51,11 @@ const applicationOf = async (
 ): Promise<Application | undefined> => {
   const actor = await actorCalled(invocation, name);
   if (actor?.spec.role === 'submitter') return keyApplication(invocation, actor, address);
+  if (actor && address !== undefined && address !== actor.spec.address)
+    throw new ScsError(
+      'NameTaken',
+      `The name ${name} belongs to ${actor.spec.address}, so nobody was admitted. Check the address with your applicant. If it is another, invite the applicant under another name.`,
+    );
   if (actor?.status?.state === 'active') return undefined;
   const pending = await findPending(
     invocation,
@@ -64,11 +69,6 @@ const applicationOf = async (
     throw new ScsError(
       'ActorUnknown',
       `${name} has no open application, so nobody was admitted. It must run kubectl symphony join first. If it applied in another operator's cluster, that operator votes first.`,
-    );
-  if (address !== undefined && address !== actor.spec.address)
-    throw new ScsError(
-      'NameTaken',
-      `The name ${name} belongs to ${actor.spec.address}, so nobody was admitted. Invite your applicant under another name.`,
     );
   return { ...pending, name, address: actor.spec.address };
 };
