@@ -10,6 +10,7 @@ let south: Operator;
 let west: Operator;
 let addresses: string[];
 let chainUrl: string;
+let published: string;
 
 const CHECK = commandsOf('Check your seat', 'each operator');
 const tallies = (operator: Operator): Promise<string> =>
@@ -30,9 +31,14 @@ beforeAll(async () => {
   const chain = { ...GROUP.chain, urls: [chainUrl, chainUrl, chainUrl] };
   const { homes } = parse(yamlOf('Build and check the genesis')) as { homes: unknown };
   await installSeats([north, south, west], { ...GROUP, chain, homes, addresses });
-  await north.run(commandsOf('Install your seat', 'the publisher'));
+  published = await north.run(commandsOf('Install your seat', 'the publisher'));
 }, 1_200_000);
 afterAll(() => sites.stop());
+
+test('the publisher is not told that the masters of other clusters are ready', () => {
+  expect(published).not.toContain('The masters are ready.');
+  expect(published).toContain('Check the other seats');
+});
 
 test('each cluster has one key, and sees all three masters take part', async () => {
   for (const [seat, operator] of [north, south, west].entries()) {

@@ -36,7 +36,7 @@ const openDevnet = async (invocation: Invocation, namespaceFlag: string) => {
   return forwardPort(invocation, ['service/scs-devnet', ':8080', namespaceFlag]);
 };
 
-const awaitMasters = async (invocation: Invocation, namespaceFlag: string): Promise<void> => {
+const awaitMasters = async (invocation: Invocation, namespaceFlag: string, { homes }: Genesis): Promise<void> => {
   invocation.err('Waiting for the masters. If this takes minutes, kubectl symphony doctor says why ...');
   const masters = ['statefulset', '--selector=app.kubernetes.io/name=scs-master'];
   await kubectl(invocation, [
@@ -46,7 +46,12 @@ const awaitMasters = async (invocation: Invocation, namespaceFlag: string): Prom
     '--for=jsonpath={.status.readyReplicas}=1',
     '--timeout=10m',
   ]);
-  invocation.out('The masters are ready. Invite the members next: kubectl symphony group invite NAME.');
+  // One master is ready as soon as it hears another, which does not show that the group decides.
+  invocation.out(
+    homes
+      ? 'Each master in this cluster is ready. Check the other seats before you invite members: kubectl symphony doctor.'
+      : 'The masters are ready. Invite the members next: kubectl symphony group invite NAME.',
+  );
 };
 
 /**
@@ -130,6 +135,6 @@ A second run does only what is missing.`,
       );
     });
     invocation.out(`The contracts of ${genesis.name} are at ${contract}.`);
-    if (asksCluster) await awaitMasters(invocation, namespaceFlag);
+    if (asksCluster) await awaitMasters(invocation, namespaceFlag, genesis);
   },
 });
