@@ -2500,7 +2500,10 @@ topics:
           This master's chain node shows a block that two masters have not signed. Either somebody has changed its
           answers, or it is no node of the chain that the genesis names. The master ignores the node, and the other two
           go on.
-        fix: Give the master another node (`chain.urls`).
+        fix: |-
+          If `doctor` says that the contracts were initialised for another genesis,
+          [correct yours](operate/seats.md#if-you-installed-another-genesis). Otherwise give the master another node
+          (`chain.urls`).
       ChainReadsOtherwise:
         cause: |-
           At the last height, the register on the chain shows another block than the one that two masters certified.
