@@ -23,7 +23,7 @@ import {
 import { loadPostgres } from '@scs/planner/postgres';
 import type { TaskReference } from './api/client.ts';
 import type { AskOptions, FitOptions, WaitOptions } from './api/options.ts';
-import { ScsError } from './errors.ts';
+import { ignoring, ScsError } from './errors.ts';
 import type { FitAnswer } from './fit/answer.ts';
 import { clippedFit } from './fit/clip.ts';
 import { fitInGroup, quoteInGroup } from './fit/in-group.ts';
@@ -57,6 +57,7 @@ import { modelsOfObjects } from './task/task-files.ts';
 import { lookupsOfObjects } from './sql/lookup-rows.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { shownTable, type ShownTable } from './sql/output/tables.ts';
+import { nameTakenBy } from './submit/reuse-name.ts';
 import { catalogueOf } from './verify/bundle.ts';
 import { verifyProof, type VerifiedProof } from './verify-proof.ts';
 import { readReportContext, viewOf, type GroupView } from './offers/group-view.ts';
@@ -265,7 +266,18 @@ export class Session {
    * that the later one finds it stored.
    */
   async ask(source: ReportSource, options: QuoteOptions = {}): Promise<ReportAnswer> {
-    return this.#payAndRun(source, options, (quote, runner) => askQuoted(quote, runner, options));
+    return this.#payAndRun(source, options, async (quote, runner) => {
+      if (!quote.isStored) await this.#refuseTakenName(options);
+      return askQuoted(quote, runner, options);
+    });
+  }
+
+  /** Only the last Task gets the name, and the ones before it cost something too. */
+  async #refuseTakenName({ name, ...scope }: QuoteOptions): Promise<void> {
+    if (name === undefined) return;
+    // Creating the Task reports whatever else is wrong with its name or with the cluster.
+    const existing = await this.#connect(this.#settingsIn(scope)).task(name).catch(ignoring());
+    if (existing) throw nameTakenBy(existing);
   }
 
   /** Pays only for the Tasks that come before the answer. */

@@ -16,6 +16,9 @@ const holdsNothing = (task: Task): boolean =>
   !hasResult(task) &&
   !task.spec.round;
 
+export const mayReplace = (task: Task, submitter: string): boolean =>
+  task.spec.submitter === submitter && holdsNothing(task);
+
 /** The error says what deleting the existing task would lose, if that task could be read. */
 const nameTaken = ({ metadata: { name, namespace } }: Task, other: Task | undefined): ScsError => {
   const task = `task/${name} -n ${namespace}`;
@@ -38,6 +41,8 @@ const nameTaken = ({ metadata: { name, namespace } }: Task, other: Task | undefi
   );
 };
 
+export const nameTakenBy = (existing: Task): ScsError => nameTaken(existing, existing);
+
 /** Throws ScsError `AlreadyExists` if a task that can't be replaced has the name. */
 export const createOrReplace = async (
   kube: KubeAccess,
@@ -49,7 +54,7 @@ export const createOrReplace = async (
   } catch (cause) {
     if (!(cause instanceof ScsError) || cause.code !== 'AlreadyExists') throw cause;
     const replaced = await kube.task(task.metadata.name, task.metadata.namespace).catch(() => undefined);
-    if (replaced?.spec.submitter !== task.spec.submitter || !holdsNothing(replaced)) throw nameTaken(task, replaced);
+    if (!replaced || !mayReplace(replaced, task.spec.submitter)) throw nameTaken(task, replaced);
     if (dryRun) return { created: task, replaced };
     await kube.deleteTask(replaced);
     return { created: await kube.createTask(task, false), replaced };

@@ -10,7 +10,7 @@ import { readManifest } from '../task/sign-task.ts';
 import { modelsOfManifest, withFiles } from '../task/task-files.ts';
 import type { PlanOptions } from './plan-options.ts';
 import { questionId } from './question.ts';
-import { hasFailed } from './reuse-name.ts';
+import { hasFailed, mayReplace, nameTakenBy } from './reuse-name.ts';
 import { signManifest, submitSigned, type ManifestToSign, type Submission } from './submit-manifest.ts';
 
 /** Planning changes a spec, and differently each time. So this annotation says what was written. */
@@ -53,6 +53,8 @@ export const submitOnce = async (
   const existing = await kube.task(name, settings.text('namespace') ?? namespace).catch(ignoring());
   const isSame = existing?.spec.submitter === address && existing.metadata.annotations?.[MANIFEST_DIGEST] === digest;
   if (isSame && !hasFailed(existing)) return { created: existing, warnings: [], isRepeated: true };
+  // Signing SQL may pay for its bounds.
+  if (existing && spec['sql'] !== undefined && !mayReplace(existing, address)) throw nameTakenBy(existing);
 
   const { task, ...signed } = await signManifest(settings, { ...manifest, mayNameFiles: true }, genesis, options);
   const annotations = { ...task.metadata.annotations, [MANIFEST_DIGEST]: digest };

@@ -139,6 +139,8 @@ export class PlayedGroup {
     const { name } = task.metadata;
     if (this.tasks.has(name)) return { status: 409, body: {} };
     this.created.push(task);
+    // Only a study's Tasks have a recorded result.
+    if (!noteOn(task, RECORD.name)) return { status: 422, body: {} };
     const result = await recordedResult(task);
     const answering = await this.#deliver(result, task);
     if (result.training) this.tasks.set(answering.metadata.name, answering);
