@@ -48,6 +48,8 @@ const adviceFor = (limit: AggregateBudget, pricing: Pricing, preparation: Prepar
   if (errorAt(aggregate, pricing.epochRho, preparation) === undefined)
     return msg`The Vaults hold too few people for it. It needs a larger ${mention('budget')} or coarser cells.`;
   const needed = rhoForError(aggregate, pricing.error, pricing.epochRho, preparation);
+  if (pricing.isRequired && needed >= pricing.epochRho)
+    return msg`No budget is enough. It needs a larger ${mention('within')}, ${OTHER_WAYS}.`;
   // This scales the aggregate's need up to the whole report, adds the share of a new search for
   // bounds, and expresses it as a part of the submitter's budget (`epochRho`).
   const budget = (preparation.budgetRequest.rho * needed) / limit.rho / (1 - BOUND_SEARCH.share) / pricing.epochRho;

@@ -30,6 +30,7 @@ test.each<[number, AskOptions, RegExp]>([
     /^This would have an error of ±6.1% with the 10% of your budget that it may take. About --budget 19% would give ±5%/,
   ],
   [42, { within: '5%' }, /needs a larger --budget/],
+  [20, { within: '5%' }, /No budget is enough. It needs a larger --within,/],
   [5, { within: '5%' }, /be mostly noise/],
   [5, {}, /^none/],
   [46, { questions: 10 }, /^none/],
