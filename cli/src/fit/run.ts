@@ -38,7 +38,7 @@ export const fitFiles = async (
     () => hooks.progress?.(runs ? `Fitting: run ${finishedRuns + 1} of ${runs}.` : 'Still fitting.'),
     PROGRESS_MS,
   );
-  const onQuote = (quote: FitQuote) => printQuote(invocation, quote, quote.planned.today);
+  const onQuote = (quote: FitQuote) => printQuote(invocation, quote, quote.planned.today, hooks.tool);
   const answer = await fitter.fit(source, { ...options, onQuote, runs, signal, onRun: () => finishedRuns++ });
   return { answer };
 };

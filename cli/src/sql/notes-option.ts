@@ -1,5 +1,5 @@
 /** `--notes` turns a brief answer into one with all notes. */
-import { briefText, lastingNotes, type Quote, type Tool } from '@scs/client/sql';
+import { briefText, lastingNotes, notesIn, type Quote, type Tool } from '@scs/client/sql';
 import { distinctNotes, type Note } from '@scs/protocol/core';
 import type { Invocation, Options } from '../shell/command.ts';
 
@@ -17,8 +17,9 @@ export const printerOf = (invocation: Given, tool?: Tool) => ({ ...invocation, i
 export const noteLine = ({ severity, text }: Note): string => `${severity === 'info' ? 'Note' : 'Warning'}: ${text}`;
 
 /** Prints a quote's notes before the payment. A stored answer shows the lasting ones itself. */
-export const printQuote = (invocation: Given, quote: Quote, today?: string): void => {
+export const printQuote = (invocation: Given, quote: Quote, today?: string, tool: Tool = 'command'): void => {
   if (today) invocation.err(`current_date is ${today}.`);
-  for (const note of distinctNotes(quote.warnings, quote.isStored ? lastingNotes(quote) : []))
-    invocation.err(noteLine(isBrief(invocation) ? { ...note, text: briefText(note) } : note));
+  const notes = distinctNotes(quote.warnings, quote.isStored ? lastingNotes(quote) : []);
+  for (const note of notesIn(tool, notes))
+    invocation.err(noteLine(isBrief(invocation) ? { ...note, text: briefText(note, { tool }) } : note));
 };
