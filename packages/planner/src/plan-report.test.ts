@@ -27,6 +27,7 @@ const refusalOf = (text: string): SqlError => {
 };
 
 const YEAR = "purchase_day BETWEEN '2017-01-02' AND '2017-12-31'";
+const BY_WEEKS = "at least 7 days, and this sets apart single days. Group by date_trunc('week', purchase_day) instead.";
 
 // The sign » stands where the refusal must point.
 test.each([
@@ -93,7 +94,10 @@ test.each([
     'SELECT count(*) FROM purchase GROUP BY »brand, category, department, age_band, income_band',
     'Leave one out',
   ],
-  ['SqlTooFine', `SELECT »purchase_day, count(*) FROM purchase WHERE ${YEAR} GROUP BY 1`, 'at least 7 days'],
+  ['SqlTooFine', `SELECT »purchase_day, count(*) FROM purchase WHERE ${YEAR} GROUP BY 1`, BY_WEEKS],
+  ['SqlTooFine', 'SELECT »purchase_day, count(*) FROM purchase GROUP BY 1', BY_WEEKS],
+  ['SqlTooFine', "SELECT count(*) FROM purchase GROUP BY brand, »date_trunc('day', purchase_day)", BY_WEEKS],
+  ['SqlTooFine', "SELECT count(*) FROM purchase WHERE purchase_day »= '2017-12-24' GROUP BY brand", 'Widen the range'],
   ['SqlTooFine', "SELECT count(*) FROM purchase WHERE purchase_day »= '2017-12-24'", 'Widen the range'],
   ['SqlUnknownName', 'SELECT sum(»spent) FROM purchase', 'Did you mean spend?'],
   ['SqlUnknownName', 'SELECT count(DISTINCT »playerid) FROM purchase', 'the person is called subject'],

@@ -8,6 +8,7 @@
  */
 import { fullName } from '../catalogue/catalogue.ts';
 import { formatDay } from './constants.ts';
+import { periods } from './plan-expressions.ts';
 import { PlanError, type PlanPath } from './problem.ts';
 import { familyOf, pieceAround, shortestDays, strideName, type DayRange, type Stride } from './strides.ts';
 import type { TableColumn } from './tables.ts';
@@ -97,6 +98,11 @@ interface Piece extends DayRange {
   readonly advice: string;
 }
 
+const oneDayDetail = ({ name, minimumDays }: TableColumn): PlanError['detail'] => {
+  const period = periods.find((one) => shortestDays(one) >= minimumDays);
+  return period && { kind: 'oneDay', column: name, minimumDays, period };
+};
+
 const checkPiece = (column: TableColumn, remaining: DayRange, { from, until, path, advice }: Piece): void => {
   const isOutside = from < remaining.from || until > remaining.until;
   const isLongEnough = until - from >= column.minimumDays - 2 * INSTANT;
@@ -104,7 +110,7 @@ const checkPiece = (column: TableColumn, remaining: DayRange, { from, until, pat
   if (!Number.isInteger(from) || !Number.isInteger(until))
     throw tooFine(column, `this sets apart less around ${formatDay(from)}; bound it by >= and < at midnights`, path);
   const problem = `this sets apart the ${until - from} day(s) from ${formatDay(from)} to ${formatDay(until - 1)}; ${advice}`;
-  throw tooFine(column, problem, path);
+  throw tooFine(column, problem, path, until - from === 1 ? oneDayDetail(column) : undefined);
 };
 
 /** Throws if the period is too short, or is not aligned with the `first` one of the same rows. */

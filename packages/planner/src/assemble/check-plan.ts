@@ -97,9 +97,23 @@ const hintFor = ({ detail }: PlanError, plan: SignedPlan, tables: readonly Table
   return ` To ask what else is in a ${key}, join nothing and write WHERE ${key} IN (SELECT ${key} FROM ${plan.domain} WHERE ...).`;
 };
 
+const isGroupedAt = (plan: SignedPlan, origin: number | undefined): boolean =>
+  origin !== undefined &&
+  'statements' in plan &&
+  plan.statements.some(({ dimensions }) =>
+    dimensions.some((one) => origins.get(one) === origin || origins.get(one.value) === origin),
+  );
+
+/** No wider range helps a key of single days, and a key without bounds has placeholder days. */
+const dailyKeyMessage = ({ detail, path }: PlanError, plan: SignedPlan): string | undefined => {
+  if (detail?.kind !== 'oneDay' || !isGroupedAt(plan, originAt(plan, path))) return undefined;
+  const { column, minimumDays, period } = detail;
+  return `${column} is asked in ranges of at least ${minimumDays} days, and this sets apart single days. Group by date_trunc('${period}', ${column}) instead.`;
+};
+
 const asRefusal = (error: unknown, plan: SignedPlan, tables: readonly Table[]): unknown => {
   if (!(error instanceof PlanError)) return error;
-  const message = sentencesOf(error, tables) + hintFor(error, plan, tables);
+  const message = dailyKeyMessage(error, plan) ?? sentencesOf(error, tables) + hintFor(error, plan, tables);
   // `joinedKey` makes plan-statement.ts try another way to join tables of one row per person.
   const mayBeJoinedKey = error.code === 'KeyMisused' || error.detail?.kind === 'groupedByCondition';
   const detail = mayBeJoinedKey ? ({ kind: 'joinedKey' } as const) : undefined;
