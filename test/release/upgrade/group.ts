@@ -97,6 +97,8 @@ const trueAnswer = ({ records, consents }: DemoData): Promise<readonly Cell[]> =
 
 /** Six standard deviations of three Vaults' noise at epsilon 0.1. */
 const MAX_ERROR = 150;
+/** A noised count below this is suppressed. The smallest true one is three deviations above it. */
+const THRESHOLD = 60;
 
 const asSubmitter = (script: string): Promise<string> =>
   as(
@@ -118,8 +120,9 @@ const cellsIn = (printed: string): readonly Cell[] => (JSON.parse(printed) as { 
 const checkCounts = async (name: string, printed: string): Promise<void> => {
   const cells = cellsIn(printed);
   for (const { label, count } of await prepareData().then(trueAnswer)) {
-    const found = cells.find((cell) => cell.label === label)?.count ?? NaN;
-    assert.ok(Math.abs(found - count) < MAX_ERROR, `${name}: ${label} is ${found}, not ${count}`);
+    const found = cells.find((cell) => cell.label === label)?.count;
+    const error = found === undefined ? count - THRESHOLD : Math.abs(found - count);
+    assert.ok(error < MAX_ERROR, `${name}: ${label} is ${found ?? 'suppressed'}, not ${count}`);
   }
 };
 const checkAnswer = async (name: string): Promise<void> =>
