@@ -1,5 +1,5 @@
 /** Gathers what `doctor` reports of one namespace. It only reads, and never a Secret. */
-import { CoreV1Api, CustomObjectsApi, type CoreV1Event } from '@kubernetes/client-node';
+import { CoreV1Api, CustomObjectsApi } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { GROUP, VERSION } from '@scs/protocol/resources';
 import { withTexts } from '@scs/client/core';
@@ -15,10 +15,7 @@ import { contractFindings, ownContractFindings, withoutRepeats } from './contrac
 import { contractsOf } from '../masters/contracts.ts';
 import { loadBalancerFindings } from './load-balancers.ts';
 import { journalDiskFindings } from './journal-disk.ts';
-import { workloadFindings, type Installed, type Workloads } from './workloads.ts';
-
-const timeOf = ({ lastTimestamp, eventTime }: CoreV1Event): number =>
-  new Date(lastTimestamp ?? eventTime ?? 0).getTime();
+import { timeOf, workloadFindings, type Installed, type Workloads } from './workloads.ts';
 
 /** The namespace under examination, with the clients that read it. */
 interface Target {
@@ -59,7 +56,7 @@ const readInstallation = async ({ namespace, core, callApi }: Target): Promise<I
   const workloads = {
     pods: pods.items,
     claims: claims.items,
-    events: events.items.toSorted((a, b) => timeOf(a) - timeOf(b)),
+    events: events.items.toSorted((a, b) => timeOf(a).getTime() - timeOf(b).getTime()),
   };
   return { installed, workloads };
 };

@@ -15,6 +15,8 @@ export interface Installed {
   readonly agent: boolean;
 }
 
+export const timeOf = ({ lastTimestamp, eventTime }: CoreV1Event): Date => new Date(lastTimestamp ?? eventTime ?? 0);
+
 const programOf = ({ metadata }: V1Pod): string | undefined => metadata?.labels?.['app.kubernetes.io/name'];
 const isReady = ({ status }: V1Pod): boolean =>
   status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ?? false;
@@ -61,16 +63,19 @@ const claimFindings = (workloads: Workloads): readonly HealthStatus[] =>
 
 /**
  * Reports a controller that has no pod. Pod Security, a quota or OpenShift may refuse a pod, and
- * only its controller hears of that.
+ * only its controller hears of that. The refusal gets its time, because its event outlives it.
  */
-const missingPodFinding = (controller: string, { events }: Workloads): HealthStatus => ({
-  name: controller,
-  mood: 'bad',
-  message:
-    events.findLast(
-      ({ reason, involvedObject }) => reason === 'FailedCreate' && involvedObject.name?.startsWith(controller),
-    )?.message ?? 'It has no pod.',
-});
+const missingPodFinding = (controller: string, { events }: Workloads): HealthStatus => {
+  const refusal = events.findLast(
+    ({ reason, involvedObject }) => reason === 'FailedCreate' && involvedObject.name?.startsWith(controller),
+  );
+  if (!refusal) return { name: controller, mood: 'bad', message: 'It has no pod.' };
+  const time = timeOf(refusal)
+    .toISOString()
+    .replace(/\.\d+Z$/, 'Z');
+  const message = `It has no pod. Creating one failed at ${time}: ${refusal.message}`;
+  return { name: controller, mood: 'bad', message };
+};
 
 const mastersWarning = (message: string): HealthStatus => ({ name: 'masters', mood: 'waiting', message });
 

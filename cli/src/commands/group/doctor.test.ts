@@ -62,9 +62,16 @@ test.each<[string, object | undefined, object[]]>([
   ['exit code 137 (OOMKilled)', stuck({ lastState: { terminated: { exitCode: 137, reason: 'OOMKilled' } } }), []],
   ['secret not found', stuck({}), [{ involvedObject: { uid: 'pod-2' }, message: 'secret not found' }]],
   [
-    'exceeded quota',
+    'It has no pod. Creating one failed at 2030-01-01T08:00:00Z: exceeded quota',
     undefined,
-    [{ reason: 'FailedCreate', involvedObject: { name: 'scs-master-2' }, message: 'exceeded quota' }],
+    [
+      {
+        reason: 'FailedCreate',
+        involvedObject: { name: 'scs-master-2' },
+        message: 'exceeded quota',
+        lastTimestamp: '2030-01-01T08:00:00Z',
+      },
+    ],
   ],
 ])('a master that does not run is explained: %s', async (words, third, events) => {
   const { code, out, err } = await doctor(third, events);
