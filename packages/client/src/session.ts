@@ -23,7 +23,7 @@ import {
 import { loadPostgres } from '@scs/planner/postgres';
 import type { TaskReference } from './api/client.ts';
 import type { AskOptions, FitOptions, WaitOptions } from './api/options.ts';
-import { ignoring, ScsError } from './errors.ts';
+import { ScsError } from './errors.ts';
 import type { FitAnswer } from './fit/answer.ts';
 import { clippedFit } from './fit/clip.ts';
 import { fitInGroup, quoteInGroup } from './fit/in-group.ts';
@@ -57,7 +57,7 @@ import { modelsOfObjects } from './task/task-files.ts';
 import { lookupsOfObjects } from './sql/lookup-rows.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { shownTable, type ShownTable } from './sql/output/tables.ts';
-import { nameTakenBy } from './submit/reuse-name.ts';
+import { holderOfName, nameTakenBy } from './submit/reuse-name.ts';
 import { catalogueOf } from './verify/bundle.ts';
 import { verifyProof, type VerifiedProof } from './verify-proof.ts';
 import { readReportContext, viewOf, type GroupView } from './offers/group-view.ts';
@@ -275,8 +275,7 @@ export class Session {
   /** Only the last Task gets the name, and the ones before it cost something too. */
   async #refuseTakenName({ name, ...scope }: QuoteOptions): Promise<void> {
     if (name === undefined) return;
-    // Creating the Task reports whatever else is wrong with its name or with the cluster.
-    const existing = await this.#connect(this.#settingsIn(scope)).task(name).catch(ignoring());
+    const existing = await holderOfName(this.#connect(this.#settingsIn(scope)), name);
     if (existing) throw nameTakenBy(existing);
   }
 

@@ -1,8 +1,9 @@
 /** A task that failed at no cost holds nothing worth keeping, so a corrected one may replace it. */
 import { mention, msg } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
-import { ScsError } from '../errors.ts';
+import { ignoring, ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
+import { UnsignedTaskError } from '../kube/unsigned-task.ts';
 
 export const hasFailed = ({ status }: Task): boolean => status?.state === 'rejected' || status?.state === 'timed_out';
 const hasResult = ({ status }: Task): boolean =>
@@ -20,7 +21,7 @@ export const mayReplace = (task: Task, submitter: string): boolean =>
   task.spec.submitter === submitter && holdsNothing(task);
 
 /** The error says what deleting the existing task would lose, if that task could be read. */
-const nameTaken = ({ metadata: { name, namespace } }: Task, other: Task | undefined): ScsError => {
+const nameTaken = ({ name, namespace }: Task['metadata'], other?: Task): ScsError => {
   const task = `task/${name} -n ${namespace}`;
   const taken = (more: string): ScsError =>
     new ScsError(
@@ -41,7 +42,18 @@ const nameTaken = ({ metadata: { name, namespace } }: Task, other: Task | undefi
   );
 };
 
-export const nameTakenBy = (existing: Task): ScsError => nameTaken(existing, existing);
+export const nameTakenBy = (existing: Task): ScsError => nameTaken(existing.metadata, existing);
+
+/**
+ * Returns the signed Task that has this name, if it can be read. Throws ScsError `AlreadyExists` if
+ * an unsigned Task has the name, since nothing may replace that.
+ */
+export const holderOfName = (kube: KubeAccess, name: string, namespace = kube.namespace): Promise<Task | undefined> =>
+  kube.task(name, namespace).catch((cause: unknown) => {
+    if (cause instanceof UnsignedTaskError) throw nameTaken({ name, namespace });
+    // Creating the Task reports whatever else is wrong with its name or with the cluster.
+    return ignoring()(cause);
+  });
 
 /** Throws ScsError `AlreadyExists` if a task that can't be replaced has the name. */
 export const createOrReplace = async (
@@ -54,7 +66,7 @@ export const createOrReplace = async (
   } catch (cause) {
     if (!(cause instanceof ScsError) || cause.code !== 'AlreadyExists') throw cause;
     const replaced = await kube.task(task.metadata.name, task.metadata.namespace).catch(() => undefined);
-    if (!replaced || !mayReplace(replaced, task.spec.submitter)) throw nameTaken(task, replaced);
+    if (!replaced || !mayReplace(replaced, task.spec.submitter)) throw nameTaken(task.metadata, replaced);
     if (dryRun) return { created: task, replaced };
     await kube.deleteTask(replaced);
     return { created: await kube.createTask(task, false), replaced };

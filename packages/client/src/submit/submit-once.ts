@@ -2,7 +2,6 @@
 import type { Genesis } from '@scs/protocol/governance';
 import { GROUP } from '@scs/protocol/resources';
 import { todayOf } from '@scs/planner';
-import { ignoring } from '../errors.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
 import { connect } from '../kube/client.ts';
 import { keysOf, type Settings } from '../settings.ts';
@@ -10,7 +9,7 @@ import { readManifest } from '../task/sign-task.ts';
 import { modelsOfManifest, withFiles } from '../task/task-files.ts';
 import type { PlanOptions } from './plan-options.ts';
 import { questionId } from './question.ts';
-import { hasFailed, mayReplace, nameTakenBy } from './reuse-name.ts';
+import { hasFailed, holderOfName, mayReplace, nameTakenBy } from './reuse-name.ts';
 import { signManifest, submitSigned, type ManifestToSign, type Submission } from './submit-manifest.ts';
 
 /** Planning changes a spec, and differently each time. So this annotation says what was written. */
@@ -49,8 +48,7 @@ export const submitOnce = async (
   const namespace = metadata.namespace ?? kube.namespace;
   const digest = questionId(namespace, name, askedBy(spec, manifest.file, options, settings.now()));
   const { address } = await readPublicFile(keysOf(settings));
-  // Signing or creating the Task reports whatever is wrong with its name or with the cluster.
-  const existing = await kube.task(name, settings.text('namespace') ?? namespace).catch(ignoring());
+  const existing = await holderOfName(kube, name, settings.text('namespace') ?? namespace);
   const isSame = existing?.spec.submitter === address && existing.metadata.annotations?.[MANIFEST_DIGEST] === digest;
   if (isSame && !hasFailed(existing)) return { created: existing, warnings: [], isRepeated: true };
   // Signing SQL may pay for its bounds.

@@ -51,6 +51,17 @@ test.each([
   expect(refusal).toMatchObject({ code: 'AlreadyExists', message: expect.stringContaining('choose another name') });
 });
 
+test.each([
+  ['sql', ask],
+  ['submit', submit],
+])('%s pays nothing if an unsigned Task has the name', async (_, run) => {
+  const group = await groupWith({});
+  Object.assign(group.tasks.get(NAME)!, { spec: { sql: SQL } });
+  const refusal = await run(group).catch((error: unknown) => error);
+  expect(group.created.map(({ metadata }) => metadata.name)).toEqual([]);
+  expect(refusal).toMatchObject({ code: 'AlreadyExists', message: expect.stringContaining('choose another name') });
+});
+
 test('submit goes on if it may replace the Task', async () => {
   const group = await groupWith(FAILED_FOR_FREE);
   // The group has no recorded result for these bounds, so the submission ends there.
