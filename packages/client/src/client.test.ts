@@ -1,5 +1,7 @@
 /** The library and its session, in a group of three sites. */
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import type { Task } from '@scs/protocol/resources';
 import type { ConnectOptions } from './api/options.ts';
 import { connect } from './client.ts';
 import { recordedFile } from './testing/recorded.ts';
@@ -9,6 +11,7 @@ import { aCluster } from './testing/surroundings.ts';
 const COUNT = 'SELECT count(*) FROM study.patient';
 const ROWS = 'SELECT subject, age, died FROM study.patient';
 const FIT = { kind: 'logistic', label: 'died', budget: 20 } as const;
+const ANSWERED_AT = '2030-01-01T00:00:00Z';
 const SLOTS = ['a/a', 'b/b', 'c/c'].map((vault) => ({
   vault,
   state: 'Serving',
@@ -128,6 +131,21 @@ test.each([
   expect(answer.rows).toBe(answer.statements[0]!.rows);
   expect([answer.csv(), answer.text()]).toEqual([containing('vaults_answered'), containing('\ntask/')]);
   expect(await client.verify(saved)).toMatchObject({ ok: true, pinned: true });
+});
+
+test("an unsigned Task's name verifies the signed Task that answered it", async () => {
+  const { items } = JSON.parse(readFileSync(recordedFile(4, 'query-count.saved'), 'utf8')) as { items: Task[] };
+  const signer = { task: items.findLast(({ kind }) => kind === 'Task')!.metadata.name };
+  const ready = { type: 'Ready', status: 'True', reason: 'Answered', message: '', lastTransitionTime: ANSWERED_AT };
+  const unsigned = {
+    metadata: { name: 'plain', namespace: 'retail' },
+    spec: { sql: COUNT },
+    status: { signer, conditions: [ready] },
+  };
+  const objects = [unsigned, ...items].map((body) => [body.metadata.name, { body }] as const);
+  const { kubeconfig } = await aCluster(Object.fromEntries(objects));
+  const { client } = await connected({ kubeconfig }, { release: 4 });
+  expect(await client.verify('plain')).toMatchObject({ ok: true, pinned: true });
 });
 
 test("another group's result does not verify", async () => {

@@ -39,8 +39,9 @@ import { tryCluster } from './genesis/optional-cluster.ts';
 import { withOwnColumns } from './permissions/ruled-table.ts';
 import { queryAnswer } from './spec-query/answer.ts';
 import { noTableError, sqlResultTable } from './result-table.ts';
+import { findProof } from './result/find-proof.ts';
 import { openProof } from './result/open-proof.ts';
-import { decodeSavedResult, readProof, type TaskProof } from './result/proof.ts';
+import { decodeSavedResult, type TaskProof } from './result/proof.ts';
 import { readSavedResult } from './result/saved-result.ts';
 import { RulesCache, type Rules, type RulesReader } from './session-rules.ts';
 import { keysIfGiven, keysOf, withTexts, type Settings } from './settings.ts';
@@ -360,7 +361,7 @@ export class Session {
 
   async #readProof(task: TaskReference, settings: Settings): Promise<TaskProof> {
     return typeof task === 'string'
-      ? readProof(connect(settings), taskName(task), settings.signal)
+      ? findProof(settings, taskName(task))
       : decodeSavedResult(await readSavedResult(task.file));
   }
 
