@@ -102,13 +102,15 @@ const expectClaimsGrow = async ({ cluster, declare, expectSaid, administer }: Ru
   await setClass(true);
   await expectSaid(larger, 'VolumesSized', /^ResizePending/);
   await provide('2560Mi');
-  for (const change of [larger, {}])
+  for (const change of [larger, {}]) {
+    await expectSaid(change, 'Ready', /^Registered/);
     expect(Object.keys(await declare(change)).toSorted()).toEqual([
       'JournalCopied',
       'Ready',
       'Restorable',
       'RulesEnforced',
     ]);
+  }
   const grown = await cluster.get<PersistentVolumeClaim>(kinds.refOf(claim));
   expect(grown?.spec).toMatchObject({ ...spec, resources: { requests: { storage: '2560Mi' } } });
   const set = await cluster.get({ kind: kinds.StatefulSet, namespace, name: 'vault-orders' });
