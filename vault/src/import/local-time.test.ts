@@ -140,7 +140,7 @@ if (LONG_RUN)
     '12:00:00 UTC',
     '13:00:00 Europe/London',
   ])('C4: %s is noon in UTC', async (time) => {
-    const row = `uma ${time},marketing,revoked,2024-07-01 ${time}`;
+    const row = `uma ${time},marketing,granted,2024-07-01 ${time}`;
     const noon = Date.parse('2024-07-01T12:00:00Z');
     await expect(say(row, undefined, noon - 1)).rejects.toThrow('between 1970 and now');
     expect(await say(row, undefined, noon)).toMatchObject({ rows: 1n });
