@@ -133,8 +133,16 @@ test.each([
   expect(await client.verify(saved)).toMatchObject({ ok: true, pinned: true });
 });
 
+const objectsOf = (saved: string): Task[] =>
+  (JSON.parse(readFileSync(recordedFile(4, saved), 'utf8')) as { items: Task[] }).items;
+
+const clientWith = async (objects: readonly { metadata: { name: string } }[]) => {
+  const { kubeconfig } = await aCluster(Object.fromEntries(objects.map((body) => [body.metadata.name, { body }])));
+  return (await connected({ kubeconfig }, { release: 4 })).client;
+};
+
 test("an unsigned Task's name verifies the signed Task that answered it", async () => {
-  const { items } = JSON.parse(readFileSync(recordedFile(4, 'query-count.saved'), 'utf8')) as { items: Task[] };
+  const items = objectsOf('query-count.saved');
   const signer = { task: items.findLast(({ kind }) => kind === 'Task')!.metadata.name };
   const ready = { type: 'Ready', status: 'True', reason: 'Answered', message: '', lastTransitionTime: ANSWERED_AT };
   const unsigned = {
@@ -142,10 +150,15 @@ test("an unsigned Task's name verifies the signed Task that answered it", async 
     spec: { sql: COUNT },
     status: { signer, conditions: [ready] },
   };
-  const objects = [unsigned, ...items].map((body) => [body.metadata.name, { body }] as const);
-  const { kubeconfig } = await aCluster(Object.fromEntries(objects));
-  const { client } = await connected({ kubeconfig }, { release: 4 });
+  const client = await clientWith([unsigned, ...items]);
   expect(await client.verify('plain')).toMatchObject({ ok: true, pinned: true });
+});
+
+test("a restored result verifies by its Task's name", async () => {
+  const items = objectsOf('query-count.saved');
+  const { name } = items.findLast(({ kind }) => kind === 'Task')!.metadata;
+  const client = await clientWith(items.filter(({ kind }) => kind !== 'Task'));
+  expect(await client.verify(name)).toMatchObject({ ok: true, pinned: true });
 });
 
 test("another group's result does not verify", async () => {
