@@ -140,6 +140,27 @@ test('K6, C4: she proves an account after she has earned, erases, and is still p
   });
 });
 
+test('K6: an account that she has not proved is paid, and its payouts are hidden from her', async () => {
+  const vault = await aPayingVault({ payoutEpochs: 2 });
+  const { as } = await apiOf(vault);
+  const shown = async () => [
+    await as('ann', { path: '/v1/earnings' }),
+    Export.parse(await as('ann', { path: '/v1/export' })).earnings,
+  ];
+  const earned = SHARE + CAP;
+  await vault.join('ann');
+  await vault.keep('ann', OTHER.address);
+  await vault.closeEpoch();
+  expect(await shown()).toMatchObject([{ pending: `${earned}` }, { pending: `${earned}` }]);
+
+  await vault.closeEpoch();
+  const paid = earned + SHARE;
+  expect(await vault.amountsOf(OTHER.address)).toEqual([paid]);
+  const afterPayout = await shown();
+  expect(afterPayout).toMatchObject([{ pending: '0' }, { pending: '0' }]);
+  expect(JSON.stringify(afterPayout)).not.toContain(`"${paid}"`);
+});
+
 test('K6: a change of wallet needs the old key or a week, and holds her payout meanwhile', async () => {
   const vault = await aPayingVault({ payoutEpochs: 2 });
   const { as } = await apiOf(vault);
