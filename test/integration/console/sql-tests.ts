@@ -46,9 +46,10 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
     expect(Math.abs(count - 240)).toBeLessThan(2 * (high - low));
 
     await page.emulateMedia({ media: 'print' });
+    await expectText(page, /^The Vaults say that they cover 2017-02-01 to 2017-03-31.*\s+Buyers\s/);
     await expectText(
       page,
-      new RegExp(`^Buyers.*under 45\t${count}\t${low} to ${high}.*Sales.*Mar 2017\t\\$[\\d,]+\t`, 's'),
+      new RegExp(`Buyers.*under 45\t${count}\t${low} to ${high}.*Sales.*Mar 2017\t\\$[\\d,]+\t`, 's'),
     );
     await expectText(card('Sales'), /2017\ttoo few to show.*suppressed.*SELECT date_trunc/s);
     await page.emulateMedia({ media: 'screen' });
