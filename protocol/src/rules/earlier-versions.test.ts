@@ -31,6 +31,8 @@ test.each([
   // `eighth-version-log.md` describes both.
   ['eighth-version', 123n, 'abaf9d996a92f1fdffefcec146576f713bec30d2797bc05c4dc1783f936ee7b5'],
   ['eighth-group', 219n, 'c5c553a5e4d157f54f253cad29d93792cb5523deca6abc01e14f7fc27e44de84'],
+  // `ninth-version-log.md` lists its tasks.
+  ['ninth-version', 231n, '2a8647d832070c90202bffa0a10c67d6d13f7bc49302b871f836f92511478bdd'],
 ])('X1, X4: the %s log gives the same certified states, byte for byte', (name, count, root) => {
   const text = gunzipSync(readFileSync(join(folder, `${name}-log.gz`))).toString('utf8');
   const [first, ...blocks] = text.trimEnd().split('\n');
