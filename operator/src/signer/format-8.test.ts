@@ -1,52 +1,14 @@
 /** Today's signer takes over the cluster that the eighth release left, and pays nothing again. */
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { loadPostgres } from '@scs/client/postgres';
-import { testApiServer } from '@scs/client/testing/api-server.ts';
 import type { Task } from '@scs/protocol/resources';
-import { ApiError } from '../kube/errors.ts';
-import { openGroup } from './masters/group.ts';
-import { mastersOf } from './masters/masters.ts';
 import { generationsAt, inForceSinceMs } from './policy.ts';
-import { RELEASED_ENVIRONMENT, releasedCluster, releasedManifests } from './testing/released-signer.ts';
-import { replyFrom } from './testing/served-masters.ts';
-import { BINDING, DENIAL, PROBES, TestSigner } from './testing/test-signer.ts';
+import { releasedCluster, releasedManifests, takeOver } from './testing/released-signer.ts';
+import { BINDING, PROBES } from './testing/test-signer.ts';
 
 await loadPostgres();
 
-const CLUSTERS = { stopped: releasedCluster('stopped'), later: releasedCluster('later') };
-
-const takeOver = async (moment: keyof typeof CLUSTERS) => {
-  const signer = new TestSigner(RELEASED_ENVIRONMENT);
-  const { cluster, clock, context } = signer;
-  const { time, objects } = CLUSTERS[moment];
-  clock.stepCivil(Date.parse(time) - clock.now());
-  for (const object of objects) cluster.put(object);
-  for (const probe of PROBES)
-    signer.failures.set(probe, new ApiError('Forbidden', 403, DENIAL.replaceAll('only-users', context.config.policy)));
-
-  const ending = new AsyncDisposableStack();
-  onTestFinished(() => ending.disposeAsync());
-  const server = ending.use(await testApiServer((path, body, { method }) => replyFrom(cluster, method, path, body)));
-  const groupKubeconfig = join(ending.use(mkdtempDisposableSync(join(tmpdir(), 'scs-signer-'))).path, 'kubeconfig');
-  writeFileSync(groupKubeconfig, server.kubeconfig);
-  const group = await openGroup({ ...context.config, groupKubeconfig }, clock, context.signal);
-  signer.context = { ...context, masters: mastersOf(group) };
-
-  const signatures = async () =>
-    (await context.records.all()).flatMap(({ steps }) => steps.map((step) => step.signature));
-  const released = await signatures();
-  const spending = async () => ({
-    signed: (await signatures()).filter((signature) => !released.includes(signature)).length,
-    sent: cluster
-      .written<Task>('create')
-      .filter(({ kind }) => kind === 'Task')
-      .map(({ spec }) => (released.includes(spec.authorization!.signature) ? 'recorded' : 'new')),
-  });
-  return { signer, spending };
-};
+const CLUSTERS = { stopped: releasedCluster(8, 'stopped'), later: releasedCluster(8, 'later') };
 
 const NOTHING = { signed: 0, sent: [] };
 
@@ -66,7 +28,7 @@ test.each([
   ['later', 'unconfirmed', 'Ready', NOTHING],
   ['later', 'finding-bounds', 'Reconciling Submitted', { signed: 1, sent: ['new'] }],
 ] as const)('%s: the Task %s is %s, also when it is created again', async (moment, name, shown, spent) => {
-  const { signer, spending } = await takeOver(moment);
+  const { signer, spending } = await takeOver(CLUSTERS[moment]);
   await signer.reconcile(name);
   expect(signer.shown(name)).toContain(shown);
   const answer = signer.answer(name);
@@ -81,14 +43,14 @@ test.each([
 });
 
 test('a Task that was deleted gets its answer when it is applied again', async () => {
-  const { signer, spending } = await takeOver('stopped');
-  signer.cluster.put(releasedManifests().find(({ metadata }) => metadata.name === 'deleted')!);
+  const { signer, spending } = await takeOver(CLUSTERS.stopped);
+  signer.cluster.put(releasedManifests(8).find(({ metadata }) => metadata.name === 'deleted')!);
   await signer.reconcile('deleted');
   expect([signer.shown('deleted'), await spending()]).toEqual(['Ready Answered', NOTHING]);
 });
 
 test('the manifests get their answers under a definition without a default quorum', async () => {
-  const { signer, spending } = await takeOver('stopped');
+  const { signer, spending } = await takeOver(CLUSTERS.stopped);
   const { spec } = signer.task('default-quorum')!;
   const csv = signer.answer('default-quorum');
   signer.apply({ sql: undefined, ...spec, coordination: undefined }, 'default-quorum');
@@ -100,7 +62,7 @@ test.each([
   ["under release 8's policy", ['edit probe']],
   ['while the policy was off', PROBES],
 ])('an edit %s is never signed, and its rollback is free', async (_, passing) => {
-  const { signer, spending } = await takeOver('stopped');
+  const { signer, spending } = await takeOver(CLUSTERS.stopped);
   const { context, failures, clock } = signer;
   const [csv, denial, { maxFee }] = [signer.answer('answered'), failures.get('probe')!, signer.task('answered')!.spec];
   for (const probe of passing) failures.delete(probe);
@@ -118,7 +80,7 @@ test.each([
 });
 
 test.each([5, 6])("a fit that one master's status stops after %i of 6 rounds is not final", async (count) => {
-  const { signer } = await takeOver('stopped');
+  const { signer } = await takeOver(CLUSTERS.stopped);
   const csv = signer.answer('fit');
   const signed = signer.cluster.find<Task>('Task', signer.task('fit')!.status!.signer!.task!)!;
   const { training } = signed.status!;
