@@ -63,7 +63,7 @@ export const savedResults = (folder: string, now: Date): SavedResults => {
 };
 
 /** The released JSON as a pattern. Measures of error and notes must be there, but may differ. */
-export const releasedFields = ({ released }: SavedResults, name: string): object =>
+export const releasedFields = ({ released }: Pick<SavedResults, 'released'>, name: string): object =>
   JSON.parse(released(`${name}.json`), (key, value: unknown): unknown => {
     if (['low', 'high', 'standardError', 'p'].includes(key)) return expect.toBeOneOf([expect.any(Number), null]);
     if (['notes', 'warnings', 'problems'].includes(key)) return expect.any(Array);
