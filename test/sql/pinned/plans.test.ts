@@ -1,0 +1,32 @@
+/**
+ * Approvals and stored answers hold plans, so a released planner must give the same plans for ever. If a case fails,
+ * put the change behind a new planner, and run pin.ts. The code of release 9 wrote the digests up to planner 7.
+ */
+import { hash } from 'node:crypto';
+import { afterAll, describe, expect, test } from 'vitest';
+import { PLANNER_VERSION } from '@scs/planner';
+import { SettlingGroup } from '../front-ends/settling-group.ts';
+import { CATALOGUES, digestsUnder, pinnedFor, presentationDigest, readPins } from './digests.ts';
+
+/** If a presentation changes, add a planner and a line. Never change the line of a released planner. */
+const PRESENTATIONS: Readonly<Record<number, string>> = {
+  7: 'de16a82c58506191',
+};
+
+const pins = readPins();
+const group = await SettlingGroup.start();
+afterAll(() => group[Symbol.asyncDispose]());
+
+describe.each(Object.entries(pins))('each planner gives its pinned plans: %s', (section, cases) => {
+  test.each(Object.entries(cases))('%s', async (text, pinned) => {
+    const digests = await digestsUnder(section, text, group);
+    expect(digests).toEqual(digests.map(([planner]) => [planner, pinnedFor(pinned, planner)]));
+  });
+});
+
+test('the newest planner gives the pinned presentations', () => {
+  const digests = Object.entries(CATALOGUES).flatMap(([section, catalogue]) =>
+    Object.keys(pins[section]!).map((text) => presentationDigest(catalogue, text)),
+  );
+  expect(hash('sha256', digests.join()).slice(0, 16)).toBe(pinnedFor(PRESENTATIONS, PLANNER_VERSION));
+});
