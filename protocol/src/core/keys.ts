@@ -67,5 +67,11 @@ export const publicKeyOf = (seed: string): string => {
 /** Returns the Aptos address of a single Ed25519 key, SHA3-256(key || 0x00), in long form. */
 export const addressOf = (publicKey: string): string => `0x${hex(sha3(fromHex(publicKey), SINGLE_ED25519_SCHEME))}`;
 
-const privateKeyOf = (seed: string) =>
+/** Only tests fill this map, so a program keeps no private key here. */
+const testKeys = new Map<string, KeyObject>();
+/** For tests: parses a seed that is no secret once, and keeps it for all its signatures. */
+export const keepTestKey = (seed: string): void => void testKeys.set(seed, privateKeyOf(seed));
+
+const privateKeyOf = (seed: string): KeyObject =>
+  testKeys.get(seed) ??
   createPrivateKey({ key: Buffer.from(concat(PKCS8_ED25519, fromHex(seed))), format: 'der', type: 'pkcs8' });

@@ -1,7 +1,7 @@
 /** Deterministic keys for tests: a name gives a seed. Nothing here is secret. */
 import { hex, utf8 } from '../core/encoding/bytes.ts';
 import { sha3 } from '../core/encoding/hash.ts';
-import { addressOf, publicKeyOf } from '../core/keys.ts';
+import { addressOf, keepTestKey, publicKeyOf } from '../core/keys.ts';
 
 export interface TestKey {
   readonly seed: string;
@@ -24,6 +24,7 @@ export const testKey = (name: string): TestKey => {
 };
 const newKey = (name: string): TestKey => {
   const seed = digestOf(name);
+  keepTestKey(seed);
   const publicKey = publicKeyOf(seed);
   return { seed, publicKey, address: addressOf(publicKey) };
 };
