@@ -1,5 +1,5 @@
 /** The interface through which the store's steps run SQL. */
-import { DuckDBBlobValue, type DuckDBConnection, type DuckDBValue } from '@duckdb/node-api';
+import { DuckDBBlobValue, DuckDBResultReader, type DuckDBConnection, type DuckDBValue } from '@duckdb/node-api';
 import { appendRows, readUint32Column, visitSums, type SqlCell } from './columns.ts';
 
 export type Parameter = string | number | bigint | boolean | Uint8Array | null;
@@ -63,8 +63,13 @@ export const sqlOn = (connection: DuckDBConnection, catalog: string, onEnd?: () 
   const stream = (sql: string, values: Values = {}) => connection.stream(sql, bindParameters(sql, values));
   const run: Sql['run'] = async (sql, values = {}) =>
     void notifyEnd(await connection.run(sql, bindParameters(sql, values)));
-  const rows: Sql['rows'] = async (sql, values = {}) =>
-    notifyEnd(await connection.runAndReadAll(sql, bindParameters(sql, values))).getRowObjectsJS();
+  const rows: Sql['rows'] = async (sql, values = {}) => {
+    const result = await connection.run(sql, bindParameters(sql, values));
+    const reader = new DuckDBResultReader(result);
+    // `readAll` would wait for one more thread of the pool, only to learn that no rows are left.
+    await reader.readUntil(result.rowCount);
+    return notifyEnd(reader).getRowObjectsJS();
+  };
   const bigint: Sql['bigint'] = async (sql, values) => Object.values((await rows(sql, values))[0]!)[0] as bigint;
   return {
     run,
