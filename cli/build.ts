@@ -22,16 +22,18 @@ export const bundlePlugin = async (): Promise<Bundle> => {
 };
 
 /**
- * Writes the plugin to `file` and returns that path. `interpreter` is the absolute path of a Node
+ * Writes the plugin's code to `file` and returns that path. `interpreter` is the absolute path of a Node
  * for the shebang, in case the one on the PATH is too old. It is ignored if it has spaces or is too
  * long for the kernel.
  */
-export const buildPlugin = async (file: string, interpreter?: string): Promise<string> => {
-  const { code } = await bundlePlugin();
+export const writePlugin = (code: string, file: string, interpreter?: string): string => {
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, `${shebangFor(interpreter)}\n${code}`, { mode: 0o755 });
   return file;
 };
+
+export const buildPlugin = async (file: string, interpreter?: string): Promise<string> =>
+  writePlugin((await bundlePlugin()).code, file, interpreter);
 
 /** Lets a plugin in `folder`, outside the checkout, find the checkout's DuckDB. */
 export const linkDuckDb = (folder: string): void => {

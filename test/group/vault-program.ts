@@ -1,7 +1,6 @@
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { bundleProgram } from '../../tools/images/oci/build-image.ts';
-import { imageSpec } from '../../tools/images/specs.ts';
+import { cachedProgram } from '../../tools/demo/bundles.ts';
 
 /**
  * Writes the Vault's program into `folder` as its image has it, and returns its path. It starts
@@ -10,7 +9,7 @@ import { imageSpec } from '../../tools/images/specs.ts';
 export const bundleVault = async (folder: string): Promise<string> => {
   const program = join(folder, 'main.mjs');
   await mkdir(folder, { recursive: true });
-  await writeFile(program, await bundleProgram(await imageSpec('scs-vault')));
+  await writeFile(program, await cachedProgram('scs-vault'));
   await symlink(join(import.meta.dirname, '../../node_modules'), join(folder, 'node_modules'));
   return program;
 };

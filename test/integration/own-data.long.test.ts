@@ -26,7 +26,8 @@ import { socketPath, startAdmin, type AdminServices } from '@scs/vault/internal/
 import { localAttributes } from '@scs/vault/internal/import/local-attributes.ts';
 import { peekNextJournalHead, refreshedRollbackRefusal } from '@scs/vault/internal/masters/rollback-check.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
-import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
+import { linkDuckDb } from '../../cli/build.ts';
+import { writeCachedPlugin } from '../../tools/demo/bundles.ts';
 import { ensureKubectl } from '../../tools/cluster/cluster.ts';
 import { serveEnterprise, type ServingOptions } from '../group/enterprise.ts';
 import { expectOwnDataPageWorks, PAGE } from '../group/own-data-page.ts';
@@ -51,7 +52,7 @@ const servingEnterprises = new Set<string>();
 const at = (name: string): string => join(folder, name);
 
 const writeKubectl = async (): Promise<void> => {
-  const plugin = await buildPlugin(at('bin/kubectl-symphony'));
+  const plugin = await writeCachedPlugin(at('bin/kubectl-symphony'));
   linkDuckDb(at('bin'));
   const script = `#!/bin/sh
 case "$1" in

@@ -3,7 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempDisposableSync, mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
+import { linkDuckDb } from '../../cli/build.ts';
+import { writeCachedPlugin } from '../demo/bundles.ts';
 import { say } from '../scripts/host/progress.ts';
 import { digits, median, milliseconds } from './figures.ts';
 import { ROOT } from './page.ts';
@@ -59,7 +60,7 @@ const newHome = (folder: string): string => mkdtempSync(join(folder, 'home-'));
 /** Builds this tree's plugin, which comes first, and warms up each build's home. */
 const prepareBuilds = async (folder: string, otherPlugin: string | undefined): Promise<Build[]> => {
   linkDuckDb(folder);
-  const plugins = [await buildPlugin(join(folder, 'kubectl-symphony'))];
+  const plugins = [await writeCachedPlugin(join(folder, 'kubectl-symphony'))];
   if (otherPlugin) plugins.push(resolve(otherPlugin));
   const builds = plugins.map((plugin) => ({ plugin, home: newHome(folder) }));
   for (const { plugin, home } of builds) {

@@ -4,7 +4,7 @@ import { mkdtempDisposableSync, readFileSync, statSync, symlinkSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
-import { buildPlugin } from '../../cli/build.ts';
+import { writeCachedPlugin } from '../demo/bundles.ts';
 import { mebibytes, median, seconds, times } from './figures.ts';
 import type { BenchReport } from './report.ts';
 
@@ -45,7 +45,7 @@ export const trial = async (sizes: readonly number[], runs: number): Promise<Ben
   symlinkSync(join(import.meta.dirname, '../../node_modules'), at('node_modules'));
   writeFileSync(at('bare.mjs'), BARE_SCRIPT);
   writeFileSync(at('peak.cjs'), PEAK_SCRIPT);
-  const plugin = await buildPlugin(at('kubectl-symphony'));
+  const plugin = await writeCachedPlugin(at('kubectl-symphony'));
   const file = at('patient.csv');
   const rows: string[][] = [];
   for (const size of sizes)

@@ -6,8 +6,9 @@ import { hash } from 'node:crypto';
 import { chartImageNames, imageSpec } from '../images/specs.ts';
 import { defaultName, stateFolder } from '../scripts/testing/cluster-folders.ts';
 import { down, isRunning, loadImages, up, userKubeconfig } from '../cluster/cluster.ts';
-import { assembleImage, bundleTogether, localRef, type UnpackedImage } from '../images/oci/build-image.ts';
+import { assembleImage, localRef, type UnpackedImage } from '../images/oci/build-image.ts';
 import { step } from '../scripts/host/progress.ts';
+import { cachedBundles } from './bundles.ts';
 import type { Images } from './system.ts';
 
 export interface ClusterUnderTest {
@@ -56,7 +57,7 @@ export const buildImages = async (unused: readonly string[] = [], withSigner = f
   const wanted = withSigner ? [...chartImageNames, 'scs-signer' as const] : chartImageNames;
   const names = wanted.filter((name) => !unused.includes(name));
   const specs = await Promise.all(names.map((name) => imageSpec(name, ['httpfs'])));
-  const bundles = await bundleTogether(specs);
+  const bundles = await cachedBundles(specs);
   const images = await Promise.all(specs.map((spec, i) => assembleImage(spec, bundles[i])));
   return { images, measurement: hash('sha384', bundles[names.indexOf(SIDECAR)]!.program, 'hex') };
 };

@@ -9,11 +9,12 @@ import { Readable } from 'node:stream';
 import { parse, stringify } from 'yaml';
 import { decodeGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { decodeGenesisFile } from '@scs/protocol/log';
-import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
+import { linkDuckDb } from '../../cli/build.ts';
 import { run } from '../../cli/src/commands/run.ts';
 import { PACKAGES } from '../../contracts/packages.ts';
 import { compileForRelease, payloadOf } from '../../contracts/publish.ts';
 import { tryRun, type RunResult } from '../scripts/host/run.ts';
+import { writeCachedPlugin } from './bundles.ts';
 import { groupFolder, repository } from './folders.ts';
 
 export interface DemoGroup {
@@ -64,7 +65,7 @@ const pluginIn = (folder: string): string => join(folder, 'bin', 'kubectl-sympho
 
 /** Builds the plugin that `trySymphony` and shells run. `symphony` needs no build. */
 export const installPlugin = async (name: string): Promise<void> => {
-  const plugin = await buildPlugin(pluginIn(groupFolder(name)), pinnedNode());
+  const plugin = await writeCachedPlugin(pluginIn(groupFolder(name)), pinnedNode());
   linkDuckDb(dirname(plugin));
 };
 

@@ -5,6 +5,7 @@ import type {
   InputGenerateTransactionOptions,
   UserTransactionResponse,
 } from '@aptos-labs/ts-sdk';
+import { cachedBuild } from '../../../tools/scripts/host/cached-build.ts';
 import { openChain } from '../chain.ts';
 import type { DevnetChain, ChainOptions } from '../chain.ts';
 import { buildFramework } from '../framework.ts';
@@ -20,8 +21,8 @@ export type TestDevnet = {
 };
 
 let bundle: Promise<FrameworkBundle> | undefined;
-/** Compiles the framework once per process. */
-export const framework = (): Promise<FrameworkBundle> => (bundle ??= buildFramework());
+/** Compiles the framework once for all test processes. */
+export const framework = (): Promise<FrameworkBundle> => (bundle ??= cachedBuild('move-framework', buildFramework));
 
 /** Returns an SDK client for a devnet, with its default retries. */
 export const sdkFor = (url: string): Aptos =>

@@ -27,7 +27,7 @@ import type { TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { importConsents, importRecords } from '@scs/vault/internal/import/import.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { aFolder, DOMAIN, openStore, parquetOf, PRODUCER } from '@scs/vault/testing/a-store.ts';
-import { buildPlugin } from '../../../cli/build.ts';
+import { writeCachedPlugin } from '../../../tools/demo/bundles.ts';
 import { InProcessGroup, until } from '../masters/group.ts';
 import { serveEnterprise, type ServingOptions, type VaultContext } from '../../group/enterprise.ts';
 
@@ -107,7 +107,7 @@ export interface SystemOptions extends ServingOptions {
   readonly isPilot?: boolean;
   /** Only for a pilot. */
   readonly chain?: 'none';
-  /** False saves half a CPU minute, if the test runs the plugin only through `command`. */
+  /** False can save half a CPU minute, if the test runs the plugin only through `command`. */
   readonly bundlesPlugin?: boolean;
   readonly extend?: (demo: Catalogue) => Catalogue;
 }
@@ -146,7 +146,7 @@ export const startSystem = async (
       policy: { ...policy, privacy, windows },
       ...(isPilot && { profile: 'pilot', policy: asPilotPolicy({ ...policy, windows }) }),
     }),
-    bundlesPlugin ? buildPlugin(plugin) : undefined,
+    bundlesPlugin ? writeCachedPlugin(plugin) : undefined,
   ]);
   ending.defer(() => group.stop());
   await Promise.all([...[0, 1, 2].map((i) => group.startMaster(i)), writeKeys(group, at)]);

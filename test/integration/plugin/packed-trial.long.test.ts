@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { bundlePlugin, linkDuckDb } from '../../../cli/build.ts';
+import { linkDuckDb } from '../../../cli/build.ts';
+import { cachedPluginCode } from '../../../tools/demo/bundles.ts';
 import { NODE_20 } from '../../../cli/src/testing/node-20.ts';
 import { buildExecutable } from '../../../tools/release/executables.ts';
 import { fetchPackage } from '../../../tools/scripts/host/npm-package.mjs';
@@ -22,7 +23,7 @@ let code: string;
 beforeAll(async () => {
   for (const name of ['alone', 'installed']) mkdirSync(at(name));
   cpSync(join(import.meta.dirname, '../../../examples/try'), at('files'), { recursive: true });
-  ({ code } = await bundlePlugin());
+  code = await cachedPluginCode();
   writeFileSync(at('alone/plugin.mjs'), code);
   copyFileSync(at('alone/plugin.mjs'), at('installed/plugin.mjs'));
   linkDuckDb(at('installed'));

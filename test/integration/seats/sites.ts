@@ -3,16 +3,16 @@
  * in its cluster's folder, so relays there stand for the internet.
  */
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempDisposableSync, readlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempDisposableSync, readlinkSync } from 'node:fs';
 import { connect, createServer, type ListenOptions, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { aRelease } from '@scs/cli/testing/a-release.ts';
 import { freePort } from '@scs/runtime/testing/ports.ts';
-import { bundlePlugin, shebangFor } from '../../../cli/build.ts';
 import { down, ensureHelm, ensureKubectl, loadImages, up, type Cluster } from '../../../tools/cluster/cluster.ts';
 import { layoutOf } from '../../../tools/cluster/processes/layout.ts';
+import { writeCachedPlugin } from '../../../tools/demo/bundles.ts';
 import { buildImages, IMAGES } from '../../../tools/demo/cluster-under-test.ts';
 import { repository, version } from '../../../tools/release/artefact.ts';
 import { releaseKit } from '../../../tools/release/kit.ts';
@@ -43,8 +43,7 @@ const writeRelease = async (folder: string): Promise<void> => {
   await releaseKit(folder);
   await run('tar', ['-xzf', `scs-kit-${version}.tar.gz`], { cwd: folder });
   await run(await ensureHelm(), ['package', join(repository, 'charts/scs')], { cwd: folder });
-  const { code } = await bundlePlugin();
-  writeFileSync(join(folder, 'kubectl-symphony'), `${shebangFor(process.execPath)}\n${code}`, { mode: 0o755 });
+  await writeCachedPlugin(join(folder, 'kubectl-symphony'), process.execPath);
 };
 
 export class Sites {

@@ -7,8 +7,7 @@ import { aTask } from '@scs/protocol/testing/task.ts';
 import { allowHeapToDouble } from '@scs/runtime';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { genesisFor } from '@scs/vault/testing/a-group.ts';
-import { bundleProgram } from '../../images/oci/build-image.ts';
-import { imageSpec } from '../../images/specs.ts';
+import { cachedProgram } from '../../demo/bundles.ts';
 import { allowing, PodOfProcesses, type Programs } from '../../../test/group/pod-of-processes.ts';
 import { aServingVault } from '../../../test/group/serving-vault.ts';
 import { processorMs } from '../machine.ts';
@@ -19,7 +18,7 @@ import { THREADS } from './shop.ts';
 const writePrograms = async (folder: string): Promise<Programs> => {
   symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(folder, 'node_modules'));
   const write = async (name: string): Promise<string> => {
-    writeFileSync(join(folder, `${name}.mjs`), await bundleProgram(await imageSpec(name)));
+    writeFileSync(join(folder, `${name}.mjs`), await cachedProgram(name));
     return join(folder, `${name}.mjs`);
   };
   return { sidecar: await write('scs-enclave-sidecar'), executor: await write('scs-executor') };

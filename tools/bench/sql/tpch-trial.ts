@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import type { Estimate } from '@scs/client';
-import { buildPlugin } from '../../../cli/build.ts';
+import { writeCachedPlugin } from '../../demo/bundles.ts';
 import { median, seconds, times } from '../figures.ts';
 import type { BenchReport } from '../report.ts';
 import { generate, progress, rowsOf, VAULTS, type Rows } from './tpch.ts';
@@ -83,7 +83,12 @@ const checkedRows = (json: string, expected: Rows): number => {
 const installPlugin = async (path: string, data: readonly string[]): Promise<(query: string) => PluginRun> => {
   symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(path, 'node_modules'));
   writeFileSync(join(path, 'usage.cjs'), USAGE_SCRIPT);
-  const command = ['--require', join(path, 'usage.cjs'), await buildPlugin(join(path, 'kubectl-symphony')), 'try'];
+  const command = [
+    '--require',
+    join(path, 'usage.cjs'),
+    await writeCachedPlugin(join(path, 'kubectl-symphony')),
+    'try',
+  ];
   const env = { USAGE: join(path, 'usage'), TMPDIR: path };
   return (query) => {
     const args = [...command, ...data.map((folder) => `--data=${folder}`), ...FLAGS, query];

@@ -11,7 +11,6 @@ import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { Pod } from '@scs/operator/internal/kube/objects.ts';
 import { enterprises } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
-import { imageSpec } from '../../images/specs.ts';
 import { until } from '../../cluster/api.ts';
 import {
   isAlive,
@@ -21,7 +20,7 @@ import {
   stopProcess,
   type ProcessRecord,
 } from '../../cluster/daemon.ts';
-import { bundleProgram } from '../../images/oci/build-image.ts';
+import { cachedProgram } from '../../demo/bundles.ts';
 import { freePorts } from '../../cluster/ports.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { repository } from '../../demo/folders.ts';
@@ -66,7 +65,7 @@ const local = (ports: readonly number[]): string => ports.map((port) => `127.0.0
 /** The program of an image, in one file. */
 const bundled = async (folder: string, image: string): Promise<string> => {
   const file = join(folder, `${image}.mjs`);
-  writeFileSync(file, await bundleProgram(await imageSpec(image)));
+  writeFileSync(file, await cachedProgram(image));
   return file;
 };
 const baseEnv = (): NodeJS.ProcessEnv => ({
