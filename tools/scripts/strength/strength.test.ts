@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import { parseAst } from 'vitest/node';
 import { allFiles } from '../testing/repository.ts';
 import { byFolder } from './by-folder.ts';
+import { Judge } from './mutation/judge.ts';
 import { reasonsToRefuse } from './mutation/refusals.ts';
+import type { Runner } from './mutation/runner.ts';
 import { sampleOf } from './sample.ts';
 import { filesOf, NAMED_TARGETS } from './targets.ts';
 
@@ -31,6 +33,25 @@ test('shares are summed by folder, and rounded down', () => {
     { file: 'a/y.ts', passed: 0, total: 1 },
   ];
   expect(byFolder(scores).replaceAll(/\s+/g, ' ')).toBe(' 66 % 2 of 3 a 100 % 1 of 1 b 75 % 3 of 4 all');
+});
+
+test.each([
+  ['fails', 'passes', 'killed'],
+  ['hangs', 'passes', 'timed out'],
+  ['passes', 'passes', 'survived'],
+  ['fails', 'fails', 'survived'],
+])('if a test %s with a mutant and %s without it, the mutant has the verdict %s', async (mutated, plain, verdict) => {
+  const runner: Runner = {
+    run: ({ mutant }) => {
+      const result = mutant === undefined ? plain : mutated;
+      return Promise.resolve({ passed: result === 'passes', timedOut: result === 'hangs', seconds: 1 });
+    },
+    restart: () => {},
+  };
+  const mutant = { id: 0, key: 'k', file: 'a.ts', line: 1, description: '', switchesRefusalOff: false };
+  const tests = [{ file: 'a.test.ts', id: 't', cpuSeconds: 1, setUpSeconds: 0, reached: new Set(['k']) }];
+  const judge = new Judge(runner, { mutants: [mutant], tests, reachedAtLoad: new Set() }, 20);
+  expect(await judge.verdictOn(mutant)).toBe(verdict);
 });
 
 test.each([

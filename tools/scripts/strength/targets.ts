@@ -93,10 +93,10 @@ export const NAMED_TARGETS: Readonly<Record<string, Target>> = {
 export const isSource = (file: string): boolean =>
   /^(packages\/)?[\w-]+\/src\/.*\.ts$/.test(file) && !/\.(test|d)\.ts$|\/(testing|gen)\//.test(file);
 /** A run loads every source of its targets, and an entry point would start its program. */
-const isLoadable = (file: string): boolean => isSource(file) && !file.endsWith('/main.ts');
+export const isLoadable = (file: string): boolean => isSource(file) && !file.endsWith('/main.ts');
 /** These start a server or generate their statements, which takes too long for a mutant. */
 const SLOW_TESTS = /^test\/sql\/(serve\/|tables\/generated)/;
-const isShortTest = (file: string): boolean => /(?<!\.long)\.test\.ts$/.test(file) && !SLOW_TESTS.test(file);
+export const isShortTest = (file: string): boolean => /(?<!\.long)\.test\.ts$/.test(file) && !SLOW_TESTS.test(file);
 
 const targetOf = (name: string): Target => {
   const named = NAMED_TARGETS[name];

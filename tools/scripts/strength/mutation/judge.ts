@@ -5,10 +5,13 @@ import { batchesOf, within, type Batch } from './batches.ts';
 import { tryToKill } from './kill.ts';
 import type { Mutant } from './mutants.ts';
 import type { TestReach } from './reach.ts';
-import type { Run, Runner } from './runner.ts';
+import type { Outcome, Run, Runner } from './runner.ts';
 
-/** With 'survived so far' and 'not tried', the time limit left out some or all of the runs. */
-export type Verdict = 'killed' | 'survived' | 'survived so far' | 'not reached' | 'not tried';
+/**
+ * With 'survived so far' and 'not tried', the time limit left out some or all of the runs. With 'timed out', a test did
+ * not end in time. That is no kill, because a busy machine looks the same.
+ */
+export type Verdict = 'killed' | 'timed out' | 'survived' | 'survived so far' | 'not reached' | 'not tried';
 
 /** A target's mutants, and the tests that reach them. */
 export interface Coverage {
@@ -46,6 +49,8 @@ const runOf = (mutant: Mutant, { file, testIds, cpuSeconds }: Batch): Run => ({
   expectedSeconds: cpuSeconds,
 });
 
+const verdictOf = (failure: Outcome): Verdict => (failure.timedOut ? 'timed out' : 'killed');
+
 export class Judge {
   readonly #runner: Runner;
   readonly #coverage: Coverage;
@@ -76,14 +81,14 @@ export class Judge {
       const kill = await tryToKill(this.#runner, { ...runOf(mutant, batch), inNewProcess: needsNewProcess });
       if (!kill) continue;
       if (kill.failedTest) this.#rememberKiller(mutant.file, kill.failedTest);
-      return 'killed';
+      return verdictOf(kill);
     }
     if (affordable.length < batches.length || !affordsNewProcess) return 'survived so far';
 
     // Try once more in a new process. A cache in the kept worker may have answered in the mutant's
     // place.
     const lateKill = await tryToKill(this.#runner, { ...runOf(mutant, batches[0]!), inNewProcess: true });
-    return lateKill ? 'killed' : 'survived';
+    return lateKill ? verdictOf(lateKill) : 'survived';
   }
 
   #batchesForNewProcess({ file }: Mutant): Batch[] {

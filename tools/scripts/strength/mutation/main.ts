@@ -3,65 +3,19 @@
  * test notices. It rewrites the sources, so it runs only in the spare clone.
  */
 import { appendFileSync, existsSync, readFileSync, realpathSync } from 'node:fs';
-import { parseArgs } from 'node:util';
-import { allFiles } from '../../testing/repository.ts';
 import { byFolder, type FileScore } from '../by-folder.ts';
 import { sampleOf } from '../sample.ts';
 import { CLONE } from '../spare-clone.ts';
-import { filesOf, GUARDS } from '../targets.ts';
 import { Judge, type Coverage, type Verdict } from './judge.ts';
-import { instrument, type Mutant } from './mutants.ts';
+import type { Mutant } from './mutants.ts';
+import { readOptions, type Options } from './options.ts';
 import { Reach, type TestReach } from './reach.ts';
 import { startRunner } from './runner.ts';
+import { instrumentChange, instrumentTargets } from './subject.ts';
 
 /** Each line has a mutant's key and its verdict. */
 const VERDICTS_FILE = 'build/verdicts.tsv';
 const MUTANTS_PER_PROGRESS_LINE = 25;
-/** The default targets: the code that guards privacy and money. */
-const GUARD_NAMES = Object.keys(GUARDS);
-
-interface Options {
-  /** Named targets, folders or files. */
-  readonly targets: readonly string[];
-  /** Without a size, all mutants are tried. */
-  readonly sampleSize: number | undefined;
-  readonly seed: string;
-  readonly limitSeconds: number;
-  /** Tries only the mutants that switch off a reason to refuse. */
-  readonly onlyRefusals: boolean;
-  /** Skips the mutants that an earlier run has killed. */
-  readonly resume: boolean;
-}
-
-const positiveInteger = (name: string, text: string): number => {
-  if (!/^[1-9]\d*$/.test(text)) throw new Error(`${name} takes a whole number.`);
-  return Number(text);
-};
-
-const readOptions = (): Options => {
-  const { values, positionals } = parseArgs({
-    options: {
-      sample: { type: 'string' },
-      seed: { type: 'string', default: '1' },
-      limit: { type: 'string', default: '20' },
-      refusals: { type: 'boolean', default: false },
-      resume: { type: 'boolean', default: false },
-    },
-    allowPositionals: true,
-  });
-  return {
-    targets: positionals.length > 0 ? positionals : GUARD_NAMES,
-    sampleSize: values.sample === undefined ? undefined : positiveInteger('SAMPLE', values.sample),
-    seed: values.seed,
-    limitSeconds: positiveInteger('LIMIT', values.limit),
-    onlyRefusals: values.refusals,
-    resume: values.resume,
-  };
-};
-
-/** The guards are instrumented together, so that a test's reach is measured once for all. */
-const targetsToInstrument = (targets: readonly string[]): readonly string[] =>
-  targets.every((name) => GUARD_NAMES.includes(name)) ? GUARD_NAMES : targets;
 
 /** A sample runs in the order of its draw, so an interrupted run is a fair sample too. */
 const drawSample = (mutants: readonly Mutant[], { sampleSize, seed }: Options): Mutant[] => {
@@ -119,18 +73,22 @@ const tryMutants = async (
 
 const main = async (options: Options): Promise<void> => {
   if (process.cwd() !== realpathSync(CLONE)) throw new Error('Start this program with `make mutate`.');
-  const { sources, tests } = filesOf(options.targets, allFiles());
+  const { since, targets, onlyRefusals } = options;
 
   console.log('instrumenting the sources');
-  const scope = targetsToInstrument(options.targets);
-  const allMutants = await instrument(filesOf(scope, allFiles()).sources);
-  const targetMutants = allMutants.filter(({ file }) => sources.includes(file));
-  const eligible = options.onlyRefusals ? targetMutants.filter((mutant) => mutant.switchesRefusalOff) : targetMutants;
+  const subject = await (since === undefined ? instrumentTargets(targets) : instrumentChange(since, targets));
+  const eligible = subject.mutants.filter((mutant) => !onlyRefusals || mutant.switchesRefusalOff);
   const sample = drawSample(eligible, options);
+  if (sample.length === 0) return console.log('These sources have no mutant to try.');
 
+  // A change has its own tests for each source, and measuring those of sources outside the sample would be wasted.
+  const sources = new Set((since === undefined ? eligible : sample).map(({ file }) => file));
+  const tests = new Set([...sources].flatMap((source) => subject.testsOf(source)));
   await using runner = await startRunner();
-  const coverage = await measureCoverage(new Reach(runner, allMutants, scope), targetMutants, tests);
-  reportUnreached(eligible, sample, coverage);
+  const reach = new Reach(runner, subject.instrumented, subject.scope);
+  const coverage = await measureCoverage(reach, subject.instrumented, [...tests]);
+  const measured = eligible.filter(({ file }) => sources.has(file));
+  reportUnreached(measured, sample, coverage);
 
   const earlier = readEarlierVerdicts(options);
   console.log(`trying ${sample.length} of ${eligible.length} mutants`);

@@ -12,6 +12,8 @@ export interface Mutant {
   /** A name that stays when other lines change. */
   readonly key: string;
   readonly file: string;
+  /** The line on which it begins, counted from 1. */
+  readonly line: number;
   readonly description: string;
   /** Whether it disables a check that refuses something (see refusals.ts). */
   readonly switchesRefusalOff: boolean;
@@ -115,6 +117,7 @@ const mutantsOf = (source: Source, strykerMutants: readonly StrykerMutant[], ref
       id: Number(mutant.id),
       key: nextKey(mutant, lines, occurrences),
       file: source.name,
+      line: mutant.location.start.line + 1,
       description: descriptionOf(mutant, original),
       switchesRefusalOff: refusals.has(source.name, mutant.location, mutant.replacement),
     });

@@ -22,7 +22,7 @@ type Stored = Omit<TestReach, 'reached'> & { readonly reached: readonly string[]
 
 const CACHE = 'build/reach';
 /** Every measuring run loads all instrumented sources, so any quick test will do for `atLoad`. */
-const QUICK_TEST = 'tools/scripts/testing/tally.test.ts';
+const QUICK_TEST = 'tools/scripts/strength/change.test.ts';
 
 export class Reach {
   readonly #runner: Runner;

@@ -14,6 +14,8 @@ export interface Run extends Switches {
 export interface Outcome {
   readonly passed: boolean;
   readonly seconds: number;
+  /** The run was ended by the wall clock, which the machine's load may have caused. */
+  readonly timedOut: boolean;
   /** A crash, a time-out or a failed hook names no test. */
   readonly failedTest?: string | undefined;
   readonly module?: TestModule | undefined;
@@ -27,6 +29,8 @@ export interface Runner {
 /** A worker counts as hung after this grace period and this multiple of the expected time. */
 const WATCHDOG_GRACE_SECONDS = 15;
 const WATCHDOG_FACTOR = 5;
+/** Vitest's message when a test or a hook exceeds a time limit of its own. */
+const TIME_LIMIT_ERROR = /^(Test|Hook) timed out/;
 
 /** Starts a silent Vitest, which asks `currentWorker` for the process of each run. */
 const startVitest = (currentWorker: () => KeptWorker): Promise<Vitest> =>
@@ -42,6 +46,7 @@ const startVitest = (currentWorker: () => KeptWorker): Promise<Vitest> =>
       'tools/scripts/strength/mutation/switches.ts',
       'tools/scripts/testing/shared-worker.ts',
     ],
+    testTimeout: 600_000,
     hookTimeout: 600_000,
     expect: { poll: { timeout: 60_000 } },
     isolate: false,
@@ -57,7 +62,11 @@ const runTests = async (vitest: Vitest, worker: KeptWorker, run: Run): Promise<O
 
   const start = performance.now();
   const limitSeconds = WATCHDOG_GRACE_SECONDS + WATCHDOG_FACTOR * switches.expectedSeconds;
-  const watchdog = setTimeout(() => worker.kill(), limitSeconds * 1000);
+  let wasStopped = false;
+  const watchdog = setTimeout(() => {
+    wasStopped = true;
+    worker.kill();
+  }, limitSeconds * 1000);
   const { unhandledErrors } = await vitest.runTestSpecifications([specification]);
   clearTimeout(watchdog);
   if (inNewProcess) worker.kill();
@@ -65,7 +74,9 @@ const runTests = async (vitest: Vitest, worker: KeptWorker, run: Run): Promise<O
   const module = specification.testModule;
   const [firstFailed] = module?.children.allTests('failed') ?? [];
   const passed = unhandledErrors.length === 0 && module?.ok() === true;
-  return { passed, seconds: (performance.now() - start) / 1000, failedTest: firstFailed?.id, module };
+  const errors = [...(module?.errors() ?? []), ...(firstFailed?.result().errors ?? [])];
+  const timedOut = wasStopped || errors.some(({ message }) => TIME_LIMIT_ERROR.test(message));
+  return { passed, timedOut, seconds: (performance.now() - start) / 1000, failedTest: firstFailed?.id, module };
 };
 
 export const startRunner = async (): Promise<Runner & AsyncDisposable> => {
