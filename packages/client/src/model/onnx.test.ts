@@ -3,6 +3,7 @@ import { env, InferenceSession, Tensor } from 'onnxruntime-web';
 import { assert, expect, test } from 'vitest';
 import { inner, itemWeights, ONE, scorer, unguardedScratch, type PlanModel } from '@scs/protocol/plan';
 import { aTraining, itemRows, labelledRows, trainOn } from '@scs/protocol/testing/training.ts';
+import type { Predictor } from '@scs/planner/formats';
 import type { ModelTree } from '@scs/planner/internal/formats/model-file.ts';
 import { designOf, fitRows, mortality, type PlainRow } from '@scs/statistics/internal/fit/testing/studies.ts';
 import { onnxOf } from './older-onnx.ts';
@@ -60,4 +61,47 @@ test.each(['linear', 'logistic', 'trees'] as const)('a fit of kind %s scores as 
     [...some, [100, 1, 0.4]].map((row) => expect.closeTo(scoreOf(row), 3)),
   );
   expect(scoreOf([90, 1, 2])).toBeGreaterThan(scoreOf([30, 0, 0.7]) + 0.4);
+});
+
+test.each<[string[], (sum: number) => number[]]>([
+  [[], (sum) => [sum]],
+  [['a', 'b'], (sum) => [1 / (1 + Math.exp(-sum))]],
+  [['a', 'b', 'c'], (sum) => [1, 1, Math.exp(sum)].map((odds) => odds / (2 + Math.exp(sum)))],
+])('a predictor of the classes %j reads raw, missing and unlisted values', async (classes, link) => {
+  const effect = (number: number): number[] => (classes.length > 2 ? [0, 0, number] : [number]);
+  const model: Predictor = {
+    kind: 'predictor',
+    label: 'y',
+    ...(classes.length > 0 && { classes }),
+    intercept: effect(-1),
+    columns: [
+      { column: 'x', type: 'number', cuts: [0, 2.5], effects: [0, 1, 2].map(effect), missing: effect(3) },
+      { column: 'kind', type: 'text', values: ['ice', 'tea'], effects: [0.1, 0.2].map(effect), missing: effect(0.3) },
+      {
+        column: 'paid',
+        type: 'boolean',
+        values: ['true', 'false'],
+        effects: [0.01, 0.02].map(effect),
+        missing: effect(0.03),
+      },
+      { column: 'late', type: 'boolean', values: ['true'], effects: [effect(0.001)], missing: effect(0.002) },
+    ],
+  };
+  const file = fittedOnnx(model, { note: 'kept' });
+  const session = await InferenceSession.create(file);
+  const { y } = await session.run({
+    x: new Tensor('float64', [-0.01, 0, 2.5, NaN], [4, 1]),
+    kind: new Tensor('string', ['tea', 'ice', 'unlisted', ''], [4, 1]),
+    paid: new Tensor('float64', [1, 0, 1, NaN], [4, 1]),
+    late: new Tensor('float64', [1, 0, 1, NaN], [4, 1]),
+  });
+  await session.release();
+  expect([...y!.data].map(Number)).toEqual(
+    [-0.789, 0.122, 1.311, 2.332].flatMap(link).map((one) => expect.closeTo(one, 9)),
+  );
+  const text = Buffer.from(file).toString('latin1');
+  expect([text.includes('{"note":"kept"}'), text.includes(JSON.stringify(classes))]).toEqual([
+    true,
+    classes.length > 0,
+  ]);
 });

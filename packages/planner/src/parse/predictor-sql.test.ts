@@ -60,3 +60,27 @@ test.each([{ cuts: [2.5, 0] }, { cuts: [0] }, { missing: [1, 2] }, { type: 'date
     expect(Predictor.safeParse({ ...model, columns: [{ ...model.columns[0], ...change }] }).success).toBe(false);
   },
 );
+
+test.each([1, 3])('a model of %i scores reads dates and booleans, and keeps six places', (scores) => {
+  const effect = (number: number): number[] => [number, 0, 0].slice(0, scores);
+  const model: Predictor = {
+    kind: 'predictor',
+    label: 'y',
+    ...(scores > 1 && { classes: ['a', 'b', 'c'] }),
+    intercept: effect(0.000_001),
+    columns: [
+      { column: 'day', type: 'date', cuts: [31], effects: [1, 2].map(effect), missing: effect(3) },
+      {
+        column: 'paid',
+        type: 'boolean',
+        values: ['true', 'false'],
+        effects: [0.1, 0.2].map(effect),
+        missing: effect(0.3),
+      },
+    ],
+  };
+  const days = "(VALUES (DATE '1970-01-31', true), (DATE '1970-02-01', false), (NULL, NULL)) t(day, paid)";
+  const { rows } = postgres.query(written(`SELECT ${scores > 1 ? "score(m, 'a')" : 'score(m)'} FROM ${days}`, model));
+  const link = (sum: number): number => (scores > 1 ? Math.exp(sum) / (2 + Math.exp(sum)) : sum);
+  expect(rows.flat().map(Number)).toEqual([1.100_001, 2.200_001, 3.300_001].map((sum) => expect.closeTo(link(sum), 9)));
+});

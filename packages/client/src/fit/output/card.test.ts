@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Predictor } from '@scs/planner/formats';
 import { estimate, LOGISTIC, withBars } from '../../testing/made-up-answers.ts';
 import type { FitAnswer } from '../answer.ts';
+import { columnPictures, pictureLegend, qualityLines } from './card.ts';
 import { fitCsv } from './csv.ts';
 import { fitLines } from './text.ts';
 
@@ -54,3 +55,55 @@ test('CSV has a row for each bin', () =>
   expect(fitCsv(answerWith('no', 'yes'))).toMatch(
     /^column,bin,class,effect,trusted.*\nplan,a,yes,0.1,true.*\nplan,b,yes,-0.2,.*\nplan,,yes,-0.001,/,
   ));
+
+const aCurve = (effects: number[]): Predictor => ({
+  kind: 'predictor',
+  label: 'spend',
+  intercept: [0],
+  columns: [
+    {
+      column: 'age',
+      type: 'number',
+      cuts: effects.slice(1).map((_, i) => i + 1),
+      effects: effects.map((one) => [one]),
+      missing: [0],
+    },
+  ],
+});
+const CARD = {
+  metric: 'accuracy',
+  quality: estimate(0.81, 0.78, 0.84),
+  baseline: estimate(0.4, 0.37, 0.43),
+  columns: [{ column: 'age', importance: 12.345, shares: [] }],
+  leaking: [],
+} as const;
+
+test.each([
+  [[-10, 0, 25], '12.3', '▁▃█', '-10.0 (< 1)', '+25.0 (≥ 2)'],
+  [[350, 0], '12', '█▁', '+0 (≥ 1)', '+350 (< 1)'],
+  [[2], '12.35', '▁', '+2.00 (any)', '+2.00 (any)'],
+  [Array.from({ length: 31 }, (_, i) => i), '12.3', '▁▁▂▂▃▃▄▄▅▅▆▆▇▇██', '+0.0 (< 1)', '+30.0 (≥ 30)'],
+])(
+  'the effects on a number have three digits, and at most sixteen blocks (%#)',
+  (effects, importance, picture, lowest, highest) =>
+    expect(columnPictures(aCurve(effects), CARD)).toMatchObject([
+      { importance, picture, lowest, highest, class: undefined },
+    ]),
+);
+
+test('the legend says to which score an effect adds', () => {
+  const legendOf = (classes?: string[]) => pictureLegend({ ...aCurve([0]), ...(classes && { classes }) })[0];
+  expect([legendOf(), legendOf(['x', 'y', 'z'])]).toEqual([
+    expect.stringContaining('adds to spend.'),
+    expect.stringContaining("adds to a class's score"),
+  ]);
+});
+
+test('a guess with noise has its interval, and a trial adds the quality without noise', () => {
+  const statistics = { ...LOGISTIC.statistics, card: CARD };
+  const withoutNoise = { ...statistics, card: { ...CARD, quality: estimate(0.91, 0.88, 0.94) } };
+  expect(qualityLines({ ...LOGISTIC, statistics, withoutNoise })).toEqual([
+    'Accuracy 0.810 (0.780 to 0.840). A constant guess has 0.400 (0.370 to 0.430).',
+    'Without noise: 0.910 (0.880 to 0.940).',
+  ]);
+});
