@@ -1,4 +1,5 @@
 /** Runs chosen tests of one file at a time, with or without a mutant. */
+import { availableParallelism, loadavg } from 'node:os';
 import { resolve } from 'node:path';
 import { createVitest, type TestModule, type Vitest } from 'vitest/node';
 import { isolateEnvironment } from '../../testing/test-environment.ts';
@@ -29,6 +30,8 @@ export interface Runner {
 /** A worker counts as hung after this grace period and this multiple of the expected time. */
 const WATCHDOG_GRACE_SECONDS = 15;
 const WATCHDOG_FACTOR = 5;
+/** On a busy machine, the watchdog would end each new worker during its imports. */
+const slowdown = (): number => Math.max(loadavg()[0]! / availableParallelism(), 1);
 /** Vitest's message when a test or a hook exceeds a time limit of its own. */
 const TIME_LIMIT_ERROR = /^(Test|Hook) timed out/;
 
@@ -61,7 +64,7 @@ const runTests = async (vitest: Vitest, worker: KeptWorker, run: Run): Promise<O
   const specification = project.createSpecification(resolve(file), filter);
 
   const start = performance.now();
-  const limitSeconds = WATCHDOG_GRACE_SECONDS + WATCHDOG_FACTOR * switches.expectedSeconds;
+  const limitSeconds = slowdown() * (WATCHDOG_GRACE_SECONDS + WATCHDOG_FACTOR * switches.expectedSeconds);
   let wasStopped = false;
   const watchdog = setTimeout(() => {
     wasStopped = true;
