@@ -72,7 +72,7 @@ interface Chain {
 const published = (changes: Resources, { firstMasters = MASTERS, gitHash, atRegister }: Chain = {}) => {
   const aptos = anAptosWith(({ path, body }) => {
     if (path === '') return { data: { git_hash: gitHash } };
-    if (path.includes('/module/')) return { data: { bytecode: '0x00' } };
+    if (path.startsWith(`accounts/${contract}/module/`)) return { data: { bytecode: '0x00' } };
     const firstEntry = JSON.stringify({ key_type: 'u64', value_type: 'vector<vector<u8>>', key: '0' });
     if (path === 'tables/0x7/item' && JSON.stringify(body) === firstEntry) return { data: firstMasters };
     if (path === `accounts/${register}/resource/0x1::code::PackageRegistry` && atRegister)
@@ -136,6 +136,11 @@ describe('the check', () => {
     const faultsWith = async (atRegister: object) => (await check({}, { atRegister }, { register })).faults;
     expect([await faultsWith(aPackage('order')), await faultsWith(aPackage('order', 1))]).toEqual([[], ['upgrades']]);
     await expect(faultsWith(aPackage('other'))).rejects.toThrow(ContractsMissing);
+  });
+
+  test("reads the contracts' code at their own address, beside a register elsewhere", async () => {
+    const chain = { gitHash: 'devnet-not-aptos', atRegister: aPackage('order') };
+    expect((await check({}, chain, { register })).faults).toEqual(['code']);
   });
 
   test('tells missing contracts from a failing node', async () => {

@@ -70,6 +70,7 @@ test.each([
   ['opened', "opened >= '2024-12-05'"],
   ['opened', "opened < '2025-01-16'"],
   ['opened', "opened BETWEEN '2024-12-01' AND '2024-12-31'"],
+  ['opened', "opened BETWEEN '2025-01-03' AND '2099-12-31'"],
 ])('a model may be scored with any cuts of %s, where %s', (value, condition) => {
   const text = `SELECT subject, late, ${value} AS d FROM loan WHERE ${condition}`;
   const { columns } = planFit({ text, name: 'It' }, { kind: 'predictor', label: 'late' }, catalogue, postgres);
@@ -196,3 +197,11 @@ test.each([
     expect(encode).toThrow(expect.objectContaining({ code: 'SqlTooLarge', reason: expect.stringContaining(reason) }));
   else expect(encode().encoded).toHaveLength(count + 2);
 });
+
+test.each([
+  ['subject, late, opened, extract(month FROM opened) AS m', 'SqlTooFine'],
+  ['subject, late, extract(dow FROM opened) AS d', 'SqlTooFine'],
+  ['subject, job, late', 'SqlInvalid'],
+])('the columns %s are refused as %s', (list, code) =>
+  expect(() => planned(list, 'late')).toThrow(expect.objectContaining({ code })),
+);

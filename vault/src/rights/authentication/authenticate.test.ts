@@ -18,7 +18,7 @@ const { address, publicKey } = actorKey('auditor');
 await store.consent({ subject: address, usage: 'marketing', state: 'granted', time: Date.now() });
 const dividends = { hasEarnings: (account: string) => Promise.resolve(account === address) };
 
-const signedBy = (name: string, label?: 'new-key') =>
+const signedBy = (name: string, label?: 'new-key' | 'old-key') =>
   signed(
     { path: '/' },
     { seed: actorKey(name).seed, vaultKey: store.keys.publicKey, nonce: 'n'.repeat(16), now: Date.now() },
@@ -105,4 +105,22 @@ test.each([',', ', '])('a second signature behind "%s" proves its own key, once'
   expect(() => prove('bob')).toThrow('KeyNotProved');
   prove('ann');
   expect(() => prove('ann')).toThrow('RequestReplayed');
+});
+
+test("K6: a change of wallet counts the caller's key and the old key as signers, and never the new key", async () => {
+  const requestBy = (...signatures: ReturnType<typeof signedBy>[]) =>
+    requestWith({
+      ...signatures[0],
+      signature: signatures.map(({ signature }) => signature).join(', '),
+      'signature-input': signatures.map((one) => one['signature-input']).join(', '),
+    });
+  const [own, added, old] = [signedBy('auditor'), signedBy('ann', 'new-key'), signedBy('ben', 'old-key')];
+  const { authenticator, callerOf } = aService();
+  expect(await callerOf(own)).toMatchObject({ subject: address });
+  expect(authenticator.signersOf(requestBy(added))).toEqual([]);
+  expect(authenticator.signersOf(requestBy(own, added))).toEqual([address]);
+  const forged = { ...old, signature: signedBy('ann', 'old-key').signature };
+  expect(() => authenticator.signersOf(requestBy(added, forged))).toThrow(RequestRefused);
+  expect(authenticator.signersOf(requestBy(own, added, old))).toEqual([address, actorKey('ben').address]);
+  expect(() => authenticator.signersOf(requestBy(added, old))).toThrow(RequestRefused);
 });

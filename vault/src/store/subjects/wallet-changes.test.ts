@@ -1,7 +1,9 @@
 /** K6: a change of wallet in the store, with its held payouts. The tests share a store, and each has its own people. */
 import { afterAll, describe, expect, test } from 'vitest';
+import { takeTypedAccount } from '../../receipts/typed-account.ts';
 import { aFolder, copiedIn, openStore } from '../../testing/a-store.ts';
 import { aRestorableStore } from '../../testing/restorable-store.ts';
+import { pendingOfAccount, unpaidOf } from '../dividends/accruals.ts';
 import { PAYABLE_LEAVES } from '../dividends/held-payouts.ts';
 import { promiseLeaves } from '../dividends/leaves.ts';
 import { savePayoutAccount, subjectPaidTo, walletOwner, type WalletOwner } from '../dividends/payout-accounts.ts';
@@ -119,9 +121,29 @@ describe('a held payout', () => {
     const payable = await cem.hold();
     expect([await cem.ask(3), await cem.ask(2), await dora.ask(3)]).toEqual([false, true, true]);
     expect([await cem.wallets(), await payable()]).toEqual([['1 active', '2 waiting'], [9]]);
+    const owner = await cem.owner();
+    expect(await shared.database.read((sql) => unpaidOf(sql, owner))).toMatchObject({ held: 5n, pending: 5n });
+    const pendingAt = (wallet: number) => shared.database.read((sql) => pendingOfAccount(sql, cem.address(wallet)));
+    expect([await pendingAt(1), await pendingAt(2)]).toEqual([5n, 0n]);
     await cancelWalletChange(shared, 'cem');
     expect([await cem.ask(3), await cem.ask(2, [1]), await payable()]).toEqual([true, true, [1, 9]]);
   });
+});
+
+test('a typed address waits too, and replaces neither a proved wallet nor a change that holds a payout', async () => {
+  const ida = aPerson('ida');
+  await ida.ask(1, [], false);
+  const { subject } = await ida.owner();
+  const type = (wallet: number) =>
+    shared.write('key', (sql) => takeTypedAccount(sql, shared, { id: subject, name: 'ida' }, ida.address(wallet)));
+  expect((await type(2))?.message).toContain('after a week');
+  expect((await type(1))?.message).toContain('All your earnings go to this account');
+  await ida.hold();
+  await expect(type(3)).rejects.toThrow('PayoutHeld');
+  expect(await ida.wallets()).toEqual(['1 active', '2 waiting']);
+  await ida.ask(1);
+  await expect(type(2)).rejects.toThrow('AccountDiffers');
+  expect(await type(1)).toBeUndefined();
 });
 
 test('beyond the last sixteen, a wallet stays listed only if it is active or has a payout', async () => {
@@ -191,10 +213,10 @@ describe('an erasure', () => {
 
   test('and a waiting change, and the end of a hold, outlast a lost volume', async () => {
     const volume = await aRestorableStore({ now: () => now });
-    const [gil, hal] = [aPerson('gil', volume), aPerson('hal', volume)];
+    const [gil, hal] = [aPerson('Gil', volume), aPerson('hal', volume)];
     for (const wallet of [1, 2]) await gil.ask(wallet);
     const payable = await gil.hold();
-    await cancelWalletChange(volume.store, 'gil');
+    await cancelWalletChange(volume.store, 'Gil');
     await gil.ask(2);
     await hal.ask(1);
     const erased = await hal.owner();
@@ -205,6 +227,8 @@ describe('an erasure', () => {
 
     await volume.restore();
     expect([await gil.owner(), await hal.owner()]).toEqual(owners);
+    // A name in mixed case needs an alias to be found again.
+    expect(await texts('SELECT id FROM aliases', volume.store)).toEqual([`${owners[0]!.subject}`]);
     expect(await texts('SELECT subject FROM deferred_earnings', volume.store)).toEqual([`${erased.payee}`]);
     await afterWaiting(WEEK_MS, volume.store);
     expect([await gil.wallets(), await payable()]).toEqual([
