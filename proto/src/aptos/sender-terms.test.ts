@@ -68,7 +68,7 @@ describe('the price', () => {
     expect([await fault(), simulatedPrices(), sent()]).toEqual([expected, prices, []]);
   });
 
-  test.each([
+  test.each<readonly [string, bigint | undefined]>([
     ['100', 100n],
     [' 2000\n', 2_000n],
     ['99999999999', 99_999_999_999n],

@@ -37,7 +37,10 @@ test.each([
   ['those that it reads in two seconds', 1_000, 5, undefined, 3],
 ])('N11: a home answers for %s', async (_, readMs, asked, metadata, deleted) => {
   const clock = fakeClock(0);
-  const objects = { byUid: () => metadata && { metadata }, read: async () => void clock.advance(readMs) };
+  const read = async (): Promise<undefined> => {
+    clock.advance(readMs);
+  };
+  const objects = { byUid: () => metadata && { metadata }, read };
   expect(await deletedHere({ objects, isServed: () => true, clock }, many(asked))).toHaveLength(deleted);
 });
 

@@ -2,8 +2,13 @@
 import { Aptos, AptosConfig, Deserializer, Network, RawTransaction, type ClientRequest } from '@aptos-labs/ts-sdk';
 import { skippingClock } from '@scs/runtime/testing/fake-clock.ts';
 
+interface Answer {
+  readonly status?: number;
+  readonly data: unknown;
+  readonly headers?: object;
+}
 /** An error is thrown by the transport. */
-export type Reply = { readonly status?: number; readonly data: unknown; readonly headers?: object } | Error;
+export type Reply = Answer | Error;
 export interface Asked {
   readonly path: string;
   readonly params: unknown;
@@ -33,11 +38,11 @@ export const inTurn = (...replies: (Reply | Route)[]): Route => {
   };
 };
 
-export const failure = (status: number, error_code = '', message = ''): Reply => ({
+export const failure = (status: number, error_code = '', message = ''): Answer => ({
   status,
   data: { error_code, message },
 });
-export const absent = (oldest = 0, newest = 1_000): Reply => ({
+export const absent = (oldest = 0, newest = 1_000): Answer => ({
   ...failure(404, 'transaction_not_found'),
   headers: { 'x-aptos-ledger-oldest-version': `${oldest}`, 'x-aptos-ledger-version': `${newest}` },
 });

@@ -100,6 +100,7 @@ test('a challenge with a bond passes after any number of refused ones', () => {
   const draft = new Draft(opened.state);
   expect(passing(counting(challenge), draft, time)).toBe(59);
   const id = challengeId(challenge);
-  draft.put('challenge', id, { ...draft.must('challenge', id), bond: 1n });
+  const bond = { account: world.address('roastery'), amount: 1n, state: 'locked' } as const;
+  draft.put('challenge', id, { ...draft.must('challenge', id), bond });
   expect(counting(challenge)(draft, time)).toBeUndefined();
 });

@@ -127,7 +127,7 @@ describe('a vote', () => {
     const changes = [moving(AWAY), moving('roastery')];
     expect([
       ...homesKind.about({ kind: 'homes', homes: threeHomes }),
-      ...changes.flatMap(actorHomesKind.about),
+      ...changes.flatMap((change) => actorHomesKind.about(change)),
     ]).toEqual(['the homes', ...changes.map(({ actor }) => `the homes of ${actor}`)]);
   });
 

@@ -114,7 +114,8 @@ test.each<[string, number[], number, Record<'offset' | 'slope' | 'value', number
   ],
   // The slope's noise is 0.3, which halves its change. The mean's noise is 0.2045.
   ['noise', [0, 1 / 16, 1 / 8, 2.25 / 16, 1 / 16], 281.25, { offset: 0.1749, slope: 1.5, value: 0.7289 }],
-  // A tenth of the people above suggests the excesses 0.05 and 0.2. With the measured zeros, they become 0.0414 and 0.1385.
+  // A tenth of the people above suggests the excesses 0.05 and 0.2.
+  // With the measured zeros, they become 0.0414 and 0.1385.
   ['a tail in noise', [0, 1 / 16, 0, 1 / 16, 0, 0.1, 0.014], 55, { offset: 0.1547, slope: 1, value: 0.2388 }],
   ['a lower tail in noise', [0, 1 / 16, 0, 1 / 16, 0, 0.014, 0.1], 55, { offset: -0.1547, slope: 1, value: 0.2388 }],
 ])('R squared with %s', (_, means, noise, { value, ...calibration }) => {

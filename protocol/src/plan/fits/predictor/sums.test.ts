@@ -14,7 +14,8 @@ import { curvatureSegment, gradientSegment, histogramSegments, productSegment, v
 type Changes = Partial<PredictorModel>;
 const near = (values: readonly number[]): unknown[] => values.map((value) => expect.closeTo(value, 4));
 
-// A person with the value 1 has the terms 0.5, 0.5 and 0. Their mean squares add up to 0.5, and their fourth powers to 1/8.
+// A person with the value 1 has the terms 0.5, 0.5 and 0.
+// The terms' mean squares add up to 0.5, and their mean fourth powers to 1/8.
 const TWO = aPredictor([aList(2)], aList(2));
 const THREE = aPredictor([aList(2)], aList(3));
 const NUMBER = aPredictor([aList(2)], aNumber(1_000));
@@ -101,7 +102,7 @@ describe('a step', () => {
     const person = new Person(training, evenParameters(training, { columns }), unguardedScratch);
     const termsOf = (row: number[]): unknown => {
       person.read(row);
-      return toFourPlaces([...person.x.slice(1, 3)]);
+      return toFourPlaces([person.x[1], person.x[2]]);
     };
     expect(
       [
