@@ -125,7 +125,7 @@ devnet: ## The embedded Aptos-compatible devnet alone, on 127.0.0.1:8080
 	@node contracts/devnet/main.ts --indexer
 
 .PHONY: format
-format: ## Format the sources, and wrap the manual's long lines
+format: ## Format the sources
 	@$(call prepare,all,python-3.11)
 	@npm run --silent format
 	@npm run --silent python -- --write

@@ -16,7 +16,6 @@ import {
   troubleshootingPage,
 } from './reference/error-codes.ts';
 import { resourcesPage } from './reference/resources.ts';
-import { wrapProse } from './wrap-prose.ts';
 
 const errorTable = readErrorTable();
 for (const problem of tableProblems(errorTable, readSources())) {
@@ -25,7 +24,7 @@ for (const problem of tableProblems(errorTable, readSources())) {
 }
 
 const pages = {
-  'docs/troubleshooting.md': await wrapProse(troubleshootingPage(errorTable)),
+  'docs/troubleshooting.md': troubleshootingPage(errorTable),
   'protocol/src/core/gen/error-code.ts': errorCodeType(errorTable),
   'docs/reference/commands.md': commandsPage(await loadAll(commands)),
   'docs/reference/resources.md': resourcesPage(definitions),
