@@ -47,15 +47,15 @@ quick: ## The checks, and the unit tests nearest to what is not pushed yet (or c
 	@SCS_TEST_SINCE="$(SINCE)" node tools/scripts/test.ts quick
 
 .PHONY: test
-test: ## The checks, and the short tests of every kind that this machine can run
+test: ## The checks, the fast tests, the contracts, and one Task on pods
 	@$(call prepare,all,$(FOR_TESTS))
 	@node tools/scripts/test.ts
 
 .PHONY: test-long
-test-long: ## The long tests: all, one shard of about 15 minutes (SHARD=3), or those that fit (MINUTES=30)
+test-long: ## All other tests; or the slow tier (TIER=slow), a shard of 15 minutes (SHARD=3), the long ones that fit (MINUTES=30)
 	@$(call prepare,all,$(FOR_TESTS))
 	@SCS_TEST_SHARD="$(SHARD)" SCS_TEST_MINUTES="$(MINUTES)" SCS_TEST_SEED="$(SEED)" SCS_TEST_SINCE="$(SINCE)" \
-		SCS_TEST_LONG=1 node tools/scripts/test.ts
+		SCS_TEST_TIER="$(TIER)" SCS_TEST_LONG=$(if $(TIER),,1) node tools/scripts/test.ts
 
 .PHONY: test-aptos
 test-aptos: ## Publish the contracts and settle a Task on a fresh `aptos node run-localnet`, which you start
@@ -70,18 +70,18 @@ verify: ## The checks alone: format, types, lint, imports, Python, generated fil
 FOR_integration = linux-x64
 FOR_e2e = linux-x64 pods
 .PHONY: unit contracts integration e2e
-unit contracts integration e2e: ## One kind of test
+unit contracts integration e2e: ## One kind of test, fast and slow, or its files with a word in their path: ONLY=budget
 	@$(call prepare,all,$(FOR_TESTS) $(FOR_$@))
-	@node tools/scripts/test.ts $@
+	@SCS_TEST_ONLY="$(ONLY)" node tools/scripts/test.ts $@
 
 .PHONY: coverage mutate
 coverage: ## Branch coverage of the unit tests by folder, or of a part: ONLY=vault/src/tasks
 	@$(call prepare,all,$(FOR_TESTS))
 	@node tools/scripts/strength/coverage.ts $(ONLY)
-mutate: ## Mutation tests of the guards, or of a part or a sample: ONLY=budget SAMPLE=200 SEED=2
+mutate: ## Mutation tests of changed lines, the guards, a part or a sample: SINCE=commit ONLY=budget SAMPLE=200 SEED=2
 	@$(call prepare,all,$(FOR_TESTS))
 	@node tools/scripts/strength/mutate.ts $(ONLY) $(if $(SAMPLE),--sample $(SAMPLE)) $(if $(SEED),--seed $(SEED)) \
-		$(if $(LIMIT),--limit $(LIMIT)) $(if $(RESUME),--resume) $(if $(REFUSALS),--refusals)
+		$(if $(SINCE),--since $(SINCE)) $(if $(LIMIT),--limit $(LIMIT)) $(if $(RESUME),--resume) $(if $(REFUSALS),--refusals)
 
 SEEDS ?= 1000
 START ?= 1

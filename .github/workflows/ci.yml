@@ -13,7 +13,8 @@ permissions:
   contents: read
 
 jobs:
-  # The stages of .ci/run, side by side. Without root, the pods of e2e are processes.
+  # The tests of .ci/run, side by side: each kind's fast and slow files, and some long ones.
+  # Without root, the pods of e2e are processes.
   test:
     if: github.event_name != 'schedule'
     strategy:

@@ -15,7 +15,7 @@ const isApart = (): boolean =>
  * Gives a test file the cluster, which `start` brings up. `stop` runs before the cluster goes. The
  * images stay in its folder for the next file, and run.ts removes them.
  */
-export const useOwnCluster = (start: () => Promise<void>, stop?: () => Promise<void>): void => {
+export const useOwnCluster = (start: () => Promise<void>, stop?: () => Promise<void> | void): void => {
   beforeAll(async () => {
     if (!isApart())
       throw new Error(

@@ -20,7 +20,6 @@ import { recover } from './agreement/recover.ts';
 import { handOver, upgradeEnterprises, upgradeMasters } from './agreement/replace-master.ts';
 import { TaskStream } from './agreement/task-stream.ts';
 import { sampleOf } from './installation/sample.ts';
-import { tallyTasks } from './installation/system.ts';
 import { CLUSTER } from './names.ts';
 import { useOwnCluster } from './own-cluster.ts';
 
@@ -61,7 +60,6 @@ useOwnCluster(install, async () => {
   await stream?.stop();
   await masters?.heal();
   scenario?.stop();
-  if (scenario) await tallyTasks(scenario);
 });
 
 const asRoastery = (...args: readonly string[]) =>

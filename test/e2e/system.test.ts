@@ -2,7 +2,7 @@
  * The whole system on a real cluster, with only the behaviours that need a kubelet: a Task of each
  * class, SQL, a revocation and a killed master. The installation is small, and nothing upgrades it.
  *
- * Every other scenario is in one of the `*.long.test.ts` files. Each of those has its own
+ * Longer scenarios are in the `*.long.test.ts` files. Each of those has its own
  * installation, and should fit into one shard of `make test-long`.
  */
 import { together } from './installation/scenario.ts';

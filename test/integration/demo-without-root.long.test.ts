@@ -93,5 +93,5 @@ test('make clean-cluster leaves no process of a killed demo', async () => {
 });
 
 test('the whole-system test passes', { timeout: TIMEOUT_MS }, async () => {
-  expect(await shell('make e2e')).toMatch(/^[1-9]\d* passed, 0 failed, 0 skipped$/m);
+  expect(await shell('make e2e ONLY=system')).toMatch(/^[1-9]\d* passed, 0 failed, 0 skipped$/m);
 });

@@ -24,7 +24,6 @@ import {
 } from './daemon.ts';
 import { kubeconfigText, readAccess } from './pki/kubeconfig.ts';
 import { schedulerConfig, schedulerFlags } from './node-config.ts';
-import { tally } from '../scripts/testing/tally.ts';
 import { ensurePki, type Pki, writeKubeconfig } from './pki/pki.ts';
 import { freePorts } from './ports.ts';
 import { controlPlaneComponents, ensureComponents, type Tools } from './tools/tools.ts';
@@ -191,7 +190,6 @@ export const runControlPlane = async (
   layout: ControlPlaneLayout,
   options: RunControlPlane,
 ): Promise<Pki> => {
-  tally('API servers started');
   const { folder, context } = layout;
   const { rate = usualRate, dieWithParent } = options;
   const pki = ensurePki(folder, ['127.0.0.1', API_SERVICE_ADDRESS, nodeAddress]);

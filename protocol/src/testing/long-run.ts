@@ -1,5 +1,5 @@
 /**
- * `make test-long` runs what `make test` leaves out:
+ * Only `make test-long` runs these:
  *
  * - the files named `*.long.test.ts`;
  * - the tests under `if (LONG_RUN)`, which `make test` never declares and so doesn't count;

@@ -4,7 +4,6 @@
  */
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { tally } from '../../../tools/scripts/testing/tally.ts';
 import { publicFile, type DemoGroup } from '../../../tools/demo/group.ts';
 import type { DemoScenario } from '../../../tools/demo/scenario.ts';
 import { enterprises } from '../../../tools/demo/data.ts';
@@ -80,6 +79,5 @@ export const upgradeMasters = async (
 };
 /** The end of step 7. */
 export const upgradeEnterprises = async ({ kubeconfig, images }: DemoScenario, next: DemoGroup): Promise<void> => {
-  tally('Helm upgrades', enterprises.length);
   for (const enterprise of enterprises) await installEnterprise(kubeconfig, next, images, enterprise);
 };

@@ -1,8 +1,6 @@
 /** The installation that the scenarios of one file share, and the ways in which they change it. */
 import { dirname } from 'node:path';
 import { expect } from 'vitest';
-import type { Task } from '@scs/protocol/resources';
-import { tally } from '../../../tools/scripts/testing/tally.ts';
 import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
 import { enterprises, type DemoData, type Enterprise } from '../../../tools/demo/data.ts';
 import { setUp, type DemoScenario, type ScenarioScript } from '../../../tools/demo/scenario.ts';
@@ -20,15 +18,6 @@ export const MORE_ESCROW = '2000';
 export let system: DemoScenario;
 let installedValues: readonly string[];
 
-/** A training runs no pod itself. Each of its rounds is a Task that does. */
-const ranOnPods = ({ status }: Task): boolean =>
-  !status?.training?.rounds?.length && (status?.history ?? []).some(({ state }) => state === 'dispatched');
-
-export const tallyTasks = async ({ kubectl }: Pick<DemoScenario, 'kubectl'>): Promise<void> => {
-  const { items } = JSON.parse(await kubectl('get', 'tasks', '-A', '-o', 'json')) as { items: Task[] };
-  tally('Tasks on pods', items.filter(ranOnPods).length);
-};
-
 /** Installs the system before the file's first test, and removes it after the last. */
 export const useSystem = (script: ScenarioScript<DemoData>): void =>
   useOwnCluster(
@@ -37,10 +26,7 @@ export const useSystem = (script: ScenarioScript<DemoData>): void =>
       system = await setUp(CLUSTER, undefined, script);
       await Promise.all([startCoupons(system), onChain('submitter-roastery', 'fund', MORE_ESCROW)]);
     },
-    async () => {
-      system?.stop();
-      if (system) await tallyTasks(system);
-    },
+    () => system?.stop(),
   );
 
 /** Runs one of the plugin's commands for money, and returns what it printed. */
@@ -92,7 +78,6 @@ export const configure = async (wanted: Configuration, which: readonly Enterpris
     if ((configured.get(enterprise) ?? AS_INSTALLED) === JSON.stringify(wanted)) return;
     configured.set(enterprise, 'unknown');
     const values = [...installedValues, ...(wanted.values ?? [])];
-    tally('Helm upgrades');
     await installEnterprise(kubeconfig, group, { ...images, ...wanted.images }, enterprise, values);
     await kubectl('rollout', 'status', '-n', enterprise, 'deployment/scs-agent', '--timeout=300s');
     configured.set(enterprise, JSON.stringify(wanted));

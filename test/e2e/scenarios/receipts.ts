@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import { pdfOf, pictureOf } from '@scs/executor/testing/receipt-pictures.ts';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { Receipt, ReceiptList } from '@scs/vault/internal/rights-api/receipts-api.ts';
-import { tally } from '../../../tools/scripts/testing/tally.ts';
 import { decide } from '../../../tools/demo/joining.ts';
 import { example } from '../../../tools/demo/scenario.ts';
 import { until } from '../../../tools/demo/system.ts';
@@ -24,8 +23,6 @@ const personAt =
       ...(body !== undefined && { body: Buffer.from(body).toString('base64'), encoding: 'base64' }),
     });
     expect(status, text).toBe(200);
-    // An upload starts a parse task, which has no Task resource to be counted by.
-    if (method === 'POST') tally('Tasks on pods');
     return JSON.parse(text);
   };
 

@@ -8,7 +8,6 @@ import { parseAllDocuments } from 'yaml';
 import { encodeGenesis, type Genesis } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
-import { tally } from '../../../tools/scripts/testing/tally.ts';
 import { ensureHelm } from '../../../tools/cluster/tools/tools.ts';
 
 export type Chart = 'scs' | 'scs-enterprise' | 'scs-signer';
@@ -76,7 +75,6 @@ export const openHelm = async (): Promise<Helm> => {
   };
   const helm = async (args: readonly string[], more: NodeJS.ProcessEnv = {}): Promise<string> =>
     (await promisify(execFile)(command, [...args], { env: { ...env, ...more }, maxBuffer: 32 * 1024 * 1024 })).stdout;
-  const releases = new Set<string>();
   let files = 0;
   const valuesOf = ({ genesis = aGenesis(), set = ['simulation=true'], values }: ChartOptions): string[] => {
     const flags = set.flatMap((value) => ['--set', value]);
@@ -115,9 +113,6 @@ export const openHelm = async (): Promise<Helm> => {
       helm(['lint', '--strict', chartFolder(chart), '--kube-version', KUBE_VERSION, ...valuesOf(options)]),
     install: (release, chart, kubeconfig, options = {}) => {
       const namespace = options.namespace ?? 'scs';
-      const key = [kubeconfig, namespace, release].join();
-      if (releases.has(key)) tally('Helm upgrades');
-      releases.add(key);
       const args = ['upgrade', '--install', release, chartFolder(chart), '-n', namespace, ...valuesOf(options)];
       return helm(args, { KUBECONFIG: kubeconfig });
     },

@@ -2,7 +2,6 @@
 import { availableParallelism } from 'node:os';
 import { atLowestPriority, runQuietly, type Command } from './commands.ts';
 import { NOTHING, say, secondsSince, sumOf, type Outcome } from './stage.ts';
-import { recordTimes } from './times.ts';
 
 export interface Check {
   readonly name: string;
@@ -25,7 +24,6 @@ const runCheck = async ({ name, command }: Check, stop: AbortSignal): Promise<Ou
   const seconds = secondsSince(start);
   if (output !== '') say(output);
   say(`${ok ? '✓' : '✗'} ${name} (${seconds.toFixed(1)} s)`);
-  recordTimes({ stages: { [`checks: ${name}`]: seconds } });
   return ok
     ? { ...NOTHING, passed: 1 }
     : { ...NOTHING, failed: 1, failures: [`✗ ${name}\n${output.split('\n', 1)[0]}`] };

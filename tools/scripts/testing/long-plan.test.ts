@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import { fillTime, rankLongTests, secondsOfBatch, type Candidate } from './long-plan.ts';
-import { LONG_SECONDS, longSecondsOf } from './shards.ts';
+import { longSecondsOf } from './shards.ts';
+import { RECORDED } from './times.ts';
 
 const rankAll = (seed: string): Candidate[] =>
-  rankLongTests(Object.keys(LONG_SECONDS), { secondsOf: longSecondsOf, distances: new Map(), seed });
+  rankLongTests(Object.keys(RECORDED.long), { secondsOf: longSecondsOf, distances: new Map(), seed });
 
 /** Plays a machine on which every batch takes `slowdown` times its estimate. */
 const play = async (ranked: readonly Candidate[], seconds: number, slowdown: number) => {
@@ -54,7 +55,7 @@ test.each([
   expect(left).toBeLessThan(60);
   expect(left).toBeGreaterThanOrEqual(0);
   const named = leftOut.map(({ file }) => file);
-  expect([...batches.flat(), ...named].toSorted()).toEqual(Object.keys(LONG_SECONDS).toSorted());
+  expect([...batches.flat(), ...named].toSorted()).toEqual(Object.keys(RECORDED.long).toSorted());
 });
 
 test.each([

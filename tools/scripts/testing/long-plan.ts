@@ -15,7 +15,7 @@ export const OVERTIME_MINUTES = 15;
 
 export interface Candidate {
   readonly file: string;
-  /** The file's entry in long-seconds.json. */
+  /** The time for which the file occupies both cores. */
   readonly seconds: number;
   readonly reason: 'quick' | 'reached by a change' | 'drawn at random';
 }
@@ -48,7 +48,7 @@ const batchesOf = (candidates: readonly Candidate[]): Candidate[][] => [
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
 
-/** A file that shares the machine may use only one core, and then takes twice its entry. */
+/** A file that shares the machine may use only one core, and then takes twice its seconds. */
 export const secondsOfBatch = (batch: readonly Candidate[]): number => {
   const together = sum(batch.map(({ seconds }) => seconds));
   const singly = batch.map(({ file, seconds }) => (runsAlone(file) ? seconds : 2 * seconds));

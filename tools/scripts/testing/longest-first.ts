@@ -2,16 +2,11 @@
 import { relative } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { root } from './repository.ts';
-import { LONG_SECONDS } from './shards.ts';
-import { readTimes } from './times.ts';
+import { expectedSeconds } from './times.ts';
 
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const times = readTimes();
-    const secondsOf = ({ moduleId }: TestSpecification): number => {
-      const file = relative(root, moduleId);
-      return times.files[file]?.seconds ?? LONG_SECONDS[file] ?? 0;
-    };
+    const secondsOf = ({ moduleId }: TestSpecification): number => expectedSeconds(relative(root, moduleId));
     // A worker serves one project, so the few contract tests go first and together.
     const rankOf = ({ project }: TestSpecification): number => (project.name === 'unit' ? 1 : 0);
     return (await super.sort(files)).toSorted((a, b) => rankOf(a) - rankOf(b) || secondsOf(b) - secondsOf(a));

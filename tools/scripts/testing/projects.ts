@@ -31,6 +31,6 @@ export const batchOf = (file: string): string => {
   return file.startsWith('test/integration/') ? 'integration' : 'unit and contracts';
 };
 
-/** Lists the test files of `make test`. */
+/** Lists the test files that CI always runs. */
 export const shortTests = (): string[] =>
   allFiles().filter((file) => file.endsWith('.test.ts') && !file.endsWith('.long.test.ts'));

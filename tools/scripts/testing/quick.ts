@@ -7,7 +7,7 @@ import { FILES, LONG_FILES } from './projects.ts';
 import { changedFiles } from './repository.ts';
 import { readSources, resolvePackage } from './sources.ts';
 import { say, sumOf, type Outcome } from './stage.ts';
-import { expectedSeconds, readTimes } from './times.ts';
+import { expectedSeconds } from './times.ts';
 import { runTests } from './vitest.ts';
 
 /** Two cores take about 80 seconds for this. */
@@ -28,8 +28,7 @@ export const runQuick = async (stop: AbortSignal): Promise<Outcome> => {
   const changed = changedFiles(process.env['SCS_TEST_SINCE'] || undefined);
   const sources = readSources();
   const affected = affectedTests(changed, sources, resolvePackage);
-  const times = readTimes();
-  const chosen = withinBudget(affected.filter(isQuick), (test) => expectedSeconds(test, times), PROCESSOR_SECONDS);
+  const chosen = withinBudget(affected.filter(isQuick), expectedSeconds, PROCESSOR_SECONDS);
   say(
     `Changed files: ${changed.length}. Test files that they can affect: ${affected.length}. To run: ${chosen.length}.`,
   );
@@ -42,6 +41,6 @@ export const runQuick = async (stop: AbortSignal): Promise<Outcome> => {
   const leftOut = affected.filter((test) => !chosen.includes(test));
   if (leftOut.length > 0) say(`Left out, though the changes can affect them: ${countByFolder(leftOut)}.`);
   for (const test of leftOut) if (changed.includes(test)) say(`Left out, though it changed: ${test}`);
-  say('make test runs every file, and lints the unchanged files too.');
+  say('make test and make test-long run every file, and lint the unchanged files too.');
   return sumOf([checked, tested]);
 };

@@ -5,23 +5,13 @@
 import { renameSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import type { Reporter, SerializedError, TestCase, TestModule, TestSuite } from 'vitest/node';
+import { runsAlone } from './projects.ts';
 import { root } from './repository.ts';
 import { NOTHING, sumOf, type Outcome } from './stage.ts';
-import { recordTimes, type FileTime } from './times.ts';
+import { CORES, noteMeasured } from './times.ts';
 
 /** The reporter writes the run's `Outcome` into the file that this variable names. */
 export const OUTCOME_VARIABLE = 'SCS_TEST_OUTCOME';
-
-const rounded = (seconds: number): number => Math.round(seconds * 100) / 100;
-
-const timeOf = (module: TestModule): FileTime => {
-  const { collectDuration, duration } = module.diagnostic();
-  const { processorSeconds } = module.meta();
-  return {
-    seconds: rounded((collectDuration + duration) / 1000),
-    ...(processorSeconds !== undefined && { processorSeconds: rounded(processorSeconds) }),
-  };
-};
 
 const failure = (name: string, errors: readonly SerializedError[]): string => {
   const lines = errors.flatMap(({ stack, message }) => (stack ?? message).split('\n'));
@@ -61,6 +51,13 @@ const outcomeOfModule = (module: TestModule): Outcome => ({
   files: [nameOf(module)],
 });
 
+/** Pods are no children of the worker, so a file that installs a system is charged both cores while it runs. */
+const cpuSecondsOf = (module: TestModule): number | undefined => {
+  if (!runsAlone(nameOf(module))) return module.meta().processorSeconds;
+  const { collectDuration, duration } = module.diagnostic();
+  return (CORES * (collectDuration + duration)) / 1000;
+};
+
 /** The file is replaced in one step, because a run that is stopped reads it at any moment. */
 const writeOutcome = (outcomes: readonly Outcome[]): void => {
   const file = process.env[OUTCOME_VARIABLE];
@@ -81,8 +78,11 @@ export default class CountingReporter implements Reporter {
   }
 
   onTestModuleEnd(module: TestModule): void {
-    recordTimes({ files: { [nameOf(module)]: timeOf(module) } });
-    this.#ofEndedFiles = sumOf([this.#ofEndedFiles, outcomeOfModule(module)]);
+    const outcome = outcomeOfModule(module);
+    const seconds = cpuSecondsOf(module);
+    // A file that stopped early would look cheap.
+    if (seconds !== undefined && outcome.failed + outcome.skipped === 0) noteMeasured(nameOf(module), seconds);
+    this.#ofEndedFiles = sumOf([this.#ofEndedFiles, outcome]);
     this.#failedInRunningFiles = this.#failedInRunningFiles.filter((test) => test.module.id !== module.id);
     this.#writeSoFar();
   }

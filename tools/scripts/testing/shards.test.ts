@@ -1,28 +1,31 @@
 import { expect, test } from 'vitest';
-import { projectOf } from './projects.ts';
-import { allFiles } from './repository.ts';
-import { LONG_SECONDS, longSecondsOf, SHARD_SECONDS, shardNumber, shardsOf } from './shards.ts';
+import { leftToTestLong } from './runs.ts';
+import { longSecondsOf, SHARD_SECONDS, shardNumber, shardsOf } from './shards.ts';
 
-const files = allFiles().filter((file) => file.endsWith('.test.ts'));
+const files = leftToTestLong();
 
-test('every test file belongs to a kind of test, and to exactly one shard', () => {
-  expect(() => files.map(projectOf)).not.toThrow();
+test('each file of make test-long is in exactly one shard', () => {
   expect(shardsOf(files).flat().toSorted()).toEqual(files.toSorted());
 });
 
-test('long-seconds.json has every long file, and no file that is gone', () => {
-  expect(files.filter((file) => file.endsWith('.long.test.ts') && !(file in LONG_SECONDS))).toEqual([]);
-  expect(Object.keys(LONG_SECONDS).filter((file) => !files.includes(file))).toEqual([]);
+test.each([
+  ['its long time', 'vault/a.test.ts', 20],
+  ['its short time', 'vault/b.test.ts', 2],
+  ['the average of its kind', 'vault/new.long.test.ts', 15],
+  ['the average of its kind', 'test/e2e/new.long.test.ts', 500],
+])('two cores share %s for %s', (_, file, seconds) => {
+  const long = { 'vault/a.test.ts': 40, 'cli/c.long.test.ts': 20, 'test/e2e/d.long.test.ts': 1000 };
+  expect(longSecondsOf(file, { short: { 'vault/a.test.ts': 6, 'vault/b.test.ts': 4 }, long })).toBe(seconds);
 });
 
-test("only the newcomer's test exceeds a shard, and it has its shard to itself", () => {
-  const exceeding = shardsOf(files).filter((shard) => shard.some((file) => longSecondsOf(file) > SHARD_SECONDS));
-  expect(exceeding).toEqual([['test/integration/demo-without-root.long.test.ts']]);
+test('a file that exceeds a shard has that shard to itself', () => {
+  const seconds: Record<string, number> = { a: SHARD_SECONDS + 1, b: 500, c: 300 };
+  expect(shardsOf(['a', 'b', 'c'], (file) => seconds[file]!)).toEqual([['a'], ['b', 'c']]);
 });
 
 test('shards are even, and do not depend on the order of the files', () => {
-  const seconds = { a: 800, b: 500, c: 300, d: 100 };
-  expect(shardsOf(['d', 'c', 'b', 'a'], seconds)).toEqual([
+  const seconds: Record<string, number> = { a: 800, b: 500, c: 300, d: 100 };
+  expect(shardsOf(['d', 'c', 'b', 'a'], (file) => seconds[file]!)).toEqual([
     ['a', 'd'],
     ['b', 'c'],
   ]);

@@ -1,22 +1,21 @@
 /** Splits `make test-long` into shards of whole files, each of about 15 minutes on two cores. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { projectOf } from './projects.ts';
+import { CORES, RECORDED, type Times } from './times.ts';
 
-/**
- * The seconds for which each slow file occupies two cores in the long run. For a file that shares
- * the machine, that is half of its `processorSeconds` in `build/test-times.json`.
- */
-export const LONG_SECONDS = JSON.parse(
-  readFileSync(join(import.meta.dirname, 'long-seconds.json'), 'utf8'),
-) as Readonly<Record<string, number>>;
-const OTHER_FILE_SECONDS = 3;
 export const SHARD_SECONDS = 15 * 60;
 
-export const longSecondsOf = (file: string): number => LONG_SECONDS[file] ?? OTHER_FILE_SECONDS;
+/** A new file is taken for an average one of its kind, so that a file on pods never passes for a quick one. */
+const averageOfKind = (file: string, { long }: Times): number => {
+  const alike = Object.entries(long).filter(([other]) => projectOf(other) === projectOf(file));
+  return alike.reduce((sum, [, seconds]) => sum + seconds, 0) / Math.max(alike.length, 1);
+};
+
+/** Gives the seconds for which a file occupies both cores in the long run. */
+export const longSecondsOf = (file: string, times = RECORDED): number =>
+  (times.long[file] ?? times.short[file] ?? averageOfKind(file, times)) / CORES;
 
 /** Gives each file, the slowest first, to the shard that has the least so far. */
-export const shardsOf = (files: readonly string[], known = LONG_SECONDS): string[][] => {
-  const secondsOf = (file: string): number => known[file] ?? OTHER_FILE_SECONDS;
+export const shardsOf = (files: readonly string[], secondsOf: (file: string) => number = longSecondsOf): string[][] => {
   const total = files.reduce((sum, file) => sum + secondsOf(file), 0);
   const shards = Array.from({ length: Math.ceil(total / SHARD_SECONDS) }, () => ({
     seconds: 0,

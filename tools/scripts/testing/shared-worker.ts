@@ -7,10 +7,11 @@ import { relative } from 'node:path';
 import { afterAll, beforeAll, expect, vi } from 'vitest';
 import { restartTaskNames } from '../../../protocol/src/testing/task-names.ts';
 import { root } from './repository.ts';
-import { limitSecondsOf } from './time-limits.ts';
+import { expectedSeconds } from './times.ts';
 
 const file = relative(root, expect.getState().testPath ?? '');
-vi.setConfig({ testTimeout: limitSecondsOf(file) * 1000 });
+// The limit only catches a test that hangs. Its floor allows for the downloads of a fresh machine.
+vi.setConfig({ testTimeout: Math.max(300, 10 * expectedSeconds(file)) * 1000 });
 restartTaskNames();
 
 // Node writes its cache at a normal exit, which neither a worker nor a killed child has.

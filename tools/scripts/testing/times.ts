@@ -1,44 +1,61 @@
-/** The times of the latest run of each stage and each test file, which every run updates. */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+/**
+ * The CPU time of each test file. Every run notes what it measures in `build/`, and `npm run times` copies that into
+ * cpu-seconds.json. The tiers, the shards and CI's plan read only the committed file, so they are the same everywhere.
+ */
+import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { LONG_RUN } from '../../../protocol/src/testing/long-run.ts';
 import { root } from './repository.ts';
-import { DEFAULT_LIMIT_SECONDS, limitSecondsOf } from './time-limits.ts';
 
-export const TIMES_FILE = 'build/test-times.json';
+export const RECORDED_FILE = 'tools/scripts/testing/cpu-seconds.json';
+export const MEASURED_FILE = 'build/test-times.tsv';
+/** All estimates are for a machine with this many cores. */
+export const CORES = 2;
 
-export interface FileTime {
-  /** Includes the file's imports and hooks. */
-  readonly seconds: number;
-  /** Counts the worker and those of its children that ended. */
-  readonly processorSeconds?: number;
-}
-export interface Times {
-  /** Seconds, by the name of the stage or check. */
-  readonly stages: Readonly<Record<string, number>>;
-  readonly files: Readonly<Record<string, FileTime>>;
-}
+/** A file runs at full length under `make test-long`, and otherwise at its short length. */
+export type Length = 'short' | 'long';
+export type SecondsByFile = Readonly<Record<string, number>>;
+export type Times = Readonly<Record<Length, SecondsByFile>>;
 
-const path = join(root, TIMES_FILE);
+export const RECORDED = JSON.parse(readFileSync(join(root, RECORDED_FILE), 'utf8')) as Times;
 
-export const readTimes = (): Times =>
-  existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as Times) : { stages: {}, files: {} };
+/** The length at which this process runs tests. */
+export const LENGTH: Length = LONG_RUN ? 'long' : 'short';
 
-export const recordTimes = ({ stages, files }: Partial<Times>): void => {
-  const before = readTimes();
-  const present = Object.entries({ ...before.files, ...files }).filter(([file]) => existsSync(join(root, file)));
-  const longestFirst = present.toSorted(([, a], [, b]) => b.seconds - a.seconds);
-  const times: Times = { stages: { ...before.stages, ...stages }, files: Object.fromEntries(longestFirst) };
-  // Another run may read the file meanwhile.
-  const partial = `${path}.${process.pid}`;
-  mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(partial, `${JSON.stringify(times, undefined, 2)}\n`);
-  renameSync(partial, path);
+/** Gives a file's CPU time in this run, and guesses a second for a new one. */
+export const expectedSeconds = (file: string): number => RECORDED[LENGTH][file] ?? RECORDED.short[file] ?? 1;
+
+const measuredPath = join(root, MEASURED_FILE);
+
+/** Appends a line, so that two runs at once lose none of each other's. */
+export const noteMeasured = (file: string, seconds: number): void => {
+  mkdirSync(dirname(measuredPath), { recursive: true });
+  appendFileSync(measuredPath, `${LENGTH}\t${file}\t${seconds.toFixed(2)}\n`);
 };
 
-/** Guesses from the file's time limit where it has not run in this checkout. */
-export const expectedSeconds = (file: string, { files }: Times): number => {
-  const known = files[file];
-  if (known) return known.processorSeconds ?? known.seconds;
-  const limit = limitSecondsOf(file);
-  return limit === DEFAULT_LIMIT_SECONDS ? 1 : limit / 15;
+/** Gives each file's latest measurement in this checkout. */
+export const readMeasured = (): Times => {
+  const text = existsSync(measuredPath) ? readFileSync(measuredPath, 'utf8') : '';
+  const times: Record<Length, Record<string, number>> = { short: {}, long: {} };
+  for (const line of text.split('\n')) {
+    const [length, file, seconds] = line.split('\t');
+    if ((length === 'short' || length === 'long') && file && seconds) times[length][file] = Number(seconds);
+  }
+  return times;
+};
+
+/** A measurement replaces the recorded time. Only the given files stay, in their alphabetical order. */
+export const updated = (
+  recorded: Times,
+  measured: Times,
+  files: Readonly<Record<Length, readonly string[]>>,
+): Times => {
+  const secondsAt = (length: Length): SecondsByFile =>
+    Object.fromEntries(
+      files[length].toSorted().flatMap((file) => {
+        const seconds = measured[length][file] ?? recorded[length][file];
+        return seconds === undefined ? [] : [[file, seconds]];
+      }),
+    );
+  return { short: secondsAt('short'), long: secondsAt('long') };
 };
