@@ -3,6 +3,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
 import { parse } from 'yaml';
 import * as z from 'zod';
+import { remembered } from '@scs/protocol/core';
 import { ScsError } from '../errors.ts';
 import { describeCause } from '../kube-errors.ts';
 
@@ -17,8 +18,11 @@ const list = <T extends z.ZodType>(item: T) =>
     .nullish()
     .transform((items) => items ?? []);
 
-/** The schema of a kubeconfig, which resolves relative paths against `folder`. */
-const schemaFor = (folder: string) => {
+/**
+ * The schema of a kubeconfig, which resolves relative paths against `folder`. Each request reads the file again, and
+ * building a schema takes longer than that.
+ */
+const schemaFor = remembered((folder: string) => {
   const path = text.transform((value) => value && resolve(folder, value));
   const cluster = z.object({
     server: text,
@@ -62,7 +66,7 @@ const schemaFor = (folder: string) => {
     users: list(z.object({ name: text, user: user.nullish() })),
     contexts: list(z.object({ name: text, context: context.nullish() })),
   });
-};
+});
 export type KubeconfigFile = z.infer<ReturnType<typeof schemaFor>>;
 export type ClusterEntry = NonNullable<KubeconfigFile['clusters'][number]['cluster']>;
 export type UserEntry = NonNullable<KubeconfigFile['users'][number]['user']>;
