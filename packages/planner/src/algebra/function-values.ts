@@ -22,7 +22,11 @@ const HUGE = 1e15;
 const roundHalfAway = (x: number): number => Math.sign(x) * Math.round(Math.abs(x));
 
 /** Keeps floats from drifting off the nine digits of a plan's decimals. `+ 0` turns -0 into 0. */
-const tidy = (x: number): number => (Math.abs(x) < HUGE ? Number(x.toFixed(9)) + 0 : x);
+const tidy = (x: number): number => {
+  // Printing is slow, and most values are days or counts.
+  if (Number.isInteger(x)) return x + 0;
+  return Math.abs(x) < HUGE ? Number(x.toFixed(9)) + 0 : x;
+};
 
 /**
  * The image of two sets under a function that is monotonic in each argument. NaN stands for NULL.

@@ -5,6 +5,7 @@
  *   new       WHERE day in 2017 AND brand = 'Private' GROUP BY quarter
  *   members   [12, 13, 14], [15, 16, 17], [18, 19, 20], [21, 22, 23]
  */
+import { remembered } from '@scs/protocol/core';
 import { cellCount, type Constant, type Dimension, type Expression } from '@scs/protocol/sql';
 import {
   endOfPeriod,
@@ -73,8 +74,10 @@ const axisOf = (dimension: Dimension, facts: Facts): Axis => {
   const groupedValue = dimension.value;
   const axisValue = groupedValue.op === 'dateTrunc' ? groupedValue.value : groupedValue;
   const key = keyOf(axisValue);
+  // `valuesOf` may go through every day of the axis, so it must not run for each of them.
+  const typeOf = remembered((expression: Expression) => valuesOf(expression, facts).type);
   const pointOf = (expression: Expression, constant: Constant): AxisPoint =>
-    constant === null ? null : toPoint(valuesOf(expression, facts).type, constant);
+    constant === null ? null : toPoint(typeOf(expression), constant);
 
   const valueAt = (expression: Expression, point: AxisPoint): AxisPoint | undefined => {
     if (keyOf(expression) === key) return point;
@@ -87,13 +90,13 @@ const axisOf = (dimension: Dimension, facts: Facts): Axis => {
     const value = valueAt(expression.value, point);
     if (value === undefined || value === null) return value;
     if (expression.op === 'dateTrunc') return startOfPeriod(expression.period, Number(value));
-    return expression.list.includes(toConstant(valuesOf(expression.value, facts).type, value));
+    return expression.list.includes(toConstant(typeOf(expression.value), value));
   };
 
   const cellAt = ({ value, cells }: Dimension, point: AxisPoint): number | undefined => {
     const found = valueAt(value, point);
     if (found === undefined) return undefined;
-    return cells.indexOf(found === null ? null : toConstant(valuesOf(value, facts).type, found));
+    return cells.indexOf(found === null ? null : toConstant(typeOf(value), found));
   };
 
   const pointsOfCells = dimension.cells.map((cell): AxisPoint[] => {
