@@ -10,6 +10,7 @@
  *   constant = -(a-1) ln(a/(a-1)) - ln(a)
  */
 import type { InUnit, MicroLoss } from '../core/amounts.ts';
+import { RecentCache } from '../core/recent-cache.ts';
 import { bitLength, ceilDivide, lnOf, PRECISION } from './interval-arithmetic.ts';
 
 const MILLION = 1_000_000n;
@@ -76,6 +77,13 @@ const leastOverOrders = ({ numerator, denominator }: Delta, cost: (g: bigint, of
   return least;
 };
 
+/** A conversion tries over a thousand orders, and rules and quotes ask for the same few amounts again and again. */
+const conversions = new RecentCache<bigint>(1024);
+const cachedLeast = (question: string, delta: Delta, cost: (g: bigint, offset: bigint) => bigint): bigint => {
+  const key = `${question} at ${delta.numerator}/${delta.denominator}`;
+  return conversions.get(key) ?? conversions.keep(key, leastOverOrders(delta, cost));
+};
+
 /**
  * Returns the epsilon at `delta` of a composition that costs `microRho`, rounded up. rho-zCDP is
  * (a, a rho)-RDP at each order a > 1, which is (epsilon, delta)-DP by the formula at the top
@@ -83,7 +91,8 @@ const leastOverOrders = ({ numerator, denominator }: Delta, cost: (g: bigint, of
  * orders. Throws RangeError unless delta is between 0 and 1.
  */
 export const epsilonOfRho = (microRho: InUnit<bigint, 'MicroRho'>, delta: Delta): MicroLoss => {
-  const least = leastOverOrders(delta, (g, offset) => ceilDivide((STEPS + g) * microRho, STEPS) + offset);
+  const epsilon = (g: bigint, offset: bigint): bigint => ceilDivide((STEPS + g) * microRho, STEPS) + offset;
+  const least = cachedLeast(`epsilon of ${microRho}`, delta, epsilon);
   return (microRho > 0n && least > 0n ? least : 0n) as MicroLoss;
 };
 
@@ -91,6 +100,6 @@ export const epsilonOfRho = (microRho: InUnit<bigint, 'MicroRho'>, delta: Delta)
 export const largestRhoWithin = (microEpsilon: InUnit<bigint, 'Loss'>, delta: Delta): bigint => {
   // An order allows rho = (epsilon - offset) / a. The least negated rho gives the largest rho.
   const negatedRho = (g: bigint, offset: bigint): bigint => ((offset - microEpsilon) * STEPS) / (STEPS + g);
-  const largest = -leastOverOrders(delta, negatedRho);
+  const largest = -cachedLeast(`rho within ${microEpsilon}`, delta, negatedRho);
   return largest > 0n ? largest : 0n;
 };
