@@ -205,3 +205,10 @@ test.each([
 ])('the columns %s are refused as %s', (list, code) =>
   expect(() => planned(list, 'late')).toThrow(expect.objectContaining({ code })),
 );
+
+test('a count needs no note about its range, and a sum does', () => {
+  const sales = withTableFile('table: sale\ncolumns: { n: integer, paid: boolean }', 'sale.yaml', 'CatalogueInvalid');
+  const text = 'SELECT subject, count(*) AS visits, sum(n) AS total, bool_or(paid) AS y FROM sale GROUP BY subject';
+  const { notes } = predictorColumns(planRows({ text, name: 'It' }, sales, postgres), 'y');
+  expect(notes).toMatchObject([{ code: 'range-assumed', about: { columns: ['total'] } }]);
+});
