@@ -32,6 +32,7 @@ import { planRows, todayOf, type Report, type SqlSource } from '@scs/client/plan
 import { loadPostgres } from '@scs/client/postgres';
 import { percentOfEpoch, quoteContextOf } from '@scs/client/sql';
 import { plainFit } from '@scs/statistics/fit';
+import { withCommonValues } from './common-values.ts';
 import { exactNumbers, valueOf } from './exact.ts';
 import type { FileRecords } from './local-data/file-records.ts';
 import { comparedRuns } from './fit-runs.ts';
@@ -48,8 +49,8 @@ import { unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts'
 
 /** A fit is either a training in rounds, or a lookalike model from one join across Vaults. */
 type TrialFitQuote =
-  | (TrainingQuote & { readonly unasked: readonly Note[] })
-  | (FitQuote & { readonly joined: Report; readonly options: FitOptions });
+  | (TrainingQuote & { readonly unasked: readonly Note[]; readonly rareValues: readonly Note[] })
+  | (FitQuote & { readonly joined: Report; readonly options: FitOptions; readonly records: FileRecords });
 
 /**
  * Turns two of a group's refusals into warnings: no budget for the usage, and too few people. A
@@ -68,12 +69,13 @@ const lenient = <Quote extends FitQuote>(quote: Quote, policy: Policy): Quote =>
 
 /** Plans and prices a fit over the trial's files. Throws ScsError. */
 const quoteTrialFit = async (
-  records: FileRecords,
+  all: FileRecords,
   written: SqlSource,
   options: FitOptions,
   now: Date,
   givenPolicy: Policy,
 ): Promise<TrialFitQuote> => {
+  const { records, notes: rareValues } = withCommonValues(all, written.text, options);
   const postgres = await loadPostgres();
   const policy = withBudgetFor('training', givenPolicy);
   const { source, catalogue, renamed } = namedAsIn(written, records, postgres);
@@ -84,6 +86,7 @@ const quoteTrialFit = async (
       ...lenient(await quoteLookalike(new Trial(records, policy), joined, options), givenPolicy),
       joined,
       options,
+      records,
     };
   const rows = withUnknownNames(records, () => planRows(source, catalogue, postgres, today));
   const vaults = records.vaults().map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
@@ -97,7 +100,11 @@ const quoteTrialFit = async (
     fewest: people,
     most: people,
   });
-  return { ...lenient(quote, givenPolicy), unasked: unaskedWarnings(records, vaults, rows.tables, context) };
+  return {
+    ...lenient(quote, givenPolicy),
+    unasked: unaskedWarnings(records, vaults, rows.tables, context),
+    rareValues,
+  };
 };
 
 const PLAIN_FIT = 'The fit without noise is the plain one, by maximum likelihood. It has no weights.';
@@ -153,7 +160,7 @@ const trialFit = async (
     if (runs)
       throw new UsageError(msg`A fit across Vaults has no intervals for ${mention('runs')} to test. Leave it out.`);
     const seeded = { ...quote.options, seed };
-    return askLookalike(new Trial(records, quote.quoteContext.policy), quote.joined, seeded);
+    return askLookalike(new Trial(quote.records, quote.quoteContext.policy), quote.joined, seeded);
   }
   const { planned, quoteContext, plan, cost, obstacle } = quote;
   if (obstacle) throw obstacle;
@@ -186,6 +193,7 @@ const trialFit = async (
     notes: [
       ...notesOn(planned.fit, statistics),
       ...plainNotes(truth),
+      ...quote.rareValues,
       ...(await fitUnitNotes(records, planned.source, vaults, signal)),
     ],
     warnings: [TRIAL_WARNING, ...quote.unasked, ...warnings],
@@ -199,6 +207,11 @@ const trialFit = async (
     },
   };
 };
+
+const TRIAL_MODEL = 'A trial fitted this model to local files. It is not private.';
+/** A model's file travels without the terminal's warning, so it carries its own. */
+const marked = (statistics: FitAnswer['statistics']): FitAnswer['statistics'] =>
+  statistics.model ? { ...statistics, model: { trial: TRIAL_MODEL, ...statistics.model } } : statistics;
 
 /** Quotes and fits as a `Session` does. */
 export const trialFitter = (records: FileRecords, policy = productionPolicy(), now = () => new Date()) => {
@@ -217,7 +230,9 @@ export const trialFitter = (records: FileRecords, policy = productionPolicy(), n
     const { onQuote, ...asked } = options;
     const quote = await quoteFit(source, asked);
     onQuote?.(quote);
-    return trialFit(records, quote, asked);
+    const answer = await trialFit(records, quote, asked);
+    const { statistics, withoutNoise: truth } = answer;
+    return { ...answer, statistics: marked(statistics), ...(truth && { withoutNoise: marked(truth) }) };
   };
   return { quoteFit, fit };
 };

@@ -1,4 +1,4 @@
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { fileRecords, Trial, trialFitter, type TrialOptions } from './index.ts';
 import { csv, written } from './testing/exports.ts';
 import { catalogueOf } from './testing/tables.ts';
@@ -151,3 +151,31 @@ test.each([
   expect(obstacle).toBeUndefined();
   expect(warnings.map(({ code }) => code).filter((code) => /lent|few/.test(code))).toEqual(codes);
 });
+
+test.each(['predictor', 'logistic'] as const)(
+  "a %s's file says that it is not private, and names no rare value",
+  async (kind) => {
+    const wardOf = (i: number): string => (i === 7 ? 'hospice' : ['north', 'south', 'east'][i % 3]!);
+    const wards = written({
+      'one/customer.csv': csv('customer_id,ward,churned', 900, (i) => [
+        i,
+        wardOf(i),
+        String(i % 3 === 0 || i % 7 === 0),
+      ]),
+    });
+    onTestFinished(() => wards.remove());
+    using inferred = await fileRecords({ data: wards.data });
+    const options = { kind, label: 'churned', budget: 90, seed: 1 };
+    const { statistics, notes } = await trialFitter(inferred).fit(
+      source('subject, ward, churned FROM customer'),
+      options,
+    );
+    const file = JSON.stringify(statistics.model);
+    expect([file.includes('not private'), file.includes('south'), file.includes('hospice')]).toEqual([
+      true,
+      true,
+      false,
+    ]);
+    expect(notes).toContainEqual(expect.objectContaining({ code: 'rare-values-unlisted' }));
+  },
+);

@@ -1,6 +1,6 @@
 /** The file of a model that was fitted to a query. Its numbers are in the columns' own units. */
 import * as z from 'zod';
-import { Predictor } from './predictor.ts';
+import { Predictor, trialMark } from './predictor.ts';
 
 const column = z.string().min(1).max(64);
 
@@ -38,7 +38,7 @@ const treeOfDepth = (depth: number): z.ZodType<ModelTree> => {
   return z.union([z.number(), z.strictObject({ term: z.int().min(0), above: z.number(), no: branch, yes: branch })]);
 };
 
-const common = { label: column, terms: z.array(ModelTerm).min(1).max(32), intercept: z.number() };
+const common = { trial: trialMark, label: column, terms: z.array(ModelTerm).min(1).max(32), intercept: z.number() };
 
 /**
  * A model of terms scores the intercept, plus each term times its coefficient or a leaf of each

@@ -36,8 +36,12 @@ const hasSoundBins = (column: PredictorColumn): boolean => {
   return bins === values.length && bins === new Set(values).size && fitsType;
 };
 
+/** Only a trial's model has this sentence, which says that it is not private. */
+export const trialMark = z.string().max(200).exactOptional();
+
 export const Predictor = z
   .strictObject({
+    trial: trialMark,
     kind: z.literal('predictor'),
     label: name,
     /** Absent for a numeric label. With two classes, the score is the second one's log-odds. */

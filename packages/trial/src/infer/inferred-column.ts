@@ -22,6 +22,8 @@ export interface InferredColumn {
   readonly rule?: DerivationRule;
   readonly declared?: DeclaredType;
   readonly hints?: Pick<ColumnDefinition, 'common' | 'long' | 'period' | 'key'>;
+  /** The values that only a trial lists, because few people have them. */
+  readonly rare?: readonly string[];
   /** For each file, the settings that parse the column, such as `decimal` or `dateFormat`. */
   readonly spellings?: readonly Spelling[];
   /** Each continues the sentence "column x ...". */

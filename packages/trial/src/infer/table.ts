@@ -55,6 +55,8 @@ export interface InferredTable {
   readonly notes: readonly Note[];
   /** The columns that the statement does not need. */
   readonly unneeded: readonly string[];
+  /** By column: the listed values that few people have. */
+  readonly rare: ReadonlyMap<string, readonly string[]>;
 }
 
 /** The results from which a table's definition and notes are written. */
@@ -286,5 +288,6 @@ export const inferTable = async (
     unneeded: readable
       .filter((column) => column.name !== profiles.subject.name && !isNeeded(column))
       .map((column) => column.name),
+    rare: new Map(kept.flatMap(({ name, rare }) => (rare ? [[name, rare]] : []))),
   };
 };

@@ -135,7 +135,9 @@ export const asText = (column: Evidence, reason?: Note): InferredColumn => {
 
   const notes = whyText ? [whyText, ...siteNotes] : [...siteNotes];
   const rare = rareValuesText(column);
-  if (rare)
-    notes.push(noteOf('listed-in-trial', `${rare}; this trial lists them, but table new lists only the common ones`));
-  return { rule: { kind: 'values', from: column.name, values: sortedTexts(column) }, notes };
+  const rule = { kind: 'values', from: column.name, values: sortedTexts(column) } as const;
+  if (!rare) return { rule, notes };
+  notes.push(noteOf('listed-in-trial', `${rare}; this trial lists them, but table new lists only the common ones`));
+  const common = new Set(commonValues(column).map(({ value }) => value));
+  return { rule, notes, rare: rule.values.filter((value) => !common.has(value)) };
 };

@@ -10,6 +10,7 @@
 import { tryChanges, type Catalogue } from '@scs/protocol/catalogue';
 import { distinctNotes, mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
+import type { InferredTable } from '../infer/index.ts';
 import { inferDatabase, type InferredDatabase } from '../links/index.ts';
 import { declaredMatchRates } from '../links/match-rates.ts';
 import { withSubjectOfTable } from '../links/person.ts';
@@ -48,9 +49,11 @@ export interface FileRecords extends TrialRecords, Account {
   /** The snapshot of each Vault, by its name. It also runs plans other than SQL. */
   readonly snapshots: Snapshots;
   readonly stored: readonly StoredTable[];
+  /** By table and column: the inferred lists' values that few people have. */
+  readonly rare?: ReadonlyMap<string, InferredTable['rare']> | undefined;
 }
 
-interface MappedFiles extends Loaded, Partial<Pick<InferredDatabase, 'rates' | 'people'>> {
+interface MappedFiles extends Loaded, Pick<FileRecords, 'rare'>, Partial<Pick<InferredDatabase, 'rates' | 'people'>> {
   readonly catalogue: Catalogue;
   readonly notes: readonly Note[];
 }
@@ -70,6 +73,7 @@ const withCatalogue = ({ tables: inferred, notes, ...found }: InferredDatabase):
     ...found,
     unneededColumns: inferred.flatMap(({ unneeded }) => unneeded),
     catalogue,
+    rare: new Map(inferred.map(({ definition, rare }) => [definition.name, rare])),
     files: inferred.flatMap(({ definition, mappings, files }) =>
       mappings.map((mapping, f) => ({ file: files[f]!, domain: definition.name, mapping, isNoted: true })),
     ),
@@ -154,6 +158,7 @@ export const recordsFor = async (mentions: Mentions, options: FileOptions): Prom
   return {
     ...accountOf(data, loaded, !options.catalogue),
     catalogue: withTrueRows(loaded.catalogue, files),
+    rare: loaded.rare,
     isDummy: false,
     files,
     rates: declared?.rates ?? loaded.rates ?? [],
