@@ -212,6 +212,10 @@ export const INTRODUCED_IN = {
   predictors: 9,
   /** A nonce can ask that a rejection for the escrow uses it up (N5). */
   singleTryNonces: 9,
+
+  // Version 10
+  /** A Vault that begins to follow only every nth replenishment gets the next nth one (C5). */
+  followedReplenishments: 10,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 
@@ -219,7 +223,7 @@ export const FIRST_PROTOCOL = 1;
 /**
  * A bundler's `define` raises this number for a build under test, which then has the newest rules.
  */
-export const NEWEST_PROTOCOL: number = typeof SCS_NEWEST_PROTOCOL === 'number' ? SCS_NEWEST_PROTOCOL : 9;
+export const NEWEST_PROTOCOL: number = typeof SCS_NEWEST_PROTOCOL === 'number' ? SCS_NEWEST_PROTOCOL : 10;
 
 /** For code that holds a version, such as an envelope's. The rules ask `has(state, feature)`. */
 export const versionHas = (version: number | bigint, feature: ProtocolFeature): boolean =>

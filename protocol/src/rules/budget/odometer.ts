@@ -89,13 +89,17 @@ const addForActor = (amounts: ActorUse['byActor'], actor: string, more: bigint):
 const currentOdometer = (state: ReadableState, key: OdometerKey): OdometerRecord => {
   const record = state.get('odometer', nameOf(key)) ?? EMPTY;
   const mastersCount = replenishments(state, key.usage);
-  const vaultCount = ownReplenishments(mastersCount, ownLimit(state, key)?.replenishEvery);
+  const every = ownLimit(state, key)?.replenishEvery;
+  const vaultCount = ownReplenishments(mastersCount, every);
   const appliedCount = record.replenished ?? 0;
   const { epoch } = state.must('meta');
-  // A Vault that switches to fewer replenishments keeps those it has had. One that switches to more
-  // gets nothing back that was spent since the masters' last replenishment.
-  const hasSpentSinceLast = record.spentIn === mastersCount;
-  const isReplenished = vaultCount > appliedCount && !hasSpentSinceLast;
+  // The budget comes back if the Vault follows a replenishment that came after its last spending.
+  // `appliedCount` can't tell that once `every` has changed: after eight replenishments, following
+  // every second would wait for the eighteenth.
+  const isReplenished =
+    has(state, 'followedReplenishments') && record.spentIn !== undefined
+      ? vaultCount > ownReplenishments(record.spentIn, every)
+      : vaultCount > appliedCount && record.spentIn !== mastersCount;
   const current: OdometerRecord = {
     reserved: record.reserved,
     spent: record.spent,

@@ -184,6 +184,16 @@ describe('C5, B4: what a Vault narrows, the public odometer goes by', () => {
     offering(world, 2);
     expect(odometer(world).spent).toBe(0n);
   });
+  test('following every second after eight replenishments gets the tenth', () => {
+    const world = worldWith(1);
+    for (let epoch = 0; epoch < 8; epoch++) passEpoch(world);
+    exhaust(world);
+    offering(world, 1, [{ usage: 'marketing', replenishEvery: 2 }]);
+    passEpoch(world);
+    expect(odometer(world).spent).toBe(LIMIT);
+    passEpoch(world);
+    expect(odometer(world).spent).toBe(0n);
+  });
   test('its own lower limit is refused by the masters, with its figures', () => {
     const world = worldWith();
     offering(world, 1, [{ usage: 'marketing', microRho: 125_000n }]);
