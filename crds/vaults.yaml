@@ -513,20 +513,27 @@ spec:
                   pattern: ^[0-9a-f]{64}$
                 limits:
                   default: []
-                  description: Limits of privacy loss, narrower than the policy.
-                  maxItems: 4
+                  description: Limits of privacy loss, narrower than the policy, and a last day.
+                  maxItems: 5
                   type: array
                   items:
                     type: object
                     properties:
                       usage:
+                        default: all
+                        description: Usage category. The entry for all of them has only `until`.
                         type: string
                         enum:
                           - personal
                           - marketing
                           - analytics
                           - training
-                        description: Usage category.
+                          - all
+                      until:
+                        description: The last day on which the Vault takes a Task, as YYYY-MM-DD in UTC, by the Vault's own clock.
+                        type: string
+                        maxLength: 10
+                        pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
                       microRho:
                         description: Lower limit a subject than the policy, in micro-rho.
                         type: string
@@ -538,11 +545,11 @@ spec:
                         minimum: 1
                         maximum: 100000
                         format: int64
-                    required:
-                      - usage
                     x-kubernetes-validations:
                       - rule: "!has(self.microRho) || !self.microRho.matches('^0[.]0*[1-9]')"
                         message: "microRho is rounded down to a whole number, here to 0: say 0 or at least 1"
+                      - rule: self.usage != 'all' || (has(self.until) && !has(self.microRho) && !has(self.replenishEvery))
+                        message: "name a usage: an entry for all usages has only until"
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - usage
@@ -1322,7 +1329,7 @@ spec:
                           - secret
                           - query
                       schedule:
-                        description: When it is read; without it, at each start and after each change.
+                        description: When it is read; without it, at each start and after each change, and for consents also daily.
                         type: object
                         properties:
                           cron:
@@ -1370,8 +1377,8 @@ spec:
                           maxLength: 20
                           description: An ID from the Vault's status.
                       grant:
-                        description: Usages granted for the people of this source's records, unless they have decided otherwise or were erased.
-                          It needs `basis`.
+                        description: Usages for which the people of this source's records count while it is stated here, unless they object to
+                          any usage or were erased. It needs `basis`.
                         minItems: 1
                         maxItems: 5
                         type: array
@@ -2290,7 +2297,7 @@ spec:
                           - Reading
                           - Current
                           - Failed
-                        description: "Waiting: not read since it was changed, or its grants wait for consents."
+                        description: "Waiting: not read since it was changed, or its legal basis waits for consents."
                       late:
                         description: Why the source is late; absent if it is not.
                         type: string
@@ -2303,6 +2310,26 @@ spec:
                         description: Why the last read failed, and what the source waits for.
                         type: string
                         maxLength: 1024
+                      warning:
+                        description: How revocations may be lost, and the remedy; absent if they may not.
+                        type: string
+                        maxLength: 1024
+                      leftOut:
+                        description: Counts of what the Vault leaves out by people's wishes; absent if there is nothing.
+                        type: object
+                        properties:
+                          erasedRows:
+                            description: Rows of erased people that the source's imports have left out so far.
+                            type: integer
+                            minimum: 0
+                            maximum: 9007199254740991
+                            format: int64
+                          objectors:
+                            description: People whom its legal basis does not cover, because they object to another usage.
+                            type: integer
+                            minimum: 0
+                            maximum: 9007199254740991
+                            format: int64
                       lastReadTime:
                         type: string
                         maxLength: 32

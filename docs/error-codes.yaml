@@ -549,6 +549,9 @@ topics:
       RuleEnded:
         cause: The last day of the submitter's rule has passed.
         fix: Ask the owner to extend it.
+      VaultEnded:
+        cause: The [last day](guides/rules.md#end-your-part) in the Vault's `spec.limits` has passed.
+        fix: Ask without this Vault, or ask its owner to extend it.
       ShareExhausted:
         cause: The submitter has taken the share of the budget that its rule gives it.
         fix: Ask with less budget, wait for the replenishment, or ask the owner.
@@ -1076,8 +1079,8 @@ topics:
         cause: A value has more digits than its column keeps.
         fix: Accept the rounding, or change the column in the table file.
       Erased:
-        cause: The row belongs to a subject who was erased.
-        fix: Remove that subject from your source too.
+        cause: The row belongs to a subject who [was erased](guides/corrections.md#erased-people).
+        fix: Remove that subject from your source too. If they have consented again, record that with `vault consent`.
       RevokedBySubject:
         cause: The file grants a consent that the subject has revoked in the Vault.
         fix: Record the revocation in your source too.
@@ -1139,7 +1142,7 @@ topics:
         fix: Follow the message, and see [Rules](guides/rules.md).
       SubjectUnknown:
         cause: The Vault holds nothing of this subject.
-        fix: Write the subject's ID as it was imported.
+        fix: Write the subject's ID as it was imported. After `vault erase`, the Vault keeps the erasure of the ID that you gave.
       RecordUnknown:
         cause: The subject has no such record to attach the document to.
         fix: Check the table and the record.

@@ -508,10 +508,12 @@ C3:
     - protocol/src/rules/execution/stages.test.ts
 C4:
   says: >-
-    Where no consent is recorded, there is none. Subjects can see what a Vault holds about them and
+    Where no consent is recorded, there is none. A source's legal basis covers nobody who objects to a usage or
+    was erased. Subjects can see what a Vault holds about them and
     who used it, grant and revoke consent, export their data and erase it; erasure gives nobody a
     fresh budget.
   code:
+    - vault/src/store/subjects/standing.ts#standingOf
     - vault/src/store/subjects/consents.ts#CONSENTING
     - vault/src/store/personal-data/erase.ts#eraseSubject
     - vault/src/import/delivery/records.ts#loadRecords
@@ -519,6 +521,8 @@ C4:
     - vault/src/rights/server.ts#startRights
   test:
     - protocol/src/rules/budget/consent.test.ts
+    - vault/src/store/subjects/standing.test.ts
+    - test/privacy/consent/who-counts.test.ts
     - vault/src/import/come-back.test.ts
     - vault/src/store/subjects/spellings.test.ts
     - vault/src/store/subjects/naming.test.ts

@@ -20,8 +20,10 @@ const decide = async (visit: Visit, usage: string, isGranted: boolean): Promise<
 
 const Choice = ({ visit, usage }: { visit: Visit; usage: string }) => {
   const isGranted = hasGranted(visit, usage);
+  const { consents, history } = visit.consents;
+  const reason = consents.find((consent) => consent.usage === usage)?.reason;
   // A grant has a `basis` if the company recorded it on a stated ground, in place of the person.
-  const basis = isGranted && visit.consents.history.findLast((entry) => entry.usage === usage)?.basis;
+  const basis = reason === 'basis' && history.findLast((entry) => entry.usage === usage)?.basis;
   const notice = noticeOf(visit, usage);
   // A usage can lose its notice, as `matching` does when the Vault turns that feature off. The
   // switch then stays only while there is a grant to revoke.
@@ -44,7 +46,7 @@ const Choice = ({ visit, usage }: { visit: Visit; usage: string }) => {
         onClick={toggle}
       />
       <small id={`${id}-notice`}>
-        {notice?.text} {basis && texts.ground(basis)}
+        {notice?.text} {basis && texts.ground(basis)} {reason === 'objected' && texts.objected}
       </small>
     </li>
   );

@@ -112,6 +112,7 @@ export const consent = {
   agree: 'Agree and continue',
   title: 'Your choices',
   about: 'Turning a use off takes effect at once, also for questions under way. Results already handed over stay.',
+  objected: 'This is off because you said no to another use. You can turn it on yourself.',
   ground: (basis: string) => `The company turned this on, and gave as its ground: ${basis}`,
   changed: (name: string, isGranted: boolean) => `${usage(name)}: ${isGranted ? 'on' : 'off'}.`,
   history: 'Your earlier choices',

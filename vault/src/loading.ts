@@ -6,6 +6,7 @@
  * A read of a table may fetch only its new rows (`isPartial`). A comparison reads all rows, to
  * repair what partial reads have missed.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { kindOfSource, MAX_SOURCES, type Source, type SourcesReport } from '@scs/protocol/resources';
 import { ImportError, LOGGED } from '@scs/ingest';
 import { errorCode, type Logger } from '@scs/runtime';
@@ -14,14 +15,16 @@ import { sourceNameOf } from './import/delivery/delivery.ts';
 import type { ImportResult, Progress } from './import/import.ts';
 import { isRereadDaily } from './import/readers/marks.ts';
 import { digestOf, type SourceLocations } from './import/readers/reader.ts';
-import { assertNoRival } from './import/rival-sources.ts';
+import { erasedRowsOf } from './import/report.ts';
+import { assertNoRival, namesOf } from './import/rival-sources.ts';
 import {
-  awaitsGrants,
+  awaitsCover,
   faultOf,
   isComparisonDue,
   isUnread,
   nextReadAt,
   nextTime,
+  readAfter,
   retryAt,
   statusOf,
   statusOfRemoved,
@@ -39,7 +42,8 @@ import type { VaultStore } from './store/vault-store.ts';
 import type { Catalogues } from './masters/catalogues.ts';
 import type { Refusal } from './refusal.ts';
 import { replaceOvertaken, waiveRefused } from './import/refused/debts.ts';
-import { grantForSource, undecidedPeopleOf } from './import/source-grants.ts';
+import { recordsMarkOf, SourceBases } from './import/source-bases.ts';
+import { STILL_ERASED } from './store/subjects/erasures.ts';
 import { dueDeliveries } from './store/imports/refused-deliveries.ts';
 
 export interface LoadingOptions {
@@ -150,7 +154,7 @@ const markSucceeded = (state: SourceState, began: number): void => {
   const { source, digest } = state;
   state.history = { ...state.history, lastRead: { time: began, digest } };
   state.failure = undefined;
-  if (source.consents) state.consentsDueAt = source.schedule && nextTime(source.schedule, began);
+  if (source.consents) state.consentsDueAt = readAfter(source, began);
 };
 
 const markFailed = (state: SourceState, error: unknown, began: number, ended: number): void => {
@@ -160,11 +164,18 @@ const markFailed = (state: SourceState, error: unknown, began: number, ended: nu
   if (state.source.consents) state.consentsDueAt = Math.min(state.consentsDueAt ?? began, began);
 };
 
+/** A person's own decisions change the counts in the status too, and no read shows that. */
+const RECOUNT_MS = 600_000;
+
 export class SourceLoader {
   readonly #options: LoadingOptions;
   readonly #readLock = new Mutex();
   readonly #statesLock = new Mutex();
   readonly #deadlines: ConsentDeadlines;
+  readonly #bases: SourceBases;
+  /** The manifest and the records for which the sources' people were last checked. */
+  #checked: object | undefined;
+  #countedAt = -Infinity;
   /** Undefined until the manifest's sources have been looked at once. */
   #states: readonly SourceState[] | undefined;
   /** The sources that have left the manifest while a refused delivery was due. */
@@ -173,10 +184,15 @@ export class SourceLoader {
   constructor(options: LoadingOptions) {
     this.#options = options;
     this.#deadlines = new ConsentDeadlines(options.store);
+    this.#bases = new SourceBases(options.store, options.sources);
   }
 
-  /** Refuses new Tasks while consents are overdue. It waits for no read. */
+  /**
+   * Refuses new Tasks while consents are overdue. It first ends the legal bases that have left the
+   * manifest, because a long read may keep the poll from doing so. It waits for no read.
+   */
   async refusal(): Promise<Refusal | undefined> {
+    await this.#bases.follow();
     const states = this.#states ?? (await this.#statesLock.run(async () => this.#states ?? this.#refreshStates()));
     return overdueMessage([...states, ...this.#removed], this.#options.now()) === undefined
       ? undefined
@@ -192,7 +208,7 @@ export class SourceLoader {
     if (indebted) return { reason: 'SourceFailed', message: `${faultOf(indebted)}.` };
     const failure = this.#states?.find((state) => state.failure)?.failure;
     if (failure) return { reason: 'SourceFailed', message: `${failure.message}. It is tried again.` };
-    if (!this.#states || this.#states.some((state) => isUnread(state) || awaitsGrants(state))) return IMPORTING;
+    if (!this.#states || this.#states.some((state) => isUnread(state) || awaitsCover(state))) return IMPORTING;
     return undefined;
   }
   get report(): SourcesReport | undefined {
@@ -218,17 +234,30 @@ export class SourceLoader {
     return this.#readLock.run(async () => {
       const { store, signal } = this.#options;
       const before = this.#states;
+      await this.#bases.follow();
       const states = await this.#statesLock.run(() => this.#refreshStates());
       await this.#saveDeadlines(states);
       if (request?.confirm !== undefined) assertSourceExists(states, request.confirm);
-      const wanted = states.filter(isWanted);
-      for (const state of wanted) if (!signal.aborted) await this.#read(state, request);
-      await this.#grant(states, wanted, request);
+      for (const state of states) state.readAfterImport = undefined;
+      const wanted = await this.#inReadingOrder(states.filter(isWanted));
+      for (const state of wanted) {
+        const isDaily = !request && !state.source.schedule && !state.failure && !isUnread(state);
+        if (!signal.aborted) await this.#read(state, request, isDaily);
+      }
+      await this.#cover(states, wanted.length > 0, request);
+      if (wanted.length > 0 || this.#options.now() - this.#countedAt > RECOUNT_MS) await this.#countLeftOut(states);
       // A download stays while a source may want to resume it.
       const isSettled = !signal.aborted && !states.some(({ failure }) => failure);
       if (isSettled && (wanted.length > 0 || states.length !== before?.length))
         await removeFetched(store.folders.incoming);
     });
+  }
+
+  /** An erased person's new records are stored only after her new consent, so consents then come first. */
+  async #inReadingOrder(wanted: readonly SourceState[]): Promise<readonly SourceState[]> {
+    const isAnyErased =
+      wanted.length > 1 && (await this.#options.store.database.read((sql) => sql.hasRows(STILL_ERASED)));
+    return isAnyErased ? wanted.toSorted((a, b) => Number(!a.source.consents) - Number(!b.source.consents)) : wanted;
   }
 
   /** Rebuilds the states from the manifest's sources, and keeps those of unchanged sources. */
@@ -265,37 +294,58 @@ export class SourceLoader {
   }
 
   /**
-   * Makes the grants of the sources that state a legal basis. A newcomer may be on an opt-out list,
-   * so the sources of consents are read first, whatever their schedules.
+   * Lets the sources' legal bases cover their new people and usages. A newcomer may be on an opt-out
+   * list, so the sources of consents are read first, whatever their schedules.
    */
-  async #grant(states: readonly SourceState[], justRead: readonly SourceState[], request?: ReadRequest): Promise<void> {
+  async #cover(states: readonly SourceState[], hasRead: boolean, request?: ReadRequest): Promise<void> {
     const { store, signal, now } = this.#options;
+    const stating = states.filter(({ source }) => source.grant && source.basis);
+    if (stating.length === 0 || signal.aborted) return;
     const all = states.map(({ source }) => source);
-    const granting: SourceState[] = [];
-    for (const state of states.filter(({ source }) => source.grant && source.basis)) {
-      if (state.grants === 'made' || state.grants === 'elsewhere') continue;
-      if (state.failure && !justRead.includes(state)) continue;
-      const undecided = state.grants === 'waiting' ? 'own' : await undecidedPeopleOf(store, state.source, all);
-      if (undecided === 'own') granting.push(state);
-      else state.grants = undecided === 'none' ? 'made' : undecided;
+    const records = await store.database.read(recordsMarkOf);
+    const checked = { records, bases: await this.#bases.follow(), digests: states.map(({ digest }) => digest) };
+    const { lastImport } = records;
+    const hasChanged = !isDeepStrictEqual(checked, this.#checked);
+    for (const state of stating) {
+      if (!hasChanged && state.cover && !(hasRead && state.cover === 'elsewhere')) continue;
+      await this.#bases.dropLeavers(state.source, all);
+      state.cover = await this.#bases.coverOf(state.source, all, lastImport);
     }
-    if (granting.length === 0) return;
+    this.#checked = checked;
+    // A source whose own read or cover has failed is tried again with its next read.
+    const waiting = stating.filter(({ cover, failure }) => cover === 'waiting' && (hasRead || !failure));
+    if (waiting.length === 0) return;
 
     const consents = states.filter(({ source }) => source.consents);
     const mustWait = (): boolean =>
       signal.aborted || [...consents, ...this.#removed].some((owing) => faultOf(owing) !== undefined);
-    for (const state of consents) if (!mustWait() && !justRead.includes(state)) await this.#read(state, request);
-    for (const state of granting) {
-      if (mustWait()) state.grants = 'waiting';
-      else
-        try {
-          await grantForSource(store, state.source, all, now(), this.#progressOf(request));
-          state.grants = 'made';
-        } catch (error) {
-          markFailed(state, error, now(), now());
-          throw error;
-        }
+    for (const state of consents)
+      if (!mustWait() && state.readAfterImport !== lastImport) await this.#read(state, request);
+    for (const state of waiting) {
+      if (mustWait()) return;
+      try {
+        await this.#bases.cover(state.source, all, lastImport, now());
+      } catch (error) {
+        markFailed(state, error, now(), now());
+        throw error;
+      }
+      state.cover = 'made';
+      this.#countedAt = -Infinity;
     }
+  }
+
+  async #countLeftOut(states: readonly SourceState[]): Promise<void> {
+    const { store, now } = this.#options;
+    const all = states.map(({ source }) => source);
+    this.#countedAt = now();
+    await store.database.read(async (sql) => {
+      for (const state of states) {
+        const { source } = state;
+        const erasedRows = await erasedRowsOf(sql, source.domain ?? '', namesOf(source));
+        const objectors = source.grant ? await this.#bases.objectorsOf(sql, source, all) : 0;
+        state.leftOut = { ...(erasedRows > 0 && { erasedRows }), ...(objectors > 0 && { objectors }) };
+      }
+    });
   }
 
   /** A failure holds up no read, and the next poll tries again. */
@@ -335,13 +385,15 @@ export class SourceLoader {
   }
 
   /** Reads one source, and records in its state how that went. */
-  async #read(state: SourceState, request: ReadRequest | undefined): Promise<void> {
+  async #read(state: SourceState, request: ReadRequest | undefined, isDaily = false): Promise<void> {
     const { store, catalogues, log, now, signal } = this.#options;
     const { source } = state;
     const began = now();
     const delivered: Delivered[] = [];
     state.isReading = true;
+    state.isGone = false;
     try {
+      const { lastImport } = await store.database.read(recordsMarkOf);
       // This call only checks the schedule: it throws if that is invalid.
       if (source.schedule) nextTime(source.schedule, began);
       const allSources = this.#states!.map((each) => each.source);
@@ -349,7 +401,7 @@ export class SourceLoader {
       // A file is imported only once and its non-canonical columns are skipped, so it must be read
       // with the current catalogue (S1). Consents need none, so no master can hold them up (C2).
       if (!source.consents) await catalogues.learnInForce();
-      const options = this.#readOptions(state, request, delivered);
+      const options = { ...this.#readOptions(state, request, delivered), isDaily };
       const awaitsWholeRead = source.whole === true && Boolean(state.refused?.length);
       const mustCompare = options.isConfirmed === true || request?.compare === true || awaitsWholeRead;
       if (source.waived) await waiveRefused(store, source.waived, options.progress);
@@ -361,16 +413,20 @@ export class SourceLoader {
         await replaceOvertaken(store, state.name, source, results, options.progress);
       }
       markSucceeded(state, began);
+      state.readAfterImport = lastImport;
     } catch (error) {
       if (signal.aborted) return;
-      markFailed(state, error, began, now());
-      log.error({ source: state.name, code: errorCode(error) }, 'a source could not be loaded');
+      // An owner may delete a file that was meant to be read once, and that must not stop the Vault.
+      state.isGone = isDaily && errorCode(error) === 'FileMissing';
+      if (state.isGone) markSucceeded(state, began);
+      else {
+        markFailed(state, error, began, now());
+        log.error({ source: state.name, code: errorCode(error) }, 'a source could not be loaded');
+      }
     } finally {
       state.isReading = false;
     }
     if (source.consents) await this.#takeUpRefused(this.#states!);
-    const mayHaveNewcomers = state.grants === 'made' && delivered.length > 0;
-    if (mayHaveNewcomers || state.grants === 'elsewhere') state.grants = 'unchecked';
     if (delivered.length > 0) state.history = { ...state.history, lastDelivery: summaryOf(delivered, now()) };
     await this.#saveDeadlines(this.#states!);
     await saveHistory(store, state);

@@ -312,12 +312,15 @@ test("C4: a source's basis waits for an overwritten file of consents, until a co
   const readSources = async (): Promise<string> => (await finished(run(['sources']))).error;
   await expect.poll(readSources, { timeout: 150_000, interval: 2000 }).toContain('still due');
   await put(CHANGES.path, [CHANGES_HEADER, `cem,revoked,${time},`]);
-  expect(await readSources()).toMatch(/no grant until.*still due/s);
+  expect(await readSources()).toMatch(/no new person.*still due/s);
 
   const corrected = Buffer.from(`subject,usage,state,time\nann,marketing,revoked,${time}\n`);
   expect(await finished(run(['import', '--consents', '--format', 'csv'], corrected))).toMatchObject({ code: 0 });
   await expect.poll(() => fetched('/readyz'), { timeout: 60_000 }).toBe(200);
-  expect((await finished(run(['imports']))).out).toMatch(/1 grants on the ground.*contract.*1 subjects have revoked/);
+  const shown = async (subject: string): Promise<string> =>
+    (await finished(run(['subject', '--subject', subject]))).out;
+  await expect.poll(() => shown('bob'), { timeout: 60_000, interval: 2000 }).toMatch(/"basis": ?"contract"/);
+  expect(await shown('ann')).not.toMatch(/"granted": ?true/);
 });
 
 test('C4: a refused file revokes, and a day later the Vault says that its consents are overdue', async () => {

@@ -166,4 +166,31 @@ metadata:
 spec:
   policyName: scs-check-amendment
   validationActions: [Deny]
+---
+# This policy only warns. The Vault repeats the warning in its status.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: scs-warn-consents
+  {{- include "scs.metadata" . | nindent 2 }}
+spec:
+  failurePolicy: Ignore
+  matchConstraints: {{- include "scs.matching" (list "scp.symphony.foundation" "v1alpha1" "vaults" "CREATE, UPDATE") | nindent 4 }}
+  matchConditions:
+    - name: spec-changed
+      expression: "oldObject == null || object.spec != oldObject.spec"
+  validations:
+    - expression: >-
+        !has(object.spec.sources) || object.spec.sources.all(s,
+        !has(s.consents) || !has(s.path) || s.format in ['delta', 'iceberg'] || s.path.endsWith('/') || (has(s.whole) && s.whole))
+      message: "a source of consents names a single file, and revocations are lost if that is overwritten before it is read. Give each file of changes its own name in a folder, whose path ends in /, or set whole: true if the file always has all decisions."
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: scs-warn-consents
+  {{- include "scs.metadata" . | nindent 2 }}
+spec:
+  policyName: scs-warn-consents
+  validationActions: [Warn]
 {{- end }}

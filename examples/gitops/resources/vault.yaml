@@ -17,6 +17,7 @@ spec:
       mapping: { subject: id }
     - format: csv
       path: consents.csv
+      whole: true # each export has all decisions; files of changes belong into a folder
       schedule: { cron: "@hourly" }
       consents:
         subject: id

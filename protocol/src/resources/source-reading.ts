@@ -117,7 +117,7 @@ export const SourceStatus = z.object({
   name: z.string().max(520).describe('Name of the source, or its path.'),
   state: z
     .enum(['Waiting', 'Reading', 'Current', 'Failed'])
-    .describe('Waiting: not read since it was changed, or its grants wait for consents.'),
+    .describe('Waiting: not read since it was changed, or its legal basis waits for consents.'),
   late: z.string().max(200).optional().describe('Why the source is late; absent if it is not.'),
   differs: z
     .string()
@@ -125,6 +125,26 @@ export const SourceStatus = z.object({
     .optional()
     .describe('Differences that the last full comparison could not repair, if any.'),
   message: z.string().max(1024).optional().describe('Why the last read failed, and what the source waits for.'),
+  warning: z
+    .string()
+    .max(1024)
+    .optional()
+    .describe('How revocations may be lost, and the remedy; absent if they may not.'),
+  leftOut: z
+    .object({
+      erasedRows: z
+        .int()
+        .min(0)
+        .optional()
+        .describe("Rows of erased people that the source's imports have left out so far."),
+      objectors: z
+        .int()
+        .min(0)
+        .optional()
+        .describe('People whom its legal basis does not cover, because they object to another usage.'),
+    })
+    .optional()
+    .describe("Counts of what the Vault leaves out by people's wishes; absent if there is nothing."),
   lastReadTime: time('When the last read began that succeeded').optional(),
   nextReadTime: time('When the next read is due').optional(),
   overdueTime: time('For consents whose read fails or is slow: from when the Vault takes no new Task').optional(),

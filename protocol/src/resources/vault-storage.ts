@@ -344,7 +344,9 @@ export const Source = z.object({
   azure,
   catalog: IcebergCatalog.optional().describe('REST catalog that names the current version of an Iceberg table.'),
   postgres: PostgresSource.optional().describe('Query of a PostgreSQL database, in place of `format` and `path`.'),
-  schedule: Schedule.optional().describe('When it is read; without it, at each start and after each change.'),
+  schedule: Schedule.optional().describe(
+    'When it is read; without it, at each start and after each change, and for consents also daily.',
+  ),
   overdueAfterHours: z
     .int()
     .min(1)
@@ -370,7 +372,7 @@ export const Source = z.object({
     .max(consentKinds.length)
     .optional()
     .describe(
-      "Usages granted for the people of this source's records, unless they have decided otherwise or were erased. It needs `basis`.",
+      "Usages for which the people of this source's records count while it is stated here, unless they object to any usage or were erased. It needs `basis`.",
     ),
   basis: z
     .string()

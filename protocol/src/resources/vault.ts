@@ -125,7 +125,13 @@ export const VaultSpec = z.object({
   limits: z
     .array(
       z.object({
-        usage: z.enum(usages).describe('Usage category.'),
+        usage: z
+          .enum([...usages, 'all'])
+          .default('all')
+          .describe('Usage category. The entry for all of them has only `until`.'),
+        until: CoveredPeriod.shape.last
+          .optional()
+          .describe("The last day on which the Vault takes a Task, as YYYY-MM-DD in UTC, by the Vault's own clock."),
         microRho: Decimal.optional().describe('Lower limit a subject than the policy, in micro-rho.'),
         replenishEvery: z
           .int()
@@ -137,9 +143,9 @@ export const VaultSpec = z.object({
           ),
       }),
     )
-    .max(4)
+    .max(5)
     .default([])
-    .describe('Limits of privacy loss, narrower than the policy.'),
+    .describe('Limits of privacy loss, narrower than the policy, and a last day.'),
   storage: z
     .object({
       size: z

@@ -55,6 +55,7 @@ export const subjectRights = scenario('C4: a subject’s rights, over HTTPS in t
     const { metadata } = await answered('after-erasure', coffees('analytics', '0.1'));
 
     const { records, consents } = people.named.birch;
+    await subjectAsks('birch', NAMED.birch, '/v1/consents/analytics', { method: 'PUT', body: { state: 'granted' } });
     await importFile(system.kubectl, 'birch', records, ['--domain', RECEIPTS]);
     await importFile(system.kubectl, 'birch', consents, ['--consents']);
     const uses = await usesOf('birch', NAMED.birch);

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
@@ -7,6 +9,7 @@ import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { type Api, until } from '../../../tools/cluster/api.ts';
 import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
+import { aVault } from '../crds/objects.ts';
 import { allVerbs, allowed, allowedOf, attemptsOf, serviceAccount } from './access.ts';
 import { theOne, type Rendered } from './helm.ts';
 import { enterprises, namespace, scp, scsValues, SUBMITTERS } from './installed.ts';
@@ -66,8 +69,27 @@ describe('objects', () => {
       'scs-check-amendment',
       'scs-check-presenter',
       'scs-check-stamp',
+      'scs-warn-consents',
     ]);
     expect(policies.flatMap((policy) => policy.status?.typeChecking?.expressionWarnings ?? [])).toEqual([]);
+  });
+
+  test('C4, C5: apply warns of a single file of consents, and takes a last day without a usage', async () => {
+    const kubectl = await kubectlOf(installed.plane.user('owner', ['system:masters']));
+    const file = join(installed.plane.folder, 'tried.json');
+    const tried = (source: object, limits: object[] = [{ until: '2027-12-31' }]) => {
+      const consents = { subject: 'who', usages: [{ usage: 'marketing' }], defaultState: 'revoked' };
+      const sources = [{ format: 'csv', path: 'changes.csv', consents, ...source }];
+      const vault = aVault('tried', { importVolumeClaim: 'exports', sources, limits });
+      writeFileSync(file, JSON.stringify({ ...vault, metadata: { name: 'tried', namespace: 'default' } }));
+      return kubectl.attempt('apply', '--dry-run=server', '-f', file);
+    };
+    await until('the warning', async () => (await tried({})).stderr.includes('whole: true') || undefined, {
+      timeoutMs: 60_000,
+    });
+    for (const remedy of [{ whole: true }, { path: 'changes/' }])
+      expect(await tried(remedy)).toMatchObject({ code: 0, stderr: '' });
+    expect((await tried({ whole: true }, [{ microRho: '5' }])).stderr).toContain('name a usage');
   });
 
   test('A2: pods of masters, devnet, agents, Vaults and slices meet Pod Security "restricted"', async () => {

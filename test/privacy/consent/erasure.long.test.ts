@@ -3,11 +3,13 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { utf8 } from '@scs/protocol/core';
+import { Mapping } from '@scs/protocol/resources';
 import { RECEIPT_DOMAIN } from '@scs/protocol/task';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { Export, Words } from '@scs/vault/internal/rights-api/api.ts';
 import { operations } from '@scs/vault/internal/rights-api/operations.ts';
 import { addDocument } from '@scs/vault/internal/store/subjects/documents.ts';
+import { grantForFile } from '@scs/vault/internal/import/import.ts';
 import { aLoader, CHANGES, CHANGES_HEADER } from '@scs/vault/testing/a-loading-vault.ts';
 import { aPayingVault, type PayingVault } from '@scs/vault/testing/a-paying-vault.ts';
 import { Issuer, openRights, rightsManifest, send, signed } from '@scs/vault/testing/a-rights.ts';
@@ -65,7 +67,7 @@ const plantAsOwner = async ({ store, folder, put }: PayingVault): Promise<void> 
     domain: RECEIPT_DOMAIN,
     mapping,
     grant: ['analytics'],
-    basis: 'marked-basis',
+    basis: 'contract',
   };
   const loader = aLoader(store, folder, () => [sales, CHANGES]);
   const nights = [
@@ -81,6 +83,9 @@ const plantAsOwner = async ({ store, folder, put }: PayingVault): Promise<void> 
     'Current',
     expect.stringContaining('still due'),
   ]);
+  const file = { path: join(folder, sales.path), format: 'csv' } as const;
+  const ground = { usages: ['analytics'], basis: 'marked-basis', time: Date.now() } as const;
+  await grantForFile(store, RECEIPT_DOMAIN, file, ground, { mapping: Mapping.parse(mapping) });
   await addDocument(store, {
     subject: NAME,
     name: ERASED.documentName,

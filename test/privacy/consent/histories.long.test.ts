@@ -6,13 +6,12 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readSubjectConsents } from '@scs/vault/internal/store/subjects/subject-view.ts';
 import { subjectId } from '@scs/vault/internal/store/subjects/subjects.ts';
-import { aLoadingVault, CHANGES, CHANGES_HEADER, purchasesOf } from '@scs/vault/testing/a-loading-vault.ts';
-import { DOMAIN } from '@scs/vault/testing/a-store.ts';
+import { CHANGES_HEADER } from '@scs/vault/testing/a-loading-vault.ts';
 import { aRequest } from '@scs/vault/testing/budget/task-requests.ts';
 import { Person } from './person.ts';
+import { NAMES, rowOf, shops } from './shop.ts';
 
 const HISTORIES = 200;
-const NAMES = ['ann', 'bob', 'cem', 'dee'];
 const FAULTS = {
   none: (text) => text,
   'open quote': (text) => `${text}"by phone`,
@@ -39,27 +38,21 @@ const aHistory = fc.record({
 });
 const seed = Number(process.env['SCS_SEED'] ?? 1);
 const histories = fc.sample(aHistory, { seed, numRuns: HISTORIES, unbiased: true });
+const aShop = await shops();
 
 test.each(histories)(
   'history %#: what a person revoked is never counted',
   { timeout: 180_000 },
   async ({ isWhole, hasBasis, days }) => {
-    const sales = {
-      format: 'csv',
-      path: 'sales.csv',
-      domain: DOMAIN,
-      ...(hasBasis && { grant: ['marketing'], basis: 'contract' }),
-    };
-    const vault = await aLoadingVault(sales, { ...CHANGES, whole: isWhole });
-    const { volume } = vault;
+    const vault = await aShop({ isWhole, hasBasis });
+    const { told } = vault;
     const people = NAMES.map((name) => new Person(name));
-    const rowOf = (name: string, state: string): string => `${name},${state},${new Date().toISOString()},`;
     const deliver = (rows: readonly string[], fault: keyof typeof FAULTS = 'none') =>
-      volume.put(CHANGES.path, [FAULTS[fault]([CHANGES_HEADER, ...rows].join('\n'))]);
+      vault.deliver(FAULTS[fault]([CHANGES_HEADER, ...rows].join('\n')));
 
     const askAndJudge = async (): Promise<void> => {
       if (await vault.loader.refusal()) return;
-      const { store } = volume;
+      const { store } = vault;
       const reserved = await store.reserve(aRequest(`task-${Date.now()}`, { ask: 1n }));
       const read = reserved.ok ? [...(await store.eligible(reserved.reservation)).ids()] : [];
       for (const person of people) {
@@ -72,24 +65,20 @@ test.each(histories)(
       }
     };
 
-    const told = hasBasis ? [] : NAMES.map((name) => rowOf(name, 'granted'));
     const broken: string[][] = [];
-    await volume.put(sales.path, purchasesOf(NAMES));
-    await deliver(told);
-    await vault.after(0);
-
     for (const { acts, fault, mishap } of days) {
       const exported = told.length;
       for (const { who, does, where } of acts) {
         vault.pass(1);
         const person = people[who]!;
         if (where === 'erasure') {
-          // Her page may answer that the Vault holds nothing of her.
-          if (await volume.store.erase(person.name)) person.revokes('page', Date.now());
+          // Her page may answer that the Vault holds nothing of her, and that erasure counts too.
+          await vault.store.erase(person.name, 'subject');
+          person.revokes('page', Date.now());
           continue;
         }
         if (where === 'shop') told.push(rowOf(person.name, does));
-        else await volume.store.consent({ subject: person.name, usage: 'marketing', state: does, time: Date.now() });
+        else await vault.store.consent({ subject: person.name, usage: 'marketing', state: does, time: Date.now() });
         if (does === 'granted') person.grants();
         else person.revokes(where, Date.now());
       }

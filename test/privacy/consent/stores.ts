@@ -35,6 +35,7 @@ const idsInWord = ({ word, joined, bits = joined }: Row): bigint[] => {
 };
 const packedIn = (entry: Entry): unknown => {
   if (entry.kind === 'consents') return consentRowsOf(entry);
+  if (entry.kind === 'covered') return unpackSubjectIds(entry.ids);
   if (entry.kind === 'cohort') return unpackSubjectIds(entry.joined);
   return 'members' in entry ? unpackSubjectIds(entry.members) : '';
 };

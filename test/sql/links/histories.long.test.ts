@@ -158,7 +158,7 @@ test("a file that calls its person subject still imports once the table has name
   expect(await owners(store, 'orders')).toBe('A:ann');
 });
 
-test("an erased person's lines stay out, and come back with the person", async () => {
+test("an erased person's lines stay out, and only new files bring lines after the person's return", async () => {
   const { store } = await aStore(SHOP);
   const lines = 'A,1,7,1 A,2,7,1 B,1,7,1 C,1,7,1';
   await bring(store, 'orders', 'A,ann B,bob');
@@ -171,7 +171,10 @@ test("an erased person's lines stay out, and come back with the person", async (
   await bring(store, 'refund', 'C,1');
   await bring(store, 'line', lines);
   for (const rows of ['A,ann B,bob', 'C,ann']) await bring(store, 'orders', rows);
-  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['A:ann A:ann B:bob C:ann', 'C:ann']);
+  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['B:bob', '']);
+  await bring(store, 'orders', 'D,ann');
+  await bring(store, 'line', 'D,1,7,1');
+  expect(await owners(store, 'line')).toBe('B:bob D:ann');
 });
 
 test("an erased person's row can't take another's key, and a log in which they gave it up still imports", async () => {

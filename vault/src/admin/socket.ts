@@ -232,7 +232,8 @@ const subjectRoutes: Routes = async ({ store }, { route, request, url, say }) =>
       return recordConsent(store, Consent.parse(await bodyOf(request)), say);
     case 'POST /erase': {
       const asked = Subject.parse(await bodyOf(request));
-      if (await store.erase(asked.subject)) return { ok: true };
+      if (await store.erase(asked.subject, 'operator')) return { ok: true };
+      say('note: the erasure is kept without the name, and the Vault leaves out the rows that come under it.');
       if (await store.database.read((sql) => mustErasureWait(sql, asked.subject)))
         say(
           'note: if the Vault knew this person in another spelling before its restore, it erases them when a file names them.',

@@ -1,10 +1,11 @@
 /**
  * An erased subject returns only by consenting again, and keeps their spent budget. An old file
- * restores nobody (C4).
+ * restores no record of theirs (C4).
  */
 import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { ConsentMapping } from '@scs/protocol/resources';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, copiedIn, DOMAIN, openStore, PRODUCER } from '../testing/a-store.ts';
 import { importConsents, importRecords, type ImportResult } from './import.ts';
@@ -33,6 +34,8 @@ afterEach(async () => {
 const RECORDS = ['ann', 'bob', 'ann']
   .map((subject, i) => `${subject},2017-03-0${i + 1},coffee,25-34,${PRODUCER}\n`)
   .reduce((text, row) => text + row, 'subject,purchase.day,purchase.commodity,household.age,producer\n');
+const newRecordOf = (subject: string, day: number): string =>
+  `${RECORDS.split('\n')[0]}\n${subject},2018-01-0${day},tea,25-34,${PRODUCER}\n`;
 const bring = async (text: string): Promise<ImportResult> => {
   const path = join(store.folders.incoming, 'again.csv');
   await writeFile(path, text);
@@ -90,7 +93,7 @@ test("C4: a subject's own revocation stands, whatever a later file says, until t
   expect(await charged('t2')).toEqual(['ann', 'bob']);
 });
 
-test('C4, B5: the same files again, byte by byte: nothing until they consent again, then their records alone, and the charge stands', async () => {
+test('C4, B5: the same files again, byte by byte: nothing, even after they consent again, and the charge stands', async () => {
   const consents = 'ann,marketing,granted,2024-01-01T00:00:00Z\nbob,marketing,granted,2024-01-01T00:00:00Z\n';
   await bring(RECORDS);
   await say(consents);
@@ -102,10 +105,10 @@ test('C4, B5: the same files again, byte by byte: nothing until they consent aga
   expect(await held()).toEqual(['bob']);
 
   await store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: NOW });
-  expect(await bring(RECORDS)).toMatchObject({ fresh: true, rows: 2n, duplicates: 0n });
-  expect(await held()).toEqual(['ann', 'ann', 'bob']);
   expect(await bring(RECORDS)).toMatchObject({ fresh: false });
-  expect(await held()).toEqual(['ann', 'ann', 'bob']);
+  expect(await held()).toEqual(['bob']);
+  await bring(newRecordOf('ann', 1));
+  expect(await held()).toEqual(['ann', 'bob']);
   const ledger = await store.database.read((sql) =>
     sql.rows('SELECT subject, spent FROM ledger JOIN subjects USING (id) ORDER BY subject'),
   );
@@ -128,7 +131,7 @@ test('C4: a grant of before the erasure counts no more, in whatever file; one of
   expect(await charged('t1')).toEqual(['bob']);
   await store.release('t1');
   await say(`ann,marketing,granted,${later(1)}\n`);
-  await bring(RECORDS);
+  await bring(newRecordOf('ann', 1));
   expect(await charged('t2')).toEqual(['ann', 'bob']);
 });
 
@@ -160,15 +163,50 @@ test('C4, B8: a restored Vault, which lost a table, leaves erased people out of 
   });
   expect(await held()).toEqual(['bob']);
   await say(`ann,marketing,granted,${later(1)}\n`);
-  expect(await bring(RECORDS)).toMatchObject({ rows: 2n });
+  expect(await bring(RECORDS)).toMatchObject({ fresh: false });
   await store.erase('ann');
   await bring(`${RECORDS}ann,2018-01-01,tea,25-34,${PRODUCER}\n`);
   expect(await held()).toEqual(['bob', 'bob']);
 });
 
-test('C4: a new file for a table that was never lost may bring new records of an erased person', async () => {
+test.each(['ann', 'zoe'])('C4: no new file brings a record of %s, who is erased', async (subject) => {
   await bring(RECORDS);
+  expect(await store.erase(subject)).toBe(subject === 'ann');
+  expect(await bring(newRecordOf(subject, 1))).toMatchObject({
+    rows: 0n,
+    unmatched: [{ reason: 'Erased', rows: '1' }],
+  });
+  expect(await store.database.read((sql) => sql.texts('SELECT subject FROM subjects'))).not.toContain(subject);
+});
+
+test.each([
+  ['its folder', 'exported=2026-03-01T12:00:05Z/all.csv', { time: ['time', 'exported'] }, '', 0n],
+  ['exportedAt', 'all.csv', { time: ['time'], exportedAt: '2026-03-01T12:00:05Z' }, '', 0n],
+  ['its own cell', 'exported=2026-03-01T12:00:05Z/all.csv', { time: ['time', 'exported'] }, later(1), 1n],
+])("C4: after the owner's erasure, a grant dated by %s", async (_, name, dating, time, rows) => {
   await store.erase('ann');
-  await bring(`${RECORDS.split('\n')[0]}\nann,2018-01-01,tea,25-34,${PRODUCER}\n`);
-  expect(await held()).toEqual(['ann', 'bob']);
+  const path = join(store.folders.incoming, 'crm.csv');
+  await writeFile(path, `who,time\nann,${time}\n`);
+  const mapping = ConsentMapping.parse({
+    subject: 'who',
+    usages: [{ usage: 'marketing' }],
+    defaultState: 'granted',
+    ...dating,
+  });
+  expect(
+    await importConsents(store, { path, format: 'csv' }, NOW + 10_000, () => undefined, { mapping, name }),
+  ).toMatchObject({ rows });
+});
+
+test('C4: an erased address stays out in another letter case', async () => {
+  await store.erase('Pat.Lee@gmail.com');
+  expect(await bring(newRecordOf('PAT.LEE@gmail.com', 1))).toMatchObject({ rows: 0n });
+});
+
+test('C4: after their own erasure, each usage needs their own grant', async () => {
+  await store.erase('ann', 'subject');
+  const file = (ms: number) => `ann,marketing,granted,${later(ms)}\n`;
+  expect(await say(file(1))).toMatchObject({ rows: 0n, unmatched: [{ reason: 'Erased' }] });
+  await store.consent({ subject: 'ann', usage: 'personal', state: 'granted', time: NOW });
+  expect(await say(file(2))).toMatchObject({ rows: 0n, unmatched: [{ reason: 'RevokedBySubject' }] });
 });

@@ -172,7 +172,6 @@ const recordFileOf = (file: ImportFile, options: RecordOptions, replaces: Replac
   return {
     ...file,
     replacement: replaces && { ...replaces, name, origin, asSource, whole, alongside, isConfirmed },
-    isReread: options.version !== undefined,
     guard: isGuarded ? { source: origin.name, doubt } : undefined,
     goneFrom: options.countsGone ? origin?.name : undefined,
   };

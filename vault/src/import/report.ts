@@ -61,6 +61,16 @@ const MAX_QUOTING_REPORTS = 20;
 /** Returns the ID of the current import, which its report gets at the end of the transaction. */
 export const nextImportId = (sql: Sql): Promise<bigint> =>
   sql.bigint('SELECT coalesce(max(id), 0) + 1 FROM import_reports');
+/** Counts the rows of erased people that a source's imports have left out so far. */
+export const erasedRowsOf = async (sql: Sql, domain: string, names: readonly string[]): Promise<number> => {
+  const reports = await sql.texts(
+    `SELECT unmatched FROM import_reports WHERE domain = $domain AND taken_back IS NULL AND contains(unmatched, '"Erased"')
+       AND source IN (SELECT unnest(from_json($names, '["VARCHAR"]')))`,
+    { domain, names: JSON.stringify(names) },
+  );
+  const counts = reports.flatMap((json) => Unmatched.parse(JSON.parse(json)));
+  return counts.reduce((sum, { reason, rows }) => (reason === 'Erased' ? sum + Number(rows) : sum), 0);
+};
 /** The first and the last day that an import replaced, as YYYY-MM-DD. */
 export interface Days {
   readonly first: string;
@@ -75,8 +85,6 @@ interface Imported extends Pick<ImportReport, 'kind' | 'domain' | 'file' | 'sour
   /** The digests of the file and of its mapping. */
   readonly digest: string;
   readonly reading: string | undefined;
-  /** The import brought only the rows of subjects who had returned after an erasure. */
-  readonly again: boolean;
   readonly days: Days | undefined;
   readonly shape: ImportShape | undefined;
   readonly supersedes?: Supersedes | undefined;
@@ -89,8 +97,8 @@ export const recordReport = (sql: Sql, imported: Imported, result: ImportResult)
   const findings = JSON.stringify(SavedFindings.parse(result.findings ?? []));
   const shape = JSON.stringify(imported.shape) ?? null;
   return sql.run(
-    `INSERT INTO import_reports (id, time, kind, domain, file, source, digest, reading, again, first_day, last_day, rows, stored, duplicates, replaced, deleted, unmatched, notes, findings, shape, supersedes)
-       VALUES ($id::BIGINT, $time::BIGINT, $kind, $domain, $file, $source, $digest, $reading, $again, $first::DATE, $last::DATE,
+    `INSERT INTO import_reports (id, time, kind, domain, file, source, digest, reading, first_day, last_day, rows, stored, duplicates, replaced, deleted, unmatched, notes, findings, shape, supersedes)
+       VALUES ($id::BIGINT, $time::BIGINT, $kind, $domain, $file, $source, $digest, $reading, $first::DATE, $last::DATE,
          $read::BIGINT, $rows::BIGINT, $duplicates::BIGINT, $replaced::BIGINT, $deleted::BIGINT, $unmatched, $notes, $findings, $shape, $supersedes)`,
     { ...rest, ...days, reading, rows, duplicates, replaced, deleted, unmatched, notes, findings, shape, supersedes },
   );

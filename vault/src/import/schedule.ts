@@ -1,6 +1,7 @@
 /** Decides when a source is due and when it is late, and writes its status. */
 import { Cron } from 'croner';
-import type { Schedule, Source, SourceStatus } from '@scs/protocol/resources';
+import { kindOfSource, type Schedule, type Source, type SourceStatus } from '@scs/protocol/resources';
+import { DAY_MS } from '@scs/protocol/core';
 import { ImportError } from '@scs/ingest';
 import type { RefusedDelivery } from '../store/imports/refused-deliveries.ts';
 
@@ -25,8 +26,13 @@ export interface SourceState {
   consentsDueAt?: number | undefined;
   /** For consents: the refused deliveries that are still due, the oldest first. */
   refused?: readonly RefusedDelivery[];
-  /** For a source with a legal basis. It is undefined until the grants have first been checked. */
-  grants?: 'unchecked' | 'waiting' | 'made' | 'elsewhere';
+  /** For consents that were read in this round: the last import of records before that read. */
+  readAfterImport?: bigint | undefined;
+  /** For consents without a schedule: the last daily read found no file. */
+  isGone?: boolean;
+  /** For a source with a legal basis: whether it covers all its people. It is undefined until that was checked. */
+  cover?: 'waiting' | 'made' | 'elsewhere';
+  leftOut?: NonNullable<SourceStatus['leftOut']>;
   isReading?: boolean;
   failure?: { readonly message: string; readonly retryAt: number } | undefined;
 }
@@ -57,11 +63,16 @@ export const nextTime = ({ cron, timeZone = 'UTC' }: Schedule, after: number): n
 /** Whether a first read is owed: after a change, or without a schedule after each start. */
 export const isUnread = ({ source, digest, seenAt, history: { lastRead } }: SourceState): boolean =>
   lastRead?.digest !== digest || (!source.schedule && lastRead.time < seenAt);
+/** A list of objections must not go unread, so consents without a schedule are read daily. */
+export const readAfter = ({ schedule, consents }: Source, lastRead: number): number | undefined => {
+  if (schedule) return nextTime(schedule, lastRead);
+  return consents && lastRead + DAY_MS;
+};
 /** Returns when the read is due that has not yet succeeded, or undefined if there will be none. */
 export const dueAt = (state: SourceState): number | undefined => {
   const { source, history, seenAt } = state;
   if (isUnread(state)) return seenAt;
-  return source.schedule ? nextTime(source.schedule, history.lastRead!.time) : undefined;
+  return readAfter(source, history.lastRead!.time);
 };
 export const nextReadAt = (state: SourceState): number | undefined =>
   state.failure?.retryAt ?? state.consentsDueAt ?? dueAt(state);
@@ -122,16 +133,26 @@ export const faultOf = ({ source, failure, refused }: Owing): string | undefined
   return failure ? `${failure.message.slice(0, MAX_MESSAGE_LENGTH - debt.length - 2)}. ${debt}` : debt;
 };
 
-export const awaitsGrants = ({ source, grants = 'waiting' }: SourceState): boolean =>
-  source.grant !== undefined && grants === 'waiting';
-const GRANTS_WAIT = 'its new people get no grant until every source of consents has been read';
-const GRANTS_ELSEWHERE =
+export const awaitsCover = ({ source, cover = 'waiting' }: SourceState): boolean =>
+  source.grant !== undefined && cover === 'waiting';
+const COVER_WAITS = 'its basis covers no new person or usage until every source of consents has been read';
+const COVERS_NOBODY =
   "its basis covers nobody, because the table's records came by a command or another source; run vault import --grant with the same files";
+
+const FILE_GONE = 'its file is gone, so no new revocation arrives from it; put the file back, or remove the source';
+const MAY_BE_OVERWRITTEN =
+  'revocations are lost if this file is overwritten before it is read; give each file of changes its own name in a folder, whose path ends in /, or set whole: true if the file always has all decisions';
+/** The chart's policy `scs-warn-consents` gives the same warning when the manifest is applied. */
+const mayBeOverwritten = (source: Source): boolean =>
+  source.consents !== undefined &&
+  kindOfSource(source)?.name === 'files' &&
+  !source.whole &&
+  !source.path?.endsWith('/');
 
 const phaseOf = (state: SourceState): SourceStatus['state'] => {
   if (faultOf(state) !== undefined) return 'Failed';
   if (state.isReading) return 'Reading';
-  return isUnread(state) || awaitsGrants(state) ? 'Waiting' : 'Current';
+  return isUnread(state) || awaitsCover(state) ? 'Waiting' : 'Current';
 };
 
 /** Whether a due read of consents has failed or is slow, so that it may become overdue. */
@@ -140,8 +161,8 @@ const areConsentsAtRisk = ({ consentsDueAt = Infinity, failure, refused = [] }: 
 
 export const timeText = (time: number): string => `${new Date(time).toISOString().slice(0, 19)}Z`;
 export const statusOf = (state: SourceState, now: number): SourceStatus => {
-  const { name, history, grants } = state;
-  const message = faultOf(state) ?? (grants === 'waiting' ? `${name}: ${GRANTS_WAIT}` : undefined);
+  const { name, source, history, cover, leftOut } = state;
+  const message = faultOf(state) ?? (cover === 'waiting' ? `${name}: ${COVER_WAITS}` : undefined);
   const late = lateness(state, now);
   const next = nextReadAt(state);
   const differs = history.compared?.digest === state.digest ? history.compared.differs : undefined;
@@ -149,7 +170,10 @@ export const statusOf = (state: SourceState, now: number): SourceStatus => {
   if (late !== undefined) status.late = late;
   if (areConsentsAtRisk(state, now)) status.overdueTime = timeText(overdueAt(state));
   if (differs !== undefined) status.differs = differs.slice(0, MAX_MESSAGE_LENGTH);
-  else if (grants === 'elsewhere' && !state.failure) status.differs = GRANTS_ELSEWHERE;
+  else if (cover === 'elsewhere' && !state.failure) status.differs = COVERS_NOBODY;
+  if (state.isGone) status.warning = FILE_GONE;
+  else if (mayBeOverwritten(source)) status.warning = MAY_BE_OVERWRITTEN;
+  if (leftOut && Object.keys(leftOut).length > 0) status.leftOut = leftOut;
   if (message !== undefined) status.message = message.slice(0, MAX_MESSAGE_LENGTH);
   if (history.lastRead) status.lastReadTime = timeText(history.lastRead.time);
   if (next !== undefined) status.nextReadTime = timeText(next);

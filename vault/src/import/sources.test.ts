@@ -128,7 +128,7 @@ test('a mapping renames, parses, translates; what does not map is counted by col
 });
 
 if (LONG_RUN)
-  test('a record that came before, in whatever file, is left out; erased, it comes again only with a new consent', async () => {
+  test('a record that came before, in whatever file, is left out; erased, it comes again only in a new file after a new consent', async () => {
     await writeFile(join(folder, 'import', 'days', '1.csv'), `${HEADER}r1,ann,01.03.2017,1,2,,x\n`);
     const source: Source = { domain: DOMAIN, format: 'csv', path: 'days/', mapping: mapping({ unmatched: 'refuse' }) };
     await load([source]);
@@ -145,7 +145,10 @@ if (LONG_RUN)
     expect(await records()).toEqual([]);
     await store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: Date.now() });
     await load([source]);
-    expect(await records()).toMatchObject([{ day: '2017-03-01' }, { day: '2017-03-02' }]);
+    expect(await records()).toEqual([]);
+    await writeFile(join(folder, 'import', 'days', '4.csv'), `${HEADER}r1,ann,06.03.2017,1,2,,x\n`);
+    await load([source]);
+    expect(await records()).toMatchObject([{ day: '2017-03-06' }]);
   });
 
 test('of many files the whole ones stay; the bad one is named with column and row, and the load goes on when it is repaired', async () => {

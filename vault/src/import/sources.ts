@@ -37,6 +37,7 @@ export interface ReadOptions {
   /** Lets the read remove most of the source's records. */
   readonly isConfirmed?: boolean;
   readonly wasRead?: boolean;
+  readonly isDaily?: boolean;
   /** With this, a refused delivery stays due. */
   readonly consentRead?: ConsentRead | undefined;
   /** Called after each delivery, even if a later one fails. */
@@ -69,7 +70,7 @@ const consentScopeOf = async (store: VaultStore, { consents }: Source): Promise<
  * refused file of consents, because the later ones may have revocations (C4).
  */
 export const readSource = async (source: Source, options: ReadOptions): Promise<ReadOutcome> => {
-  const { isComparing = false, isConfirmed = false, wasRead = false } = options;
+  const { isComparing = false, isConfirmed = false, wasRead = false, isDaily = false } = options;
   const { store, places, progress, signal = new AbortController().signal, onDelivery, consentRead } = options;
   const faults: ImportError[] = [];
   const throwFirstFault = (): void => {
@@ -84,6 +85,7 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
     isComparing,
     isConfirmed,
     wasRead,
+    isDaily,
     named: async (name, work) => {
       try {
         return await work(prefixed(`${name}: `, progress));

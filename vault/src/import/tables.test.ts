@@ -162,10 +162,11 @@ test('C4, B8: a stated ground undoes no revocation and no erasure, and outlives 
       Date.now(),
       quiet,
     );
-  const people = ['plain', 'own', 'before', 'after', 'erased'];
+  const people = ['plain', 'own', 'before', 'after', 'erased', 'objecting'];
   const text = `subject,code\n${people.map((name) => `${name},x\n`).join('')}`;
   await load(VISIT, text);
   await store.consent({ subject: 'own', usage: 'analytics', state: 'revoked', time: 5 });
+  await store.consent({ subject: 'objecting', usage: 'marketing', state: 'revoked', time: 5 });
   await revoke('before');
   await store.erase('erased');
   const ground = { usages: ['analytics'], basis: 'ethics vote 12', time: Date.parse('2026-01-02') } as const;

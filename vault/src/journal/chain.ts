@@ -27,6 +27,8 @@ export type JournalKind =
   | 'waive'
   | 'consents'
   | 'consent'
+  | 'bases'
+  | 'covered'
   | 'subject-key'
   | 'document'
   | 'attachment'

@@ -47,7 +47,9 @@ const parseLosslessly = (json: string): VaultSpec | undefined => {
 /** A removed issuer must lose its access even if the rest of the spec is unknown here. */
 const DeclaredRights = VaultSpec.pick({ rights: true });
 
-const consentSources = ({ sources }: VaultSpec): VaultSpec['sources'] => sources.filter(({ consents }) => consents);
+/** These sources decide who counts. */
+const consentSources = ({ sources }: VaultSpec): VaultSpec['sources'] =>
+  sources.filter(({ consents, grant }) => consents ?? grant);
 
 export class LiveManifest {
   readonly #options: LiveManifestOptions;

@@ -1,6 +1,7 @@
 /** C5: the checks that need only a record and a manifest. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { sign, utf8 } from '@scs/protocol/core';
+import { VaultSpec } from '@scs/protocol/resources';
 import { authorizationMessage, type TaskRecord } from '@scs/protocol/task';
 import { computing, offerCompute } from '@scs/protocol/testing/compute.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
@@ -18,7 +19,7 @@ import {
   authorizationRefusal,
   heldTaskRefusal,
   joinRefusal,
-  localReplenishments,
+  lastDayRefusal,
   nonceOf,
   readingOf,
   readsOf,
@@ -66,6 +67,21 @@ test.each<[string, TaskRecord, object, string]>([
   ['a rule that has ended', query, { actors: [], rules: [{ actor: ROASTERY, until: '2020-01-01' }] }, 'RuleEnded'],
 ])('a task with %s is refused', (_, record, manifest, code) => {
   expect(taskRefusal(record, under(manifest))?.code).toBe(code);
+});
+
+test.each([
+  [{ until: '2026-06-30' }, '2026-06-30T23:59:59Z', undefined],
+  [{ until: '2026-06-30' }, '2026-07-01T00:00:00Z', 'VaultEnded'],
+  [{ until: '2026-06-30', usage: 'marketing' }, '2026-07-01T00:00:00Z', 'VaultEnded'],
+  [{ until: '2026-06-30', usage: 'training' }, '2026-07-01T00:00:00Z', undefined],
+])("the limit %j at %s by the Vault's clock gives %s", (limit, time, code) => {
+  vi.useFakeTimers({ toFake: ['Date'], now: Date.parse(time) });
+  onTestFinished(() => void vi.useRealTimers());
+  const context = under({ limits: VaultSpec.shape.limits.parse([limit]) });
+  expect([
+    lastDayRefusal(query.plan!, context.manifest)?.code,
+    heldTaskRefusal(query, query.plan!, context)?.code,
+  ]).toEqual([code, code]);
 });
 
 const ABC = 'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad';
@@ -221,15 +237,11 @@ test('X4: no features are kept while the masters show no version', async () => {
 });
 
 test.each([
-  { usage: 'marketing', part: undefined, limit: 500_000n, replenished: 7 },
-  { usage: 'training', part: undefined, limit: 900n, replenished: 2 },
-  { usage: 'training', part: 901n, limit: 900n, replenished: 2 },
-  { usage: 'training', part: 899n, limit: 899n, replenished: 2 },
-] as const)(
-  "B1, B2: an owner's limit on training and the part $part leave $usage $limit",
-  ({ usage, part, limit, replenished }) => {
-    const { manifest, genesis } = under({ limits: [{ usage: 'training', microRho: '900.9', replenishEvery: 3 }] });
-    expect(vaultBudgetLimit({ usage, overlapBound: 3 }, { policy: genesis.policy, manifest }, part)).toBe(limit);
-    expect(localReplenishments(usage, 7, manifest)).toBe(replenished);
-  },
-);
+  { usage: 'marketing', part: undefined, limit: 500_000n },
+  { usage: 'training', part: undefined, limit: 900n },
+  { usage: 'training', part: 901n, limit: 900n },
+  { usage: 'training', part: 899n, limit: 899n },
+] as const)("B1: an owner's limit on training and the part $part leave $usage $limit", ({ usage, part, limit }) => {
+  const { manifest, genesis } = under({ limits: [{ usage: 'training', microRho: '900.9' }] });
+  expect(vaultBudgetLimit({ usage, overlapBound: 3 }, { policy: genesis.policy, manifest }, part)).toBe(limit);
+});

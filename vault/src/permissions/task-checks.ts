@@ -30,8 +30,8 @@ import {
 import { matchingRefusal, permittedActors, ruleFor, TrainingRound, type VaultSpec } from '@scs/protocol/resources';
 import {
   asCertified,
+  hasEnded,
   isServed,
-  ownReplenishments,
   questionOf,
   resolveTerms,
   ruleRefusal,
@@ -316,6 +316,17 @@ const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext):
   );
 };
 
+/** The last day in `spec.limits` goes by the Vault's own clock, so no master can move it (C5). It stops only new tasks. */
+export const lastDayRefusal = ({ usage }: Plan, { limits }: VaultSpec): Refusal | undefined => {
+  const ended = limits.find((limit) => [usage, 'all'].includes(limit.usage) && hasEnded(limit, Date.now()));
+  if (!ended) return undefined;
+  const tasks = ended.usage === 'all' ? 'Task' : `Task for ${usage}`;
+  return refusal(
+    'VaultEnded',
+    `this Vault takes no ${tasks} after ${ended.until}, the last day in its spec.limits: ask without it`,
+  );
+};
+
 /** Checks that the manifest offers each table of the task for its submitter, class and usage. */
 const offerRefusal = ({ spec }: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
   const use = { submitter: spec.submitter, class: spec.class, usage: plan.usage };
@@ -334,6 +345,7 @@ const offerRefusal = ({ spec }: TaskRecord, plan: Plan, context: TaskCheckContex
  * masters resolve it. It has no certified plan yet, so `plan` is the Vault's own resolution.
  */
 export const heldTaskRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined =>
+  lastDayRefusal(plan, context.manifest) ??
   offerRefusal(record, plan, context) ??
   authorizationRefusal(record, context) ??
   programRefusal(plan, context.manifest) ??
@@ -387,9 +399,3 @@ export const vaultBudgetLimit = (
   const limit = subjectLimit(policy, plan.usage, plan.overlapBound, ownersLimit(manifest, plan.usage));
   return part !== undefined && part < limit ? part : limit;
 };
-/**
- * Returns how many of the `count` certified replenishments of the usage apply in this Vault (B2,
- * C5).
- */
-export const localReplenishments = (usage: string, count: number, { limits }: Pick<VaultSpec, 'limits'>): number =>
-  ownReplenishments(count, limits.find((limit) => limit.usage === usage)?.replenishEvery);

@@ -141,7 +141,18 @@ export const Uses = z
 const ConsentState = z.enum(consentStates);
 export const Consents = z
   .strictObject({
-    consents: z.array(z.strictObject({ usage: ConsentKind, state: ConsentState })),
+    consents: z.array(
+      z.strictObject({
+        usage: ConsentKind,
+        state: ConsentState,
+        reason: z
+          .enum(['basis', 'objected', 'erased'])
+          .optional()
+          .describe(
+            'Why, if no decision on this usage explains the state: a legal basis covers the subject, it would but they object to another usage, or they were erased.',
+          ),
+      }),
+    ),
     history: z.array(
       z.strictObject({
         usage: z.string(),

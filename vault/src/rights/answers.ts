@@ -195,7 +195,7 @@ const forSubject = async (
       return cancelAccountChange(context, subject);
     case 'erase': {
       const owedTo = await accountOwed(context, subject);
-      return { erased: await store.erase(subject), owedTo };
+      return { erased: await store.erase(subject, 'subject'), owedTo };
     }
     case 'keys':
       return keysAnswer(context, subject);

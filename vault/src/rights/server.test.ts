@@ -246,7 +246,10 @@ test('C4: erased means gone; the charge outlives it', async () => {
   });
   expect((await as('ann', { path: '/v1/held' })).json).toMatchObject({ domains: [{ total: '0' }] });
   expect((await as('bob', { path: '/v1/held' })).json).toMatchObject({ domains: [{ total: '1' }] });
-  await fill(store, [{ ...bought('ann'), day: '2017-03-02' }], []);
+  // No file undoes her own erasure, even with a later time.
+  await fill(store, [{ ...bought('ann'), day: '2017-03-02' }], [{ ...granted('ann'), time: new Date().toISOString() }]);
+  expect((await as('ann', { path: '/v1/consents' })).json).toMatchObject({ history: [] });
+  await store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: Date.now() });
   expect((await as('ann', { path: '/v1/uses' })).json).toMatchObject({
     budgets: [{ usage: 'marketing', reserved: '10' }, {}],
   });

@@ -65,8 +65,10 @@ export const consentsShape = (
   { manifest }: RightsContext,
 ): z.infer<typeof Consents>['consents'] => {
   const isUndecided = manifest.matching && !consents.some(({ usage }) => usage === 'matching');
-  const listed = isUndecided ? [...consents, { usage: 'matching', granted: false } as const] : consents;
-  return listed.map(({ usage, granted }) => ({ usage, state: granted ? 'granted' : 'revoked' }));
+  const listed: typeof consents = isUndecided
+    ? [...consents, { usage: 'matching', granted: false } as const]
+    : consents;
+  return listed.map(({ granted, ...consent }) => ({ ...consent, state: granted ? 'granted' : 'revoked' }));
 };
 export const keysShape = (keys: readonly SubjectKey[]): z.infer<typeof Keys>['keys'] =>
   keys.map(({ publicKey, since }) => ({ publicKey, since: new Date(since).toISOString() }));

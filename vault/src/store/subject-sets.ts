@@ -43,7 +43,7 @@ export class SubjectSets {
     if (roll && roll.sequence >= sequence) return roll.subjects;
     const updated = roll && (await followDecisions(sql, usage, roll));
     if (updated) {
-      this.#keepRollIfNewer(usage, { sequence, subjects: updated });
+      this.#keepRollIfNewer(usage, { ...roll, sequence, subjects: updated });
       return updated;
     }
     throw this.#unprepared(`consents ${usage}`, async (reader) => {

@@ -95,6 +95,7 @@ test('C4: erase and re-upload resets no budget', async () => {
   await store.commit('t1', 60n, 1n);
   expect(await store.erase('ann')).toBe(true);
   expect(await store.erase('nobody')).toBe(false);
+  await store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: Date.now() });
   await fill(store, [{ ...bought('ann'), commodity: 'tea' }], [granted('ann')]);
   const rows = await store.database.read((sql) =>
     sql.rows("SELECT spent FROM ledger JOIN subjects USING (id) WHERE subject = 'ann' AND usage = 'marketing'"),

@@ -27,7 +27,7 @@ import { appendAccessLog, type AccessKind } from './subjects/access-log.ts';
 import { WORDS_PER_STEP, type TaskStepContext } from './tasks/attempts.ts';
 import { snapshotOfAttempt } from './tasks/commitments.ts';
 import type { WriterCache } from './writer-cache.ts';
-import { eraseSubject } from './personal-data/erase.ts';
+import { eraseSubject, type Eraser } from './personal-data/erase.ts';
 import type { Decision } from './subjects/decision-rows.ts';
 import { Decisions } from './subjects/decisions.ts';
 import { Database, StoreError, type Sql } from './database/database.ts';
@@ -39,7 +39,7 @@ import type { ReplayedRecords } from './journaling/entry-kinds.ts';
 import { RecordSchema } from './record-schema.ts';
 import { membersAt } from './budget/cohorts.ts';
 import type { VaultKeys } from './keys.ts';
-import { isReplenished, replenish } from './budget/replenish.ts';
+import { hasSeenReplenishment, replenish } from './budget/replenish.ts';
 import { outputOfTask, reservationOfTask, unfinishedReservations } from './budget/reservations.ts';
 import type { Reservation, StoredOutput } from './budget/reservations.ts';
 import { RevocationHolds } from './subjects/revocations.ts';
@@ -48,6 +48,7 @@ import { removeUploads } from './database/files.ts';
 import { Mutex } from './database/mutex.ts';
 import { columnsOf, localColumnsOf, type LocalColumn } from './database/schema.ts';
 import { namesToErase } from './subjects/awaited-erasures.ts';
+import { recordBases, type StatedBasis } from './subjects/bases.ts';
 import { recordDueReads, type DueReads } from './subjects/due-reads.ts';
 import { recordSignInChanges } from './subjects/sign-in.ts';
 import { sealedPath } from './snapshots/sealed-file.ts';
@@ -268,12 +269,12 @@ export class VaultStore {
   }
 
   /**
-   * Replenishes a usage's spent budget up to the count that the masters certified (B2). Every task
-   * carries that count, so most calls do nothing.
+   * Replenishes a usage's spent budget if the count that the masters certified has passed a multiple of
+   * `every` (B2, C5). Every task carries that count, so most calls do nothing.
    */
-  async replenish(usage: Usage, count: number): Promise<void> {
-    if (await this.database.readOne((sql) => isReplenished(sql, usage, count))) return;
-    await this.write('replenish', (sql) => replenish(sql, usage, count));
+  async replenish(usage: Usage, count: number, every = 1): Promise<void> {
+    if (await this.database.readOne((sql) => hasSeenReplenishment(sql, usage, count))) return;
+    await this.write('replenish', (sql) => replenish(sql, usage, count, every));
   }
 
   recordOpening(request: OpenRequest): Promise<OpenRefusalCode | undefined> {
@@ -376,7 +377,8 @@ export class VaultStore {
   get bypassed(): readonly Decision[] {
     return this.#writer.bypassed;
   }
-  async erase(subject: string): Promise<boolean> {
+  /** Returns whether the Vault knew the subject. */
+  async erase(subject: string, by: Eraser = 'operator'): Promise<boolean> {
     const known = await this.write('erase', async (sql) => {
       const isErased = await eraseSubject(
         sql,
@@ -384,6 +386,7 @@ export class VaultStore {
         [...this.storedColumns.keys()],
         this.now(),
         this.keys.subjectKey,
+        by,
       );
       await keepUnpaidAccounts(sql, this.attachmentFiles);
       return isErased;
@@ -400,7 +403,15 @@ export class VaultStore {
   }
   /** Carries out the erasures that have waited for a name to return after a restore (C4). */
   async finishErasures(): Promise<void> {
-    for (const name of await this.database.read(namesToErase)) await this.erase(name);
+    for (const name of await this.database.read(namesToErase)) await this.erase(name, 'subject');
+  }
+  /** Replaces the legal bases of the manifest's sources (C4). It does not wait for an import. */
+  stateBases(bases: StatedBasis[]): Promise<void> {
+    return this.#runStep('bases', async ({ sql, journal, cache }) => {
+      await recordBases(sql, { bases });
+      journal('bases', { bases });
+      cache.noteConsent();
+    });
   }
   saveDueReads(reads: DueReads, isJournaled: boolean): Promise<void> {
     return this.#runStep('due-reads', async ({ sql, journal }) => {

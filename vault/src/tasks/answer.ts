@@ -16,7 +16,7 @@ import { incidentRefusal } from '../permissions/incident-reports.ts';
 import { newRequest } from '../permissions/new-request.ts';
 import { pilotTerms } from '../permissions/pilot.ts';
 import {
-  localReplenishments,
+  lastDayRefusal,
   nonceOf,
   readingOf,
   taskPolicy,
@@ -72,8 +72,8 @@ export const decideAnswer = async (
   const kept = await store.keptColumns(plan);
   if (typeof kept === 'string') return refusedAnswer(refusal('FeaturesUnknown', kept));
 
-  const replenished = localReplenishments(plan.usage, record.replenished ?? 0, context.manifest);
-  if (replenished > 0) await store.replenish(plan.usage, replenished);
+  const every = context.manifest.limits.find(({ usage }) => usage === plan.usage)?.replenishEvery;
+  if (record.replenished) await store.replenish(plan.usage, record.replenished, every);
   const policy = taskPolicy(record, context)!;
   const request = await reserveRequestOf(record, policy, kept, context);
   if ('code' in request) return refusedAnswer(request);
@@ -114,7 +114,9 @@ const firstRefusal = async (record: TaskRecord, context: AnswerContext): Promise
 export const refusalOrRequest = async (record: TaskRecord, context: AnswerContext): Promise<Refusal | undefined> => {
   const { genesis, manifest, approvals, signatureClock } = context;
   const expired = signatureClock && signatureAgeRefusal(record, genesis, signatureClock());
-  const refused = expired ?? taskRefusal(record, context);
+  const ended = record.plan && lastDayRefusal(record.plan, manifest);
+  // A changed manifest may move the last day, so a task first waits for that.
+  const refused = expired ?? context.enforcement?.refusal ?? ended ?? taskRefusal(record, context);
   if (refused === MANIFEST_PENDING) throw new AnswerPostponed(refused.code, refused.message);
   const rule = ruleFor(manifest, record.spec.submitter);
   const policy = taskPolicy(record, context);

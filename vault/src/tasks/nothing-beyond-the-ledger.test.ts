@@ -230,6 +230,7 @@ test('C4: erased and uploaded again, a subject is charged where they left off, a
   for (let i = 0; i < 2; i++) await answered(await dispatched(), [1n, 0n, 0n]);
   expect(await lostBy('ann')).toBe(2n * ASK);
   await store.erase('ann');
+  await store.consent({ subject: 'ann', usage: 'personal', state: 'granted', time: Date.now() });
   await fill(store, [{ ...bought('ann'), day: '2017-05-05' }], []);
   expect(await lostBy('ann')).toBe(2n * ASK);
   const without = await dispatched();

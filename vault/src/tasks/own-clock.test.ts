@@ -141,3 +141,11 @@ test("C5: no time in the masters' record revives a rule that has ended", async (
     expect(await vault.show({ ...record, history })).toBe('RuleEnded');
   }
 });
+
+test("C5: no time in the masters' record gets a task past the Vault's last day", async () => {
+  const vault = await aVaultUnderLiars({ limits: [{ usage: 'all', until: '2030-01-31' }] });
+  const record = vault.afterRollback(asking());
+  expect(await vault.show({ ...record, history: record.history.map((entry) => ({ ...entry, time: 0 })) })).toBe(
+    'VaultEnded',
+  );
+});

@@ -35,6 +35,7 @@ export const offerOf = (
   const spec = VaultSpec.parse(vault.spec);
   const domains = versionHas(protocolVersion, 'offeredFields') ? withFields(spec) : withoutFields(spec);
   const isOutdated = unenforced?.reason === 'VaultOutdated';
+  const limits = publicLimits(spec);
   const offer = {
     vault: `${vault.metadata.namespace}/${vault.metadata.name}`,
     uid: vault.metadata.uid!,
@@ -47,7 +48,7 @@ export const offerOf = (
     sizeBand: spec.sizeBand,
     revision: certified?.revision ?? 0,
     journal: health.journal,
-    ...(spec.limits.length > 0 && { limits: spec.limits.map(publicLimit) }),
+    ...(limits.length > 0 && { limits }),
     ...(spec.attributes.length > 0 && { attributes: spec.attributes }),
     ...(versionHas(protocolVersion, 'offeredPrograms') && publicPrograms(spec)),
     ...(versionHas(protocolVersion, 'offeredPeriod') && spec.period && { period: spec.period }),
@@ -72,12 +73,13 @@ const publicPrograms = ({ programs }: VaultSpec): Pick<VaultOffer, 'programs'> =
  * Publishes a Vault's own limit of the privacy budget, so that the masters' public count of that
  * budget matches the Vault's (C5, B4).
  */
-const publicLimit = ({
-  usage,
-  microRho,
-  replenishEvery,
-}: VaultSpec['limits'][number]): NonNullable<VaultOffer['limits']>[number] => ({
-  usage,
-  ...(microRho !== undefined && { microRho: wholeMicroRho(microRho) }),
-  ...(replenishEvery !== undefined && { replenishEvery }),
-});
+const publicLimits = ({ limits }: VaultSpec): NonNullable<VaultOffer['limits']> =>
+  limits.flatMap(({ usage, microRho, replenishEvery }) =>
+    usage === 'all'
+      ? []
+      : {
+          usage,
+          ...(microRho !== undefined && { microRho: wholeMicroRho(microRho) }),
+          ...(replenishEvery !== undefined && { replenishEvery }),
+        },
+  );

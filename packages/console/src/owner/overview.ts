@@ -70,11 +70,12 @@ const sourceHealth = ({
   state,
   late,
   differs,
+  warning,
   message,
   lastReadTime,
   overdueTime,
 }: SourceStatus): HealthStatus => {
-  const trouble = message ?? late ?? differs;
+  const trouble = message ?? late ?? differs ?? warning;
   if (overdueTime !== undefined) {
     const stopNotice = `From ${minuteOf(overdueTime)} until these consents are read, the Vault takes no new Task.`;
     return { name, mood: 'bad', message: message === undefined ? stopNotice : `${stopNotice} ${message}` };

@@ -11,6 +11,8 @@ export interface TableColumn extends FileColumn {
   readonly failed?: string | undefined;
   /** Whether a computed column reads it. */
   readonly isInput?: boolean;
+  /** Whether it comes from the name of a folder, such as `exported=2026-03-01`. */
+  readonly isPartition?: boolean;
 }
 export interface FileTable {
   readonly format: FileFormat;

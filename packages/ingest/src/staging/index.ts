@@ -53,7 +53,7 @@ export { partialKeyNotes } from './rows/merged-people.ts';
 export { nameFormNotes } from './rows/name-forms.ts';
 export { stagedPlaceholderNotes } from './rows/placeholders.ts';
 export { rowLimitNotes } from './rows/row-limit.ts';
-export { laterRowsSql, secondRowIn } from './rows/second-row.ts';
+export { secondRowIn } from './rows/second-row.ts';
 export { attributesOf, columnOf, keyPartsOf, namesPeople, stagedRowsSql, wholeKeySql } from './rows/staged-rows.ts';
 export { stage, type StagedFile, type StagingRules, type UnmatchedCount } from './stage.ts';
 export {

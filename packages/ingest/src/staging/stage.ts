@@ -41,6 +41,8 @@ export interface StagingRules extends Computing {
 }
 export type UnmatchedCount = Omit<RejectedRows, 'expected'>;
 export interface StagedFile {
+  /** For consents: selects (number, usage) of the decisions that only their file or folder dates. */
+  readonly datedByFile?: string | undefined;
   readonly rows: bigint;
   /** The approximate number of subjects. */
   readonly subjects: number;

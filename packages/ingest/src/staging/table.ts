@@ -154,7 +154,12 @@ const partitioned = (table: FileTable, name: string): FileTable => {
     ...table,
     columns: [
       ...table.columns,
-      ...more.map(([column, value]) => ({ name: column, type: 'VARCHAR', sql: quoteLiteral(value) })),
+      ...more.map(([column, value]) => ({
+        name: column,
+        type: 'VARCHAR',
+        sql: quoteLiteral(value),
+        isPartition: true,
+      })),
     ],
   };
 };

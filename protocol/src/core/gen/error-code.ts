@@ -674,6 +674,7 @@ export type ErrorCode =
   | 'VaultConsentsOverdue'
   | 'VaultConsentsUnread'
   | 'VaultDown'
+  | 'VaultEnded'
   | 'VaultFailed'
   | 'VaultFaulty'
   | 'VaultLogDiffers'

@@ -188,7 +188,13 @@ export const Vault: Definition = {
     'spec.measurements[]': [
       { rule: 'self.size() == 96', message: 'a measurement has 48 bytes: 96 hexadecimal digits' },
     ],
-    'spec.limits[]': [zeroOrAtLeastOne('microRho')],
+    'spec.limits[]': [
+      zeroOrAtLeastOne('microRho'),
+      {
+        rule: "self.usage != 'all' || (has(self.until) && !has(self.microRho) && !has(self.replenishEvery))",
+        message: 'name a usage: an entry for all usages has only until',
+      },
+    ],
     'spec.quotas[]': [zeroOrAtLeastOne('microRhoPerDay')],
     'spec.quotas': [quotasAgree],
     'spec.storage.size': [positiveSize],

@@ -23,7 +23,7 @@ export interface RuleRefusal {
   readonly message: string;
 }
 
-export const hasEnded = ({ until }: RuleTerms, time: number): boolean =>
+export const hasEnded = ({ until }: Pick<RuleTerms, 'until'>, time: number): boolean =>
   until !== undefined && new Date(time).toISOString().slice(0, 10) > until;
 
 export const allowsTable = ({ tables }: RuleTerms, table: string): boolean =>

@@ -72,12 +72,13 @@ test('a revocation that is dated now is a repeat if the last decision revokes', 
 });
 
 test.each([
-  [yes('ann', 50), false],
-  [yes('ann', 51), true],
-  [no('ann', 51), true],
-  [no('ann', NOW), false],
-  [yes('ann', NOW), true],
-])('after an erasure at 50, the row %s brings the name back: %s', async (row, isStored) => {
+  [yes('ann', 50), false, false],
+  [yes('ann', 51), true, true],
+  [no('ann', 50), false, false],
+  [no('ann', 51), true, false],
+  [no('ann', NOW), true, false],
+  [yes('ann', NOW), true, true],
+])('after an erasure at 50, the row %s is stored: %s, with the name: %s', async (row, isStored, isNamed) => {
   await addCustomers('bob');
   const account = `(2, '${hashOf('ann')}')`;
   await insert({ accounts: account, nameless: account, erasures: '(2, 1, 10, 0), (2, 2, 50, 0)' });
@@ -86,7 +87,7 @@ test.each([
       ? { rows: 2n, unmatched: [] }
       : { rows: 1n, unmatched: [{ column: 'time', reason: 'Erased', rows: '1', firstRow: '2' }] },
   );
-  expect(await lines('SELECT subject FROM subjects')).toEqual(isStored ? ['ann', 'bob'] : ['bob']);
+  expect(await lines('SELECT subject FROM subjects')).toEqual(isNamed ? ['ann', 'bob'] : ['bob']);
 });
 
 test('an erased subject who grants and revokes without a time in one file stays out', async () => {

@@ -11,7 +11,7 @@ import type { Sql } from '../../store/database/database.ts';
 import type { AccountRange } from '../../store/subjects/accounts.ts';
 import { addConsents, addedConsents, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { unnamedMatchesSql } from '../../store/subjects/aliases.ts';
-import { isAnyErased, LAST_ERASURES } from '../../store/subjects/erasures.ts';
+import { isAnyErased, LAST_ERASURES, STILL_ERASED } from '../../store/subjects/erasures.ts';
 import { enrol } from '../../store/subjects/people.ts';
 import { namingOf } from '../../store/subjects/spellings.ts';
 import { findCarriedRevocations } from '../../store/subjects/twins.ts';
@@ -95,31 +95,36 @@ export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<re
   return [note`${count} subjects are revoked, because they revoked under another spelling of their name`];
 };
 
-/** Leaves out the decisions from before an erasure, and the grants that a subject has revoked. */
-const dropOverruled = async ({ sql, staged }: ImportStep, now: number): Promise<readonly UnmatchedCount[]> => {
+/**
+ * Leaves out the decisions that could never count, so that the Vault keeps no trace of them:
+ * - any decision from before the person's last erasure;
+ * - an erased person's grant that only its file or folder dates, because an export that has not heard
+ *   of the erasure gets a new date every night;
+ * - a grant that the person has revoked herself, which includes her own erasure.
+ */
+const dropOverruled = async ({ sql, staged }: ImportStep): Promise<readonly UnmatchedCount[]> => {
   const mayOverrule = (await isAnyErased(sql)) || (await sql.hasRows('own_revocations'));
   if (!mayOverrule) return [];
-  // An undated revocation is dated `now`, so it would pass for newer than the erasure, and store
-  // the erased name again. Unless the file has a newer row of that person, it is dropped too. While
-  // grants are due, it is kept without the name.
-  const staysErased = `e.id IN (SELECT id FROM nameless) AND NOT EXISTS (
-    FROM spoken n WHERE n.written = p.written AND n.time > e.time AND (n.granted OR n.time <> ${now}))`;
-  const grantsDue = await areGrantsDue(sql);
-  if (grantsDue)
-    await sql.run(
-      `UPDATE people SET spelling = NULL WHERE written IN (
-         SELECT written FROM people p JOIN ${LAST_ERASURES} e USING (id) WHERE ${staysErased})`,
-    );
-  const erased = `${LAST_ERASURES} e WHERE (s.time <= e.time OR (${!grantsDue} AND ${staysErased}))`;
+  const isRevoked = 'EXISTS (FROM own_revocations r WHERE r.id = e.id AND r.usage = s.usage)';
+  const lacksOwnTime = staged.datedByFile
+    ? `(s.number, s.usage) IN (SELECT (number, usage) FROM ${staged.datedByFile})`
+    : 'false';
+  const staysErased = `${lacksOwnTime} OR (${isRevoked} AND e.id IN ${STILL_ERASED})`;
+  const erased = `${LAST_ERASURES} e WHERE (s.time <= e.time OR (s.granted AND (${staysErased})))`;
   const erasedCounts = await dropDecisions(sql, erased, columnOf(staged, 'time'), 'Erased');
-  // An import can't override a revocation that the subject made themselves.
   const revoked = 'own_revocations e WHERE s.granted AND s.usage = e.usage';
   const revokedCounts = await dropDecisions(sql, revoked, columnOf(staged, 'state'), 'RevokedBySubject');
   return [...erasedCounts, ...revokedCounts];
 };
+/** An erased person's revocation is stored without her name. `returning` selects those who get theirs back. */
+const keepErasedNameless = (sql: Sql, returning: string): Promise<void> =>
+  sql.run(
+    `UPDATE people SET spelling = NULL WHERE spelling IS NOT NULL AND id IN ${STILL_ERASED}
+       AND written NOT IN (SELECT written FROM spoken WHERE ${returning})`,
+  );
 
 /** Creates `spoken`, with those of the file's decisions that nothing overrules. */
-const selectDecisions = async (step: ImportStep, now: number): Promise<Pick<Loaded, 'notes' | 'unmatched'>> => {
+const selectDecisions = async (step: ImportStep): Promise<Pick<Loaded, 'notes' | 'unmatched'>> => {
   const { sql, staged, subjectKey } = step;
   const isAnyUnfit = staged.losses.length > 0 || staged.impossible !== undefined;
   await sql.run(
@@ -127,7 +132,7 @@ const selectDecisions = async (step: ImportStep, now: number): Promise<Pick<Load
        FROM ${stagedRowsSql(staged)} ${isAnyUnfit ? 'SEMI JOIN people USING (written)' : ''}`,
   );
   const notes = [...(await lostRevocationNotes(sql, staged)), ...(await applyToOtherCase(sql, subjectKey))];
-  const unmatched = await dropOverruled(step, now);
+  const unmatched = await dropOverruled(step);
   if (unmatched.length > 0) await sql.run('DELETE FROM people WHERE written NOT IN (SELECT written FROM spoken)');
   return { notes, unmatched };
 };
@@ -150,7 +155,8 @@ const enterDecisions = async (
 
 export const loadConsents = async (step: ImportStep, now: number, undated?: UndatedDelivery): Promise<Loaded> => {
   const { sql, subjectKey } = step;
-  const { unmatched, notes: selectionNotes } = await selectDecisions(step, now);
+  const { unmatched, notes: selectionNotes } = await selectDecisions(step);
+  await keepErasedNameless(sql, 'granted');
   const accounts = await enterDecisions(step, undated);
   await sql.run(
     'CREATE OR REPLACE TEMP TABLE revocations AS SELECT number, id, usage, is_undated FROM entries WHERE NOT granted',
@@ -175,12 +181,13 @@ export const loadConsents = async (step: ImportStep, now: number, undated?: Unda
 /** Stores the valid revocations of a refused file, and none of its grants. */
 export const loadRevocations = async (step: ImportStep, now: number, undated?: UndatedDelivery): Promise<Loaded> => {
   const { sql, seen, subjectKey } = step;
-  await selectDecisions(step, now);
+  await selectDecisions(step);
   // Forget the people who only grant, if they have no account or a nameless one (`spelling` is
   // set). Their grants are not stored, so the Vault has no reason to learn their names.
   await sql.run(
     'DELETE FROM people WHERE (id IS NULL OR spelling IS NOT NULL) AND written NOT IN (SELECT written FROM spoken WHERE NOT granted)',
   );
+  await keepErasedNameless(sql, 'false');
   const accounts = await enterDecisions(step, undated);
   const undatedRepeats = undated ? await dropUndatedRepeatsOfRefused(sql, undated, seen.digest) : 0n;
   await sql.deleteRows('entries WHERE granted');

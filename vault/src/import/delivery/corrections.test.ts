@@ -378,5 +378,7 @@ if (LONG_RUN)
     await vault.store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: Date.now() });
     await first();
     await vault.load('ann,gin,1', REPLACING, from('shop', '3.csv'));
-    expect(await vault.held()).toEqual(['ann:gin', 'bob:gin']);
+    expect(await vault.held()).toEqual(['bob:gin']);
+    await vault.load('ann,oil,1', REPLACING, from('shop', '4.csv'));
+    expect(await vault.held()).toEqual(['ann:oil', 'bob:gin']);
   });

@@ -55,10 +55,7 @@ export const isTableReadName = (name: string, source: string): boolean =>
   name.startsWith(source) && /^ at (version \d+|[\dT:-]+Z)$/.test(name.slice(source.length));
 
 export interface ImportResult {
-  /**
-   * False if this content was already imported and none of its subjects has returned, so nothing
-   * changed.
-   */
+  /** False if this content was already imported, so nothing changed. */
   readonly fresh: boolean;
   /** The file was passed over, because its import with this mapping was taken back. */
   readonly takenBack?: true;

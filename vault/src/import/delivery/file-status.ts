@@ -1,18 +1,17 @@
 /** Decides from earlier imports whether a file still has anything to store (rules C4, K4). */
 import type { Sql } from '../../store/database/database.ts';
-import { hasReturned, type SeenFile } from '../../store/subjects/erasures.ts';
+import type { SeenFile } from '../../store/subjects/erasures.ts';
 import { wasImported } from '../content.ts';
 import type { ImportRequest } from './import-request.ts';
 
 /**
  * - `new`: all of the file is to be stored.
- * - `again`: only the rows of erased subjects who have consented again remain to be stored.
  * - `done`: the file was imported before.
  * - `taken back`: its import with this mapping was undone, so a source must not load it.
  */
-type FileStatus = 'new' | 'again' | 'done' | 'taken back';
+type FileStatus = 'new' | 'done' | 'taken back';
 
-/** The domain's imports that are in effect, without those for returned subjects. */
+/** The domain's imports that are in effect, without those that release 9 and earlier made for returned subjects. */
 const IN_EFFECT = 'import_reports WHERE domain = $domain AND taken_back IS NULL AND again IS NOT TRUE';
 const TAKEN_BACK = 'taken_back WHERE domain = $domain AND digest = $digest AND reading = $reading';
 
@@ -51,10 +50,7 @@ export const fileStatusOf = async (sql: Sql, request: ImportRequest, seen: SeenF
   const { kind, origin, reading = '', corrects } = request;
   const isKnown = await wasImported(sql, kind, seen);
   const isNew = !isKnown || (corrects === true && (await isOvertaken(sql, request, seen)));
-  if (isNew) {
-    const isTakenBack = origin !== undefined && (await sql.hasRows(TAKEN_BACK, { ...seen, reading }));
-    return isTakenBack ? 'taken back' : 'new';
-  }
-  const hasReturnedSubjects = kind === 'records' && (await hasReturned(sql, seen));
-  return hasReturnedSubjects ? 'again' : 'done';
+  if (!isNew) return 'done';
+  const isTakenBack = origin !== undefined && (await sql.hasRows(TAKEN_BACK, { ...seen, reading }));
+  return isTakenBack ? 'taken back' : 'new';
 };

@@ -1,11 +1,17 @@
 /**
  * Grants consent for all subjects of a file at once, on a ground that the owner states with `import
- * --grant --basis` or in a source (rule C4). Such a grant is dated `GROUND_TIME`, before any
+ * --grant --basis` (rule C4). Such a grant is dated `GROUND_TIME`, before any
  * decision. So every revocation wins over it, even one that is imported later.
  */
 import type { ConsentKind } from '@scs/protocol/resources';
 import { importNote } from '@scs/ingest';
-import { addConsents, addedConsents, GROUND_TIME, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
+import {
+  addConsents,
+  addedConsents,
+  GROUND_TIME,
+  LATEST_CONSENT_SQL,
+  objectionsSql,
+} from '../../store/subjects/consents.ts';
 import { enrol } from '../../store/subjects/people.ts';
 import { carryRevocations } from './consents.ts';
 import type { ImportStep, Loaded } from './import-request.ts';
@@ -24,11 +30,11 @@ export interface Ground {
 const askedSql = (people: string, usages: Ground['usages']): string =>
   `(SELECT DISTINCT id, usage FROM ${people}, unnest(['${usages.join("', '")}']) u(usage))`;
 /** Selects (id, usage): the usages on which these people have no decision. */
-export const undecidedSql = (people: string, usages: Ground['usages']): string =>
+const undecidedSql = (people: string, usages: Ground['usages']): string =>
   `${askedSql(people, usages)} ANTI JOIN consents USING (id, usage)`;
 
-/** Grants the usages to those in the temporary table `people` who never decided on them. */
-export const grantToUndecided = async (
+/** Grants the usages to those in the temporary table `people` who never decided on them, and object to no other. */
+const grantToUndecided = async (
   sql: Sql,
   subjectKey: string,
   ground: Ground,
@@ -40,6 +46,9 @@ export const grantToUndecided = async (
     `CREATE OR REPLACE TEMP TABLE entries AS SELECT id, usage, true AS granted, ${GROUND_TIME}::BIGINT AS time
        FROM ${undecidedSql('people', usages)}`,
   );
+  const objecting = `entries WHERE id IN (SELECT id FROM ${objectionsSql('id IN (SELECT id FROM consents WHERE NOT granted)')})`;
+  const objectors = await sql.countRows(`(SELECT DISTINCT id FROM ${objecting})`);
+  if (objectors > 0n) await sql.deleteRows(objecting);
   await addConsents(sql, 'entries');
   await sql.run('INSERT INTO grounds SELECT id, usage, $basis, $time::BIGINT FROM entries', { basis, time });
   const rows = await sql.countRows('entries');
@@ -61,6 +70,9 @@ export const grantToUndecided = async (
     notes: [
       importNote('ground-recorded')`${ground.usages.join(' and ')}: ${rows} grants on the ground "${basis}"`,
       ...(revoked > 0n ? [importNote('grants-withheld')`${revoked} subjects have revoked, and stay so`] : []),
+      ...(objectors > 0n
+        ? [importNote('grants-withheld')`${objectors} subjects object to another usage, and get no grant`]
+        : []),
       ...carried,
     ],
     journaled: journaled(),

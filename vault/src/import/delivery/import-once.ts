@@ -1,7 +1,6 @@
 /**
  * Each file is imported once, in one transaction, so a crash leaves all or none of it (rules C4,
- * K4). Importing it again adds only the rows of subjects who were erased and have since consented
- * again. A refused file changes nothing, except that its valid revocations take effect.
+ * K4). A refused file changes nothing, except that its valid revocations take effect.
  */
 import { distinctNotes, textsOf } from '@scs/protocol/core';
 import {
@@ -27,7 +26,7 @@ import { missingImports, type JournaledDelivery, type LostImport } from '../../s
 import { forgetTakeBack } from '../../store/imports/take-back.ts';
 import { appendEntries, appendJournal } from '../../store/journaling/table.ts';
 import { journalNamesOfImport } from '../../store/subjects/naming.ts';
-import { recordReturned, recordSeen, type SeenFile } from '../../store/subjects/erasures.ts';
+import { recordSeen, type SeenFile } from '../../store/subjects/erasures.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { contentOf, digestAs, digestWithPartitions } from '../content.ts';
 import { saveLocalCounts } from '../local-attributes.ts';
@@ -134,7 +133,7 @@ const recordRefused = async (
   const imported = { id, time: Date.now(), kind, ...seen, file, source: origin?.name ?? '', reading, read };
   await recordReport(
     sql,
-    { ...imported, again: false, days: undefined, shape: undefined },
+    { ...imported, days: undefined, shape: undefined },
     { ...result, fresh: true, notes: textsOf(result.notes) },
   );
 };
@@ -168,7 +167,6 @@ const loadUnchanged = async ({ request, ensureSame }: Attempt, step: ImportStep)
 
 /** Describes the import for the journal. `returning` is its earlier import that a restore lost. */
 const deliveryOf = (
-  { again }: ImportStep,
   { name, origin, corrects = false, supersedes }: ImportRequest,
   { source, days }: Loaded,
   returning: LostImport | undefined,
@@ -178,7 +176,6 @@ const deliveryOf = (
     source: source ?? origin?.name ?? '',
     time: BigInt(Date.now()),
     corrects,
-    again,
   };
   if (returning) delivery.position = returning.position;
   if (supersedes) delivery.supersedes = supersedes;
@@ -193,17 +190,14 @@ const journalImport = async (
   { journaled }: Loaded,
   delivery: JournaledDelivery,
 ): Promise<void> => {
-  const { sql, seen, staged, again, subjectKey } = step;
+  const { sql, seen, staged, subjectKey } = step;
   const { kind, domain } = request;
   const common = kind === 'records' ? { ...seen, delivery } : seen;
   const { sequence } = await appendEntries(sql, kind, withMore(journaled, common));
   if (namesPeople(staged.fields)) await journalNamesOfImport(sql, subjectKey);
   await unstage(sql);
-  if (again) await recordReturned(sql, seen, sequence);
-  else {
-    await saveLocalCounts(sql, domain, staged.local);
-    await recordImported(sql, request, seen, sequence);
-  }
+  await saveLocalCounts(sql, domain, staged.local);
+  await recordImported(sql, request, seen, sequence);
 };
 
 /** Adds up what staging and loading found, and stores that as the import's report. */
@@ -213,17 +207,15 @@ const reportImport = async (
   loaded: Loaded,
   { file, source, time }: JournaledDelivery,
 ): Promise<Accepted> => {
-  const { sql, id, seen, staged, again } = step;
+  const { sql, id, seen, staged } = step;
   const { kind, reading, supersedes } = request;
   const { journaled: _journaled, source: _source, days, ...counts } = loaded;
   const notes = distinctNotes([...(request.notes ?? []), ...staged.notes, ...loaded.notes]);
-  // The file's first report already has the losses and findings of staging.
-  const lost = again ? [] : lostRowsOf(staged);
-  const findings = again ? [] : staged.findings;
+  const { findings } = staged;
   const result: ImportResult = {
     ...counts,
     fresh: true,
-    unmatched: [...lost, ...loaded.unmatched],
+    unmatched: [...lostRowsOf(staged), ...loaded.unmatched],
     notes: textsOf(notes),
     ...(findings.length > 0 && { findings }),
   };
@@ -231,7 +223,7 @@ const reportImport = async (
   const shape = request.shapeOf?.(staged);
   await recordReport(
     sql,
-    { id, time: Number(time), kind, ...seen, file, source, reading, again, days, read, shape, supersedes },
+    { id, time: Number(time), kind, ...seen, file, source, reading, days, read, shape, supersedes },
     result,
   );
   return { result, notes };
@@ -243,11 +235,10 @@ const importInTransaction = async (sql: Sql, table: FileTable, attempt: Attempt)
   const { domain, file, origin, rules, commit } = request;
   // The status may have changed while the table was prepared.
   const status = await fileStatusOf(sql, request, seen);
-  if (status === 'done' || status === 'taken back') {
+  if (status !== 'new') {
     await commit?.(sql);
     return { result: NOTHING, notes: [] };
   }
-  const again = status === 'again';
 
   progress(CHECKING, { ...LOGGED, step: 1 });
   // Only a command can bring lost files back out of order. A source reads them in order.
@@ -255,15 +246,14 @@ const importInTransaction = async (sql: Sql, table: FileTable, attempt: Attempt)
   const returning = missing.find(({ digest }) => digest === seen.digest);
   const checked = await request.stage(sql, table);
   const staged = await withFormatErrors(file, () => identifyStaged(sql, checked, subjectKey));
-  const step = { sql, id: await nextImportId(sql), seen, staged, again, subjectKey, progress };
+  const step = { sql, id: await nextImportId(sql), seen, staged, subjectKey, progress };
   const refusal = ragged.firstFault ?? refusalForLosses(staged.losses, Number(staged.rows), rules.unmatched);
-  // A file that was accepted once is not rejected when one of its subjects returns.
-  if (refusal && !again) return refuse(attempt, step, refusal);
+  if (refusal) return refuse(attempt, step, refusal);
   await commit?.(sql);
 
   progress(`${STORING} ${staged.rows} rows`, { logged: `${STORING} rows`, step: 2 });
   const loaded = await loadUnchanged(attempt, step);
-  const delivery = deliveryOf(step, request, loaded, returning);
+  const delivery = deliveryOf(request, loaded, returning);
   await journalImport(step, request, loaded, delivery);
   const accepted = await reportImport(step, request, loaded, delivery);
   if (returning) await assertReturnsInOrder(sql, returning, delivery.corrects);
@@ -314,10 +304,10 @@ export const importOnce = async (
   );
 
   const status = await store.database.read((sql) => fileStatusOf(sql, request, seen));
-  const hasRowsToStore = status === 'new' || status === 'again';
-  const { result, notes } = hasRowsToStore
-    ? await storeFile(store, { request, seen, subjectKey, progress, ensureSame, ragged: new RaggedRows() })
-    : await skipFile(store, request, status === 'taken back');
+  const { result, notes } =
+    status === 'new'
+      ? await storeFile(store, { request, seen, subjectKey, progress, ensureSame, ragged: new RaggedRows() })
+      : await skipFile(store, request, status === 'taken back');
 
   if (status === 'done' && rules.sheet !== undefined)
     progress('note: a workbook is imported once, whatever its sheet; save another sheet as a file of its own', LOGGED);

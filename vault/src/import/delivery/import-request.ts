@@ -18,11 +18,6 @@ export interface ImportStep {
   /** The table and the digest by which the Vault recognizes this file. */
   readonly seen: SeenFile;
   readonly staged: StagedFile;
-  /**
-   * The file was imported before. Only the rows of returned subjects count: those who were erased,
-   * and have consented since.
-   */
-  readonly again: boolean;
   /** The Vault's secret key for hashing subjects' names and records' keys. */
   readonly subjectKey: string;
   readonly progress: Progress;

@@ -28,12 +28,7 @@ import { removeRecords } from '../../store/imports/removed-records.ts';
 import { dropFormerRepeats } from '../legacy/former-keys.ts';
 import { equalSql, type Changes, type RecordStep } from './incoming.ts';
 
-/**
- * Returns the rule for a changed row. A file that was accepted once is not refused when it is read
- * `again` for an erased subject who has consented since.
- */
-const changeRuleOf = ({ mapping: { changed = 'refuse' }, again }: RecordStep): ChangeRule =>
-  again && changed === 'refuse' ? 'ignore' : changed;
+const changeRuleOf = ({ mapping }: RecordStep): ChangeRule => mapping.changed ?? 'refuse';
 
 /**
  * Throws ImportError if the result depends on the order of the rows. It can, because the last row

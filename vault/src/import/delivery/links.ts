@@ -9,8 +9,7 @@ import { deletedSql, fieldsSql, keyTextSql, linksToSql, stagedRowsSql } from '@s
 import { recordsTable } from '../../store/database/schema.ts';
 import { isNewSql, isParent, sharedWithErased, type Linking } from '../../store/links/follow-links.ts';
 import { keyNumberSql, saveKeyOwners } from '../../store/links/key-owners.ts';
-import { deleteRecords } from '../../store/records.ts';
-import { isAnyErased, STILL_ERASED } from '../../store/subjects/erasures.ts';
+import { erasedForSql, isAnyErased } from '../../store/subjects/erasures.ts';
 import type { RecordStep } from './incoming.ts';
 
 /**
@@ -34,11 +33,11 @@ export const findOwners = async ({ sql, subjectKey }: RecordStep, owner: StoredL
  * the table `of_erased`, with the keys that the file gives them and does not delete again.
  */
 export const noteKeysOfErased = async (step: RecordStep, linking: Linking, table: StoredTable): Promise<boolean> => {
-  const { sql, subjectKey, staged, mapping, again } = step;
-  if (!table.key || !isParent(linking, table) || again || !(await isAnyErased(sql))) return false;
+  const { sql, subjectKey, staged, mapping, seen } = step;
+  if (!table.key || !isParent(linking, table) || !(await isAnyErased(sql))) return false;
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE of_erased AS SELECT p.id AS subject, ${fieldsSql(table.key.fields, 's').join(', ')}
-       FROM ${stagedRowsSql(staged)} s JOIN people p USING (written) WHERE p.id IN (SELECT id FROM ${STILL_ERASED})
+       FROM ${stagedRowsSql(staged)} s JOIN people p USING (written) WHERE p.id IN (SELECT id FROM ${await erasedForSql(sql, seen)})
        GROUP BY ALL HAVING NOT arg_max(${deletedSql(mapping)}, number)`,
   );
   await saveKeyOwners(sql, table, 'of_erased', subjectKey);
@@ -51,20 +50,6 @@ export const checkKeysOfErased = async ({ sql }: RecordStep, table: StoredTable)
   const shared = `${recordsTable(table.name)} r JOIN of_erased e USING (${key}) WHERE r.subject > 0 AND r.subject <> e.subject`;
   if (await sql.hasRows(shared)) throw sharedWithErased(table);
   await sql.dropTables('of_erased');
-};
-
-/**
- * Deletes this import's records whose key another import has, and counts them. A file that is read
- * again for a returned person gives way where a later one has its key.
- */
-export const dropOvertaken = ({ sql, id }: RecordStep, { name, key }: StoredTable): Promise<bigint> => {
-  if (!key) return Promise.resolve(0n);
-  const isSame = linksToSql({ fields: key.fields, key: key.fields }, 'r', 'o');
-  return deleteRecords(
-    sql,
-    name,
-    `r."import/id" = ${id} AND EXISTS (FROM ${recordsTable(name)} o WHERE o."import/id" <> ${id} AND ${isSame})`,
-  );
 };
 
 interface TableLink {

@@ -29,13 +29,10 @@ const MAX_NAMED_PERIODS = 12;
 
 /**
  * Builds the table and WHERE clause of the period's imported records. Uploaded receipts have a
- * negative import ID, and are never replaced. A file that is read `again`, for erased subjects who
- * have consented since, replaces only their records.
+ * negative import ID, and are never replaced.
  */
-const periodRecordsSql = ({ domain, again }: RecordStep, period: Period): string => {
-  const andReturned = again ? 'AND subject IN (SELECT id FROM people)' : '';
-  return `${recordsTable(domain)} r WHERE ${period.condition} AND coalesce("import/id", 0) >= 0 ${andReturned}`;
-};
+const periodRecordsSql = ({ domain }: RecordStep, period: Period): string =>
+  `${recordsTable(domain)} r WHERE ${period.condition} AND coalesce("import/id", 0) >= 0`;
 
 /**
  * Creates `held`: the imported records of the period, with their source. A named source gets only
@@ -78,7 +75,7 @@ const sourceToReplace = async ({ sql, domain }: RecordStep, { origin, asSource }
 };
 /**
  * Takes the records of the folder's other files out of `held`, because those files are parts of the
- * same delivery. For each file, its latest full import counts, with any later reads `again`.
+ * same delivery. For each file, its latest full import counts, with any later reads `again` of older releases.
  */
 const spareOtherParts = (
   { sql, domain }: RecordStep,
@@ -167,7 +164,7 @@ export const replacePeriod = async (
   step: RecordStep,
   replacement: Replacement,
 ): Promise<Changes & { readonly source: string; readonly days: Days | undefined }> => {
-  const { sql, domain, id, again } = step;
+  const { sql, domain, id } = step;
   const period = await periodOf(step, replacement);
   await findHeld(step, replacement, period);
   const source = await sourceToReplace(step, replacement);
@@ -181,7 +178,7 @@ export const replacePeriod = async (
     await spareOtherParts(step, replacement, source);
   } else {
     const hasFromAndTo = !replacement.period;
-    const mayShrink = hasFromAndTo || replacement.whole || replacement.isConfirmed || again;
+    const mayShrink = hasFromAndTo || replacement.whole || replacement.isConfirmed;
     if (!mayShrink) await assertNoCollapse(step, period);
     duplicates = await dropUnchanged(step);
   }

@@ -1,7 +1,6 @@
 /**
  * Stores the staged rows of a file of records, with the corrections that its mapping asks for. Only
- * the rows of those in the temporary table `people` are stored. A subject "returns" by consenting
- * after an erasure, and the files with their rows are then read `again`.
+ * the rows of those in the temporary table `people` are stored.
  */
 import { distinctNotes } from '@scs/protocol/core';
 import type { Catalogue, StoredTable } from '@scs/protocol/catalogue';
@@ -17,19 +16,18 @@ import {
   type UnmatchedCount,
 } from '@scs/ingest/staging';
 import { recordsTable } from '../../store/database/schema.ts';
-import { hasLostImports } from '../../store/imports/lost-imports.ts';
 import { saveNameExpressions, type NameExpressions } from '../../store/imports/name-expressions.ts';
 import { beginLinking, followLinks, type Linking } from '../../store/links/follow-links.ts';
 import { insertRecords } from '../../store/records.ts';
 import { accountReferences, NO_ACCOUNTS, type AccountRange } from '../../store/subjects/accounts.ts';
-import { firstSeen, isAnyErased, PENDING, STILL_ERASED } from '../../store/subjects/erasures.ts';
+import { erasedForSql, isAnyErased } from '../../store/subjects/erasures.ts';
 import { enrol, subjectPartitions } from '../../store/subjects/people.ts';
 import { nameExpressionsOf } from './same-people.ts';
 import { keepFormerDigests } from '../legacy/former-digests.ts';
 import type { Loaded } from './import-request.ts';
 import { incomingSql, isKeyed, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { applyKeys, dropRepeatsInFile, saveSmallestKeys } from './keys.ts';
-import { checkKeysOfErased, dropOvertaken, findOwners, matchNotes, noteKeysOfErased } from './links.ts';
+import { checkKeysOfErased, findOwners, matchNotes, noteKeysOfErased } from './links.ts';
 import { assertMostStay, countGone, type LossGuard } from './losses.ts';
 import { assertOneRowEach, replaceHeldRows } from './one-row.ts';
 import { replacePeriod, type Replacement } from './periods.ts';
@@ -39,41 +37,14 @@ import { leaveOut } from './staged-people.ts';
 
 export interface RecordFile extends Pick<ImportFile, 'format'> {
   readonly replacement: Replacement | undefined;
-  /** The file is an extract of a table, whose rows an earlier extract may have had. */
-  readonly isReread: boolean;
   readonly guard: LossGuard | undefined;
   /** The source whose records are counted if the file lacks their keys. */
   readonly goneFrom: string | undefined;
 }
 
-/**
- * Leaves out the people who were erased and have not consented again (C4). If the file may repeat
- * earlier records, every erasure counts. Otherwise an erasure counts only if it came after the
- * Vault first saw the file. A row in `later_records` makes the Vault read the file again when such
- * a person returns.
- */
-const leaveOutErased = async (
-  { sql, seen, staged }: RecordStep,
-  mayRepeat: boolean,
-  replaces: boolean,
-): Promise<readonly UnmatchedCount[]> => {
-  if (!(await isAnyErased(sql))) return [];
-  const since = mayRepeat || (await hasLostImports(sql, seen.domain)) ? 0n : await firstSeen(sql, seen);
-  if (since === undefined) return [];
-  const erased = `id IN (SELECT id FROM ${STILL_ERASED} WHERE sequence > ${since})`;
-  // A file that replaces a period also affects people who have no row in it, so it is noted for all
-  // of the erased.
-  await sql.run(
-    `INSERT INTO later_records SELECT DISTINCT $domain, $digest, id, 0 FROM ${replaces ? 'erasures' : 'people'} WHERE ${erased}`,
-    { ...seen },
-  );
-  return leaveOut(sql, staged, erased, 'Erased');
-};
-/** Keeps only the returned subjects, and returns the number of their rows. */
-const keepReturned = async ({ sql, seen, staged }: RecordStep): Promise<bigint> => {
-  await sql.run(`DELETE FROM people WHERE id IS NULL OR id NOT IN ${PENDING}`, { ...seen });
-  return sql.countRows(`${stagedRowsSql(staged)} SEMI JOIN people USING (written)`);
-};
+/** Leaves out the people who are erased, or who were when the Vault first saw the file (C4). */
+const leaveOutErased = async ({ sql, seen, staged }: RecordStep): Promise<readonly UnmatchedCount[]> =>
+  (await isAnyErased(sql)) ? leaveOut(sql, staged, `id IN ${await erasedForSql(sql, seen)}`, 'Erased') : [];
 /**
  * Gives ID 0, which has no records, to the unknown or nameless people whose rows only delete. They
  * are then not enrolled, because a deletion is no reason to store a person's name.
@@ -96,19 +67,6 @@ const addProducers = ({ sql, staged: { producer } }: RecordStep): Promise<void> 
 /** Whether the file's rows must be compared with the stored records. */
 const needsMerge = ({ hasOneRow, staged, mapping }: RecordStep, { replacement }: RecordFile): boolean =>
   hasOneRow || isKeyed(staged) || mapping.cumulative === true || replacement !== undefined;
-
-interface Admitted {
-  /** The number of rows of the admitted people. */
-  readonly rows: bigint;
-  readonly unmatched: readonly UnmatchedCount[];
-}
-/** Decides whose rows count, and deletes all others from `people`. */
-const admitPeople = async (step: RecordStep, file: RecordFile, isLinked: boolean): Promise<Admitted> => {
-  if (step.again) return { rows: await keepReturned(step), unmatched: [] };
-  const mayRepeat = needsMerge(step, file) || file.isReread || isLinked;
-  const unmatched = await leaveOutErased(step, mayRepeat, file.replacement !== undefined);
-  return { rows: step.staged.rows - BigInt(unmatched[0]?.rows ?? 0), unmatched };
-};
 
 /** Gives everyone in `people` the ID under which their rows are stored. Returns new accounts. */
 const assignAccounts = async (step: RecordStep, isLinked: boolean): Promise<AccountRange | undefined> => {
@@ -179,63 +137,50 @@ const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): P
 const totalOf = (changes: readonly Changes[], count: 'duplicates' | 'replaced' | 'deleted'): bigint =>
   changes.reduce((total, change) => total + (change[count] ?? 0n), 0n);
 
-interface LinkOutcome {
-  /** The number of this import's records that gave way to another import's. */
-  readonly overtaken: bigint;
-  readonly notes: readonly ImportNote[];
-}
-const NO_LINKS: LinkOutcome = { overtaken: 0n, notes: [] };
-
 /** Follows the links from and to the table's new records, and reports how many match. */
-const linkRecords = async (step: RecordStep, linking: Linking, table: StoredTable): Promise<LinkOutcome> => {
-  const overtaken = step.again ? await dropOvertaken(step, table) : 0n;
-  const ownerNotes = await followLinks(linking, table.name);
-  const rateNotes = await matchNotes(step, linking, table);
-  return { overtaken, notes: [...ownerNotes, ...rateNotes] };
-};
+const linkRecords = async (step: RecordStep, linking: Linking, table: StoredTable): Promise<readonly ImportNote[]> => [
+  ...(await followLinks(linking, table.name)),
+  ...(await matchNotes(step, linking, table)),
+];
 
 /** Stores a staged file's rows as records, and follows their links. Throws ImportError. */
-export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue: Catalogue): Promise<Loaded> => {
-  const { sql, domain, staged, again, subjectKey } = given;
+export const loadRecords = async (step: RecordStep, file: RecordFile, catalogue: Catalogue): Promise<Loaded> => {
+  const { sql, domain, staged, subjectKey } = step;
   const linking = await beginLinking(sql, catalogue, subjectKey);
   const table = linking.tables.find(({ name }) => name === domain);
   // A linked table's rows find their person through a parent, as an order's lines do.
   const isLinked = table?.owner !== undefined;
-  // An erasure leaves the rows that had no person at the time. `cumulative` skips stored rows, so
-  // that reading their file again does not double them.
-  const step = isLinked && again ? { ...given, mapping: { ...given.mapping, cumulative: true } } : given;
   if (table?.owner) await findOwners(step, table.owner);
   const hasKeysOfErased = table && (await noteKeysOfErased(step, linking, table));
 
   const placeholderNotes = await stagedPlaceholderNotes(sql, staged, 'people');
   const newNames = await newNamesIn(step);
-  const admitted = await admitPeople(step, file, isLinked);
+  const unmatched = await leaveOutErased(step);
   const accounts = await assignAccounts(step, isLinked);
   await addProducers(step);
   const { read, changes, ...stored } = needsMerge(step, file) ? await merge(step, file) : await append(step);
   // A join skips rows if a Parquet file's statistics are wrong.
-  if (read !== admitted.rows) throw damaged(file.format);
+  if (read !== staged.rows - BigInt(unmatched[0]?.rows ?? 0)) throw damaged(file.format);
 
   // Check the result. A refusal rolls the whole import back.
   const removed = totalOf(changes, 'replaced') + totalOf(changes, 'deleted');
-  if (file.guard && !again) await assertMostStay(step, removed - stored.rows, file.guard);
+  if (file.guard) await assertMostStay(step, removed - stored.rows, file.guard);
   const renamedNotes = checkNewNames(step, newNames, removed, file.guard);
   const formNotes = renamedNotes.length > 0 ? renamedNotes : await secondFormNotes(step, accounts);
   const nameNotes = [...placeholderNotes, ...formNotes];
   if (table && hasKeysOfErased) await checkKeysOfErased(step, table);
 
-  const links = table ? await linkRecords(step, linking, table) : NO_LINKS;
+  const linkNotes = table ? await linkRecords(step, linking, table) : [];
   const limitNotes = await rowLimitNotes(sql, catalogue, domain, `(FROM ${recordsTable(domain)} WHERE subject > 0)`);
   const computed = nameExpressionsOf(catalogue, domain, staged);
   await saveNameExpressions(sql, domain, computed);
   return {
     ...stored,
-    rows: stored.rows - links.overtaken,
-    duplicates: totalOf(changes, 'duplicates') + links.overtaken,
+    duplicates: totalOf(changes, 'duplicates'),
     replaced: totalOf(changes, 'replaced'),
     deleted: totalOf(changes, 'deleted'),
-    unmatched: admitted.unmatched,
-    notes: [...distinctNotes(changes.flatMap(({ notes = [] }) => notes)), ...nameNotes, ...links.notes, ...limitNotes],
+    unmatched,
+    notes: [...distinctNotes(changes.flatMap(({ notes = [] }) => notes)), ...nameNotes, ...linkNotes, ...limitNotes],
     journaled: journalEntries(accounts, computed),
   };
 };

@@ -10,7 +10,7 @@ import { sleep } from '@scs/runtime';
 import { dataFiles, mayBeData, tablesOfOtherFormats } from '@scs/ingest/staging';
 import type { Delivery, ImportResult, Progress } from '../import.ts';
 import { folderOf, type FileStore, type FileVersion } from './file-store.ts';
-import { markSetter, marksUnder, setMark, writeMarks } from './marks.ts';
+import { marksUnder, setMark, writeMarks } from './marks.ts';
 import { fileStoreOf } from './open-files.ts';
 import type { Reading, SourceReader } from './reader.ts';
 
@@ -97,8 +97,7 @@ const readIfChanged = async (
   }
   const version = await files.stat(name);
   if (marks.get(key) === version.etag) return 'unchanged';
-  if (source.schedule) await awaitRest(files, name, version, signal);
-  const setMarkTo = await markSetter(store, key);
+  if (source.schedule || reading.isDaily) await awaitRest(files, name, version, signal);
   const result = await files.withFile(name, version, say, async (path) => {
     if (isFolder && (await isEmptyFile(path))) {
       say('note: not read, because it is empty', LOGGED);
@@ -107,7 +106,7 @@ const readIfChanged = async (
     return deliverUnpacked(reading, path, format, say, { name, etag: version.etag, alongside: names });
   });
   if (result?.takenBack) return 'taken back';
-  await writeMarks(store, setMarkTo(version.etag));
+  await writeMarks(store, (sql) => setMark(sql, key, version.etag));
   return 'read';
 };
 

@@ -1,11 +1,9 @@
 /**
  * Marks say how far sources were read: a file's ETag, a table's version, a database's cursor. They
- * lie beside the records, so a restore takes both back together. The Vault forgets them when an
- * erased subject returns, whose records may lie anywhere in the sources (C4).
+ * lie beside the records, so a restore takes both back together.
  */
 import { kindOfSource, type Source } from '@scs/protocol/resources';
 import type { Sql } from '../../store/database/database.ts';
-import { returnsSoFar } from '../../store/subjects/erasures.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 
 /** Returns the marks of the places that begin with `prefix`. */
@@ -31,18 +29,6 @@ export const writeMarks = (store: VaultStore, step: (sql: Sql) => Promise<void>)
 type MarkStep = (sql: Sql) => Promise<void>;
 
 /**
- * Called before a read, and returns a function that builds the step to set its mark. The step drops
- * the mark if an erased subject has returned meanwhile, because the read may lack their rows.
- */
-export const markSetter = async (store: VaultStore, place: string): Promise<(mark: string) => MarkStep> => {
-  const returnsBefore = await store.database.read(returnsSoFar);
-  return (mark) => async (sql) => {
-    const hasAnyReturned = (await returnsSoFar(sql)) !== returnsBefore;
-    await setMark(sql, place, hasAnyReturned ? undefined : mark);
-  };
-};
-
-/**
  * Whether a table of consents is read whole each day. A row can name a future start or end, which
  * takes effect only if the row is read after that time. A read of new rows would never see it
  * again.
@@ -64,10 +50,9 @@ export const positionAt = async <Position>(
 ): Promise<MarkedPosition<Position>> => {
   // The mark of a source that is read whole each day begins with its day, and counts only then.
   const day = isRereadDaily(source) ? new Date(now).toISOString().slice(0, 10) : '';
-  const setTo = await markSetter(store, place);
   const mark = (await marksUnder(store, place)).get(place);
   return {
     position: mark?.startsWith(day) ? (JSON.parse(mark.slice(day.length)) as Position) : undefined,
-    moveTo: (next: Position) => setTo(day + JSON.stringify(next)),
+    moveTo: (next: Position) => (sql) => setMark(sql, place, day + JSON.stringify(next)),
   };
 };

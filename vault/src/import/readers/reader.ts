@@ -36,6 +36,8 @@ export interface Reading {
   readonly isConfirmed: boolean;
   /** A read of the source, as the manifest has it now, has succeeded before. */
   readonly wasRead: boolean;
+  /** This is the daily read of consents that have no schedule. */
+  readonly isDaily?: boolean;
   /** Runs `work` with a name before its progress lines and errors. */
   readonly named: <T>(name: string, work: (say: Progress) => Promise<T>) => Promise<T | undefined>;
   /** Imports a file in one transaction. */

@@ -52,6 +52,8 @@ const walk = async (seed: number, steps: number): Promise<void> => {
   const after = (step: LedgerStep): void => void (model = step.ok ? step.ledger : model);
   const recorded = new Set<string>();
   const consenting = new Set<string>();
+  /** No file brings records of these people, until they grant again. */
+  const stillErased = new Set<string>();
   /** Order of the accounts' numbers. */
   const known: string[] = [];
   const asks = new Map<string, { ask: bigint; erased: Set<string> }>();
@@ -62,11 +64,12 @@ const walk = async (seed: number, steps: number): Promise<void> => {
   const upload = async (subject: string): Promise<void> => {
     if (recorded.has(subject)) return;
     await host.call('upload', subject, ++uploads);
-    recorded.add(subject);
+    if (!stillErased.has(subject)) recorded.add(subject);
     if (!known.includes(subject)) known.push(subject);
   };
   const say = async (subject: string, state: 'granted' | 'revoked'): Promise<void> => {
     await host.call('consent', subject, state);
+    if (state === 'granted') stillErased.delete(subject);
     if (state === 'granted') consenting.add(subject);
     else consenting.delete(subject);
     if (!known.includes(subject)) known.push(subject);
@@ -117,6 +120,7 @@ const walk = async (seed: number, steps: number): Promise<void> => {
     async () => {
       const subject = person();
       await host.call('erase', subject);
+      stillErased.add(subject);
       recorded.delete(subject);
       consenting.delete(subject);
       for (const { erased } of asks.values()) erased.add(subject);

@@ -153,15 +153,15 @@ test("B2: only a count above the usage's last one replenishes it", async () => {
   const sql = await history();
   await replenish(sql, 'analytics', 9);
   for (const count of [1, 3, 3, 2]) await replenish(sql, 'marketing', count);
-  expect(await table(sql, 'FROM replenishments')).toEqual([
+  expect(await table(sql, 'SELECT usage, count FROM replenishments')).toEqual([
     ['analytics', 9n],
     ['marketing', 3n],
   ]);
   expect(await table(sql, 'FROM former_reservations')).toEqual([[1n], [2n]]);
   const entries = await sql.texts("SELECT decode(entry) FROM journal WHERE kind = 'replenish' ORDER BY sequence");
   expect(entries).toEqual([
-    '{"count":"#9","kind":"replenish","usage":"analytics"}',
-    '{"count":"#1","kind":"replenish","usage":"marketing"}',
-    '{"count":"#3","kind":"replenish","usage":"marketing"}',
+    '{"count":"#9","kind":"replenish","seen":"#9","usage":"analytics"}',
+    '{"count":"#1","kind":"replenish","seen":"#1","usage":"marketing"}',
+    '{"count":"#3","kind":"replenish","seen":"#3","usage":"marketing"}',
   ]);
 });

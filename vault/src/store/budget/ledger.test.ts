@@ -143,7 +143,8 @@ test('C4: consent in SQL is the rule', async () => {
     subject: fc.constantFrom('ann', 'bob'),
     usage: fc.constantFrom('marketing' as const, 'analytics' as const),
     state: fc.constantFrom(...consentStates),
-    time: fc.integer({ min: 0, max: 4 }),
+    // Time 0 marks a grant on a legal basis, which the model lacks.
+    time: fc.integer({ min: 1, max: 5 }),
   });
   await fc.assert(
     fc.asyncProperty(fc.array(entry, { minLength: 1, maxLength: 10 }), async (history) => {

@@ -70,6 +70,18 @@ test('B5: once for each that the masters certified; older counts and other usage
   expect(await ask('t4')).toMatchObject({ ok: false, left: 40n });
 });
 
+test('C5: following every second after eight replenishments gets the tenth, also after a restart', async () => {
+  await to(8);
+  await ask('t1');
+  await store.commit('t1', 60n, 1n);
+  await store.replenish('marketing', 9, 2);
+  expect(await ask('t2')).toMatchObject({ ok: false });
+  await store.close();
+  store = await open('a');
+  await store.replenish('marketing', 10, 2);
+  expect(await ask('t3')).toMatchObject({ ok: true });
+});
+
 if (LONG_RUN)
   test('B2: once replenished, to hear of it again with each task leaves what the writer has in mind as it is', async () => {
     await to(1);

@@ -74,7 +74,8 @@ test.each([
   const document = await openDocument(store, ANN, warranty!.document);
   expect(await text(document!.content)).toBe('Two years.');
 
-  // C4: Bob's own word counts more than a later file, and Cem comes back with the old charge.
+  // C4: Bob's own word counts more than a later file, and Cem's own grant brings back the old charge.
+  await store.consent({ subject: CEM, usage: 'marketing', state: 'granted', time: Date.now() });
   const again = [BOB, CEM].map((subject) => ({ ...granted(subject), time: new Date().toISOString() }));
   await fill(store, [bought(CEM)], again);
   expect(await marketingSpentBy(store, CEM)).toMatchObject({ spent: 12n });
@@ -110,6 +111,7 @@ test('a Vault of phone numbers shows all that it showed, and finds each subject 
   expect(await goodsOf('+44 1234 567')).toEqual(['oil']);
 
   const erased = '7700900789.0';
+  await store.consent({ subject: erased, usage: 'marketing', state: 'granted', time: Date.now() });
   await fill(store, [bought(erased), bought('01234 567')], []);
   for (const name of [erased, '07700 900789']) expect(await marketingSpentBy(store, name)).toMatchObject({ spent: 7n });
   expect(await goodsOf('+441234567')).toHaveLength(2);

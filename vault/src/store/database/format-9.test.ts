@@ -1,17 +1,74 @@
-/** The ninth release's Vault in `testing/release-a9ba7116` keeps its people and their consents. */
+/** The ninth release's Vault in `testing/release-a9ba7116` keeps its people, and its copied grants end with their basis. */
+import { cp, readdir, utimes } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { usages } from '@scs/protocol/governance';
+import { aLoader } from '../../testing/a-loading-vault.ts';
 import { aFolder } from '../../testing/a-store.ts';
 import { recorded, RELEASED, WRITTEN_AT } from '../../testing/releases/format-9.ts';
 import { openBackup, openVolume } from '../../testing/releases/released-stores.ts';
 import { shownBy } from '../../testing/store-contents.ts';
+import { missingImports } from '../imports/lost-imports.ts';
+import { CONSENTING } from '../subjects/consents.ts';
+import type { VaultStore } from '../vault-store.ts';
+
+/** These people objected to another usage, or were erased and brought back by a file. */
+const STOP_COUNTING: Readonly<Record<string, readonly string[]>> = {
+  marketing: ['gus'],
+  analytics: ['eve', 'fay'],
+  training: ['bob', 'eve', 'fay', 'lou'],
+};
+const stillCounts = (name: string, usage: string): boolean => !STOP_COUNTING[usage]?.includes(name);
+
+const countedIn = async (store: VaultStore): Promise<Record<string, readonly string[]>> => {
+  const counted: Record<string, readonly string[]> = {};
+  const select = `SELECT subject FROM subjects JOIN ${CONSENTING} USING (id) ORDER BY 1`;
+  for (const usage of usages) counted[usage] = await store.database.read((sql) => sql.texts(select, { usage }));
+  return counted;
+};
+
+interface Shown {
+  readonly subjects: Record<string, { consents: { usage: string; granted: boolean }[] }>;
+}
+const shownAfterUpgrade = (file: string): Shown => {
+  const shown = recorded<Shown>(file);
+  for (const [name, { consents }] of Object.entries(shown.subjects))
+    for (const consent of consents) consent.granted &&= stillCounts(name, consent.usage);
+  return shown;
+};
 
 test.each([
   ['volume', openVolume, 'shown.json'],
   ['backup', openBackup, 'shown-restored.json'],
-])('the %s shows the same people and imports', { timeout: 120_000 }, async (_, open, shown) => {
-  vi.useFakeTimers({ toFake: ['Date'], now: WRITTEN_AT });
-  const { folder, remove } = await aFolder();
-  const store = await open(RELEASED, folder);
-  onTestFinished(() => store.close().then(remove));
-  expect(await shownBy(store)).toMatchObject(recorded<object>(shown));
-});
+])(
+  'C4: the %s counts everybody who has neither objected nor been erased',
+  { timeout: 120_000 },
+  async (_, open, shown) => {
+    vi.useFakeTimers({ toFake: ['Date'], now: WRITTEN_AT });
+    const { folder, remove } = await aFolder();
+    const importFolder = join(folder, 'import');
+    await cp(join(RELEASED.path, 'import'), importFolder, { recursive: true });
+    for (const name of await readdir(importFolder, { recursive: true })) await utimes(join(importFolder, name), 0, 0);
+    const store = await open(RELEASED, folder);
+    onTestFinished(() => store.close().then(remove));
+    expect(await shownBy(store)).toMatchObject(shownAfterUpgrade(shown));
+
+    let sources = recorded<object[]>('sources.json');
+    const loader = aLoader(store, importFolder, () => sources);
+    await loader.readAll(() => undefined);
+    expect([loader.problem, await store.database.read((sql) => missingImports(sql, store.domains))]).toEqual([
+      undefined,
+      [],
+    ]);
+    const before = Object.entries(recorded<Record<string, string[]>>('counted.json'));
+    const counted = Object.fromEntries(
+      before.map(([usage, names]) => [usage, names.filter((name) => stillCounts(name, usage))]),
+    );
+    expect(await countedIn(store)).toEqual(counted);
+
+    // Ida's basis was removed before the upgrade, Jon's came by a command, and Lou granted analytics herself.
+    sources = sources.map((source) => ({ ...source, grant: undefined, basis: undefined }));
+    await loader.refusal();
+    expect(await countedIn(store)).toEqual({ ...counted, analytics: ['ida', 'jon', 'lou'], training: [] });
+  },
+);

@@ -217,7 +217,8 @@ const expectWhole = async (store: VaultStore): Promise<void> => {
     ['t2', 'reserved'],
   ]);
   expect(await store.reserve(ask('t3', 74n))).toMatchObject({ ok: false, code: 'BudgetExhausted', left: 73n });
-  // Bob's own word counts more than a later file, and Cem's old account comes back with its charge.
+  // Bob's own word counts more than a later file, and Cem's own grant brings back the account with its charge.
+  await store.consent({ subject: 'cem', usage: 'marketing', state: 'granted', time: Date.now() });
   await fill(
     store,
     [bought('cem')],

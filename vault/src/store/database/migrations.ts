@@ -7,6 +7,7 @@ import { EARNINGS_MIGRATION, WALLETS_MIGRATION } from '../dividends/earnings-sch
 import { LOST_IMPORTS_MIGRATION } from '../imports/lost-imports-schema.ts';
 import { SEGMENTS_MIGRATION } from '../snapshots/segment-rows.ts';
 import { nameCodeSql } from '../subjects/spellings.ts';
+import { WHO_COUNTS_MIGRATION } from '../subjects/who-counts-schema.ts';
 
 /**
  * The tables, by purpose:
@@ -20,6 +21,8 @@ import { nameCodeSql } from '../subjects/spellings.ts';
  * - consents: the consent history, which is never overwritten. `usage` may also be `matching`.
  * - notices: the text that a subject saw before a grant of their own.
  * - grounds: the ground that the owner stated for a grant to a whole file, and when.
+ * - bases, covered: the legal bases that the manifest's sources state, and each source's people.
+ * - copied_bases: the times at which release 9 copied a source's basis into `grounds`.
  * - ledger: micro-rho per account and usage (B5). This view adds the reservations' charges to
  *   `folded`, in which earlier releases summed the reservations in `folded_reservations`.
  * - reservations: one per task (B2). `attempt` counts its lists of subjects (C2), `first_*` was
@@ -56,8 +59,9 @@ import { nameCodeSql } from '../subjects/spellings.ts';
  * - dividend_pages: the trees over those shares, from which proofs are read.
  * - erasures: when an account was erased, as a journal sequence, a time in milliseconds and the
  *   last reservation before it (C4).
- * - own_revocations: the usages that subjects revoked themselves. An import cannot override these
- *   (C4).
+ * - returns: the erased accounts that have consented again, with the last file from before that.
+ * - own_revocations: the usages that subjects revoked themselves, also by erasing themselves. An import
+ *   cannot override these, and they outlast an erasure (C4).
  * - undated_revocations: the revocations without a time that each source has brought.
  * - refused_deliveries: the sources' files of consents that were refused (C4). While one is due,
  *   `refused_rows` has keyed hashes of its rows.
@@ -72,8 +76,6 @@ import { nameCodeSql } from '../subjects/spellings.ts';
  * - record_removals: the subjects who lost records at a version of the domain, until the segments
  *   have followed. `whole` marks a full delete, as against a partial one.
  * - key_owners: the last person to whom each key of a linked table led (`links/key-owners.ts`).
- * - later_records: the subjects whose records in a file were imported after the rest, and at which
- *   sequence (0 while pending).
  */
 export const migrations = [
   [
@@ -281,12 +283,15 @@ export const migrations = [
     'ALTER TABLE undated_revocations ADD COLUMN odd_time VARCHAR',
   ],
   WALLETS_MIGRATION,
+  // Format 10
+  WHO_COUNTS_MIGRATION,
 ] as const;
 
 type Statement = (typeof migrations)[number][number];
 type NameAfter<Start extends string, S> = S extends `${Start} ${infer Name} ${string}` ? Name : never;
 type Renamed<S> = S extends `ALTER TABLE ${infer Name} RENAME TO ${string}` ? Name : never;
 type Created = Exclude<NameAfter<'CREATE TABLE', Statement>, 'IF'> | NameAfter<'CREATE TABLE IF NOT EXISTS', Statement>;
-type ReplacedByViews = 'ledger' | 'reservation_subjects';
+/** Views have replaced the first two. */
+type Dropped = 'ledger' | 'reservation_subjects' | 'later_records';
 /** The tables that the migrations leave. A list in another file must be declared `as const`. */
-export type TableName = Exclude<Created, Renamed<Statement> | ReplacedByViews> | 'migrations';
+export type TableName = Exclude<Created, Renamed<Statement> | Dropped> | 'migrations';

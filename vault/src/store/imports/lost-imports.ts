@@ -26,8 +26,8 @@ export const JournaledDelivery = z.object({
   time: z.bigint(),
   /** The file replaced or deleted records, or may have. */
   corrects: z.boolean(),
-  /** The import brought only the rows of subjects who had returned after an erasure. */
-  again: z.boolean(),
+  /** Up to release 9: the import brought only the rows of subjects who had returned after an erasure. */
+  again: z.boolean().exactOptional(),
   /** A lost file that returns keeps its position among the imports. */
   position: z.bigint().exactOptional(),
   supersedes: Supersedes.exactOptional(),
@@ -49,8 +49,8 @@ export const noteLostImport = async (
 ): Promise<void> => {
   const { file = null, source = null, time = null, corrects = false, again = false } = delivery ?? {};
   const { position = sequence, supersedes = null, days = { first: null, last: null } } = delivery ?? {};
-  // The file's first import is lost too, and its return brings these rows.
-  if (again && !(await sql.hasRows(`imports WHERE ${OF_FILE}`, { domain, digest }))) return;
+  // Nothing would bring such rows again.
+  if (again) return;
   await sql.run(
     `INSERT INTO lost_imports VALUES ($sequence::BIGINT, $position::BIGINT, $domain, $digest, $file, $source, $time::BIGINT,
        $corrects, $again, $supersedes, $first::DATE, $last::DATE, NULL)`,
@@ -70,10 +70,7 @@ export const forgetLostImport = (sql: Sql, { domain, digest }: SeenFile): Promis
 export const applyWaiver = (sql: Sql, { domain, digest, time }: Waiver): Promise<void> =>
   sql.run(`UPDATE lost_imports SET waived = $time::BIGINT WHERE ${OF_FILE}`, { domain, digest, time });
 
-/**
- * Whether a restore lost imports of the table. Any later file may then repeat the lost records,
- * those of erased people included.
- */
+/** Whether a restore lost imports of the table. */
 export const hasLostImports = (sql: Sql, domain: string): Promise<boolean> =>
   sql.hasRows('lost_imports WHERE domain = $domain', { domain });
 
@@ -94,7 +91,6 @@ const UNRETURNED = `
   WITH arrivals AS (
     SELECT domain, digest, sequence FROM lost_imports
     UNION ALL SELECT domain, digest, sequence FROM imports
-    UNION ALL SELECT domain, digest, sequence FROM later_records
   ), known AS (
     SELECT d.*, sequence AS since FROM (
       SELECT ${DESCRIPTION} FROM lost_imports UNION ALL SELECT ${DESCRIPTION} FROM import_reports WHERE taken_back IS NULL

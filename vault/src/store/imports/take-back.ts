@@ -6,7 +6,6 @@ import * as z from 'zod';
 import type { Sql } from '../database/database.ts';
 import { keysTable, removedTable } from '../database/schema.ts';
 import { deleteRecords } from '../records.ts';
-import { forgetImportedObjects } from '../subjects/erasures.ts';
 import { doubtFormerKeys, restoreRecords } from './removed-records.ts';
 
 export const TakeBack = z.object({
@@ -23,7 +22,7 @@ export const TakeBack = z.object({
 export type TakeBack = z.infer<typeof TakeBack>;
 
 /**
- * Returns the import's ID and those of the imports that brought the same file's rows for subjects
+ * Returns the import's ID and those by which release 9 and earlier brought the same file's rows for subjects
  * who had returned after an erasure (`again`). A restored Vault numbers its imports again, so it
  * finds them by the digest.
  */
@@ -56,13 +55,13 @@ export const applyTakeBack = async (
   await sql.run(`DELETE FROM ${removedTable(domain)} r WHERE ${isOfImports}`);
   await sql.run(`DELETE FROM ${keysTable(domain)} WHERE import IN (${ids})`);
   await sql.run(`UPDATE import_reports SET taken_back = $time::BIGINT WHERE id IN (${ids})`, entry);
-  for (const table of ['imports', 'later_records'])
-    await sql.run(
-      `DELETE FROM ${table} WHERE domain = $domain AND digest = $digest
+  await sql.run(
+    `DELETE FROM imports WHERE domain = $domain AND digest = $digest
          AND NOT EXISTS (FROM import_reports WHERE domain = $domain AND digest = $digest AND taken_back IS NULL)`,
-      entry,
-    );
-  await forgetImportedObjects(sql);
+    entry,
+  );
+  // A source that still has the file must not pass it over as unchanged.
+  await sql.run('DELETE FROM source_objects');
   return { removed, restored };
 };
 /** Lets sources load a file again that was imported after it had been taken back. */

@@ -16,10 +16,11 @@ import { recordOffer } from '../offers.ts';
 import { recordVerdicts } from '../receipts/verdicts.ts';
 import { forgetLostRecords, replayAliases } from '../subjects/aliases.ts';
 import { recordAwaitedErasure } from '../subjects/awaited-erasures.ts';
+import { recordBases, replayCovered } from '../subjects/bases.ts';
 import { recordDueReads } from '../subjects/due-reads.ts';
-import { eraseAccount } from '../personal-data/erase.ts';
+import { eraseAccount, revokeForErasure } from '../personal-data/erase.ts';
 import { forgetOwnRevocation } from '../subjects/decision-rows.ts';
-import { recordErasure, recordSeen } from '../subjects/erasures.ts';
+import { noteReturns, recordErasure, recordSeen, STILL_ERASED } from '../subjects/erasures.ts';
 import type { Sql } from '../database/database.ts';
 import { dropDocument } from '../subjects/document-rows.ts';
 import { recordFeatureSet } from '../snapshots/features.ts';
@@ -69,11 +70,22 @@ const replayAccounts = async (sql: Sql, { first, hashes }: EntryOf<'records'>['a
   ]);
   for (const table of ['accounts', 'nameless']) await sql.append(table, rows);
 };
-const replayConsents = async (sql: Sql, { ground, ...entry }: EntryOf<'consents'>): Promise<void> => {
+const replayReturns = async (sql: Sql, granting: readonly bigint[]): Promise<void> => {
+  if (granting.length === 0) return;
+  const inSpan = `id BETWEEN ${Math.min(...granting.map(Number))} AND ${Math.max(...granting.map(Number))}`;
+  if (await sql.hasRows(`${STILL_ERASED} WHERE ${inSpan}`)) await noteReturns(sql, inSpan);
+};
+const replayConsents = async (sql: Sql, { ground, digest, ...entry }: EntryOf<'consents'>): Promise<void> => {
   const rows = consentRowsOf(entry);
   await sql.append('consents', rows);
-  if (!ground) return;
   const grants = rows.filter(([, , granted]) => granted);
+  if (!ground)
+    return replayReturns(
+      sql,
+      grants.map(([id]) => id),
+    );
+  // Only release 9 wrote a ground without a file: the basis of a source.
+  if (digest === '') await sql.append('copied_bases', [[ground.time]]);
   await sql.append(
     'grounds',
     grants.map(([id, usage]) => [id, usage, ground.basis, ground.time]),
@@ -158,6 +170,7 @@ const replayRefresh = async (sql: Sql, entry: EntryOf<'refresh'>): Promise<void>
  */
 export const markJournalLost = async (sql: Sql): Promise<void> => {
   await sql.run('INSERT INTO consents SELECT id, usage, false, max(time) FROM consents GROUP BY id, usage');
+  await sql.run('INSERT INTO consents SELECT DISTINCT id, usage, false, 1 FROM covered JOIN bases USING (source)');
   await sql.run("INSERT OR REPLACE INTO meta VALUES ('journal/lost', $value)", { value: new Uint8Array([1]) });
 };
 
@@ -230,9 +243,12 @@ export const ENTRY_KINDS: { readonly [K in Kind]: EntryDeclaration<EntryOf<K>> }
       if (!entry.granted) await sql.append('own_revocations', [[entry.account, entry.usage]]);
       if (entry.notice !== undefined)
         await sql.append('notices', [[entry.account, entry.usage, entry.time, entry.notice]]);
-      return sql.append('consents', [[entry.account, entry.usage, entry.granted, entry.time]]);
+      await sql.append('consents', [[entry.account, entry.usage, entry.granted, entry.time]]);
+      if (entry.granted) await replayReturns(sql, [entry.account]);
     },
   },
+  bases: { ...IMPERSONAL, restore: recordBases },
+  covered: { erasure: { keeps: 'decisions' }, export: 'history', restore: replayCovered },
   'subject-key': {
     erasure: { keeps: 'sign-in keys' },
     export: 'keys',
@@ -265,8 +281,10 @@ export const ENTRY_KINDS: { readonly [K in Kind]: EntryDeclaration<EntryOf<K>> }
     erasure: { keeps: 'erasure' },
     export: 'other',
     restore: async (sql, entry, { sequence, records }) => {
+      if (entry.accounts) await replayAccounts(sql, entry.accounts);
       await restoreKeysOf(await beginLinking(sql, records.catalogue, records.subjectKey), entry.account, entry.keys);
       await eraseAccount(sql, entry.account, records.domains, entry.hashes);
+      await revokeForErasure(sql, entry.account, entry.by);
       await recordErasedUploads(sql, entry.account, entry.uploads);
       return recordErasure(sql, entry.account, sequence, entry.time ?? 0n);
     },
@@ -319,7 +337,7 @@ export const ENTRY_KINDS: { readonly [K in Kind]: EntryDeclaration<EntryOf<K>> }
     },
   },
   release: { ...IMPERSONAL, restore: (sql, entry) => settleReservation(sql, entry.task, 'released', 0n) },
-  replenish: { ...IMPERSONAL, restore: (sql, entry) => applyReplenishment(sql, entry.usage, entry.count) },
+  replenish: { ...IMPERSONAL, restore: applyReplenishment },
   'payout-account': {
     erasure: { keeps: 'earnings' },
     export: 'earnings',

@@ -22,6 +22,7 @@ import { Uploads } from '../receipts/erased-uploads.ts';
 import { VerdictsEntry } from '../receipts/verdicts.ts';
 import { AliasEntry } from '../subjects/aliases.ts';
 import { AwaitedErasure } from '../subjects/awaited-erasures.ts';
+import { BasesEntry, CoveredEntry } from '../subjects/bases.ts';
 import { DueReadsEntry } from '../subjects/due-reads.ts';
 import { JoinBinding } from '../tasks/join-bindings.ts';
 import { TaskEvent } from '../tasks/task-events.ts';
@@ -67,6 +68,8 @@ export const Entry = z.discriminatedUnion('kind', [
     time: unsigned,
     notice: z.string().exactOptional(),
   }),
+  BasesEntry.extend({ kind: z.literal('bases') }),
+  CoveredEntry.extend({ kind: z.literal('covered') }),
   z.object({
     kind: z.literal('subject-key'),
     accounts,
@@ -87,6 +90,10 @@ export const Entry = z.discriminatedUnion('kind', [
     account: unsigned,
     time: unsigned.optional(),
     hashes: z.array(z.string()).optional(),
+    /** Release 9 and earlier did not note it, and such an erasure counts as the stronger kind. */
+    by: z.enum(['subject', 'operator']).default('subject'),
+    /** The erasure of an unknown name creates its account. */
+    accounts: accounts.exactOptional(),
     keys: z.array(OwnedKey).default([]),
     uploads: Uploads.default([]),
   }),
@@ -157,7 +164,13 @@ export const Entry = z.discriminatedUnion('kind', [
   /** `height` is the release's height. It is absent if the task was charged without a release. */
   z.object({ kind: z.literal('commit'), task, used: unsigned, height: unsigned.exactOptional() }),
   z.object({ kind: z.literal('release'), task }),
-  z.object({ kind: z.literal('replenish'), usage, count: unsigned }),
+  z.object({
+    kind: z.literal('replenish'),
+    usage,
+    count: unsigned,
+    seen: unsigned.exactOptional(),
+    isSkipped: z.literal(true).exactOptional(),
+  }),
   PayoutAccountEntry.extend({ kind: z.literal('payout-account'), accounts }),
   AccrualsEntry.extend({ kind: z.literal('accruals') }),
   LeavesEntry.extend({ kind: z.literal('dividends') }),

@@ -97,15 +97,12 @@ const moveToOwners = async (linking: Linking, table: string, link: StoredLink): 
   );
 };
 
-/** Deletes the waiting rows of erased people. Their files are read again if the person returns. */
+/** Deletes the waiting rows of erased people. */
 const dropWaitingOfErased = async (linking: Linking, table: StoredTable): Promise<void> => {
   const { sql, subjectKey } = linking;
   // These are the waiting rows, with the erased person's ID in place of the negative subject.
   const theirs = `(SELECT r.* REPLACE (e.id AS subject) FROM ${recordsTable(table.name)} r JOIN ${ERASED_KEYS} e ON e.key = r.subject)`;
   if (isParent(linking, table)) await saveKeyOwners(sql, table, theirs, subjectKey);
-  await sql.run(
-    `INSERT INTO later_records SELECT DISTINCT i.domain, i.digest, subject, 0 FROM ${theirs} JOIN import_reports i ON i.id = "import/id"`,
-  );
   const isTheirs = `r.subject < 0 AND r.subject IN (SELECT key FROM ${ERASED_KEYS})`;
   await deleteRecords(sql, table.name, isTheirs);
   await sql.run(`DELETE FROM ${removedTable(table.name)} r WHERE ${isTheirs}`);

@@ -1,4 +1,5 @@
 /** Erases a person from each table, as `tables.ts` declares (rule C4). */
+import { consentKinds } from '@scs/protocol/resources';
 import { guessSubjectKind, normalizeName, normalizeSubject } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
 import { namingOf, normalFormOf } from '../subjects/spellings.ts';
@@ -7,15 +8,27 @@ import { appendJournal } from '../journaling/table.ts';
 import { keysOwnedBy } from '../links/key-owners.ts';
 import { lastUploadsOf, recordErasedUploads } from '../receipts/erased-uploads.ts';
 import { eraseRecords } from '../records.ts';
-import { subjectHashSql } from '../subjects/accounts.ts';
+import { subjectHashSql, type NewAccounts } from '../subjects/accounts.ts';
 import { awaitErasure } from '../subjects/awaited-erasures.ts';
-import { recallName } from '../subjects/subjects.ts';
+import { enrolOne, recallName } from '../subjects/subjects.ts';
 import { accountsReachedBy } from '../subjects/twins.ts';
 import { declaredTables, tablesOfDomains } from './tables.ts';
 
+/** The person herself, or the Vault's owner. */
+export type Eraser = 'subject' | 'operator';
+
+/** A person's own erasure also revokes everything, so that only her own grant can undo it. */
+export const revokeForErasure = async (sql: Sql, id: bigint, by: Eraser): Promise<void> => {
+  if (by === 'operator') return;
+  await sql.run(
+    `INSERT INTO own_revocations SELECT ${id}, unnest(['${consentKinds.join("', '")}']) EXCEPT FROM own_revocations WHERE id = ${id}`,
+  );
+};
+
 /**
  * Erases a subject's records, consents and identity (C4). The account and its ledger remain under
- * the keyed hash. Returns false for an unknown subject.
+ * the keyed hash. Returns false for an unknown subject. That erasure is kept too, under a nameless
+ * account, because the person's first record may still be on its way.
  */
 export const eraseSubject = async (
   sql: Sql,
@@ -23,23 +36,29 @@ export const eraseSubject = async (
   domains: readonly string[],
   now: number,
   subjectKey: string,
+  by: Eraser = 'operator',
 ): Promise<boolean> => {
   await recallName(sql, name, subjectKey);
   await awaitErasure(sql, name, subjectKey);
   const reached = await accountsReachedBy(sql, name, 'erasure', subjectKey);
-  for (const { id, subject } of reached) {
+  const targets: readonly { id: bigint; subject: string; accounts?: NewAccounts }[] =
+    reached.length > 0 ? reached : [{ ...(await enrolOne(sql, name, subjectKey)), subject: name }];
+  for (const { id, subject, accounts } of targets) {
     const hashes = await hashesOfNormalForms(sql, id, subject, subjectKey);
     // The time is never before the subject's latest consent, so that a wrong clock cannot undo the
     // erasure.
     const time = await sql.bigint(`SELECT greatest($now::BIGINT, max(time)) FROM consents WHERE id = ${id}`, { now });
     const uploads = await lastUploadsOf(sql, id);
     await eraseAccount(sql, id, domains, hashes);
+    await revokeForErasure(sql, id, by);
     await recordErasedUploads(sql, id, uploads);
     const keys = await keysOwnedBy(sql, id);
     const entry = {
       account: id,
       time,
       hashes,
+      by,
+      ...(accounts && { accounts }),
       ...(keys.length > 0 && { keys }),
       ...(uploads.length > 0 && { uploads }),
     };
@@ -58,9 +77,11 @@ const hashesOfNormalForms = async (
   subject: string,
   subjectKey: string,
 ): Promise<readonly string[]> => {
-  const guessed = normalizeSubject(subject, { kind: guessSubjectKind(subject) }) ?? subject;
+  const kind = guessSubjectKind(subject);
+  const guessed = normalizeSubject(subject, { kind }) ?? subject;
   const spelled = await sql.texts('SELECT name FROM spellings WHERE id = $id::BIGINT', { id });
   const forms = [normalizeName(subject), normalFormOf(subject, await namingOf(sql)), guessed];
+  if (kind !== 'code') forms.push(normalizeName(subject).toLowerCase());
   const hashes: string[] = [];
   for (const name of new Set([subject, ...forms, ...spelled]))
     hashes.push(...(await sql.texts(`SELECT ${subjectHashSql('$name')}`, { name, subjectKey })));

@@ -35,12 +35,16 @@ export const TABLES: Readonly<Record<TableName, TableDeclaration>> = {
     export: { select: "strftime(epoch_ms(time), '%Y-%m-%dT%H:%M:%S.%gZ') AS time", where: OWN },
     restore: 'journal',
   },
+  returns: { erasure: BY_ID, export: BOOKKEEPING, restore: 'journal' },
 
   // Consents
   consents: { erasure: BY_ID, export: 'history', restore: 'journal' },
   grounds: { erasure: BY_ID, export: 'history', restore: 'journal' },
   notices: { erasure: BY_ID, export: 'history', restore: 'journal' },
-  own_revocations: { erasure: BY_ID, export: { select: 'usage', where: OWN }, restore: 'journal' },
+  bases: impersonal('journal'),
+  copied_bases: impersonal('journal'),
+  covered: { erasure: BY_ID, export: 'history', restore: 'journal' },
+  own_revocations: { erasure: { keeps: 'decisions' }, export: { select: 'usage', where: OWN }, restore: 'journal' },
   undated_revocations: { erasure: BY_ID, export: BOOKKEEPING, restore: 'backup' },
   refused_deliveries: impersonal('journal'),
   refused_rows: { erasure: { keeps: 'refused rows' }, export: HASHES, restore: 'backup' },
@@ -54,7 +58,6 @@ export const TABLES: Readonly<Record<TableName, TableDeclaration>> = {
   taken_back: impersonal('journal'),
   source_objects: impersonal('emptied'),
   versions: impersonal('backup'),
-  later_records: { erasure: { keeps: 'erasure' }, export: BOOKKEEPING, restore: 'backup' },
   record_removals: { erasure: { keeps: 'erasure' }, export: BOOKKEEPING, restore: 'backup' },
   key_owners: { erasure: { keeps: 'linked keys' }, export: HASHES, restore: 'backup' },
 

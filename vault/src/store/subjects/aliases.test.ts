@@ -78,13 +78,13 @@ test('C4: a revocation from before a restore reaches a person who comes after it
   expect(await vault.consenting()).toEqual(['cem@x.org']);
 });
 
-test('C4: a waiting erasure spares a person who comes later', async () => {
+test('C4: a waiting erasure also keeps out a person who comes later', async () => {
   const vault = await aRestorableStore();
   await bring(vault, ['ann']);
   await vault.restore();
   await vault.store.erase('bob@x.org');
   await bring(vault, ['Bob@x.org']);
-  expect(await vault.consenting()).toEqual(['Bob@x.org']);
+  expect(await vault.consenting()).toEqual([]);
 });
 
 test('B5: names that were stored before their kind was set keep their accounts through two restores', async () => {

@@ -83,3 +83,14 @@ test('C4: the first roll has the accounts on both sides of the end of a read', a
   const { sequence, subjects } = await readRoll(sql, 'marketing', undefined);
   expect([sequence, [...subjects.ids()]]).toEqual([1n, [7, 8, 4_194_303, 4_194_304]]);
 });
+
+test('C4: under a legal basis, the writer follows an objection to another usage, and its end', async () => {
+  await insert({ bases: "('shop', 'marketing', 'contract', 5)", covered: "(3, 'shop', 5)" });
+  const roll = await readRoll(sql, 'marketing', undefined);
+  const after = async (granted: boolean, time: number): Promise<number[]> => {
+    await insert({ consents: `(3, 'training', ${granted}, ${time})` });
+    await appendJournal(sql, ...decided(3n, granted, 'training'));
+    return [...(await followDecisions(sql, 'marketing', roll))!.ids()];
+  };
+  expect([await after(false, 6), await after(true, 7)]).toEqual([RELOADED, [3, ...RELOADED]]);
+});

@@ -9,7 +9,7 @@ import { type Row, type Sql } from '../database/database.ts';
 import type { JournalKind } from '../../journal/chain.ts';
 import { consentRowsOf, JournaledConsents } from '../../journal/packed-consents.ts';
 import { journalHead, journalWhere } from '../journaling/table.ts';
-import { LATEST_CONSENT_SQL } from './consents.ts';
+import { consentingInPartsSql, consentingSql } from './consents.ts';
 import { readWords, SubjectBits, wordsSql } from './subject-bits.ts';
 import { lastAccount } from './accounts.ts';
 
@@ -17,6 +17,8 @@ export interface ConsentRoll {
   /** The last journal entry that the set reflects. */
   readonly sequence: bigint;
   readonly subjects: SubjectSet;
+  /** A source's legal basis is stated for the usage, so a decision on another usage may change the set. */
+  readonly hasBasis?: boolean;
 }
 
 /** Entries of these kinds change no consent. Any kind that is not known here reloads the roll. */
@@ -69,18 +71,34 @@ const changesAfter = (sql: Sql, { sequence }: ConsentRoll, most: number): Promis
     `SELECT kind, CASE WHEN kind IN ('consent', 'erase') THEN entry END AS entry FROM journal
        WHERE sequence > ${sequence} AND kind NOT IN (${UNRELATED.map(quoteLiteral).join(', ')}) ORDER BY sequence LIMIT ${most + 1}`,
   );
-const withDecisions = (subjects: SubjectSet, usage: string, rows: readonly Row[]): SubjectBits => {
-  const bits = new SubjectBits(subjects);
-  for (const row of rows) {
+/**
+ * Applies own decisions, and judges the `imported` accounts again, since an imported consent may be older
+ * than a stored one. A person's own decision on the usage settles her standing whatever else is known
+ * (`standing.test.ts`), which spares the writer a query.
+ */
+const withChanges = async (
+  sql: Sql,
+  usage: string,
+  roll: ConsentRoll,
+  decisions: readonly Row[],
+  imported: readonly bigint[] = [],
+): Promise<SubjectSet> => {
+  const bits = new SubjectBits(roll.subjects);
+  const doubtful = [...imported];
+  for (const row of decisions) {
     const decision = Decision.parse(contentOf(row));
-    if (decision.usage !== undefined && decision.usage !== usage) continue;
-    if (decision.granted) bits.add([Number(decision.account)]);
-    else bits.remove([Number(decision.account)]);
+    if ((decision.usage ?? usage) === usage) bits[decision.granted ? 'add' : 'remove']([Number(decision.account)]);
+    else if (roll.hasBasis) doubtful.push(decision.account);
   }
-  return bits;
+  if (doubtful.length === 0) return bits.toSet();
+  // A scan skips the row groups that have none of a few listed IDs. A long list is slow to parse.
+  const isFew = doubtful.length <= MAX_DECISIONS_IN_WRITER;
+  const ids = doubtful.join();
+  const which = isFew ? `id IN (${ids})` : "id IN (SELECT unnest(string_split($ids, ','))::BIGINT)";
+  bits.remove(doubtful.map(Number));
+  await readWords(sql, wordsSql(consentingSql(which)), { usage, ...(!isFew && { ids }) }, bits);
+  return bits.toSet();
 };
-const consentingSql = (which: string): string =>
-  wordsSql(`(SELECT id FROM consents WHERE usage = $usage AND ${which} GROUP BY id HAVING ${LATEST_CONSENT_SQL})`);
 
 /**
  * Applies a few decisions of single subjects, which is quick enough for the writer. Returns
@@ -89,7 +107,7 @@ const consentingSql = (which: string): string =>
 export const followDecisions = async (sql: Sql, usage: string, roll: ConsentRoll): Promise<SubjectSet | undefined> => {
   const rows = await changesAfter(sql, roll, MAX_DECISIONS_IN_WRITER);
   if (rows.length > MAX_DECISIONS_IN_WRITER || !rows.every(isDecision)) return undefined;
-  return rows.length === 0 ? roll.subjects : withDecisions(roll.subjects, usage, rows).toSet();
+  return rows.length === 0 ? roll.subjects : withChanges(sql, usage, roll, rows);
 };
 
 /** Applies the journal's decisions and small imports. Undefined if all must be read again. */
@@ -98,31 +116,30 @@ const followChanges = async (sql: Sql, usage: string, roll: ConsentRoll): Promis
   const others = rows.filter((row) => !isDecision(row));
   if (rows.length > MAX_DECISIONS || others.length > MAX_IMPORTED_ENTRIES) return undefined;
   if (others.some(({ kind }) => kind !== 'consents')) return undefined;
-  const bits = withDecisions(roll.subjects, usage, rows.filter(isDecision));
-  if (others.length === 0) return bits.toSet();
-
   const imported = await journalWhere(sql, `sequence > ${roll.sequence} AND kind = 'consents'`);
-  // An imported consent may be older than a stored one, so only the table can tell what holds.
-  const ids = imported
+  const importedIds = imported
     .flatMap(({ entry }) => consentRowsOf(JournaledConsents.parse(decodeCanonical(entry))))
     .map(([id]) => id);
-  if (ids.length === 0) return bits.toSet();
-  const listed = consentingSql("id IN (SELECT unnest(string_split($ids, ','))::BIGINT)");
-  bits.remove(ids.map(Number));
-  await readWords(sql, listed, { usage, ids: ids.join(',') }, bits);
-  return bits.toSet();
+  return withChanges(sql, usage, roll, rows.filter(isDecision), importedIds);
 };
 const readAll = async (sql: Sql, usage: string): Promise<SubjectSet> => {
-  const bits = new SubjectBits();
+  const [permitted, excepted] = [new SubjectBits(), new SubjectBits()];
   const last = Number(await lastAccount(sql));
-  for (let from = 0; from <= last; from += ACCOUNTS_PER_READ)
-    await readWords(sql, consentingSql(`id >= ${from} AND id < ${from + ACCOUNTS_PER_READ}`), { usage }, bits);
-  return bits.toSet();
+  for (let from = 0; from <= last; from += ACCOUNTS_PER_READ) {
+    const parts = consentingInPartsSql(`id >= ${from} AND id < ${from + ACCOUNTS_PER_READ}`);
+    await readWords(sql, wordsSql(parts.permitted), { usage }, permitted);
+    await readWords(sql, wordsSql(parts.excepted), { usage }, excepted);
+  }
+  return permitted.toSet().without(excepted.toSet());
 };
 
 /** Brings a roll up to date, or reads it for the first time. This may take long. */
 export const readRoll = async (sql: Sql, usage: string, known: ConsentRoll | undefined): Promise<ConsentRoll> => {
   const { sequence } = await journalHead(sql);
-  const followed = known ? await followChanges(sql, usage, known) : undefined;
-  return { sequence, subjects: followed ?? (await readAll(sql, usage)) };
+  const hasBasis = await sql.hasRows(
+    '(SELECT usage FROM bases UNION ALL SELECT usage FROM grounds SEMI JOIN copied_bases USING (stated)) WHERE usage = $usage',
+    { usage },
+  );
+  const followed = known ? await followChanges(sql, usage, { ...known, hasBasis }) : undefined;
+  return { sequence, hasBasis, subjects: followed ?? (await readAll(sql, usage)) };
 };

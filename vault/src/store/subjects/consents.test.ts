@@ -21,13 +21,13 @@ test.each([
 });
 
 test.each([
-  [1, []],
-  [2, ['a.csv']],
-])("C4: only an erased subject's consent has the sources read again (account %i)", async (id, remembered) => {
-  await insert({ erasures: '(1, 1, 1, 0)', source_objects: "('a.csv', 'e')" });
+  [1, ['1 4']],
+  [2, []],
+])("C4: only an erased subject's consent is a return (account %i)", async (id, returns) => {
+  await insert({ erasures: '(1, 1, 1, 0)', seen_files: "('aa', 4)" });
   await addConsents(sql, `(SELECT ${id} AS id, 'marketing' AS usage, true AS granted, 5 AS time)`);
   expect(await lines('FROM consents')).toEqual([`${id} marketing true 5`]);
-  expect(await lines('SELECT place FROM source_objects')).toEqual(remembered);
+  expect(await lines('FROM returns')).toEqual(returns);
 });
 
 describe("B8: an import's journal entries", () => {
@@ -76,7 +76,8 @@ describe('C4: an erasure', () => {
       consents: "i, 'marketing', true, 5",
       grounds: "i, 'marketing', 'contract', 5",
       notices: "i, 'marketing', 5, 'text'",
-      own_revocations: "i, 'training'",
+      covered: "i, 'shop', 5",
+      returns: 'i, 5',
       undated_revocations: "'crm', 'a.csv', i, 'training', 1, true, NULL",
       audience_members: "'t', i, NULL, NULL",
       feature_values: "'t', i, true, ''",
@@ -108,12 +109,28 @@ describe('C4: an erasure', () => {
     });
     expect(await erase('ann')).toBe(true);
     expect(await lines('FROM erasures')).toEqual([`1 1 ${time} 0`]);
-    expect(await journaled()).toEqual([{ kind: 'erase', account: 1n, time, hashes: [hashOf('ann')] }]);
+    expect(await journaled()).toEqual([{ kind: 'erase', account: 1n, time, hashes: [hashOf('ann')], by: 'operator' }]);
   });
 
-  test('of a stranger or of a code in another letter case does nothing', async () => {
+  test('of a stranger or of a code in another letter case is kept, without the name', async () => {
     await addSubjects(['ann']);
-    expect([await erase('bob'), await erase('ANN'), await journaled()]).toEqual([false, false, []]);
+    expect([await erase('bob'), await erase('ANN')]).toEqual([false, false]);
+    expect(await lines('SELECT id, subject FROM subjects')).toEqual(['1 ann']);
+    expect(await lines('FROM nameless SEMI JOIN erasures USING (id)')).toEqual([
+      `2 ${hashOf('bob')}`,
+      `3 ${hashOf('ANN')}`,
+    ]);
+    expect((await journaled())[0]).toMatchObject({ account: 2n, accounts: { first: 2n, hashes: hashOf('bob') } });
+  });
+
+  test.each([
+    ['operator', ['training']],
+    ['subject', ['analytics', 'marketing', 'matching', 'personal', 'training']],
+  ] as const)('by the %s leaves own revocations of %j', async (by, usages) => {
+    await addSubjects(['ann']);
+    await insert({ own_revocations: "(1, 'training')" });
+    await eraseSubject(sql, 'ann', [], 100, SUBJECT_KEY, by);
+    expect(await lines('SELECT usage FROM own_revocations')).toEqual(usages);
   });
 
   test('finds an account that a restore left without its name, and journals its linked keys', async () => {
@@ -124,7 +141,7 @@ describe('C4: an erasure', () => {
   });
 
   test.each<[string, SubjectNaming, string, string[]]>([
-    ['A.nn@gmail.com ', { kind: 'code' }, 'A.nn@gmail.com', ['ann@gmail.com']],
+    ['A.nn@gmail.com ', { kind: 'code' }, 'A.nn@gmail.com', ['ann@gmail.com', 'a.nn@gmail.com']],
     ['415 555 0132 ', { kind: 'phone', countryCode: 1 }, '+14155550132', ['415 555 0132']],
     ['+141555501320', { kind: 'phone', countryCode: 1 }, '+14155550132', []],
   ])('of %j keeps the hash of every spelling', async (stored, naming, name, others) => {

@@ -1,32 +1,116 @@
 /**
- * Consents in SQL (rules C1, C4). This makes the same decision as
- * `protocol/src/testing/economy/consent.ts`, for all subjects at once.
+ * Stores consents, and gathers the facts from which `standing.ts` decides who counts (rules C1, C4).
+ *
+ * SQL packs each person's facts into a number. For many people at once, `standingOf` judges every
+ * possible number beforehand, and the query keeps those whose number it accepted. So the rule exists
+ * once, and a million people need no row in JavaScript.
  */
+import { quoteLiteral } from '@scs/protocol/core';
+import { consentKinds, type ConsentKind } from '@scs/protocol/resources';
 import { ConsentPacker, CONSENTS_PER_ENTRY, type PackedConsents } from '../../journal/packed-consents.ts';
 import type { Sql } from '../database/database.ts';
-import { forgetImportedObjects } from './erasures.ts';
 import { accountReferences, NO_ACCOUNTS, type AccountRange, type NewAccounts } from './accounts.ts';
+import { noteReturns, STILL_ERASED } from './erasures.ts';
+import { standingOf, type ConsentFacts, type Standing } from './standing.ts';
 
-/**
- * An aggregate that gives `granted` of the latest entry. It orders by twice the time, plus 1 for a
- * revocation, so a revocation wins a tie.
- */
-export const LATEST_CONSENT_SQL = 'arg_max(granted, 2 * time + (NOT granted)::BIGINT)';
+/** Orders consents by twice the time, plus 1 for a revocation, so a revocation wins a tie. */
+const MOMENT = '2 * time + (NOT granted)::BIGINT';
+/** An aggregate that gives `granted` of the latest entry. */
+export const LATEST_CONSENT_SQL = `arg_max(granted, ${MOMENT})`;
 /**
  * The time of a grant for which the enterprise stated a ground, in place of the person's decision.
  * It is the earliest time, so that every decision wins over it.
  */
 export const GROUND_TIME = 0;
-/** A table expression of the accounts that consent to `$usage`. */
-export const CONSENTING = `(SELECT id FROM (SELECT id, ${LATEST_CONSENT_SQL} AS granted FROM consents WHERE usage = $usage GROUP BY id) WHERE granted)`;
 
-export const hasConsented = async (sql: Sql, id: bigint, usage: string): Promise<boolean> => {
-  const [row] = await sql.rows(
-    `SELECT ${LATEST_CONSENT_SQL} AS granted FROM consents WHERE id = ${id} AND usage = $usage`,
-    { usage },
-  );
-  return row?.['granted'] === true;
+/** A code's two lowest bits give the latest of a person's consents. The others are flags. */
+const LATEST = { mask: 3, none: 0, granted: 1, revoked: 2, recorded: 3 } as const;
+const BIT = { ownRevocation: 4, erased: 8, basis: 16, objection: 32 } as const;
+const ALL_CODES = Array.from({ length: 2 * BIT.objection }, (_, code) => code);
+const factsOf = (code: number): ConsentFacts => ({
+  decision: (['revoked', 'granted'] as const).find((state) => (code & LATEST.mask) === LATEST[state]),
+  hasRecordedGrant: (code & LATEST.mask) === LATEST.recorded,
+  hasOwnRevocation: (code & BIT.ownRevocation) > 0,
+  wasErased: (code & BIT.erased) > 0,
+  hasBasis: (code & BIT.basis) > 0,
+  objectsElsewhere: (code & BIT.objection) > 0,
+});
+
+/**
+ * Selects (id, objected, time): the usages on which a person's latest decision is a revocation.
+ * `matching` is no usage. `which` is a condition on the consents that are read.
+ */
+export const objectionsSql = (which: string): string =>
+  `(SELECT id, usage AS objected, max(time) AS time FROM consents WHERE usage <> 'matching' AND ${which}
+     GROUP BY id, usage HAVING max(${MOMENT}) % 2 = 1)`;
+
+/** Selects the columns `by` and `code`, for the accounts of which anything is known. */
+const codesSql = (usages: readonly string[], which: string, by: 'id' | 'id, usage'): string => {
+  const asked = `usage IN (${usages.join()})`;
+  const eachUsage = `(VALUES (${usages.join('), (')})) asked(usage)`;
+  const stated = `(FROM bases WHERE ${asked} AND since IS NOT NULL)`;
+  // Objections matter only to a basis. Most people have revoked nothing, and need no grouping.
+  const mayObject = `${which} AND time > ${GROUND_TIME} AND (EXISTS ${stated} OR EXISTS (FROM copied_bases))
+    AND id IN (SELECT id FROM consents WHERE NOT granted AND ${which})`;
+  // Release 9 stored a source's basis as grounds too. Those count as that basis, and not as a command's grant.
+  const copies = `grounds WHERE ${asked} AND ${which} AND stated IN (SELECT stated FROM copied_bases)`;
+  const latest = `CASE WHEN max(moment) > 0 THEN if(max(moment) % 2 = 0, ${LATEST.granted}, ${LATEST.revoked})
+    WHEN sum(grounds) > 0 THEN ${LATEST.recorded} ELSE ${LATEST.none} END`;
+  return `(SELECT ${by}, bit_or(bits) | ${latest} AS code FROM (
+      SELECT id, usage, ${MOMENT} AS moment, 0 AS bits, (moment = 0)::INTEGER AS grounds FROM consents WHERE ${asked} AND ${which}
+      UNION ALL SELECT id, usage, 0, ${BIT.basis}, -1 FROM ${copies}
+      UNION ALL SELECT id, usage, 0, ${BIT.basis}, 0 FROM covered JOIN ${stated} USING (source) WHERE ${which}
+      UNION ALL SELECT id, usage, 0, ${BIT.ownRevocation}, 0 FROM own_revocations WHERE ${asked} AND ${which}
+      UNION ALL SELECT id, usage, 0, ${BIT.erased}, 0 FROM erasures, ${eachUsage} WHERE ${which}
+      UNION ALL SELECT id, usage, 0, ${BIT.objection}, 0 FROM ${objectionsSql(mayObject)}, ${eachUsage} WHERE objected <> usage
+    ) GROUP BY ${by})`;
 };
+
+/**
+ * Builds a table expression of the accounts whose standing for `$usage` passes `test`. `which` is a
+ * condition on `id`. Accounts of which nothing is known are never selected.
+ */
+export const standingSql = (test: (standing: Standing) => boolean, which = 'true'): string => {
+  const passing = ALL_CODES.reduce(
+    (mask, code) => (test(standingOf(factsOf(code))) ? mask | (1n << BigInt(code)) : mask),
+    0n,
+  );
+  return `(SELECT id FROM ${codesSql(['$usage'], which, 'id')} WHERE (${passing}::UBIGINT >> code::UBIGINT) & 1 = 1)`;
+};
+export const consentingSql = (which: string): string => standingSql(({ counts }) => counts, which);
+/** A table expression of the accounts that count for `$usage`. */
+export const CONSENTING = consentingSql('true');
+
+/**
+ * Gives the same accounts as `consentingSql`, as the `permitted` ones without the `excepted` ones. Grouping a
+ * million people by ID is slow. A grant or a basis counts unless something speaks against it
+ * (`standing.test.ts`), so only the people with a revocation or an erasure are judged.
+ */
+export const consentingInPartsSql = (which: string): Record<'permitted' | 'excepted', string> => {
+  const permitted = `(SELECT id FROM consents WHERE usage = $usage AND granted AND ${which}
+    UNION ALL SELECT id FROM covered WHERE ${which} AND source IN (SELECT source FROM bases WHERE usage = $usage AND since IS NOT NULL))`;
+  const against = `(SELECT id FROM consents WHERE NOT granted AND ${which}
+    UNION ALL SELECT id FROM own_revocations UNION ALL SELECT id FROM erasures)`;
+  const excepted = `(WITH doubtful AS MATERIALIZED (FROM ${permitted} SEMI JOIN ${against} USING (id))
+    FROM ${standingSql(({ counts }) => !counts, 'id IN (SELECT id FROM doubtful)')})`;
+  return { permitted, excepted };
+};
+
+/** Counts the people in the table expression `people` whom a basis misses, because they object to another usage. */
+export const countObjectors = async (sql: Sql, people: string, usages: readonly string[]): Promise<number> => {
+  const codes = ALL_CODES.filter((code) => standingOf(factsOf(code)).reason === 'objected');
+  const which = `id IN (SELECT id FROM consents SEMI JOIN ${people} USING (id) WHERE NOT granted)`;
+  const all = codesSql(usages.map(quoteLiteral), which, 'id, usage');
+  return Number(await sql.countRows(`(SELECT DISTINCT id FROM ${all} WHERE code IN (${codes.join()}))`));
+};
+
+/** Returns a function that gives one person's facts for each usage. */
+export const factsAbout = async (sql: Sql, id: bigint): Promise<(usage: ConsentKind) => ConsentFacts> => {
+  const rows = await sql.rows(`FROM ${codesSql(consentKinds.map(quoteLiteral), `id = ${id}`, 'id, usage')}`);
+  return (usage) => factsOf(Number(rows.find((row) => row['usage'] === usage)?.['code'] ?? 0));
+};
+export const hasConsented = async (sql: Sql, id: bigint, usage: ConsentKind): Promise<boolean> =>
+  sql.hasRows(consentingSql(`id = ${id}`), { usage });
 
 /** One journal entry's part of the added consents. */
 interface AddedConsents {
@@ -39,8 +123,7 @@ interface AddedConsents {
  */
 export const addConsents = async (sql: Sql, source: string): Promise<void> => {
   await sql.run(`INSERT INTO consents SELECT id, usage, granted, time FROM ${source} ORDER BY id`);
-  // An erased person may have consented again, so the sources are read again for their records.
-  if (await sql.hasRows(`${source} JOIN erasures USING (id)`)) await forgetImportedObjects(sql);
+  if (await sql.hasRows(`${source} SEMI JOIN ${STILL_ERASED} USING (id)`)) await noteReturns(sql, 'true');
 };
 
 /** This many accounts are read at a time, which bounds the memory. */

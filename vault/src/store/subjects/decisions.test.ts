@@ -6,7 +6,7 @@ import { committedTables, hashOf, SUBJECT_KEY, type Rows } from '../../testing/s
 import { Writer } from '../writer.ts';
 import { Decisions } from './decisions.ts';
 
-const EMPTIED = ['consents', 'own_revocations', 'erasures', 'source_objects', 'spellings'];
+const EMPTIED = ['consents', 'own_revocations', 'erasures', 'returns', 'spellings'];
 const { store, folder, insert, lines, addSubjects, journaled } = await committedTables(EMPTIED);
 const writer = new Writer({
   database: store.database,
@@ -21,7 +21,7 @@ const no = (subject: string, time = 10): ConsentEntry => ({ ...yes(subject, time
 const stored = () => lines('SELECT id, granted, time FROM consents');
 
 test.each<[number, Rows, bigint]>([
-  [0, {}, 0n],
+  [0, {}, 1n],
   [10, { consents: "(1, 'marketing', false, 5)" }, 10n],
   [10, { consents: "(1, 'marketing', false, 10)" }, 11n],
   [10, { consents: "SELECT 1, 'marketing', false, unnest([20, 40, 30])" }, 41n],
@@ -70,12 +70,13 @@ test("B8: a newcomer's revocation journals the account", async () => {
 });
 
 test.each([
-  ['ann', []],
-  ['bob', ['a.csv']],
-])("C4: only an erased subject's grant has the sources read again (%s)", async (subject, remembered) => {
-  await insert({ erasures: '(1, 1, 1, 0)', source_objects: "('a.csv', 'e')" });
-  await decisions.record(yes(subject));
-  expect(await lines('SELECT place FROM source_objects')).toEqual(remembered);
+  [yes('ann'), ['1']],
+  [no('ann'), []],
+  [yes('bob'), []],
+])("C4: only an erased subject's grant is a return (%j)", async (entry, returned) => {
+  await insert({ erasures: '(1, 1, 1, 0)' });
+  await decisions.record(entry);
+  expect(await lines('SELECT id FROM returns')).toEqual(returned);
 });
 
 test.each<[string, ConsentEntry, boolean, string[]]>([

@@ -11,8 +11,9 @@ import type { Row, Sql } from '../database/database.ts';
 import type { Writer, WriterTransaction, WriterView } from '../writer.ts';
 import type { NewAccounts } from './accounts.ts';
 import { updateAliases, WITHOUT_ALIAS } from './aliases.ts';
+import { GROUND_TIME } from './consents.ts';
 import { addDecision, forgetOwnRevocation, journaledDecision, type Decision } from './decision-rows.ts';
-import { forgetImportedObjects } from './erasures.ts';
+import { noteReturns } from './erasures.ts';
 import { namesakesOf, type NamedAccount } from './spellings.ts';
 import { enrolOne, recallName, subjectId } from './subjects.ts';
 import { accountsReachedAmong, withUnnamed } from './twins.ts';
@@ -38,7 +39,7 @@ const decisionOf = async (sql: Sql, id: bigint, { usage, state, time, notice }: 
     { usage },
   );
   const erasedAt = latestTime(rows, 'erasure');
-  const latest = latestTime(rows, 'consent') ?? erasedAt ?? -1n;
+  const latest = latestTime(rows, 'consent') ?? erasedAt ?? BigInt(GROUND_TIME);
   return {
     id,
     usage,
@@ -55,18 +56,18 @@ const writeDecision = async (
   accounts?: NewAccounts,
 ): Promise<void> => {
   const { sql, buffer, journal, cache } = transaction;
-  if (decision.wasErased) await forgetImportedObjects(sql);
   if (decision.granted && decision.hasRevoked) await forgetOwnRevocation(sql, decision.id, decision.usage);
   addDecision(buffer, decision);
   journal('consent', journaledDecision(decision, accounts));
   cache.noteConsent();
   await buffer.flush();
+  if (decision.wasErased) await noteReturns(sql, `id = ${decision.id}`);
 };
 
 /**
  * Returns the decision for each account that the entry reaches. A revocation applies to every
  * spelling of the name. Returns undefined if a running import may change the same rows: a newcomer
- * needs an account, and a decision of somebody who was erased makes the Vault read old files again.
+ * needs an account, and a decision of somebody who was erased changes whose rows the import leaves out.
  */
 const decisionsOf = async (
   { sql, lastAccount }: WriterView,

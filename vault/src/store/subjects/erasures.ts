@@ -1,9 +1,8 @@
 /**
  * An erasure leaves its time and internal numbers behind, and no name of the subject (rule C4).
  * - Consents from before the erasure are ignored, however often a file repeats them.
- * - A file of records restores nothing if the Vault saw it before the erasure, or if it may repeat
- *   or correct earlier records. Once the subject has consented again, their rows are imported.
- * - Any other file counts as new data from the enterprise.
+ * - The person stays erased until a grant counts for her, and no file stores records of her until then.
+ * - After that return, only the files that the Vault first sees later store records of her.
  */
 import type { Sql } from '../database/database.ts';
 
@@ -14,19 +13,18 @@ export interface SeenFile {
 }
 
 export const LAST_ERASURES = '(SELECT id, max(sequence) AS sequence, max(time) AS time FROM erasures GROUP BY id)';
-/** The erased accounts that have consented again. Any stored consent is newer than the erasure. */
-const RETURNED = `(SELECT e.id, e.sequence FROM ${LAST_ERASURES} e WHERE EXISTS (SELECT 1 FROM consents c WHERE c.id = e.id AND c.granted))`;
-export const STILL_ERASED = `(SELECT e.id, e.sequence FROM ${LAST_ERASURES} e WHERE NOT EXISTS (SELECT 1 FROM consents c WHERE c.id = e.id AND c.granted))`;
+/** The accounts that have not returned since their last erasure. */
+export const STILL_ERASED = '(SELECT DISTINCT id FROM erasures ANTI JOIN returns USING (id))';
+
 /**
- * The returned accounts whose records from a file are missing, because they were erased after those
- * records were last imported.
- *
- * `i` is the import of the file `$digest`, and `l` is a later import of one account's rows from it.
- * Each `sequence` is a position in the journal, so a higher one is later.
+ * Ends the erasure of those who have a grant, among the accounts for which `which` holds. Any stored
+ * grant is newer than the erasure. `last_file` is the journal sequence of the newest file so far.
  */
-export const PENDING = `(SELECT r.id FROM ${RETURNED} r, imports i
-    WHERE i.kind = 'records' AND i.domain = $domain AND i.digest = $digest
-      AND r.sequence > coalesce((SELECT max(l.sequence) FROM later_records l WHERE l.domain = $domain AND l.digest = $digest AND l.id = r.id), i.sequence))`;
+export const noteReturns = (sql: Sql, which: string): Promise<void> =>
+  sql.run(
+    `INSERT INTO returns SELECT DISTINCT id, (SELECT coalesce(max(sequence), 0) FROM seen_files)
+       FROM (FROM consents WHERE granted AND ${which}) SEMI JOIN ${STILL_ERASED} USING (id) ANTI JOIN own_revocations USING (id, usage)`,
+  );
 
 /** `sequence` identifies the journal entry, and `time` is in milliseconds. */
 export const recordErasure = (sql: Sql, id: bigint, sequence: bigint, time: bigint): Promise<void> =>
@@ -39,18 +37,6 @@ export const isAnyErased = (sql: Sql): Promise<boolean> => sql.hasRows('erasures
  * erasure, even if they have returned.
  */
 export const ERASED_SINCE = '(SELECT id FROM erasures WHERE reservation >= $id::BIGINT)';
-
-/**
- * Makes the Vault read bucket objects again, because they may hold records of a subject who has
- * returned.
- */
-export const forgetImportedObjects = (sql: Sql): Promise<void> => sql.run('DELETE FROM source_objects');
-
-/** Returns a text that changes whenever an erased subject returns. */
-export const returnsSoFar = async (sql: Sql): Promise<string> => {
-  const [row] = await sql.rows(`SELECT concat(count(*), ' ', sum(sequence)) AS returns FROM ${RETURNED}`);
-  return String(row!['returns']);
-};
 
 /**
  * Returns the sequence at which the Vault first saw a file of records, even if that was before a
@@ -66,11 +52,10 @@ export const recordSeen = (sql: Sql, digest: string, sequence: bigint): Promise<
     { digest, sequence },
   );
 
-/** Checks whether any subject was erased after the file's last import, and has returned since. */
-export const hasReturned = (sql: Sql, { domain, digest }: SeenFile): Promise<boolean> =>
-  sql.hasRows(PENDING, { domain, digest });
-/**
- * Records that the returned subjects' rows of the file were imported at journal entry `sequence`.
- */
-export const recordReturned = (sql: Sql, seen: SeenFile, sequence: bigint): Promise<void> =>
-  sql.run(`INSERT INTO later_records SELECT $domain, $digest, id, ${sequence} FROM ${PENDING}`, { ...seen });
+/** Selects the accounts whose rows in this file are left out. */
+export const erasedForSql = async (sql: Sql, file: SeenFile): Promise<string> => {
+  const first = await firstSeen(sql, file);
+  return first === undefined
+    ? STILL_ERASED
+    : `(FROM ${STILL_ERASED} UNION ALL SELECT id FROM returns WHERE last_file >= ${first})`;
+};

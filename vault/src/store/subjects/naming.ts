@@ -43,7 +43,7 @@ const markIdleAccounts = async (sql: Sql): Promise<void> => {
 };
 
 /** Copies revocations to the same person's other accounts, and journals them (`twins.ts`). */
-const carryRevocations = async (sql: Sql, subjectKey: string, changed: string): Promise<void> => {
+export const journalCarriedRevocations = async (sql: Sql, subjectKey: string, changed: string): Promise<void> => {
   await findCarriedRevocations(sql, subjectKey, changed);
   if (await sql.hasRows('carried')) {
     await addConsents(sql, 'carried');
@@ -84,7 +84,7 @@ const respellSubjects = async (sql: Sql, naming: SubjectNaming, isSameNaming: bo
 export const journalNamesOfImport = async (sql: Sql, subjectKey: string): Promise<void> => {
   // Release 7 journaled no aliases, so a revocation since the restore may have missed these.
   const returned = `(FROM (FROM people WHERE spelling IS NOT NULL) SEMI JOIN ${WITHOUT_ALIAS} USING (id))`;
-  if (await sql.hasRows(returned)) await carryRevocations(sql, subjectKey, returned);
+  if (await sql.hasRows(returned)) await journalCarriedRevocations(sql, subjectKey, returned);
   await appendEntries(sql, 'aliases', updateAliases(sql, subjectKey, `FROM ${WITHOUT_ALIAS}`, await caseTwinsSql(sql)));
 };
 
@@ -114,7 +114,7 @@ export const useNaming = async (store: Store, naming = CODES): Promise<void> => 
   await store.write('naming', async (sql) => {
     await save(sql);
     await respellSubjects(sql, naming, isSameNaming);
-    await carryRevocations(sql, subjectKey, 'subjects');
+    await journalCarriedRevocations(sql, subjectKey, 'subjects');
     await appendEntries(sql, 'aliases', updateAliases(sql, subjectKey, 'FROM aliases'));
   });
 };

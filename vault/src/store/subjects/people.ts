@@ -12,7 +12,8 @@ import type { SubjectNaming } from '@scs/protocol/resources';
 import { CODES } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
 import { lastAccount, subjectHashSql, type AccountRange } from './accounts.ts';
-import { nameCodeSql, respell, savedNaming } from './spellings.ts';
+import { STILL_ERASED } from './erasures.ts';
+import { CASELESS, nameCodeSql, respell, savedNaming } from './spellings.ts';
 
 /** Subjects are processed in partitions of about this size, to bound memory. */
 const SUBJECTS_PER_PARTITION = 2_000_000;
@@ -99,12 +100,22 @@ const matchAliases = async (sql: Sql, { subjectKey, kind }: Matching): Promise<v
   );
 };
 
+/** Adds to `known` the erased accounts of addresses and hashes that come back in another letter case. */
+const matchErasedCase = (sql: Sql, { subjectKey }: Matching): Promise<void> =>
+  sql.run(
+    `INSERT INTO known SELECT written, name, ${RANK.other}, id
+       FROM (FROM ${NORMALIZED} ANTI JOIN known USING (written) WHERE name <> lower(name) AND ${CASELESS})
+       JOIN (FROM nameless SEMI JOIN ${STILL_ERASED} USING (id)) ON hash = ${subjectHashSql('lower(name)')}`,
+    { subjectKey },
+  );
+
 /** Collects each name's candidate accounts in `known`, and creates `people` from the best. */
 const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {
   await sql.run('CREATE OR REPLACE TEMP TABLE known (written VARCHAR, spelling VARCHAR, rank INTEGER, id BIGINT)');
   await matchOwnForms(sql, matching);
   if (matching.isRespelled || (await sql.hasRows('spellings'))) await matchOtherSpellings(sql);
   await matchAliases(sql, matching);
+  if (matching.kind === 'code') await matchErasedCase(sql, matching);
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE people AS SELECT written, name, former, id, spelling, unfit AND id IS NULL AS unfit FROM ${NORMALIZED} LEFT JOIN (
        SELECT written, arg_min(id, ${BEST}) AS id, arg_min(spelling, ${BEST}) AS spelling FROM known GROUP BY written) USING (written)`,

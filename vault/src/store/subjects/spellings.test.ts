@@ -59,6 +59,7 @@ if (LONG_RUN)
     expect(await held()).toEqual([]);
     for (const name of [former, tidy])
       expect((await say(name, 'granted', 2022)).unmatched).toMatchObject([{ reason: 'Erased' }]);
+    await store.consent({ subject: tidy, usage: 'marketing', state: 'granted', time: Date.now() });
     await load(`who,what\n${former},gin\n`);
     expect(await accountOf(tidy)).toBe(id);
   });

@@ -19,6 +19,9 @@ import type { Row, Sql } from '../database/database.ts';
  */
 export const nameCodeSql = (name: string): string => `(md5_number_lower(lower(${name})) >> 32)::UINTEGER`;
 
+/** Holds if `name` is an e-mail address or a hash, in which letter case means nothing. */
+export const CASELESS = "(contains(name, '@') OR regexp_full_match(name, '(0x)?([0-9a-fA-F]{8}){4,16}'))";
+
 export const NAMING_KEY = 'subjects/naming';
 const SavedNaming = SubjectNaming.extend({
   /** Release 4 saved neither of these. */

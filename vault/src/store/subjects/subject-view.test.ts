@@ -110,7 +110,10 @@ test('the history is in order, and only a grant on a ground shows that ground', 
       (1, 'training', true, 0), (2, 'analytics', true, 1)`,
     grounds: "(1, 'marketing', 'contract', 5), (1, 'training', 'law', 6), (2, 'marketing', 'other', 7)",
   });
-  const consents = [...only('marketing', 'training'), { usage: 'matching', granted: false }];
+  const decided = only('marketing', 'training').map((one) =>
+    one.usage === 'training' ? { ...one, reason: 'basis' } : one,
+  );
+  const consents = [...decided, { usage: 'matching', granted: false }];
   const history = [
     { usage: 'marketing', state: 'revoked', time: at(0) },
     { usage: 'matching', state: 'revoked', time: at(3) },

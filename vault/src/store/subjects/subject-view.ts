@@ -8,7 +8,8 @@ import { usages, type Usage } from '@scs/protocol/governance';
 import { consentKinds, type ConsentKind } from '@scs/protocol/resources';
 import type { RecordColumn } from '@scs/ingest/staging';
 import { keysOf, type SubjectKey } from './subject-keys.ts';
-import { GROUND_TIME, LATEST_CONSENT_SQL } from './consents.ts';
+import { coverBegunSql } from './bases.ts';
+import { factsAbout, GROUND_TIME } from './consents.ts';
 import { type Row, type Sql } from '../database/database.ts';
 import { featuresOf, type SubjectFeatures } from '../snapshots/features.ts';
 import { recordsOfReadSet } from '../snapshots/read-set.ts';
@@ -18,6 +19,7 @@ import { LEDGER_OF_RANGE } from '../budget/ledger.ts';
 import { joinOfRow, type JoinTerms } from '../budget/reservations.ts';
 import { recordsTable } from '../database/schema.ts';
 import type { Decision } from './decision-rows.ts';
+import { standingOf, type ConsentFacts, type Standing } from './standing.ts';
 import { subjectId } from './subjects.ts';
 import type { VaultStore } from '../vault-store.ts';
 
@@ -30,8 +32,13 @@ export interface DomainRecords {
   readonly records: readonly SubjectRecord[];
 }
 export interface SubjectConsents {
-  /** Every usage, and `matching` if the subject has decided on it. */
-  readonly consents: readonly { readonly usage: ConsentKind; readonly granted: boolean }[];
+  /** Every usage, and `matching` if the subject has decided on it or a basis covers it. */
+  readonly consents: readonly {
+    readonly usage: ConsentKind;
+    readonly granted: boolean;
+    /** It is absent where the subject's latest decision, or the lack of one, explains the state. */
+    readonly reason?: Exclude<Standing['reason'], 'granted' | 'revoked' | 'undecided'>;
+  }[];
   readonly history: readonly {
     readonly usage: string;
     readonly state: 'granted' | 'revoked';
@@ -130,10 +137,12 @@ const latestRowsSql = (select: string, order: string): string =>
 /**
  * Selects the consents `c` of account `$id`. A grant comes with the notice `n` that the person saw,
  * or with the ground `g` that the enterprise stated, and then has the time of that statement.
+ * A source's legal basis is listed in the same way, while the manifest states it.
  */
 export const HISTORY = `FROM (SELECT c.usage, granted, coalesce(stated, time) AS time, basis, notice FROM (FROM consents WHERE id = $id::BIGINT) c
   LEFT JOIN (FROM grounds WHERE id = $id::BIGINT) g ON g.usage = c.usage AND granted AND time = ${GROUND_TIME}
-  LEFT JOIN (FROM notices WHERE id = $id::BIGINT) n ON n.usage = c.usage AND granted AND time = granted_at)`;
+  LEFT JOIN (FROM notices WHERE id = $id::BIGINT) n ON n.usage = c.usage AND granted AND time = granted_at
+  UNION ALL SELECT usage, true, stated, basis, NULL FROM ${coverBegunSql('id = $id::BIGINT')})`;
 export const consentHistoryEntryOf = (row: Row): SubjectConsents['history'][number] => ({
   usage: String(row['usage']),
   state: row['granted'] === true ? 'granted' : 'revoked',
@@ -141,21 +150,32 @@ export const consentHistoryEntryOf = (row: Row): SubjectConsents['history'][numb
   ...(typeof row['basis'] === 'string' && { basis: row['basis'] }),
   ...(typeof row['notice'] === 'string' && { notice: row['notice'] }),
 });
-export const grantedOf = async (sql: Sql, id: bigint): Promise<SubjectConsents['consents']> => {
-  const latest = await sql.rows(
-    `SELECT usage, ${LATEST_CONSENT_SQL} AS granted FROM consents WHERE id = $id::BIGINT GROUP BY usage`,
-    { id },
-  );
+/** Adds the revocations that the database may not show yet. */
+const withRevocations = (facts: ConsentFacts, usage: ConsentKind, revoked: readonly Decision[]): ConsentFacts => {
+  if (revoked.some((one) => one.usage === usage)) return { ...facts, decision: 'revoked' };
+  return revoked.some((one) => one.usage !== 'matching') ? { ...facts, objectsElsewhere: true } : facts;
+};
+export const grantedOf = async (
+  sql: Sql,
+  id: bigint,
+  revoked: readonly Decision[] = [],
+): Promise<SubjectConsents['consents']> => {
+  const factsFor = await factsAbout(sql, id);
   return consentKinds.flatMap((usage) => {
-    const decided = latest.find((row) => row['usage'] === usage);
-    if (usage === 'matching' && !decided) return [];
-    return [{ usage, granted: decided?.['granted'] === true }];
+    const facts = withRevocations(factsFor(usage), usage, revoked);
+    if (usage === 'matching' && !facts.decision && !facts.hasRecordedGrant && !facts.hasBasis) return [];
+    const { counts, reason } = standingOf(facts);
+    const isPlain = reason === 'granted' || reason === 'revoked' || reason === 'undecided';
+    return [{ usage, granted: counts, ...(!isPlain && { reason }) }];
   });
 };
-const consentsOf = async (sql: Sql, id: bigint): Promise<SubjectConsents> => ({
-  consents: await grantedOf(sql, id),
-  history: (await sql.rows(latestRowsSql(HISTORY, 'time'), { id })).map(consentHistoryEntryOf),
-});
+const consentsOf = async (sql: Sql, id: bigint, revoked: readonly Decision[] = []): Promise<SubjectConsents> => {
+  const stored = (await sql.rows(latestRowsSql(HISTORY, 'time'), { id })).map(consentHistoryEntryOf);
+  const unstored = revoked
+    .map((revocation) => consentHistoryEntryOf({ ...revocation }))
+    .filter((entry) => !stored.some((other) => isDeepStrictEqual(other, entry)));
+  return { consents: await grantedOf(sql, id, revoked), history: [...stored, ...unstored].slice(-MAX_LISTED) };
+};
 
 export const useOf = (row: Row): SubjectUse => ({
   task: String(row['task']),
@@ -229,17 +249,6 @@ export const readSubjectRecords = (
 export const readSubjectFeatures = (store: VaultStore, subject: string): Promise<readonly SubjectFeatures[]> =>
   readForSubject<readonly SubjectFeatures[]>('features', { store, subject }, [], featuresOf);
 
-/** Adds a revocation, unless the stored history has it already. */
-const withRevocation = ({ consents, history }: SubjectConsents, revocation: Decision): SubjectConsents => {
-  const entry = consentHistoryEntryOf({ ...revocation });
-  if (history.some((stored) => isDeepStrictEqual(stored, entry))) return { consents, history };
-  return {
-    consents: consentKinds.flatMap((usage) =>
-      usage === entry.usage ? [{ usage, granted: false }] : consents.filter((consent) => consent.usage === usage),
-    ),
-    history: [...history, entry].slice(-MAX_LISTED),
-  };
-};
 /**
  * Reads a subject's consents, including the `bypassed` revocations, which may so far be only in the
  * journal's copy. The reply to a revocation lists the consents, and must not wait for the database.
@@ -250,9 +259,7 @@ export const readSubjectConsents = (store: VaultStore, subject: string): Promise
     const id = await subjectId(sql, subject);
     if (id === undefined) return { consents: usages.map((usage) => ({ usage, granted: false })), history: [] };
     const revocations = bypassed.filter((revocation) => revocation.id === id);
-    let consents = await consentsOf(sql, id);
-    for (const revocation of revocations) consents = withRevocation(consents, revocation);
-    return consents;
+    return consentsOf(sql, id, revocations);
   };
   return bypassed.length === 0 ? database.read(read, 'consents') : database.readAtOnce(read);
 };

@@ -6,7 +6,7 @@
 import { guessSubjectKind } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
 import { isAnyUnnamed, unnamedMatchesSql, withRecordsSql } from './aliases.ts';
-import { namesakesOf, namingOf, normalFormOf, type NamedAccount, type Namesakes } from './spellings.ts';
+import { CASELESS, namesakesOf, namingOf, normalFormOf, type NamedAccount, type Namesakes } from './spellings.ts';
 
 /** Selects those of the accounts in `ids` that have records, or had some before a restore. */
 const hadRecordsSql = async (sql: Sql, ids: string): Promise<string> =>
@@ -71,8 +71,6 @@ const NORMAL_NAMES =
   '(SELECT id, coalesce(p.name, s.subject) AS name FROM subjects s LEFT JOIN spellings p USING (id))';
 /** Grouped by account and usage, this selects the latest consent. A revocation wins a tie. */
 const LATEST_CONSENTS = `SELECT id, usage, max(time) AS time, arg_max(granted, 2 * time + (NOT granted)::BIGINT) AS granted FROM consents`;
-/** Holds for an e-mail address or a hash, in which letter case means nothing. */
-const CASELESS = "(contains(name, '@') OR regexp_full_match(name, '(0x)?([0-9a-fA-F]{8}){4,16}'))";
 
 /**
  * Creates the temporary table `twins` (origin, id, surely): a revocation by the account `origin`
@@ -104,7 +102,8 @@ const pairTwins = async (sql: Sql, subjectKey: string, changed: string): Promise
 
 /**
  * Creates the temporary table `carried` (id, usage, granted, time, origin). It has a revocation for
- * each account whose grant is no newer than the revocation of a twin, the `origin`. All stored
+ * each account whose grant is no newer than the revocation of a twin, the `origin`, or that has a source's
+ * legal basis and no decision. All stored
  * revocations count, because the grant may arrive after the revocation. Unnamed twins are sought
  * only for the accounts in the table `changed`, since each search takes a hash. In the SQL, `r` is
  * the origin's latest consent, and `g` is that of the account which it reaches.
@@ -115,8 +114,8 @@ export const findCarriedRevocations = async (sql: Sql, subjectKey: string, chang
     `CREATE OR REPLACE TEMP TABLE carried AS
        SELECT t.id, r.usage, false AS granted, max(r.time) AS time, arg_max(t.origin, r.time) AS origin FROM twins t
        JOIN (${LATEST_CONSENTS} WHERE id IN (SELECT origin FROM twins) GROUP BY id, usage) r ON r.id = t.origin
-       JOIN (${LATEST_CONSENTS} WHERE id IN (SELECT id FROM twins) GROUP BY id, usage) g ON g.id = t.id AND g.usage = r.usage
-       WHERE NOT r.granted AND g.granted AND g.time <= r.time GROUP BY t.id, r.usage`,
+       LEFT JOIN (${LATEST_CONSENTS} WHERE id IN (SELECT id FROM twins) GROUP BY id, usage) g ON g.id = t.id AND g.usage = r.usage
+       WHERE NOT r.granted AND coalesce(g.granted AND g.time <= r.time, t.id IN (SELECT id FROM covered)) GROUP BY t.id, r.usage`,
   );
   await sql.dropTables('twins');
 };

@@ -4,6 +4,7 @@ import { consentFieldsOf, unreadableTimeNotes } from '../../consent-mapping.ts';
 import type { Sql } from '../database/sql.ts';
 import type { FileTable } from '../file-table.ts';
 import { localOffsets, type UtcOffsetRange } from './local-time.ts';
+import { stagedRowsSql } from '../rows/staged-rows.ts';
 import { stage, type StagedFile, type StagingRules } from '../stage.ts';
 import { consentColumns, isUnreadableSql } from './consent-columns.ts';
 import { stageConsents } from './consent-table.ts';
@@ -30,13 +31,17 @@ const stagePlain = (
 ): Promise<StagedFile> =>
   withFormatErrors(table, async () => {
     const [, , state, time] = matchColumns(rules.expected, table.columns, table.shape);
-    if (state?.type !== 'VARCHAR' || time?.type !== 'VARCHAR') return stage(sql, table, rules);
+    const stageTable = async (readable: FileTable): Promise<StagedFile> => {
+      const staged = await stage(sql, readable, rules);
+      return time?.isPartition ? { ...staged, datedByFile: stagedRowsSql(staged) } : staged;
+    };
+    if (state?.type !== 'VARCHAR' || time?.type !== 'VARCHAR') return stageTable(table);
     const isOdd = `CASE WHEN lower(trim(${state.sql})) = 'revoked' THEN ${isUnreadableSql(`(${normalizeNameSql(time.sql)})`, now, offsets)} END`;
     const odd = await sql.countRows(`${table.source} WHERE ${isOdd}`);
-    if (odd === 0n) return stage(sql, table, rules);
+    if (odd === 0n) return stageTable(table);
     const dated = { ...time, sql: `if(${isOdd}, '${new Date(now).toISOString()}', ${time.sql})` };
     const columns = table.columns.map((column) => (column.name === time.name ? dated : column));
-    return stage(sql, { ...table, columns, notes: [...table.notes, ...unreadableTimeNotes(odd)] }, rules);
+    return stageTable({ ...table, columns, notes: [...table.notes, ...unreadableTimeNotes(odd)] });
   });
 
 /** Returns the rules and the function that stage a file of consents. Throws ImportError. */

@@ -63,7 +63,8 @@ const isoTimeOf = (text: string, format: string): string => {
 };
 
 /** Maps the name of a column in the file to its name and type in the table `exported`. */
-type Cells = ReadonlyMap<string | undefined, { readonly name: string; readonly type: string }>;
+type Cells = ReadonlyMap<string | undefined, Cell>;
+type Cell = Pick<TableColumn, 'name' | 'type' | 'isPartition'>;
 
 /**
  * Gives the time in the first of these columns that a row has filled, as text. A cell that matches
@@ -85,6 +86,13 @@ const firstTimeSql = (
       return `CASE WHEN NOT ${isEmpty} THEN ${time} END`;
     });
   return `coalesce(${[...times, 'NULL::VARCHAR'].join(', ')})`;
+};
+
+/** Holds if a row's time is a cell of its own, and neither a folder's date nor `exportedAt`. */
+const hasOwnTimeSql = (cells: Cells, columns: readonly string[]): string => {
+  const candidates = columns.flatMap((column) => cells.get(column) ?? []);
+  const ofFirstFilled = candidates.map(({ name, isPartition }) => `if(${name} IS NULL, NULL, ${!isPartition})`);
+  return `coalesce(${[...ofFirstFilled, 'false'].join(', ')})`;
 };
 
 /**
@@ -123,7 +131,8 @@ const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageR
       ${statedSql(mapping, cells, reading.state)} AS stated,
       ${firstTimeSql(mapping, cells, reading.time)} AS start_text,
       if(stated = 'granted', ${firstTimeSql(mapping, cells, mapping.validFrom)}, NULL) AS from_text,
-      ${firstTimeSql(mapping, cells, mapping.revokedAt, NO_END)} AS end_text
+      ${firstTimeSql(mapping, cells, mapping.revokedAt, NO_END)} AS end_text,
+      ${hasOwnTimeSql(cells, [...(reading.time ?? []), ...(mapping.validFrom ?? [])])} AS has_own_time
     FROM exported WHERE ${isOfUsage}`;
 
   // The bounds are `validFrom` and `revokedAt`. Times are parsed here only to judge a bound that
@@ -152,7 +161,7 @@ const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageR
     ELSE coalesce(start_text, from_text, ${untimed}) END`;
   return `SELECT number, subject, '${usage}' AS usage,
       if(has_ended, 'revoked', stated) AS state,
-      ${time} AS time, stated, NULL::VARCHAR AS odd_time,
+      ${time} AS time, stated, NULL::VARCHAR AS odd_time, has_own_time,
       ${exportedAt === undefined} AND NOT has_ended AND stated = 'revoked' AND start_text IS NULL AS is_undated,
       NOT has_ended AND coalesce(from_ms > ${now}, false) AS is_early,
       end_text IS NOT NULL AND NOT has_ended AS ends_later
@@ -170,13 +179,13 @@ const createExported = async (sql: Sql, table: FileTable, mapping: ConsentMappin
   const fields = consentFieldsOf(mapping);
   const [subject, ...otherColumns] = matchColumns(fields, table.columns, table.shape);
   const selected = [`${table.number} AS number`, `${subject!.sql} AS subject`];
-  const cells = new Map<string, { name: string; type: string }>();
+  const cells = new Map<string, Cell>();
   const absent: string[] = [];
   for (const [i, { from }] of fields.slice(1).entries()) {
     const column = otherColumns[i];
     if (column) {
       selected.push(`${textOf(column)} AS cell${i}`);
-      cells.set(from, { name: `cell${i}`, type: column.type });
+      cells.set(from, { name: `cell${i}`, type: column.type, isPartition: column.isPartition === true });
     } else absent.push(from);
   }
   await sql.run(`CREATE OR REPLACE TEMP TABLE exported AS SELECT ${selected.join(', ')} FROM ${table.source}`);
@@ -240,7 +249,7 @@ const stageDecisions = async (
   const losses = staged.losses.map((loss) =>
     loss.reason === 'Missing' && loss.column === names.time ? { ...loss, ...untimedGrant(mapping) } : loss,
   );
-  return { ...staged, losses };
+  return { ...staged, losses, datedByFile: '(FROM decisions WHERE NOT has_own_time)' };
 };
 
 /** Like `stage`, for an export of consents. Throws ImportError. */

@@ -1,7 +1,7 @@
 /** Finds a person's further rows in a file whose table allows only one. */
 import type { Sql } from '../database/sql.ts';
 
-export const laterRowsSql = (rows: string): string =>
+const laterRowsSql = (rows: string): string =>
   `(SELECT number FROM ${rows} SEMI JOIN (SELECT subject FROM ${rows} GROUP BY subject HAVING count(*) > 1) USING (subject)
      QUALIFY row_number() OVER (PARTITION BY subject ORDER BY number) > 1)`;
 /** Returns the number of the first of the `rows` whose subject has an earlier one. */

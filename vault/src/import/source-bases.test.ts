@@ -1,0 +1,93 @@
+/** A source's legal basis holds while it is stated, waits for all consents, and overrules nobody (rule C4). */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { consentHistory } from '../store/subjects/consent-history.ts';
+import { readSubjectConsents } from '../store/subjects/subject-view.ts';
+import { aLoadingVault, CHANGES, CHANGES_HEADER, purchasesOf } from '../testing/a-loading-vault.ts';
+import { undoImport } from './delivery/undo.ts';
+import { bought, DOMAIN, fill } from '../testing/a-store.ts';
+
+const SALES = { format: 'csv', path: 'sales/', domain: DOMAIN, schedule: { cron: '0 * * * *' } };
+const BASIS = { grant: ['marketing'], basis: 'contract' };
+
+test('it waits for the opt-out list, and leaves out the revoked, the erased and other sources', async () => {
+  const vault = await aLoadingVault(SALES);
+  const { volume } = vault;
+  await fill(volume.store, [bought('other')], []);
+  await volume.put('sales/1.csv', purchasesOf(['ann', 'bob', 'cem']));
+  await vault.after(0);
+  await volume.store.erase('cem');
+
+  vault.manifest.sources = [{ ...SALES, ...BASIS }, CHANGES];
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['SourceFailed', []]);
+  expect(vault.loader.report?.sources[0]).toMatchObject({
+    state: 'Waiting',
+    message: expect.stringContaining('no new person'),
+  });
+  await volume.put(CHANGES.path, [CHANGES_HEADER, 'bob,revoked,,']);
+  expect([await vault.after(0.1), await volume.consenting()]).toEqual(['Serving', ['ann']]);
+
+  // The list is not due before midnight.
+  await volume.put(CHANGES.path, [CHANGES_HEADER, 'dee,revoked,,']);
+  await volume.put('sales/2.csv', purchasesOf(['cem', 'dee', 'eve']));
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann', 'eve']]);
+
+  await vault.reopen('restore');
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann', 'eve']]);
+  expect((await readSubjectConsents(volume.store, 'ann')).history).toEqual([
+    { usage: 'marketing', state: 'granted', time: '2026-03-01T00:06:00.000Z', basis: 'contract' },
+  ]);
+  expect(await volume.store.database.read((sql) => consentHistory(sql, '2026-01', Date.now()))).toEqual([
+    { usage: 'marketing', month: '2026-03', granted: 2, revoked: 0 },
+  ]);
+  expect(vault.loader.report?.sources[0]?.leftOut).toEqual({ erasedRows: 2 });
+});
+
+test('an objection, a lost record and the end of the basis each uncover people', async () => {
+  const consents = { subject: 'who', usages: [{ usage: 'analytics' }], defaultState: 'revoked' };
+  const optOuts = { format: 'csv', path: 'opt-outs.csv', consents };
+  const vault = await aLoadingVault({ ...SALES, ...BASIS }, optOuts);
+  const { volume } = vault;
+  const statusOf = (place: number) => vault.loader.report?.sources[place];
+  await volume.put('sales/1.csv', purchasesOf(['dee']));
+  await volume.put('sales/2.csv', purchasesOf(['ann', 'bob', 'cem', 'Pat@example.org']));
+  await volume.put(optOuts.path, ['who', 'ann']);
+  await volume.store.consent({ subject: 'pat@example.org', usage: 'training', state: 'revoked', time: Date.now() });
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['bob', 'cem', 'dee']]);
+  expect(statusOf(0)?.leftOut).toEqual({ objectors: 2 });
+  expect((await readSubjectConsents(volume.store, 'ann')).consents[1]).toEqual({
+    usage: 'marketing',
+    granted: false,
+    reason: 'objected',
+  });
+
+  // The list has no schedule, and is read daily.
+  await volume.put(optOuts.path, ['who', 'ann', 'bob']);
+  await undoImport(volume.store, 1n, () => undefined);
+  expect([await vault.after(24), await volume.consenting()]).toEqual(['Serving', ['cem']]);
+  expect(statusOf(1)?.warning).toContain('whole: true');
+  vault.manifest.sources = [
+    { ...SALES, ...BASIS },
+    { ...optOuts, whole: true },
+  ];
+  expect([await vault.after(0), statusOf(1)?.warning]).toEqual(['Serving', undefined]);
+  await rm(join(volume.importFolder, optOuts.path));
+  expect([await vault.after(24), await vault.after(48)]).toEqual(['Serving', 'Serving']);
+  expect(statusOf(1)?.warning).toContain('is gone');
+
+  // A Task's check ends the basis, even before the next poll.
+  vault.manifest.sources = [SALES];
+  await vault.loader.refusal();
+  expect(await volume.consenting()).toEqual([]);
+});
+
+test.each([{}, { name: 'study' }])('a source %j grants nothing for another that has its path', async (naming) => {
+  const vault = await aLoadingVault(SALES);
+  await vault.volume.put('sales/1.csv', purchasesOf(['ann']));
+  await vault.after(0);
+  vault.manifest.sources = [SALES, { ...SALES, ...BASIS, ...naming, format: 'jsonl' }];
+  await vault.after(0);
+  expect(await vault.volume.consenting()).toEqual([]);
+  expect(vault.loader.problem?.message.includes('its own name')).toBe(!('name' in naming));
+});

@@ -1,0 +1,180 @@
+/**
+ * Keeps the store's legal bases equal to the manifest's, and each source's people equal to those who
+ * have a record from it (rule C4).
+ *
+ * A change that covers fewer people takes effect at once. A change that covers more, whether a new
+ * usage or a new person, waits until the sources of consents have been read.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
+import type { Source } from '@scs/protocol/resources';
+import type { Sql } from '../store/database/database.ts';
+import { Mutex } from '../store/database/mutex.ts';
+import { IMPORT_ID_COLUMN, recordsTable } from '../store/database/schema.ts';
+import { missingImports } from '../store/imports/lost-imports.ts';
+import { appendEntries } from '../store/journaling/table.ts';
+import { coveredEntries, storedBases, type StatedBasis } from '../store/subjects/bases.ts';
+import { countObjectors, standingSql } from '../store/subjects/consents.ts';
+import { journalCarriedRevocations } from '../store/subjects/naming.ts';
+import type { VaultStore } from '../store/vault-store.ts';
+import { hasSameBasis, namesOf } from './rival-sources.ts';
+
+/** The imports that a table has under one name of a source. */
+interface Origin {
+  readonly domain: string;
+  readonly name: string;
+}
+const keyOf = ({ domain, name }: Origin): string => `${domain} ${name}`;
+
+/**
+ * A source that was given a name later has earlier imports under its path. They may be another's if
+ * a source with other terms has that path too, as in a second bucket.
+ */
+const originsOf = (source: Source, all: readonly Source[]): Origin[] => {
+  const { domain, grant, basis } = source;
+  if (domain === undefined || !grant || !basis) return [];
+  const others = all.filter((other) => other.domain === domain && !hasSameBasis(source, other));
+  const taken = new Set(others.flatMap(namesOf));
+  return namesOf(source).flatMap((name) => (taken.has(name) ? [] : { domain, name }));
+};
+const basesOf = (source: Source, all: readonly Source[]): Omit<StatedBasis, 'since'>[] =>
+  originsOf(source, all).flatMap((origin) =>
+    source.grant!.map((usage) => ({ source: keyOf(origin), usage, basis: source.basis!.trim() })),
+  );
+const isSameUse = (a: Omit<StatedBasis, 'since'>, b: Omit<StatedBasis, 'since'>): boolean =>
+  a.source === b.source && a.usage === b.usage;
+
+const importsSql = ({ domain, name }: Origin): string =>
+  `import_reports WHERE domain = ${quoteLiteral(domain)} AND source = ${quoteLiteral(name)}`;
+const peopleSql = (domain: string, condition: string): string =>
+  `(FROM (SELECT DISTINCT subject AS id FROM ${recordsTable(domain)} WHERE subject > 0 AND ${condition}) ANTI JOIN erasures USING (id))`;
+/** Selects the people who have a record from one of the origin's imports, up to `lastImport`. */
+const ownPeopleSql = (origin: Origin, lastImport: bigint): string =>
+  peopleSql(
+    origin.domain,
+    `${quoteIdentifier(IMPORT_ID_COLUMN)} IN (SELECT id FROM ${importsSql(origin)} AND id <= ${lastImport})`,
+  );
+const coveredSql = (origins: readonly Origin[]): string =>
+  `(SELECT id FROM covered WHERE source IN (${['NULL', ...origins.map(keyOf).map(quoteLiteral)].join()}))`;
+const newcomersSql = (origin: Origin, lastImport: bigint): string =>
+  `(FROM ${ownPeopleSql(origin, lastImport)} ANTI JOIN ${coveredSql([origin])} USING (id))`;
+const leaversSql = (origin: Origin, lastImport: bigint): string =>
+  `(FROM ${coveredSql([origin])} ANTI JOIN ${ownPeopleSql(origin, lastImport)} USING (id))`;
+
+/** Changes whenever records are imported, or an import is taken back. */
+interface RecordsMark {
+  readonly lastImport: bigint;
+  readonly takenBack: bigint;
+}
+export const recordsMarkOf = async (sql: Sql): Promise<RecordsMark> => ({
+  lastImport: await sql.bigint("SELECT coalesce(max(id), 0) FROM import_reports WHERE kind = 'records'"),
+  takenBack: await sql.countRows('import_reports WHERE taken_back IS NOT NULL'),
+});
+
+export class SourceBases {
+  readonly #store: VaultStore;
+  readonly #sources: () => readonly Source[];
+  readonly #lock = new Mutex();
+  #stored: StatedBasis[] | undefined;
+
+  /** `sources` returns those that the manifest has now. */
+  constructor(store: VaultStore, sources: () => readonly Source[]) {
+    this.#store = store;
+    this.#sources = sources;
+  }
+
+  /** Ends the bases that the manifest no longer states. It waits for no read and no import, and returns the rest. */
+  follow(): Promise<readonly StatedBasis[]> {
+    return this.#state(() => null);
+  }
+
+  /** `sinceOf` gives the time from which a basis that is not yet in force covers people, or null. */
+  #state(sinceOf: (basis: Omit<StatedBasis, 'since'>) => bigint | null): Promise<readonly StatedBasis[]> {
+    return this.#lock.run(async () => {
+      const stored = (this.#stored ??= await this.#store.database.read(storedBases));
+      const all = this.#sources();
+      const bases = all
+        .flatMap((source) => basesOf(source, all))
+        .map((basis) => ({ ...basis, since: stored.find((one) => isSameUse(one, basis))?.since ?? sinceOf(basis) }));
+      if (isDeepStrictEqual(bases, stored)) return stored;
+      this.#stored = undefined;
+      await this.#store.stateBases(bases);
+      this.#stored = bases;
+      return bases;
+    });
+  }
+
+  #origins(source: Source, all: readonly Source[]): Origin[] {
+    return originsOf(source, all).filter(({ domain }) => this.#store.storedColumns.has(domain));
+  }
+
+  /** Uncovers the people who have lost their last record from the source. A restore's gaps don't count as such a loss. */
+  async dropLeavers(source: Source, all: readonly Source[]): Promise<void> {
+    const store = this.#store;
+    for (const origin of this.#origins(source, all)) {
+      const leavers = async (sql: Sql): Promise<string> => leaversSql(origin, (await recordsMarkOf(sql)).lastImport);
+      const hasAny = await store.database.read(
+        async (sql) => (await missingImports(sql, store.domains)).length === 0 && sql.hasRows(await leavers(sql)),
+      );
+      if (!hasAny) continue;
+      await store.write('import consents', async (sql) => {
+        const key = keyOf(origin);
+        await sql.run(`CREATE OR REPLACE TEMP TABLE leavers AS FROM ${await leavers(sql)}`);
+        await sql.run('DELETE FROM covered WHERE source = $key AND id IN (SELECT id FROM leavers)', { key });
+        await appendEntries(sql, 'covered', coveredEntries(sql, 'leavers', { source: key }));
+        await sql.dropTables('leavers');
+      });
+    }
+  }
+
+  /**
+   * Says whether the source's basis has yet to reach somebody. It covers nobody, and its people are
+   * `elsewhere`, if its files had all come before by a command or another source.
+   */
+  coverOf(source: Source, all: readonly Source[], lastImport: bigint): Promise<'waiting' | 'made' | 'elsewhere'> {
+    const origins = this.#origins(source, all);
+    return this.#store.database.read(async (sql) => {
+      const waiting = (await storedBases(sql)).filter(({ since }) => since === null).map((basis) => basis.source);
+      let hasImports = false;
+      for (const origin of origins) {
+        const uncovered = (waiting.includes(keyOf(origin)) ? ownPeopleSql : newcomersSql)(origin, lastImport);
+        if (await sql.hasRows(uncovered)) return 'waiting';
+        hasImports ||= await sql.hasRows(importsSql(origin));
+      }
+      if (hasImports || origins.length === 0) return 'made';
+      const known = standingSql(({ reason }) => reason !== 'undecided');
+      for (const usage of source.grant!)
+        if (await sql.hasRows(`${peopleSql(source.domain!, 'true')} ANTI JOIN ${known} USING (id)`, { usage }))
+          return 'elsewhere';
+      return 'made';
+    });
+  }
+
+  /**
+   * Puts the source's basis in force, for the people of its imports up to `lastImport`. The caller has
+   * read every source of consents since that import. Throws StoreError and JournalError.
+   */
+  async cover(source: Source, all: readonly Source[], lastImport: bigint, now: number): Promise<void> {
+    const store = this.#store;
+    const time = BigInt(now);
+    await store.write('import consents', async (sql) => {
+      for (const origin of this.#origins(source, all)) {
+        const key = keyOf(origin);
+        await sql.run(`CREATE OR REPLACE TEMP TABLE newcomers AS FROM ${newcomersSql(origin, lastImport)}`);
+        await sql.run(`INSERT INTO covered SELECT id, $key, ${time} FROM newcomers ORDER BY id`, { key });
+        // A newcomer may have revoked under another spelling of their name.
+        if (await sql.hasRows('consents WHERE NOT granted'))
+          await journalCarriedRevocations(sql, store.keys.subjectKey, 'newcomers');
+        await appendEntries(sql, 'covered', coveredEntries(sql, 'newcomers', { source: key, time }));
+        await sql.dropTables('newcomers');
+      }
+    });
+    const ready = basesOf(source, all);
+    await this.#state((basis) => (ready.some((one) => isSameUse(one, basis)) ? time : null));
+  }
+
+  /** Counts the source's people whom its basis misses, because they object to another usage. */
+  objectorsOf(sql: Sql, source: Source, all: readonly Source[]): Promise<number> {
+    return countObjectors(sql, coveredSql(originsOf(source, all)), source.grant!);
+  }
+}
