@@ -19,8 +19,6 @@ import { catalogueOf } from '@scs/client/sql';
 import {
   asAnswered,
   folderFor,
-  isOfRelease7,
-  isUpToRelease8,
   planCohort,
   planSteps,
   provenUnits,
@@ -70,8 +68,8 @@ const readSavedStudy = async (folder: string): Promise<SavedStudy> => {
 };
 
 const isOfOlderRelease = ({ release, runs }: SavedStudy): boolean =>
-  (release.startsWith('0.7.') && runs.every(isOfRelease7)) ||
-  (release.startsWith('0.8.') && runs.every(isUpToRelease8));
+  (release.startsWith('0.7.') && runs.every(({ format }) => format === undefined)) ||
+  (release.startsWith('0.8.') && runs.every(({ format = 7 }) => format <= 8));
 
 interface TaskCheck {
   readonly task: string;

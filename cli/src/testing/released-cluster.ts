@@ -31,6 +31,7 @@ const replyToRead = (objects: Snapshot['objects'], { pathname, searchParams }: U
 export interface ReleasedCluster {
   /** The Tasks that the plugin has tried to create, as it sent them. */
   readonly created: readonly Task[];
+  readonly files: { readonly genesis: string; readonly keys: string; readonly kubeconfig: string };
   /** A path for a folder that the plugin writes. It is removed with the test. */
   readonly out: string;
   /** Runs the plugin as the release's submitter, at the cluster's time. */
@@ -63,6 +64,7 @@ export const releasedCluster = async (folder: string, deleted?: RegExp): Promise
   const environment = { SCS_GENESIS: join(folder, 'genesis.bin'), SCS_KEYS: join(folder, 'keys') };
   return {
     created,
+    files: { genesis: environment.SCS_GENESIS, keys: environment.SCS_KEYS, kubeconfig },
     out: join(scratch, 'out'),
     run: (...args) => symphony([...args, '-n', 'roastery', '--kubeconfig', kubeconfig], { environment, now }),
   };

@@ -86,5 +86,6 @@ export const reviewStudy = async (
   const decision = { kind: 'study', submitter, usage: file.spec.usage, study } as const;
   const digest = hash('sha256', JSON.stringify(decision));
   const facts: Fact[] = [...study.page, ...earlierVersionFacts(requests, submitter, study.name), ['digest', [digest]]];
-  return { decision, digest, facts };
+  // The digest leaves out the planner, so that an upgrade keeps it while the plans stay.
+  return { decision: { ...decision, planner: planned.steps[0]?.planner }, digest, facts };
 };

@@ -69,6 +69,8 @@ const Step = Spending.extend({
   /** False for a Task that finds keys or bounds. */
   answers: z.boolean(),
   signature: z.string(),
+  /** The planner of a report's plan. Release 9 recorded none, and drops it when it saves the record. */
+  planner: z.int().optional(),
   /** The most that the whole run costs, if further steps follow. */
   quote: z.object({ maxFee: z.string(), microRho: z.number() }).optional(),
   /** The verified charges of the steps before it, in SYM. */

@@ -39,8 +39,6 @@ export interface PrivateSum extends Readonly<Omit<PresentedSum, 'isGuessed'>>, W
   readonly uncentred?: Pick<PrivateSum, 'of' | 'label' | 'scale' | 'maxNorm' | 'rowLimit'>;
   /** Set if a plan may add it up as a centred part. `of` and `maxNorm` are without that. */
   readonly centring?: PartCentring | undefined;
-  /** Set if release 8 planned it otherwise. */
-  readonly isRevised?: boolean;
   /** Set if decimals were scaled to whole numbers. Dividing the sum by this undoes that. */
   readonly divisor?: number;
 }
@@ -187,8 +185,10 @@ export interface Report {
   /** Undefined if the text chooses no Vaults. */
   readonly vaults?: VaultChoice | undefined;
   readonly statements: readonly PlannedStatement[];
-  /** Set if release 8 may have had other plans for the text, as in approvals and stored answers. */
-  readonly ofRelease8?: Report | undefined;
+  /** The number of the planner that gave these plans. */
+  readonly planner: number;
+  /** The text under each older planner that takes it, the newest first. Each is planned when it is first read. */
+  readonly older: Iterable<Report>;
   /** Set while preliminary questions are open, because the text is then planned again. */
   readonly catalogue?: Catalogue;
 }
@@ -200,7 +200,7 @@ export const preliminariesOf = (report: Report): (PreliminaryQuestion & { readon
     .filter(({ id }, i) => all.findIndex((other) => other.id === id) === i)
     .map((question) => {
       const source = { ...report.source, text: question.statement.text };
-      return { ...question, report: { ...report, source, statements: [question.statement], ofRelease8: undefined } };
+      return { ...question, report: { ...report, source, statements: [question.statement], older: [] } };
     });
 };
 

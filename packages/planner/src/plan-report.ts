@@ -12,6 +12,7 @@
  * docs/design/planner.md follows one statement through them.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { remembered } from '@scs/protocol/core';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { withColumnsLinkedIn } from './algebra/tables-read.ts';
 import type { Postgres } from './postgres/postgres.ts';
@@ -29,8 +30,8 @@ import type { Matching, TableRead } from './bind/scope.ts';
 import { signedText } from './parse/signed-text.ts';
 import { commonChoice, type TableChoices } from './parse/vault-choice.ts';
 import { withCentredIndicators } from './assemble/indicators.ts';
-import { PLANNER_OF_RELEASE_8, plansWith } from './version.ts';
-import { hasFindings } from './parse/findings.ts';
+import { plansBy } from './choose-plan.ts';
+import { plannersFrom, plansWith } from './version.ts';
 
 /** A statement that was planned alone, with all that must agree with the other statements. */
 interface ReportPart {
@@ -84,7 +85,7 @@ const combineParts = (
   text: string,
   catalogue: Catalogue,
   knownTables: readonly Table[],
-): Omit<Report, 'source' | 'today'> => {
+): Omit<Report, 'source' | 'today' | 'planner' | 'older'> => {
   const askingParts = parts.filter(({ blocks }) => blocks.length > 0);
   const join = reportJoin(askingParts, catalogue);
   const reads = parts.flatMap((part) => part.reads);
@@ -117,46 +118,38 @@ const planOnce = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, to
       start = parsed.tokens[0]!.start;
       parts.push(planPart(parsed, given, knownTables, postgres));
     }
-    const report = { source, today: signed.today, ...combineParts(parts, source.text, catalogue, knownTables) };
+    const combined = combineParts(parts, source.text, catalogue, knownTables);
+    const report = { source, today: signed.today, planner: plannersFrom(planner)[0]!, older: [], ...combined };
     return preliminariesOf(report).length > 0 ? { ...report, catalogue } : report;
   } catch (error) {
     throw error instanceof Refusal ? signed.locate(error, start) : error;
   }
 };
 
-/** Whether release 8 may have planned it otherwise. A finding hides the plan of its question. */
-const mayBeRevised = ({ statements, tables }: Report): boolean =>
-  statements.some(({ text }) => hasFindings(text)) ||
-  tables.some(({ columns }) => columns.some(({ linked }) => linked)) ||
-  statements
-    .flatMap(withItsPreliminaries)
-    .flatMap(({ aggregates }) => aggregates)
-    .some(({ sums, dependencies }) => dependencies ?? sums.some(({ isRevised }) => isRevised));
-
 /**
  * `today` is the date for current_date. Without it, as for a text that was signed, current_date is
  * refused. Throws SqlError.
  */
 export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, today?: string): Report => {
-  const attempt = (source: SqlSource): Report | SqlError => {
+  const planners = plannersFrom(given.planner);
+  const attempt = remembered((planner: number): Report | SqlError => {
     try {
-      return planOnce(source, catalogue, postgres, today);
+      const source = planner === planners[0] ? given : { ...given, planner };
+      return {
+        ...planOnce(source, catalogue, postgres, today),
+        older: plansBy(plannersFrom(planner).slice(1), planOf),
+      };
     } catch (error) {
       if (error instanceof SqlError) return error;
       throw error;
     }
+  });
+  const planOf = (planner: number): Report | undefined => {
+    const report = attempt(planner);
+    return report instanceof SqlError ? undefined : report;
   };
-  const asInRelease8 = (): Report | undefined => {
-    const older = given.planner === undefined ? attempt({ ...given, planner: PLANNER_OF_RELEASE_8 }) : undefined;
-    return older instanceof SqlError ? undefined : older;
-  };
-  const report = attempt(given);
-  if (report instanceof SqlError) {
-    // Release 8's plans can be smaller, and may still fit into a Task.
-    const smaller = asInRelease8();
-    if (!smaller) throw report;
-    return smaller;
-  }
-  const ofRelease8 = mayBeRevised(report) ? asInRelease8() : undefined;
-  return ofRelease8 ? { ...report, ofRelease8 } : report;
+  // An older planner's plans can be smaller, and may still fit into a Task.
+  const [report] = plansBy(planners, planOf);
+  if (!report) throw attempt(planners[0]!);
+  return report;
 };

@@ -32,7 +32,7 @@ import { tablesTogether } from './bind/several-tables.ts';
 import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { signedText, type SignedText } from './parse/signed-text.ts';
 import { commonChoice } from './parse/vault-choice.ts';
-import { PLANNER_OF_RELEASE_8 } from './version.ts';
+import { OLDEST_SQL_PLANNER } from './version.ts';
 import { contextOf, refusalInJoin } from './plan-statement.ts';
 import { Refusal, SUBJECT, type RefusalCode, type SqlError, type SqlSource } from './refusal.ts';
 import { planOutermost } from './split/query.ts';
@@ -132,7 +132,7 @@ const rowsContext = (
   const select = rewrite ? rewrite(declared.select) : declared.select;
   const report = matchedBy ? { matching: matchingBy(matchedBy, select, tables) } : {};
   // An approval of a fit or an audience knows only one plan.
-  return contextOf({ ...parsed, ...declared, select }, { postgres, tables, planner: PLANNER_OF_RELEASE_8 }, report);
+  return contextOf({ ...parsed, ...declared, select }, { postgres, tables, planner: OLDEST_SQL_PLANNER }, report);
 };
 
 const plannedInVault = (select: SelectStmt, context: Context): Query => {

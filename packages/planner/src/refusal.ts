@@ -63,7 +63,7 @@ export interface SqlSource {
   readonly models?: ReadonlyMap<string, FittedModel> | undefined;
   /** Set if the text was written for a lookalike model. Its presentation then holds this. */
   readonly lookalike?: LookalikeDesign | undefined;
-  /** Set to give the text the plans of the earlier planner with this number. */
+  /** Set to leave out the planners after this one. */
   readonly planner?: number | undefined;
 }
 

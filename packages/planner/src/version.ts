@@ -1,27 +1,46 @@
 /**
- * Each Task names the planner that planned it. `verify` plans the text again only with the same
- * one, so every change of a plan or a presentation needs a new number (ADR 0093). Release 4's
- * planner is number 1.
+ * The planners whose plans this release can give. Approvals and stored answers hold plans, so every change of a plan
+ * or a presentation needs a new row (ADR 0093). Presentations are always the newest.
  */
-export const PLANNER_VERSION: number = 7;
+import type { ProtocolFeature } from '@scs/protocol/core';
 
-/** This planner can still plan as release 8's did, for the approvals and answers that it left. */
-export const PLANNER_OF_RELEASE_8 = 6;
+interface Planner {
+  readonly number: number;
+  /** A feature of the protocol version that came with it. Before that version, an owner's plugin may be older. */
+  readonly since?: ProtocolFeature;
+  /** Set if the masters reject its plans before that version. */
+  readonly needsVersion?: true;
+  readonly changes: readonly string[];
+}
 
-/** The planner with which each change of plans began. Presentations are always the newest. */
-const CHANGED_IN = {
-  /** A count of some people is added up as its distance from half of all people. */
-  centredIndicators: 7,
-  /** Several spellings of one such count share a sum. */
-  sharedIndicators: 7,
-  /** A percentile's bins get finer toward zero from both sides, however wide the range. */
-  finerBins: 7,
-  /** An inner join adds no cell for NULL, and cells that can't exist count toward no bound. */
-  ruledOutCells: 7,
-} as const;
+const ROWS = [
+  { number: 7, since: 'homes', changes: ['centredIndicators', 'sharedIndicators', 'finerBins', 'ruledOutCells'] },
+  { number: 6, since: 'revisedFits', needsVersion: true, changes: ['revisedFits', 'leftOutCounts'] },
+  { number: 5, since: 'weightedFits', needsVersion: true, changes: ['weightedFits'] },
+  { number: 4, changes: [] },
+] as const satisfies readonly Planner[];
+const PLANNERS: readonly Planner[] = ROWS;
+
+export const PLANNER_VERSION: number = ROWS[0].number;
+/** Earlier planners are kept only for fits and for a study's comparisons. */
+export const OLDEST_SQL_PLANNER = 6;
+
+/** The planners' numbers, the newest first. */
+export const plannersFrom = (newest = PLANNER_VERSION, oldest = OLDEST_SQL_PLANNER): number[] =>
+  PLANNERS.map(({ number }) => number).filter((number) => oldest <= number && number <= Math.max(newest, oldest));
 
 /** Whether a text is planned with the change. Without `planner`, it is planned with all. */
 export const plansWith = (
   { planner = PLANNER_VERSION }: { readonly planner?: number | undefined },
-  change: keyof typeof CHANGED_IN,
-): boolean => planner >= CHANGED_IN[change];
+  change: (typeof ROWS)[number]['changes'][number],
+): boolean => PLANNERS.some(({ number, changes }) => number <= planner && changes.includes(change));
+
+/** Whether the masters take the planner's plans, and with `isReviewed` whether each owner's plugin knows them. */
+export const suitsGroup = async (
+  planner: number,
+  has: (feature: ProtocolFeature) => Promise<boolean>,
+  isReviewed = false,
+): Promise<boolean> => {
+  const { since, needsVersion = false } = PLANNERS.find(({ number }) => number === planner)!;
+  return since === undefined || !(needsVersion || isReviewed) || has(since);
+};

@@ -4,9 +4,9 @@ import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { plannedForApproval } from '@scs/client/internal/permissions/whole-plan.ts';
 import { sqlCheck } from '@scs/client/internal/sql/text-check.ts';
-import { PRESENTATION } from '@scs/client/internal/task/annotation.ts';
-import { PLANNER_OF_RELEASE_8 } from '@scs/client/planner';
+import { plannerOf, PRESENTATION } from '@scs/client/internal/task/annotation.ts';
 import { loadPostgres } from '@scs/client/postgres';
+import { PLANNER_VERSION } from '@scs/planner';
 import { sealRuleNote } from '@scs/proto';
 import type { Task } from '@scs/protocol/resources';
 import { isCovered, partsOf, questionOf, type Pattern } from '@scs/protocol/rules';
@@ -20,6 +20,7 @@ const postgres = await loadPostgres();
 const group = await SettlingGroup.start();
 afterAll(() => group[Symbol.asyncDispose]());
 
+const PLANNER_OF_RELEASE_8 = 6;
 const RATE = 'SELECT count(*), count(*) FILTER (WHERE left_us) FROM person';
 const MEDIAN = 'SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY binned(age - 20)) FROM person';
 
@@ -82,6 +83,17 @@ test('an older approval keeps its bins where only the number of possible cells h
   expect(covers(approval, await asked(text, await approving(approval)))).toBe(true);
 });
 
+test('an approval that names its planner gets the newer bins, though its digests are the same', async () => {
+  const text = `SELECT band, upper(band), percentile_cont(0.5) WITHIN GROUP (ORDER BY age)
+    FROM (SELECT age, 'band ' || age / 20 AS band FROM person) banded GROUP BY 1, 2`;
+  const { planner } = plannedForApproval({ text, name: 'it' }, {}, CATALOGUE, postgres)!;
+  const task = await asked(text, await approving({ ...approvalOf(text), planner }));
+  expect([plannerOf(task), covers(approvalOf(text), task)]).toEqual([PLANNER_VERSION, true]);
+  expect(await sqlCheck(task, CATALOGUE)).toMatchObject({ problem: undefined });
+  for (const change of [{}, { planner, parameters: [{ column: 'age' }] }])
+    expect(plannerOf(await asked(text, await approving({ ...approvalOf(text), ...change })))).toBe(6);
+});
+
 test('a parameter that leads to other bins stays approved', async () => {
   const until = (day: string): string => `SELECT since, percentile_cont(0.5) WITHIN GROUP (ORDER BY 3 * age) FROM person
     WHERE since BETWEEN '2026-01-01' AND '${day}' GROUP BY 1`;
@@ -131,4 +143,5 @@ test('the signer finishes a question with the plans that its first Task had', as
   };
   const steps = await signerSteps(group, { sql });
   expect(steps.map(({ unsent }) => covers(older, JSON.parse(unsent!) as Task))).toEqual([true, true]);
+  expect(steps.map(({ planner }) => planner)).toEqual([6, 6]);
 });

@@ -8,7 +8,7 @@ import type { Step } from '@scs/operator/internal/signer/records.ts';
 import { realClock } from '@scs/runtime';
 import { aManifest, type SettlingGroup } from './settling-group.ts';
 
-export const signerIn = ({ files }: SettlingGroup) =>
+export const signerIn = ({ files }: Pick<SettlingGroup, 'files'>) =>
   openGroup(
     {
       keysFolder: files.keys,
@@ -22,7 +22,7 @@ export const signerIn = ({ files }: SettlingGroup) =>
   );
 
 /** Signs every step, and sends all but the answering one. */
-export const signerSteps = async (group: SettlingGroup, spec: object): Promise<Step[]> => {
+export const signerSteps = async (group: Pick<SettlingGroup, 'files'>, spec: object): Promise<Step[]> => {
   const applied = aManifest(spec);
   const { name, namespace } = applied.metadata;
   const id = questionId(namespace, name, applied.spec);

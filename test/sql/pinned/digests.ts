@@ -53,14 +53,12 @@ interface Section {
   readonly plan: (text: string, planner: number, group: SettlingGroup) => unknown;
 }
 
-const unlessNewest = (planner: number): number | undefined =>
-  planner === planning.PLANNER_VERSION ? undefined : planner;
 const TODAY = '2027-01-01';
 
 const reportsOver = (catalogue: Catalogue): Section => ({
   oldest: 6,
   plan: async (text, planner) => {
-    const source = { text, name: 'it', planner: unlessNewest(planner) };
+    const source = { text, name: 'it', planner };
     const report = planning.planReport(source, catalogue, postgres, TODAY);
     const budget = { rho: 0.01, maxRho: 0.01, fresh: true };
     const preparation = await prepare(report, budget, { draws: 2, threshold: 20 }, { stored: async () => [] });
@@ -95,11 +93,9 @@ export const CATALOGUES: Readonly<Record<string, Catalogue>> = {
 
 const planFit: Section['plan'] = (text, planner) => {
   const { sql, ...options } = parse(text) as { sql: string };
-  const asked = FitSpec.parse(options);
-  const newest = planning.withNewestMethod(asked);
-  const spec = { 4: planning.withLegacyMethod(asked), 5: planning.withoutRevision(newest) }[planner];
-  if (planner === 4 && !spec) return undefined;
-  const { fit, plan, training } = planning.planFit({ text: sql, name: 'it' }, spec ?? newest, CATALOGUE, postgres);
+  const spec = planning.methodsOf(FitSpec.parse(options)).find((method) => method.planner <= planner)?.spec;
+  if (!spec) return undefined;
+  const { fit, plan, training } = planning.planFit({ text: sql, name: 'it' }, spec, CATALOGUE, postgres);
   return { fit, training, plan: encodeSqlPlan(plan) };
 };
 
@@ -110,11 +106,8 @@ const planStudy: Section['plan'] = (text, planner) => {
   const cohort = { ...COHORT, criteria: { adults: 'age >= 18' } };
   const file = readStudy(JSON.stringify({ name: 'a', title: 'A', purpose: 'B', budget: '20%', cohort, steps }), 'a');
   const { catalogue, context, SITES } = studies;
-  const study = planSteps(
-    planCohort({ file, catalogue, postgres, planner: unlessNewest(Math.max(6, planner)) }),
-    SITES,
-  );
-  const asked = study.steps.map((step) => (planner === 5 && step.asInRelease7()) || step);
+  const study = planSteps(planCohort({ file, catalogue, postgres, planner: Math.max(6, planner) }), SITES);
+  const asked = study.steps.map((step) => [...step.older].find((older) => older.planner === planner) ?? step);
   return {
     asked: asked.map((step) => [step.source.text, step.question.sqlPlan, digestsOf(step)]),
     approved: studyToApprove(study, context, { allows: [], limits: [] }).steps,
@@ -129,7 +122,7 @@ const signByDefault: Section['plan'] = async (text, planner, group) => {
   const { settings, genesis } = await signerIn(group);
   const yaml = JSON.stringify({ ...aManifest({}), spec: parse(text) });
   const manifest = { yaml, file: 'it', validSeconds: 3600, missingBounds: isJoin ? 'stand-in' : 'find' } as const;
-  const { task } = await signManifest(settings, manifest, genesis, { planner: unlessNewest(planner) });
+  const { task } = await signManifest(settings, manifest, genesis, { planner });
   return [...group.created, task].map(({ spec: { authorization: _nonce, ...spec } }) => [...encodeCanonical(spec)]);
 };
 

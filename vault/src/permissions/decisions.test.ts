@@ -178,6 +178,28 @@ test('a note has titles only for texts that an owner has checked, and waits for 
   expect([later?.statements, later?.quotas]).toEqual([[], undefined]);
 });
 
+test("an approval keeps the planner of its latest plan, and the submitter's note names it", async () => {
+  const { store, approvals, ask, decide } = await aVault();
+  const planned = { ...add(OLD).planned, planner: 7 };
+  await ask(OLD);
+  await decide(
+    { ...approve(1), planned },
+    { ...add(OLD), planned },
+    { ...add(OLD), planned },
+    { ...add(OLD), planned },
+  );
+  // Release 9's plugin names no planner.
+  await decide({ kind: 'renew', number: 3, sqlPlan: OLD, catalogue });
+  await decide(
+    { kind: 'renew', number: 4, sqlPlan: OLD, catalogue, planner: 8 },
+    { ...study('ages', OLD), planner: 9 },
+  );
+  const notes = new RuleNotes({ ...aGroup(store).context, manifest, approvals });
+  await notes.refresh();
+  const { statements } = (await openRuleNote(actorKey('roastery').seed, OURS, notes.report!.rules[0]!.sealed))!;
+  expect(statements.map(({ planner }) => planner)).toEqual([9, 8, undefined, 7, 7]);
+});
+
 test('a Vault without rules reports none', async () => {
   const { store, approvals } = await aVault();
   const notes = new RuleNotes({ ...aGroup(store).context, approvals });

@@ -69,6 +69,7 @@ const addedRequest = (
     ...next,
     sql: planned.sql,
     sqlPlan: planned.sqlPlan,
+    planner: planned.planner,
     ...requireScannedHere(planned.sqlPlan, manifest),
     submitter,
     state: 'approved',
@@ -88,7 +89,7 @@ const approvedStudy = (
   decision: DecisionOf<'study'>,
   { manifest, requests, next }: DecisionContext,
 ): StatementRequest => {
-  const { submitter, usage } = decision;
+  const { submitter, usage, planner } = decision;
   const { catalogue: _pin, ...study } = decision.study;
   assertNeedsApproval(submitter, manifest);
   const { tables, reads } = mergeScans(study.steps.map(({ sqlPlan }) => scannedHere(sqlPlan, manifest)));
@@ -103,6 +104,7 @@ const approvedStudy = (
     class: 'query',
     usage,
     study,
+    planner,
     tables,
     reads,
     parameters: [],
@@ -113,12 +115,12 @@ const approvedStudy = (
 /** Gives an approved text a new plan. */
 const renewedRequest = (
   request: StatementRequest,
-  { sqlPlan }: DecisionOf<'renew'>,
+  { sqlPlan, planner }: DecisionOf<'renew'>,
   manifest: VaultSpec,
 ): StatementRequest => {
   if (request.state !== 'approved' || !request.isTextChecked)
     throw new DecisionError('DecisionInvalid', `request ${request.number} has no approved text`);
-  return { ...request, sqlPlan, ...requireScannedHere(sqlPlan, manifest) };
+  return { ...request, sqlPlan, planner, ...requireScannedHere(sqlPlan, manifest) };
 };
 
 const approvedRequest = (
@@ -134,8 +136,8 @@ const approvedRequest = (
   // the statement's bounds. The new plan must still contain all sums that the task asked for.
   if (!hasSumsOf({ ...request, ...planned }, request))
     throw new DecisionError('DecisionInvalid', `request ${request.number} asks for more than that text does`);
-  const { sql, sqlPlan } = planned;
-  return { ...approved, sql, sqlPlan, isTextChecked: true, ...requireScannedHere(sqlPlan, manifest) };
+  const { sql, sqlPlan, planner } = planned;
+  return { ...approved, sql, sqlPlan, planner, isTextChecked: true, ...requireScannedHere(sqlPlan, manifest) };
 };
 
 const applyDecision = (decision: Decision, context: DecisionContext): StatementRequest => {

@@ -47,6 +47,7 @@ const statementsOf = (request: StatementRequest & { readonly patterns: readonly 
     usage,
     partners,
     parameters,
+    planner: request.planner,
     parts: parts.map((part) => part.slice(0, PART_DIGITS)),
     title: i === 0 ? titleOf(request) : undefined,
     study: study && { name: study.name, microRho: study.microRho },

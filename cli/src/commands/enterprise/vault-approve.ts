@@ -160,11 +160,12 @@ const renew = async (
   catalogue: Catalogue,
 ): Promise<void> => {
   const { number, sql: text = '' } = request;
-  const { sqlPlan, catalogue: pin } = await plannedText({ text, name: `Request ${number}` }, request, catalogue);
+  const planned = await plannedText({ text, name: `Request ${number}` }, request, catalogue);
+  const { sqlPlan, planner, catalogue: pin } = planned;
   if (coversPlan(request, sqlPlan)) return invocation.out(`Request ${number} holds as it is.`);
   if (request.entry)
     return invocation.err(`Warning: print the entry ${request.entry.name} of spec.approvals again, to renew it.`);
-  await decide(invocation, vault, { kind: 'renew', number, sqlPlan, catalogue: pin });
+  await decide(invocation, vault, { kind: 'renew', number, sqlPlan, planner, catalogue: pin });
   invocation.out(`Request ${number} has this release's plan now.`);
 };
 

@@ -4,7 +4,7 @@ import { PLANNER_VERSION as TODAY } from '@scs/planner/internal/version.ts';
 import type { Expression, ReportPlan, Sum } from '@scs/protocol/sql';
 
 export * from '@scs/planner/internal/assemble/assemble.ts';
-export { PLANNER_OF_RELEASE_8, plansWith } from '@scs/planner/internal/version.ts';
+export * from '@scs/planner/internal/version.ts';
 export const PLANNER_VERSION = TODAY + 1;
 
 const ALWAYS: Expression = { op: 'constant', type: 'boolean', value: true };

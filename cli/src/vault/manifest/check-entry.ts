@@ -8,7 +8,8 @@ import { ruleFor, type ApprovalEntry, type VaultSpec } from '@scs/protocol/resou
 import { EntryError, planOfEntry, type EntryPlan } from '@scs/proto';
 import type { Fact } from '../template-facts.ts';
 import { invalidEntry, planEntry, type GroupRules } from './plan-entry.ts';
-import { PLANNER_OF_RELEASE_8 } from '@scs/client/planner';
+import { ignoring } from '@scs/client/core';
+import { plannersFrom } from '@scs/client/planner';
 
 const statedPlan = (entry: ApprovalEntry): EntryPlan => {
   try {
@@ -47,10 +48,14 @@ export const checkEntry = async (
   if (ruleFor(spec, entry.actor)?.statements !== 'approved')
     throw invalidEntry(`spec.rules lacks { actor: '${entry.actor}', statements: approved }, in this spelling.`);
   const stated = statedPlan(entry);
-  const newest = await planEntry(entry, 'The text', group);
-  const { plan, facts } = isDeepStrictEqual(enforcedPart(stated), enforcedPart(newest.plan))
-    ? newest
-    : await planEntry(entry, 'The text', { ...group, planner: PLANNER_OF_RELEASE_8 });
+  const isStated = ({ plan }: { plan: EntryPlan }): boolean =>
+    isDeepStrictEqual(enforcedPart(stated), enforcedPart(plan));
+  // An entry's format is frozen, and names no planner. An older planner may refuse the text.
+  let planned = await planEntry(entry, 'The text', group);
+  for (const planner of plannersFrom().slice(1))
+    if (!isStated(planned))
+      planned = (await planEntry(entry, 'The text', { ...group, planner }).catch(ignoring())) ?? planned;
+  const { plan, facts } = planned;
   const problem = difference(stated, plan);
   if (problem !== undefined) throw invalidEntry(problem);
   if (!spec.domains.some(({ name }) => name in plan.catalogue))

@@ -6,10 +6,10 @@
  * keys or bounds, if any are needed, and then the one that answers.
  */
 import { rulesInForce } from '@scs/client/cluster';
-import { ScsError } from '@scs/client/core';
-import { signManifest, type EarlierTasks, type PlanOptions } from '@scs/client/submit';
+import { ignoring, ScsError } from '@scs/client/core';
+import { plannerOf, signManifest, type EarlierTasks, type PlanOptions } from '@scs/client/submit';
 import { checkQuorum, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
-import { asMicroRho, asRho, formatSym, type Note } from '@scs/protocol/core';
+import { asMicroRho, asRho, formatSym, remembered, type Note } from '@scs/protocol/core';
 import { API_VERSION, QUESTION_LABEL, RUN_OF_LABEL, type Task } from '@scs/protocol/resources';
 import { notesIn, rethrowIn, type Quote } from '@scs/client/sql';
 import { warningsAmong } from './answer.ts';
@@ -19,7 +19,10 @@ import { budgetOfQuote, readBudget } from './budget.ts';
 import { microRhoAt } from '../spending/ledger.ts';
 import { fitsWithin } from '../spending/limits.ts';
 import type { Budget, QuestionRecord, Step } from '../records.ts';
-import { PLANNER_OF_RELEASE_8 } from '@scs/client/planner';
+import { choosePlan, plannersFrom } from '@scs/client/planner';
+
+/** Release 9 had this planner, and was the last to record none. */
+const LAST_UNRECORDED_PLANNER = 7;
 
 /** A step whose fate is unknown is never signed again, so its signature must outlast an outage. */
 export const VALID_SECONDS = 86_400;
@@ -151,6 +154,7 @@ const stepOf = (
     name: metadata.name,
     answers,
     signature,
+    planner: plannerOf(task),
     signedAtMs,
     chargedBefore: formatSym(proofs.reduce((sum, proof) => sum + chargeOf(proof), 0n)),
     warnings: answers ? warningsAmong(notesIn('signer', notes)) : [],
@@ -180,7 +184,7 @@ const plannedStep = async (
   group: GroupClient,
   applied: AppliedTask,
   planning: Planning,
-  planner?: number,
+  planner: number,
 ): Promise<Step> => {
   const { question } = planning;
   const options = { ...planOptionsOf(planning), planner };
@@ -204,11 +208,12 @@ export const nextStep = async (group: GroupClient, applied: AppliedTask, questio
     );
   const signedAtMs = group.settings.now().getTime();
   const proofs = await Promise.all(question.steps.map((step) => verifiedProof(group, step)));
-  const stepBy = (planner?: number): Promise<Step> =>
-    plannedStep(group, applied, { question, proofs, signedAtMs, notes: [] }, planner);
-  return stepBy().catch((error: unknown) => {
-    // A question that began with release 8's plans goes on with them.
-    if (error instanceof ScsError && error.code === 'PlanChanged') return stepBy(PLANNER_OF_RELEASE_8);
-    throw error;
-  });
+  const stepBy = remembered((planner: number) =>
+    plannedStep(group, applied, { question, proofs, signedAtMs, notes: [] }, planner),
+  );
+  // A run goes on with a planner that gives the steps which it has paid for. If none does, the newest says so.
+  const [first] = question.steps;
+  const isPaid = async (planner: number): Promise<boolean> =>
+    (await stepBy(planner).catch(ignoring('PlanChanged'))) !== undefined;
+  return stepBy(await choosePlan(plannersFrom(first && (first.planner ?? LAST_UNRECORDED_PLANNER)), { isPaid }));
 };

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { aBoolean, aCohort, aList, answerWithSums, aNumber, noised } from '../testing/cohort-columns.ts';
 import { containing, stub } from '../testing/stubs.ts';
 import { groupsOf } from './columns.ts';
-import { planComparison, planComparisonOfRelease7 } from './comparison.ts';
+import { planComparison, planComparisonWithoutLeftOut } from './comparison.ts';
 import { meanOf, rateOf } from './measures.ts';
 
 const COHORT = aCohort(
@@ -62,8 +62,8 @@ test('people without a value form a group, except in release 7', () => {
     `SELECT CASE WHEN ${known} THEN sex END, count(*), sum(least(CASE WHEN smokes THEN 1 ELSE 0 END - 0.5, 0.5)) FILTER (WHERE ${known}) FROM (SELECT subject, max(sex) AS sex, bool_or(smokes) AS smokes FROM ( ROWS ) cohort GROUP BY 1) person GROUP BY 1`,
   );
   expect(outputs).toEqual([containing('people with smokes'), containing('who lack')]);
-  expect(planComparisonOfRelease7(spec, COHORT)!.outputs).toHaveLength(1);
-  expect(planComparisonOfRelease7(stub({ by: 'ward', outcome: 'died' }), COHORT)).toBeUndefined();
+  expect(planComparisonWithoutLeftOut(spec, COHORT).outputs).toHaveLength(1);
+  expect(() => planComparisonWithoutLeftOut(stub({ by: 'ward', outcome: 'died' }), COHORT)).toThrow('only two groups');
 });
 
 // Each rho gives a noise of 10 for a bound of 1.

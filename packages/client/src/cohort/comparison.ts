@@ -210,14 +210,9 @@ export const planComparison = (
   return analysisOf(design, cohort, expected, sumWeights);
 };
 
-/**
- * Plans the statement as release 7 of this software did. Returns undefined for more than two
- * groups, which that release refused.
- */
-export const planComparisonOfRelease7 = (
-  spec: ComparisonSpec,
-  cohort: Cohort,
-): CohortAnalysis<Comparison> | undefined => {
+/** Plans the statement as planner 5 did, which took only two groups. Throws SpecError. */
+export const planComparisonWithoutLeftOut = (spec: ComparisonSpec, cohort: Cohort): CohortAnalysis<Comparison> => {
   const design = designOf(spec, cohort, {}, { mayCountLeftOut: false });
-  return design.groups.length === 2 ? analysisOf(design, cohort, {}) : undefined;
+  if (design.groups.length !== 2) throw new SpecError(['by'], 'Planner 5 compares only two groups.');
+  return analysisOf(design, cohort, {});
 };

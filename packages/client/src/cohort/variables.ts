@@ -185,7 +185,7 @@ export const medianVariable = (column: RowColumn, bins: number, isFiner = true):
   const { low, nullable } = column.values;
   const name = quoteIdentifier(column.name);
   const edges = coarseEdges(column.values, bins, isFiner);
-  // A Vault's note on its approvals omits bins. Adding 0 tells these from release 8's there.
+  // Planner 7's approvals hold `x + 0`, by which their notes tell its bins from planner 6's.
   const mark = edges.join() === coarseEdges(column.values, bins, false).join() ? '' : ' + 0';
   const nullCode = low - 1;
   const betweenNullAndRange = low - 0.5;

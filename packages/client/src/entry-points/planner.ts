@@ -1,6 +1,7 @@
 /** Plans SQL against a catalogue. It needs no cluster. */
 export {
   assemble,
+  choosePlan,
   equivalentOf,
   findingsIn,
   findTable,
@@ -8,7 +9,7 @@ export {
   overOf,
   planAudience,
   planMismatch,
-  PLANNER_OF_RELEASE_8,
+  plannersFrom,
   planReport,
   planRows,
   preliminariesOf,

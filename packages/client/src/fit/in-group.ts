@@ -1,30 +1,27 @@
 /**
- * Quotes a fit from what a cluster shows, and runs it there as one Task. The quote also chooses the
- * fit's method. The methods are, from the newest:
- * 1. weighted in revision 2, whose further sums measure each term's bias;
- * 2. weighted without a revision;
- * 3. legacy, which not every fit can use.
- *
- * An older method wins where its result is stored, or where the newer lacks an approval or is above
- * the fee limit.
+ * Quotes a fit from what a cluster shows, and runs it there as one Task. The quote also chooses the fit's method:
+ * weighted in revision 2, whose further sums measure each term's bias, weighted without a revision, or legacy.
  *
  * A weighted method gives unusual people less weight, while the legacy method's noise grows with
  * the columns' ranges. A fit is stored if an earlier Task holds its result. An approval is the
  * permission of a Vault's owners to ask a statement.
  */
 import { randomBytes } from 'node:crypto';
-import { formatSym, ifSettable, INTRODUCED_IN, mention, msg, noteOf, type Message } from '@scs/protocol/core';
+import {
+  formatSym,
+  ifSettable,
+  INTRODUCED_IN,
+  mention,
+  msg,
+  noteOf,
+  once,
+  remembered,
+  type Message,
+} from '@scs/protocol/core';
 import type { FitSpec } from '@scs/protocol/plan';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
-import { encodeSqlPlan, type RowsPlan } from '@scs/protocol/sql';
-import {
-  fitOfRows,
-  withLegacyMethod,
-  withNewestMethod,
-  withoutRevision,
-  type PlannedFit,
-  type PlannedRows,
-} from '@scs/planner';
+import { encodeSqlPlan } from '@scs/protocol/sql';
+import { choosePlan, fitOfRows, methodsOf, suitsGroup, type PlannedFit, type PlannedRows } from '@scs/planner';
 import type { FitOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
@@ -40,13 +37,6 @@ import { fitQuoteOf, fitTerms, vaultNamesOf, type TrainingQuote } from './quote.
 import { fitOfProof, storedFit } from './task-fit.ts';
 import { readOffers, type GroupView } from '../offers/group-view.ts';
 import { lastingNotes } from '../sql/quote/quote.ts';
-
-/** The inputs that the quotes of all methods share. */
-interface FitRequest {
-  readonly rows: PlannedRows;
-  readonly options: FitOptions;
-  readonly view: GroupView;
-}
 
 /** Quotes a fit whose method is settled. Throws ScsError. */
 export const quotePlannedFit = async (
@@ -64,119 +54,91 @@ export const quotePlannedFit = async (
   return fitQuoteOf(planned, options, context, view.catalogue);
 };
 
-/** Quotes one request under several methods. It lists the earlier Tasks of each plan only once. */
-class MethodQuoter {
-  readonly #request: FitRequest;
-  readonly #offers: QuoteContext;
-  readonly #tasksByPlan = new Map<string, readonly Task[]>();
-
-  constructor(request: FitRequest, offers: QuoteContext) {
-    this.#request = request;
-    this.#offers = offers;
-  }
-
-  async quote(spec: FitSpec): Promise<TrainingQuote> {
-    const { rows, options, view } = this.#request;
-    const planned = fitOfRows(rows, spec, vaultNamesOf(this.#offers));
-    const quote = await quotePlannedFit(planned, options, this.#offers, view);
-    const storedIn = storedFit(await this.#earlierTasks(planned.plan), quote, view.catalogue)?.metadata.name;
-    if (storedIn === undefined) return quote;
-    // A stored fit asks no Vault and costs nothing, so only the lasting notes remain.
-    return { ...quote, storedIn, isStored: true, obstacle: undefined, warnings: lastingNotes(quote) };
-  }
-
-  /** Whether an earlier Task ran this fit's plan by the weighted method without a revision. */
-  async hasUnrevisedTask(spec: FitSpec): Promise<boolean> {
-    const { plan } = fitOfRows(this.#request.rows, withoutRevision(spec), vaultNamesOf(this.#offers));
-    const tasks = await this.#earlierTasks(plan);
-    return tasks.some(({ spec: { fit } }) => fit?.method && !fit.revision);
-  }
-
-  async #earlierTasks(plan: RowsPlan): Promise<readonly Task[]> {
-    const { kube, keys } = this.#request.view;
-    if (!kube || keys === undefined || this.#request.options.fresh) return [];
-    const { address, resultKey } = await readPublicFile(keys);
-    const sqlPlan = encodeSqlPlan(plan);
-    if (!this.#tasksByPlan.has(sqlPlan)) this.#tasksByPlan.set(sqlPlan, await listFits(kube, address, sqlPlan));
-    return this.#tasksByPlan.get(sqlPlan)!.filter(({ spec }) => spec.resultKey === resultKey);
-  }
+/** One method of a fit. Its quote is made on demand, since a forecast takes long. */
+export interface Method {
+  readonly quote: () => Promise<TrainingQuote>;
+  /** False if no earlier Task has its plan and method. */
+  readonly mayBeStored: () => Promise<boolean>;
+  readonly isLegacy: boolean;
 }
-
-/** Says why the legacy method is used although the group has the weighted one, if it is. */
-const reasonForLegacy = (newest: TrainingQuote, legacy: TrainingQuote): Message | undefined => {
-  if (legacy.storedIn !== undefined) return msg`it is stored${ifSettable(msg`. ${mention('fresh')} fits again`)}`;
-  if (newest.quoteContext.lacksApproval && !legacy.quoteContext.lacksApproval)
-    return msg`the owners have approved only that${ifSettable(msg`. With ${mention('formula')}, you ask them for the weighted one`)}`;
-  const { maxFee } = newest.quoteContext.terms;
-  const isCheapEnough = maxFee !== undefined && legacy.cost.price <= maxFee && maxFee < newest.cost.price;
-  return isCheapEnough ? `the weighted one costs ${formatSym(newest.cost.price)} SYM, above your limit` : undefined;
-};
-
-const withMethodWarning = (quote: TrainingQuote, text: Message): TrainingQuote => {
-  const warning = noteOf('older-method', text);
-  const planned = { ...quote.planned, warnings: [...quote.planned.warnings, warning] };
-  return { ...quote, planned, warnings: [...quote.warnings, warning] };
-};
 
 const missingApprovals = ({ quoteContext: { ruleWarnings = [] } }: TrainingQuote): number =>
   ruleWarnings.filter(({ code }) => code === 'approval-lacking').length;
 
-/**
- * Quotes the fit in revision 2. Falls back to the unrevised fit if that is stored, or if more
- * Vaults have approved it.
- */
-export const quoteOfRevision = async (
-  fit: FitSpec,
-  quoteOf: (fit: FitSpec) => Promise<TrainingQuote>,
-  mayBeStored: boolean,
-): Promise<TrainingQuote> => {
-  const revised = await quoteOf(fit);
-  const { lacksApproval } = revised.quoteContext;
-  if (fit.revision === undefined || revised.storedIn !== undefined) return revised;
-  if (!mayBeStored && !lacksApproval) return revised;
-  const unrevised = await quoteOf(withoutRevision(fit));
-  const drawback = "This fit does not measure each term's bias";
-  if (unrevised.storedIn !== undefined)
-    return withMethodWarning(
-      unrevised,
-      msg`${drawback}, because it is stored.${ifSettable(msg` ${mention('fresh')} fits again.`)}`,
-    );
-  if (missingApprovals(unrevised) >= missingApprovals(revised)) return revised;
-  return withMethodWarning(
-    unrevised,
-    `${drawback}, because its approval lacks those sums. Ask the owners to replace the approval.`,
-  );
+const isOnlyOneWithinFee = (cheap: TrainingQuote, { cost, quoteContext: { terms } }: TrainingQuote): boolean =>
+  terms.maxFee !== undefined && cheap.cost.price <= terms.maxFee && terms.maxFee < cost.price;
+
+const whyOlder = (chosen: TrainingQuote, newest: TrainingQuote): Message => {
+  if (chosen.planned.fit.method)
+    return chosen.isStored
+      ? msg`This fit does not measure each term's bias, because it is stored.${ifSettable(msg` ${mention('fresh')} fits again.`)}`
+      : "This fit does not measure each term's bias, because its approval lacks those sums. Ask the owners to replace the approval.";
+  const drawback = 'This fit has the older method, which needs narrow ranges';
+  if (chosen.isStored)
+    return msg`${drawback}, because it is stored${ifSettable(msg`. ${mention('fresh')} fits again`)}.`;
+  return isOnlyOneWithinFee(chosen, newest)
+    ? `${drawback}, because the weighted one costs ${formatSym(newest.cost.price)} SYM, above your limit.`
+    : msg`${drawback}, because the owners have approved only that${ifSettable(msg`. With ${mention('formula')}, you ask them for the weighted one`)}.`;
 };
 
-const chooseMethod = async ({ options, view }: FitRequest, quoter: MethodQuoter): Promise<TrainingQuote> => {
-  const legacySpec = withLegacyMethod(options);
-  if (!(await view.has('weightedFits'))) {
-    if (legacySpec) return quoter.quote(legacySpec);
-    throw new UsageError(
-      `Poisson models, formulas, risks and a linear model's rounds need version ${INTRODUCED_IN.weightedFits} of the protocol, which this group has not begun.`,
-    );
-  }
-
-  const newestSpec = withNewestMethod(options);
-  const mayBeStored = await quoter.hasUnrevisedTask(newestSpec);
-  const supportedSpec = (await view.has('revisedFits')) ? newestSpec : withoutRevision(newestSpec);
-  const newestQuote = await quoteOfRevision(supportedSpec, (spec) => quoter.quote(spec), mayBeStored);
-  if (!legacySpec || !newestQuote.planned.fit.method || newestQuote.storedIn !== undefined) return newestQuote;
-
-  const legacyQuote = await quoter.quote(legacySpec);
-  const reason = reasonForLegacy(newestQuote, legacyQuote);
-  if (reason === undefined) return newestQuote;
-  return withMethodWarning(
-    legacyQuote,
-    msg`This fit has the older method, which needs narrow ranges, because ${reason}.`,
-  );
+/** Quotes the method to use, with a warning unless it is the newest. `methods` begin with the newest. */
+export const quoteOfChosen = async (methods: readonly Method[]): Promise<TrainingQuote> => {
+  const [newest, legacy] = [await methods[0]!.quote(), methods.find(({ isLegacy }) => isLegacy)];
+  const chosen = await choosePlan(methods, {
+    isPaid: async ({ mayBeStored, quote }) => (await mayBeStored()) && (await quote()).isStored,
+    fits: async (method) => {
+      if (method === legacy) return true;
+      const quote = await method.quote();
+      // Only its approvals are a reason for a weighted method without a revision.
+      if (quote !== newest && missingApprovals(quote) >= missingApprovals(newest)) return false;
+      return (
+        !legacy || quote.quoteContext.terms.maxFee === undefined || !isOnlyOneWithinFee(await legacy.quote(), quote)
+      );
+    },
+    // No owner is asked to approve the legacy method.
+    approvalsLacking: async (method) => {
+      const missing = missingApprovals(await method.quote());
+      return method === legacy && missing > 0 ? Infinity : missing;
+    },
+  });
+  const quote = await chosen.quote();
+  if (quote === newest) return quote;
+  const warning = noteOf('older-method', whyOlder(quote, newest));
+  const planned = { ...quote.planned, warnings: [...quote.planned.warnings, warning] };
+  return { ...quote, planned, warnings: [...quote.warnings, warning] };
 };
 
 /** Quotes a fit, and chooses its method. Pays nothing. Throws ScsError. */
 export const quoteInGroup = async (rows: PlannedRows, options: FitOptions, view: GroupView): Promise<TrainingQuote> => {
-  const request = { rows, options, view };
   const offers = await readOffers(rows, fitTerms(rows, options), view);
-  return chooseMethod(request, new MethodQuoter(request, offers));
+  const earlierTasks = remembered(async (sqlPlan: string): Promise<Task[]> => {
+    if (!view.kube || view.keys === undefined || options.fresh) return [];
+    const { address, resultKey } = await readPublicFile(view.keys);
+    return (await listFits(view.kube, address, sqlPlan)).filter(({ spec }) => spec.resultKey === resultKey);
+  });
+  const methodOf = (spec: FitSpec): Method => {
+    const planned = once(() => fitOfRows(rows, spec, vaultNamesOf(offers)));
+    const tasks = (): Promise<Task[]> => earlierTasks(encodeSqlPlan(planned().plan));
+    return {
+      isLegacy: !spec.method,
+      mayBeStored: async () =>
+        (await tasks()).some(({ spec: { fit } }) => fit?.method === spec.method && fit?.revision === spec.revision),
+      quote: once(async () => {
+        const quote = await quotePlannedFit(planned(), options, offers, view);
+        const storedIn = storedFit(await tasks(), quote, view.catalogue)?.metadata.name;
+        if (storedIn === undefined) return quote;
+        // A stored fit asks no Vault and costs nothing, so only the lasting notes remain.
+        return { ...quote, storedIn, isStored: true, obstacle: undefined, warnings: lastingNotes(quote) };
+      }),
+    };
+  };
+  const methods: Method[] = [];
+  for (const { planner, spec } of methodsOf(options))
+    if (await suitsGroup(planner, view.has)) methods.push(methodOf(spec));
+  if (methods.length > 0) return quoteOfChosen(methods);
+  throw new UsageError(
+    `Poisson models, formulas, risks and a linear model's rounds need version ${INTRODUCED_IN.weightedFits} of the protocol, which this group has not begun.`,
+  );
 };
 
 /** `onCreate` is called if a Task was created, or may have been. Throws ScsError. */

@@ -67,7 +67,7 @@ export const readReportContext = async (
 ): Promise<QuoteContext> => {
   const offers = await readOffers(report, termsOf(request, undefined, report), view);
   const form = await approvedForm(report, offers, view);
-  const context = { ...(await withOwnRules(offers, form, view)), keepsRelease8: form !== report };
+  const context = { ...(await withOwnRules(offers, form, view)), planner: form.planner };
   // A manifest with a target error goes by the public budgets, so that no rule changes its plan.
   return request.manifest && (request.within ?? request.questions) ? { ...context, leftRho: offers.leftRho } : context;
 };

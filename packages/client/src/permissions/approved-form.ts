@@ -1,7 +1,7 @@
-/** Chooses between a report's plans and those of release 8, where Vaults must approve it. */
-import type { Report } from '@scs/planner';
+/** Chooses among a report's plans by the group's protocol version and the owners' approvals. */
+import { choosePlan, formsOf, OLDEST_SQL_PLANNER, suitsGroup, type Report } from '@scs/planner';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import type { ProtocolFeature } from '@scs/protocol/core';
+import { remembered, type ProtocolFeature } from '@scs/protocol/core';
 import { hasSumsOf, standingOf, type Question } from '@scs/protocol/rules';
 import { encodeSqlPlan, type ReportPlan } from '@scs/protocol/sql';
 import { withoutFeature } from '../governance/policy.ts';
@@ -30,32 +30,39 @@ const differsUnseen = (newer: Report, older: Report): boolean =>
     return hasSumsOf(known, questionOf(wholePlan({ ...newer, statements: [statement] })));
   });
 
+/** A form that an owner has seen beats a new one, which would be a second request for the same text. */
+const LEFT_TO_DECIDE = { approved: 0, waiting: 1, declined: 2, new: 3 };
+
 /** Returns the form that the owners know, or else the newest that all of them can approve. */
 export const approvedForm = async (
   report: Report,
   { vaults, terms: { usage, joined = [] } }: QuoteContext,
-  { keys, now, has, catalogue }: Group,
+  group: Group,
 ): Promise<Report> => {
-  const { ofRelease8 } = report;
-  if (!ofRelease8) return report;
-  const rules = (await ownRulesIn(vaults, keys)).filter(({ rule }) => rule.statements === 'approved');
-  if (rules.length === 0) return report;
-  if (approvableForm(report) !== report || differsUnseen(report, ofRelease8)) return ofRelease8;
-  const statesOf = (form: Report): string[] => {
-    const question = questionOf(wholePlan(form));
+  const rules = (await ownRulesIn(vaults, group.keys)).filter(({ rule }) => rule.statements === 'approved');
+  const has: Group['has'] = (feature) => group.has(feature).catch(withoutFeature);
+  /** The newest older form that a note's digests can't tell from this one. */
+  const twinOf = (form: Report): Report | undefined => [...form.older].find((older) => differsUnseen(form, older));
+  const statesOf = remembered((form: Report) => {
+    const [question, twin] = [questionOf(wholePlan(form)), twinOf(form)];
     return rules.map(({ vault, statements }) => {
+      // An approval's planner shows which of the two it holds, unless its parameters may lead to other bins.
+      const known = statements.filter((one) => !twin || ((one.planner ?? 0) > twin.planner && !one.parameters.length));
       const partners = joined.map((member) => member.vault).filter((other) => other !== vault);
-      return standingOf({ ...question, usage, partners }, statements, now.getTime()).state;
+      return standingOf({ ...question, usage, partners }, known, group.now.getTime()).state;
     });
+  });
+  const fits = async (form: Report): Promise<boolean> => {
+    if (form.planner === OLDEST_SQL_PLANNER) return true;
+    if (rules.length > 0 && approvableForm(report) !== report) return false;
+    const toAsk = rules.filter((_, i) => statesOf(form)[i] === 'new');
+    if (toAsk.length === 0) return suitsGroup(form.planner, has);
+    // An approval that a note has no room for may hold only older plans.
+    if (twinOf(form) || toAsk.some(({ mayBeCut }) => mayBeCut)) return false;
+    return form.planner <= planToApprove(report, group.catalogue).planner && suitsGroup(form.planner, has, true);
   };
-  const newer = statesOf(report);
-  const older = statesOf(ofRelease8);
-  if (older.some((state, i) => state !== 'new' && newer[i] !== state && newer[i] !== 'approved')) return ofRelease8;
-  if (!newer.includes('new')) return report;
-  if (rules.some(({ mayBeCut }, i) => mayBeCut && newer[i] === 'new')) return ofRelease8;
-
-  // The feature `homes` came with protocol version 9. Before it, an owner's plugin may be older.
-  const isReviewable = await has('homes').catch(withoutFeature);
-  const fitsApproval = hasSumsOf(questionOf(planToApprove(report, catalogue)), questionOf(wholePlan(report)));
-  return isReviewable && fitsApproval ? report : ofRelease8;
+  return choosePlan(formsOf(report), {
+    fits,
+    approvalsLacking: (form) => rules.reduce((sum, _, i) => sum + LEFT_TO_DECIDE[statesOf(form)[i]!], 0),
+  });
 };

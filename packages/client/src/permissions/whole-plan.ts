@@ -19,6 +19,7 @@ import {
   describePlan,
   distinctAggregates,
   fitsOnePlan,
+  formsOf,
   hasFindings,
   isOfPlainSums,
   nextToAsk,
@@ -26,6 +27,7 @@ import {
   planAudience,
   planFit,
   planMismatch,
+  PLANNER_VERSION,
   planReport,
   preliminariesOf,
   reportBehind,
@@ -68,30 +70,39 @@ export const wholePlan = (report: Report): ReportPlan | undefined => {
   return drafts.length > 0 ? assemble(overOf(report), drafts) : undefined;
 };
 
+/** Hashes ignore centring, which an approval must cover. */
+const approvalKeyOf = (aggregate: PrivateAggregate): string =>
+  JSON.stringify([aggregate.key, withCentredParts(aggregate).sums.map(({ of }) => of)]);
+
 /**
- * The plan that an owner approves. Where release 8 planned an aggregate otherwise, it has both
- * forms, because a submitter's plugin or another Vault's approval may need the older one. If
- * both don't fit into one plan, it has only the older.
+ * The plan that an owner approves, and the newest planner whose aggregates it holds. It begins with the oldest, because
+ * a submitter's plugin or another Vault's approval may need those. Each later planner's are added while they fit.
  */
-export const planToApprove = (newer: Report, catalogue: Catalogue): ReportPlan | undefined => {
-  const older = newer.ofRelease8;
-  if (!older) return wholePlan(newer);
-  const known = distinctAggregates(older.statements);
-  const revised = distinctAggregates(newer.statements).filter(
-    ({ key, sums }) => sums.some(({ centring }) => centring) || known.every((one) => one.key !== key),
-  );
-  if (revised.length === 0) return wholePlan(older);
-  const both = assemble(overOf(newer), [...known, ...revised].flatMap(draftsOf));
-  return fitsOnePlan(both, tablesOf(catalogue)) ? both : wholePlan(older);
+export const planToApprove = (
+  report: Report,
+  catalogue: Catalogue,
+): { plan: ReportPlan | undefined; planner: number } => {
+  const [oldest = report, ...later] = [...formsOf(report)].toReversed();
+  let approved = { plan: wholePlan(oldest), planner: oldest.planner };
+  const held = distinctAggregates(oldest.statements);
+  for (const form of later) {
+    if (!isDeepStrictEqual(overOf(form), overOf(oldest))) break;
+    const known = new Set(held.map(approvalKeyOf));
+    held.push(...distinctAggregates(form.statements).filter((one) => !known.has(approvalKeyOf(one))));
+    const plan = held.length > known.size ? assemble(overOf(form), held.flatMap(draftsOf)) : undefined;
+    if (plan && !fitsOnePlan(plan, tablesOf(catalogue))) break;
+    approved = { plan: plan ?? approved.plan, planner: form.planner };
+  }
+  return approved;
 };
 
 /**
  * Until its preliminary questions are answered, nothing shows in which form a report was approved.
- * So submitters and owners both keep release 8's plans for it.
+ * So submitters and owners both keep the oldest plans for it.
  */
 export const approvableForm = (report: Report): Report => {
-  const { ofRelease8 } = report;
-  return ofRelease8 && [report, ofRelease8].flatMap(preliminariesOf).length > 0 ? ofRelease8 : report;
+  const forms = [...formsOf(report)];
+  return forms.flatMap(preliminariesOf).length > 0 ? forms.at(-1)! : report;
 };
 
 export interface ReviewedRequest extends StatementRequest {
@@ -100,7 +111,11 @@ export interface ReviewedRequest extends StatementRequest {
   /** The reason why the text is not shown. */
   readonly problem?: string;
   /** The plan that was made here from the text. An approval is of this one. */
-  readonly planned?: PlannedText & { readonly catalogue: CataloguePin; readonly isPreliminary?: true };
+  readonly planned?: PlannedText & {
+    readonly catalogue: CataloguePin;
+    readonly planner: number;
+    readonly isPreliminary?: true;
+  };
   /** The description of what an approval allows. */
   readonly summary: string;
   readonly plan: readonly string[];
@@ -124,9 +139,14 @@ export const plannedForApproval = (
   today?: string,
 ): ReviewedRequest['planned'] => {
   const { audience, fit } = RowsTerms.parse(JSON.parse(terms));
-  const pinned = (sql: string, sqlPlan: string): NonNullable<ReviewedRequest['planned']> => ({
+  const pinned = (
+    sql: string,
+    sqlPlan: string,
+    planner = PLANNER_VERSION,
+  ): NonNullable<ReviewedRequest['planned']> => ({
     sql,
     sqlPlan,
+    planner,
     catalogue: pinOf([{ sql, sqlPlan }], catalogue, postgres),
   });
   if (audience) {
@@ -142,9 +162,9 @@ export const plannedForApproval = (
   const report = approvableForm(planReport(source, catalogue, postgres, today));
   // While the report has an open preliminary question, the approval is of that question.
   const next = nextToAsk(report);
-  const plan = planToApprove(next, catalogue);
+  const { plan, planner } = planToApprove(next, catalogue);
   if (!plan) return undefined;
-  const planned = pinned(next.source.text, encodeSqlPlan(plan));
+  const planned = pinned(next.source.text, encodeSqlPlan(plan), planner);
   return next === report ? planned : { ...planned, isPreliminary: true };
 };
 

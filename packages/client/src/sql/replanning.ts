@@ -46,10 +46,10 @@ const replannedRows = (spec: TaskSpec, { sqlPlan, vaults }: Pick<PlannedAudience
     : { problem: 'the plan gives other rows than the SQL text' };
 };
 
-export const replan = async (spec: TaskSpec, catalogue: Catalogue): Promise<Replanned> => {
+export const replan = async (spec: TaskSpec, catalogue: Catalogue, planner?: number): Promise<Replanned> => {
   const { sql = '', sqlPlan = '' } = spec;
   try {
-    const source = { text: sql, name: 'spec.sql' };
+    const source = { text: sql, name: 'spec.sql', planner };
     const postgres = await loadPostgres();
     if (spec.audience) return replannedRows(spec, planAudience(source, spec.audience, catalogue, postgres));
     if (spec.fit) {

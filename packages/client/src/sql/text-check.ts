@@ -8,7 +8,7 @@ import type { Task } from '@scs/protocol/resources';
 import { withDesignOf } from '@scs/statistics/fit';
 import { PLANNER_VERSION } from '@scs/planner';
 import { PLANNER_OF_RELEASE_5 } from './legacy/release-5.ts';
-import { plannedParts, presentationIn } from '../task/annotation.ts';
+import { plannedParts, plannerOf, presentationIn } from '../task/annotation.ts';
 import { replan } from './replanning.ts';
 import { replanWithoutPresentation } from './task-answer.ts';
 import type { ProofCheck } from '../verify/check.ts';
@@ -41,7 +41,7 @@ export const sqlCheck = async (
       ? notChecked(`the Task names no planner, like those of planner ${PLANNER_OF_RELEASE_5}`)
       : { ...LINE, problem };
   }
-  const { problem, presentation } = await replan(task.spec, catalogue);
+  const { problem, presentation } = await replan(task.spec, catalogue, plannerOf(task));
   if (!presentation) return { ...LINE, problem };
   // Planning does not yield the design of a lookalike model, so that is copied from the Task.
   const planned = withDesignOf(carried.presentation, presentation);

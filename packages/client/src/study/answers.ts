@@ -217,7 +217,7 @@ export const resultOfRuns = async (
 ): Promise<StudyResult> => {
   const steps: StepResult[] = [];
   const caveats = new Set<Note>();
-  for (const step of asAnswered(study, runs).steps) {
+  for (const step of (await asAnswered(study, runs)).steps) {
     const { stepAnswer, sources } = await openStep(study, step, runs, proofs);
     const used = runsUsedBy(study, step, runs);
     const warnings = sources.flatMap((source) => source.warnings);

@@ -10,7 +10,7 @@ import { inOneLine } from '../one-line.ts';
 import type { OwnRule } from '../permissions/own-rules.ts';
 import { inPercent, unitsOf } from './budget.ts';
 import { errorAt, percentText } from './file.ts';
-import type { PlannedStep } from './plan.ts';
+import { questionsOf, type PlannedStep } from './plan.ts';
 import type { Order, StudyQuote } from './quote.ts';
 import { microRhoOf } from './runs.ts';
 
@@ -19,11 +19,9 @@ const howToApprove = (vault: string): string => {
   return `Send the file to its owners, who run: kubectl symphony vault approve ${name} -n ${namespace} -f FILE --for SUBMITTER. An approval shows here within half a minute.`;
 };
 
-/** The forms in which a step may reach a Vault. An approval of any of them is enough. */
-const formsOf = ({ kind, question, revisedQuestion, asInRelease8 }: PlannedStep): PlannedStep['question'][] => {
-  const other = kind === 'sql' ? asInRelease8()?.question : revisedQuestion;
-  return other ? [question, other] : [question];
-};
+/** The forms in which a step may reach a Vault. SQL and fits choose their plan again when they are asked. */
+const questionsAsked = (step: PlannedStep): PlannedStep['question'][] =>
+  step.kind === 'sql' || step.kind === 'fit' ? questionsOf(step) : [step.question];
 
 /** The open orders that would ask the Vault, and that none of these approvals covers. */
 const unapprovedOrders = (quote: StudyQuote, vault: string, approvals: OwnRule['statements'], now: number): Order[] => {
@@ -32,7 +30,9 @@ const unapprovedOrders = (quote: StudyQuote, vault: string, approvals: OwnRule['
     !obstacle && context.vaults.some((one) => one.vault === vault);
   const isApproved = (step: PlannedStep, { context }: Order): boolean => {
     const partners = (context.terms.joined ?? []).map((member) => member.vault).filter((other) => other !== vault);
-    return formsOf(step).some((form) => standingOf({ ...form, usage, partners }, approvals, now).state === 'approved');
+    return questionsAsked(step).some(
+      (form) => standingOf({ ...form, usage, partners }, approvals, now).state === 'approved',
+    );
   };
   return quote.steps.flatMap(({ step, orders }) =>
     orders.filter((order) => asksVault(order) && !isApproved(step, order)),

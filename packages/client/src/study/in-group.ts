@@ -196,7 +196,7 @@ export class GroupStudy {
     const runs = await this.#runs();
     const key = cohortKeyOf(cohort);
     const ofCohort = runs.filter((run) => run.cohort === key);
-    const study = asContinued(planSteps(cohort, sitesOf(ofCohort, vaultNamesOf(context))), {
+    const study = await asContinued(planSteps(cohort, sitesOf(ofCohort, vaultNamesOf(context))), {
       runs,
       rules: await ownRulesIn(context.vaults, keysIfGiven(this.#settings)),
       now: this.#settings.now(),

@@ -1,29 +1,22 @@
-/**
- * Release 7 wrote other statements for comparisons, and release 8 other plans for medians and
- * rates. A study keeps those that are paid or approved, so that an upgrade costs neither budget nor
- * another review.
- */
+/** A study keeps the statements that are paid or approved, so that an upgrade costs neither budget nor a review. */
+import { choosePlan, formsOf, plansWith, type Evidence } from '@scs/planner';
 import { standingOf } from '@scs/protocol/rules';
 import type { OwnRule } from '../permissions/own-rules.ts';
 import { statesExpectations } from './expectations.ts';
 import { sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import { answeringRun, type Run } from './runs.ts';
 
-export const isOfRelease7 = ({ format }: Run): boolean => format === undefined;
-export const isUpToRelease8 = ({ format = 7 }: Run): boolean => format <= 8;
-
-const isAnswered = (study: PlannedStudy, step: PlannedStep, runs: readonly Run[]): boolean =>
-  sitesAsked(study, step).some((site) => answeringRun(study, step, site, runs));
-
-/** Gives each step the statement that its run has asked. */
-export const asAnswered = (study: PlannedStudy, runs: readonly Run[]): PlannedStudy => ({
-  ...study,
-  steps: study.steps.map((step) => {
-    if (isAnswered(study, step, runs)) return step;
-    const older = step.asInRelease7() ?? step.asInRelease8();
-    return older && isAnswered(study, older, runs) ? older : step;
-  }),
-});
+/** Gives each step the statement that its run has asked, or else the one that the further evidence calls for. */
+export const asAnswered = async (
+  study: PlannedStudy,
+  runs: readonly Run[],
+  evidence: Evidence<PlannedStep> = {},
+): Promise<PlannedStudy> => {
+  const isPaid = (step: PlannedStep): boolean =>
+    sitesAsked(study, step).some((site) => answeringRun(study, step, site, runs));
+  const all = { ...evidence, isPaid: runs.length > 0 ? isPaid : undefined };
+  return { ...study, steps: await Promise.all(study.steps.map((step) => choosePlan(formsOf(step), all))) };
+};
 
 interface History {
   readonly runs: readonly Run[];
@@ -33,13 +26,12 @@ interface History {
   readonly isBelowVersion8: boolean;
 }
 
-/**
- * Chooses each step's statement: the current one, or an older one. A step's run decides first,
- * then the owners' approvals, and then the age of the study.
- */
-export const asContinued = (study: PlannedStudy, { runs, rules, now, isBelowVersion8 }: History): PlannedStudy => {
+/** Chooses each step's statement by its runs, the owners' approvals and the age of the study. */
+export const asContinued = (
+  study: PlannedStudy,
+  { runs, rules, now, isBelowVersion8 }: History,
+): Promise<PlannedStudy> => {
   const { spec } = study.file;
-  const isOlderStudy = !statesExpectations(spec) && (isBelowVersion8 || runs.some(isOfRelease7));
   const approvalsOf = ({ question }: PlannedStep): number =>
     rules.filter(({ statements }) => {
       const applicable = statements.filter((one) => !one.study || one.study.name === spec.name);
@@ -47,16 +39,14 @@ export const asContinued = (study: PlannedStudy, { runs, rules, now, isBelowVers
         standingOf({ ...question, usage: spec.usage, partners: [] }, applicable, now.getTime()).state === 'approved'
       );
     }).length;
-  const steps = asAnswered(study, runs).steps.map((step) => {
-    if (isAnswered(study, step, runs)) return step;
-    // A newer approval has release 8's plan too, so that plan serves owners of both kinds.
-    const ofRelease8 = step.asInRelease8();
-    if (ofRelease8) return approvalsOf(ofRelease8) > approvalsOf(step) ? ofRelease8 : step;
-    const older = step.asInRelease7();
-    if (!older) return step;
-    // An owner who approves again gets the newer statement, so all owners can only agree on that.
-    if (approvalsOf(step) > 0) return step;
-    return approvalsOf(older) > 0 || isOlderStudy ? older : step;
-  });
-  return { ...study, steps };
+  // Release 7 wrote no `format`. No approval holds both its comparison and a newer one, so the first owner who approves
+  // the newer settles it for all.
+  const isOlderStudy =
+    !statesExpectations(spec) && (isBelowVersion8 || runs.some(({ format }) => format === undefined));
+  const fits = (step: PlannedStep): boolean => {
+    if (step.kind !== 'comparison') return true;
+    const isSettled = approvalsOf(study.steps.find(({ name }) => name === step.name)!) > 0;
+    return plansWith(step, 'leftOutCounts') ? isSettled || !isOlderStudy : !isSettled;
+  };
+  return asAnswered(study, runs, { fits, approvalsLacking: (step) => rules.length - approvalsOf(step) });
 };

@@ -14,7 +14,7 @@ import { withMarksFact } from '../review/page-marks.ts';
 import type { QuoteContext } from '../sql/asking/quote-context.ts';
 import { inMicroRho, spendingOf, unitsOf } from './budget.ts';
 import { percentOf } from './file.ts';
-import { printedCohort, type PlannedStep, type PlannedStudy } from './plan.ts';
+import { printedCohort, questionsOf, type PlannedStep, type PlannedStudy } from './plan.ts';
 
 const columnLines = ({ steps }: PlannedStudy): string[] => {
   const uses = steps.flatMap(({ question, tables }) => {
@@ -64,6 +64,20 @@ const SAFEGUARDS = [
 const FREEDOM = 'any split of the total among the steps, repeating a step, and asking this Vault alone';
 
 /**
+ * Lists each step in all its forms, because other owners' approvals, older plugins and older protocol versions may need
+ * any. The forms that exceed the approval's limit are left out. Entries in manifests pin this order: one form of each
+ * step, then the regressions' revisions, and then the other steps' older plans.
+ */
+const listedSteps = (steps: readonly PlannedStep[]): ApprovedStudy['steps'] => {
+  const ranked = steps.flatMap((step) => {
+    const [questions, laterRank] = step.kind === 'fit' ? [questionsOf(step).toReversed(), 1] : [questionsOf(step), 2];
+    return questions.map((question, i) => ({ rank: i === 0 ? 0 : laterRank, name: step.name, ...question }));
+  });
+  const inOrder = ranked.toSorted((a, b) => a.rank - b.rank);
+  return inOrder.slice(0, MAX_STUDY_STEPS).map(({ rank: _rank, ...step }) => step);
+};
+
+/**
  * Returns the page, the total and the plans that an owner approves. `allows` says what a submitter
  * may vary in these plans, and `limits` what the group lacks.
  */
@@ -94,15 +108,7 @@ export const studyToApprove = (
     name,
     microRho: String(microRho),
     page: withMarksFact(page.map(([heading, lines]) => [heading, lines.map(inOneLine)])),
-    // A regression is listed with the sums of both its revisions, so that the approval holds under
-    // either version of the protocol. A revision that exceeds the approval's limit is left out, and
-    // that regression is then asked without it, with a warning.
-    steps: [
-      ...steps.map((step) => ({ name: step.name, ...step.question })),
-      ...steps.flatMap((step) => (step.revisedQuestion ? { name: step.name, ...step.revisedQuestion } : [])),
-      // Other owners' approvals and older plugins may need release 8's plans.
-      ...steps.flatMap((step) => step.asInRelease8() ?? []).map((step) => ({ name: step.name, ...step.question })),
-    ].slice(0, MAX_STUDY_STEPS),
+    steps: listedSteps(steps),
     catalogue: pinOf(texts, catalogue, postgres),
   };
 };

@@ -12,7 +12,7 @@ import { planCohort, planSteps, sitesAsked } from './plan.ts';
 import { asContinued } from './older-forms.ts';
 import { digestsOf, type Run } from './runs.ts';
 import { studyStarter } from './starter.ts';
-import { aStudy, COUNT, CRUDE, MODEL, SITES } from './testing/a-study.ts';
+import { asPlannedBy, aStudy, COUNT, CRUDE, MODEL, SITES } from './testing/a-study.ts';
 
 const tables = readFileSync(new URL('../../../../examples/hospitals/tables.yaml', import.meta.url), 'utf8');
 const catalogue = withTableFile(tables, 'tables.yaml', 'CatalogueInvalid');
@@ -139,7 +139,7 @@ test('a rare outcome raises the need of a comparison and of a fit alike', () => 
 });
 
 const compared = planned(STUDY.replace(/^steps:.*/ms, 'steps:\n  crude: { kind: comparison, by: sex, outcome: age }'));
-const FORMS = { newer: compared.steps[0]!, older: compared.steps[0]!.asInRelease7()! };
+const FORMS = { newer: compared.steps[0]!, older: asPlannedBy(5, compared.steps[0]!) };
 const RUN: Run = {
   step: 'flow',
   attempt: '',
@@ -160,17 +160,20 @@ test.each<{ runs: Run[]; approved: (keyof typeof FORMS)[]; asks: keyof typeof FO
   { runs: [], approved: ['older'], asks: 'older' },
   { runs: [RUN], approved: ['older', 'newer'], asks: 'newer' },
   { runs: [ANSWER], approved: ['newer'], asks: 'older' },
-])('after release 7, a comparison approved as $approved asks the $asks statement (%#)', ({ runs, approved, asks }) => {
-  const rules = approved.map((form) => {
-    const terms = { usage: 'analytics' as const, parameters: [], partners: [] };
-    return {
-      statements: [{ ...terms, state: 'approved' as const, parts: partsOf({ ...FORMS[form].question, ...terms }) }],
-    };
-  });
-  const { steps } = asContinued(compared, { runs, rules, now: new Date(0), isBelowVersion8: false });
-  expect(FORMS.older.source.text).not.toBe(FORMS.newer.source.text);
-  expect(steps[0]!.source.text).toBe(FORMS[asks].source.text);
-});
+])(
+  'after release 7, a comparison approved as $approved asks the $asks statement (%#)',
+  async ({ runs, approved, asks }) => {
+    const rules = approved.map((form) => {
+      const terms = { usage: 'analytics' as const, parameters: [], partners: [] };
+      return {
+        statements: [{ ...terms, state: 'approved' as const, parts: partsOf({ ...FORMS[form].question, ...terms }) }],
+      };
+    });
+    const { steps } = await asContinued(compared, { runs, rules, now: new Date(0), isBelowVersion8: false });
+    expect(FORMS.older.source.text).not.toBe(FORMS.newer.source.text);
+    expect(steps[0]!.source.text).toBe(FORMS[asks].source.text);
+  },
+);
 
 test.each<[object, object]>([
   [{ kind: 'flow' }, { weight: 0.5, isOnCohort: true }],

@@ -3,17 +3,21 @@
  * the Vaults, so an analyst and an owner get the same plans.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { distinctNotes, once, quoteIdentifier, type Note } from '@scs/protocol/core';
+import { distinctNotes, quoteIdentifier, remembered, type Note } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
 import { encodeSqlPlan, type Table } from '@scs/protocol/sql';
 import type { BaselineTable, Comparison } from '@scs/statistics/cohort';
 import {
   distinctAggregates,
   fitOfRows,
+  formsOf,
   named,
-  PLANNER_OF_RELEASE_8,
+  OLDEST_SQL_PLANNER,
+  PLANNER_VERSION,
+  plannersFrom,
   planReport,
   planRows,
+  plansBy,
   plansWith,
   preliminariesOf,
   withNewestMethod,
@@ -27,9 +31,10 @@ import { type Postgres } from '@scs/planner/postgres';
 import type { FitOptions } from '../api/options.ts';
 import { planBaseline } from '../cohort/baseline.ts';
 import { columnNamed } from '../cohort/columns.ts';
-import { planComparison, planComparisonOfRelease7 } from '../cohort/comparison.ts';
+import { planComparison, planComparisonWithoutLeftOut } from '../cohort/comparison.ts';
 import { checkExpectations } from '../cohort/expected.ts';
 import type { CohortAnalysis } from '../cohort/analysis.ts';
+import { ignoring } from '../errors.ts';
 import { useOfRows, wholePlan } from '../permissions/whole-plan.ts';
 import { markConfusable } from '@scs/planner/marks';
 import { SqlPrinter } from '../review/sql-printer.ts';
@@ -45,7 +50,7 @@ interface Planning {
   readonly file: StudyFile;
   readonly catalogue: Catalogue;
   readonly postgres: Postgres;
-  /** Set to give the steps the plans of the earlier planner with this number. */
+  /** Set to leave out the planners after this one. */
   readonly planner?: number | undefined;
   /** The limits that a rehearsal has measured, by column. */
   readonly limits?: ReadonlyMap<string, MeasuredLimits | undefined>;
@@ -69,11 +74,6 @@ interface Asked {
   readonly vaults: VaultChoice | undefined;
   /** The form in which a Vault compares it with its approvals. */
   readonly question: { readonly sqlPlan: string; readonly terms?: string };
-  /**
-   * A regression's question with the extra sums of revision 2. The group's protocol version and the
-   * owners' approvals decide which of the two is asked.
-   */
-  readonly revisedQuestion?: Asked['question'];
   /** Its need for budget, where a comparison of risks has 1. */
   readonly weight: number;
   /**
@@ -111,10 +111,9 @@ export type PlannedStep = Asked &
     readonly warnings: readonly Note[];
     /** The people of the cohort or of its subgroup. */
     readonly rows: PlannedRows;
-    /** A comparison as release 7 planned it. Undefined where that release had no other plan. */
-    readonly asInRelease7: () => PlannedStep | undefined;
-    /** A table or a step in SQL as release 8 planned it, if that plan was another. */
-    readonly asInRelease8: () => PlannedStep | undefined;
+    readonly planner: number;
+    /** The step under each older planner that takes it, the newest first. Each is planned when it is first read. */
+    readonly older: Iterable<PlannedStep>;
   };
 
 export interface PlannedStudy extends PlannedCohort {
@@ -199,7 +198,7 @@ const planAnalysis = <Kind extends string, Result>(
   return {
     // An analysis centres its own sums and states its bins, and reads the sums as they were
     // released.
-    ...reportOf({ ...cohort, planner: PLANNER_OF_RELEASE_8 }, sql),
+    ...reportOf({ ...cohort, planner: OLDEST_SQL_PLANNER }, sql),
     kind,
     analysis,
     weight,
@@ -260,7 +259,7 @@ const planModel = (cohort: PlannedCohort, spec: FitStepSpec, path: Path, sites: 
     fitOfRows(rows, withNewestMethod(asked), sites),
   );
   const { source, tables, vaults, fit, plan, training } = planned;
-  const terms = JSON.stringify({ fit: withoutRevision(fit) });
+  const terms = JSON.stringify({ fit: plansWith(cohort, 'revisedFits') ? fit : withoutRevision(fit) });
   const { outcome, exposure } = rolesIn(fit, rows);
   // A subgroup may narrow a column, so that the cohort's figures are impossible in it.
   const ofCohort = where === undefined ? forForecast(fit, study.cohort.expect) : {};
@@ -271,7 +270,6 @@ const planModel = (cohort: PlannedCohort, spec: FitStepSpec, path: Path, sites: 
     tables,
     vaults,
     question: { sqlPlan: encodeSqlPlan(plan), terms },
-    ...(fit.revision && { revisedQuestion: { sqlPlan: encodeSqlPlan(plan), terms: JSON.stringify({ fit }) } }),
     weight: isCurves ? WEIGHTS.curves : WEIGHTS.regression + WEIGHTS.term * training.features.length,
     need: fitNeed(fit, rows, expectationsOf(study, spec)),
     mainColumns: [outcome, exposure].flatMap((column) => column?.name ?? []),
@@ -295,7 +293,9 @@ const planMethod = (cohort: PlannedCohort, spec: StepSpec, path: Path, sites: re
     case 'comparison':
       return atField(file, path, () => {
         checkExpectations(rows, spec.expect);
-        const analysis = planComparison(spec, rows, expectationsOf(file.spec, spec));
+        const analysis = plansWith(cohort, 'leftOutCounts')
+          ? planComparison(spec, rows, expectationsOf(file.spec, spec))
+          : planComparisonWithoutLeftOut(spec, rows);
         return { ...planAnalysis(cohort, spec.kind, analysis), mainColumns: [spec.outcome, spec.by] };
       });
     case 'sql':
@@ -333,18 +333,6 @@ const subgroupOf = (cohort: PlannedCohort, spec: StepSpec, path: Path): Subgroup
   });
 };
 
-type StepDescription = Pick<PlannedStep, 'name' | 'title' | 'spec' | 'where' | 'warnings' | 'rows'>;
-
-const NO_OLDER_FORMS = { asInRelease7: () => undefined, asInRelease8: () => undefined };
-
-const planAsInRelease7 = (cohort: PlannedCohort, description: StepDescription): PlannedStep | undefined => {
-  const { spec, rows } = description;
-  if (spec.kind !== 'comparison') return undefined;
-  const analysis = planComparisonOfRelease7(spec, rows);
-  if (!analysis) return undefined;
-  return { ...planAnalysis(cohort, spec.kind, analysis), ...description, ...NO_OLDER_FORMS };
-};
-
 const planStep = (cohort: PlannedCohort, name: string, spec: StepSpec, sites: readonly string[]): PlannedStep => {
   const { file } = cohort;
   const path = ['steps', name];
@@ -358,7 +346,7 @@ const planStep = (cohort: PlannedCohort, name: string, spec: StepSpec, sites: re
   const people = subgroup ?? cohort;
   const method = planMethod(people, spec, path, sites);
   const ownSql = method.kind === 'sql' ? method.report.statements[0] : subgroup?.rows;
-  const description: StepDescription = {
+  const description = {
     name,
     title: spec.title ?? (spec.kind === 'sql' ? name : TITLES[spec.kind]),
     spec,
@@ -366,14 +354,20 @@ const planStep = (cohort: PlannedCohort, name: string, spec: StepSpec, sites: re
     warnings: distinctNotes(ownSql?.warnings ?? [], cohort.rows.warnings),
     rows: people.rows,
   };
-  const asInRelease8 = once((): PlannedStep | undefined => {
-    const mayDiffer = method.kind === 'sql' ? method.report.ofRelease8 : ['baseline', 'sites'].includes(method.kind);
-    const older = mayDiffer ? planMethod({ ...people, planner: PLANNER_OF_RELEASE_8 }, spec, path, sites) : method;
-    return older.question.sqlPlan === method.question.sqlPlan
-      ? undefined
-      : { ...older, ...description, ...NO_OLDER_FORMS };
+  // Planner 5 had other comparisons and regressions.
+  const oldest = method.kind === 'comparison' || method.kind === 'fit' ? 5 : OLDEST_SQL_PLANNER;
+  const stepOf = (planned: Asked & Method, planner: number): PlannedStep => {
+    const older = plansBy(plannersFrom(planner, oldest).slice(1), olderStep);
+    return { ...planned, ...description, planner, older };
+  };
+  const olderStep = remembered((planner: number): PlannedStep | undefined => {
+    try {
+      return stepOf(planMethod({ ...people, planner }, spec, path, sites), planner);
+    } catch (error) {
+      return ignoring()(error);
+    }
   });
-  return { ...method, ...description, asInRelease7: () => planAsInRelease7(cohort, description), asInRelease8 };
+  return stepOf(method, cohort.planner ?? PLANNER_VERSION);
 };
 
 /** Throws ScsError. */
@@ -382,6 +376,12 @@ export const planSteps = (cohort: PlannedCohort, sites: readonly string[]): Plan
   sites,
   steps: Object.entries(cohort.file.spec.steps).map(([name, spec]) => planStep(cohort, name, spec, sites)),
 });
+
+/** The distinct questions of a step that a new approval holds, the newest first. Planner 5's comparison is none. */
+export const questionsOf = (step: PlannedStep): Asked['question'][] => {
+  const forms = [...formsOf(step)].filter(({ kind, planner }) => kind === 'fit' || planner >= OLDEST_SQL_PLANNER);
+  return [...new Map(forms.map(({ question }) => [JSON.stringify(question), question])).values()];
+};
 
 /** The cohort's statement and criteria, as printed for people. */
 export const printedCohort = ({ sql, criteria, printer }: PlannedCohort): Pick<PlannedCohort, 'sql' | 'criteria'> => ({

@@ -302,7 +302,8 @@ export const quoteStudy = async (standing: Standing, quoterFor: (note: RunNote) 
     const openSites = sitesAsked(study, step).filter((site) => !answeringRun(study, step, site, runs));
     const orders: Order[] = [];
     for (const site of openSites) {
-      const note = { ...studyNote, step: step.name, site, attempt: attemptOf(study, step, site, percent) };
+      const attempt = attemptOf(study, step, site, percent);
+      const note = { ...studyNote, step: step.name, planner: step.planner, site, attempt };
       const lostSite = lostSitesObstacle(study, step, site, lost);
       firstLostSite ??= lostSite;
       // A step that names a Vault which is gone can't even be priced.

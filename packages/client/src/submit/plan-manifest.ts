@@ -24,13 +24,16 @@ import type { Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, EpsilonText, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
 import {
+  choosePlan,
   nextToAsk,
   planAudience,
   planFit,
   planMismatch,
+  plannersFrom,
   planReport,
   planRows,
   reportBehind,
+  suitsGroup,
   todayOf,
   withKeysOf,
   type PlannedFit,
@@ -234,8 +237,8 @@ const answeringSpec = (
   const quoted = specOf(request, quoteContext);
   const { epsilon } = hasPaid || preparation.pricing ? quoted.privacy : spec.privacy;
   const planned = { ...spec, sql: quoted.sql, sqlPlan: quoted.sqlPlan, privacy: { ...spec.privacy, epsilon } };
-  const { presentation, histograms } = request;
-  return { spec: withOmittedTerms(manifest, planned, quoted), presentation, histograms };
+  const { presentation, planner, histograms } = request;
+  return { spec: withOmittedTerms(manifest, planned, quoted), presentation, planner, histograms };
 };
 
 /**
@@ -292,7 +295,8 @@ const withOwnPlan = async (
     const terms = { ...specTermsOf(context, spec.privacy.epsilon), maxFee: formatSym(cost.price) };
     return { ...quoteAt(cost, context, [...notes, ...deprecationsIn(complete, context)]), spec: terms };
   });
-  return { ...quoted, presentation: presentationOf(withKeysOf(nextToAsk(report), plan).statements, plan) };
+  const presentation = presentationOf(withKeysOf(nextToAsk(report), plan).statements, plan);
+  return { ...quoted, presentation, planner: report.planner };
 };
 
 const runnerFor = (planning: Planning, quoteContext: QuoteContext, keys: string): TaskRunner => {
@@ -340,10 +344,12 @@ const quoteReport = async (
   const hasCellLosses = await (options.earlierTasks ? cellLossesInGroup : cellLossesInGroup.catch(withoutFeature));
   const setting = { ...context.setting, keepsRanges: !runner || missingBounds !== 'find', hasCellLosses };
   const asked = planning.manifest.lookalike ? withWholeBudget(request, context) : request;
-  // Nor does anything show its approvals. A group that began before `homes` may have release 8's.
-  const mayHaveOlderApprovals = !runner && !(await groupHas(undefined, rules.genesis, 'homes'));
-  const keepsRelease8 = mayHaveOlderApprovals || context.keepsRelease8 === true;
-  const quote = await quoteOf(report, asked, { ...context, setting, keepsRelease8 }, settings.now(), runner);
+  // Nor does anything show its approvals, which may be as old as the group.
+  const hasFromStart: GroupView['has'] = (feature) => groupHas(undefined, rules.genesis, feature);
+  const fits = async (planner: number): Promise<boolean> =>
+    runner !== undefined || suitsGroup(planner, hasFromStart, true);
+  const planner = await choosePlan(plannersFrom(context.planner), { fits });
+  const quote = await quoteOf(report, asked, { ...context, setting, planner }, settings.now(), runner);
   // A resumed report has paid a part already, which the quote counts a second time.
   return { quote: runner?.isResuming ? { ...quote, obstacle: undefined } : quote, runner };
 };

@@ -20,7 +20,7 @@ export interface PlanOptions extends Pick<AskOptions, 'today' | 'within' | 'ques
   /** The most that a manifest takes if it names no budget. */
   readonly maxDefaultRho?: Rho | undefined;
   readonly earlierTasks?: EarlierTasks;
-  /** Set to give a report the plans of the earlier planner with this number. */
+  /** Set to leave out the planners after this one for a report. */
   readonly planner?: number | undefined;
   /** Replaces the rules in force. */
   readonly rules?: (genesis: Genesis) => Promise<RulesInForce>;

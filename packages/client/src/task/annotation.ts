@@ -4,8 +4,8 @@
  *
  *   {"format":1,"planner":2,"content":"<JSON, compressed by Brotli, in base64>","signature":"..."}
  *
- * The key that signed the Task signs the other three fields, with the Task's terms and nonce.
- *
+ * The key that signed the Task signs the other three fields, with the Task's terms and nonce. `planner` wrote the
+ * presentation. A report also has `plannedBy`, whose plan it asks. That is unsigned, so that release 9 reads the rest.
  *
  * The presentation itself says how to compute and print the rows of an answer from its noised sums.
  */
@@ -33,6 +33,7 @@ const BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } };
 const Annotation = z.object({
   format: z.int().min(1),
   planner: z.int().min(1),
+  plannedBy: z.int().min(1).optional(),
   content: z.string().max(MAX_ANNOTATION_BYTES),
   signature: z.string().regex(/^[0-9a-f]{128}$/),
 });
@@ -69,14 +70,19 @@ export const checkPresentation = (presentation: Presentation): void => {
  * Encodes and signs the annotation. `spec` has its authorization, and `seed` is the key that signed
  * it. Throws ScsError.
  */
-export const presentationAnnotation = (spec: TaskSpec, presentation: Presentation, seed: string): string => {
+export const presentationAnnotation = (
+  spec: TaskSpec,
+  presentation: Presentation,
+  seed: string,
+  plannedBy?: number,
+): string => {
   checkPresentation(presentation);
   const signed = {
     format: formatOf(presentation),
     planner: PLANNER_VERSION,
     content: contentOf(presentationJson(presentation)),
   };
-  return JSON.stringify({ ...signed, signature: sign(seed, messageOf(spec, signed)) });
+  return JSON.stringify({ ...signed, plannedBy, signature: sign(seed, messageOf(spec, signed)) });
 };
 
 export type CarriedPresentation =
@@ -97,6 +103,10 @@ export const unverifiedPresentation = (text: string): Presentation | undefined =
   const annotation = parseJsonAs(Annotation, text);
   return annotation && contentIn(annotation);
 };
+
+/** The planner whose plan a report's Task asks. Tasks up to release 9 don't say. */
+export const plannerOf = ({ metadata }: Pick<Task, 'metadata'>): number | undefined =>
+  parseJsonAs(Annotation, metadata.annotations?.[PRESENTATION] ?? '')?.plannedBy;
 
 /** The parts that follow from text and plan, as JSON stores them. */
 export const plannedParts = (presentation: Presentation): unknown =>

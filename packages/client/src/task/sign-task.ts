@@ -51,6 +51,8 @@ export interface CompletedSpec {
   readonly spec: TaskSpec;
   /** Says how to print the result. Present if the spec is a report in SQL. */
   readonly presentation?: Presentation | undefined;
+  /** The planner that gave a report its plan. */
+  readonly planner?: number | undefined;
   /** The histograms from which the plan's bounds were chosen. The presentation has them sealed. */
   readonly histograms?: PlanHistograms | undefined;
   /** The Task carries these for its answer. */
@@ -238,7 +240,7 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
     sealedHistograms = await keptHistograms(asGiven(manifest, written), presentation, resultSeed);
   }
   if (presentation) {
-    const annotation = presentationAnnotation(signed, { ...presentation, sealedHistograms }, seed);
+    const annotation = presentationAnnotation(signed, { ...presentation, sealedHistograms }, seed, completed.planner);
     annotations = { ...annotations, ...completed.annotations, [PRESENTATION]: annotation };
     if (completed.notes?.length) annotations[NOTES] = notesAnnotation(signed, completed.notes, seed);
   }

@@ -2,6 +2,7 @@
  * Plans the SELECT of a client as a question to the Vaults. Dashboards write statements that the
  * planner refuses, so a refused one is adapted to the nearest that can be asked, with a notice.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { tablesOf, type Table } from '@scs/protocol/sql';
@@ -14,6 +15,7 @@ import {
   takeChoices,
   withChoices,
   type RefusalCode,
+  type Report,
   type TableChoices,
 } from '@scs/client/planner';
 import { findAll } from '@scs/client/syntax-tree';
@@ -132,6 +134,15 @@ const planOrAdapt = (
   }
 };
 
+/** Plans the older forms now, since only data passes between threads. Equal statements are sent only once. */
+const forOtherThread = (report: Report): Report => {
+  const older = [...report.older].reduceRight<Report[]>((before, form) => {
+    const { statements } = isDeepStrictEqual(form.statements, report.statements) ? report : form;
+    return [{ ...form, statements, older: before }, ...before];
+  }, []);
+  return { ...report, older };
+};
+
 /**
  * Plans the draft, and adapts it if it is refused or would need a search. PostgreSQL must have the
  * planner's settings. Throws SqlStateError.
@@ -142,7 +153,7 @@ export const planQuestion = (draft: Draft, catalogue: Catalogue, postgres: Postg
   const textIfUnchanged = (): string | undefined => (JSON.stringify(select) === originalTree ? draft.text : undefined);
   const plan = (): ServedReport['report'] => {
     const text = textIfUnchanged() ?? postgres.deparse({ SelectStmt: withChoices(select, draft.choices) });
-    return planReport({ text, name: 'As the server wrote it' }, catalogue, postgres);
+    return forOtherThread(planReport({ text, name: 'As the server wrote it' }, catalogue, postgres));
   };
   for (const { table } of tables) nameDomain(select, table, tablesOf(catalogue));
   const ends = takeIntervalEnds(select);

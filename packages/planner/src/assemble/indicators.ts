@@ -104,7 +104,7 @@ const sumsWithParts = (aggregate: PrivateAggregate, columns: readonly OutputColu
     const whole = wholes.get(index);
     if (amount === undefined || (whole === undefined && !sum.hasWideRange)) return sum;
     // A bound below the amount would clip everybody who adds anything, so none is sought.
-    const bounded = { ...sum, hasWideRange: false, isRevised: true };
+    const bounded = { ...sum, hasWideRange: false };
     return whole === undefined ? bounded : { ...bounded, centring: { whole, middle: amount / 2 } };
   });
 };

@@ -13,6 +13,7 @@ import {
 import { statementKey, sumKey } from './assemble.ts';
 import { resolvedPlan } from './check-plan.ts';
 import { searchesOf, searchKeyOf, withKeysOf } from './key-searches.ts';
+import { formsOf } from '../choose-plan.ts';
 import { nextToAsk, type PrivateAggregate, type Report } from '../model.ts';
 import { partIn } from '../formats/centred-parts.ts';
 
@@ -66,9 +67,6 @@ export const planMismatch = (encoded: string, report: Report, tables: readonly T
   }
 };
 
-/** The report with release 8's plans if only those fit the signed plan, and else as it is. */
-export const reportBehind = (encoded: string, report: Report, tables: readonly Table[]): Report => {
-  const { ofRelease8 } = report;
-  const fits = (one: Report): boolean => planMismatch(encoded, nextToAsk(one), tables) === undefined;
-  return ofRelease8 && !fits(report) && fits(ofRelease8) ? ofRelease8 : report;
-};
+/** The report under the newest planner that the signed plan follows from, or else as it is. */
+export const reportBehind = (encoded: string, report: Report, tables: readonly Table[]): Report =>
+  Iterator.from(formsOf(report)).find((one) => !planMismatch(encoded, nextToAsk(one), tables)) ?? report;

@@ -27,11 +27,12 @@ export {
 } from '../assemble/sums-statements.ts';
 export { withDeclaredMeaning } from '../bind/declared/statement.ts';
 export { identifierIn } from '../bind/join-identifier.ts';
+export { choosePlan, formsOf, plansBy, type Evidence } from '../choose-plan.ts';
 export { findTable } from '../find-table.ts';
 export { named } from '../fit/columns.ts';
 export { columnsUsed } from '../fit/formula-columns.ts';
 export { parseFormula } from '../fit/formula.ts';
-export { withLegacyMethod, withNewestMethod, withoutRevision } from '../fit/method.ts';
+export { methodsOf, withNewestMethod, withoutRevision } from '../fit/method.ts';
 export { checkDistinct, fitOfRows, fitSpecOf, modelColumns, planFit, type PlannedFit } from '../fit/plan-fit.ts';
 export {
   isOfPlainSums,
@@ -60,6 +61,6 @@ export { describePlan } from '../plan-text.ts';
 export { Refusal, SqlError, type LookupRows, type RefusalCode, type SqlSource } from '../refusal.ts';
 export { COARSE_BINS, coarseEdges } from '../split/percentile-grid.ts';
 export { withConditions, withTableNames } from '../table-conditions.ts';
-export { PLANNER_OF_RELEASE_8, PLANNER_VERSION, plansWith } from '../version.ts';
+export { OLDEST_SQL_PLANNER, PLANNER_VERSION, plannersFrom, plansWith, suitsGroup } from '../version.ts';
 export { textWithScores } from '../parse/score-text.ts';
 export { fitsOnePlan } from '../assemble/check-plan.ts';

@@ -37,6 +37,7 @@ const contributionOf = (amount: Expression): Contribution => {
 };
 
 export const centredPart = (part: Contribution, { whole, middle }: PartCentring, sums: Sums): Contribution => {
+  // This `coalesce` has no effect. Planner 7's approvals and answers hold it, and `partIn` finds a part by it.
   const mark: Expression = { op: 'coalesce', args: [{ op: 'constant', type: 'decimal', value: String(middle) }] };
   const half: Expression = { op: 'multiply', args: [mark, amountOf(sums[whole]!.of)] };
   return { fn: 'sum', value: { op: 'subtract', args: [amountOf(part), half] } };

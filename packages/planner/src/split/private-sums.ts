@@ -82,9 +82,7 @@ export class PrivateSums {
     const known = this.list.findIndex((sum) => JSON.stringify(sum.of) === JSON.stringify(of));
     if (known >= 0) return known;
     const respelled = properties.scale === 'square' ? -1 : this.#sameIndicator(of);
-    if (respelled < 0) return this.list.push({ of, sensitivity: 1, ...properties }) - 1;
-    this.update(respelled, { isRevised: true });
-    return respelled;
+    return respelled < 0 ? this.list.push({ of, sensitivity: 1, ...properties }) - 1 : respelled;
   }
 
   /** Finds a sum that counts the same people in other words. Returns -1 if there is none. */

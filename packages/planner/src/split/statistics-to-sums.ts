@@ -276,11 +276,11 @@ export class Measures {
       return percentileGrid(set, grid, this.#cells, isDeclaredRange(set, this.#scope.relation), isFiner);
     };
     const edges = edgesOf(plansWith(this.#scope.context, 'finerBins'));
-    const isRevised = edges.join() !== edgesOf(false).join();
+    const isMarked = edges.join() !== edgesOf(false).join();
     const of: Contribution = {
       fn: 'histogram',
-      // A Vault's note on its approvals omits bins. Adding 0 tells these from release 8's there.
-      value: isRevised ? call('add', value.expression, integer(0)) : value.expression,
+      // Planner 7's approvals hold `x + 0`, by which their notes tell its bins from planner 6's. Add no such mark.
+      value: isMarked ? call('add', value.expression, integer(0)) : value.expression,
       edges: edges.slice(1, -1).map(decimalText),
       ...filterField(input.filter),
     };
@@ -290,7 +290,7 @@ export class Measures {
     return {
       // With `damped`, the estimate discounts bins that hold little but noise.
       statistic: { kind: 'quantile', ...which, edges, whole: set.type === 'integer', damped: true },
-      sums: [this.#sums.add(of, { label, unit: 'rows', scale: 'count', maxNorm, isRevised })],
+      sums: [this.#sums.add(of, { label, unit: 'rows', scale: 'count', maxNorm })],
       type: isDiscrete ? value.type : 'float8',
       unit: value.unit,
       whole: isDiscrete && set.type === 'integer',

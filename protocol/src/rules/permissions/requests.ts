@@ -31,6 +31,7 @@ const reason = z
   .regex(/^[^\p{C}\p{Zl}\p{Zp}]*$/u, 'a reason is one line of plain text');
 const sql = z.string().max(MAX_SQL_TEXT_LENGTH);
 const sqlPlan = z.string().max(MAX_PLAN_BYTES);
+const planner = z.int().min(1).optional();
 const state = z.enum(['waiting', 'approved', 'declined']);
 
 export const MAX_STUDY_STEPS = 32;
@@ -71,6 +72,8 @@ export const StatementRequest = z.object({
   sql: sql.optional(),
   isTextChecked: z.boolean().optional(),
   sqlPlan: sqlPlan.optional(),
+  /** The newest planner whose plan an approval holds. Absent up to release 9, and for an entry. */
+  planner,
   /** For a Task that is no report, the section of its class as JSON, such as `audience`. */
   terms: z.string().optional(),
   parameters,
@@ -93,17 +96,18 @@ export type StatementRequest = z.infer<typeof StatementRequest>;
  */
 const catalogue = CataloguePin.optional();
 /** A text, and the plan that the owner's own planner made of it. */
-const planned = z.object({ sql, sqlPlan, catalogue });
+const planned = z.object({ sql, sqlPlan, planner, catalogue });
 export const Decision = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('approve'), number: z.int(), parameters, planned: planned.optional() }),
   z.object({ kind: z.literal('decline'), number: z.int(), reason }),
   z.object({ kind: z.literal('add'), submitter: Address, usage: z.enum(usages), parameters, planned }),
-  z.object({ kind: z.literal('renew'), number: z.int(), sqlPlan, catalogue }),
+  z.object({ kind: z.literal('renew'), number: z.int(), sqlPlan, planner, catalogue }),
   z.object({
     kind: z.literal('study'),
     submitter: Address,
     usage: z.enum(usages),
     study: ApprovedStudy.extend({ catalogue }),
+    planner,
   }),
 ]);
 export type Decision = z.infer<typeof Decision>;
@@ -191,6 +195,7 @@ export const Pattern = StatementRequest.pick({
   usage: true,
   partners: true,
   parameters: true,
+  planner: true,
 }).extend({
   parts: z.array(z.string()).readonly(),
   study: ApprovedStudy.pick({ name: true, microRho: true }).optional(),

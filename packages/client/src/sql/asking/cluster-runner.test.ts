@@ -32,7 +32,7 @@ const plan = planOf([scan('spend')]);
 const resolved = withSources(plan, tablesOf(catalogue)[0]!, () => '');
 const SERVING = ['alder/shoppers', 'birch/shoppers', 'cedar/shoppers'];
 const presentation = { statements: [], histogramLabels: [] };
-const request: TaskRequest = { purpose: 'answer', text: 'SELECT 1', plan, presentation, epsilon: 100_000n };
+const request: TaskRequest = { purpose: 'answer', text: 'SELECT 1', plan, presentation, planner: 7, epsilon: 100_000n };
 
 const unexpected = () => Promise.reject(new Error('The runner has no use for this request.'));
 

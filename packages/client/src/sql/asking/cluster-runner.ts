@@ -195,7 +195,7 @@ interface Submission extends Omit<CompletedSpec, 'spec'> {
 
 /** Signs a manifest that has its plan already. Throws ScsError. */
 export const signPlanned = (
-  { manifest, presentation, histograms, notes }: Omit<Submission, 'onCreate'>,
+  { manifest, presentation, planner, histograms, notes }: Omit<Submission, 'onCreate'>,
   { kube, genesis, keys, now }: Pick<Connection, 'kube' | 'genesis' | 'keys' | 'now'>,
   policy: Policy,
   validity: Pick<SigningInput, 'validSeconds' | 'isSingleTry'> = { validSeconds: SIGNATURE_SECONDS },
@@ -208,7 +208,7 @@ export const signPlanned = (
     ...validity,
     yaml: JSON.stringify(manifest),
     file: 'the Task',
-    complete: (spec) => Promise.resolve({ spec, presentation, histograms, notes }),
+    complete: (spec) => Promise.resolve({ spec, presentation, planner, histograms, notes }),
     deadlineSeconds: longestDeadline(policy),
   });
 

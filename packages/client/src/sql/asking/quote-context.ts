@@ -121,8 +121,8 @@ export interface QuoteContext {
   readonly ruleWarnings?: readonly Note[];
   /** Whether an owner has yet to approve the question. */
   readonly lacksApproval?: boolean;
-  /** Set if the owners' approvals call for the report's plans of release 8. */
-  readonly keepsRelease8?: boolean;
+  /** The newest planner whose plans the group and the owners' approvals allow for a report. */
+  readonly planner?: number;
 }
 
 /** Kubernetes names have no underscores, so the masters name a Domain with dashes. */

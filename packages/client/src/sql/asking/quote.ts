@@ -1,11 +1,20 @@
 /** The price of a report, its expected errors, and the reason why asking it would fail. */
-import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
+import { distinctNotes, noteOf, remembered, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { costProblem } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
 import { boundText } from '@scs/statistics/answer';
-import { assemble, distinctAggregates, overOf, preliminariesOf, sumsStatement, type Report } from '@scs/planner';
-import { ScsError } from '../../errors.ts';
+import {
+  assemble,
+  choosePlan,
+  distinctAggregates,
+  formsOf,
+  overOf,
+  preliminariesOf,
+  sumsStatement,
+  type Report,
+} from '@scs/planner';
+import { ignoring, ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import { prepare } from './ask.ts';
 import { budgetRequestOf, type QuoteRequest } from './budget-request.ts';
@@ -46,32 +55,32 @@ export const mayCostLess = (preparation: Preparation): boolean =>
 const isFree = (preparation: Preparation): boolean =>
   preparation.budgets.length === 0 && !needsEarlierTasks(preparation);
 
-/** Whether the same stored answers serve both, as they do if only the centring differs. */
-const hasSameKeys = (one: Report, other: Report): boolean => {
-  const keysOf = (report: Report): string =>
-    [
-      ...distinctAggregates(report.statements).map(({ key }) => key),
-      ...preliminariesOf(report).map(({ id }) => id),
-    ].join();
-  return keysOf(one) === keysOf(other);
-};
+const NOTHING_STORED = { stored: () => Promise.resolve([]) };
 
-/**
- * Prepares the report with release 8's plans, if approvals need those or their answer is stored.
- */
-const prepareForm = async (
+const keysOf = (report: Report): string =>
+  [distinctAggregates(report.statements).map(({ key }) => key), preliminariesOf(report).map(({ id }) => id)].join();
+
+/** Prepares the plans whose whole answer is stored, or else the newest that the context allows. */
+const prepareChosen = async (
   report: Report,
   options: QuoteRequest,
   context: QuoteContext,
   runner: Pick<TaskRunner, 'stored'>,
 ): Promise<Preparation> => {
   const request = budgetRequestOf(options, context);
-  const { ofRelease8 } = report;
-  if (ofRelease8 && context.keepsRelease8) return prepare(ofRelease8, request, context.setting, runner);
-  const newer = await prepare(report, request, context.setting, runner);
-  if (!ofRelease8 || request.fresh || isFree(newer) || hasSameKeys(report, ofRelease8)) return newer;
-  const older = await prepare(ofRelease8, request, context.setting, runner);
-  return isFree(older) ? older : newer;
+  const prepared = remembered((form: Report) => prepare(form, request, context.setting, runner));
+  const sought = new Set<string>();
+  const isPaid = async (form: Report): Promise<boolean> => {
+    // Most planners give a text the same keys, and so would find the same answers.
+    if (sought.has(keysOf(form))) return false;
+    sought.add(keysOf(form));
+    // A bound or a budget may suit only some planners' plans.
+    const preparation = await prepared(form).catch(ignoring('Usage', 'BudgetTooSmall', 'SqlTooLarge'));
+    return preparation !== undefined && isFree(preparation);
+  };
+  const fits = ({ planner }: Report): boolean => planner <= (context.planner ?? planner);
+  const mayBePaid = runner !== NOTHING_STORED && !request.fresh;
+  return prepared(await choosePlan(formsOf(report), { isPaid: mayBePaid ? isPaid : undefined, fits }));
 };
 
 /**
@@ -82,9 +91,9 @@ export const quoteOf = async (
   options: QuoteRequest,
   quoteContext: QuoteContext,
   now: Date,
-  runner: Pick<TaskRunner, 'stored'> = { stored: () => Promise.resolve([]) },
+  runner: Pick<TaskRunner, 'stored'> = NOTHING_STORED,
 ): Promise<ReportQuote> => {
-  const preparation = await prepareForm(report, options, quoteContext, runner);
+  const preparation = await prepareChosen(report, options, quoteContext, runner);
   const requests = plannedRequests(preparation);
   const cost = costOf(requests, quoteContext);
   const pace = paceWarning({ most: cost.rho, likely: () => likelyRho(preparation) }, quoteContext, options, now);

@@ -31,5 +31,5 @@ export const requestOf = (
       : asked.map((statement) => statement.text).join(';\n');
   const presentation = presentationOf(asked, plan);
   checkPresentation(presentation);
-  return { purpose, text, plan, presentation, epsilon };
+  return { purpose, text, plan, presentation, planner: report.planner, epsilon };
 };

@@ -15,6 +15,7 @@ export interface TaskRequest {
   readonly text: string;
   readonly plan: ReportPlan;
   readonly presentation: Presentation;
+  readonly planner: number;
   /** The histograms that the plan's bounds came from. The Task's result must bring them back. */
   readonly histograms?: PlanHistograms | undefined;
   /** The Task carries these for its answer. */
