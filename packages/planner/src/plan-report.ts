@@ -132,24 +132,20 @@ const planOnce = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, to
  */
 export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, today?: string): Report => {
   const planners = plannersFrom(given.planner);
-  const attempt = remembered((planner: number): Report | SqlError => {
+  const refusals = new Map<number, SqlError>();
+  const planOf = remembered((planner: number): Report | undefined => {
+    if (refusals.has(planner)) return undefined;
     try {
-      const source = planner === planners[0] ? given : { ...given, planner };
-      return {
-        ...planOnce(source, catalogue, postgres, today),
-        older: plansBy(plannersFrom(planner).slice(1), planOf),
-      };
+      const report = planOnce(planner === planners[0] ? given : { ...given, planner }, catalogue, postgres, today);
+      return { ...report, older: plansBy(plannersFrom(planner).slice(1), planOf) };
     } catch (error) {
-      if (error instanceof SqlError) return error;
-      throw error;
+      if (!(error instanceof SqlError)) throw error;
+      refusals.set(planner, error);
+      return undefined;
     }
   });
-  const planOf = (planner: number): Report | undefined => {
-    const report = attempt(planner);
-    return report instanceof SqlError ? undefined : report;
-  };
   // An older planner's plans can be smaller, and may still fit into a Task.
   const [report] = plansBy(planners, planOf);
-  if (!report) throw attempt(planners[0]!);
+  if (!report) throw refusals.get(planners[0]!)!;
   return report;
 };

@@ -75,6 +75,25 @@ test.each([RATE, MEDIAN])('renewed approvals get the newer plan of %s, which rel
   expect(group.created).toHaveLength(1);
 });
 
+test("an older approval outweighs two other Vaults' waiting requests for the newer plan", async () => {
+  const older = approvalOf(RATE, PLANNER_OF_RELEASE_8);
+  const question = questionOf((await asked(RATE, {})).spec, '');
+  const request = { ...question, parameters: [] };
+  const waiting: Pattern = { ...request, state: 'waiting', parts: partsOf(request) };
+  expect(covers(older, await asked(RATE, await approving(older, waiting, waiting)))).toBe(true);
+});
+
+test("an older answer stays free though the plans differ only after a subquery's answer", async () => {
+  const text = `SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY binned(age * (SELECT count(*) FROM person)))
+    FROM person`;
+  group.reset(await approving());
+  const { err } = await group.run(['sql', text, '--budget', '5%']);
+  expect(group.created.map(plannerOf), err).toEqual([6, 6]);
+  group.published = {};
+  expect(await group.run(['sql', text, '--budget', '5%'])).toMatchObject({ code: 0 });
+  expect(group.created.map(plannerOf)).toEqual([6, 6]);
+});
+
 test('an older approval keeps its bins where only the number of possible cells has changed', async () => {
   const text = `SELECT band, upper(band), percentile_cont(0.5) WITHIN GROUP (ORDER BY age)
     FROM (SELECT age, 'band ' || age / 20 AS band FROM person) banded GROUP BY 1, 2`;
@@ -92,6 +111,14 @@ test('an approval that names its planner gets the newer bins, though its digests
   expect(await sqlCheck(task, CATALOGUE)).toMatchObject({ problem: undefined });
   for (const change of [{}, { planner, parameters: [{ column: 'age' }] }])
     expect(plannerOf(await asked(text, await approving({ ...approvalOf(text), ...change })))).toBe(6);
+});
+
+test('an older approval keeps its bins beside a newer approval that states others', async () => {
+  const text = `SELECT band, upper(band), percentile_cont(0.5) WITHIN GROUP (ORDER BY age)
+    FROM (SELECT age, 'band ' || age / 20 AS band FROM person) banded GROUP BY 1, 2`;
+  const older = approvalOf(text, PLANNER_OF_RELEASE_8);
+  const other = { ...approvalOf(text.replace('BY age', 'BY binned(age, 40, 60)')), planner: PLANNER_VERSION };
+  expect(covers(older, await asked(text, await approving([other, older])))).toBe(true);
 });
 
 test('a parameter that leads to other bins stays approved', async () => {
@@ -144,4 +171,17 @@ test('the signer finishes a question with the plans that its first Task had', as
   const steps = await signerSteps(group, { sql });
   expect(steps.map(({ unsent }) => covers(older, JSON.parse(unsent!) as Task))).toEqual([true, true]);
   expect(steps.map(({ planner }) => planner)).toEqual([6, 6]);
+});
+
+test('the signer keeps the newer plans that it has paid for, though the rules now call for older ones', async () => {
+  const sql = `SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY binned(cents * (SELECT count(*) FROM person)))
+    FROM sale WHERE cents BETWEEN 0 AND 100`;
+  // Release 9 gave this text the newer plans under approvals too.
+  const ruled = await approving();
+  group.reset();
+  group.settles = () => {
+    if (group.created.length === 2) group.published = ruled;
+    return true;
+  };
+  expect((await signerSteps(group, { sql })).map(({ planner }) => planner)).toEqual([7, 7, 7]);
 });

@@ -180,14 +180,16 @@ export const quoteOf = async (group: GroupClient, applied: AppliedTask, question
   return { microRho: asMicroRho(quote.cost.rho), budget: budgetOfQuote(quote, planning.signedAtMs) };
 };
 
+type PlanChoice = Pick<PlanOptions, 'planner' | 'keepsPlanner'>;
+
 const plannedStep = async (
   group: GroupClient,
   applied: AppliedTask,
   planning: Planning,
-  planner: number,
+  choice: PlanChoice,
 ): Promise<Step> => {
   const { question } = planning;
-  const options = { ...planOptionsOf(planning), planner };
+  const options = { ...planOptionsOf(planning), ...choice };
   try {
     const { task, ...charge } = await signAnswer(group, applied, question, options);
     return stepOf(planning, task, { answers: true, ...charge });
@@ -208,12 +210,15 @@ export const nextStep = async (group: GroupClient, applied: AppliedTask, questio
     );
   const signedAtMs = group.settings.now().getTime();
   const proofs = await Promise.all(question.steps.map((step) => verifiedProof(group, step)));
-  const stepBy = remembered((planner: number) =>
-    plannedStep(group, applied, { question, proofs, signedAtMs, notes: [] }, planner),
+  const stepBy = remembered((choice: PlanChoice) =>
+    plannedStep(group, applied, { question, proofs, signedAtMs, notes: [] }, choice),
   );
-  // A run goes on with a planner that gives the steps which it has paid for. If none does, the newest says so.
+  // A run goes on with plans that give the steps which it has paid for, if possible those that the approvals call for.
+  // If none does, the newest says so.
   const [first] = question.steps;
-  const isPaid = async (planner: number): Promise<boolean> =>
-    (await stepBy(planner).catch(ignoring('PlanChanged'))) !== undefined;
-  return stepBy(await choosePlan(plannersFrom(first && (first.planner ?? LAST_UNRECORDED_PLANNER)), { isPaid }));
+  const planners = plannersFrom(first && (first.planner ?? LAST_UNRECORDED_PLANNER));
+  const choices = [false, true].flatMap((keepsPlanner) => planners.map((planner) => ({ planner, keepsPlanner })));
+  const isPaid = async (choice: PlanChoice): Promise<boolean> =>
+    (await stepBy(choice).catch(ignoring('PlanChanged'))) !== undefined;
+  return stepBy(await choosePlan(choices, { isPaid }));
 };

@@ -2,7 +2,7 @@
 import { choosePlan, formsOf, OLDEST_SQL_PLANNER, suitsGroup, type Report } from '@scs/planner';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { remembered, type ProtocolFeature } from '@scs/protocol/core';
-import { hasSumsOf, standingOf, type Question } from '@scs/protocol/rules';
+import { hasSumsOf, standingOf, type Pattern, type Question } from '@scs/protocol/rules';
 import { encodeSqlPlan, type ReportPlan } from '@scs/protocol/sql';
 import { withoutFeature } from '../governance/policy.ts';
 import type { QuoteContext } from '../sql/asking/quote-context.ts';
@@ -30,8 +30,8 @@ const differsUnseen = (newer: Report, older: Report): boolean =>
     return hasSumsOf(known, questionOf(wholePlan({ ...newer, statements: [statement] })));
   });
 
-/** A form that an owner has seen beats a new one, which would be a second request for the same text. */
-const LEFT_TO_DECIDE = { approved: 0, waiting: 1, declined: 2, new: 3 };
+/** One approval outweighs all requests. Then a form that an owner has seen beats a second request for the same text. */
+const LEFT_TO_DECIDE = { approved: 0, waiting: 1000, declined: 1001, new: 1002 };
 
 /** Returns the form that the owners know, or else the newest that all of them can approve. */
 export const approvedForm = async (
@@ -45,11 +45,16 @@ export const approvedForm = async (
   const twinOf = (form: Report): Report | undefined => [...form.older].find((older) => differsUnseen(form, older));
   const statesOf = remembered((form: Report) => {
     const [question, twin] = [questionOf(wholePlan(form)), twinOf(form)];
+    // An approval's planner shows that it holds this form, unless its parameters may lead to other bins.
+    const mayHoldOnlyTwin = ({ planner = 0, parameters }: Pattern): boolean =>
+      twin !== undefined && (planner <= twin.planner || parameters.length > 0);
     return rules.map(({ vault, statements }) => {
-      // An approval's planner shows which of the two it holds, unless its parameters may lead to other bins.
-      const known = statements.filter((one) => !twin || ((one.planner ?? 0) > twin.planner && !one.parameters.length));
       const partners = joined.map((member) => member.vault).filter((other) => other !== vault);
-      return standingOf({ ...question, usage, partners }, known, group.now.getTime()).state;
+      const stateUnder = (patterns: readonly Pattern[] = []) =>
+        standingOf({ ...question, usage, partners }, patterns, group.now.getTime()).state;
+      const { unclear, clear } = Object.groupBy(statements, (one) => (mayHoldOnlyTwin(one) ? 'unclear' : 'clear'));
+      // A newer approval with the same digests may be of another text, which states its own bins.
+      return stateUnder(unclear) === 'new' ? stateUnder(clear) : 'new';
     });
   });
   const fits = async (form: Report): Promise<boolean> => {

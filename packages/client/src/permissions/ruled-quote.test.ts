@@ -72,7 +72,7 @@ test.each<[Rules, number, number]>([
   [[{ budgetPercent: 1 }, {}], 2, 0],
   [[{ budgetPercent: 1 }, {}], 1, 0.47],
 ])('under %j, a quorum of %i has rho %d left', async (rules, quorum, leftRho) => {
-  expect(await quoteUnder(rules, quorum)).toMatchObject({ leftRho, ruleWarnings: [], lacksApproval: false });
+  expect(await quoteUnder(rules, quorum)).toMatchObject({ leftRho, ruleWarnings: [] });
 });
 
 test('a rule that refuses is an obstacle if the quorum needs its Vault, and else a warning', async () => {
@@ -92,7 +92,6 @@ test.each([
   [0, /only approved/],
 ])('a new statement lacks the approval of a Vault that waits %i days', async (waitDays, advice) => {
   expect(await quoteUnder([{}, { statements: 'approved', waitDays }], 2)).toMatchObject({
-    lacksApproval: true,
     setting: { needsApproval: true },
     ruleWarnings: [{ code: 'approval-lacking', about: { sites: ['shop/v1'] }, text: expect.stringMatching(advice) }],
   });

@@ -191,7 +191,6 @@ export const withRulesOn = async (
     leftRho: Math.min(context.leftRho, ascendingBudgets[spareVaults] ?? Infinity),
     ruleObstacle,
     ruleWarnings: ruleObstacle ? [] : [...refusals.map(({ note }) => note), ...approvalNotes, ...supplyNotes],
-    lacksApproval: approvalNotes.length > 0,
   };
 };
 

@@ -105,17 +105,19 @@ export const approvableForm = (report: Report): Report => {
   return forms.flatMap(preliminariesOf).length > 0 ? forms.at(-1)! : report;
 };
 
+interface PlannedApproval extends PlannedText {
+  readonly catalogue: CataloguePin;
+  readonly planner: number;
+  readonly isPreliminary?: true;
+}
+
 export interface ReviewedRequest extends StatementRequest {
   /** The text, one line for each statement and without comments, if it is what would run. */
   readonly statement?: string;
   /** The reason why the text is not shown. */
   readonly problem?: string;
   /** The plan that was made here from the text. An approval is of this one. */
-  readonly planned?: PlannedText & {
-    readonly catalogue: CataloguePin;
-    readonly planner: number;
-    readonly isPreliminary?: true;
-  };
+  readonly planned?: PlannedApproval;
   /** The description of what an approval allows. */
   readonly summary: string;
   readonly plan: readonly string[];
@@ -139,11 +141,7 @@ export const plannedForApproval = (
   today?: string,
 ): ReviewedRequest['planned'] => {
   const { audience, fit } = RowsTerms.parse(JSON.parse(terms));
-  const pinned = (
-    sql: string,
-    sqlPlan: string,
-    planner = PLANNER_VERSION,
-  ): NonNullable<ReviewedRequest['planned']> => ({
+  const pinned = (sql: string, sqlPlan: string, planner = PLANNER_VERSION): PlannedApproval => ({
     sql,
     sqlPlan,
     planner,

@@ -348,7 +348,7 @@ const quoteReport = async (
   const hasFromStart: GroupView['has'] = (feature) => groupHas(undefined, rules.genesis, feature);
   const fits = async (planner: number): Promise<boolean> =>
     runner !== undefined || suitsGroup(planner, hasFromStart, true);
-  const planner = await choosePlan(plannersFrom(context.planner), { fits });
+  const planner = await choosePlan(plannersFrom(options.keepsPlanner ? options.planner : context.planner), { fits });
   const quote = await quoteOf(report, asked, { ...context, setting, planner }, settings.now(), runner);
   // A resumed report has paid a part already, which the quote counts a second time.
   return { quote: runner?.isResuming ? { ...quote, obstacle: undefined } : quote, runner };

@@ -22,6 +22,8 @@ export interface PlanOptions extends Pick<AskOptions, 'today' | 'within' | 'ques
   readonly earlierTasks?: EarlierTasks;
   /** Set to leave out the planners after this one for a report. */
   readonly planner?: number | undefined;
+  /** Set to keep that planner's plans, though approvals call for older ones. */
+  readonly keepsPlanner?: boolean;
   /** Replaces the rules in force. */
   readonly rules?: (genesis: Genesis) => Promise<RulesInForce>;
   /** The public size band of each Vault that would be asked. */

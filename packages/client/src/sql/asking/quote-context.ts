@@ -119,8 +119,6 @@ export interface QuoteContext {
   readonly ruleObstacle?: ScsError | undefined;
   /** These say whose approval is needed, and which Vaults will refuse or lack a column. */
   readonly ruleWarnings?: readonly Note[];
-  /** Whether an owner has yet to approve the question. */
-  readonly lacksApproval?: boolean;
   /** The newest planner whose plans the group and the owners' approvals allow for a report. */
   readonly planner?: number;
 }

@@ -11,6 +11,7 @@ import {
   formsOf,
   overOf,
   preliminariesOf,
+  SqlError,
   sumsStatement,
   type Report,
 } from '@scs/planner';
@@ -57,8 +58,9 @@ const isFree = (preparation: Preparation): boolean =>
 
 const NOTHING_STORED = { stored: () => Promise.resolve([]) };
 
-const keysOf = (report: Report): string =>
-  [distinctAggregates(report.statements).map(({ key }) => key), preliminariesOf(report).map(({ id }) => id)].join();
+/** A bound, a budget or a subquery's answer may suit only some planners' plans. */
+const unlessUnsuited = (error: unknown): undefined =>
+  error instanceof SqlError ? undefined : ignoring('Usage', 'BudgetTooSmall', 'SqlTooLarge')(error);
 
 /** Prepares the plans whose whole answer is stored, or else the newest that the context allows. */
 const prepareChosen = async (
@@ -71,11 +73,11 @@ const prepareChosen = async (
   const prepared = remembered((form: Report) => prepare(form, request, context.setting, runner));
   const sought = new Set<string>();
   const isPaid = async (form: Report): Promise<boolean> => {
-    // Most planners give a text the same keys, and so would find the same answers.
-    if (sought.has(keysOf(form))) return false;
-    sought.add(keysOf(form));
-    // A bound or a budget may suit only some planners' plans.
-    const preparation = await prepared(form).catch(ignoring('Usage', 'BudgetTooSmall', 'SqlTooLarge'));
+    // The same keys would find the same answers, unless a preliminary answer changes the keys.
+    const keys = JSON.stringify(distinctAggregates(form.statements).map(({ key }) => key));
+    if (sought.has(keys) && preliminariesOf(form).length === 0) return false;
+    sought.add(keys);
+    const preparation = await prepared(form).catch(unlessUnsuited);
     return preparation !== undefined && isFree(preparation);
   };
   const fits = ({ planner }: Report): boolean => planner <= (context.planner ?? planner);
