@@ -25,6 +25,7 @@ const READERS: readonly (readonly [files: string, tests: readonly string[]])[] =
   ['operator/src/signer/**', ['test/integration/signer/*', 'test/e2e/signer.*']],
   ['proto/src/aptos/**', ['test/integration/network/gateway*', 'test/e2e/gateway.*']],
   ['packages/{statistics/src/answer/**,trial/src/comparison.ts}', ['test/sql/printed/*']],
+  ['packages/planner/src/{version,choose-plan,split/private-sums}.ts', ['test/sql/next-planner.*']],
   ['packages/console/**', ['test/integration/console.*']],
   ['packages/pg-server/**', ['test/sql/serve/*']],
   ['packages/python/**', ['packages/python/tests/*']],
