@@ -73,7 +73,8 @@ test('from version 1: keys, ledger, consents, reservations and journal are as th
   expect(await store.refresh('t2')).toMatchObject({ state: 'reserved', attempt: 3n });
   expect(await store.reserve(ask('t3', 74n))).toMatchObject({ ok: false, code: 'BudgetExhausted', left: 73n });
   expect(await store.reserve(ask('t3', 73n))).toMatchObject({ ok: true });
-  // C4: who was erased gets back the account of old, with what was spent.
+  // C4: an erased person who returns gets back the account of old, with what was spent.
+  await store.consent({ subject: 'cem', usage: 'marketing', state: 'granted', time: Date.now() });
   await fill(store, [bought('cem')], []);
   const back = await store.database.read((sql) => sql.rows("SELECT id FROM subjects WHERE subject = 'cem'"));
   expect(back).toEqual([{ id: 3n }]);
