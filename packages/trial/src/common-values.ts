@@ -7,19 +7,23 @@ import { noteOf, quoteLiteral, type Note } from '@scs/protocol/core';
 import type { FitOptions } from '@scs/client';
 import type { FileRecords } from './local-data/file-records.ts';
 
-/** A fit refuses a label or a term with one value. A predictor leaves such a column out. */
-const fewestValuesOf = ({ name }: QueryAttribute, { kind, label }: FitOptions): number =>
-  kind === 'predictor' && name !== label?.toLowerCase() ? 1 : 2;
+/** Puts one space around each word, so that the ward `a` is not found in the formula `age`. */
+const wordsOf = (text: string): string => ` ${text} `.replaceAll(/[^\p{L}\p{N}_]+/gu, ' ');
 
-/** A rare value stays if the statement or an option names it, or if the fit would be refused without it. */
+/** A regression refuses a term with one value, so there the rare ones become a second. */
+const MERGED = '(rare)';
+
+/** A rare value stays if the statement or an option names it, or if the label would have one value without it. */
 export const withCommonValues = (
   records: FileRecords,
   statement: string,
   options: FitOptions,
 ): { readonly records: FileRecords; readonly notes: readonly Note[] } => {
   const hasModelFile = options.kind !== 'survival' && options.kind !== 'cox' && options.kind !== 'poisson';
-  const references = JSON.stringify([options.formula, options.expect]);
-  const isNamed = (value: string): boolean => statement.includes(quoteLiteral(value)) || references.includes(value);
+  const references = wordsOf([options.formula, options.expect && JSON.stringify(options.expect)].join());
+  const isNamed = (value: string): boolean =>
+    statement.includes(quoteLiteral(value)) || references.includes(wordsOf(value));
+  const label = (options.label ?? options.formula?.split('~')[0])?.trim().toLowerCase();
   const notes: Note[] = [];
   const narrowed = (attribute: QueryAttribute): QueryAttribute => {
     const { name, domain, derivation } = attribute;
@@ -30,9 +34,16 @@ export const withCommonValues = (
         ?.filter((value) => !isNamed(value)) ?? [];
     if (!hasModelFile || derivation.kind !== 'values' || rare.length === 0) return attribute;
     const values = derivation.values.filter((value) => !rare.includes(value));
-    if (values.length < fewestValuesOf(attribute, options)) return attribute;
-    const text = `The fit reads the rare values of ${name} as missing, so that its model does not name them.`;
-    notes.push(noteOf('rare-values-unlisted', text, { table: domain, columns: [name] }));
+    const about = { table: domain, columns: [name] };
+    if (values.length === 1 && name === label) {
+      const text = `The model names a value of the label ${name} that few people have. Don't pass its file on.`;
+      notes.push(noteOf('listed-in-trial', text, about));
+      return attribute;
+    }
+    const isMerged = values.length === 1 && options.kind !== 'predictor';
+    const text = `The fit reads the rare values of ${name} as ${isMerged ? MERGED : 'missing'}, so that its model does not name them.`;
+    notes.push(noteOf('rare-values-unlisted', text, about));
+    if (isMerged) return { ...attribute, derivation: { ...derivation, values, otherwise: MERGED } };
     const { nullable: _nullable, ...rest } = attribute;
     return { ...rest, derivation: { ...derivation, values } };
   };

@@ -107,6 +107,11 @@ const quoteTrialFit = async (
   };
 };
 
+const TRIAL_MODEL = 'A trial fitted this model to local files. It is not private.';
+/** A model's file travels without the terminal's warning, so it carries its own. */
+const marked = (statistics: FitAnswer['statistics']): FitAnswer['statistics'] =>
+  statistics.model ? { ...statistics, model: { trial: TRIAL_MODEL, ...statistics.model } } : statistics;
+
 const PLAIN_FIT = 'The fit without noise is the plain one, by maximum likelihood. It has no weights.';
 
 const plainNotes = ({ weighting, cautions = [], problems }: FitAnswer['statistics']): Note[] =>
@@ -175,7 +180,7 @@ const trialFit = async (
   for (let run = 0; run < (runs ?? 1); run++) {
     signal?.throwIfAborted();
     drawn.push(await fitWithNoise(quote, tasks, `${seed} ${run}`));
-    onRun?.(drawn[run]!);
+    onRun?.(marked(drawn[run]!));
   }
   const statistics = drawn[0]!;
   const fitAgain = (some: readonly LocalVault[]) => fitWithNoise(quote, roundTasks(quote, some), `${seed} held out`);
@@ -207,11 +212,6 @@ const trialFit = async (
     },
   };
 };
-
-const TRIAL_MODEL = 'A trial fitted this model to local files. It is not private.';
-/** A model's file travels without the terminal's warning, so it carries its own. */
-const marked = (statistics: FitAnswer['statistics']): FitAnswer['statistics'] =>
-  statistics.model ? { ...statistics, model: { trial: TRIAL_MODEL, ...statistics.model } } : statistics;
 
 /** Quotes and fits as a `Session` does. */
 export const trialFitter = (records: FileRecords, policy = productionPolicy(), now = () => new Date()) => {

@@ -152,30 +152,27 @@ test.each([
   expect(warnings.map(({ code }) => code).filter((code) => /lent|few/.test(code))).toEqual(codes);
 });
 
-test.each(['predictor', 'logistic'] as const)(
-  "a %s's file says that it is not private, and names no rare value",
-  async (kind) => {
-    const wardOf = (i: number): string => (i === 7 ? 'hospice' : ['north', 'south', 'east'][i % 3]!);
-    const wards = written({
-      'one/customer.csv': csv('customer_id,ward,churned', 900, (i) => [
-        i,
-        wardOf(i),
-        String(i % 3 === 0 || i % 7 === 0),
-      ]),
-    });
-    onTestFinished(() => wards.remove());
-    using inferred = await fileRecords({ data: wards.data });
-    const options = { kind, label: 'churned', budget: 90, seed: 1 };
-    const { statistics, notes } = await trialFitter(inferred).fit(
-      source('subject, ward, churned FROM customer'),
-      options,
-    );
-    const file = JSON.stringify(statistics.model);
-    expect([file.includes('not private'), file.includes('south'), file.includes('hospice')]).toEqual([
-      true,
-      true,
-      false,
-    ]);
-    expect(notes).toContainEqual(expect.objectContaining({ code: 'rare-values-unlisted' }));
-  },
-);
+test.each([
+  ['predictor', ['north', 'south', 'east']],
+  ['logistic', ['north', 'south', 'east']],
+  ['logistic', ['south']],
+] as const)("a %s's file says that it is not private, and names no rare value beside %j", async (kind, common) => {
+  const wardOf = (i: number): string => (i === 7 ? 'hospice' : common[i % common.length]!);
+  const wards = written({
+    'one/customer.csv': csv('customer_id,ward,churned', 900, (i) => [i, wardOf(i), String(i % 3 === 0 || i % 7 === 0)]),
+  });
+  onTestFinished(() => wards.remove());
+  using inferred = await fileRecords({ data: wards.data });
+  const options = { kind, label: 'churned', budget: 90, seed: 1 };
+  const { statistics, notes } = await trialFitter(inferred).fit(
+    source('subject, ward, churned FROM customer'),
+    options,
+  );
+  const file = JSON.stringify(statistics.model);
+  expect([
+    file.includes('not private'),
+    file.includes(common.length > 1 ? 'south' : '(rare)'),
+    file.includes('hospice'),
+  ]).toEqual([true, true, false]);
+  expect(notes).toContainEqual(expect.objectContaining({ code: 'rare-values-unlisted' }));
+});
