@@ -2315,21 +2315,25 @@ spec:
                         type: string
                         maxLength: 1024
                       leftOut:
-                        description: Counts of what the Vault leaves out by people's wishes; absent if there is nothing.
+                        description: What the Vault leaves out by people's wishes; never a count. `vault sources` has the counts.
                         type: object
                         properties:
                           erasedRows:
                             description: Rows of erased people that the source's imports have left out so far.
-                            type: integer
-                            minimum: 0
-                            maximum: 9007199254740991
-                            format: int64
+                            type: string
+                            enum:
+                              - none
+                              - some
+                              - thousands
+                              - millions
                           objectors:
                             description: People whom its legal basis does not cover, because they object to another usage.
-                            type: integer
-                            minimum: 0
-                            maximum: 9007199254740991
-                            format: int64
+                            type: string
+                            enum:
+                              - none
+                              - some
+                              - thousands
+                              - millions
                       lastReadTime:
                         type: string
                         maxLength: 32

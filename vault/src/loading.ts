@@ -187,12 +187,14 @@ export class SourceLoader {
     this.#bases = new SourceBases(options.store, options.sources);
   }
 
-  /**
-   * Refuses new Tasks while consents are overdue. It first ends the legal bases that have left the
-   * manifest, because a long read may keep the poll from doing so. It waits for no read.
-   */
-  async refusal(): Promise<Refusal | undefined> {
+  /** Ends the legal bases that have left the manifest. A long read keeps `readDue` from doing so. */
+  async endBases(): Promise<void> {
     await this.#bases.follow();
+  }
+
+  /** Refuses new Tasks while consents are overdue. It waits for no read. */
+  async refusal(): Promise<Refusal | undefined> {
+    await this.endBases();
     const states = this.#states ?? (await this.#statesLock.run(async () => this.#states ?? this.#refreshStates()));
     return overdueMessage([...states, ...this.#removed], this.#options.now()) === undefined
       ? undefined
@@ -245,7 +247,8 @@ export class SourceLoader {
         if (!signal.aborted) await this.#read(state, request, isDaily);
       }
       await this.#cover(states, wanted.length > 0, request);
-      if (wanted.length > 0 || this.#options.now() - this.#countedAt > RECOUNT_MS) await this.#countLeftOut(states);
+      if (wanted.length > 0 || this.#options.now() - this.#countedAt > RECOUNT_MS)
+        await this.#countLeftOut(states, request);
       // A download stays while a source may want to resume it.
       const isSettled = !signal.aborted && !states.some(({ failure }) => failure);
       if (isSettled && (wanted.length > 0 || states.length !== before?.length))
@@ -334,7 +337,8 @@ export class SourceLoader {
     }
   }
 
-  async #countLeftOut(states: readonly SourceState[]): Promise<void> {
+  /** Only the operator gets exact counts. From those, a reader of the status could tell when one person objects. */
+  async #countLeftOut(states: readonly SourceState[], request: ReadRequest | undefined): Promise<void> {
     const { store, now } = this.#options;
     const all = states.map(({ source }) => source);
     this.#countedAt = now();
@@ -343,7 +347,15 @@ export class SourceLoader {
         const { source } = state;
         const erasedRows = await erasedRowsOf(sql, source.domain ?? '', namesOf(source));
         const objectors = source.grant ? await this.#bases.objectorsOf(sql, source, all) : 0;
-        state.leftOut = { ...(erasedRows > 0 && { erasedRows }), ...(objectors > 0 && { objectors }) };
+        state.leftOut = {};
+        if (erasedRows > 0) {
+          state.leftOut.erasedRows = magnitudeOf(BigInt(erasedRows));
+          request?.say(`${state.name}: note: ${erasedRows} rows of erased subjects were left out so far`);
+        }
+        if (objectors > 0) {
+          state.leftOut.objectors = magnitudeOf(BigInt(objectors));
+          request?.say(`${state.name}: note: its basis misses ${objectors} subjects who object to another usage`);
+        }
       }
     });
   }

@@ -239,6 +239,7 @@ const startLoops = (
     every(MAINTENANCE_MS, () => maintenance.keepAttachments()),
     every(COMPACTION_MS, () => maintenance.compact()),
     every(MANIFEST_POLL_MS, () => enforcement.followFile()),
+    every(MANIFEST_POLL_MS, () => sources.endBases(), 'a removed legal basis may not have ended yet'),
     every(MANIFEST_POLL_MS, retryApprovals, 'an approval is not journaled yet'),
     every(RULE_NOTES_MS, sealRules),
     uses.run(ending),

@@ -113,6 +113,9 @@ export type Schedule = z.infer<typeof Schedule>;
 const time = (what: string) => z.string().max(32).describe(`${what}, RFC 3339.`);
 export const MAX_SOURCES = 32;
 
+/** More people may read a status than may see the records, so it has no counts. */
+const Magnitude = z.enum(['none', 'some', 'thousands', 'millions']);
+
 export const SourceStatus = z.object({
   name: z.string().max(520).describe('Name of the source, or its path.'),
   state: z
@@ -132,19 +135,15 @@ export const SourceStatus = z.object({
     .describe('How revocations may be lost, and the remedy; absent if they may not.'),
   leftOut: z
     .object({
-      erasedRows: z
-        .int()
-        .min(0)
-        .optional()
-        .describe("Rows of erased people that the source's imports have left out so far."),
-      objectors: z
-        .int()
-        .min(0)
-        .optional()
-        .describe('People whom its legal basis does not cover, because they object to another usage.'),
+      erasedRows: Magnitude.optional().describe(
+        "Rows of erased people that the source's imports have left out so far.",
+      ),
+      objectors: Magnitude.optional().describe(
+        'People whom its legal basis does not cover, because they object to another usage.',
+      ),
     })
     .optional()
-    .describe("Counts of what the Vault leaves out by people's wishes; absent if there is nothing."),
+    .describe("What the Vault leaves out by people's wishes; never a count. `vault sources` has the counts."),
   lastReadTime: time('When the last read began that succeeded').optional(),
   nextReadTime: time('When the next read is due').optional(),
   overdueTime: time('For consents whose read fails or is slow: from when the Vault takes no new Task').optional(),
@@ -152,9 +151,7 @@ export const SourceStatus = z.object({
     .object({
       time: time('When it was stored'),
       what: z.string().max(600).describe('The files, or the version of the table.'),
-      rows: z
-        .enum(['none', 'some', 'thousands', 'millions'])
-        .describe('Rows that it added, replaced or deleted; never a count.'),
+      rows: Magnitude.describe('Rows that it added, replaced or deleted; never a count.'),
       hasNotes: z.boolean().describe('Whether "vault imports" has notes on it, or rows that were left out.'),
     })
     .optional()

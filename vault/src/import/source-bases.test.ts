@@ -2,6 +2,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { SourceLoader } from '../loading.ts';
 import { consentHistory } from '../store/subjects/consent-history.ts';
 import { readSubjectConsents } from '../store/subjects/subject-view.ts';
 import { aLoadingVault, CHANGES, CHANGES_HEADER, purchasesOf } from '../testing/a-loading-vault.ts';
@@ -10,6 +11,12 @@ import { bought, DOMAIN, fill } from '../testing/a-store.ts';
 
 const SALES = { format: 'csv', path: 'sales/', domain: DOMAIN, schedule: { cron: '0 * * * *' } };
 const BASIS = { grant: ['marketing'], basis: 'contract' };
+
+const toldToOperator = async (loader: SourceLoader): Promise<string> => {
+  const lines: string[] = [];
+  await loader.readAll((line) => void lines.push(line));
+  return lines.join();
+};
 
 test('it waits for the opt-out list, and leaves out the revoked, the erased and other sources', async () => {
   const vault = await aLoadingVault(SALES);
@@ -41,7 +48,8 @@ test('it waits for the opt-out list, and leaves out the revoked, the erased and 
   expect(await volume.store.database.read((sql) => consentHistory(sql, '2026-01', Date.now()))).toEqual([
     { usage: 'marketing', month: '2026-03', granted: 2, revoked: 0 },
   ]);
-  expect(vault.loader.report?.sources[0]?.leftOut).toEqual({ erasedRows: 2 });
+  expect(vault.loader.report?.sources[0]?.leftOut).toEqual({ erasedRows: 'some' });
+  expect(await toldToOperator(vault.loader)).toContain('2 rows of erased subjects');
 });
 
 test('an objection, a lost record and the end of the basis each uncover people', async () => {
@@ -55,7 +63,8 @@ test('an objection, a lost record and the end of the basis each uncover people',
   await volume.put(optOuts.path, ['who', 'ann']);
   await volume.store.consent({ subject: 'pat@example.org', usage: 'training', state: 'revoked', time: Date.now() });
   expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['bob', 'cem', 'dee']]);
-  expect(statusOf(0)?.leftOut).toEqual({ objectors: 2 });
+  expect(statusOf(0)?.leftOut).toEqual({ objectors: 'some' });
+  expect(await toldToOperator(vault.loader)).toContain('misses 2 subjects');
   expect((await readSubjectConsents(volume.store, 'ann')).consents[1]).toEqual({
     usage: 'marketing',
     granted: false,
