@@ -226,13 +226,16 @@ const maintenanceRoutes: Routes = async ({ upkeep }, { route, say }) => {
   }
 };
 
+const TWIN_REVOKED =
+  'note: a subject whose code differs in letter case alone is revoked for all usages, and keeps its records. If that is the same person, erase the code as it was imported.';
+
 const subjectRoutes: Routes = async ({ store }, { route, request, url, say }) => {
   switch (route) {
     case 'POST /consent':
       return recordConsent(store, Consent.parse(await bodyOf(request)), say);
     case 'POST /erase': {
       const asked = Subject.parse(await bodyOf(request));
-      if (await store.erase(asked.subject, 'operator')) return { ok: true };
+      if (await store.erase(asked.subject, 'operator', () => say(TWIN_REVOKED))) return { ok: true };
       say('note: the erasure is kept without the name, and the Vault leaves out the rows that come under it.');
       if (await store.database.read((sql) => mustErasureWait(sql, asked.subject)))
         say(

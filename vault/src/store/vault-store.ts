@@ -12,7 +12,7 @@ import { rm } from 'node:fs/promises';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Usage } from '@scs/protocol/governance';
 import type { Plan } from '@scs/protocol/plan';
-import { currentAddress, type RightsSpec } from '@scs/protocol/resources';
+import { consentKinds, currentAddress, type RightsSpec } from '@scs/protocol/resources';
 import type { CertifiedValues, ConsentEntry, VaultUse } from '@scs/protocol/rules';
 import { RECEIPT_DOMAIN, type SubjectSet } from '@scs/protocol/task';
 import type { RecordColumn } from '@scs/ingest/staging';
@@ -51,6 +51,7 @@ import { namesToErase } from './subjects/awaited-erasures.ts';
 import { recordBases, type StatedBasis } from './subjects/bases.ts';
 import { recordDueReads, type DueReads } from './subjects/due-reads.ts';
 import { recordSignInChanges } from './subjects/sign-in.ts';
+import { twinsSparedByErasure } from './subjects/twins.ts';
 import { sealedPath } from './snapshots/sealed-file.ts';
 import type { DataSnapshot, StoredSegment } from './snapshots/segment-rows.ts';
 import { RANGE_LIMITS } from './snapshots/segment-writer.ts';
@@ -377,8 +378,16 @@ export class VaultStore {
   get bypassed(): readonly Decision[] {
     return this.#writer.bypassed;
   }
-  /** Returns whether the Vault knew the subject. */
-  async erase(subject: string, by: Eraser = 'operator'): Promise<boolean> {
+  /**
+   * Returns whether the Vault knew the subject. A code in another letter case may be another person's,
+   * so it is revoked instead, and `onRevoked` is called.
+   */
+  async erase(subject: string, by: Eraser = 'operator', onRevoked?: () => void): Promise<boolean> {
+    for (const twin of await this.database.read((sql) => twinsSparedByErasure(sql, subject, this.keys.subjectKey))) {
+      for (const usage of consentKinds)
+        await this.consent({ subject: twin.subject, usage, state: 'revoked', time: this.now() });
+      onRevoked?.();
+    }
     const known = await this.write('erase', async (sql) => {
       const isErased = await eraseSubject(
         sql,

@@ -95,6 +95,17 @@ export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<re
   return [note`${count} subjects are revoked, because they revoked under another spelling of their name`];
 };
 
+/** If a file gives this many people's grants one and the same time, that is the time of the export. */
+const PEOPLE_OF_AN_EXPORT = 10;
+/** Builds a condition that holds if the grant `s` is dated by its file, and not by the person's act. */
+const lacksOwnTimeSql = async ({ sql, staged: { datedByFile } }: ImportStep): Promise<string> => {
+  const hasOneTime = await sql.hasRows(
+    `(SELECT 1 FROM spoken WHERE granted HAVING min(time) = max(time) AND count(DISTINCT written) >= ${PEOPLE_OF_AN_EXPORT})`,
+  );
+  if (hasOneTime) return 'true';
+  return datedByFile ? `(s.number, s.usage) IN (SELECT (number, usage) FROM ${datedByFile})` : 'false';
+};
+
 /**
  * Leaves out the decisions that could never count, so that the Vault keeps no trace of them:
  * - any decision from before the person's last erasure;
@@ -102,14 +113,12 @@ export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<re
  *   of the erasure gets a new date every night;
  * - a grant that the person has revoked herself, which includes her own erasure.
  */
-const dropOverruled = async ({ sql, staged }: ImportStep): Promise<readonly UnmatchedCount[]> => {
+const dropOverruled = async (step: ImportStep): Promise<readonly UnmatchedCount[]> => {
+  const { sql, staged } = step;
   const mayOverrule = (await isAnyErased(sql)) || (await sql.hasRows('own_revocations'));
   if (!mayOverrule) return [];
   const isRevoked = 'EXISTS (FROM own_revocations r WHERE r.id = e.id AND r.usage = s.usage)';
-  const lacksOwnTime = staged.datedByFile
-    ? `(s.number, s.usage) IN (SELECT (number, usage) FROM ${staged.datedByFile})`
-    : 'false';
-  const staysErased = `${lacksOwnTime} OR (${isRevoked} AND e.id IN ${STILL_ERASED})`;
+  const staysErased = `${await lacksOwnTimeSql(step)} OR (${isRevoked} AND e.id IN ${STILL_ERASED})`;
   const erased = `${LAST_ERASURES} e WHERE (s.time <= e.time OR (s.granted AND (${staysErased})))`;
   const erasedCounts = await dropDecisions(sql, erased, columnOf(staged, 'time'), 'Erased');
   const revoked = 'own_revocations e WHERE s.granted AND s.usage = e.usage';

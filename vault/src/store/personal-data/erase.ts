@@ -2,7 +2,7 @@
 import { consentKinds } from '@scs/protocol/resources';
 import { guessSubjectKind, normalizeName, normalizeSubject } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
-import { namingOf, normalFormOf } from '../subjects/spellings.ts';
+import { ANY_CASE, namingOf, normalFormOf } from '../subjects/spellings.ts';
 import { recordErasure } from '../subjects/erasures.ts';
 import { appendJournal } from '../journaling/table.ts';
 import { keysOwnedBy } from '../links/key-owners.ts';
@@ -11,7 +11,7 @@ import { eraseRecords } from '../records.ts';
 import { subjectHashSql, type NewAccounts } from '../subjects/accounts.ts';
 import { awaitErasure } from '../subjects/awaited-erasures.ts';
 import { enrolOne, recallName } from '../subjects/subjects.ts';
-import { accountsReachedBy } from '../subjects/twins.ts';
+import { accountsReachedBy, hadRecords } from '../subjects/twins.ts';
 import { declaredTables, tablesOfDomains } from './tables.ts';
 
 /** The person herself, or the Vault's owner. */
@@ -80,8 +80,11 @@ const hashesOfNormalForms = async (
   const kind = guessSubjectKind(subject);
   const guessed = normalizeSubject(subject, { kind }) ?? subject;
   const spelled = await sql.texts('SELECT name FROM spellings WHERE id = $id::BIGINT', { id });
-  const forms = [normalizeName(subject), normalFormOf(subject, await namingOf(sql)), guessed];
-  if (kind !== 'code') forms.push(normalizeName(subject).toLowerCase());
+  const naming = await namingOf(sql);
+  const forms = [normalizeName(subject), normalFormOf(subject, naming), guessed];
+  const lower = normalizeName(subject).toLowerCase();
+  if (kind !== 'code') forms.push(lower);
+  else if (naming.kind === 'code' && !(await hadRecords(sql, [id]))) forms.push(ANY_CASE + lower);
   const hashes: string[] = [];
   for (const name of new Set([subject, ...forms, ...spelled]))
     hashes.push(...(await sql.texts(`SELECT ${subjectHashSql('$name')}`, { name, subjectKey })));

@@ -28,7 +28,7 @@ const CASES = [
   { stored: ['Ab3'], act: 'revoke', name: 'ab3', left: [] },
   { stored: ['Äb4'], act: 'file', name: 'äB4', left: [] },
   { stored: ['ab5', 'Ab5'], act: 'file', name: 'AB5', left: [] },
-  { stored: ['Ab6'], act: 'erase', name: 'ab6', left: ['Ab6'] },
+  { stored: ['Ab6'], act: 'erase', name: 'ab6', left: [] },
   { stored: ['a@x.org'], act: 'erase', name: 'A@x.org', left: [] },
   { stored: ['B@x.org'], act: 'erase', name: 'b@X.org', left: [] },
   { stored: ['c@x.org', 'C@x.org'], act: 'erase', name: 'c@x.org', left: [] },
@@ -41,33 +41,38 @@ const STORED = CASES.flatMap(({ stored }) => stored);
 const namesFor = (act: string) => CASES.filter((each) => each.act === act).map(({ name }) => name);
 
 test.each([
-  ['no restore', () => Promise.resolve(), [false, true, true, true]],
-  ['a restore', (vault: RestorableStore) => vault.restore(), [false, true, true, true]],
+  ['no restore', () => Promise.resolve(), [false, true, true, true], []],
+  ['a restore', (vault: RestorableStore) => vault.restore(), [false, true, true, true], []],
   [
     "a restore from release 7's journal",
     (vault: RestorableStore) => vault.restore().then(() => dropAliases(vault)),
     [false, true, false, true],
+    // Nothing in that journal leads from `ab6` to `Ab6`.
+    ['Ab6'],
   ],
-])('C4: after %s, revocations and erasures reach the people that the manual names', async (_, happen, known) => {
-  const vault = await aRestorableStore();
-  await bring(vault, STORED);
-  await happen(vault);
-  for (const name of namesFor('revoke')) await revoke(vault, name);
-  await revokeByFile(vault, namesFor('file'));
-  const erased = [];
-  for (const name of namesFor('erase')) erased.push(await vault.store.erase(name));
-  await bring(vault, STORED);
+])(
+  'C4: after %s, revocations and erasures reach the people that the manual names',
+  async (_, happen, known, missed) => {
+    const vault = await aRestorableStore();
+    await bring(vault, STORED);
+    await happen(vault);
+    for (const name of namesFor('revoke')) await revoke(vault, name);
+    await revokeByFile(vault, namesFor('file'));
+    const erased = [];
+    for (const name of namesFor('erase')) erased.push(await vault.store.erase(name));
+    await bring(vault, STORED);
 
-  expect(erased).toEqual(known);
-  expect(await vault.consenting()).toEqual(CASES.flatMap(({ left }) => left).toSorted());
-  const addresses = "SELECT subject FROM subjects WHERE subject LIKE '%@%' ORDER BY 1";
-  expect(await vault.store.database.read((sql) => sql.texts(addresses))).toEqual([
-    'D@x.org',
-    'E@x.org',
-    'd@x.org',
-    'e@x.org',
-  ]);
-});
+    expect(erased).toEqual(known);
+    expect(await vault.consenting()).toEqual([...CASES.flatMap(({ left }) => left), ...missed].toSorted());
+    const addresses = "SELECT subject FROM subjects WHERE subject LIKE '%@%' ORDER BY 1";
+    expect(await vault.store.database.read((sql) => sql.texts(addresses))).toEqual([
+      'D@x.org',
+      'E@x.org',
+      'd@x.org',
+      'e@x.org',
+    ]);
+  },
+);
 
 test('C4: a revocation from before a restore reaches a person who comes after it', async () => {
   const vault = await aRestorableStore();

@@ -109,7 +109,8 @@ describe('C4: an erasure', () => {
     });
     expect(await erase('ann')).toBe(true);
     expect(await lines('FROM erasures')).toEqual([`1 1 ${time} 0`]);
-    expect(await journaled()).toEqual([{ kind: 'erase', account: 1n, time, hashes: [hashOf('ann')], by: 'operator' }]);
+    const hashes = ['ann', 'in any case: ann'].map(hashOf);
+    expect(await journaled()).toEqual([{ kind: 'erase', account: 1n, time, hashes, by: 'operator' }]);
   });
 
   test('of a stranger or of a code in another letter case is kept, without the name', async () => {
@@ -117,8 +118,8 @@ describe('C4: an erasure', () => {
     expect([await erase('bob'), await erase('ANN')]).toEqual([false, false]);
     expect(await lines('SELECT id, subject FROM subjects')).toEqual(['1 ann']);
     expect(await lines('FROM nameless SEMI JOIN erasures USING (id)')).toEqual([
-      `2 ${hashOf('bob')}`,
-      `3 ${hashOf('ANN')}`,
+      ...['bob', 'in any case: bob'].map((text) => `2 ${hashOf(text)}`).toSorted(),
+      ...['ANN', 'in any case: ann'].map((text) => `3 ${hashOf(text)}`).toSorted(),
     ]);
     expect((await journaled())[0]).toMatchObject({ account: 2n, accounts: { first: 2n, hashes: hashOf('bob') } });
   });

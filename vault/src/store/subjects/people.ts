@@ -13,7 +13,7 @@ import { CODES } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
 import { lastAccount, subjectHashSql, type AccountRange } from './accounts.ts';
 import { STILL_ERASED } from './erasures.ts';
-import { CASELESS, nameCodeSql, respell, savedNaming } from './spellings.ts';
+import { ANY_CASE, CASELESS, nameCodeSql, respell, savedNaming } from './spellings.ts';
 
 /** Subjects are processed in partitions of about this size, to bound memory. */
 const SUBJECTS_PER_PARTITION = 2_000_000;
@@ -100,14 +100,17 @@ const matchAliases = async (sql: Sql, { subjectKey, kind }: Matching): Promise<v
   );
 };
 
-/** Adds to `known` the erased accounts of addresses and hashes that come back in another letter case. */
-const matchErasedCase = (sql: Sql, { subjectKey }: Matching): Promise<void> =>
-  sql.run(
+/** Adds to `known` the erased accounts whose names come back in another letter case. */
+const matchErasedCase = async (sql: Sql, { subjectKey }: Matching): Promise<void> => {
+  if (!(await sql.hasRows(STILL_ERASED))) return;
+  const folded = `if(${CASELESS}, '', '${ANY_CASE}') || lower(name)`;
+  await sql.run(
     `INSERT INTO known SELECT written, name, ${RANK.other}, id
-       FROM (FROM ${NORMALIZED} ANTI JOIN known USING (written) WHERE name <> lower(name) AND ${CASELESS})
-       JOIN (FROM nameless SEMI JOIN ${STILL_ERASED} USING (id)) ON hash = ${subjectHashSql('lower(name)')}`,
+       FROM (FROM ${NORMALIZED} ANTI JOIN known USING (written))
+       JOIN (FROM nameless SEMI JOIN ${STILL_ERASED} USING (id)) ON hash = ${subjectHashSql(folded)}`,
     { subjectKey },
   );
+};
 
 /** Collects each name's candidate accounts in `known`, and creates `people` from the best. */
 const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {

@@ -22,6 +22,9 @@ export const nameCodeSql = (name: string): string => `(md5_number_lower(lower(${
 /** Holds if `name` is an e-mail address or a hash, in which letter case means nothing. */
 export const CASELESS = "(contains(name, '@') OR regexp_full_match(name, '(0x)?([0-9a-fA-F]{8}){4,16}'))";
 
+/** The erasure of a code without records is also kept under this text, so that it reaches every letter case. */
+export const ANY_CASE = 'in any case: ';
+
 export const NAMING_KEY = 'subjects/naming';
 const SavedNaming = SubjectNaming.extend({
   /** Release 4 saved neither of these. */

@@ -12,6 +12,9 @@ import { CASELESS, namesakesOf, namingOf, normalFormOf, type NamedAccount, type 
 const hadRecordsSql = async (sql: Sql, ids: string): Promise<string> =>
   `${await withRecordsSql(sql, ids)} UNION ALL SELECT id FROM aliases WHERE records = 'lost' AND id IN (${ids})`;
 
+export const hadRecords = async (sql: Sql, ids: readonly bigint[]): Promise<boolean> =>
+  ids.length > 0 && sql.hasRows(`(${await hadRecordsSql(sql, ids.join())})`);
+
 /** Adds the accounts that a restore has left without a name, under the form that found them. */
 export const withUnnamed = async (
   sql: Sql,
@@ -60,11 +63,16 @@ export const accountsReachedAmong = async (
 ): Promise<readonly NamedAccount[]> => {
   const isCode = guessSubjectKind(name) === 'code';
   if (isCode && act === 'erasure') return own;
-  if (isCode && twins.length > 0 && own.length > 0) {
-    const withRecords = await hadRecordsSql(sql, own.map(({ id }) => id).join());
-    if (await sql.hasRows(`(${withRecords})`)) return own;
-  }
+  const ownIds = own.map(({ id }) => id);
+  if (isCode && twins.length > 0 && (await hadRecords(sql, ownIds))) return own;
   return [...own, ...twins];
+};
+
+/** Returns the twins that a revocation under this name reaches, and an erasure does not. */
+export const twinsSparedByErasure = async (sql: Sql, name: string, subjectKey: string): Promise<NamedAccount[]> => {
+  const erased = await accountsReachedBy(sql, name, 'erasure', subjectKey);
+  const revoked = await accountsReachedBy(sql, name, 'revocation', subjectKey);
+  return revoked.filter(({ id }) => !erased.some((one) => one.id === id));
 };
 
 const NORMAL_NAMES =
