@@ -23,7 +23,7 @@ test('CI runs each short file once in its first two runs, and can draw each long
 
 test('make test has tests of every program and package', () => {
   const folders = [...manifest.workspaces, 'packages/python', 'charts'];
-  // That workspace only installs Node.
+  // The one exception only installs Node.
   const untested = folders.filter((folder) => !fast.some((file) => file.startsWith(`${folder}/`)));
   expect(untested).toEqual(['tools/scripts/node']);
 });
