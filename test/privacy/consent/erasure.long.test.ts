@@ -69,6 +69,12 @@ const plantAsOwner = async ({ store, folder, put }: PayingVault): Promise<void> 
     grant: ['analytics'],
     basis: 'contract',
   };
+  // The owner's grant passes over a person who objects, so it comes before her revocation.
+  await put(sales.path, ['who,id,shop', `${NAME},${UNREAD.recordKey},${ERASED.replacedRecord}`]);
+  await aLoader(store, folder, () => [sales]).readAll(() => undefined);
+  const file = { path: join(folder, sales.path), format: 'csv' } as const;
+  const ground = { usages: ['analytics'], basis: 'marked-basis', time: Date.now() } as const;
+  await grantForFile(store, RECEIPT_DOMAIN, file, ground, { mapping: Mapping.parse(mapping) });
   const loader = aLoader(store, folder, () => [sales, CHANGES]);
   const nights = [
     [ERASED.replacedRecord, `revoked,${ERASED.oddTime},${UNREAD.note}`],
@@ -83,9 +89,6 @@ const plantAsOwner = async ({ store, folder, put }: PayingVault): Promise<void> 
     'Current',
     expect.stringContaining('still due'),
   ]);
-  const file = { path: join(folder, sales.path), format: 'csv' } as const;
-  const ground = { usages: ['analytics'], basis: 'marked-basis', time: Date.now() } as const;
-  await grantForFile(store, RECEIPT_DOMAIN, file, ground, { mapping: Mapping.parse(mapping) });
   await addDocument(store, {
     subject: NAME,
     name: ERASED.documentName,
