@@ -98,8 +98,8 @@ beforeAll(async () => {
   // The first snapshot cuts the ranges. Later changes become further segments of them.
   await dispatched(coffeeDrinkers);
   await store.erase('p150');
-  await buy('range(0, 300, 25)', '2017-06-01');
   await store.consent({ subject: 'p150', usage: 'marketing', state: 'granted', time: Date.now() });
+  await buy('range(0, 300, 25)', '2017-06-01');
 });
 afterEach(async () => {
   await killAll();
