@@ -34,6 +34,7 @@ const DIGESTS: Readonly<Record<number, string>> = {
   5: '43581995bf9dac56',
   6: '43581995bf9dac56',
   7: '43581995bf9dac56',
+  8: '43581995bf9dac56',
 };
 
 /** The same for fits, audiences and lookalikes. */
@@ -43,6 +44,7 @@ const MODEL_DIGESTS: Readonly<Record<number, string>> = {
   5: 'fdcf7da842cf9c2b',
   6: 'fdcf7da842cf9c2b',
   7: 'fdcf7da842cf9c2b',
+  8: 'fdcf7da842cf9c2b',
 };
 
 const inRepository = (path: string): string => join(import.meta.dirname, '../..', path);

@@ -13,7 +13,8 @@ import { Session } from '@scs/client/sql';
 import { plannerOf } from '@scs/client/submit';
 import { settingsWith } from '@scs/client/testing/surroundings.ts';
 import { sqlRoutes } from '@scs/console/internal/sql/sql-routes.ts';
-import { PLANNER_VERSION } from '@scs/planner';
+import { choosePlan, PLANNER_VERSION, plannersFrom, suitsGroup } from '@scs/planner';
+import { versionHas } from '@scs/protocol/core';
 import { API_VERSION } from '@scs/protocol/resources';
 import { isCovered, patternsOf, questionOf, type StatementRequest } from '@scs/protocol/rules';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
@@ -29,6 +30,11 @@ const RATE = read('questions/rate.sql');
 /** Release 9 printed this rate in its first row. */
 const ANSWERED = /65\.9/;
 const APPROVALS = (JSON.parse(read('requests.json')) as StatementRequest[]).flatMap(patternsOf);
+/** A later planner may give the approved plan too, and then the Task names that one. */
+const FROM_PLANNER_7 = expect.toBeOneOf(plannersFrom(PLANNER_VERSION, 7));
+const NEWEST_FOR_OWNERS = await choosePlan(plannersFrom(), {
+  fits: (planner) => suitsGroup(planner, (feature) => Promise.resolve(versionHas(9, feature)), true),
+});
 
 /** Asks a statement, and returns all that the front end says. It may reject if the cluster refuses a Task. */
 type FrontEnd = (cluster: ReleasedCluster, sql: string) => Promise<unknown>;
@@ -114,20 +120,20 @@ describe(`under planner ${PLANNER_VERSION}`, () => {
     async (_, ask) => {
       const cluster = await releasedCluster(FOLDER, /^sql-/);
       const said = await ask(cluster, RATE).catch(String);
-      expect(cluster.created.map(plannerOf), JSON.stringify(said)).toEqual([7]);
+      expect(cluster.created.map(plannerOf), JSON.stringify(said)).toEqual([FROM_PLANNER_7]);
       expect(isCovered(questionOf(cluster.created[0]!.spec, 'alder/shoppers'), APPROVALS)).toBe(true);
     },
   );
 
-  test("the signer signs planner 7's approved plan, and records that planner", async () => {
+  test("the signer signs planner 7's approved plan, and records its planner", async () => {
     const [step] = await signerSteps(await releasedCluster(FOLDER), { sql: RATE });
-    expect(step!.planner).toBe(7);
+    expect(step!.planner).toEqual(FROM_PLANNER_7);
     expect(isCovered(questionOf(JSON.parse(step!.unsent!).spec, 'alder/shoppers'), APPROVALS)).toBe(true);
   });
 
-  test.each(ASKING)('%s gives a statement without answer or approval the newest planner', async (_, ask) => {
+  test.each(ASKING)('%s gives a statement without answer or approval the newest planner that suits', async (_, ask) => {
     const cluster = await releasedCluster(FOLDER);
     const said = await ask(cluster, 'SELECT sum(quantity) FROM retail.purchase').catch(String);
-    expect(cluster.created.map(plannerOf), JSON.stringify(said)).toEqual([PLANNER_VERSION]);
+    expect(cluster.created.map(plannerOf), JSON.stringify(said)).toEqual([NEWEST_FOR_OWNERS]);
   });
 });

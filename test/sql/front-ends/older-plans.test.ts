@@ -183,5 +183,6 @@ test('the signer keeps the newer plans that it has paid for, though the rules no
     if (group.created.length === 2) group.published = ruled;
     return true;
   };
-  expect((await signerSteps(group, { sql })).map(({ planner }) => planner)).toEqual([7, 7, 7]);
+  const planners = (await signerSteps(group, { sql })).map(({ planner }) => planner);
+  expect(planners).toEqual([PLANNER_VERSION, PLANNER_VERSION, PLANNER_VERSION]);
 });
