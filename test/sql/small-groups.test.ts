@@ -1,6 +1,12 @@
 /** Bounds, intervals and suppression where noise hides much of the data (ADR 0096, ADR 0098). */
 import { expect, test } from 'vitest';
-import { afterSelection, levelsOf, withoutFaintCells } from '@scs/statistics/internal/answer/estimate/suppression.ts';
+import {
+  afterSelection,
+  areMostlyReal,
+  faintCells,
+  levelsOf,
+  withoutFaintCells,
+} from '@scs/statistics/internal/answer/estimate/suppression.ts';
 import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { noisedSum } from '@scs/statistics/internal/answer/clipping/restored-sum.ts';
 import { askedOften, labCatalogue, labSnapshot } from './types/lab-values.ts';
@@ -40,6 +46,28 @@ test.each([1, 5, 100])('any of %i empty cells is shown in at most 1 of 100 answe
   expect(shown.filter(([full]) => full === null)).toEqual([]);
   expect(shown.filter((cells) => cells.slice(1).some(Boolean)).length).toBeLessThanOrEqual(20);
 });
+
+test.each([
+  [0, 1],
+  [0, 5],
+  [0, 100],
+  [2, 5],
+  [10, 30],
+  [30, 100],
+])(
+  'beside %i small and %i empty cells, at most 1 in 20 answers shows faint cells that are mostly empty',
+  (small, empty) => {
+    const tables = noisedTables(
+      [...Array.from({ length: small }, () => 50), ...Array.from({ length: empty }, () => 0)],
+      1000,
+    );
+    const misleading = tables.filter((table) => {
+      const faint = faintCells(table, levelsOf(table)!).flatMap((isFaint, cell) => (isFaint ? [cell] : []));
+      return areMostlyReal(table, faint.length) && faint.filter((cell) => cell >= small).length > faint.length / 2;
+    });
+    expect(misleading.length).toBeLessThanOrEqual(50);
+  },
+);
 
 test('an answer about nobody is shown in at most 1 of 100 cases', () => {
   const shown = noisedTables([0], 2000).filter((table) => withoutFaintCells(table, levelsOf(table)).sums[0]!.values[0]);

@@ -97,6 +97,8 @@ export interface NoisedNumber {
   readonly decimals?: number;
   /** Whether the page marks the number as too noisy to tell from zero. */
   readonly mostlyNoise?: boolean;
+  /** Whether its group may be empty. It is then mostly noise too. */
+  readonly faint?: boolean;
   /** Whether the number may be biased. Despite its name, this says nothing of the noise's size. */
   readonly noiseOnly?: boolean;
   /** The exact value, which only a trial knows. */

@@ -2,16 +2,17 @@ import { expect, test } from 'vitest';
 import type { StatementResult } from '@scs/client/sql';
 import { errorNotes, rowsOf } from './answers.ts';
 
-test('noise_only() and the notice are about single numbers', () => {
+test('noise_only(), faint() and the notice are about single numbers', () => {
   const number = { text: '23', interval: { low: 13, high: 64 } };
   const result: StatementResult = {
     columns: [{ name: 'share', type: 1700, unit: undefined, noised: true, key: undefined }],
-    rows: [[number], [{ ...number, mayBeBiased: true }]],
+    rows: [[{ ...number, mostlyNoise: true, isFaint: true }], [{ ...number, mayBeBiased: true }]],
     cells: 2,
     suppressed: [],
     scaledDown: undefined,
     clipped: undefined,
   };
   expect(rowsOf(result, { ends: ['noise_only'], hidesNoise: false })).toEqual([['f'], ['t']]);
-  expect(errorNotes(result, { ends: [], hidesNoise: false }).join()).toContain('may be biased in 1 of 2 rows');
+  expect(rowsOf(result, { ends: ['faint'], hidesNoise: false })).toEqual([['t'], ['f']]);
+  expect(errorNotes(result, { ends: [], hidesNoise: false }).join()).toMatch(/biased in 1 of 2 rows.* faint\(\) marks/);
 });

@@ -79,7 +79,8 @@ const allNoiseSentence = (values: readonly ResultValue[], hidesNoise: boolean): 
   const noisyRows = values.filter(isMarked).length;
   if (noisyRows === 0) return undefined;
   const hiding = hidesNoise ? 'and is NULL there' : 'which scs.hide_noise = on would make NULL';
-  return `In ${noisyRows} of ${values.length} rows it may be all noise, ${hiding}.`;
+  const faint = values.some(({ isFaint }) => isFaint) ? ' faint() marks the groups that may be empty.' : '';
+  return `In ${noisyRows} of ${values.length} rows it may be all noise, ${hiding}.${faint}`;
 };
 
 /** One note for each noised column that shows its value. */
@@ -120,6 +121,7 @@ export const rowsOf = ({ columns, rows }: StatementResult, { ends, hidesNoise }:
       const column = columns[i]!;
       const end = ends[i];
       if (end === 'noise_only') return mayBeBiased(column, value) ? 't' : 'f';
+      if (end === 'faint') return value.isFaint ? 't' : 'f';
       if (!isNumberColumn(column)) return value.text;
       if (end === 'clipped' || end === 'clipped_low' || end === 'clipped_high') {
         // In a column without contribution bounds, nobody is clipped.

@@ -14,7 +14,7 @@ interface Planner {
 }
 
 const ROWS = [
-  { number: 8, since: 'followedReplenishments', changes: [] },
+  { number: 8, since: 'followedReplenishments', changes: ['faintCellsShown'] },
   { number: 7, since: 'homes', changes: ['centredIndicators', 'sharedIndicators', 'finerBins', 'ruledOutCells'] },
   { number: 6, since: 'revisedFits', needsVersion: true, changes: ['revisedFits', 'leftOutCounts'] },
   { number: 5, since: 'weightedFits', needsVersion: true, changes: ['weightedFits'] },

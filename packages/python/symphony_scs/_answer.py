@@ -36,6 +36,7 @@ class Answer(pd.DataFrame):
     """A noised column NAME has the ends of its 95 % interval in NAME_low and NAME_high.
 
     If any of its numbers may be biased, a last column NAME_may_be_biased says which.
+    If any group may be empty, a last column `faint` says which.
     A suppressed cell has no row. A frame that is derived from an answer is a plain DataFrame.
     """
 
@@ -154,10 +155,11 @@ def _part_names(name: str, cells: Sequence[Any], taken: Container[str]) -> dict[
 
 
 def _noise_notes(name: str, cells: Sequence[Any]) -> list[str]:
-    faint = sum("mostlyNoise" in estimate for estimate in _estimates(cells))
-    if not faint:
+    # The plugin has a note on faint rows.
+    noisy = sum("mostlyNoise" in estimate and "faint" not in estimate for estimate in _estimates(cells))
+    if not noisy:
         return []
-    return [f"{name} is mostly noise in {faint} of {len(cells)} rows: it can't be told from zero there."]
+    return [f"{name} is mostly noise in {noisy} of {len(cells)} rows: it can't be told from zero there."]
 
 
 def _answer_of(statement: dict[str, Any], warnings: Sequence[str]) -> Answer:
@@ -183,6 +185,9 @@ def _answer_of(statement: dict[str, Any], warnings: Sequence[str]) -> Answer:
         if any(marks):
             heading = _unused_name(f"{one.name}_may_be_biased", series)
             series[heading] = pd.Series(marks, dtype=bool)
+    faint = [any("faint" in estimate for estimate in _estimates([*row.values()])) for row in statement["rows"]]
+    if any(faint):
+        series[_unused_name("faint", series)] = pd.Series(faint, dtype=bool)
 
     answer = Answer(series)
     answer.notes = tuple(dict.fromkeys(notes))

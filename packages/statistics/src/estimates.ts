@@ -26,6 +26,8 @@ export interface Estimate extends Partial<TrialFacts> {
   readonly high: number;
   /** Present if the interval can't tell the number from zero. */
   readonly mostlyNoise?: true;
+  /** Present if its group may be empty: noise alone may have lifted it over the minimum of people. */
+  readonly faint?: true;
   /**
    * Present if the number may be biased. Despite its name, which the released JSON fixes, it is
    * unrelated to `mostlyNoise`. The notes give the cause. In an answer to SQL, the interval is

@@ -83,6 +83,7 @@ const OF_ANSWERS = {
   'column-withheld': 'warning',
   'distinct-lower-limit': 'warning',
   'dominant-cell': 'info',
+  'faint-cells': 'warning',
   'few-matches': 'warning',
   'foreign-task': 'warning',
   'hidden-outliers': 'warning',

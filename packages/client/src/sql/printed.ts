@@ -19,6 +19,7 @@ const Value = z.object({
   interval: Interval.extend({ unbiased: Interval.optional() }).optional(),
   mostlyNoise: z.boolean().optional(),
   mayBeBiased: z.boolean().optional(),
+  isFaint: z.boolean().optional(),
   isWithheld: z.boolean().optional(),
 });
 

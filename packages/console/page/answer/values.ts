@@ -93,7 +93,7 @@ export const numberWriter = ({ columns, rows }: AnswerTable, index: number): Num
   return {
     value: (number) => write(number.value, number, 'halfExpand'),
     truth: (number) => (typeof number.truth === 'number' ? write(number.truth, number, 'halfExpand') : 'none'),
-    interval: (number) => (number.noiseOnly ? `${ends(number)}, may be biased` : ends(number)),
+    interval: (number) => `${ends(number)}${number.noiseOnly ? ', may be biased' : ''}${number.faint ? ', faint' : ''}`,
   };
 };
 

@@ -27,6 +27,7 @@ const answerValueOf = (column: ResultColumn, value: ResultValue): AnswerValue =>
       low: finiteOrNull(low),
       high: finiteOrNull(high),
       mostlyNoise: isMarked(value),
+      ...(value.isFaint && { faint: true }),
       noiseOnly: mayBeBiased(column, value),
       ...(value.trial && { truth: value.trial.truth }),
     };

@@ -89,10 +89,11 @@ export interface Shape {
  * The SQL functions that select something else in place of a noised number:
  * - `low` and `high`: the ends of its confidence interval;
  * - `noise_only`: whether it may be biased;
+ * - `faint`: whether its group may be empty;
  * - `clipped`: the number with each person counted only up to the contribution bound;
  * - `clipped_low` and `clipped_high`: the ends of the clipped number's interval.
  */
-export const INTERVAL_ENDS = ['low', 'high', 'noise_only', 'clipped', 'clipped_low', 'clipped_high'] as const;
+export const INTERVAL_ENDS = ['low', 'high', 'noise_only', 'faint', 'clipped', 'clipped_low', 'clipped_high'] as const;
 export type IntervalEnd = (typeof INTERVAL_ENDS)[number];
 
 /** A statement that only the Vaults can answer. */

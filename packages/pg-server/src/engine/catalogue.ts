@@ -114,11 +114,13 @@ const SETUP = `
   CREATE FUNCTION pg_catalog.low(x float8) RETURNS float8 IMMUTABLE RETURN x;
   CREATE FUNCTION pg_catalog.high(x float8) RETURNS float8 IMMUTABLE RETURN x;
   CREATE FUNCTION pg_catalog.noise_only(x float8) RETURNS boolean IMMUTABLE RETURN x IS NULL;
+  CREATE FUNCTION pg_catalog.faint(x float8) RETURNS boolean IMMUTABLE RETURN x IS NULL;
   CREATE FUNCTION pg_catalog.clipped(x float8) RETURNS float8 IMMUTABLE RETURN x;
   CREATE FUNCTION pg_catalog.clipped_low(x float8) RETURNS float8 IMMUTABLE RETURN x;
   CREATE FUNCTION pg_catalog.clipped_high(x float8) RETURNS float8 IMMUTABLE RETURN x;
   COMMENT ON FUNCTION clipped IS 'A noised number with each person counted only up to the bound.';
   COMMENT ON FUNCTION noise_only IS 'Whether a noised number may be biased.';
+  COMMENT ON FUNCTION faint IS 'Whether the group of a noised number may be empty.';
   COMMENT ON FUNCTION low IS 'The lower end of the 95 % interval of a noised number.';
   COMMENT ON FUNCTION high IS 'The upper end of the 95 % interval of a noised number.';
   CREATE SCHEMA scs;

@@ -59,6 +59,7 @@ test.each([
     true,
   ],
   [{ allowsForSelection: true, statesBounds: true }, 5, false],
+  [{ statesBounds: true, showsFaintCells: true }, 6, false],
 ])('a presentation is read back whole, in the oldest format that holds it, case %#', (more, format, counts) => {
   const given = {
     statements: [STATEMENT, { ...STATEMENT, ...more }],

@@ -18,7 +18,7 @@ import { KeyDependency } from './key-dependencies.ts';
 import { LookalikeDesign } from './model-file.ts';
 
 /** The newest format. `formatOf` shows the field that calls for each format. */
-export const PRESENTATION_FORMAT = 5;
+export const PRESENTATION_FORMAT = 6;
 export const MAX_SEALED_LENGTH = 64 * 1024;
 
 const index = z.int().min(0);
@@ -168,6 +168,8 @@ export const PresentedStatement = z.strictObject({
    * its known range. Release 6 did not.
    */
   statesBounds: z.boolean().optional(),
+  /** Whether cells that may be empty can be shown with a mark. Release 9 hid them all. */
+  showsFaintCells: z.boolean().optional(),
   /** Set if its sums are the moments of a lookalike model, which is printed in their place. */
   lookalike: LookalikeDesign.optional(),
   /** Notes that are printed with the answer, such as what a preliminary Task found. */
@@ -203,6 +205,7 @@ export const countsValues = ({ blocks }: Pick<PresentedStatement, 'blocks'>): bo
 
 /** The oldest format that holds it, so that as many releases as possible can open the result. */
 export const formatOf = ({ statements }: Presentation): number => {
+  if (statements.some((one) => one.showsFaintCells)) return 6;
   // Format 4 is only read. Release 8 would open it, and misread what later plans add up.
   if (statements.some((one) => one.statesBounds)) return 5;
   if (statements.some((one) => one.allowsForSelection)) return 3;

@@ -2,7 +2,7 @@
  * Turns the noised sums of a statement into its result, in four steps:
  *
  *   clipping/     fits the tail of heavy people, and finds what their clipping took from each sum
- *   estimate/     hides faint cells, adds that loss back, and computes each cell's measures
+ *   estimate/     finds faint cells, adds that loss back, and computes each cell's measures
  *   PostgreSQL    runs the statement's post-processing over those cells
  *   intervals/    gives each number its confidence interval, and finds the uncertain ranks
  *
@@ -20,6 +20,7 @@ import { UNBOUNDED, type Interval } from '../numbers/gaussian.ts';
 import { mayBeBiased } from './intervals/bias.ts';
 import { clausesOf } from './intervals/clauses.ts';
 import { computedValues, measureValues, WITHHELD, type ShownValue } from './intervals/columns.ts';
+import { faintRowsOf, markedAsFaint } from './intervals/faint-rows.ts';
 import { hiddenRowsOf, type HiddenRows } from './intervals/hidden-rows.ts';
 import { noisedCount, plusOrMinus } from './intervals/possible.ts';
 import { rankingOf, type Ranking } from './intervals/ranking.ts';
@@ -206,13 +207,35 @@ interface EstimatedResult {
   readonly mayHaveLoss: boolean;
 }
 
+const isSqlFailure = (error: unknown): boolean => error instanceof ScsError && error.code === 'SqlFailed';
+
+interface Evaluated {
+  readonly estimated: readonly EstimatedAggregate[];
+  readonly evaluation: ReturnType<typeof postProcessed>;
+  readonly faintRows: ReadonlySet<number>;
+}
+
+/** Runs the post-processing with the faint cells, or without them if it can't keep them apart. */
+const evaluated = (own: StatementAnswers, report: readonly StatementAnswers[], postgres: Postgres): Evaluated => {
+  const estimated = estimateAggregates(own, report);
+  try {
+    const evaluation = postProcessed(own.statement, estimated, postgres);
+    const faintRows = faintRowsOf(evaluation);
+    if (faintRows) return { estimated, evaluation, faintRows };
+  } catch (error) {
+    // A faint cell's numbers can make the statement fail, as by the logarithm of a negative sum.
+    if (!isSqlFailure(error) || !estimated.some(({ isFaint }) => isFaint)) throw error;
+  }
+  return evaluated({ ...own, statement: { ...own.statement, showsFaintCells: false } }, report, postgres);
+};
+
 const estimatedResult = (
-  { statement, answers }: StatementAnswers,
+  own: StatementAnswers,
   report: readonly StatementAnswers[],
   postgres: Postgres,
 ): EstimatedResult => {
-  const estimated = estimateAggregates({ statement, answers }, report);
-  const evaluation = postProcessed(statement, estimated, postgres);
+  const { statement, answers } = own;
+  const { estimated, evaluation, faintRows } = evaluated(own, report, postgres);
   const columns = evaluation.fields.map((field, i): ResultColumn => {
     const coarseBins = coarseBinsOf(evaluation.columns[i]!, evaluation.cells);
     return { ...resultColumn(field, evaluation.columns[i]!, statement, estimated), ...(coarseBins && { coarseBins }) };
@@ -224,7 +247,9 @@ const estimatedResult = (
   const suppressed = new Set(allCells.filter(({ values }) => !values).map(({ keys, oneOf }) => oneOf ?? keys));
   const result: StatementResult = {
     columns,
-    rows: rowsWithIntervals(evaluation, columns, ranking, hidden, hasNoise),
+    rows: rowsWithIntervals(evaluation, columns, ranking, hidden, hasNoise).map((row, at) =>
+      faintRows.has(at) ? row.map((value, i) => markedAsFaint(value, evaluation.columns[i]!)) : row,
+    ),
     ...(hidesGroups(statement, columns) && { groups: rowGroups(evaluation) }),
     cells: allCells.filter(({ values }) => values).length + suppressed.size,
     suppressed: [...suppressed].map((keys) => keys.filter((key) => key !== undefined)),
@@ -257,7 +282,7 @@ const clippedRows = (
     return rowNames(shown, columns).map((name) => byName.get(name));
   } catch (error) {
     // Other numbers can make the statement fail, as by a negative root. The answer still stands.
-    if (error instanceof ScsError && error.code === 'SqlFailed') return [];
+    if (isSqlFailure(error)) return [];
     throw error;
   }
 };

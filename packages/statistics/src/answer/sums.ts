@@ -97,6 +97,8 @@ export interface EstimatedAggregate {
   readonly hiddenPeople: number;
   /** Whether some of them reached the minimum, but perhaps by noise alone. */
   readonly hasFaintCells?: boolean | undefined;
+  /** Set if such cells are shown: for each cell, whether it is one. */
+  readonly isFaint?: readonly boolean[] | undefined;
 }
 
 /** Whether two sums are the same, or share a clipping factor. */

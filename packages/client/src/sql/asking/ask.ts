@@ -55,7 +55,11 @@ const answerPreliminary = async (
 ): Promise<Preparation> => {
   const { id, purpose, preparation, left } = question;
   const questionRunner = withRun(runner, (request) => runner.run({ ...request, purpose }));
-  const { statements } = await ask(preparation, questionRunner, await loadPostgres());
+  const postgres = await loadPostgres();
+  // A faint cell may be empty, and no mark would follow its key or its number into the report.
+  const { statements } = await ask(preparation, questionRunner, async (statement, answers) =>
+    statementResult({ ...statement, showsFaintCells: false }, answers, postgres),
+  );
   const answered = await withFinding(report, id, findingOf(question, statements[0]!.result));
   return prepare(answered, left, preparation.setting, runner);
 };

@@ -59,6 +59,7 @@ export const presentedStatement = (statement: PlannedStatement): PresentedStatem
     refinesCells: true,
     allowsForSelection: true,
     statesBounds: true,
+    ...(!statement.lookalike && { showsFaintCells: true }),
     ...(statement.notes.length > 0 && { notes: textsOf(statement.notes), mayBeBiased: statement.mayBeBiased }),
     ...(statement.lookalike && { lookalike: statement.lookalike }),
   };

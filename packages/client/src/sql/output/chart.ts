@@ -113,7 +113,9 @@ export const chartLines = (table: PrintableTable, { trimsEnds = false } = {}): s
   if (periods.length > MAX_PERIODS || groups.size > MAX_GROUPS) return [];
 
   const allSeries = [...groups].map(([name, members]): Series => {
-    const textByDay = new Map(members.map((row) => [dayOf(row, dayColumn), row[valueColumn]!.text]));
+    // A bar can't carry a mark, so a faint number leaves a gap.
+    const clear = members.filter((row) => !row[valueColumn]!.isFaint);
+    const textByDay = new Map(clear.map((row) => [dayOf(row, dayColumn), row[valueColumn]!.text]));
     const texts = periods.map((period) => textByDay.get(period));
     return { name, values: texts.map((text) => (text ? Number(text) : undefined)) };
   });

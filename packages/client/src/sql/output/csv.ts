@@ -6,7 +6,7 @@ import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statis
 import { withoutFormulas } from '@scs/runtime';
 import { boundPhrase } from './bounds.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
-import { distinctNames, figuresOf, mayBeBiased, plainText, shownRows, type ShownRow } from './values.ts';
+import { distinctNames, figuresOf, isFaintRow, mayBeBiased, plainText, shownRows, type ShownRow } from './values.ts';
 import { unsuppliedCsv } from '../../result/unsupplied.ts';
 
 /**
@@ -141,6 +141,7 @@ const sectionsOf = (table: PrintableTable, trial: PrintableTrial | undefined): S
   sections.push(...noised.filter(({ bounds }) => bounds).flatMap(clippedSections));
   if (trial?.runs !== undefined) sections.push(...noised.map(typicalWidthSection));
   if (isFiltered) sections.push(...uncertaintySections(table));
+  if (table.result.rows.some(isFaintRow)) sections.push(single('faint', ({ values }) => isFaintRow(values)));
   return sections;
 };
 

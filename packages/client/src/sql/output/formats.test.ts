@@ -8,6 +8,7 @@ import { answerCsv } from './csv.ts';
 import { answerJson, answerOf } from './json.ts';
 import { taskNotes } from './notes.ts';
 import type { PrintableAnswer, PrintableTask } from './printable-answer.ts';
+import { faintNotes } from './ranking-notes.ts';
 import { answerLines } from './text.ts';
 
 const NOW = new Date(90_000);
@@ -67,6 +68,22 @@ const answerWith = (changes: Partial<StatementResult>): PrintableAnswer => ({
 });
 const answer = { ...answerWith({}), trial: { dummyData: true, runs: 40, budget: '10%', vaults: 2, privacyLoss } };
 const BOUND = 'clipped at 25 EUR in sum(cost) a person, counting at most 30 rows a person';
+
+test('each format marks a faint row, also after it was saved', () => {
+  const faint = { text: '26', interval: { low: 0, high: 46 }, mostlyNoise: true, isFaint: true };
+  const columns = [result.columns[0]!, { name: 'n', type: 20, unit: undefined, noised: true, key: undefined }];
+  const rows = [
+    [{ text: 'eye' }, { text: '900', interval: { low: 880, high: 920 } }],
+    [{ text: 'ear' }, faint],
+  ];
+  const shown = asPrinted(answerWith({ columns, rows: [] }), printedOf(answerWith({ columns, rows })));
+  expect(answerLines(shown, NOW).slice(2, 6)).toEqual(['ward    n  95 %', 'eye   900  ±20', 'ear    26  0 to 46, faint', '']);
+  expect(answerCsv(shown).match(/\w+$/gm)).toEqual(['faint', 'false', 'true']);
+  expect(answerOf(shown, NOW).statements[0]!.rows[1]!['n']).toEqual({ value: 26, low: 0, high: 46, mostlyNoise: true, faint: true });
+  expect(faintNotes(shown.tables[0]!.result)).toMatchObject([
+    { severity: 'warning', text: '1 of 2 rows is faint (ear): noise hides whether anybody is in it.' },
+  ]);
+});
 
 test('each column of the CSV has its own number', () => {
   const [heads = [], fields = []] = answerCsv(answer)

@@ -19,6 +19,7 @@ const valueJson = (column: ResultColumn, shown: ResultValue): Row[string] => {
       low,
       high,
       ...(isMarked(shown) && { mostlyNoise: true }),
+      ...(shown.isFaint && { faint: true }),
       ...(mayBeBiased(column, shown) && { noiseOnly: true }),
       ...(unbiased && { unbiased: { low: unbiased.low, high: unbiased.high } }),
       ...(clipped && { clipped: { value: clipped.value, low: clipped.low, high: clipped.high } }),

@@ -30,7 +30,7 @@ import type { AnsweredStatement } from '../asking/stored/reuse.ts';
 import { limitNotes } from './bounds.ts';
 import { cappedWarning } from './capped.ts';
 import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable-answer.ts';
-import { rankingNotes } from './ranking-notes.ts';
+import { faintNotes, rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
 import { estimateNotes, biasNotes, peopleText, unevenNotes } from './clipping-notes.ts';
 import { incompleteNotes, OF_PILOT, PROVISIONAL, unconfirmedNotes } from '../../result/notes.ts';
@@ -213,6 +213,7 @@ export const statementNotes = (answered: AnsweredStatement): Note[] => [
   ...foundKeysNotes(answered),
   ...rankingNotes(answered.result),
   ...suppressionNote(answered),
+  ...faintNotes(answered.result),
   ...dominanceNote(answered),
   ...estimateNotes(answered.result),
   ...samplingNotes(answered.statement),

@@ -1,10 +1,10 @@
 /**
- * Writes the notes about ranks, top lists and filters that can't be trusted (ADR 0098). A top list
- * is the result of ORDER BY with LIMIT. A rival is another group that may rank above a shown row.
+ * Writes the notes about ranks, top lists, filters and faint rows that can't be trusted (ADR 0098). A
+ * top list is the result of ORDER BY with LIMIT. A rival is another group that may rank above a shown row.
  */
 import { MORE_BUDGET, noteOf, withAdvice, type Advice, type Note } from '@scs/protocol/core';
 import type { StatementResult } from '@scs/statistics/answer';
-import { plainText } from './values.ts';
+import { isFaintRow, plainText } from './values.ts';
 
 const MAX_NAMED_ROWS = 6;
 
@@ -26,18 +26,32 @@ const causeOf = (ranking: StatementResult['ranking']): { why: string; remedy: Ad
 
 const HIDDEN_RIVAL = 'The top list is uncertain: a suppressed cell may belong in it.';
 
-/** Such as "2 of its 5 rows may not belong in it (eye; NULL)". */
-const doubtText = ({ columns, rows }: StatementResult, uncertain: readonly number[]): string => {
-  const names = uncertain.map((row) =>
+/** Such as " (eye; NULL)". Empty if the rows are many, or have no names. */
+const rowList = ({ columns, rows }: StatementResult, listed: readonly number[]): string => {
+  const names = listed.map((row) =>
     columns
       .flatMap((column, i) =>
         column.noised || rows[row]![i]!.isWithheld ? [] : [plainText(column, rows[row]![i]!.text ?? 'NULL')],
       )
       .join(' / '),
   );
-  const which = names.length <= MAX_NAMED_ROWS && names.every(Boolean) ? ` (${names.join('; ')})` : '';
+  return names.length <= MAX_NAMED_ROWS && names.every(Boolean) ? ` (${names.join('; ')})` : '';
+};
+
+/** Such as "2 of its 5 rows may not belong in it (eye; NULL)". */
+const doubtText = (result: StatementResult, uncertain: readonly number[]): string => {
+  const { rows } = result;
   const subject = rows.length === 1 ? 'its row' : `${uncertain.length} of its ${rows.length} rows`;
-  return `${subject} may not belong in it${which}`;
+  return `${subject} may not belong in it${rowList(result, uncertain)}`;
+};
+
+export const faintNotes = (result: StatementResult): Note[] => {
+  const { rows } = result;
+  const faint = [...rows.keys()].filter((row) => isFaintRow(rows[row]!));
+  if (faint.length === 0) return [];
+  const subject = rows.length === 1 ? 'The answer' : `${faint.length} of ${rows.length} rows`;
+  const text = `${subject} ${faint.length === 1 ? 'is' : 'are'} faint${rowList(result, faint)}: noise hides whether anybody is in ${faint.length === 1 ? 'it' : 'them'}.`;
+  return [noteOf('faint-cells', text)];
 };
 
 const UNFILTERED = 'Leave out the filter, to see all intervals.';

@@ -53,13 +53,18 @@ const intervalText = ({ value, low, high, decimals }: Figures): string => {
   return isSymmetric ? `±${shown(Math.max(high - value, value - low))}` : `${shown(low)} to ${shown(high)}`;
 };
 
+const markOf = (value: ResultValue): string => {
+  if (value.isFaint) return ', faint';
+  return isMarked(value) ? ' *' : '';
+};
+
 const markedInterval = (column: ResultColumn, value: ResultValue): string => {
   const { text, interval } = value;
   if (text === null || !interval) return '';
   // An interval is open on the side of a possible bias. `unbiased` holds if there is no bias.
   const otherwise = interval.unbiased ? ` (else ${intervalText(figuresOf(text, interval.unbiased))})` : '';
   const bias = mayBeBiased(column, value) ? `, may be biased${otherwise}` : '';
-  return `${intervalText(figuresOf(text, interval))}${bias}${isMarked(value) ? ' *' : ''}`;
+  return `${intervalText(figuresOf(text, interval))}${bias}${markOf(value)}`;
 };
 
 const valueText = (column: ResultColumn, { text, interval, isWithheld }: ResultValue): string => {
@@ -142,6 +147,7 @@ export const headingOf = ({ title, text }: { readonly title: string | undefined;
  */
 const ABOUT_ROWS = new Set<NoteCode>([
   'cells-suppressed',
+  'faint-cells',
   'column-withheld',
   'rival-suppressed',
   'top-list-uncertain',
@@ -218,7 +224,7 @@ const statementLines = (
   const chart = chartLines(table, { trimsEnds: isBrief });
   if (chart.length > 0) lines.push('', ...chart);
 
-  const hasMarks = rows.some(({ values }) => values.some(isMarked));
+  const hasMarks = rows.some(({ values }) => values.some((value) => isMarked(value) && !value.isFaint));
   const footnotes = footnoteLines(table, { hasMarks, hasClippedColumn }, earlierFootnotes, style);
   for (const footnote of footnotes) earlierFootnotes.add(footnote);
   if (footnotes.length > 0) lines.push('', ...footnotes);

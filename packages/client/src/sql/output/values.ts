@@ -26,6 +26,9 @@ export const typeName = (column: ResultColumn): 'boolean' | 'date' | 'number' | 
 export const isMarked = ({ interval, mostlyNoise }: ResultValue): boolean =>
   mostlyNoise ?? (interval !== undefined && isMostlyNoise(interval));
 
+/** Whether the row's cell may be empty. */
+export const isFaintRow = (row: readonly ResultValue[]): boolean => row.some(({ isFaint }) => isFaint);
+
 /**
  * Whether the whole column or this one number may be biased. Despite its name, `noiseOnly` is the
  * column's flag for a possible bias.

@@ -1,7 +1,7 @@
 /**
  * Estimates the aggregates of a statement beside those of its report (ADR 0098). Faint cells are
- * hidden, and tables of one Task that split the same total are made to add up. Such tables, as
- * sales by brand and sales by age, form a family.
+ * marked or hidden, and tables of one Task that split the same total are made to add up. Such tables,
+ * as sales by brand and sales by age, form a family.
  *
  * A report is the statements that were asked together. An aggregate is one GROUP BY across people,
  * and its answer is a table. A faint cell may have reached the minimum of people by noise alone.
@@ -12,7 +12,17 @@ import type { PrintableAggregate, PrintableStatement } from '../printable.ts';
 import { estimatedSums, type DerivableAnswer } from './roll-up.ts';
 import type { EstimatedAggregate, EstimatedSum } from '../sums.ts';
 import { trueSumsOf } from './true-sums.ts';
-import { afterSelection, hiddenPeople, levelsOf, withoutCells, withoutFaintCells, type Levels } from './suppression.ts';
+import {
+  afterSelection,
+  areMostlyReal,
+  faintCells,
+  hiddenPeople,
+  levelsOf,
+  withoutCells,
+  withoutFaintCells,
+  type Levels,
+} from './suppression.ts';
+import { isAdditive } from './statistics.ts';
 import { ruledOutCells } from './ruled-out.ts';
 import { reconciledSums } from './reconciled-sums.ts';
 import { widenedAlike, withWhole } from './parts.ts';
@@ -29,6 +39,8 @@ interface NoisedTable {
   /** For each sum, the significance level at which it shows that a cell is not faint. */
   readonly levels?: Levels;
   readonly hasFaintCells?: boolean;
+  /** Set if faint cells are shown: for each released cell, whether it is one. */
+  readonly shownFaint?: readonly boolean[];
   /** Whether a cell can't exist. */
   readonly isRuledOut?: (cell: number) => boolean;
   /** Its index in its Task's plan, or -1. Tables with different places have independent noise. */
@@ -54,15 +66,27 @@ const addsUp = ({ block, sums, isJoined }: PrintableAggregate, index: number): b
   return isAdditive && !isJoined && readers.length > 0 && readers.every(({ statistic }) => LINEAR.has(statistic.kind));
 };
 
-/** Hides the faint cells. The clear ones may rule out others, which then set no levels. */
+/**
+ * A faint cell's mean divides by noise, so its row says nothing without a count or a sum. Without
+ * listed pairs, a shown cell tells a key's label, and an empty one would tell a wrong one.
+ */
+const suitsFaintCells = ({ block, dependencies = [] }: PrintableAggregate): boolean =>
+  block.measures.some(isAdditive) && dependencies.every(({ pairs }) => pairs);
+
+/** Marks or hides the faint cells. The clear ones may rule out others, which then set no levels. */
 const refined = (
-  { allowsForSelection = false, aggregates }: PrintableStatement,
+  { allowsForSelection = false, showsFaintCells, aggregates }: PrintableStatement,
   aggregate: PrintableAggregate,
   released: DerivableAnswer,
-): Pick<NoisedTable, 'answer' | 'levels' | 'hasFaintCells' | 'isRuledOut'> => {
+): Pick<NoisedTable, 'answer' | 'levels' | 'hasFaintCells' | 'shownFaint' | 'isRuledOut'> => {
+  const mayShowFaint = showsFaintCells && suitsFaintCells(aggregate);
   const without = (ruledOut: readonly boolean[]) => {
     const possible = withoutCells(released, ruledOut);
-    const levels = levelsOf(possible, allowsForSelection, aggregates.length, ruledOut.filter(Boolean).length);
+    const impossible = ruledOut.filter(Boolean).length;
+    const levels = levelsOf(possible, allowsForSelection, aggregates.length, impossible);
+    const shownFaint = mayShowFaint && levels ? faintCells(possible, levels) : [];
+    const faint = shownFaint.filter(Boolean).length;
+    if (faint > 0 && areMostlyReal(possible, faint, impossible)) return { answer: possible, levels, shownFaint };
     const answer = withoutFaintCells(possible, levels);
     return { answer, levels, hasFaintCells: answer !== possible };
   };
@@ -139,8 +163,12 @@ const reconcileFamily = (
 };
 
 /** Widens the intervals for cells that were shown by luck, and for people whom noise may hide. */
-const widenedSums = (estimated: EstimatedAggregate, released: DerivableAnswer, levels: Levels): EstimatedSum[] => {
-  const selected = estimated.sums.map((sum, index) => afterSelection(sum, index, released, levels));
+const widenedSums = (
+  estimated: EstimatedAggregate,
+  released: DerivableAnswer,
+  { levels, shownFaint }: NoisedTable,
+): EstimatedSum[] => {
+  const selected = estimated.sums.map((sum, index) => afterSelection(sum, index, released, levels, shownFaint));
   const sums = widenedAlike(estimated.sums, selected);
   return sums.map((_, index) => withHiddenPeople({ ...estimated, sums }, index));
 };
@@ -150,16 +178,29 @@ export const estimateAggregates = (
   own: StatementAnswers,
   report: readonly StatementAnswers[],
 ): EstimatedAggregate[] => {
-  const families = familiesOf(report.flatMap(tablesOf));
+  const ownTables = tablesOf(own);
+  // Another statement may show the same table with other cells. The last table of a place counts.
+  const families = familiesOf([
+    ...report.flatMap(tablesOf),
+    ...(own.statement.showsFaintCells === undefined ? [] : ownTables),
+  ]);
   const familyNames = [...families.keys()].toSorted();
   const sumsOf = remembered((table: NoisedTable) => sumsInFamily(table, familyNames));
   const reconciledFamily = remembered((name: string) => reconcileFamily(name, families.get(name)!, sumsOf));
-  return tablesOf(own).map((table, i) => {
-    const { aggregate, answer, levels, hasFaintCells, isRuledOut, place, totals } = table;
+  return ownTables.map((table, i) => {
+    const { aggregate, answer, hasFaintCells, shownFaint, isRuledOut, place, totals } = table;
     const released = own.answers[i]!;
-    const facts = { aggregate, answer, hasFaintCells, hiddenPeople: hiddenPeople(released, answer, isRuledOut) };
+    const isFaint =
+      shownFaint && (answer.rollUp?.members.map((cells) => cells.some((cell) => shownFaint[cell])) ?? shownFaint);
+    const facts = {
+      aggregate,
+      answer,
+      hasFaintCells,
+      isFaint,
+      hiddenPeople: hiddenPeople(released, answer, isRuledOut),
+    };
     const widen = (sums: EstimatedSum[]): EstimatedSum[] =>
-      own.statement.allowsForSelection ? widenedSums({ ...facts, sums }, released, levels) : sums;
+      own.statement.allowsForSelection ? widenedSums({ ...facts, sums }, released, table) : sums;
     const reconciled = totals.map((name) =>
       name && families.has(name) ? reconciledFamily(name).get(place) : undefined,
     );

@@ -22,6 +22,8 @@ export interface Cell {
   readonly keys: readonly (Constant | undefined)[];
   /** One for each measure of the block. Undefined if the cell is suppressed. */
   readonly values: readonly NoisedValue[] | undefined;
+  /** Set if it is shown, although noise alone may have lifted it over the minimum. */
+  readonly isFaint?: boolean;
   /** The measures of a suppressed cell, each at one end of what so many people give. */
   readonly ifSuppressed: (people: 'fewest' | 'most', endOf: (measure: PrintableMeasure) => keyof Interval) => number[];
   /** Shared by the suppressed cells of one key, of which only one has that key's label. */
@@ -124,7 +126,8 @@ export const cellsOf = (statement: PrintableStatement, estimated: EstimatedAggre
     if (isRuledOut(cell)) return [];
     const keys = keysAt(aggregate, cell);
     const unknown = unknownLabels(cell).map((dimension) => aggregate.keys[dimension]);
-    if (unknown.length === 0) return [{ keys, values, ifSuppressed }];
+    if (unknown.length === 0)
+      return [{ keys, values, ifSuppressed, ...(estimated.isFaint?.[cell] && { isFaint: true }) }];
     const known = keys.map((key, i) => (unknown.includes(i) ? UNKNOWN_LABEL : key));
     const name = JSON.stringify(known);
     if (!shared.has(name)) shared.set(name, known);

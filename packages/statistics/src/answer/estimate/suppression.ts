@@ -1,11 +1,11 @@
 /**
- * Hides the faint cells of a table, which noise alone may have lifted over the minimum (ADR 0098).
+ * Finds the faint cells of a table, which noise alone may have lifted over the minimum (ADR 0098).
  * Sum 0 counts each cell's people. The Task has already suppressed, as null, each cell whose noised
  * count is below that minimum, `release.threshold`.
  *
  * Suppressed cells tell how many are nearly empty: if noise lifts one empty cell in three and 100
- * are suppressed, about 50 more are shown. A cell stays if its people or one of its sums stand out
- * among so many.
+ * are suppressed, about 50 more pass. A cell is clear if its people or one of its sums stand out
+ * among so many, and otherwise faint. Faint cells are shown only if most of them have people.
  */
 import type { Estimate } from '@scs/protocol/sql';
 import { normalTail, Z95 } from '../../numbers/gaussian.ts';
@@ -33,15 +33,20 @@ export type Levels = readonly number[] | undefined;
 /** The share of answers that may still show an empty cell. */
 const EMPTY_CELLS_SHOWN = { strict: 0.01, release5: 0.1 };
 
+/** The chance that noise lifts an empty cell over the minimum. */
+const passChanceOf = ({ sums, release }: AggregateAnswer): number =>
+  release ? normalTail(release.threshold / sums[0]!.deviation) : 0;
+
+const suppressedIn = ({ sums }: AggregateAnswer): number => sums[0]!.values.filter((count) => count === null).length;
+
 /**
  * The significance levels of one table's sums. `tables` is the number of tables in the answer.
  * `isStrict` is false for a result of release 5, which keeps its looser rule. `ruledOut` counts the
  * cells without numbers that can't exist.
  */
-export const levelsOf = ({ sums, release }: AggregateAnswer, isStrict = true, tables = 1, ruledOut = 0): Levels => {
-  // The chance that noise lifts an empty cell over the minimum.
-  const passChance = release ? normalTail(release.threshold / sums[0]!.deviation) : 0;
-  const suppressedCells = sums[0]!.values.filter((count) => count === null).length - ruledOut;
+export const levelsOf = (answer: AggregateAnswer, isStrict = true, tables = 1, ruledOut = 0): Levels => {
+  const passChance = passChanceOf(answer);
+  const suppressedCells = suppressedIn(answer) - ruledOut;
   // If a table's only empty cell is shown, none is suppressed. So one more is assumed.
   const emptyCells = (suppressedCells + (isStrict ? 1 : 0)) / (1 - passChance);
   const toleratedShare = isStrict ? EMPTY_CELLS_SHOWN.strict / tables : EMPTY_CELLS_SHOWN.release5;
@@ -49,8 +54,8 @@ export const levelsOf = ({ sums, release }: AggregateAnswer, isStrict = true, ta
   // Bonferroni's correction over the empty cells.
   // The count may let half of the empty cells through, and the other sums share the other half.
   const countLevel = toleratedShare / 2 / emptyCells;
-  const otherLevel = countLevel / (2 * passChance * (sums.length - 1));
-  return sums.map((_, i) => (i === 0 ? countLevel : otherLevel));
+  const otherLevel = countLevel / (2 * passChance * (answer.sums.length - 1));
+  return answer.sums.map((_, i) => (i === 0 ? countLevel : otherLevel));
 };
 
 /** In deviations, the least number of this sum that gets a cell shown. */
@@ -79,7 +84,7 @@ const standingOut = (sums: readonly Estimate[], levels: readonly number[], cell:
   [...sums.keys()].filter((i) => normalTail(scoreOf(sums[i]!, cell, sums[0]!.values.length)) <= levels[i]!);
 
 /** For each cell, whether it reached the minimum although none of its sums stands out. */
-const faintCells = ({ sums, rollUp }: DerivableAnswer, levels: readonly number[]): boolean[] => {
+export const faintCells = ({ sums, rollUp }: DerivableAnswer, levels: readonly number[]): boolean[] => {
   const counts = sums[0]!.values;
   const faint = counts.map((count, cell) => count !== null && standingOut(sums, levels, cell).length === 0);
   if (!rollUp) return faint;
@@ -88,6 +93,26 @@ const faintCells = ({ sums, rollUp }: DerivableAnswer, levels: readonly number[]
   const clearTotals = rollUp.members.filter((cells) => cells.some(isClear));
   for (const cell of clearTotals.flat()) faint[cell] = false;
   return faint;
+};
+
+/** The share of answers that may show faint cells although most of these are empty. */
+const MOSTLY_EMPTY_SHOWN = 0.05;
+
+/**
+ * Whether at least half of so many faint cells have people. At worst, all suppressed cells are
+ * empty. The empty cells that passed before one more was suppressed are then negative binomial.
+ */
+export const areMostlyReal = (answer: AggregateAnswer, faint: number, ruledOut = 0): boolean => {
+  const passChance = passChanceOf(answer);
+  const failures = suppressedIn(answer) - ruledOut + 1;
+  // A large table's first terms would underflow without logarithms.
+  let logTerm = failures * Math.log1p(-passChance);
+  let chanceOfFew = 0;
+  for (let passed = 0; passed <= faint / 2; passed++) {
+    chanceOfFew += Math.exp(logTerm);
+    logTerm += Math.log((passChance * (passed + failures)) / (passed + 1));
+  }
+  return chanceOfFew >= 1 - MOSTLY_EMPTY_SHOWN;
 };
 
 /** The answer as if the aggregator had suppressed these cells too. */
@@ -118,20 +143,23 @@ const extraReach = (score: number, cutoff: number): number | undefined => {
 /**
  * A number that barely got its cell shown probably had luck. So the end of its interval that is
  * nearer to zero is that of a normal distribution truncated at the cutoff. This is selective
- * inference (Lee, Sun, Sun and Taylor 2016). `answer` has all cells.
+ * inference (Lee, Sun, Sun and Taylor 2016). `answer` has all cells. A cell that `isFaint`
+ * marks is shown, and had to pass only the minimum.
  */
 export const afterSelection = (
   sum: EstimatedSum,
   index: number,
   answer: AggregateAnswer,
   levels: Levels,
+  isFaint?: readonly boolean[],
 ): EstimatedSum => {
   const { sums } = answer;
   const cutoffs = { alone: cutoffOf(answer, index, levels), besideOthers: cutoffOf(answer, index, undefined) };
   /** How much further the end lies than without suppression. */
   const shiftAt = (cell: number): number => {
     const score = scoreOf(sums[index]!, cell, sums[0]!.values.length);
-    const standsOutAlone = levels && standingOut(sums, levels, cell).every((other) => other === index);
+    const standsOutAlone =
+      levels && !isFaint?.[cell] && standingOut(sums, levels, cell).every((other) => other === index);
     const extra = extraReach(score, standsOutAlone ? cutoffs.alone : cutoffs.besideOthers);
     return extra === undefined ? 0 : (-sum.value(cell) * extra) / score;
   };

@@ -37,6 +37,8 @@ export interface ShownValue {
   readonly mostlyNoise?: boolean | undefined;
   /** Set if clipping fell so unevenly that it may be far off. Its interval is wider for that. */
   readonly mayBeBiased?: boolean | undefined;
+  /** Set if its cell may be empty. It then counts as mostly noise too. */
+  readonly isFaint?: boolean | undefined;
   /** Set if suppressed cells decide it. It has no text. */
   readonly isWithheld?: boolean | undefined;
 }

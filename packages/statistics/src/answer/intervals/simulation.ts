@@ -65,7 +65,7 @@ interface Input {
 }
 
 /** Other numbers can make the statement fail, as by a negative root. It then gives undefined. */
-const rowsOver = (
+export const rowsOver = (
   { statement, postgres }: Evaluation,
   sql: string,
   { cells, draw, choosesAgain }: Input,

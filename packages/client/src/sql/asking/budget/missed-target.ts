@@ -100,8 +100,8 @@ interface PrintedCell {
 }
 
 /** An open side does not count. The half width is at most `mostSkew` times the shorter side. */
-const printedCell = ({ text, interval }: ResultValue, mostSkew: number): PrintedCell | undefined => {
-  if (text === null || !interval) return undefined;
+const printedCell = ({ text, interval, isFaint }: ResultValue, mostSkew: number): PrintedCell | undefined => {
+  if (text === null || !interval || isFaint) return undefined;
   const value = Number(text);
   const { low, high } = interval.unbiased ?? interval;
   const sides = [value - low, high - value].filter(Number.isFinite);
