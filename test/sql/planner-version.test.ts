@@ -34,7 +34,7 @@ const DIGESTS: Readonly<Record<number, string>> = {
   5: '43581995bf9dac56',
   6: '43581995bf9dac56',
   7: '43581995bf9dac56',
-  8: '43581995bf9dac56',
+  8: '410e95f1ceac8350',
 };
 
 /** The same for fits, audiences and lookalikes. */

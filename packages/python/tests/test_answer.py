@@ -114,3 +114,9 @@ def test_clipped_values_keep_the_warnings_of_their_answer() -> None:
     with pytest.warns(scs.ScsWarning):
         frame = only_answer(answers_of(report({"n": "noised"}, (around(50),)), ["A Vault is missing."]))
     assert frame.clipped_values().notes == ("A Vault is missing.",)
+
+
+def test_a_last_column_marks_the_faint_rows() -> None:
+    frame = answer({"n": "noised"}, (around(900),), (around(1, mostlyNoise=True, faint=True),))
+    assert list(frame.columns) == ["n", "n_low", "n_high", "faint"]
+    assert (list(frame["faint"]), frame.notes) == ([False, True], ())

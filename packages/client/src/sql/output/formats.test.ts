@@ -77,9 +77,20 @@ test('each format marks a faint row, also after it was saved', () => {
     [{ text: 'ear' }, faint],
   ];
   const shown = asPrinted(answerWith({ columns, rows: [] }), printedOf(answerWith({ columns, rows })));
-  expect(answerLines(shown, NOW).slice(2, 6)).toEqual(['ward    n  95 %', 'eye   900  ±20', 'ear    26  0 to 46, faint', '']);
+  expect(answerLines(shown, NOW).slice(2, 6)).toEqual([
+    'ward    n  95 %',
+    'eye   900  ±20',
+    'ear    26  0 to 46, faint',
+    '',
+  ]);
   expect(answerCsv(shown).match(/\w+$/gm)).toEqual(['faint', 'false', 'true']);
-  expect(answerOf(shown, NOW).statements[0]!.rows[1]!['n']).toEqual({ value: 26, low: 0, high: 46, mostlyNoise: true, faint: true });
+  expect(answerOf(shown, NOW).statements[0]!.rows[1]!['n']).toEqual({
+    value: 26,
+    low: 0,
+    high: 46,
+    mostlyNoise: true,
+    faint: true,
+  });
   expect(faintNotes(shown.tables[0]!.result)).toMatchObject([
     { severity: 'warning', text: '1 of 2 rows is faint (ear): noise hides whether anybody is in it.' },
   ]);
