@@ -2265,7 +2265,9 @@ topics:
         fix: Try again, or give another `--chain-url`.
       ChainBusy:
         cause: Another transaction of the account came between, the node is busy, or the transaction expired unused.
-        fix: Try again, set `SCS_CHAIN_API_KEY`, or give another `--chain-url`.
+        fix: |-
+          If the message has a hash, look it up at another provider first. Then try again, set `SCS_CHAIN_API_KEY`, or
+          give another `--chain-url`.
       ChainMalformed:
         cause: The node's answer has an unexpected form.
         fix: Give another `--chain-url`.

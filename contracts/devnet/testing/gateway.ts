@@ -21,6 +21,9 @@ const GATEWAY_FAULTS = ['lost request', 'lost reply', 'timeout', 'internal error
 /** The mempool drops or delays what it has accepted, or the gateway sends a submission twice. */
 export const SUBMISSION_FAULTS = [...GATEWAY_FAULTS, 'full mempool', 'dropped', 'delayed', 'repeated'] as const;
 export type Fault = (typeof SUBMISSION_FAULTS)[number];
+/** A lying node passes a transaction on, and reports one of these. It never shows the hash. */
+export const LIES = ['overtaken', 'expired', 'invalid', 'full mempool', 'aborted'] as const;
+export type Lie = (typeof LIES)[number];
 
 export interface Conditions {
   /** The lag of each node. */
@@ -36,6 +39,9 @@ export interface Conditions {
   readonly spikes: number;
   /** A transaction that offers less stays in the mempool. */
   readonly marketPrice: number;
+  /** The chance that the node lies about a submission. The seed chooses among `lies`. */
+  readonly lying: number;
+  readonly lies: readonly Lie[];
 }
 export const CALM: Conditions = {
   lagsMs: [0],
@@ -45,6 +51,8 @@ export const CALM: Conditions = {
   submissionFaults: 0,
   spikes: 0,
   marketPrice: 100,
+  lying: 0,
+  lies: LIES,
 };
 export const ROUGH: Conditions = {
   ...CALM,
@@ -98,6 +106,8 @@ export class Gateway {
   readonly #upstream: string;
   readonly #seed: number;
   readonly #mempool = new Map<string, Waiting>();
+  /** The lies told so far, by hash. */
+  readonly #lied = new Map<string, { readonly lie: Lie; readonly transaction: SignedTransaction }>();
   #draws = 0;
   readonly #server = createServer({ keepAliveTimeout: 30_000 }, (request, response) => {
     const send = (reply?: Reply): void => {
@@ -201,6 +211,8 @@ export class Gateway {
     const path = asked.url.pathname.replace(/^\/v1\/?/, '');
     if (path === '') return this.#ledger(asked, node);
     if (path.includes('by_hash/')) return this.#byHash(asked, node);
+    const unused = this.#numberCalledUnused(path);
+    if (unused !== undefined) return { status: 200, json: { sequence_number: `${unused}` } };
     if (path === 'estimate_gas_price') {
       const { spikes, marketPrice } = this.conditions;
       return { status: 200, json: { gas_estimate: this.#random() < spikes ? ABSURD_PRICE : marketPrice } };
@@ -226,9 +238,36 @@ export class Gateway {
 
   async #byHash(asked: Asked, node: NodeView): Promise<Reply> {
     const id = asked.url.pathname.split('/').at(-1)!;
+    const { lie } = this.#lied.get(id) ?? {};
+    if (lie === 'aborted')
+      return { status: 200, json: { type: 'user_transaction', hash: id, success: false, vm_status: 'Out of gas' } };
+    if (lie) return failure(404, 'transaction_not_found');
     const stored = this.#chain.store.transaction({ hash: Buffer.from(id.slice(2), 'hex') });
     if (stored && stored.version >= node.oldest && stored.version <= node.version) return this.#pass(asked);
     return this.#mempool.get(id)?.node === node.index ? pending(200, id) : failure(404, 'transaction_not_found');
+  }
+
+  /** Returns the sequence number that the node claims for an account, until its lie "expired" has had time to work. */
+  #numberCalledUnused(path: string): bigint | undefined {
+    return [...this.#lied.values()].find(
+      ({ lie, transaction: { sender, expirationSecs } }) =>
+        lie === 'expired' && path === `accounts/${hex(sender)}` && this.#chain.clockSecs() < expirationSecs + 5n,
+    )?.transaction.sequenceNumber;
+  }
+
+  /** Returns the false reply to a submission, or undefined if the node is honest about it. */
+  async #lieAbout(asked: Asked, transaction: SignedTransaction): Promise<Reply | undefined> {
+    const { lying, lies } = this.conditions;
+    const id = hex(transaction.hash);
+    if (!this.#lied.has(id) && lying > 0 && this.#random() < lying) {
+      this.#lied.set(id, { lie: lies[Math.floor(this.#random() * lies.length)]!, transaction });
+      await this.#pass(asked);
+      await fetch(`${this.#upstream}/v1/transactions/wait_by_hash/${id}`).then((answer) => answer.json());
+    }
+    const { lie } = this.#lied.get(id) ?? {};
+    if (lie === 'invalid') return failure(400, 'vm_error');
+    if (lie === 'full mempool') return failure(507, 'mempool_is_full');
+    return lie && pending(202, id);
   }
 
   /** Whether the sequence number is used, and the node does not know that yet. */
@@ -241,6 +280,8 @@ export class Gateway {
     if (fault === 'full mempool') return failure(507, 'mempool_is_full');
     const transaction = readTransaction(asked.body);
     const id = hex(transaction.hash);
+    const lie = await this.#lieAbout(asked, transaction);
+    if (lie) return lie;
     if (fault === 'dropped' || this.#seemsUnused(transaction, node)) return pending(202, id);
     if (fault === 'delayed' || transaction.gasUnitPrice < this.conditions.marketPrice) {
       const dueUs = this.#chain.nowUs() + 1_000 * DELAY_MS;

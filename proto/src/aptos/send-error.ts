@@ -1,4 +1,4 @@
-/** The reasons why a transaction was not seen to commit. Only `unknown` leaves any doubt. */
+/** The reasons why a transaction was not seen to commit. With an honest node, only `unknown` leaves any doubt. */
 export type SendFault =
   | { readonly kind: 'simulation'; readonly vmStatus: string }
   | { readonly kind: 'unaffordable'; readonly payer: string; readonly needed: bigint }

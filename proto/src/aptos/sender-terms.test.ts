@@ -1,4 +1,4 @@
-/** P4: the price, the gas limit, the expiry and the number that the sender signs, and when it signs again. */
+/** P4: the price, the gas limit, the expiry and the number that the sender signs, and that it signs once. */
 import { Account } from '@aptos-labs/ts-sdk';
 import { describe, expect, test } from 'vitest';
 import { ticketOf } from './delivery.ts';
@@ -205,9 +205,10 @@ describe('the facts of the chain', () => {
 describe('a transaction that did not commit', () => {
   const hashes = (node: ScriptedNode): number => new Set(node.asked('lookUp').map(({ path }) => path)).size;
 
-  test('is signed again if another took its number', async () => {
+  test('is not signed again if the node says that another took its number', async () => {
     const routes = { account: inTurn(nextNumber(7), nextNumber(8)), lookUp: inTurn(absent(), absent(), committed()) };
-    const { send, sent } = aSender(routes);
+    const { fault, send, sent } = aSender(routes);
+    expect([await fault(), sent().length]).toEqual([{ kind: 'overtaken' }, 1]);
     await send();
     expect(sent().map(({ sequence_number }) => sequence_number)).toEqual([7n, 8n]);
   });

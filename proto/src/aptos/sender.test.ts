@@ -22,10 +22,10 @@ const aSender = async () => {
 test('of two calls that follow from one reading, only the first runs', async () => {
   const { node, sender } = await aSender();
   const readAt = node.newest;
-  await sender.sendAsOf(account, call, readAt);
-  await expect(sender.sendAsOf(account, call, readAt)).rejects.toHaveProperty('fault.kind', 'overtaken');
+  await sender.send(account, call, { asOf: readAt });
+  await expect(sender.send(account, call, { asOf: readAt })).rejects.toHaveProperty('fault.kind', 'overtaken');
   expect(node.committed).toHaveLength(1);
-  await sender.sendAsOf(account, call, node.newest);
+  await sender.send(account, call, { asOf: node.newest });
   expect(node.committed).toHaveLength(2);
 });
 
@@ -35,12 +35,12 @@ test('a call that follows from a reading is not signed again once it is overtake
     node.settle();
     return Promise.reject(new Error('reset'));
   });
-  await expect(sender.sendAsOf(account, call, node.newest)).rejects.toHaveProperty('fault.kind', 'overtaken');
+  await expect(sender.send(account, call, { asOf: node.newest })).rejects.toHaveProperty('fault.kind', 'overtaken');
   expect(node.committed).toHaveLength(1);
 });
 
 test('429 is no refusal while the transaction can still run', async () => {
   const { node, sender } = await aSender();
   node.refusals = Array.from({ length: 100 }, () => rateLimitedReply('10'));
-  await expect(sender.send(account, call, 300)).rejects.toHaveProperty('fault.kind', 'unknown');
+  await expect(sender.send(account, call, { lifetimeSeconds: 300 })).rejects.toHaveProperty('fault.kind', 'unknown');
 });

@@ -59,7 +59,7 @@ const SALT_UNITS = 1_000;
  * at a higher price. One doubling is enough for the largest batch.
  */
 const MAX_DOUBLINGS = 3;
-/** A lagging node shows an account's latest transactions one by one, and each costs an attempt. */
+/** A lagging node shows an account's latest transactions one by one, and each costs a simulation. */
 const MAX_ATTEMPTS = 10;
 const TERMS_MAX_AGE_MS = 30_000;
 
@@ -89,6 +89,17 @@ interface Prepared {
   readonly terms: Terms;
 }
 
+export interface SendOptions {
+  readonly lifetimeSeconds?: number | undefined;
+  /**
+   * The ledger version of the reading from which the call was decided. The call is `overtaken` if
+   * any other transaction of the account runs after that version and before it.
+   */
+  readonly asOf?: bigint | undefined;
+  /** Gets the hash, before any node sees the transaction. */
+  readonly onSigned?: (hash: string) => void;
+}
+
 const least = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 export const isOutOfGas = (vmStatus: string): boolean => /OUT[_ ]OF[_ ]GAS/i.test(vmStatus);
 const partyOf = ({ accountAddress, publicKey }: Account, lifetimeSeconds: number): Party => ({
@@ -96,13 +107,11 @@ const partyOf = ({ accountAddress, publicKey }: Account, lifetimeSeconds: number
   publicKey,
   lifetimeSeconds,
 });
-/** Whether the transaction certainly did not run, and only because it was built on old facts. */
-const wasOutdated = (thrown: unknown): boolean => {
-  if (!(thrown instanceof SendError)) return false;
-  const { fault } = thrown;
-  if (fault.kind === 'simulation') return /SEQUENCE_NUMBER_TOO_(OLD|NEW)|TRANSACTION_EXPIRED/.test(fault.vmStatus);
-  return fault.kind === 'overtaken';
-};
+/** Whether a simulation failed only because it was built on old facts. */
+const wasOutdated = (thrown: unknown): boolean =>
+  thrown instanceof SendError &&
+  thrown.fault.kind === 'simulation' &&
+  /SEQUENCE_NUMBER_TOO_(OLD|NEW)|TRANSACTION_EXPIRED/.test(thrown.fault.vmStatus);
 
 export class Sender {
   readonly #aptos: Aptos;
@@ -123,42 +132,32 @@ export class Sender {
 
   /**
    * Returns the committed transaction, which may have failed. Send one at a time for each account.
-   * After a SendError of the kind `unknown` it may still run, and after any other error it can't.
+   * After a SendError of the kind `unknown` it may still run. After any other error it can't,
+   * unless the node lies.
+   *
+   * A call is signed once. The node that reports a failure may have passed the transaction on, and
+   * a second signature with another sequence number would then run beside it.
    */
-  send(
+  async send(
     account: Account,
     call: InputEntryFunctionData,
-    lifetimeSeconds = LIFETIME_SECONDS,
+    options: SendOptions = {},
   ): Promise<UserTransactionResponse> {
+    const { lifetimeSeconds = LIFETIME_SECONDS, asOf, onSigned } = options;
     const party = partyOf(account, lifetimeSeconds);
-    return this.#attempting(async () => this.#signAndDeliver(account, await this.#prepare(party, call), party));
-  }
+    const expected = asOf === undefined ? undefined : await sequenceNumberOf(this.#aptos, party.sender, asOf);
+    const { transaction, terms } = await this.#prepareAfresh(party, call);
+    if (expected !== undefined && transaction.rawTransaction.sequence_number > expected)
+      throw new SendError({ kind: 'overtaken' });
 
-  /**
-   * Sends a call that was decided from a reading at this ledger version. It is `overtaken` if any
-   * other transaction of the account runs after that version and before it.
-   */
-  async sendAsOf(account: Account, call: InputEntryFunctionData, version: bigint): Promise<UserTransactionResponse> {
-    const party = partyOf(account, LIFETIME_SECONDS);
-    const expected = await sequenceNumberOf(this.#aptos, party.sender, version);
-    const done = await this.#attempting(async () => {
-      const prepared = await this.#prepare(party, call);
-      const isOvertaken = prepared.transaction.rawTransaction.sequence_number > expected;
-      return isOvertaken ? undefined : this.#signAndDeliver(account, prepared, party);
-    });
-    if (!done) throw new SendError({ kind: 'overtaken' });
-    return done;
-  }
-
-  async #signAndDeliver(
-    account: Account,
-    { transaction, terms }: Prepared,
-    { lifetimeSeconds }: Party,
-  ): Promise<UserTransactionResponse> {
     const signed = { transaction, senderAuthenticator: account.signTransactionWithAuthenticator(transaction) };
     const ticket = ticketOf(signed, terms.version);
+    onSigned?.(ticket.hash);
     const fate = await this.deliver(signed, ticket, lifetimeSeconds);
-    if (fate.kind !== 'committed') throw this.#errorOf(fate, ticket, terms);
+    if (fate.kind !== 'committed') {
+      this.#forget();
+      throw this.#errorOf(fate, ticket, terms);
+    }
     this.#sequenceNumbers.set(ticket.sender, ticket.sequenceNumber + 1n);
     const ranOut = isOutOfGas(fate.transaction.vm_status);
     this.#marginPercent = ranOut ? least(2n * this.#marginPercent, MARGIN.most) : MARGIN.percent;
@@ -167,13 +166,13 @@ export class Sender {
 
   /** Signs nothing. Throws SendError if the call would fail. */
   async simulate(account: Account, call: InputEntryFunctionData): Promise<UserTransactionResponse> {
-    return (await this.#attempting(() => this.#prepare(partyOf(account, LIFETIME_SECONDS), call))).simulated;
+    return (await this.#prepareAfresh(partyOf(account, LIFETIME_SECONDS), call)).simulated;
   }
 
   /** Builds a transaction whose gas `feePayer` pays (AIP-39). Throws like `simulate`. */
   async prepareSponsored(sender: string, feePayer: string, call: InputEntryFunctionData): Promise<SimpleTransaction> {
     const party = { sender, feePayer, lifetimeSeconds: SPONSORED_LIFETIME_SECONDS };
-    return (await this.#attempting(() => this.#prepare(party, call))).transaction;
+    return (await this.#prepareAfresh(party, call)).transaction;
   }
 
   /** Sends a signed transaction, and follows it until it has committed or can no longer run. */
@@ -198,17 +197,21 @@ export class Sender {
     return new SendError({ kind: 'ceiling', wanted, ceiling: this.#ceiling });
   }
 
-  /** Forgets the remembered facts after a failure, and tries again if they caused it. */
-  async #attempting<T>(work: () => Promise<T>): Promise<T> {
+  #forget(): void {
+    this.#terms = undefined;
+    this.#sequenceNumbers.clear();
+  }
+
+  /** Forgets the remembered facts after a failure, and simulates again if they caused it. */
+  async #prepareAfresh(party: Party, call: InputEntryFunctionData): Promise<Prepared> {
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return await work();
+        return await this.#prepare(party, call);
       } catch (thrown) {
         const fault = thrown instanceof SendError ? thrown.fault : undefined;
         // A call that reached its contract had the right facts.
         if (fault?.kind === 'simulation' && fault.vmStatus.startsWith('Move abort')) throw thrown;
-        this.#terms = undefined;
-        this.#sequenceNumbers.clear();
+        this.#forget();
         if (attempt === MAX_ATTEMPTS || !wasOutdated(thrown)) throw thrown;
       }
     }

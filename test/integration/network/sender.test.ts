@@ -8,7 +8,14 @@ import { errorCode } from '@scs/runtime';
 import { skippingClock } from '@scs/runtime/testing/fake-clock.ts';
 import { readGas } from '../../../contracts/devnet/accounts.ts';
 import { startDevnet } from '../../../contracts/devnet/testing/devnet.ts';
-import { CALM, Gateway, ROUGH, SUBMISSION_FAULTS, type Fault } from '../../../contracts/devnet/testing/gateway.ts';
+import {
+  CALM,
+  Gateway,
+  LIES,
+  ROUGH,
+  SUBMISSION_FAULTS,
+  type Fault,
+} from '../../../contracts/devnet/testing/gateway.ts';
 
 const PAYER = testKey('payer');
 const POOR = testKey('poor');
@@ -75,6 +82,38 @@ test.each<[Fault, Fault, object]>([
   expect(await (await fetch(/curl (\S+)/.exec(String(error))![1]!)).json()).toMatchObject(outcome);
 });
 
+test.each(LIES)(
+  'a node that passes a payment on and reports "%s" gets it once, and the error has its hash',
+  async (lie) => {
+    const { gateway, open, call, received } = await behindGateway();
+    gateway.conditions = { ...CALM, lying: 1, lies: [lie] };
+    const error = await open()
+      .call(PAYER.seed, call)
+      .catch((thrown: unknown) => thrown);
+    expect(received()).toBe(1);
+    const advice = /curl URL(\S+)/.exec(String(error))![1]!;
+    expect(await (await fetch(`${devnet.url}/v1${advice}`)).json()).toMatchObject({ success: true });
+  },
+);
+
+test.each([500, 4_000, 25_000])(
+  'two payments in a row succeed, if the second meets a node %i ms behind',
+  async (lagMs) => {
+    const { gateway, open, pay, received } = await behindGateway();
+    const lasting = open();
+    for (const [first, second] of [
+      [lasting, open()],
+      [open(), lasting],
+    ]) {
+      gateway.conditions = CALM;
+      expect(await pay(first)).toBe('done');
+      gateway.conditions = { ...CALM, lagsMs: [lagMs] };
+      expect(await pay(second)).toBe('done');
+    }
+    expect(received()).toBe(4);
+  },
+);
+
 test('an interruption names the transaction that is under way', async () => {
   const { gateway, open, call, stop } = await behindGateway();
   gateway.script = (path) => void (path.includes('by_hash') && stop.abort());
@@ -94,13 +133,13 @@ test('a price above the ceiling is never paid, until the operator raises the cei
     expect(() => open({ SCS_MAX_GAS_PRICE: wrong })).toThrow('whole number');
 });
 
-test('a later transaction needs only its simulation, and notices a new price and another sender', async () => {
+test("a later transaction needs only the node's time and its simulation, and notices a new price and another sender", async () => {
   const { gateway, open, call, pay, received } = await behindGateway();
   const ledger = open();
   await pay(ledger);
   gateway.asked.length = 0;
   await pay(ledger);
-  expect(gateway.asked.slice(0, 2)).toEqual(['/v1/transactions/simulate', '/v1/transactions']);
+  expect(gateway.asked.slice(0, 3)).toEqual(['/v1', '/v1/transactions/simulate', '/v1/transactions']);
   gateway.conditions = { ...CALM, marketPrice: 150 };
   await clock.sleep(60_000);
   expect((await ledger.call(PAYER.seed, call)).gasPrice).toBe(150n);
@@ -163,5 +202,19 @@ test.each(Array.from({ length: soak({ short: 2, long: 40 }) }, (_, seed) => seed
     await clock.sleep(5_000);
     await lasting.check();
     expect(received()).toBe(10);
+  },
+);
+
+test.each(Array.from({ length: soak({ short: 1, long: 20 }) }, (_, seed) => seed))(
+  'seed %i: among lies, lags and faults, no call pays twice',
+  async (seed) => {
+    const { gateway, pay, received } = await behindGateway(seed);
+    gateway.conditions = { ...ROUGH, lying: 0.5 };
+    for (let count = 0; count < 8; count++) {
+      const before = received();
+      const outcome = await pay();
+      await clock.sleep(60_000);
+      expect(received() - before, outcome).toBeOneOf(outcome === 'done' ? [1] : [0, 1]);
+    }
   },
 );

@@ -70,7 +70,9 @@ export class AptosSender {
     const concerned = { account: this.#address, contract: contractOf(name) };
     const call = { function: name, functionArguments: [...args], abi };
     try {
-      const done = await senderOf(this.#node.sdk).send(this.#account, call, this.#commitTimeoutSeconds);
+      const done = await senderOf(this.#node.sdk).send(this.#account, call, {
+        lifetimeSeconds: this.#commitTimeoutSeconds,
+      });
       const cost = parseAptosInteger(done.gas_used) * parseAptosInteger(done.gas_unit_price);
       if (cost > this.#highestCost) this.#highestCost = cost;
       if (!done.success) return { fault: faultOfStatus(done.vm_status, concerned) };

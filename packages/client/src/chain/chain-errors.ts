@@ -144,5 +144,18 @@ export const toChainError = (what: string, cause: unknown, address = ''): ScsErr
     : new ScsError('ChainRefused', `The chain refused ${what}: ${message}`);
 };
 
+/** Adds the hash of a signed transaction, because a node may report a failure and pass it on. */
+export const withHash = (error: ScsError, hash: string | undefined): ScsError =>
+  hash === undefined || error.message.includes(`by_hash/${hash}`)
+    ? error
+    : error.reword(
+        [
+          error.message,
+          "This is the node's word. Before you pay again, look the transaction up at another provider's URL:",
+          `  curl URL/transactions/by_hash/${hash}`,
+          '"success":true means that it took effect.',
+        ].join('\n'),
+      );
+
 export const noChainError = (): ScsError =>
   new ScsError('NoChain', 'This group has no chain, so it does not need this command.');

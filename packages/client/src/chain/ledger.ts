@@ -22,7 +22,7 @@ import { fromHex } from '@scs/protocol/core';
 import { realClock } from '@scs/runtime';
 import { ScsError } from '../errors.ts';
 import { accountEventsOf, type AccountEvent } from './account-events.ts';
-import { toChainError, noChainError, errorOfVmStatus } from './chain-errors.ts';
+import { toChainError, noChainError, errorOfVmStatus, withHash } from './chain-errors.ts';
 import { connectNode, interruptedError, rejectOnTimeout, type Caller } from './node-transport.ts';
 
 export type MoveArgument = SimpleEntryFunctionArgumentTypes | EntryFunctionArgumentTypes;
@@ -54,8 +54,10 @@ export interface LedgerPoint {
   readonly seconds: bigint;
 }
 
-/** The local clock may be ahead, so `catchUp` gives up after these pauses. */
-const CATCH_UP_PAUSES_MS = [250, 750, 2_000, 3_000, 4_000];
+/** The local clock may be ahead, so `catchUp` waits for no node that would need longer. */
+const CATCH_UP_MS = 30_000;
+/** A node's time grows in steps, block by block. */
+const BLOCK_MS = 100;
 
 const NOT_FOUND = 404;
 const PRUNED = 410;
@@ -113,12 +115,14 @@ export class Ledger {
    */
   async catchUp(): Promise<void> {
     const { clock = realClock, signal, err } = this.#caller;
-    const nowUs = clock.now() * 1_000;
-    for (const pauseMs of CATCH_UP_PAUSES_MS) {
+    const began = clock.now();
+    for (let waitedMs = 0; ;) {
       const { ledger_timestamp } = await this.#ask('the ledger', () => this.#info());
-      if (parseChainInteger(ledger_timestamp) >= nowUs) return;
-      if (pauseMs > 1_000) err?.("The chain's node is behind this machine's clock; waiting ...");
-      await clock.sleep(pauseMs, signal);
+      const behindMs = began - Number(parseChainInteger(ledger_timestamp) / 1_000n);
+      if (behindMs <= 0 || waitedMs + behindMs > CATCH_UP_MS) return;
+      if (behindMs > 1_000) err?.("The chain's node is behind this machine's clock; waiting ...");
+      await clock.sleep(behindMs + BLOCK_MS, signal);
+      waitedMs += behindMs + BLOCK_MS;
     }
   }
 
@@ -203,19 +207,23 @@ export class Ledger {
   }
 
   /**
-   * Signs, submits and waits. It simulates first, so that a rejected call costs nothing. If the
-   * outcome is unknown, the ScsError is `TransactionPending` or `Interrupted`, and has the hash.
-   * With `readAt`, the call runs only as the account's first transaction after that reading.
+   * Signs once, submits and waits. It simulates first, so that a rejected call costs nothing. If the
+   * outcome is unknown, the ScsError is `TransactionPending` or `Interrupted`. Every error after the
+   * signature has the hash. With `readAt`, the call runs only as the account's first transaction
+   * after that reading.
    */
   async call(seed: string, call: ContractCall, readAt?: LedgerPoint): Promise<CallOutcome> {
     const account = accountOf(seed);
     const address = account.accountAddress.toStringLong();
-    const payload = this.#payload(call);
-    const sent = readAt ? this.sender.sendAsOf(account, payload, readAt.version) : this.sender.send(account, payload);
-    const done = await sent.catch((cause: unknown) => {
-      throw this.#errorOf(call.name, cause, address);
-    });
-    if (!done.success) throw errorOfVmStatus(call.name, done.vm_status, address);
+    // A node that lacks the account's last transaction would give a sequence number that is used.
+    if (!readAt) await this.catchUp();
+    let hash: string | undefined;
+    const done = await this.sender
+      .send(account, this.#payload(call), { asOf: readAt?.version, onSigned: (signed) => (hash = signed) })
+      .catch((cause: unknown) => {
+        throw withHash(this.#errorOf(call.name, cause, address), hash);
+      });
+    if (!done.success) throw withHash(errorOfVmStatus(call.name, done.vm_status, address), hash);
     return this.#outcomeOf(call, done.hash, done);
   }
 
