@@ -9,7 +9,6 @@ import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import type { LocalGroup } from '@scs/trial';
-import { quoteOf } from '@scs/client/sql';
 import { compared } from './coverage.ts';
 import { groupOf, snapshotOf, somePurchases } from './purchases.ts';
 import { multiplied, Submitter } from './spending.ts';
@@ -38,8 +37,7 @@ const anAnalyst = (people: keyof typeof SIZE_BANDS, leastMicroRhoPerTask = 1n) =
   return {
     submitter,
     explain: async (text: string, options?: AskOptions) => {
-      const { quoteContext, runner } = await quote(text, options);
-      const quoted = await quoteOf(reportOf(text), options ?? {}, quoteContext, new Date(0), runner);
+      const quoted = await quote(text, options);
       return { ...explanationOf(quoted), text: explainLines(quoted).join('\n') };
     },
     /** Each payment is held against its quote. */
@@ -48,7 +46,7 @@ const anAnalyst = (people: keyof typeof SIZE_BANDS, leastMicroRhoPerTask = 1n) =
       const before = submitter.spent;
       const { statements, paid } = await ask(preparation, runner, postgres);
       const rho = submitter.spent - before;
-      expect(rho).toBeLessThanOrEqual(cost().rho + 1e-12);
+      expect(rho).toBeLessThanOrEqual(cost.rho + 1e-12);
       const [truth] = await groups[people].truth(preparation.report, postgres);
       const numbers = compared(statements[0]!.result, truth!);
       const asShare = (parts: number[]): number =>
@@ -104,10 +102,10 @@ describe('by default', () => {
     const first = await analyst.ask(between('2017-01-01', '2017-01-31'));
     const { budget, statements, text } = await analyst.explain(february);
     const { rho } = await analyst.ask(february);
-    expect(rho).toBeLessThan(first.rho / 2);
+    expect(rho).toBeLessThan(first.rho);
     expect(Math.abs(Math.log2(rho / budget.likelyRho!))).toBeLessThan(1);
     expect(statements[0]!.columns[0]!.sums[0]!.percent).toBeLessThanOrEqual(5);
-    expect(text).toMatch(/^budget +at most 10% .*\ntarget error +5% .* will take about 0\.\d+%$/m);
+    expect(text).toMatch(/^budget +at most 1% .*\ntarget error +5% .* will take about 0\.\d+%$/m);
     expect((await analyst.explain(between('2017-02-01', '2017-06-30'))).budget.likelyRho).toBeUndefined();
   });
 
@@ -136,7 +134,7 @@ describe('by default', () => {
 
   test("the policy's least charge is paid anyway, so it buys accuracy", async () => {
     const { rho, halfWidth } = await anAnalyst('many', 1000n).ask(PEOPLE);
-    expect(rho).toBeCloseTo(0.0025 + 0.001, 5);
+    expect(rho).toBeCloseTo(2 * 0.001, 5);
     expect(halfWidth).toBeLessThan(0.001);
   });
 });
@@ -183,15 +181,16 @@ describe('with a number of questions', () => {
     expect(analyst.submitter.spent).toBe(0);
   });
 
-  test('otherwise a histogram finds that out once, also for other months', async () => {
+  test('otherwise a histogram finds that out, and two months do so for all others', async () => {
     const analyst = anAnalyst('few');
     const january = between('2017-01-01', '2017-01-31');
-    await expect(analyst.ask(january, { questions: 100 })).rejects.toThrow(
-      /a longer period\. Only task\/sql-1 has run/,
-    );
     for (const text of [january, between('2017-03-01', '2017-03-31')])
+      await expect(analyst.ask(text, { questions: 100 })).rejects.toThrow(
+        /a longer period\. Only task\/sql-\d has run/,
+      );
+    for (const text of [january, between('2017-05-01', '2017-05-31')])
       await expect(analyst.ask(text, { questions: 100 })).rejects.toThrow(/a longer period\.$/);
-    expect(analyst.submitter.tasks).toHaveLength(1);
+    expect(analyst.submitter.tasks).toHaveLength(2);
   });
 
   test('the least charge counts under the cap', async () => {
@@ -243,7 +242,7 @@ test('K1: an expensive report is quoted at its higher price, and one beyond the 
   const expensive = await quote(6);
   const tooExpensive = await quote(50);
   expect([ordinary.obstacle, expensive.obstacle]).toEqual([undefined, undefined]);
-  expect(expensive.cost().price).toBeGreaterThan(ordinary.cost().price);
+  expect(expensive.cost.price).toBeGreaterThan(ordinary.cost.price);
   expect(tooExpensive.obstacle?.message).toMatch(
     /^The report could take \d+ s for a million records, and the limit is 300/,
   );

@@ -1,12 +1,11 @@
 /** A submitter with a budget and many people, for the tests and the benchmark of ADR 0097. */
 import { rhoFor } from '@scs/protocol/core';
 import type { AskOptions } from '@scs/client';
-import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
-import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import { budgetRequestOf, termsOf } from '@scs/client/internal/sql/asking/budget-request.ts';
-import { costOf, obstacleTo, quoteContextOf } from '@scs/client/internal/sql/asking/quote-context.ts';
+import type { PublishedSlot } from '@scs/client/internal/kube/objects.ts';
+import { termsOf } from '@scs/client/internal/sql/asking/budget-request.ts';
+import { quoteContextOf, withCellLosses, type PublishedOffers } from '@scs/client/internal/sql/asking/quote-context.ts';
+import { quoteOf } from '@scs/client/internal/sql/asking/quote.ts';
 import type { StoredTask, TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
-import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import type { Report } from '@scs/planner/internal/model.ts';
 import type { Policy } from '@scs/protocol/governance';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
@@ -36,19 +35,25 @@ export class Submitter {
   /** Newest first. */
   readonly tasks: StoredTask[] = [];
   readonly #policy: Policy;
-  readonly #kube: KubeAccess;
+  readonly #offers: PublishedOffers;
 
   /** Three Vaults of this size band state that they cover 2017. */
   constructor(policy: Policy, sizeBand: number) {
     const period = { first: '2017-01-01', last: '2017-12-31' };
-    const slots = vaultNames.map((vault) => ({ vault, state: 'Serving', sizeBand, classes: ['query'], period }));
+    const slots = vaultNames.map((vault): PublishedSlot => ({
+      vault,
+      state: 'Serving',
+      sizeBand,
+      classes: ['query'],
+      period,
+    }));
     this.#policy = policy;
-    this.#kube = { vaultSlots: async () => slots, odometers: async () => [] } as unknown as KubeAccess;
+    this.#offers = { vaultSlots: async () => slots, odometers: async () => [] };
   }
 
   /** The quote's `runner` passes its Tasks on to `vaults`, and charges them. */
   async quote(report: Report, options: AskOptions, vaults: Pick<TaskRunner, 'run'>) {
-    const unspent = await quoteContextOf(report.table!, this.#policy, termsOf(options), this.#kube);
+    const unspent = withCellLosses(await quoteContextOf(report.table!, this.#policy, termsOf(options), this.#offers));
     const quoteContext = { ...unspent, leftRho: Math.max(0, unspent.epochRho - this.spent) };
     const runner: TaskRunner = {
       stored: async () => [...this.tasks],
@@ -59,9 +64,6 @@ export class Submitter {
         return release;
       },
     };
-    const preparation = await prepare(report, budgetRequestOf(options, quoteContext), quoteContext.setting, runner);
-    const requests = plannedRequests(preparation);
-    const cost = () => costOf(requests, quoteContext);
-    return { preparation, quoteContext, runner, cost, obstacle: obstacleTo(requests, quoteContext) };
+    return { ...(await quoteOf(report, options, quoteContext, new Date(0), runner)), runner };
   }
 }

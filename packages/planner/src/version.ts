@@ -14,7 +14,15 @@ interface Planner {
 }
 
 const ROWS = [
-  { number: 8, since: 'followedReplenishments', changes: ['faintCellsShown'] },
+  {
+    number: 8,
+    since: 'followedReplenishments',
+    changes: [
+      'faintCellsShown', // This is a presentation.
+      'limitsBySize',
+      'sizedCounts',
+    ],
+  },
   { number: 7, since: 'homes', changes: ['centredIndicators', 'sharedIndicators', 'finerBins', 'ruledOutCells'] },
   { number: 6, since: 'revisedFits', needsVersion: true, changes: ['revisedFits', 'leftOutCounts'] },
   { number: 5, since: 'weightedFits', needsVersion: true, changes: ['weightedFits'] },

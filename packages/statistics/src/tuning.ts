@@ -111,6 +111,12 @@ export const CELL_SIZE = {
   newPeople: 0.6,
 };
 
+/** Evidence: sql-year. Its population with a long tail was held out. */
+export const DEFAULT_LIMIT = {
+  /** Above so many people, by the lower ends of the size bands, the limit falls in proportion. */
+  fullUpToPeople: 5000,
+};
+
 /** Evidence: sql-year, with nothing held out. */
 export const TARGET_ERROR = {
   /** A stored answer is reused if its error is at most this many times the target. */
@@ -123,6 +129,8 @@ export const TARGET_ERROR = {
   stillClear: 2.5,
   /** An earlier result is of other days, so it must be this far off to refuse a question. */
   refusalMargin: 1.15,
+  /** A forecast refuses a question only if each of so many newest results does. */
+  resultsToRefuse: 3,
   /** A note comes above so many times the target. In sql-studies, pricing alone errs up to 1.3. */
   missed: 1.4,
   /**

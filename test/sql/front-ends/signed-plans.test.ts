@@ -1,6 +1,7 @@
 /**
- * Pins what manifests and flags are signed as. Release 8 wrote signed-plans.json. A signer that
- * plans otherwise after an upgrade loses the Tasks that a question has paid for.
+ * Pins what manifests and flags are signed as. Release 8 wrote signed-plans.json, except for
+ * `sql by default`, which follows the newest planner. A signer that plans otherwise after an upgrade
+ * loses the Tasks that a question has paid for.
  */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -13,6 +13,7 @@ import { BOUND_SEARCH, PACING } from '@scs/statistics/tuning';
 import type { AskOptions } from '../../api/options.ts';
 import { ScsError, UsageError } from '../../errors.ts';
 import { QUESTION_KINDS } from '../../task/short-form.ts';
+import { partForPeople } from './budget/default-limit.ts';
 import type { Target } from './budget/target-error.ts';
 import type { BudgetRequest } from './preparation.ts';
 import { peopleOf, percentOfEpoch, type QuoteContext, type Terms } from './quote-context.ts';
@@ -28,7 +29,7 @@ export interface QuoteRequest extends AskOptions, Pick<BudgetRequest, 'sumWeight
   readonly maxDefaultRho?: Rho | undefined;
 }
 
-/** The most that a question takes, unless its options say otherwise. */
+/** The most that a question takes, unless its options say otherwise. Large Vaults lower it (default-limit.ts). */
 export const DEFAULT_BUDGET_PERCENT = 10;
 export const DEFAULT_ERROR_PERCENT = 5;
 
@@ -99,7 +100,7 @@ export const withTargetError = (
   most: number,
   { within, questions }: { readonly within?: `${number}%` | undefined; readonly questions?: number | undefined },
   quoteContext: QuoteContext,
-): Pick<BudgetRequest, 'rho' | 'maxRho' | 'target'> => {
+): Pick<BudgetRequest, 'rho' | 'maxRho'> & { readonly target: Target } => {
   const leastCharge = asRho(quoteContext.policy.privacy.leastMicroRhoPerTask ?? 0n);
   const pacing = pacingOf(questions, most, quoteContext);
   const rho = pacing ? rhoUnderCap(pacing.cap, leastCharge) : most;
@@ -149,7 +150,8 @@ export const budgetRequestOf = (options: QuoteRequest, quoteContext: QuoteContex
     bounds: new Map(Object.entries(options.bounds ?? {})),
     ...(manifest && { keepsBounds: true }),
   };
-  const defaultRho = Math.min(taskRho, (DEFAULT_BUDGET_PERCENT / 100) * epochRho, options.maxDefaultRho ?? Infinity);
+  const usualRho = (DEFAULT_BUDGET_PERCENT / 100) * epochRho;
+  const defaultRho = Math.min(taskRho, usualRho, options.maxDefaultRho ?? Infinity);
   if (typeof within === 'number') {
     // With an accuracy, the budget is only a limit. Bounds and means get what they get by default.
     const maxRho = givenRho ?? defaultLimit(questions, defaultRho, quoteContext);
@@ -159,5 +161,9 @@ export const budgetRequestOf = (options: QuoteRequest, quoteContext: QuoteContex
   const accuracy = { within, questions: givenRho === undefined || manifest ? questions : undefined };
   if (givenRho !== undefined && (within ?? accuracy.questions) === undefined)
     return { rho: givenRho, maxRho: givenRho, ...reuse, ...(sumWeights && { sumWeights }) };
-  return { ...withTargetError(givenRho ?? defaultRho, accuracy, quoteContext), ...reuse };
+  const request = { ...withTargetError(givenRho ?? defaultRho, accuracy, quoteContext), ...reuse };
+  // A named error and budget pacing refuse what their limit can't buy, so their limit never falls.
+  if ((within ?? questions) !== undefined) return request;
+  const rhoBySize = partForPeople(request.target.people) * usualRho;
+  return { ...request, target: { ...request.target, partOfLimit: Math.min(1, rhoBySize / defaultRho) } };
 };

@@ -6,11 +6,13 @@
 import { mention, msg, type Rho } from '@scs/protocol/core';
 import { distinctAggregates, overOf, searchesOf, type PreliminaryQuestion, type Report } from '@scs/planner';
 import { withLimit } from '@scs/statistics/answer';
-import { BOUND_SEARCH } from '@scs/statistics/tuning';
+import { BOUND_SEARCH, TARGET_ERROR } from '@scs/statistics/tuning';
 import { UsageError } from '../../errors.ts';
 import { normsPlan, unknownSums, usableHistograms } from './bounds/search.ts';
 import { givenBounds, type KnownBounds, type Setting } from './bounds/sum-bound.ts';
+import { accuracyRefusal } from './budget/accuracy-refusal.ts';
 import { settingForSize } from './budget/cell-losses.ts';
+import { loweredLimits } from './budget/default-limit.ts';
 import type { Knowledge } from './budget/expected-error.ts';
 import { evenBudget, isShownDirectly, rhoOf, sharesOf, type AggregateBudget, type Basis } from './budget/split.ts';
 import { pricedAmong, pricingFor, storedForTarget, type Pricing, type Target } from './budget/target-error.ts';
@@ -50,6 +52,8 @@ interface BudgetedReport {
 }
 
 export interface Preparation extends BudgetedReport, Knowledge {
+  /** The requested rho, or less where the Vaults' size bands lower the default limit. */
+  readonly limit: Rho;
   readonly reused: ReadonlyMap<string, ReleasedAnswer>;
   /** Under budget pacing, the guessed histograms of sums that have no earlier result. */
   readonly guesses: EarlierResults;
@@ -187,12 +191,11 @@ const allocateBudgets = async (
   history: History,
   limits: AggregateBudget[],
   request: BudgetRequest,
-  basis: Basis,
+  basis: Knowledge,
 ): Promise<Allocation> => {
-  const { setting } = basis;
-  const earlier = await earlierResultsIn(history, limits);
+  const { setting, earlier } = basis;
   const { pricing, likely } = request.target
-    ? pricingFor(request.target, history.report, limits, { ...basis, earlier })
+    ? pricingFor(request.target, history.report, limits, basis)
     : { pricing: undefined, likely: limits };
   const known = {
     ...basis.known,
@@ -239,19 +242,31 @@ export const prepareSums = async (
   checkWithinApplies(report, budgetRequest);
   // At first, only the bounds that the user gave are known.
   const basis: Basis = { known: { histograms: new Map(), given: givenBounds(report, budgetRequest.bounds) }, setting };
-  const limits = spendingLimits(report, budgetRequest.rho, basis);
+  const usualLimits = spendingLimits(report, budgetRequest.rho, basis);
+  const limits = loweredLimits(usualLimits, report, budgetRequest.target, basis);
+  const limit = limits === usualLimits ? budgetRequest.rho : rhoOf(limits);
   const history = { report, tasks: limits.length > 0 ? await runner.stored(report) : [] };
   checkTargetApplies(report, budgetRequest);
 
   const reused = await reusableAnswers(history, limits, budgetRequest, basis);
   const unanswered = limits.filter(({ aggregate }) => !reused.has(aggregate.key));
-  const allocation = await allocateBudgets(history, unanswered, budgetRequest, basis);
-  const { known, earlier, pricing, budgets } = allocation;
+  const prepareWith = async (earlier: EarlierResults): Promise<Preparation> => {
+    const allocation = await allocateBudgets(history, unanswered, budgetRequest, { ...basis, earlier });
+    const { budgets } = allocation;
+    const plan = await planHistograms(history, allocation, budgetRequest, setting);
+    const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(unanswered) - rhoOf(budgets));
+    const guesses = await guessedResults(history, budgets, sumsToGuess(allocation, budgetRequest));
+    return { report, budgetRequest, setting, limit, reused, ...allocation, guesses, bounds };
+  };
 
-  const plan = await planHistograms(history, allocation, budgetRequest, setting);
-  const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(unanswered) - rhoOf(budgets));
-  const guesses = await guessedResults(history, budgets, sumsToGuess(allocation, budgetRequest));
-  return { report, budgetRequest, setting, reused, known, earlier, guesses, pricing, budgets, bounds };
+  const byNewest = await prepareWith(await earlierResultsIn(history, unanswered));
+  if (byNewest.earlier.size === 0 || !accuracyRefusal(byNewest)) return byNewest;
+  // A refusal prevents newer results, so one unlucky result would refuse the question for good.
+  for (let passedOver = 1; passedOver < TARGET_ERROR.resultsToRefuse; passedOver++) {
+    const byOlder = await prepareWith(await earlierResultsIn(history, unanswered, passedOver));
+    if (!accuracyRefusal(byOlder)) return byOlder;
+  }
+  return byNewest;
 };
 
 /** Like `prepareSums`, but first looks up the keys of free texts, or budgets a search for them. */

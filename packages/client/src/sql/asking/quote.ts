@@ -97,6 +97,11 @@ export const quoteOf = async (
 ): Promise<ReportQuote> => {
   const preparation = await prepareChosen(report, options, quoteContext, runner);
   const requests = plannedRequests(preparation);
+  const obstacle = obstacleTo(requests, quoteContext);
+  if (obstacle?.code === 'FeeAboveMaximum' && preparation.pricing?.sizedToSave.size) {
+    const setting = { ...quoteContext.setting, savesFees: true };
+    return quoteOf(report, options, { ...quoteContext, setting }, now, runner);
+  }
   const cost = costOf(requests, quoteContext);
   const pace = paceWarning({ most: cost.rho, likely: () => likelyRho(preparation) }, quoteContext, options, now);
   const forecasts = forecastIn(preparation, quoteContext);
@@ -109,7 +114,7 @@ export const quoteOf = async (
   const leastCost = mayCostLess(preparation) ? costOf(requests.slice(0, 1), quoteContext) : cost;
   return {
     ...quoteAt(cost, quoteContext, notes, leastCost.rho),
-    obstacle: obstacleTo(requests, quoteContext) ?? accuracyRefusal(preparation),
+    obstacle: obstacle ?? accuracyRefusal(preparation),
     preparation,
     forecasts,
     isStored: requests.length === 0,

@@ -86,14 +86,14 @@ export const requestFor = (preparation: Preparation): TaskRequest | undefined =>
  */
 const plannedAnswer = (preparation: Preparation): TaskRequest | undefined => {
   const { search, preliminary, bounds, budgetRequest } = preparation;
-  const { within, rho, maxRho } = budgetRequest;
+  const { within, maxRho } = budgetRequest;
   // An accuracy can't be priced while a bound is missing.
   const unpriced = { ...preparation, pricing: undefined, budgetRequest: { ...budgetRequest, within: undefined } };
   const answer = requestFor(bounds ? unpriced : preparation);
   const accuracyAwaitsBounds = bounds !== undefined && within !== undefined;
   const isCostOpen = search !== undefined || preliminary !== undefined || accuracyAwaitsBounds;
   if (!answer || !isCostOpen) return answer;
-  const limit = within === undefined ? rho : maxRho;
+  const limit = within === undefined ? preparation.limit : maxRho;
   return { ...answer, epsilon: epsilonFor(limit - rhoOfBoundSearch(preparation)) };
 };
 

@@ -71,6 +71,8 @@ export interface Setting {
   readonly needsApproval?: boolean;
   /** Set where no first Task may run, so that declared ranges are the bounds. */
   readonly keepsRanges?: boolean;
+  /** Set if the maximum fee has no room for a first Task that only saves budget. */
+  readonly savesFees?: boolean;
   /** Set if the group's protocol can release what clipping took from each cell. */
   readonly hasCellLosses?: boolean;
 }

@@ -16,11 +16,23 @@ import { sizedAs, type PrivateAggregate, type Report } from '@scs/planner';
 import { ALL_NOISE, BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
 import { ScsError } from '../../../errors.ts';
 import { possibleCellsIn, unitNoise } from '../bounds/sum-bound.ts';
-import type { Preparation } from '../preparation.ts';
+import type { EarlierResults } from '../stored/earlier-results.ts';
 import { bestCaseFactor, errorAt, leastError, rhoForError, type Knowledge } from './expected-error.ts';
 import { percent } from './rounding.ts';
 import { evenBudget, type AggregateBudget, type Basis } from './split.ts';
 import { isEarlierBlurred, type Pricing } from './target-error.ts';
+
+/** The parts of a preparation by which a question is judged. */
+interface Judged extends Knowledge {
+  readonly report: Report;
+  readonly budgetRequest: { readonly rho: number };
+  readonly limit: number;
+  readonly reused: ReadonlyMap<string, unknown>;
+  readonly guesses: EarlierResults;
+  readonly pricing: Pricing | undefined;
+  readonly budgets: readonly AggregateBudget[];
+  readonly bounds: object | undefined;
+}
 
 const OTHER_WAYS = 'coarser cells or a longer period';
 /** A large budget, with which to test whether any error can be expected yet. */
@@ -43,7 +55,7 @@ const allowedError = (limit: AggregateBudget, pricing: Pricing, knowledge: Knowl
   return error * (isForecast ? PACING.useless.byForecast : PACING.useless.byHistogram);
 };
 
-const adviceFor = (limit: AggregateBudget, pricing: Pricing, preparation: Preparation): Message => {
+const adviceFor = (limit: AggregateBudget, pricing: Pricing, preparation: Judged): Message => {
   const { aggregate } = limit;
   if (errorAt(aggregate, pricing.epochRho, preparation) === undefined)
     return msg`The Vaults hold too few people for it. It needs a larger ${mention('budget')} or coarser cells.`;
@@ -92,8 +104,10 @@ const isAllNoise = ({ aggregate, rho }: AggregateBudget, knowledge: Knowledge): 
   );
 };
 
-const allNoiseRefusal = (preparation: Preparation, { epochRho }: Pricing): Message | undefined => {
+const allNoiseRefusal = (preparation: Judged, { epochRho }: Pricing): Message | undefined => {
   const { budgets, reused, budgetRequest } = preparation;
+  // Under a lowered limit, the histogram can miss people whom the usual limit would show.
+  if (preparation.limit < budgetRequest.rho) return undefined;
   // A reused answer is not judged here, so the report may be more than noise.
   if (reused.size > 0 || !budgets.every((limit) => isAllNoise(limit, preparation))) return undefined;
   const share = percent(budgetRequest.rho / epochRho);
@@ -102,10 +116,7 @@ const allNoiseRefusal = (preparation: Preparation, { epochRho }: Pricing): Messa
 };
 
 /** Refuses if the policy's least charge alone is more than budget pacing gives a question. */
-const leastChargeRefusal = (
-  { bounds }: Preparation,
-  { pacing, leastCharge, epochRho }: Pricing,
-): Message | undefined => {
+const leastChargeRefusal = ({ bounds }: Judged, { pacing, leastCharge, epochRho }: Pricing): Message | undefined => {
   const tasks = bounds ? 2 : 1;
   const charge = tasks * leastCharge;
   if (pacing && charge > pacing.cap)
@@ -119,7 +130,7 @@ const statementName = ({ statements }: Report, aggregate: PrivateAggregate): str
 };
 
 /** Refuses if the aggregate's error would be too large even with all of its limit. */
-const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation: Preparation): Message | undefined => {
+const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation: Judged): Message | undefined => {
   const { aggregate, rho } = limit;
   const errorBySizeBands = pricing.people ? leastError(aggregate, rho, pricing.people.most, preparation.setting) : 0;
   const error = errorAt(aggregate, rho, preparation) ?? errorBySizeBands;
@@ -138,13 +149,14 @@ const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation
   return msg`${subject} would ${outcome} with the ${share} of your budget that ${taker} may take. ${advice}`;
 };
 
-const refusalText = (preparation: Preparation): Message | undefined => {
+const refusalText = (preparation: Judged): Message | undefined => {
   const { pricing, budgets } = preparation;
   if (!pricing || budgets.length === 0) return undefined;
   if (!pricing.isRequired && !pricing.pacing) return allNoiseRefusal(preparation, pricing);
   const tooExpensive = leastChargeRefusal(preparation, pricing);
   if (tooExpensive) return tooExpensive;
-  for (const limit of budgets.filter(({ aggregate }) => pricing.priced.has(aggregate.key))) {
+  const judged = budgets.filter(({ aggregate: { key } }) => pricing.priced.has(key) && !pricing.sizedToSave.has(key));
+  for (const limit of judged) {
     const tooInaccurate = largeErrorRefusal(limit, pricing, preparation);
     if (tooInaccurate) return tooInaccurate;
   }
@@ -152,7 +164,7 @@ const refusalText = (preparation: Preparation): Message | undefined => {
 };
 
 /** Undefined if the question may be asked, as far as is known yet. */
-export const accuracyRefusal = (preparation: Preparation): ScsError | undefined => {
+export const accuracyRefusal = (preparation: Judged): ScsError | undefined => {
   // A sum without an earlier result is judged by its guessed histogram.
   const earlier = new Map([...preparation.earlier, ...preparation.guesses]);
   const text = refusalText({ ...preparation, earlier });

@@ -16,7 +16,12 @@ const knowing = async (people: number, options: AskOptions = {}) =>
 test.each([
   [90, undefined],
   [86, containing('7.3%. The target of 5% takes about --budget 21%, or 1.5 times the people.')],
-  [50, containing('13%. The target of 5% takes about 2.5 times the people, as no budget')],
+  [
+    50,
+    containing(
+      '13%. The target of 5% takes about 2.5 times the people, from a wider WHERE or a longer period. No budget is enough, but --budget 50% gives about 5.6%.',
+    ),
+  ],
 ])('the warning for %i people', async (people, miss) => {
   const warning = expectedMiss((await knowing(people)).preparation);
   expect(warning && spellOut(warning)).toEqual(miss);

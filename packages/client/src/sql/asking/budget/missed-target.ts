@@ -22,6 +22,7 @@ import type { AnsweredStatement, ReleasedAnswer } from '../stored/reuse.ts';
 import { finalBudgets } from '../tasks.ts';
 import { errorAt, storedErrors, worstError } from './expected-error.ts';
 import { percent, roundedUp } from './rounding.ts';
+import { coarserGrouping } from './coarser-grouping.ts';
 import { scaledSums, sharesOf, type AggregateBudget } from './split.ts';
 import type { Pricing } from './target-error.ts';
 
@@ -33,6 +34,8 @@ interface RelativeError {
    * allowance, so the advised budget is computed from this error.
    */
   readonly lasting?: number;
+  /** The share of the cells that are not suppressed, if it is known. */
+  readonly shownShare?: number;
 }
 
 interface MissText extends Advice {
@@ -47,23 +50,46 @@ const reportRhoBehind = (budget: AggregateBudget, { report }: Preparation): numb
   return budget.rho / share / shareAfterBoundSearch;
 };
 
-const describeMiss = ({ error, lasting = error }: RelativeError, reportRho: number, pricing: Pricing): MissText => {
+/** Rounds down to a whole percent, so that one Task may really take it. */
+const largestShare = ({ taskRho, epochRho }: Pricing): number => {
+  const share = Math.min(1, taskRho / epochRho);
+  return Math.floor(100 * share) / 100 || share;
+};
+
+const budgetOf = (share: number): Message =>
+  ifSettable(mention('budget', percent(share)), `${percent(share)} of your budget`);
+
+const describeMiss = (
+  { error, lasting = error, shownShare }: RelativeError,
+  budget: AggregateBudget,
+  reportRho: number,
+  { report }: Preparation,
+  pricing: Pricing,
+): MissText => {
   // Dividing the error by `factor` takes factor^2 times the budget, or `factor` times the people.
   const factor = Math.max(lasting / pricing.error, TARGET_ERROR.missed);
-  const neededShare = roundedUp((factor ** 2 * reportRho) / pricing.epochRho);
+  const paidShare = reportRho / pricing.epochRho;
+  const neededShare = roundedUp(factor ** 2 * paidShare);
+  const most = largestShare(pricing);
   const morePeople = `${roundedUp(factor)} times the people`;
 
   const roughly = lasting < error ? 'at least' : 'about';
   const opening = `about ${percent(error)}. The target of ${percent(pricing.error)} takes ${roughly}`;
   const fault = `The error is about ${percent(error)}, and the target is ${percent(pricing.error)}.`;
-  const isInReach = neededShare <= Math.min(1, pricing.taskRho / pricing.epochRho);
-  if (!isInReach) {
-    const remedy = `Ask about groups with at least ${morePeople}.`;
-    return { text: `${opening} ${morePeople}, as no budget is enough`, fault, remedy };
+  if (neededShare <= most) {
+    const remedy = moreBudget(percent(neededShare));
+    return { text: msg`${opening} ${budgetOf(neededShare)}, or ${morePeople}`, fault, remedy };
   }
-  const share = percent(neededShare);
-  const budget = ifSettable(mention('budget', share), `${share} of your budget`);
-  return { text: msg`${opening} ${budget}, or ${morePeople}`, fault, remedy: moreBudget(share) };
+  const coarser = coarserGrouping(report, budget.aggregate, neededShare / most, shownShare);
+  if (coarser) {
+    const share = Math.min(most, Math.max(paidShare, neededShare / coarser.saving));
+    const way = msg`${budgetOf(share)} without ${coarser.keys} in GROUP BY`;
+    return { text: msg`${opening} ${way}, or ${morePeople}`, fault, remedy: msg`Try ${way}.` };
+  }
+  const wider = `${morePeople}, from a wider WHERE or a longer period`;
+  const best = msg`${budgetOf(most)} gives ${roughly} ${percent(lasting * Math.sqrt(paidShare / most))}`;
+  const remedy = msg`Ask about ${wider}. As it stands, ${best}.`;
+  return { text: msg`${opening} ${wider}. No budget is enough, but ${best}`, fault, remedy };
 };
 
 /** Describes the largest error that is clearly above the target. `spentRho` is all that is paid. */
@@ -83,7 +109,7 @@ const worstMiss = (
   if (!worst) return undefined;
   // Searches for keys and cells take their share of a larger budget too.
   const reportRho = Math.max(reportRhoBehind(worst.budget, preparation), spentRho);
-  return describeMiss(worst, reportRho, pricing);
+  return describeMiss(worst, worst.budget, reportRho, preparation, pricing);
 };
 
 /** The warning for a quote, where earlier Tasks show that the limit is too low. */
@@ -157,6 +183,14 @@ const answeredError = (
   return { error: directError, lasting };
 };
 
+/** Says that a lowered default limit may be why nothing is shown. */
+const lowLimitNote = ({ limit, budgetRequest, pricing, reused }: Preparation, { aggregates }: PlannedStatement) => {
+  if (!pricing || limit >= budgetRequest.rho || aggregates.every(({ key }) => reused.has(key))) return undefined;
+  const fault = 'Large Vaults have a low default limit, under which small groups may not stand out from the noise.';
+  const remedy = moreBudget(percent(budgetRequest.rho / pricing.epochRho));
+  return withAdvice(noteOf('target-missed', msg`${fault} ${remedy}`), fault, remedy);
+};
+
 /** The note for a statement that was paid for. */
 export const missedTarget = (
   preparation: Preparation,
@@ -166,6 +200,9 @@ export const missedTarget = (
 ): Note | undefined => {
   // No figure describes a number that is marked as biased.
   if (answered.result.rows.flat().some(({ mayBeBiased }) => mayBeBiased)) return undefined;
-  const miss = worstMiss(preparation, spentRho, (budget) => answeredError(budget, statement, answered));
+  const shownShare = 1 - answered.result.suppressed.length / answered.result.cells;
+  if (shownShare === 0) return lowLimitNote(preparation, statement);
+  const errorOf = (budget: AggregateBudget) => ({ ...answeredError(budget, statement, answered), shownShare });
+  const miss = worstMiss(preparation, spentRho, errorOf);
   return miss && withAdvice(noteOf('target-missed', msg`The error is ${miss.text}.`), miss.fault, miss.remedy);
 };

@@ -53,13 +53,15 @@ test.each<[number | undefined, Partial<Target>, number, number]>([
   expect([outcome.rho / rho, outcome.likely / likely]).toEqual([expect.closeTo(1, 1), expect.closeTo(1, 1)]);
 });
 
-// The limit gives a twentieth of the target from 2,000 / √8 = 707.1 people on.
+// The limit meets the target from 100 / √8 = 35.4 people on.
 test.each<[number | undefined, Partial<Target>, number]>([
   [undefined, {}, 0],
   [undefined, { isRequired: true }, 1],
   [100, { isRequired: true }, 0],
-  [undefined, { people: { fewest: 707, most: 1e6 } }, 0],
-  [undefined, { people: { fewest: 708, most: 1e6 } }, 1],
+  [undefined, { people: { fewest: 1, most: 35 } }, 0],
+  [undefined, { people: { fewest: 1, most: 36 } }, 1],
+  [undefined, { people: { fewest: 0, most: 1e6 } }, 0],
+  [undefined, { people: { fewest: 1, most: 36 }, leastCharge: 1.7 }, 0],
 ])('with %s people under %j, a first Task sizes %d sums', (people, more, count) =>
   expect(priced(people, more).toSize).toBe(count),
 );

@@ -9,7 +9,7 @@
  */
 import type { Rho } from '@scs/protocol/core';
 import { total } from '@scs/statistics/numbers';
-import { isMeasured, isOfPlainSums, type PrivateAggregate, type Report } from '@scs/planner';
+import { isMeasured, isOfPlainSums, plansWith, type PrivateAggregate, type Report } from '@scs/planner';
 import { BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
 import { unitNoise } from '../bounds/sum-bound.ts';
 import { earlierResultsIn } from '../stored/earlier-results.ts';
@@ -44,6 +44,8 @@ export interface Target {
   readonly taskRho: Rho;
   /** The range that the Vaults' size bands allow, if they are known. */
   readonly people: { readonly fewest: number; readonly most: number } | undefined;
+  /** Counts, sums and means may take only this part of their limit (default-limit.ts). */
+  readonly partOfLimit?: number;
 }
 
 export interface Pricing extends Target {
@@ -51,6 +53,8 @@ export interface Pricing extends Target {
   readonly priced: ReadonlySet<string>;
   /** The keys of the sums that need no bound, and get a histogram only to learn their size. */
   readonly toSize: ReadonlySet<string>;
+  /** The keys of the aggregates that are sized only to save budget. Their size refuses nothing. */
+  readonly sizedToSave: ReadonlySet<string>;
 }
 
 /** The budgets that the aggregates may take at most. */
@@ -119,8 +123,18 @@ export const storedForTarget = async (
   return isRequired ? undefined : asAccurateAs(limit);
 };
 
+/** The aggregate's rho whose share for the first Task gives each of so many sums `LEAST_HISTOGRAM`. */
+const leastSearchOf = (sums: number): number => (sums * LEAST_HISTOGRAM) / BOUND_SEARCH.share;
+
+const measuredIn = (aggregate: PrivateAggregate): number =>
+  aggregate.sums.filter((_, i) => isMeasured(aggregate, i)).length;
+
 /** The aggregate's rho at which its smallest part gets `LEAST_PART`. */
 const leastRhoOf = (budget: AggregateBudget): number => (LEAST_PART * budget.rho) / leastPart(budget);
+
+/** The least limit that pays for both the aggregate's histograms and its answer. */
+export const leastLimitOf = (budget: AggregateBudget): number =>
+  Math.max(leastRhoOf(budget) / (1 - BOUND_SEARCH.share), leastSearchOf(measuredIn(budget.aggregate)));
 
 /**
  * The rho that the aggregate needs for its target error. Undefined if the aggregate is not priced,
@@ -149,21 +163,31 @@ const budgetsOf = (limits: Limits, rhos: readonly number[], least: number, basis
 
 /** Whether the limit would buy a far clearer histogram of this sum than its earlier result has. */
 export const isEarlierBlurred = ({ aggregate, rho }: AggregateBudget, index: number, knowledge: Knowledge): boolean => {
-  const measured = aggregate.sums.filter((_, i) => isMeasured(aggregate, i));
-  const best = unitNoise((BOUND_SEARCH.share * rho) / measured.length, knowledge.setting.draws);
+  const best = unitNoise((BOUND_SEARCH.share * rho) / measuredIn(aggregate), knowledge.setting.draws);
   const deviation = knowledge.earlier.get(aggregate.sumKeys[index]!)?.histogram?.deviation ?? 0;
   return deviation > TARGET_ERROR.stillClear * best * aggregate.sums[index]!.sensitivity + 1;
 };
 
-/** The sums of known bound whose size is worth a first Task. */
-const sumsToSize = (target: Target, limit: AggregateBudget, knowledge: Knowledge): string[] => {
+/** Whether a first Task runs for the aggregate anyway, or its size decides whether it is asked. */
+const mustBeSized = (target: Target, { aggregate, sums, rho }: AggregateBudget, { setting }: Knowledge): boolean =>
+  target.isRequired ||
+  sums.some(({ source }) => source === 'unknown') ||
+  leastError(aggregate, rho, target.people?.fewest ?? 0, setting) < target.error / TARGET_ERROR.worthSizing;
+
+/**
+ * Whether the limit may be more than the target takes, so that a first Task can save budget. Vaults
+ * of the smallest size band have too few people for that.
+ */
+const maySaveBySizing = (target: Target, limit: AggregateBudget, { setting }: Knowledge): boolean => {
+  const { people, leastCharge, error } = target;
+  if (!people?.fewest || setting.keepsRanges || setting.savesFees || limit.aggregate.isJoined) return false;
+  const affordsTwoTasks = limit.rho >= Math.max(leastCharge / BOUND_SEARCH.share, leastLimitOf(limit));
+  return affordsTwoTasks && leastError(limit.aggregate, limit.rho, people.most, setting) < error;
+};
+
+/** The sums of known bound whose size is not known. */
+const sumsToSize = (limit: AggregateBudget, knowledge: Knowledge): string[] => {
   const { aggregate, sums } = limit;
-  const errorOfAll = leastError(aggregate, limit.rho, target.people?.fewest ?? 0, knowledge.setting);
-  const isWorthIt =
-    target.isRequired ||
-    sums.some(({ source }) => source === 'unknown') ||
-    errorOfAll < target.error / TARGET_ERROR.worthSizing;
-  if (!isWorthIt) return [];
   const sizes = expectedSizes(aggregate, knowledge);
   return aggregate.sumKeys.filter((_, i) => {
     if (!isMeasured(aggregate, i) || sums[i]!.source === 'unknown') return false;
@@ -205,14 +229,19 @@ export const pricingFor = (
   knowledge: Knowledge,
 ): { pricing: Pricing; likely: AggregateBudget[] } => {
   const priced = pricedAmong(report, target);
-  const toSize = limits.flatMap((limit) =>
-    priced.has(limit.aggregate.key) ? sumsToSize(target, limit, knowledge) : [],
+  const toSize = new Set<string>();
+  const sizedToSave = new Set<string>();
+  for (const limit of limits.filter(({ aggregate }) => priced.has(aggregate.key))) {
+    const isNeeded = mustBeSized(target, limit, knowledge);
+    const maySave = plansWith(report, 'sizedCounts') && maySaveBySizing(target, limit, knowledge);
+    const keys = isNeeded || maySave ? sumsToSize(limit, knowledge) : [];
+    for (const key of keys) toSize.add(key);
+    if (keys.length > 0 && !isNeeded) sizedToSave.add(limit.aggregate.key);
+  }
+  const pricing = { ...target, priced, toSize, sizedToSave };
+  const rhos = limits.map((limit) =>
+    Math.min(limit.rho, Math.max(likelyRhoOf(pricing, limit, knowledge), leastSearchOf(limit.sums.length))),
   );
-  const pricing = { ...target, priced, toSize: new Set(toSize) };
-  const rhos = limits.map((limit) => {
-    const least = (limit.sums.length * LEAST_HISTOGRAM) / BOUND_SEARCH.share;
-    return Math.min(limit.rho, Math.max(likelyRhoOf(pricing, limit, knowledge), least));
-  });
   return { pricing, likely: budgetsOf(limits, rhos, target.leastCharge / BOUND_SEARCH.share, knowledge) };
 };
 

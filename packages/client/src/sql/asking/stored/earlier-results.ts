@@ -35,24 +35,26 @@ export const typicalCell = (answer: AggregateAnswer, index: number): number => {
 const DAY = /"(\d{4}-\d\d-\d\d)"/g;
 
 /**
- * Returns the plan's shape: its text with each date replaced by the rounded number of weeks since
+ * Returns a plan's shape: its text with each date replaced by the rounded number of weeks since
  * its earliest date. So the same question has the same shape for January and for February.
  */
-const shapeOf = (plan: ReportPlan): string => {
-  const text = encodeSqlPlan(plan);
+const shapeOf = (text: string): string => {
   const dayOf = (day = ''): number => parseDay(day) ?? 0;
   const first = Math.min(...text.matchAll(DAY).map(([, day]) => dayOf(day)));
   return text.replaceAll(DAY, (_, day: string) => `"week ${Math.round((dayOf(day) - first) / 7)}"`);
 };
 
-/** The shape of each sum and histogram of the plan. */
-export const shapesIn = readOnce((plan: ReportPlan): string[] =>
+/** For each sum and histogram of the plan, the text of a plan with that sum alone. */
+const textsIn = readOnce((plan: ReportPlan): string[] =>
   plan.statements.flatMap((one) =>
     (one.kind === 'sums' ? one.sums : one.histograms).map(({ of }, _, sums) =>
-      shapeOf(sumPlan(plan, one, uncentredPart(of, sums))),
+      encodeSqlPlan(sumPlan(plan, one, uncentredPart(of, sums))),
     ),
   ),
 );
+
+/** The shape of each sum and histogram of the plan. */
+export const shapesIn = readOnce((plan: ReportPlan): string[] => textsIn(plan).map(shapeOf));
 
 /** Returns one entry for each sum and histogram of a Task's result, in the order of `shapesIn`. */
 const resultsOf = readOnce((release: ReleasedTask): EarlierResult[] => {
@@ -104,18 +106,36 @@ export const bySumKey = async <Fact>(budgets: AggregateBudget[], learn: Learning
 
 const isAnswer = ({ plan }: StoredTask): boolean => plan.statements.some(({ kind }) => kind === 'sums');
 
-/** For each shown sum of the budgets the newest answer, or else the newest histogram. */
-export const earlierResultsIn = ({ report, tasks }: History, budgets: AggregateBudget[]): Promise<EarlierResults> => {
-  const answersFirst = [...tasks.filter(isAnswer), ...tasks.filter((task) => !isAnswer(task))];
-  return bySumKey(budgets, async (aggregate, i) => {
+/** Yields one result of the sum with this text for each period: the newest answers, and then histograms. */
+async function* resultsByPeriod(tasks: readonly StoredTask[], text: string) {
+  const shape = shapeOf(text);
+  const periods = new Set<string>();
+  for (const task of [...tasks.filter(isAnswer), ...tasks.filter((one) => !isAnswer(one))]) {
+    const index = shapesIn(task.plan).indexOf(shape);
+    const period = textsIn(task.plan)[index];
+    if (period === undefined || periods.has(period)) continue;
+    const release = await openIfAtHand(task);
+    if (!release) continue;
+    periods.add(period);
+    yield { result: resultsOf(release)[index]!, isOwnPeriod: period === text };
+  }
+}
+
+/**
+ * For each shown sum of the budgets the newest answer, or else the newest histogram. With
+ * `passedOver`, the results of so many newest periods are passed over, as far as there are older
+ * ones. A lone result of another period is then left out, because nothing confirms it.
+ */
+export const earlierResultsIn = (
+  { report, tasks }: History,
+  budgets: AggregateBudget[],
+  passedOver = 0,
+): Promise<EarlierResults> =>
+  bySumKey(budgets, async (aggregate, i) => {
     if (tasks.length === 0 || !isMeasured(aggregate, i)) return undefined;
     const plan = assemble(overOf(report), [sumsStatement(aggregate)]);
-    const shape = shapeOf(sumPlan(plan, plan.statements[0]!, sizedAs(aggregate.sums[i]!).of));
-    for (const task of answersFirst) {
-      const index = shapesIn(task.plan).indexOf(shape);
-      const release = index < 0 ? undefined : await openIfAtHand(task);
-      if (release) return resultsOf(release)[index];
-    }
-    return undefined;
+    const text = encodeSqlPlan(sumPlan(plan, plan.statements[0]!, sizedAs(aggregate.sums[i]!).of));
+    const newest = [];
+    for await (const found of resultsByPeriod(tasks, text)) if (newest.push(found) > passedOver) return found.result;
+    return newest.length > 1 || newest[0]?.isOwnPeriod ? newest.at(-1)!.result : undefined;
   });
-};

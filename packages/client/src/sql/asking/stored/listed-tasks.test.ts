@@ -44,14 +44,14 @@ const aNamespace = (years: number) => {
   return { tasks, kube, ask };
 };
 
-test('once they have labels, a question lists the answer for its own period and the newest one', async () => {
+test('once they have labels, a question lists the answer for its own period and the three newest', async () => {
   const { ask, tasks } = aNamespace(22);
   Object.assign(tasks[21]!, { status: undefined });
   Object.assign(tasks[20]!.status!, { state: 'rejected' });
   expect(await ask(january(2003))).toHaveLength(22);
   // The Task of 2022 still runs, and that of 2021 has failed.
-  expect(await ask(january(2003))).toEqual(['2022', '2020', '2003']);
-  expect(await ask(january(2030))).toEqual(['2022', '2020']);
+  expect(await ask(january(2003))).toEqual(['2022', '2020', '2019', '2018', '2003']);
+  expect(await ask(january(2030))).toEqual(['2022', '2020', '2019', '2018']);
   expect(await ask(january(2003, 'National'))).toEqual(['2022']);
   expect(await ask(Array.from({ length: 11 }, (_, i) => `quantity <> ${i}`).join(' AND '))).toHaveLength(22);
 });

@@ -5,6 +5,7 @@
 import type { Task } from '@scs/protocol/resources';
 import { decodeReportPlan, PlanError, type ReportPlan } from '@scs/protocol/sql';
 import type { Report } from '@scs/planner';
+import { TARGET_ERROR } from '@scs/statistics/tuning';
 import {
   LABELLED_AT_ONCE,
   OF_NO_USE,
@@ -40,20 +41,21 @@ export const listTasks = async (kube: TaskAccess, submitter: string, report?: Re
 };
 
 /**
- * Yields each Task whose label must change, with its new label. Only a question's newest result
- * tells anything about other periods, so older ones are labelled for their own period. Tasks ask
+ * Yields each Task whose label must change, with its new label. Only a question's newest results
+ * are read for other periods, so older ones are labelled for their own period. Tasks ask
  * the same question if they have the same shape, which is their plan with relative dates.
  */
 function* dueLabels(newestFirst: readonly Task[], isUsable: (task: Task) => boolean): Generator<[Task, string]> {
-  const shapes = new Set<string>();
+  const newerByShape = new Map<string, number>();
   const wantedLabel = (task: Task, present: string | undefined): string | undefined => {
     if (hasFailed(task) || task.spec.sqlPlan === undefined) return OF_NO_USE;
     const plan = task.status?.result && reportPlanOf(task);
     if (!plan) return undefined;
     if (isUsable(task)) {
       const shape = [...plan.statements.map(({ kind }) => kind), ...shapesIn(plan)].join();
-      if (shapes.has(shape)) return labelOf(plan, 'ownPeriod');
-      shapes.add(shape);
+      const newer = newerByShape.get(shape) ?? 0;
+      if (newer >= TARGET_ERROR.resultsToRefuse) return labelOf(plan, 'ownPeriod');
+      newerByShape.set(shape, newer + 1);
     }
     return present ?? labelOf(plan, 'anyPeriod');
   };

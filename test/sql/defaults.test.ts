@@ -1,0 +1,138 @@
+/** What a question takes without options, under the policy for production. */
+import { afterAll, describe, expect, test } from 'vitest';
+import type { AskOptions } from '@scs/client';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
+import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
+import { formatSym } from '@scs/protocol/core';
+import { productionPolicy } from '@scs/trial';
+import { compared } from './coverage.ts';
+import { groupOf, snapshotOf, somePurchases } from './purchases.ts';
+import { multiplied, Submitter } from './spending.ts';
+
+const PEOPLE = 500;
+const catalogue = aSqlCatalogue();
+const postgres = await loadPostgres();
+const snapshot = await snapshotOf(catalogue, somePurchases(PEOPLE));
+afterAll(() => snapshot[Symbol.dispose]());
+
+/** Three Vaults of this size band hold so many people together. */
+const anAnalyst = (sizeBand: number, people: number) => {
+  const group = groupOf(catalogue, multiplied(snapshot, people / PEOPLE), 20);
+  const submitter = new Submitter(productionPolicy(), sizeBand);
+  const vaults = group.runner({ seed: 1, noise: 'normal' });
+  const quote = (text: string, options: AskOptions = {}, planner?: number) =>
+    submitter.quote(
+      planReport({ text, name: 'it', ...(planner && { planner }) }, catalogue, postgres),
+      options,
+      vaults,
+    );
+  const answer = async (...question: Parameters<typeof quote>) => {
+    const { preparation, runner, obstacle, cost, quoteContext } = await quote(...question);
+    if (obstacle) throw obstacle;
+    const before = submitter.spent;
+    const { statements, paid } = await ask(preparation, runner, postgres);
+    expect(submitter.spent - before).toBeLessThanOrEqual(cost.rho + 1e-12);
+    const { result, missedTarget } = statements[0]!;
+    const numbers = compared(result, (await group.truth(preparation.report, postgres))[0]!);
+    const size = Math.hypot(...numbers.map(({ truth }) => truth));
+    return {
+      percent: (100 * (submitter.spent - before)) / quoteContext.epochRho,
+      tasks: paid.length,
+      halfWidth: Math.hypot(...numbers.map(({ low, high }) => (high - low) / 2)) / size,
+      note: missedTarget?.text ?? '',
+    };
+  };
+  return { quote, answer };
+};
+
+const COUNT = 'SELECT count(DISTINCT subject) FROM purchase';
+const BY_BRAND = 'SELECT brand, sum(spend) FROM purchase GROUP BY 1';
+const SPREAD = 'SELECT stddev(spend) FROM purchase';
+
+test.each<[string, AskOptions, sizeBand: number, percent: number, planner?: number]>([
+  [BY_BRAND, {}, 0, 10],
+  [BY_BRAND, {}, 1, 10],
+  [BY_BRAND, {}, 2, 1],
+  // The size bands give 0.1 %, which is too little for two Tasks and for the sampler.
+  [BY_BRAND, {}, 3, 0.7],
+  [COUNT, {}, 3, 0.5],
+  [BY_BRAND, {}, 2, 10, 7],
+  [SPREAD, {}, 2, 10],
+  [`${SPREAD}; ${COUNT}`, {}, 2, 5.5],
+  [BY_BRAND, { within: '5%' }, 2, 10],
+  [BY_BRAND, { questions: 10 }, 2, 10],
+])('%s with %j in size band %i is quoted at %d %%', async (text, options, sizeBand, percent, planner) => {
+  const { cost, quoteContext } = await anAnalyst(sizeBand, PEOPLE).quote(text, options, planner);
+  expect((100 * cost.rho) / quoteContext.epochRho).toBeCloseTo(percent, 1);
+});
+
+describe('a plain count', () => {
+  test.each<AskOptions>([{}, { questions: 30 }])('of 16,000 people takes less than 1 %% with %j', async (options) => {
+    const analyst = anAnalyst(1, 16_000);
+    const { percent, halfWidth } = await analyst.answer(COUNT, options);
+    expect(percent).toBeLessThan(1);
+    expect(halfWidth).toBeLessThan(0.055);
+    expect((await analyst.answer(COUNT, options)).tasks).toBe(0);
+  });
+
+  test('of a small group takes its limit in one Task', async () =>
+    expect(await anAnalyst(0, 3000).answer(COUNT)).toMatchObject({ tasks: 1, percent: expect.closeTo(10, 1) }));
+});
+
+describe("a question that release 9's planner answers", () => {
+  const RARE = "purchase WHERE purchase_day BETWEEN '2016-03-07' AND '2016-03-13' AND category = 'COFFEE'";
+  test.each<[string, AskOptions, sizeBand: number, people: number]>([
+    [`SELECT sum(spend) FROM ${RARE}`, {}, 2, 100_000],
+    [`SELECT count(DISTINCT subject) FROM ${RARE}`, { questions: 30 }, 1, 16_000],
+    [Array.from({ length: 6 }, (_, i) => `${BY_BRAND.replace('spend', `spend + ${i}`)}`).join(';'), {}, 3, 1e6],
+  ])('is answered, and its stored answer is free: %s with %j', async (text, options, sizeBand, people) => {
+    const upgraded = anAnalyst(sizeBand, people);
+    await upgraded.answer(text, options, 7);
+    expect((await upgraded.answer(text, options)).tasks).toBe(0);
+    const analyst = anAnalyst(sizeBand, people);
+    expect((await analyst.answer(text, options)).tasks).toBe(2);
+    expect((await analyst.answer(text, options)).tasks).toBe(0);
+  });
+
+  test('is answered within the same maximum fee', async () => {
+    const analyst = anAnalyst(1, 16_000);
+    const maxFee = formatSym((await analyst.quote(COUNT, {}, 7)).cost.price);
+    expect((await analyst.answer(COUNT, { maxFee })).tasks).toBe(1);
+  });
+});
+
+describe('an answer that misses its target says what reaches it', () => {
+  const byKeys = (keys: string): string =>
+    `SELECT ${keys}, count(DISTINCT subject) FROM purchase WHERE brand = 'Private' GROUP BY ${keys}`;
+
+  test('a budget', async () => {
+    const analyst = anAnalyst(2, 50_000);
+    const text = byKeys('age_band, income_band');
+    const { note } = await analyst.answer(text);
+    const [, budget] = /takes about --budget ([\d.]+)%, or/.exec(note)!;
+    expect((await analyst.answer(text, { budget: Number(budget) })).halfWidth).toBeLessThan(0.055);
+  });
+
+  test('the usual limit, where the lowered one shows nothing', async () => {
+    const text = `${COUNT} WHERE quantity > 5`;
+    expect((await anAnalyst(2, 50_000).answer(text)).note).toMatch(/low default limit.* try --budget 10%/);
+  });
+
+  test('fewer keys, where no budget is enough', async () => {
+    const analyst = anAnalyst(1, 8000);
+    const { note } = await analyst.answer(byKeys('age_band, household_size'));
+    const [, budget, key] = /takes about --budget ([\d.]+)% without (\w+) in GROUP BY/.exec(note)!;
+    const text = byKeys(key === 'age_band' ? 'household_size' : 'age_band');
+    expect((await analyst.answer(text, { budget: Number(budget) })).halfWidth).toBeLessThan(0.055);
+  });
+
+  test('the error that the largest budget gives, where there is no key', async () => {
+    const text = `${COUNT} WHERE age_band = 'unknown' AND brand = 'Private'`;
+    const { note } = await anAnalyst(0, 1000).answer(text);
+    const [, budget, error] = /a wider WHERE .* --budget ([\d.]+)% gives about ([\d.]+)%/.exec(note)!;
+    const { halfWidth } = await anAnalyst(0, 1000).answer(text, { budget: Number(budget) });
+    expect((100 * halfWidth) / Number(error)).toBeCloseTo(1, 0);
+  });
+});
