@@ -28,7 +28,7 @@ import { groupOf, snapshotOf, somePurchases, type Purchase } from '../purchases.
 
 export const PASSWORD = 'a-password-for-tests';
 const PERIOD = { first: '2016-01-01', last: '2017-12-31' };
-const slots = vaultNames.map((vault) => ({ vault, state: 'Serving', sizeBand: 1, classes: ['query'], period: PERIOD }));
+const slots = vaultNames.map((vault) => ({ vault, state: 'Serving', sizeBand: 0, classes: ['query'], period: PERIOD }));
 const kube = { vaultSlots: async () => slots, odometers: async () => [] } as unknown as KubeAccess;
 
 const sessionOf = (catalogue: Catalogue, vaults: LocalRunner, caps: Caps): AskingSession => {

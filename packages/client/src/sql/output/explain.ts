@@ -87,8 +87,11 @@ const targetLines = (preparation: Preparation, quoteContext: QuoteContext, tool:
   const { pricing, budgets } = preparation;
   if (!pricing || !budgets.some(({ aggregate }) => pricing.priced.has(aggregate.key))) return [];
   const likely = likelyRho(preparation);
+  const atLimit = pricing.toSize.size > 0 ? '; the errors below are those of the whole limit' : '';
   const cost =
-    likely === undefined ? '' : `; by earlier answers this will take about ${percentOfEpoch(likely, quoteContext)}`;
+    likely === undefined
+      ? atLimit
+      : `; by earlier answers this will take about ${percentOfEpoch(likely, quoteContext)}`;
   const miss = expectedMiss(preparation);
   return [
     line('target error', `${formatRoughly(100 * pricing.error)}% of a typical cell${cost}`),
