@@ -164,6 +164,17 @@ test.each([
   expect(parse(read('study/values.yaml'))).toHaveProperty('chain', { urls });
 });
 
+test.each(['testnet', 'mainnet'])(
+  'on %s, a founder of a group with money hears what it can take, before it agrees',
+  async (network) => {
+    const chain = { network, urls: ['a', 'b', 'c'].map((name) => `https://${name}.example/v1`) };
+    const { err } = await found({ ...MEMBERS, chain }, { ask: () => Promise.resolve('') });
+    expect(err).toMatch(
+      /all three masters' keys and all three recovery keys.*take every deposit and stake[^]*Nothing was made/,
+    );
+  },
+);
+
 test('other choices do not replace a genesis', async () => {
   await found();
   const before = written();

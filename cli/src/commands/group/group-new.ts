@@ -13,6 +13,7 @@ import {
   REGISTRY_OPTIONS,
   writePrivate,
 } from '../../founding/group-folder.ts';
+import { keyHolderWarnings } from '../../founding/key-holders.ts';
 import { overlapLines } from '../../founding/overlap.ts';
 import { ownHome, type OwnHome } from '../../founding/own-home.ts';
 import { payoutWarnings } from '../../founding/payouts.ts';
@@ -80,11 +81,12 @@ const permanentChoices = ({ name, profile, chain }: GroupFile, genesis: Genesis)
   - ${profileChoice}\n`;
 };
 
-const printForReview = (invocation: Invocation, group: GroupFile, genesis: Genesis): void => {
+const printForReview = (invocation: Invocation, folder: GroupFolder, group: GroupFile, genesis: Genesis): void => {
   invocation.out(permanentChoices(group, genesis));
   for (const line of overlapLines(genesis)) invocation.out(line);
   printGenesis(genesis, invocation);
-  for (const warning of payoutWarnings(genesis.policy)) invocation.err(warning);
+  for (const warning of [...payoutWarnings(genesis.policy), ...keyHolderWarnings(group, genesis, folder)])
+    invocation.err(warning);
 };
 
 /** Writes the genesis, or checks that the file still describes the one of an earlier run. */
@@ -110,7 +112,7 @@ const ensureGenesis = async (
       'GroupInvalid',
       `Nobody could ever pay a fee. In ${file}, give SYM to chain.holders or a member.`,
     );
-  printForReview(invocation, group, genesis);
+  printForReview(invocation, folder, group, genesis);
   if (existing) return existing;
   await confirm(invocation, 'Found this group?', 'Nothing was made.');
   await writePrivate(folder.at(GENESIS_FILE), encodeGenesis(genesis));
