@@ -18,9 +18,12 @@ export const prune = async (context: SignerContext, record: QuestionRecord): Pro
   if (steps.some(({ unsent }) => unsent !== undefined)) return;
   // The Secret goes back to the last good answer if a challenge overturns the new one.
   const needsFallback = !steps.at(-1)?.answer?.isFinal;
+  const ofAnswers = new Set(
+    superseded.flatMap(({ answer, parts }) => (answer && parts?.earlier) ?? []).map(({ name }) => name),
+  );
   const pruned = new Set<Step>();
   for (const step of superseded) {
-    if (step.answer && needsFallback) continue;
+    if (needsFallback && (step.answer || ofAnswers.has(step.name))) continue;
     const signed = await masters.find(step);
     if (signed && !(await hasEnded(context, step, signed))) continue;
     if (signed) await masters.delete(signed);

@@ -71,6 +71,16 @@ const Step = Spending.extend({
   signature: z.string(),
   /** The planner of a report's plan. Release 9 recorded none, and drops it when it saves the record. */
   planner: z.int().optional(),
+  /** Set if it asks only these of the question's Vaults. `microRho` is then what it adds in the Vault that pays most. */
+  only: z.array(z.string()).optional(),
+  /** Set if it answers GROUP BY vault: the steps with the other parts, and the Vaults that have rows or lack them. */
+  parts: z
+    .object({
+      earlier: z.array(z.object({ name: z.string(), signature: z.string() })),
+      answered: z.int(),
+      missing: z.array(z.object({ vault: z.string(), reason: z.string() })),
+    })
+    .optional(),
   /** The most that the whole run costs, if further steps follow. */
   quote: z.object({ maxFee: z.string(), microRho: z.number() }).optional(),
   /** The verified charges of the steps before it, in SYM. */

@@ -52,7 +52,13 @@ export const forRetry = (record: QuestionRecord): QuestionRecord => ({
 });
 
 /** Pruning needs only a step's name and signature. */
-const forPruning = (step: Step): Step => ({ ...asSent(step), warnings: [], answer: undefined, failure: undefined });
+const forPruning = (step: Step): Step => ({
+  ...asSent(step),
+  warnings: [],
+  answer: undefined,
+  failure: undefined,
+  parts: undefined,
+});
 
 /** Supersedes the present run. Only the last good answer stays whole. */
 export const forNextPeriod = (record: QuestionRecord, nowMs: number): QuestionRecord => {

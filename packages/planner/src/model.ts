@@ -185,6 +185,10 @@ export interface Report {
   /** Undefined if the text chooses no Vaults. */
   readonly vaults?: VaultChoice | undefined;
   readonly statements: readonly PlannedStatement[];
+  /** Set if the statements have only some of their aggregates (report-parts.ts). */
+  readonly isPart?: true;
+  /** Set if its Tasks ask only these of the question's Vaults. */
+  readonly only?: readonly string[];
   /** The number of the planner that gave these plans. */
   readonly planner: number;
   /** The text under each older planner that takes it, the newest first. Each is planned when it is first read. */

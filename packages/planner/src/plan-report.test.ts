@@ -71,7 +71,6 @@ test.each([
     'SELECT count(*) FROM (SELECT subject FROM purchase GROUP BY subject, spend »> 5) p',
     'what else is in a basket',
   ],
-  ['SqlUnknownName', 'SELECT count(*) FROM purchase GROUP BY »vault', 'Only a join has the column vault'],
   ['SqlUnsupported', 'SELECT sum(»sin(spend)) FROM purchase', 'aggregated result'],
   [
     'SqlUnsupported',

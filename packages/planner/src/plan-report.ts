@@ -18,6 +18,7 @@ import { withColumnsLinkedIn } from './algebra/tables-read.ts';
 import type { Postgres } from './postgres/postgres.ts';
 import { reportJoin } from './bind/join-identifier.ts';
 import { withDeclaredMeaning } from './bind/declared/statement.ts';
+import { choicesWithLists } from './bind/site-column.ts';
 import { tablesTogether } from './bind/several-tables.ts';
 import type { Over } from './assemble/assemble.ts';
 import { aggregatesOf, distinctAggregates, overOf } from './assemble/sums-statements.ts';
@@ -56,6 +57,7 @@ const planPart = (
     statement: plain,
     reads = [],
     matching,
+    sites,
   } = planStatement({ ...parsed, ...rewritten }, { postgres, tables, planner });
   const statement = plansWith({ planner }, 'centredIndicators') ? withCentredIndicators(plain) : plain;
   return {
@@ -63,7 +65,7 @@ const planPart = (
     blocks: statement.blocks,
     reads,
     matching,
-    choices: parsed.choices,
+    choices: choicesWithLists(parsed.choices, { reads, ...(sites && { sites }) }),
     start: parsed.tokens[0]!.start,
   };
 };

@@ -11,6 +11,8 @@ import { relationsIn } from './algebra/tables-read.ts';
 import { PostgresError, type Postgres } from './postgres/postgres.ts';
 import { identifierIn, matchingBy, tablesOfSides } from './bind/join-identifier.ts';
 import { columnWarnings } from './bind/column-warnings.ts';
+import { siteUseIn } from './bind/site-column.ts';
+import { plansWith } from './version.ts';
 import { tablesNamedIn } from './bind/links.ts';
 import type { Over } from './assemble/assemble.ts';
 import { aggregatesOf, furtherOf } from './assemble/sums-statements.ts';
@@ -171,13 +173,6 @@ const planJoin = (parsed: ParsedStatement, base: BaseContext, identifier: Identi
   }
 };
 
-/** Only a join has the column `vault`. Elsewhere the Vaults' parts are masked and added up. */
-const withAdviceOnVaults = (refusal: Refusal, table: Table | undefined): Refusal => {
-  if (!table || !isUnknownColumn(refusal, 'vault')) return refusal;
-  const message = `Only a join has the column vault, because other answers are one sum over all Vaults. Ask each Vault in a question of its own, as in FROM ${table.name}(vaults => 'alder/main'). kubectl symphony describe ${table.name} lists them.`;
-  return new Refusal(refusal.code, message, refusal.location);
-};
-
 const hasKeyInSingleRow = ({ onePerSubject, columns }: Table): boolean =>
   onePerSubject === true && columns.some(({ type }) => type === 'key');
 
@@ -192,14 +187,21 @@ const withPairedRows = (table: Table): Table => {
  * With `maxRows: 1` the join pairs the rows directly, and the keys stay usable. Returns undefined
  * if the statement is refused that way too.
  */
-const planWithPairedRows = (parsed: ParsedStatement, base: BaseContext): StatementWithReads | undefined => {
+const planWithPairedRows = (
+  parsed: ParsedStatement,
+  base: BaseContext,
+  report: Context['report'],
+): StatementWithReads | undefined => {
   if (!base.tables.some(hasKeyInSingleRow)) return undefined;
   const tables = base.tables.map(withPairedRows);
-  const report: Context['report'] = {};
   try {
     const statement = runPhases(withFreshTree(parsed), { ...base, tables }, report);
     const declared = ({ name }: Table): Table => base.tables.find((table) => table.name === name)!;
-    return { statement, reads: (report.reads ?? []).map((read) => ({ ...read, table: declared(read.table) })) };
+    return {
+      ...report,
+      statement,
+      reads: (report.reads ?? []).map((read) => ({ ...read, table: declared(read.table) })),
+    };
   } catch (error) {
     if (error instanceof Refusal) return undefined;
     throw error;
@@ -210,8 +212,9 @@ const planWithPairedRows = (parsed: ParsedStatement, base: BaseContext): Stateme
  * Plans a statement, within each Vault if possible. Naming an identifier such as `email` does not
  * prove that it joins across Vaults, since the name could be an alias. Throws Refusal.
  */
-export const planStatement = (parsed: ParsedStatement, base: BaseContext): StatementWithReads => {
-  const report: Context['report'] = {};
+export const planStatement = (parsed: ParsedStatement, base: BaseContext, hasSites = false): StatementWithReads => {
+  const newReport = (): Context['report'] => (hasSites ? { sites: siteUseIn(parsed.select) } : {});
+  const report = newReport();
   try {
     const statement = runPhases(parsed, base, report);
     return { ...report, statement };
@@ -219,8 +222,11 @@ export const planStatement = (parsed: ParsedStatement, base: BaseContext): State
     if (!(error instanceof Refusal)) throw error;
     const identifier = identifierIn(parsed.select, base.tables);
     if (identifier) return planJoin(parsed, base, identifier);
-    const paired = error.detail?.kind === 'joinedKey' ? planWithPairedRows(parsed, base) : undefined;
-    if (!paired) throw withAdviceOnVaults(error, report.table);
+    // The column comes only now, so that it hides no name of the statement's own, and changes no star.
+    if (!hasSites && isUnknownColumn(error, 'vault') && plansWith(base, 'siteColumn'))
+      return planStatement(withFreshTree(parsed), base, true);
+    const paired = error.detail?.kind === 'joinedKey' ? planWithPairedRows(parsed, base, newReport()) : undefined;
+    if (!paired) throw error;
     return paired;
   }
 };

@@ -18,6 +18,7 @@ const ROWS = [
     number: 8,
     since: 'followedReplenishments',
     changes: [
+      'siteColumn',
       'faintCellsShown', // This is a presentation.
       'limitsBySize',
       'sizedCounts',

@@ -40,8 +40,10 @@ export const exactNumbers = async (
 };
 
 /** Equal for two Tasks with the same exact numbers. The weights of sums only divide the budget. */
-export const exactKey = ({ plan }: LocalTask): string =>
+export const exactKey = ({ plan, vaults }: LocalTask): string =>
   hash(
     'sha256',
-    JSON.stringify(plan.sql, (key, value: unknown) => (key === 'weight' ? undefined : value)),
+    JSON.stringify([plan.sql, vaults.map(({ vault }) => vault)], (key, value: unknown) =>
+      key === 'weight' ? undefined : value,
+    ),
   );

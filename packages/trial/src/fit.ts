@@ -45,7 +45,7 @@ import type { LocalTask, LocalVault } from './resolve.ts';
 import { namedAsIn } from './table-names.ts';
 import { Trial, TRIAL_WARNING, type TrialOptions } from './trial.ts';
 import { fitUnitNotes } from './fit-units.ts';
-import { unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
+import { mergedTableWarnings, unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
 
 /** A fit is either a training in rounds, or a lookalike model from one join across Vaults. */
 type TrialFitQuote =
@@ -102,7 +102,10 @@ const quoteTrialFit = async (
   });
   return {
     ...lenient(quote, givenPolicy),
-    unasked: unaskedWarnings(records, vaults, rows.tables, context),
+    unasked: [
+      ...mergedTableWarnings(vaults, rows.tables, context),
+      ...unaskedWarnings(records, vaults, rows.tables, context),
+    ],
     rareValues,
   };
 };

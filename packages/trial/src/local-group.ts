@@ -32,7 +32,7 @@ import {
   type TaskRequest,
   type TaskRunner,
 } from '@scs/client/sql';
-import { findingsIn, preliminariesOf, type Report } from '@scs/client/planner';
+import { asksEachSite, findingsIn, preliminariesOf, type Report } from '@scs/client/planner';
 import type { Postgres } from '@scs/client/postgres';
 import { addNumbers, combine, minShownCount, noisedOutput } from '@scs/enclave-sidecar';
 import { exactKey, exactNumbers, zerosOf } from './exact.ts';
@@ -51,7 +51,7 @@ export interface RunnerOptions {
   readonly now?: () => Date;
 }
 
-type PlannedTask = Pick<TaskRequest, 'text' | 'plan' | 'epsilon'>;
+type PlannedTask = Pick<TaskRequest, 'text' | 'plan' | 'epsilon' | 'only'>;
 
 export interface LocalRunner extends TaskRunner {
   /** Every Task that was asked, oldest first. */
@@ -117,8 +117,10 @@ export class LocalGroup {
   settingOf(report: Report): Setting {
     const aggregates = report.statements.flatMap((statement) => statement.aggregates).slice(0, 1);
     if (aggregates.length === 0) return { draws: 1, threshold: 1 };
-    const facts = noiseFactsOf(taskFor(report, aggregates, this.#terms));
-    return { draws: noiseDraws(facts), threshold: facts.threshold };
+    const task = taskFor(report, aggregates, this.#terms);
+    const facts = noiseFactsOf(task);
+    const sites = { asked: task.vaults.map(({ vault }) => ({ vault })), quorum: facts.vaults, missing: [] };
+    return { draws: noiseDraws(facts), threshold: facts.threshold, ...(asksEachSite(report) && { sites }) };
   }
 
   /**
@@ -170,6 +172,7 @@ export class LocalGroup {
         plan: request.plan,
         epsilon: request.epsilon,
         histograms: request.histograms,
+        ...(request.only && { only: request.only, chosen: request.only.join(', ') }),
         joined: task.plan.join?.vaults.map(({ vault }) => vault),
         numbers,
         recordCap: task.plan.recordCap,
@@ -178,12 +181,16 @@ export class LocalGroup {
       releases.push(release);
       return release;
     };
-    const stored = async () => releases.toReversed().map((release) => ({ ...release, open: async () => release }));
+    const stored = async (report?: Report) =>
+      releases
+        .filter(({ only }) => only?.join() === report?.only?.join())
+        .toReversed()
+        .map((release) => ({ ...release, open: async () => release }));
     return { requests, run, stored };
   }
 
   #resolved(request: PlannedTask): LocalTask {
-    const key = JSON.stringify([request.text, request.plan, String(request.epsilon)]);
+    const key = JSON.stringify([request.text, request.plan, String(request.epsilon), request.only]);
     const task = this.#tasks.get(key) ?? resolveTask(request, this.#terms);
     if (this.#tasks.size >= KEPT_TASKS) this.#tasks.clear();
     this.#tasks.set(key, task);

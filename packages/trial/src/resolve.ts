@@ -62,7 +62,7 @@ const vaultsOf = (wanted: readonly string[], vaults: readonly LocalVault[]): Loc
   return having.map((vault) => ({ ...vault, domain: wanted[0] ?? vault.domain }));
 };
 
-interface LocalRequest extends Pick<TaskRequest, 'text' | 'epsilon'> {
+interface LocalRequest extends Pick<TaskRequest, 'text' | 'epsilon' | 'only'> {
   readonly plan: SignedPlan;
   readonly audience?: Audience;
 }
@@ -71,8 +71,9 @@ interface LocalRequest extends Pick<TaskRequest, 'text' | 'epsilon'> {
 export const resolveTask = (request: LocalRequest, terms: LocalTerms): LocalTask => {
   const { catalogue, policy, usage = 'analytics', minimum = 1 } = terms;
   const sides = isJoin(request.plan) ? request.plan.sides : [request.plan];
+  const asked = terms.vaults.filter(({ vault }) => request.only?.includes(vault) ?? true);
   const vaults = sides
-    .flatMap((side) => vaultsOf(tablesIn(side), terms.vaults))
+    .flatMap((side) => vaultsOf(tablesIn(side), asked))
     .toSorted((a, b) => (a.vault < b.vault ? -1 : 1));
   const quorum = vaults.length;
   const spec: TaskSpec = {

@@ -13,7 +13,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Policy } from '@scs/protocol/governance';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
-import { planReport, todayOf, type Report, type SqlSource } from '@scs/client/planner';
+import { asksEachSite, planReport, todayOf, type Report, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import {
   ask,
@@ -42,7 +42,7 @@ import { plainTruth, type Truth } from './plain/index.ts';
 import { productionPolicy } from './policy.ts';
 import type { Snapshots, StoredTable, TrialRecords, TrialSnapshot, TrialVault } from './records.ts';
 import { namedAsIn } from './table-names.ts';
-import { unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
+import { mergedTableWarnings, unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
 import { unitNotes } from './units/notes.ts';
 
 export interface TrialOptions extends QuoteOptions, Pick<RunnerOptions, 'seed' | 'noise'> {
@@ -321,7 +321,11 @@ export class Trial {
       const stored = all
         .map((one) => ({ ...one, table: planned.renamed(one.table) }))
         .filter((one) => isOfMember(one, vaults));
-      const warnings = unaskedWarnings(this.#records, planned.vaults, planned.report.tables, quote.quoteContext);
+      const { report } = planned;
+      const warnings = [
+        ...(asksEachSite(report) ? [] : mergedTableWarnings(planned.vaults, report.tables, quote.quoteContext)),
+        ...unaskedWarnings(this.#records, planned.vaults, report.tables, quote.quoteContext),
+      ];
       return work({ group, catalogue: planned.catalogue, stored, warnings, isDummy: this.#records.isDummy }, quote);
     });
   }

@@ -9,6 +9,8 @@ import { readAnswers, type Estimate, type ReportPlan, type StatementAnswer } fro
 import { statementResult, type StatementResult } from '@scs/client/sql';
 import {
   assemble,
+  dimensionsAt,
+  isBySite,
   overOf,
   sumsStatement,
   type PlannedStatement,
@@ -84,7 +86,20 @@ const totalsOfJoin = async (
   return totalsOfJoin(taskWith, wider);
 };
 
-const totalsOf = async (report: Report, { aggregates }: PlannedStatement, terms: LocalTerms) => {
+type Aggregates = PlannedStatement['aggregates'];
+
+/** The aggregates in the order of an answer, each with the Vaults that it adds up. */
+const partsOf = (report: Report, all: Aggregates, terms: LocalTerms): [Aggregates, LocalTerms][] => {
+  const bySite = all.filter(isBySite);
+  if (bySite.length === 0) return [[all, terms]];
+  const ofSites = taskFor(report, bySite, terms).vaults.map((one): [Aggregates, LocalTerms] => [
+    bySite,
+    { ...terms, vaults: [one] },
+  ]);
+  return [...ofSites, [all.filter((aggregate) => !isBySite(aggregate)), terms]];
+};
+
+const totalsOf = async (report: Report, aggregates: Aggregates, terms: LocalTerms) => {
   if (aggregates.length === 0) return [];
   if (!report.join) return totalsOfVaults(taskFor(report, aggregates, terms));
   const first = aggregates.map(({ sums }) => sums.map(() => BOUND_OF_WHOLE_UNITS));
@@ -98,17 +113,22 @@ export const withoutEmptyCells = (sums: readonly Estimate[]): Estimate[] =>
 export const truthOf = async (report: Report, terms: LocalTerms, postgres: Postgres): Promise<StatementResult[]> => {
   const results: StatementResult[] = [];
   // Statements that differ only in their post-processing read the records once.
-  const known = new Map<string, readonly Totals[]>();
+  const known = new Map<string, Totals[]>();
   for (const statement of report.statements) {
     const key = statement.aggregates.map((aggregate) => aggregate.key).join();
-    const totals = known.get(key) ?? (await totalsOf(report, statement, terms));
+    const parts = partsOf(report, statement.aggregates, terms);
+    const totals = known.get(key) ?? [];
+    if (!known.has(key)) for (const part of parts) totals.push(...(await totalsOf(report, ...part)));
     known.set(key, totals);
     const answers = totals.map(({ sums, clipped }) => ({
       sums: withoutEmptyCells(sums),
       scaledDown: undefined,
       clipped,
     }));
-    results.push(statementResult(statement, answers, postgres));
+    const aggregates = parts.flatMap(([some, { vaults }]) =>
+      some.map((one) => ({ ...one, dimensions: dimensionsAt(one.dimensions, vaults[0]?.vault ?? '') })),
+    );
+    results.push(statementResult({ ...statement, aggregates }, answers, postgres));
   }
   return results;
 };

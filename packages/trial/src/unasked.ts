@@ -12,6 +12,22 @@ const neededTables = (tables: readonly Table[]): Set<string> => {
   return new Set([...tables.map(({ name }) => name), ...linked.map(({ table }) => table)]);
 };
 
+/** Files of one shape become one table, which answers to any name. A site's own name then promises less. */
+export const mergedTableWarnings = (
+  vaults: readonly TrialVault[],
+  tables: readonly Table[],
+  { vaults: asked }: QuoteContext,
+): Note[] =>
+  tables.flatMap(({ name }) => {
+    const sites = vaults
+      .filter(({ vault, tables: own }) => own.includes(name) && asked.some((one) => one.vault === vault))
+      .map(({ vault }) => vault);
+    const namesake = sites.find((vault) => vault.replaceAll('-', '_').startsWith(`${name}/`));
+    if (namesake === undefined || sites.length < 2) return [];
+    const text = `${name} stands for the rows of ${sites.length} sites here, not for one file. For that site alone, write FROM ${name}(vaults => '${namesake}'). A report with GROUP BY vault has a row for each.`;
+    return noteOf('merged-table', text, { table: name, sites });
+  });
+
 /**
  * Warns of each Vault that was not asked because it lacks a table. `vaults` has the loaded tables,
  * by the names that the statement gives them.

@@ -115,6 +115,8 @@ export class SettlingGroup implements AsyncDisposable {
   published: Published = {};
   /** Other Tasks are recorded, and then refused. */
   settles: (task: Task) => boolean = () => true;
+  /** These Tasks end as if their Vaults had refused. */
+  rejects: (task: Task) => boolean = () => false;
 
   private constructor(genesis: Genesis) {
     this.#genesis = genesis;
@@ -163,6 +165,8 @@ export class SettlingGroup implements AsyncDisposable {
   async #create(sent: Task): Promise<FakeApiResponse> {
     this.created.push(sent);
     if (!this.settles(sent)) throw new Error('The test needs no result.');
+    if (this.rejects(sent))
+      return { status: 201, body: { ...sent, status: { state: 'rejected', reason: 'VaultRefused' } } };
     const { metadata, status } = await (sent.spec.fit ? this.#replayFit() : this.#settle(sent));
     const task = { ...sent, metadata: { ...sent.metadata, uid: metadata.uid }, status };
     this.#objects.set(sent.metadata.name, task);

@@ -61,8 +61,19 @@ const TABLES_OMITTED = noteOf(
   'The Secret has no room for a CSV file of each statement. Read result.csv, or ask each statement in its own Task.',
 );
 
-const printAnswer = async ({ settings, genesis }: GroupClient, step: Step, proof: TaskProof): Promise<Answer> => {
-  const options = { keys: keysOf(settings), findGenesis: () => Promise.resolve(genesis), notesFor: 'signer' as const };
+const printAnswer = async (
+  { settings, genesis }: GroupClient,
+  step: Step,
+  proofs: readonly TaskProof[],
+): Promise<Answer> => {
+  const proof = proofs.at(-1)!;
+  const parts = step.parts && { proofs, coverage: step.parts };
+  const options = {
+    parts,
+    keys: keysOf(settings),
+    findGenesis: () => Promise.resolve(genesis),
+    notesFor: 'signer' as const,
+  };
   // The files state their Tasks' age. With the present time, each reading would change the Secret.
   const askedAt = new Date(step.signedAtMs);
   const json = await resultFileOf(proof, { ...options, format: 'json' }, askedAt);
@@ -87,10 +98,10 @@ const printAnswer = async ({ settings, genesis }: GroupClient, step: Step, proof
   return fitsSecret(whole.files) ? whole : withTables([], [TABLES_OMITTED]);
 };
 
-/** Prints a verified result as files that fit into a Secret. Throws ScsError. */
-export const answerOf = async (group: GroupClient, step: Step, proof: TaskProof): Promise<Answer> => {
+/** Prints the verified results of a step and its parts as files that fit into a Secret. Throws ScsError. */
+export const answerOf = async (group: GroupClient, step: Step, ...proofs: readonly TaskProof[]): Promise<Answer> => {
   const command = commandFor(group, 'result', step);
-  const answer = await printAnswer(group, step, proof).catch((error: unknown) => {
+  const answer = await printAnswer(group, step, proofs).catch((error: unknown) => {
     // The error's own message may quote the answer, and more people can read a status.
     throw new ScsError(
       'AnswerUnprintable',

@@ -1,15 +1,17 @@
 /** The reconciler's port to the masters' cluster, and to the submitter's keys. */
 import { rulesInForce } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
+import type { TaskProof } from '@scs/client/tasks';
 import type { Task } from '@scs/protocol/resources';
-import { coverageOf, type Coverage, type TaskRecord } from '@scs/protocol/task';
+import { coverageFrom, coverageOf, type Coverage, type TaskRecord } from '@scs/protocol/task';
 import type { AppliedTask } from '../applied-task.ts';
 import type { Budget, Failure, QuestionRecord, Step } from '../records.ts';
 import { answerOf, type Answer } from './answer.ts';
 import { readBudget } from './budget.ts';
 import { certifiedCancellation, certifiedFailure, isFinal, recordsOf } from './certified.ts';
-import { findSigned, send, verifiedProof, type GroupClient } from './group.ts';
+import { findSigned, hasFailed, send, verifiedProof, type GroupClient } from './group.ts';
 import { nextStep, quoteOf } from './next-step.ts';
+import { holdersOf } from './parts.ts';
 
 export interface VerifiedAnswer {
   readonly answer: Answer;
@@ -56,28 +58,51 @@ const budgetAfter = async (group: GroupClient, { spec, plan, parts }: TaskRecord
   }
 };
 
+const proofsOf = (group: GroupClient, step: Step): Promise<TaskProof[]> =>
+  Promise.all(holdersOf(step).map((holder) => verifiedProof(group, holder)));
+
+const areFinal = async (group: GroupClient, proofs: readonly TaskProof[]): Promise<boolean> =>
+  (await Promise.all(proofs.map((proof) => isFinal(group, proof)))).every(Boolean);
+
 const verifiedAnswer = async (group: GroupClient, step: Step): Promise<VerifiedAnswer> => {
-  const proof = await verifiedProof(group, step);
+  const proofs = await proofsOf(group, step);
+  const proof = proofs.at(-1)!;
   const records = recordsOf(proof);
   const last = records.at(-1)!;
-  return {
-    answer: await answerOf(group, step, proof),
+  const verified = {
+    answer: await answerOf(group, step, ...proofs),
     signed: proof.training?.parent ?? proof.task,
-    isFinal: await isFinal(group, proof),
+    isFinal: await areFinal(group, proofs),
     coverage: coverageOf(last),
     microRho: records.reduce((sum, { plan }) => sum + Number(plan!.microRho), 0),
     budget: step.answer ? undefined : await budgetAfter(group, last),
   };
+  if (!step.parts) return verified;
+  const { answered, missing } = step.parts;
+  const unsupplied = proofs.flatMap((one) => coverageOf(recordsOf(one)[0]!)?.unsupplied ?? []);
+  return {
+    ...verified,
+    // The last Task's counts of Vaults are not those of the answer.
+    signed: { ...proof.task, status: { ...proof.task.status, vaults: undefined } },
+    coverage: coverageFrom(answered, missing, unsupplied),
+    microRho: step.microRho ?? verified.microRho,
+  };
+};
+
+/** Returns the Task of a part that has failed, or else the step's own. */
+const findWorst = async (group: GroupClient, step: Step): Promise<Task | undefined> => {
+  const tasks = await Promise.all(holdersOf(step).map((holder) => findSigned(group, holder)));
+  return tasks.find((task) => task && hasFailed(task)) ?? tasks.at(-1);
 };
 
 export const mastersOf = (group: GroupClient): Masters => ({
   quote: (task, record) => quoteOf(group, task, record),
   sign: (task, record) => nextStep(group, task, record),
   send: (step, json) => send(group, step, json),
-  find: (step) => findSigned(group, step),
+  find: (step) => findWorst(group, step),
   failure: (signed, firstUid) => certifiedFailure(group, signed, firstUid),
   cancellation: (step) => certifiedCancellation(group, step),
   answer: (step) => verifiedAnswer(group, step),
-  isFinal: async (step) => isFinal(group, await verifiedProof(group, step)),
+  isFinal: async (step) => areFinal(group, await proofsOf(group, step)),
   delete: (signed) => group.kube.deleteTask(signed),
 });

@@ -10,13 +10,14 @@ import { ignoring, ScsError } from '@scs/client/core';
 import { plannerOf, signManifest, type EarlierTasks, type PlanOptions } from '@scs/client/submit';
 import { checkQuorum, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 import { asMicroRho, asRho, formatSym, remembered, type Note } from '@scs/protocol/core';
-import { API_VERSION, QUESTION_LABEL, RUN_OF_LABEL, type Task } from '@scs/protocol/resources';
+import { API_VERSION, QUESTION_LABEL, RUN_OF_LABEL, vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { notesIn, rethrowIn, type Quote } from '@scs/client/sql';
 import { warningsAmong } from './answer.ts';
 import { ASK_AGAIN, Delay, type AppliedTask } from '../applied-task.ts';
 import { verifiedProof, type GroupClient } from './group.ts';
 import { budgetOfQuote, readBudget } from './budget.ts';
-import { microRhoAt } from '../spending/ledger.ts';
+import { addedMicroRho, epsilonOf, lostIn, onlyOf, partsBefore } from './parts.ts';
+import { feeOf, microRhoAt } from '../spending/ledger.ts';
 import { fitsWithin } from '../spending/limits.ts';
 import type { Budget, QuestionRecord, Step } from '../records.ts';
 import { choosePlan, plannersFrom } from '@scs/client/planner';
@@ -60,7 +61,8 @@ const chargeOf = ({ bundle }: TaskProof): bigint => tryDecodeTaskRecord(bundle.t
 /** Returns an earlier step's recorded result. Throws MustRunFirst if the step has not run. */
 const replay = async (proof: TaskProof | undefined, wanted: Task): Promise<TaskProof> => {
   if (!proof) throw new MustRunFirst(wanted);
-  if (proof.task.spec.sqlPlan !== wanted.spec.sqlPlan) throw planChanged();
+  const askedBy = ({ spec }: Task): string => `${spec.sqlPlan} ${vaultChoiceText(spec.coordination.vaults)}`;
+  if (askedBy(proof.task) !== askedBy(wanted)) throw planChanged();
   return proof;
 };
 
@@ -134,7 +136,14 @@ const planOptionsOf = (planning: Planning): PlanOptions => {
   const today = firstSignedAt.toISOString().slice(0, 'YYYY-MM-DD'.length);
   const onNotes = (more: readonly Note[]): void => void notes.push(...more);
   const maxDefaultRho = question.maxMicroRho === undefined ? undefined : asRho(question.maxMicroRho);
-  return { today, maxDefaultRho, onNotes, earlierTasks, onQuote: (quote) => (planning.quote = quote) };
+  return {
+    today,
+    maxDefaultRho,
+    onNotes,
+    earlierTasks,
+    lost: lostIn(question),
+    onQuote: (quote) => (planning.quote = quote),
+  };
 };
 
 /** Throws ScsError if all steps together would cost more than the question allows. */
@@ -143,14 +152,22 @@ const stepOf = (
   task: Task,
   { answers, ...charge }: Charge & Pick<Step, 'answers' | 'quote'>,
 ): Step => {
-  const { question, proofs, signedAtMs, notes } = planning;
-  const cost = { maxFee: task.spec.maxFee, epsilon: task.spec.privacy.epsilon };
-  if (!fitsWithin([...question.steps, cost], question)) throw planChanged();
+  const { question, proofs, signedAtMs, notes, quote } = planning;
+  const only = quote && onlyOf(task, quote);
+  const cost = { maxFee: task.spec.maxFee, epsilon: task.spec.privacy.epsilon, ...(only && { only }) };
+  const all = [...question.steps, cost];
+  const isSplit = all.some((step) => step.only);
+  const whole = isSplit ? [{ maxFee: formatSym(feeOf(all)), epsilon: epsilonOf(all) }] : all;
+  if (!fitsWithin(whole, question)) throw planChanged();
+  const parts = answers && quote ? partsBefore(task, question, proofs, quote) : undefined;
   const metadata = { ...task.metadata, labels: { [QUESTION_LABEL]: question.id, [RUN_OF_LABEL]: question.name } };
   const { signature } = task.spec.authorization!;
   return {
     ...cost,
     ...charge,
+    ...(isSplit && { microRho: addedMicroRho(question.steps, cost, charge.budget.leastCharge) }),
+    // The last Task's own budget may be that of one Vault.
+    ...(parts && { parts, budget: budgetOfQuote(quote!, signedAtMs) }),
     name: metadata.name,
     answers,
     signature,

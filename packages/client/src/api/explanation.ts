@@ -17,7 +17,12 @@ export interface ExpectedError {
 /** The fields of `kubectl symphony sql --explain -o json`. */
 export interface Explanation {
   /** The Tasks that asking would create. There are none if the answer is stored. */
-  readonly tasks: readonly { readonly purpose: 'keys' | 'bounds' | 'subquery' | 'answer'; readonly epsilon: string }[];
+  readonly tasks: readonly {
+    readonly purpose: 'keys' | 'bounds' | 'subquery' | 'answer';
+    readonly epsilon: string;
+    /** Set if it asks only these Vaults. */
+    readonly vaults?: readonly string[];
+  }[];
   readonly vaults: readonly string[] | null;
   readonly quorum: number;
   /** In SYM. */

@@ -1,5 +1,6 @@
 /** Plans SQL against a catalogue. It needs no cluster. */
 export {
+  asksEachSite,
   assemble,
   choosePlan,
   equivalentOf,
@@ -37,5 +38,5 @@ export {
   type TableChoices,
 } from '@scs/planner';
 export { lookupOfTexts, lookupsOfObjects } from '../sql/lookup-rows.ts';
-export { OTHER_KEY } from '@scs/planner/formats';
+export { dimensionsAt, isBySite, OTHER_KEY } from '@scs/planner/formats';
 export { modelsOfObjects } from '../task/task-files.ts';

@@ -79,3 +79,6 @@ export { boundLines, CLIPPED_COLUMN, showsClipped } from '../sql/output/bounds.t
 export { FORMATS, printAnswer } from '../printing/print-answer.ts';
 export { maxStarterEpsilon } from '../submit/starter-epsilon.ts';
 export { accuracyOf, askOptions, boundsOption, option, percentOption, todayOption, whole } from '../text-options.ts';
+export { chargesOf, microRhoOf } from '../sql/asking/sites/charge.ts';
+export { sitesIn } from '../sql/asking/sites/context.ts';
+export { holdsPart } from '../sql/parts-answer.ts';

@@ -12,6 +12,7 @@ import { fitOfProof } from '../fit/task-fit.ts';
 import { queryAnswer } from '../spec-query/answer.ts';
 import { OF_PILOT, PROVISIONAL } from '../result/notes.ts';
 import { releaseOf } from '../sql/asking/cluster-runner.ts';
+import { answerOfParts, type AnswerParts } from '../sql/parts-answer.ts';
 import { printFit, type FitFormat } from './print-fit.ts';
 import { showModel, type ScoringOptions } from './print-model.ts';
 import { printAnswer } from './print-answer.ts';
@@ -22,6 +23,8 @@ export interface ResultOptions extends ScoringOptions {
   readonly format: FitFormat;
   /** The submitter's key folder. */
   readonly keys: string;
+  /** Set if the Task is one of several that hold the answer. */
+  readonly parts?: AnswerParts | undefined;
   /** It is called only if the genesis' catalogue is needed. */
   readonly findGenesis: () => Promise<Genesis | undefined>;
 }
@@ -45,6 +48,8 @@ const catalogueFor = async ({ bundle }: TaskProof, { findGenesis }: ResultOption
 /** Throws ScsError, and UsageError if such a result lacks the format. */
 export const printResult = async (printer: Printer, proof: TaskProof, options: ResultOptions): Promise<void> => {
   const { format, keys } = options;
+  if (options.parts && format !== 'model' && format !== 'onnx')
+    return printAnswer(printer, format, await answerOfParts(options.parts, keys));
   const record = tryDecodeTaskRecord(proof.bundle.task);
   const { task } = proof;
   const openedProof = await openProof(proof, keys);

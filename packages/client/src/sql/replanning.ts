@@ -8,7 +8,10 @@ import { vaultChoiceText, type TaskSpec, type VaultChoice } from '@scs/protocol/
 import { decodeReportPlan, encodeSqlPlan, PlanError, tablesOf } from '@scs/protocol/sql';
 import { hasSumsOf, questionOf } from '@scs/protocol/rules';
 import {
+  asksEachSite,
   nextToAsk,
+  onlyNames,
+  partBehind,
   planAudience,
   planFit,
   planMismatch,
@@ -17,8 +20,9 @@ import {
   SqlError,
   withKeysOf,
   type PlannedAudience,
+  type Report,
 } from '@scs/planner';
-import { PRESENTATION_OF_ROWS, type Presentation } from '@scs/planner/formats';
+import { isBySite, PRESENTATION_OF_ROWS, type Presentation } from '@scs/planner/formats';
 import { loadPostgres } from '@scs/planner/postgres';
 import { presentationOf } from './asking/present.ts';
 
@@ -33,6 +37,14 @@ const OTHER_VAULTS = 'the SQL text chooses other Vaults';
 /** Whether the Task asks the Vaults that its text chooses. True if the text chooses none. */
 const asksChosen = ({ coordination }: TaskSpec, chosen: VaultChoice | undefined): boolean =>
   !chosen || vaultChoiceText(chosen) === vaultChoiceText(coordination.vaults);
+
+/** A row by vault must be that of one Vault. A spec does not show whether it has the labels that the text chooses. */
+const asksItsVaults = (spec: TaskSpec, report: Report): boolean => {
+  if (!asksEachSite(report) || !decodeReportPlan(spec.sqlPlan ?? '').statements.some(isBySite))
+    return asksChosen(spec, report.vaults);
+  const [site, ...others] = onlyNames(spec.coordination.vaults) ?? [];
+  return site !== undefined && others.length === 0 && (report.vaults?.names?.includes(site) ?? true);
+};
 
 /**
  * Checks the signed plan of a model fit or an audience against the new plan. `hasSumsOf` compares
@@ -62,11 +74,11 @@ export const replan = async (spec: TaskSpec, catalogue: Catalogue, planner?: num
     const report = nextToAsk(reportBehind(sqlPlan, planReport(source, catalogue, postgres), tablesOf(catalogue)));
     const isChosen = report.join
       ? report.join.namedVaults.every((name) => spec.join?.vaults.some(({ vault }) => vault === name))
-      : asksChosen(spec, report.vaults);
+      : asksItsVaults(spec, report);
     const problem = isChosen ? planMismatch(sqlPlan, report, tablesOf(catalogue)) : OTHER_VAULTS;
     if (problem) return { problem };
     const plan = decodeReportPlan(sqlPlan);
-    return { presentation: presentationOf(withKeysOf(report, plan).statements, plan) };
+    return { presentation: presentationOf(withKeysOf(partBehind(report, plan), plan).statements, plan) };
   } catch (error) {
     if (error instanceof PlanError) return { problem: `the plan is not valid: ${error.message}` };
     if (!(error instanceof SqlError)) throw error;

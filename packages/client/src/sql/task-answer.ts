@@ -65,21 +65,34 @@ export const presentationOfTask = async (
   );
 };
 
-/** Computes each statement's rows from the Task's released numbers. Throws ScsError. */
-export const answerOfTask = async (presentation: Presentation, release: ReleasedTask): Promise<ReportAnswer> => {
+interface PresentedRelease extends Pick<Presentation, 'statements'> {
+  readonly release: ReleasedTask;
+}
+
+/** Computes the rows from Tasks that each have some aggregates of the same statements. Throws ScsError. */
+export const answerOfReleases = async (parts: readonly PresentedRelease[]): Promise<ReportAnswer> => {
   const postgres = readOnly(await loadPostgres());
-  const released = answersByIndex(release);
-  const answered = presentation.statements.map(({ answeredBy, ...presented }) => {
-    const answers = answeredBy.map((index) => itemAt(released, index));
-    return { statement: printableStatement(presented, answers), answers };
+  const answered = parts[0]!.statements.map(({ answeredBy: _, ...presented }, i) => {
+    const aggregates = parts.flatMap(({ statements }) => itemAt(statements, i).aggregates);
+    const answers = parts.flatMap(({ statements, release }) =>
+      itemAt(statements, i).answeredBy.map((index) => itemAt(answersByIndex(release), index)),
+    );
+    return { statement: printableStatement({ ...presented, aggregates }, answers), answers };
   });
   const statements = answered.map(({ statement, answers }) => ({
     statement,
     answers,
     result: statementResult(statement, answers, postgres, answered),
   }));
-  return reportAnswer(statements, [release]);
+  return reportAnswer(
+    statements,
+    parts.map(({ release }) => release),
+  );
 };
+
+/** Computes each statement's rows from the Task's released numbers. Throws ScsError. */
+export const answerOfTask = ({ statements }: Presentation, release: ReleasedTask): Promise<ReportAnswer> =>
+  answerOfReleases([{ statements, release }]);
 
 const FIRST_FORMAT_WITH_PRINTED = 3;
 

@@ -30,7 +30,8 @@ import { withOutcome } from './outcomes.ts';
 import { printedCohort, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import { asAnswered } from './older-forms.ts';
 import type { PaidRun, Spending, StepAnswer, StepResult, StudyResult } from './result.ts';
-import { answeringRun, microRhoOf, Run } from './runs.ts';
+import { answeringRun, Run } from './runs.ts';
+import { microRhoOf } from '../sql/asking/sites/charge.ts';
 import { sitesTable } from './sites.ts';
 
 /** All that a result needs beside the file and the proofs. It is a stored format. */

@@ -12,7 +12,7 @@ import { inPercent, unitsOf } from './budget.ts';
 import { errorAt, percentText } from './file.ts';
 import { questionsOf, type PlannedStep } from './plan.ts';
 import type { Order, StudyQuote } from './quote.ts';
-import { microRhoOf } from './runs.ts';
+import { microRhoOf } from '../sql/asking/sites/charge.ts';
 
 const howToApprove = (vault: string): string => {
   const [namespace, name] = vault.split('/');

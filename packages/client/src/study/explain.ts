@@ -11,7 +11,7 @@ import { inMicroRho, spendingOf, unitsOf } from './budget.ts';
 import { percentOf, percentText } from './file.ts';
 import { ordersOf, priceOf, type Order, type StudyQuote } from './quote.ts';
 import type { Spending } from './result.ts';
-import { microRhoOf } from './runs.ts';
+import { microRhoOf } from '../sql/asking/sites/charge.ts';
 
 /**
  * Counts the Vaults that the study asks or has asked. Where no cluster shows the Vaults, they all

@@ -8,6 +8,7 @@ import type { VaultChoice } from '@scs/protocol/resources';
 import { encodeSqlPlan, type Table } from '@scs/protocol/sql';
 import type { BaselineTable, Comparison } from '@scs/statistics/cohort';
 import {
+  asksEachSite,
   distinctAggregates,
   fitOfRows,
   formsOf,
@@ -155,6 +156,8 @@ const reportOf = ({ file, catalogue, postgres, planner }: Planning, text: string
     throw invalid(
       `This step can't be priced or approved in advance, because an earlier Task would have to ${LIMITS_TO_STATE[earlier.purpose]}.`,
     );
+  if (asksEachSite(report))
+    throw invalid('A step of SQL is one Task, and GROUP BY vault takes one for each Vault. Use a step of kind sites.');
   const plan = wholePlan(report);
   if (!plan) throw invalid('The statement reads no table.');
   const { source, tables, vaults } = report;

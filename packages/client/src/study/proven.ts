@@ -13,7 +13,8 @@ import type { ProofCheck } from '../verify/check.ts';
 import { vaultsIn, type StudyRecord } from './answers.ts';
 import { BudgetUnits, spendingOf, unitsOf } from './budget.ts';
 import type { PlannedStudy } from './plan.ts';
-import { answeredBy, chargeOf, microRhoOf, ownChargeOf, stateOf, type Run } from './runs.ts';
+import { answeredBy, chargeOf, ownChargeOf, stateOf, type Run } from './runs.ts';
+import { microRhoOf } from '../sql/asking/sites/charge.ts';
 import { allowanceOf } from '../task/budget-estimate.ts';
 
 type ProofsByTask = ReadonlyMap<string, TaskProof>;

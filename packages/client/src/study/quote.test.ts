@@ -4,7 +4,8 @@ import { aRun, aStudy, context, COUNT, CRUDE, MODEL, SITES } from './testing/a-s
 import type { FitQuote } from '../fit/quote.ts';
 import { unitsOf } from './budget.ts';
 import { ordersOf, totalObstacle, vaultsFor, type StudyQuote } from './quote.ts';
-import { microRhoOf, Run } from './runs.ts';
+import { Run } from './runs.ts';
+import { microRhoOf } from '../sql/asking/sites/charge.ts';
 import { aQuote } from './testing/a-quote.ts';
 import { lostAmong } from './lost-sites.ts';
 

@@ -27,13 +27,12 @@ import {
   cohortKeyOf,
   digestOf,
   digestsOf,
-  microRhoOf,
   NOTE_FORMAT,
   shareOf,
-  type Charge,
   type Run,
   type RunNote,
 } from './runs.ts';
+import { microRhoOf, type Charge } from '../sql/asking/sites/charge.ts';
 import { sharesOf, weightsByNeed, type Claim } from './shares.ts';
 
 /** A `Session` and a trial both have these. */

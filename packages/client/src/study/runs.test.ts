@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { API_VERSION, GROUP, type Task, type TaskStatus } from '@scs/protocol/resources';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { answeringRun, chargeOf, forAttempt, microRhoOf, ownChargeOf, Run, runsIn, stateOf } from './runs.ts';
+import { answeringRun, chargeOf, forAttempt, ownChargeOf, Run, runsIn, stateOf } from './runs.ts';
+import { microRhoOf } from '../sql/asking/sites/charge.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import type { PlannedStep } from './plan.ts';
 import { aRun, aStudy, COUNT, CRUDE } from './testing/a-study.ts';

@@ -210,18 +210,6 @@ export const forAttempt = (kube: KubeAccess, study: string, note: RunNote): Kube
   },
 });
 
-export type Charge = Pick<Run, 'site' | 'microRho'>;
-
-const sumOf = (charges: readonly Charge[]): number => charges.reduce((sum, { microRho }) => sum + microRho, 0);
-
-/** The charge to the Vault that pays most. A Vault pays nothing for a Task that asks another. */
-export const microRhoOf = (charges: readonly Charge[]): number => {
-  const chargedTo = (vault: string | undefined): number =>
-    sumOf(charges.filter(({ site }) => site === undefined || site === vault));
-  const sites = [...new Set(charges.map(({ site }) => site))];
-  return Math.max(0, ...sites.map(chargedTo));
-};
-
 export const cohortKeyOf = ({ rows, choice, file }: PlannedCohort): string =>
   digestOf(rows.tables.map(({ name }) => name).toSorted(), vaultChoiceText(choice), file.spec.usage);
 

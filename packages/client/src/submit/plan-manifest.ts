@@ -24,6 +24,7 @@ import type { Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, EpsilonText, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
 import {
+  asksEachSite,
   choosePlan,
   nextToAsk,
   planAudience,
@@ -49,7 +50,7 @@ import { withTexts, keysIfGiven, type Settings } from '../settings.ts';
 import { agreedChoice, budgetRequestOf, type QuoteRequest } from '../sql/asking/budget-request.ts';
 import { clusterRunner } from '../sql/asking/cluster-runner.ts';
 import { costOf, specOf, specTermsOf, type QuoteContext } from '../sql/asking/quote-context.ts';
-import { findBounds } from '../sql/asking/ask.ts';
+import { askPart, findBounds } from '../sql/asking/ask.ts';
 import { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
 import { guessedWarning } from '../sql/output/notes.ts';
 import { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.ts';
@@ -279,7 +280,7 @@ const withOwnPlan = async (
   const { manifest, rules, options } = planning;
   const { sqlPlan, join } = spec;
   if (sqlPlan === undefined || planMismatch(sqlPlan, nextToAsk(report), tablesOf(rules.catalogue))) return undefined;
-  if (report.join && !join) return undefined;
+  if ((report.join && !join) || asksEachSite(report)) return undefined;
   if (options.within !== undefined || options.questions !== undefined)
     throw new UsageError(
       msg`${manifest.file} has spec.sqlPlan, so its budget is split already. Remove that field to use ${mention('within')} or ${mention('questions')}.`,
@@ -349,9 +350,41 @@ const quoteReport = async (
   const fits = async (planner: number): Promise<boolean> =>
     runner !== undefined || suitsGroup(planner, hasFromStart, true);
   const planner = await choosePlan(plannersFrom(options.keepsPlanner ? options.planner : context.planner), { fits });
-  const quote = await quoteOf(report, asked, { ...context, setting, planner }, settings.now(), runner);
+  const quote = await quoteOf(
+    report,
+    asked,
+    { ...context, setting, planner, lost: options.lost },
+    settings.now(),
+    runner,
+  );
   // A resumed report has paid a part already, which the quote counts a second time.
   return { quote: runner?.isResuming ? { ...quote, obstacle: undefined } : quote, runner };
+};
+
+/**
+ * GROUP BY vault takes several answering Tasks, and a manifest is one. A caller that runs earlier Tasks gets the others
+ * as such. Throws ScsError.
+ */
+const withLastPart = async (
+  planning: Planning,
+  spec: TaskSpec,
+  quote: ReportQuote,
+  runner: TaskRunner | undefined,
+): Promise<PlannedManifest> => {
+  const { manifest, options } = planning;
+  const { preparation, quoteContext } = quote;
+  if (!options.earlierTasks)
+    throw invalid(
+      `GROUP BY vault takes a Task for each Vault, and ${manifest.file} is one Task. Ask it with kubectl symphony sql, or apply the manifest where a signer runs. For one Vault, write WHERE vault = 'NAME' instead.`,
+    );
+  priceOfEarlierTasks(planning, quote, runner);
+  const announced = announce(planning, quote);
+  const parts = (await findBounds(preparation, runner!)).bounded.parts!;
+  for (const part of parts.slice(0, -1)) await askPart(part, runner!);
+  const { bounded } = await findBounds(parts.at(-1)!, runner!);
+  const { coordination, maxFee } = specOf(requestFor(bounded)!, quoteContext);
+  const last = { ...spec, coordination, maxFee };
+  return { ...answeringSpec(manifest, last, { preparation: bounded, quoteContext }, true), ...announced, sql: quote };
 };
 
 /** The manifest's epsilon and fee cover the earlier Tasks too. Throws ScsError. */
@@ -362,6 +395,7 @@ const withNewPlan = async (planning: Planning, unplanned: TaskSpec, report: Repo
   const spec = report.join ? withJoined(unplanned, quoteContext.terms.joined, manifest.file) : unplanned;
   const shown = manifest.lookalike ? asFitQuote(report, quote) : quote;
   options.onQuote?.(shown);
+  if (preparation.parts) return withLastPart(planning, spec, quote, runner);
   if (missingBounds === 'stand-in' || !needsEarlierTasks(preparation))
     return { ...answeringSpec(manifest, spec, quote, false), ...announce(planning, shown), sql: quote };
 

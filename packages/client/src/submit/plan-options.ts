@@ -6,6 +6,7 @@ import type { TaskSpec } from '@scs/protocol/resources';
 import type { AskOptions } from '../api/options.ts';
 import { rulesInForce, withCatalogueHint, type RulesInForce } from '../governance/in-force.ts';
 import type { Settings } from '../settings.ts';
+import type { QuoteContext } from '../sql/asking/quote-context.ts';
 import type { Quote } from '../sql/quote/quote.ts';
 import type { EarlierTasks } from './earlier-tasks.ts';
 import { resolveTask, type ResolvedTask } from './resolve-task.ts';
@@ -20,6 +21,8 @@ export interface PlanOptions extends Pick<AskOptions, 'today' | 'within' | 'ques
   /** The most that a manifest takes if it names no budget. */
   readonly maxDefaultRho?: Rho | undefined;
   readonly earlierTasks?: EarlierTasks;
+  /** These Vaults have failed an earlier try. */
+  readonly lost?: QuoteContext['lost'];
   /** Set to leave out the planners after this one for a report. */
   readonly planner?: number | undefined;
   /** Set to keep that planner's plans, though approvals call for older ones. */

@@ -15,6 +15,7 @@ import { resolvedPlan } from './check-plan.ts';
 import { searchesOf, searchKeyOf, withKeysOf } from './key-searches.ts';
 import { formsOf } from '../choose-plan.ts';
 import { nextToAsk, type PrivateAggregate, type Report } from '../model.ts';
+import { partBehind } from '../report-parts.ts';
 import { partIn } from '../formats/centred-parts.ts';
 
 /** Hashes ignore centring, but around another whole a part would be another number. */
@@ -38,7 +39,7 @@ const mismatchOf = (plan: ReportPlan, report: Report): string | undefined => {
   // A statement of the kind `sums` answers an aggregate. One of the kind `lengths` asks for
   // histograms, from which contribution bounds are chosen. Both are compared with the text by their
   // hashes.
-  const aggregates = withKeysOf(report, plan).statements.flatMap((statement) => statement.aggregates);
+  const aggregates = withKeysOf(partBehind(report, plan), plan).statements.flatMap((statement) => statement.aggregates);
   const keys = new Set(aggregates.map(({ key }) => key));
   const sumKeys = new Set(aggregates.flatMap((aggregate) => aggregate.sumKeys));
   const answering = plan.statements.filter((statement) => statement.kind === 'sums');

@@ -13,6 +13,8 @@ import { as, rewrite } from '../postgres/syntax-tree.ts';
 import type { Preliminaries } from '../bind/scope.ts';
 import type { Block, OutputColumn, PlannedStatement, PreliminaryQuestion } from '../model.ts';
 import { findingsIn, type Finding } from '../parse/findings.ts';
+import { isBySite } from '../formats/site-key.ts';
+import { Refusal } from '../refusal.ts';
 import { aggregatesOf } from './sums-statements.ts';
 
 /** The share of the budget that a subquery across people gets. */
@@ -100,6 +102,12 @@ export class PreliminaryQuestions implements Preliminaries {
   }
 
   answerTo(block: Block, purpose: PreliminaryQuestion['purpose'], share: number): Finding | undefined {
+    const bySite = block.groupings.find(isBySite);
+    if (bySite) {
+      const message =
+        "People's rows can't depend on a result by vault. Ask for it first, and then ask each Vault with its own value, as in WHERE vault = 'NAME'.";
+      throw new Refusal('SqlMixesPeople', message, bySite.location);
+    }
     const statement = statementOf(block, this.#text);
     // After an edit of the text, a finding counts only if its question is still the same.
     const question = JSON.stringify([statement.aggregates.map(({ key }) => key), block.measures]);

@@ -7,6 +7,7 @@ import type { Table } from '@scs/protocol/sql';
 import type { Postgres } from '../postgres/postgres.ts';
 import { as, findOwn, lastName, namesOf, outputName, targetsOf } from '../postgres/syntax-tree.ts';
 import type { Block, MeasureReference, OutputColumn, PreliminaryQuestion } from '../model.ts';
+import { SITE_KEY, SITE_VALUE } from '../formats/site-key.ts';
 import { Refusal } from '../refusal.ts';
 import type { PersonRelation } from '../algebra/relation.ts';
 import { keyOf, type Value } from '../algebra/value.ts';
@@ -70,6 +71,18 @@ export interface Matching {
   readonly hasSubject: boolean;
 }
 
+/** Collects how a statement that is no join uses the column `vault`. Places are byte offsets in the text. */
+export interface SiteUse {
+  /** The column may stand only here. */
+  readonly places: ReadonlySet<number>;
+  /** The Vaults that conditions of WHERE name, by their places. */
+  readonly lists: Map<number, VaultChoice>;
+  /** The places of the tables in the FROM of such a WHERE. */
+  readonly listedReads: Set<number | undefined>;
+  /** Whether a SELECT without such a condition aggregates across people. */
+  hasUnlistedBlock: boolean;
+}
+
 /** Gives the planner answers that an earlier Task must find, such as a subquery across people. */
 export interface Preliminaries {
   /** Undefined while the question is open. */
@@ -94,7 +107,12 @@ export interface Context {
    * a table. `matching` is set in a join across Vaults, where values of the type `subject` stand
    * for the identifier.
    */
-  readonly report: { table?: Table; reads?: readonly TableRead[]; readonly matching?: Matching };
+  readonly report: {
+    table?: Table;
+    reads?: readonly TableRead[];
+    readonly matching?: Matching;
+    readonly sites?: SiteUse;
+  };
   readonly choices: TableChoices;
   /**
    * Whether a table of the statement declares a subject column, a key or links, which need protocol
@@ -170,6 +188,10 @@ export const findBinding = (reference: ColumnRef, bindings: readonly Binding[]):
   if (position) return bindings[position.ival!];
   const names = namesOf(reference.fields);
   const found = bindingsNamed(reference, bindings);
+  // All tables of a row lie in one Vault, unless the statement joins across Vaults.
+  const site = found.find(({ value }) => value.isVault && keyOf(value.expression).includes(SITE_KEY));
+  if (site && found.length > 1 && found.every(({ value }) => value.isVault))
+    return { ...site, value: { ...site.value, expression: SITE_VALUE } };
   // The column that USING (subject) has merged belongs to no table, and hides those of its sides.
   const isMerged = found.some(({ name, table }) => name === 'subject' && table === undefined);
   const [first, ...others] = found.filter(({ name }) => !isMerged || name === 'subject');

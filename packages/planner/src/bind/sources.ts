@@ -32,6 +32,7 @@ import { identifiersText } from './several-tables.ts';
 import { scan, SUBJECT, VAULT } from '../algebra/relation.ts';
 import type { Binding, Context, Matching, NamedQuery, PrivateQuery, PublicQuery, Query } from './scope.ts';
 import { column, INSTANT, TRUE, type SqlType, type Value } from '../algebra/value.ts';
+import { siteColumns } from './site-column.ts';
 import { choiceOf, onlyNames, type TableChoice } from '../parse/vault-choice.ts';
 
 export const renamed = <T extends { readonly name: string }>(
@@ -207,7 +208,11 @@ const tableQuery = (range: RangeVar, { tables, report, choices }: Context): Priv
   if (report.matching) return joinedTable(table, range, report.matching, choice);
   report.reads = [...(report.reads ?? []), { table, location: range.location }];
   const relation = { ...scan(table), events: choice?.events };
-  return { kind: 'private', relation, columns: [personColumn(table, PERSON), ...columnsOf(table)] };
+  return {
+    kind: 'private',
+    relation,
+    columns: [personColumn(table, PERSON), ...columnsOf(table), ...siteColumns(table, { report })],
+  };
 };
 
 export interface Source {

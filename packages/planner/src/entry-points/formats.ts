@@ -31,6 +31,7 @@ export {
   type ModelTree,
   type TermModel,
 } from '../formats/model-file.ts';
+export { dimensionsAt, isBySite, PART_TEXT, siteOf } from '../formats/site-key.ts';
 export { hasPeriods } from '../formats/periods.ts';
 export { allEffects, predict, Predictor, type PredictorColumn, type RawValue } from '../formats/predictor.ts';
 export {

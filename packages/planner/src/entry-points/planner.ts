@@ -53,6 +53,7 @@ export { signedText } from '../parse/signed-text.ts';
 export { todayOf } from '../parse/today.ts';
 export { onlyNames, takeChoices, withChoices, type TableChoices } from '../parse/vault-choice.ts';
 export { planAudience, type PlannedAudience } from '../plan-audience.ts';
+export { asksEachSite, partBehind, pooledPart, sitePart } from '../report-parts.ts';
 export { planReport } from '../plan-report.ts';
 export { capOf, type Cap } from '../algebra/caps.ts';
 export { limitsAdvice } from '../limits-advice.ts';

@@ -29,6 +29,7 @@ import { translateFunction } from './functions.ts';
 import { translateOperator } from './operator-syntax.ts';
 import { compare, condition, unify } from './operators.ts';
 import { translateWindow } from './windows.ts';
+import { checkSiteUse } from '../bind/site-column.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { resolveColumn, type Scope } from '../bind/scope.ts';
 import { translateSubquery } from './subquery.ts';
@@ -153,6 +154,7 @@ const translateNode = (node: Node, scope: Scope): Value => {
   if ('A_Const' in node) return translateConstant(node, node.A_Const, scope);
   if ('ColumnRef' in node) {
     const { value } = resolveColumn(node.ColumnRef, scope.bindings);
+    checkSiteUse(node.ColumnRef, value, scope.context);
     // Each mention of a column gets its own place in the text.
     return value.expression.op === 'column' ? { ...value, expression: { ...value.expression } } : value;
   }

@@ -19,6 +19,7 @@ import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter, type PersonRelation } from '../algebra/relation.ts';
 import { withoutPeople } from '../bind/links.ts';
 import { type Binding, type Context, type Scope } from '../bind/scope.ts';
+import { withoutSiteEqualities } from '../bind/site-column.ts';
 import { isLateral, planSource, readsPrivateRows } from '../bind/sources.ts';
 import { and, isNumber, onlyIf, or, TRUE, widerType } from '../algebra/value.ts';
 import { applyConditions, joinPrivate, type JoinRequest, type JoinResult } from './subject-joins.ts';
@@ -150,10 +151,11 @@ const joinExpression = (join: JoinExpr, context: Context, where: readonly Node[]
   const second = fromItem(rarg!, context);
 
   const applied = jointype === 'JOIN_INNER' ? earlyEqualities(later, first, second, context) : [];
+  const on = withoutSiteEqualities(join, conditionsOf(quals, context), [first, second], context);
   const request: JoinRequest = {
     kind: JOIN_KINDS[jointype!]!,
     using: usingNames(join, first, second),
-    conditions: [...conditionsOf(quals, context), ...applied],
+    conditions: [...on, ...applied],
     at: quals ?? rarg!,
     later: unappliedIn(first, later),
   };

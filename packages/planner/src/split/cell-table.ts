@@ -91,7 +91,8 @@ const groupingSql = (keyIndices: readonly number[], at: Node): string => {
 const constantSql = (reference: ColumnRef, scope: Scope): string => {
   const { name, value } = resolveColumn(reference, scope.bindings);
   if (identifies(value)) throw misusedIdentity(value, reference);
-  if (constantIn(value.expression) === undefined || isInterval(value.type)) throw ungroupedColumn(name, reference);
+  if (constantIn(value.expression) === undefined || value.isVault || isInterval(value.type))
+    throw ungroupedColumn(name, reference);
   return quotedConstant(value);
 };
 

@@ -27,6 +27,7 @@ import { and, identifies, isInterval, keyOf, misusedIdentity, TRUE, withOrigin }
 import { filter } from '../algebra/relation.ts';
 import { axisOf, hasCommonValue, hasFoundValue, MAX_FOUND_VALUES, type Axis } from './found-values.ts';
 import { foundLabels, labelledKey, MAX_LABELLED_VALUES } from './key-labels.ts';
+import { checkSiteKey } from '../bind/site-column.ts';
 import { tableOfValue } from '../bind/links.ts';
 import { MAX_FOUND_KEYS } from '../formats/found-keys.ts';
 import { CELLS } from './cell-table.ts';
@@ -79,6 +80,7 @@ export const dimensionOf = ({ node, value }: GroupKey, scope: Scope): Dimension 
     throw new Refusal('SqlNamesPerson', message, node);
   }
   if (identifies(value)) throw misusedIdentity(value, node);
+  checkSiteKey(value, node, scope.context);
   if (isInterval(value.type))
     throw new Refusal('SqlUnsupported', 'Cast both days to date, so that their difference is a number.', node);
   const set = valuesOf(value.expression, scope.relation.facts);

@@ -44,6 +44,7 @@ import {
   type Target,
 } from '../bind/scope.ts';
 import { dependsOn } from '../bind/dependent-columns.ts';
+import { recordSiteLists, takeSiteLists, withPlainSites } from '../bind/site-column.ts';
 import { unusedTargets } from '../bind/unused-columns.ts';
 import { withSemiJoins } from '../lower/semi-joins.ts';
 import { enterWith, leaveWith, readsPrivateRows } from '../bind/sources.ts';
@@ -237,13 +238,22 @@ const planTargets = (select: SelectStmt, scope: Scope, targets: readonly Target[
 const NULL: Node = { A_Const: { isnull: true } };
 const COUNT: Node = { FuncCall: { funcname: nameNodes('count'), agg_star: true } };
 
-/**
- * Plans a SELECT whose FROM has private rows. If the select list is refused, it is tried again
- * without the items that nothing reads.
- */
+/** Plans a SELECT whose FROM has private rows. */
 const planOverRows = (select: SelectStmt, context: Context): Query => {
-  const from = fromScope(withSemiJoins(select, context), context);
-  const scope = applyConditions(from.scope, from.conditions);
+  const { rest, lists } = takeSiteLists(select, context);
+  const from = fromScope(withSemiJoins(rest, context), context);
+  const rows = withPlainSites(from.scope);
+  const ofOtherColumns = recordSiteLists(lists, select, rows);
+  const scope = applyConditions(rows, [...from.conditions, ...ofOtherColumns]);
+  const query = planSelectList(select, scope);
+  const { sites } = context.report;
+  if (sites && query.kind === 'public' && lists.length === ofOtherColumns.length) sites.hasUnlistedBlock = true;
+  return query;
+};
+
+/** A select list that is refused is tried again without the items that nothing reads. */
+const planSelectList = (select: SelectStmt, scope: Scope): Query => {
+  const { context } = scope;
   const targets = selectList(select, scope.bindings);
   const blocks = context.blocks.length;
   try {

@@ -11,6 +11,9 @@ import type { Note } from '@scs/protocol/core';
 import type { Contribution, Dimension, SumsStatement } from '@scs/protocol/sql';
 import { ScsError } from '@scs/planner/errors';
 import {
+  dimensionsAt,
+  isBySite,
+  siteOf,
   storedNote,
   uncentredPart,
   withoutWeights,
@@ -62,6 +65,8 @@ export interface AggregateSource {
   readonly joinSize?: JoinSize | undefined;
   readonly histograms?: readonly (NormHistogram | null)[] | undefined;
   readonly isJoined: boolean;
+  /** The Task's choice of Vaults, which is one name for GROUP BY vault. */
+  readonly site?: string | undefined;
 }
 
 /** The function's name in SQL, if its interval holds the error of sampling. */
@@ -83,7 +88,7 @@ export const itemAt = <Item>(items: readonly (Item | undefined)[], index: number
 const printableAggregate = (
   aggregate: PresentedAggregate,
   block: PrintableBlock,
-  { planned, isJoined, joinSize, histograms }: AggregateSource,
+  { planned, isJoined, joinSize, histograms, site }: AggregateSource,
 ): PrintableAggregate => {
   const { keys, sums, dependencies = [] } = aggregate;
   const fits =
@@ -98,7 +103,7 @@ const printableAggregate = (
   return {
     ...aggregate,
     block,
-    dimensions: planned.dimensions,
+    dimensions: site === undefined ? planned.dimensions : dimensionsAt(planned.dimensions, site),
     sums: sums.map((sum, i) => ({
       ...sum,
       limit: limitUnder(withLimit(sum, joinSize), histograms?.[i]),
@@ -131,3 +136,8 @@ export const printableStatement = (
     })),
   };
 };
+
+/** Whether all cells have the same keys. GROUP BY vault repeats its one aggregate for each Vault. */
+export const hasOneGrouping = ({ aggregates }: Pick<PrintableStatement, 'aggregates'>): boolean =>
+  aggregates.length === 1 ||
+  (aggregates.length > 1 && aggregates.every(isBySite) && new Set(aggregates.map(siteOf)).size === aggregates.length);

@@ -24,7 +24,7 @@ import { faintRowsOf, markedAsFaint } from './intervals/faint-rows.ts';
 import { hiddenRowsOf, type HiddenRows } from './intervals/hidden-rows.ts';
 import { noisedCount, plusOrMinus } from './intervals/possible.ts';
 import { rankingOf, type Ranking } from './intervals/ranking.ts';
-import type { PrintableBlock, PrintableColumn, PrintableStatement } from './printable.ts';
+import { hasOneGrouping, type PrintableBlock, type PrintableColumn, type PrintableStatement } from './printable.ts';
 import type { DerivableAnswer } from './estimate/roll-up.ts';
 import { statedBounds, type StatedBound } from './clipping/bounds.ts';
 import { rowNames, textToRerun, type Evaluation } from './intervals/simulation.ts';
@@ -145,7 +145,7 @@ const resultColumn = (
       statement.mayBeBiased || estimated.some((one) => one.aggregate.block === block && mayBeBiased(one, measure)),
   );
   const bounds = statement.statesBounds ? statedBounds(traced, estimated) : [];
-  const isOnlyKey = direct && estimated.length === 1;
+  const isOnlyKey = direct && hasOneGrouping(statement);
   return {
     name,
     type,

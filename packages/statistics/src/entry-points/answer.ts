@@ -22,6 +22,7 @@ export type { ShownInterval, ShownValue } from '../answer/intervals/columns.ts';
 export { hasBiasedCell } from '../answer/intervals/marks.ts';
 export { nearestPossible, NOT_NEGATIVE, plusOrMinus } from '../answer/intervals/possible.ts';
 export {
+  hasOneGrouping,
   itemAt,
   printableStatement,
   sampleFunction,

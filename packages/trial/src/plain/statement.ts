@@ -7,7 +7,18 @@ import type { VaultChoice } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
 import { findTable, takeChoices, withDeclaredMeaning } from '@scs/client/planner';
 import type { Postgres } from '@scs/client/postgres';
-import { as, findAll, functionName, lastName, nameNodes, rewrite, tableName, walk } from '@scs/client/syntax-tree';
+import {
+  as,
+  columnNode,
+  findAll,
+  fromItems,
+  functionName,
+  lastName,
+  nameNodes,
+  rewrite,
+  tableName,
+  walk,
+} from '@scs/client/syntax-tree';
 
 export interface TableRead {
   /** The name under which the plain statement reads it. */
@@ -67,6 +78,32 @@ const withQuotedCodes = (select: SelectStmt, tables: readonly Table[]): SelectSt
     return { A_Expr: { ...comparison, rexpr } };
   });
 
+/** SCS takes a bare `vault` over several tables of people, which plain SQL finds ambiguous. */
+const withSharedVault = (statement: SelectStmt, reads: readonly TableRead[]): SelectStmt => {
+  const ofPeople = new Set(reads.flatMap(({ name, table }) => (table.withoutPeople ? [] : name)));
+  const isBare = (node: Node | undefined): boolean => {
+    const fields = as('ColumnRef', node)?.fields;
+    return fields?.length === 1 && lastName(fields) === 'vault';
+  };
+  const qualified = (select: SelectStmt): SelectStmt => {
+    const args = fromItems(select.fromClause)
+      .flatMap((item) => as('RangeVar', item) ?? [])
+      .filter(({ relname }) => ofPeople.has(relname!))
+      .map(({ alias, relname }) => columnNode(alias?.aliasname ?? relname!, 'vault'));
+    const shared: Node = { CoalesceExpr: { args } };
+    return rewrite(select, (node) => {
+      if ('SelectStmt' in node) return { SelectStmt: qualified(node.SelectStmt) };
+      if (args.length < 2) return undefined;
+      if (isBare(as('ResTarget', node)?.val))
+        return { ResTarget: { name: 'vault', ...as('ResTarget', node), val: shared } };
+      return isBare(node) ? shared : undefined;
+    });
+  };
+  const isOwnName = findAll('ResTarget', statement).some(({ name, val }) => name === 'vault' && !isBare(val));
+  const isTaken = isOwnName || reads.some(({ table }) => table.columns.some(({ name }) => name === 'vault'));
+  return isTaken ? statement : qualified(statement);
+};
+
 /** Whether a column can matter without being named, as in SELECT DISTINCT *. */
 const readsUnnamedColumns = (select: SelectStmt): boolean => {
   const has = (...keys: string[]): boolean => walk(select).some((node) => keys.some((key) => key in node));
@@ -124,7 +161,7 @@ export const plainStatement = (text: string, tables: readonly Table[], postgres:
   const typed = withDeclaredMeaning(asWritten, tables, postgres).select;
   const { renamed, reads } = nameReads(typed, tables, choices);
   const readTables = reads.map(({ table }) => table);
-  const select = withQuotedCodes(renamed, readTables);
+  const select = withSharedVault(withQuotedCodes(renamed, readTables), reads);
 
   const names = new Set(findAll('String', [given, select]).map(({ sval }) => sval));
   const needsAll = readsUnnamedColumns(select);

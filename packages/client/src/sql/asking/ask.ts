@@ -10,14 +10,13 @@
  * `prepare` is free. Each preliminary question is asked first, as a report of its own. Budgets are
  * in rho, the privacy cost that adds up over Tasks. A `release` is a Task's opened result.
  */
-import { msg, rhoFor } from '@scs/protocol/core';
+import { asRho, msg, rhoOfEpsilon } from '@scs/protocol/core';
 import {
   printableStatement,
   statementResult,
   type PrintableStatement,
   type StatementResult,
 } from '@scs/statistics/answer';
-import { total } from '@scs/statistics/numbers';
 import { preliminariesOf, type Report } from '@scs/planner';
 import { loadPostgres, type Postgres } from '@scs/planner/postgres';
 import { ScsError } from '../../errors.ts';
@@ -36,11 +35,14 @@ import {
 import { presentedStatement } from './present.ts';
 import { reportAnswer, type ReportAnswer } from './report-answer.ts';
 import type { ReleasedTask, TaskRequest, TaskRunner } from './runner.ts';
+import { askParts } from './sites/ask.ts';
+import { chargesOf, microRhoOf } from './sites/charge.ts';
 import { answerIn, histogramsIn, type AnsweredStatement, type ReleasedAnswer } from './stored/reuse.ts';
 import { plannedRequests, requestFor } from './tasks.ts';
 
 /** A runner with the same stored Tasks, which runs new ones by `run`. */
-const withRun = (runner: Pick<TaskRunner, 'stored'>, run: TaskRunner['run']): TaskRunner => ({
+const withRun = (runner: Pick<TaskRunner, 'stored' | 'isConcurrent'>, run: TaskRunner['run']): TaskRunner => ({
+  isConcurrent: runner.isConcurrent,
   stored: runner.stored.bind(runner),
   run,
 });
@@ -122,19 +124,38 @@ const runEarlierTasks = async (preparation: Preparation, runner: TaskRunner): Pr
   return bounds ? buyHistograms(preparation, bounds, runner) : preparation;
 };
 
-/** Runs the Tasks that find the missing keys and bounds, if any is needed. Throws ScsError. */
+/** A runner that adds each result to `paid`. */
+const recording = (runner: TaskRunner, paid: ReleasedTask[]): TaskRunner =>
+  withRun(runner, async (request) => {
+    const release = await runner.run(request);
+    const { purpose, only } = request;
+    paid.push(purpose === 'answer' && !only ? release : { ...release, purpose, ...(only && { only }) });
+    return release;
+  });
+
+/**
+ * Runs the Tasks that find the missing keys and bounds, if any is needed. The parts of GROUP BY vault still lack their
+ * bounds then. Throws ScsError.
+ */
 export const findBounds = async (
   preparation: Preparation,
   runner: TaskRunner,
 ): Promise<{ bounded: Preparation; paid: ReleasedTask[] }> => {
   const paid: ReleasedTask[] = [];
-  const run = async (request: TaskRequest): Promise<ReleasedTask> => {
-    const release = await runner.run(request);
-    paid.push({ ...release, purpose: request.purpose });
-    return release;
-  };
-  const bounded = await runEarlierTasks(preparation, withRun(runner, run));
-  return { bounded, paid };
+  return { bounded: await runEarlierTasks(preparation, recording(runner, paid)), paid };
+};
+
+interface AnsweredPart {
+  readonly bounded: Preparation;
+  /** Undefined if all of its answers are stored. */
+  readonly release: ReleasedTask | undefined;
+}
+
+/** Runs the Tasks of a report, or of one part of it. Throws ScsError. */
+export const askPart = async (preparation: Preparation, runner: TaskRunner): Promise<AnsweredPart> => {
+  const bounded = await runEarlierTasks(preparation, runner);
+  const request = requestFor(bounded);
+  return { bounded, release: request && (await runner.run(request)) };
 };
 
 /** Runs a statement's post-processing elsewhere than in this thread's PostgreSQL. */
@@ -145,17 +166,19 @@ export type PostProcessor = (
 
 /** Gives each statement the noised sums of its aggregates, whether reused or just released. */
 const collectAnswers = (
-  { report, reused }: Preparation,
-  release: ReleasedTask | undefined,
-): Pick<AnsweredStatement, 'statement' | 'answers'>[] => {
-  const answerTo = (key: string): ReleasedAnswer | undefined => reused.get(key) ?? (release && answerIn(release, key));
-  return report.statements.map((planned) => {
-    const answers = planned.aggregates.flatMap(({ key }) => answerTo(key) ?? []);
+  { statements }: Report,
+  parts: readonly AnsweredPart[],
+): (Pick<AnsweredStatement, 'statement' | 'answers'> & { readonly byPart: ReleasedAnswer[][] })[] =>
+  statements.map((planned, i) => {
+    const aggregates = parts.map(({ bounded }) => bounded.report.statements[i]!.aggregates);
+    const byPart = parts.map(({ bounded: { reused }, release }, at) =>
+      aggregates[at]!.flatMap(({ key }) => reused.get(key) ?? (release && answerIn(release, key)) ?? []),
+    );
+    const answers = byPart.flat();
     // A fresh answer is printed from the same form as one that is opened later.
-    const statement = { ...printableStatement(presentedStatement(planned), answers), notes: planned.notes };
-    return { statement, answers };
+    const presented = presentedStatement({ ...planned, aggregates: aggregates.flat() });
+    return { statement: { ...printableStatement(presented, answers), notes: planned.notes }, answers, byPart };
   });
-};
 
 /** `engine` runs the post-processing of each statement. Throws ScsError. */
 export const ask = async (
@@ -163,21 +186,31 @@ export const ask = async (
   runner: TaskRunner,
   engine: Postgres | PostProcessor,
 ): Promise<ReportAnswer> => {
-  const { bounded, paid } = await findBounds(preparation, runner);
-  const request = requestFor(bounded);
-  const release = request && (await runner.run(request));
-  const answered = collectAnswers(bounded, release);
-  const allPaid = release ? [...paid, release] : paid;
-  const spentRho = total(allPaid.map(({ epsilon }) => rhoFor(epsilon)));
+  const paid: ReleasedTask[] = [];
+  const paying = recording(runner, paid);
+  const whole = await askPart(preparation, paying);
+  const { report, parts: open, setting } = whole.bounded;
+  const { answered: parts, warnings } = open
+    ? await askParts(open, setting.sites!, paying, (part) => askPart(part, paying))
+    : { answered: [whole], warnings: [] };
+  const answered = collectAnswers(report, parts);
+  const spentRho = asRho(
+    microRhoOf(paid.flatMap(({ epsilon, only }) => chargesOf(only, Number(rhoOfEpsilon(epsilon))))),
+  );
   const statements: AnsweredStatement[] = [];
-  for (const [i, { statement, answers }] of answered.entries()) {
+  for (const [i, { statement, answers, byPart }] of answered.entries()) {
     const result =
       typeof engine === 'function'
         ? await engine(statement, answers)
         : statementResult(statement, answers, engine, answered);
     const computed = { statement, answers, result };
-    const planned = bounded.report.statements[i]!;
-    statements.push({ ...computed, missedTarget: missedTarget(bounded, planned, computed, spentRho) });
+    const misses = parts
+      .values()
+      .map(({ bounded }, at) =>
+        missedTarget(bounded, bounded.report.statements[i]!, { ...computed, answers: byPart[at]! }, spentRho),
+      );
+    statements.push({ ...computed, missedTarget: misses.find(Boolean) });
   }
-  return reportAnswer(statements, allPaid);
+  const answer = reportAnswer(statements, paid);
+  return { ...answer, warnings: [...warnings, ...answer.warnings] };
 };

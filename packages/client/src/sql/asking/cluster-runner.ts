@@ -26,7 +26,7 @@ import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
 import { readProof } from '../../result/proof.ts';
 import { longestDeadline, signTask, type CompletedSpec, type SigningInput } from '../../task/sign-task.ts';
-import { specOf, type QuoteContext } from './quote-context.ts';
+import { specOf, withOnly, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 import { hasFailed, labelTasks, listTasks, reportPlanOf } from './stored/listed-tasks.ts';
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';
@@ -239,16 +239,17 @@ export const runTask = async (submission: Submission, connection: Connection, po
 export const manifestOf = (request: TaskRequest, quoteContext: QuoteContext, name: string): object => ({
   apiVersion: API_VERSION,
   kind: 'Task',
-  metadata: { name, annotations: lastDaysAnnotation(quoteContext.vaults) },
+  metadata: { name, annotations: lastDaysAnnotation(withOnly(quoteContext, request.only).vaults) },
   spec: specOf(request, quoteContext),
 });
 
-/** The last word in the name of a Task that runs before the answering one. */
+/** The last word in the name of a Task that runs before the answering one, or answers for one Vault. */
 const stepOf = ({ purpose, plan }: TaskRequest): string => {
   const isSketch = plan.statements.some(
     (statement) => statement.kind === 'sums' && statement.sums.some(({ of }) => of.fn === 'sketch'),
   );
   if (isSketch) return 'sketch';
+  if (purpose === 'answer') return 'site';
   return purpose === 'subquery' ? 'first' : purpose;
 };
 
@@ -260,14 +261,15 @@ export const clusterRunner = (connection: Connection, quoteContext: QuoteContext
   const suffix = randomBytes(4).toString('hex');
   const usedSteps = new Set<string>();
   const nameOf = (request: TaskRequest): string => {
-    if (request.purpose === 'answer') return name ?? `sql-${suffix}`;
+    if (request.purpose === 'answer' && !request.only) return name ?? `sql-${suffix}`;
     const step = stepOf(request);
     const letters = usedSteps.has(step) ? randomBytes(4).toString('hex') : suffix;
     usedSteps.add(step);
     return `${(name ?? 'sql').slice(0, MAX_NAME_LENGTH)}-${letters}-${step}`;
   };
   return {
-    stored: (report) => storedTasks(connection, quoteContext, report),
+    isConcurrent: true,
+    stored: (report) => storedTasks(connection, withOnly(quoteContext, report?.only), report),
     run: async (request) => {
       const manifest = manifestOf(request, quoteContext, nameOf(request));
       const submission = { ...request, manifest, onCreate: () => connection.onCreate?.(request) };

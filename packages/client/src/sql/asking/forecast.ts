@@ -2,7 +2,7 @@
  * The error that each column of a statement will have, before anything is paid. A column is
  * computed from noised sums, and a sum has one cell for each group of its GROUP BY.
  */
-import { advisingNote, MORE_BUDGET, noteOf, rhoFor, type Note } from '@scs/protocol/core';
+import { advisingNote, distinctNotes, MORE_BUDGET, noteOf, prefixedNote, rhoFor, type Note } from '@scs/protocol/core';
 import { Z95 } from '@scs/statistics/numbers';
 import { withoutMiddles } from '@scs/planner/formats';
 import {
@@ -28,7 +28,7 @@ import {
 import { inUnitOf, isShownDirectly, rhoOf, type AggregateBudget } from './budget/split.ts';
 import { statementWarnings, type StatedPeriods } from './period-warnings.ts';
 import type { Preparation } from './preparation.ts';
-import { peopleOf, type QuoteContext } from './quote-context.ts';
+import { peopleOf, withOnly, type QuoteContext } from './quote-context.ts';
 import type { ReleasedAnswer } from './stored/reuse.ts';
 import { finalBudgets } from './tasks.ts';
 
@@ -118,10 +118,11 @@ const suppressionWarnings = (aggregate: PrivateAggregate, threshold: number, peo
 const sizeWarnings = (budget: AggregateBudget, preparation: Preparation, population: number | undefined): Note[] => {
   const people = expectedPeople(budget.aggregate, preparation, population);
   if (!people) return [];
+  const sites = preparation.report.only;
   return [
     ...noiseWarnings(budget, preparation, people),
     ...suppressionWarnings(budget.aggregate, preparation.setting.threshold, people),
-  ];
+  ].map((note) => (sites ? prefixedNote(`${sites.join(', ')}: `, note, { sites }) : note));
 };
 
 /**
@@ -194,7 +195,8 @@ const columnForecast = (
 ): ColumnForecast => {
   const errors = measures.flatMap(({ block, measure }) => {
     // The first grouping set has the finest cells.
-    const aggregate = aggregates.find((one) => one.block === block)!;
+    const aggregate = aggregates.find((one) => one.block === block);
+    if (!aggregate) return [];
     const stored = preparation.reused.get(aggregate.key);
     if (stored) return errorsOfStored(aggregate, stored, measure.sums);
     const errorsBySum = errorsOfAsked(aggregate, budgets.get(aggregate.key)!, preparation);
@@ -230,8 +232,31 @@ export const forecast = (
   });
 };
 
-export const forecastIn = (preparation: Preparation, quoteContext: QuoteContext): StatementForecast[] =>
-  forecast(preparation, peopleOf(quoteContext)?.most, quoteContext.periods);
+/** Unites a statement's forecasts for the parts of GROUP BY vault. A warning about size names its Vault. */
+const forecastOfParts = (statement: PlannedStatement, parts: readonly StatementForecast[]): StatementForecast => ({
+  statement,
+  cells: parts.reduce((sum, { cells }) => sum + cells, 0),
+  storedIn: parts.every(({ cells, storedIn }) => cells === 0 || storedIn.length > 0)
+    ? parts.flatMap(({ storedIn }) => storedIn)
+    : [],
+  columns: parts[0]!.columns.map((column, i) => ({
+    ...column,
+    sums: distinctErrors(parts.flatMap(({ columns }) => columns[i]!.sums)),
+  })),
+  warnings: distinctNotes(parts.flatMap(({ warnings }) => warnings)),
+});
+
+export const forecastIn = (preparation: Preparation, quoteContext: QuoteContext): StatementForecast[] => {
+  const { report, parts } = preparation;
+  if (!parts) return forecast(preparation, peopleOf(withOnly(quoteContext, report.only))?.most, quoteContext.periods);
+  const byPart = parts.map((part) => forecastIn(part, quoteContext));
+  return report.statements.map((statement, i) =>
+    forecastOfParts(
+      statement,
+      byPart.map((forecasts) => forecasts[i]!),
+    ),
+  );
+};
 
 /**
  * The rho that a question will probably take, while its quote can only name the limit. Undefined

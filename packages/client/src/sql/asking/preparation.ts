@@ -4,7 +4,14 @@
  * bound, which is chosen from a histogram of what people add. A first Task buys missing histograms.
  */
 import { mention, msg, type Rho } from '@scs/protocol/core';
-import { distinctAggregates, overOf, searchesOf, type PreliminaryQuestion, type Report } from '@scs/planner';
+import {
+  asksEachSite,
+  distinctAggregates,
+  overOf,
+  searchesOf,
+  type PreliminaryQuestion,
+  type Report,
+} from '@scs/planner';
 import { withLimit } from '@scs/statistics/answer';
 import { BOUND_SEARCH, TARGET_ERROR } from '@scs/statistics/tuning';
 import { UsageError } from '../../errors.ts';
@@ -19,6 +26,7 @@ import { pricedAmong, pricingFor, storedForTarget, type Pricing, type Target } f
 import { isOpen, storedKeys, withFoundKeys, type Search } from './keys/search.ts';
 import { requestOf } from './request.ts';
 import type { TaskRequest, TaskRunner } from './runner.ts';
+import { partsOf } from './sites/plan.ts';
 import { derivedAnswer } from './stored/derived-answers.ts';
 import { guessedResults, weightsFrom } from './stored/earlier-breakdowns.ts';
 import { earlierResultsIn, type EarlierResults } from './stored/earlier-results.ts';
@@ -72,6 +80,8 @@ export interface Preparation extends BudgetedReport, Knowledge {
   readonly search?: readonly Search[];
   /** Set while preliminary questions are open. All else is then prepared with placeholders. */
   readonly preliminary?: readonly PreparedQuestion[];
+  /** Set for GROUP BY vault. These then have all budgets, bounds and reused answers. */
+  readonly parts?: readonly Preparation[];
 }
 
 /** `left` is the budget that the question leaves to the report. */
@@ -81,8 +91,14 @@ export type PreparedQuestion = PreliminaryQuestion & {
 };
 
 /** Whether other Tasks must run before the one that answers. */
-export const needsEarlierTasks = ({ bounds, search, preliminary }: Preparation): boolean =>
-  (bounds ?? search ?? preliminary) !== undefined;
+export const needsEarlierTasks = ({ bounds, search, preliminary, parts = [] }: Preparation): boolean =>
+  (bounds ?? search ?? preliminary) !== undefined || parts.some(needsEarlierTasks);
+
+/** The preparations that have one answering Task each, unless their answers are stored. */
+export const partsIn = (preparation: Preparation): readonly Preparation[] => preparation.parts ?? [preparation];
+
+export const hasAllSumsStored = (preparation: Preparation): boolean =>
+  partsIn(preparation).every(({ budgets }) => budgets.length === 0);
 
 /**
  * A Task answers all of its text, so that `result` can show it. So a statement is reused whole or
@@ -147,6 +163,11 @@ const checkTargetApplies = (report: Report, { target }: BudgetRequest): void => 
     throw new UsageError(
       msg`An accuracy in percent is that of counts, sums and means, with no other statistic beside them. Use ${mention('budget')}.`,
     );
+};
+
+const checkApplies = (report: Report, request: BudgetRequest): void => {
+  checkWithinApplies(report, request);
+  checkTargetApplies(report, request);
 };
 
 /** Splits `rho` among the report's aggregates. Each part is the most that one may spend. */
@@ -229,6 +250,13 @@ const sumsToGuess = ({ budgets, earlier }: Allocation, { target }: BudgetRequest
   return budgets.flatMap(unknownSums).filter((key) => !earlier.has(key));
 };
 
+const prepareParts = async (question: BudgetedReport, runner: Pick<TaskRunner, 'stored'>): Promise<Preparation> => {
+  const parts: Preparation[] = [];
+  for (const part of partsOf(question, question.setting.sites!)) parts.push(await prepareSums(part, runner));
+  const nothing = { reused: new Map(), earlier: new Map(), guesses: new Map(), pricing: undefined, bounds: undefined };
+  return { ...question, ...nothing, known: { histograms: new Map(), given: new Map() }, budgets: [], parts };
+};
+
 /**
  * Decides which answers are reused, what the others may spend, and whether a first Task must find
  * bounds. Pays nothing.
@@ -239,14 +267,14 @@ export const prepareSums = async (
 ): Promise<Preparation> => {
   const { report, budgetRequest } = question;
   const setting = settingForSize(report, question.setting);
-  checkWithinApplies(report, budgetRequest);
+  if (!report.isPart) checkApplies(report, budgetRequest);
+  if (asksEachSite(report)) return prepareParts({ report, budgetRequest, setting: question.setting }, runner);
   // At first, only the bounds that the user gave are known.
   const basis: Basis = { known: { histograms: new Map(), given: givenBounds(report, budgetRequest.bounds) }, setting };
   const usualLimits = spendingLimits(report, budgetRequest.rho, basis);
   const limits = loweredLimits(usualLimits, report, budgetRequest.target, basis);
   const limit = limits === usualLimits ? budgetRequest.rho : rhoOf(limits);
   const history = { report, tasks: limits.length > 0 ? await runner.stored(report) : [] };
-  checkTargetApplies(report, budgetRequest);
 
   const reused = await reusableAnswers(history, limits, budgetRequest, basis);
   const unanswered = limits.filter(({ aggregate }) => !reused.has(aggregate.key));
@@ -281,11 +309,14 @@ export const prepareKeys = async (
   const search = await storedKeys({ report, tasks: usesStoredSearches(budgetRequest) ? tasks : [] }, rho);
   const keyed = withFoundKeys(report, search);
   const prepareWith = (request: BudgetRequest): Promise<Preparation> =>
-    prepareSums({ report: keyed, budgetRequest: request, setting }, { stored: () => Promise.resolve(tasks) });
+    prepareSums(
+      { report: keyed, budgetRequest: request, setting },
+      { stored: (asked) => (asked?.only ? runner.stored(asked) : Promise.resolve(tasks)) },
+    );
   const forKeys = search[0]!.rho * search.length;
   const afterSearch = await prepareWith({ ...budgetRequest, rho: rho - forKeys, maxRho: maxRho - forKeys });
   if (search.some(isOpen)) return { ...afterSearch, search };
   // All keys are stored. The stored answer was bought with the budget left after their search, so
   // it is looked up under that smaller budget. If a new answer is needed, it gets the whole budget.
-  return afterSearch.budgets.length === 0 ? afterSearch : prepareWith(budgetRequest);
+  return hasAllSumsStored(afterSearch) ? afterSearch : prepareWith(budgetRequest);
 };

@@ -35,7 +35,7 @@ import {
   type JoinMember,
   type Table,
 } from '@scs/protocol/sql';
-import { missingText } from '@scs/protocol/task';
+import { missingText, type Coverage } from '@scs/protocol/task';
 import { resolvedPlan, sentencesOf } from '@scs/planner';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { ScsError } from '../../errors.ts';
@@ -55,6 +55,7 @@ import type { Setting } from './bounds/sum-bound.ts';
 import type { Target } from './budget/target-error.ts';
 import type { StatedPeriod, StatedPeriods } from './period-warnings.ts';
 import type { TaskRequest } from './runner.ts';
+import { chargesOf, microRhoOf, type Charge } from './sites/charge.ts';
 
 /** The Vaults of each table and their budgets, as the masters publish them. */
 export type PublishedOffers = Pick<KubeAccess, 'vaultSlots' | 'odometers'>;
@@ -119,6 +120,8 @@ export interface QuoteContext {
   readonly ruleObstacle?: ScsError | undefined;
   /** These say whose approval is needed, and which Vaults will refuse or lack a column. */
   readonly ruleWarnings?: readonly Note[];
+  /** These Vaults have failed a Task of this question. GROUP BY vault does without them if its quorum allows. */
+  readonly lost?: Coverage['missing'] | undefined;
   /** The newest planner whose plans the group and the owners' approvals allow for a report. */
   readonly planner?: number;
 }
@@ -237,6 +240,22 @@ export const withCellLosses = (context: QuoteContext, hasCellLosses = true): Quo
   setting: { ...context.setting, hasCellLosses },
 });
 
+/** The context of an ordinary Task that asks `only` some of the question's Vaults, and needs them all. */
+export const withOnly = (context: QuoteContext, only: readonly string[] | undefined): QuoteContext => {
+  if (!only) return context;
+  const { availability, terms } = context;
+  const vaults = availability
+    ? context.vaults.filter(({ vault }) => only.includes(vault))
+    : context.vaults.slice(0, only.length);
+  return {
+    ...context,
+    terms: { ...terms, vaults: { names: [...only] }, joined: undefined },
+    availability: availability && { ...availability, able: vaults, unable: [] },
+    vaults,
+    quorum: only.length,
+  };
+};
+
 export interface Cost {
   /** In base units of SYM. */
   readonly price: bigint;
@@ -246,16 +265,18 @@ export interface Cost {
 }
 
 export const costOf = (
-  requests: readonly Pick<TaskRequest, 'epsilon' | 'plan'>[],
-  { policy, vaults }: QuoteContext,
+  requests: readonly Pick<TaskRequest, 'epsilon' | 'plan' | 'only'>[],
+  context: QuoteContext,
 ): Cost => {
+  const { policy, vaults } = context;
   const { leastMicroRhoPerTask: least = 0n, deltaExponent, vaultsPerPerson: overlapBound } = policy.privacy;
   let price = 0n;
-  let microRho = 0n;
-  for (const { epsilon, plan } of requests) {
-    price += priceOf(policy, vaults, { epsilon, priceFactor: priceFactorOf(plan) });
-    microRho += rhoOfEpsilon(epsilon) > least ? rhoOfEpsilon(epsilon) : least;
+  const charges: Charge[] = [];
+  for (const { epsilon, plan, only } of requests) {
+    price += priceOf(policy, withOnly(context, only).vaults, { epsilon, priceFactor: priceFactorOf(plan) });
+    charges.push(...chargesOf(only, Math.max(Number(rhoOfEpsilon(epsilon)), Number(least))));
   }
+  const microRho = BigInt(microRhoOf(charges));
   const loss = privacyLoss({ microRho, vaults: Math.max(1, vaults.length), overlapBound }, deltaExponent);
   return { price, rho: asRho(microRho), privacyLoss: loss };
 };
@@ -270,7 +291,7 @@ export const specTermsOf = ({ terms, quorum }: QuoteContext, epsilon: string) =>
 });
 
 export const specOf = (request: TaskRequest, quoteContext: QuoteContext) => ({
-  ...specTermsOf(quoteContext, formatEpsilon(request.epsilon)),
+  ...specTermsOf(withOnly(quoteContext, request.only), formatEpsilon(request.epsilon)),
   sql: request.text,
   sqlPlan: encodeSqlPlan(request.plan),
   maxFee: formatSym(costOf([request], quoteContext).price),
@@ -392,6 +413,8 @@ export const obstacleTo = (requests: readonly TaskRequest[], quoteContext: Quote
   if (tooExpensive) return new ScsError('SqlTooLarge', `${tooExpensive[0]!.toUpperCase()}${tooExpensive.slice(1)}.`);
   const tooLarge = joinerProblem(requests.at(-1)!, quoteContext);
   if (tooLarge) return new ScsError('SqlTooLarge', tooLarge);
-  const priceRemark = requests.length > 1 ? ', with the Task that finds the bounds' : '';
+  const priceRemark = requests.some(({ purpose }) => purpose !== 'answer')
+    ? ', with the Task that finds the bounds'
+    : '';
   return spendingObstacle(costOf(requests, quoteContext), quoteContext, priceRemark);
 };

@@ -5,6 +5,7 @@ import { costProblem } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
 import { boundText } from '@scs/statistics/answer';
 import {
+  asksEachSite,
   assemble,
   choosePlan,
   distinctAggregates,
@@ -23,9 +24,10 @@ import { accuracyRefusal } from './budget/accuracy-refusal.ts';
 import { paceWarning } from './budget/pace-warning.ts';
 import { forecastIn, likelyRho, type StatementForecast } from './forecast.ts';
 import { reportQuoteContext } from './join-quote-context.ts';
-import { needsEarlierTasks, type Preparation } from './preparation.ts';
+import { hasAllSumsStored, needsEarlierTasks, partsIn, type Preparation } from './preparation.ts';
 import { costOf, obstacleTo, specOf, type QuoteContext, type Terms } from './quote-context.ts';
 import type { TaskRunner } from './runner.ts';
+import { sitesIn } from './sites/context.ts';
 import { plannedRequests } from './tasks.ts';
 import { deprecationsIn, lastingNotes, quoteAt, type Quote } from '../quote/quote.ts';
 
@@ -51,10 +53,10 @@ const roundedBounds = ({ budgets, known }: Preparation): Note[] =>
 
 /** Whether the quote is an upper limit, because the earlier Tasks decide the cost. */
 export const mayCostLess = (preparation: Preparation): boolean =>
-  (preparation.budgetRequest.within ?? preparation.pricing) !== undefined && needsEarlierTasks(preparation);
+  partsIn(preparation).some(({ budgetRequest, pricing }) => (budgetRequest.within ?? pricing) !== undefined) &&
+  needsEarlierTasks(preparation);
 
-const isFree = (preparation: Preparation): boolean =>
-  preparation.budgets.length === 0 && !needsEarlierTasks(preparation);
+const isFree = (preparation: Preparation): boolean => hasAllSumsStored(preparation) && !needsEarlierTasks(preparation);
 
 const NOTHING_STORED = { stored: () => Promise.resolve([]) };
 
@@ -70,7 +72,8 @@ const prepareChosen = async (
   runner: Pick<TaskRunner, 'stored'>,
 ): Promise<Preparation> => {
   const request = budgetRequestOf(options, context);
-  const prepared = remembered((form: Report) => prepare(form, request, context.setting, runner));
+  const setting = asksEachSite(report) ? { ...context.setting, sites: sitesIn(context) } : context.setting;
+  const prepared = remembered((form: Report) => prepare(form, request, setting, runner));
   const sought = new Set<string>();
   const isPaid = async (form: Report): Promise<boolean> => {
     // The same keys would find the same answers, unless a preliminary answer changes the keys.
@@ -106,7 +109,7 @@ export const quoteOf = async (
   const pace = paceWarning({ most: cost.rho, likely: () => likelyRho(preparation) }, quoteContext, options, now);
   const forecasts = forecastIn(preparation, quoteContext);
   const notes = [
-    ...roundedBounds(preparation),
+    ...partsIn(preparation).flatMap(roundedBounds),
     ...(pace ? [pace] : []),
     ...requests.flatMap((request) => deprecationsIn(specOf(request, quoteContext), quoteContext)),
     ...forecasts.flatMap(({ warnings }) => warnings),

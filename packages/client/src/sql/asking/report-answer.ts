@@ -7,7 +7,8 @@
  * - The `ReportAnswer` has all statements.
  */
 import { isJoin, searchesKeys, tablesIn } from '@scs/protocol/sql';
-import { plainSum, type PrintableAggregate } from '@scs/statistics/answer';
+import { isBySite } from '@scs/planner/formats';
+import { hasOneGrouping, plainSum, type PrintableAggregate } from '@scs/statistics/answer';
 import { withoutFindings } from '@scs/planner';
 import { distinctNotes, isStatementNote, prefixedNote, type Note } from '@scs/protocol/core';
 import { cappedPeople } from '../output/capped.ts';
@@ -40,16 +41,18 @@ const printableTask = (release: ReleasedTask, paid: readonly ReleasedTask[]): Pr
     purpose: release.purpose ?? purposeOf(plan),
     stored: !isAmong(release, paid),
     domains: (isJoin(plan) ? plan.sides : [plan]).flatMap(tablesIn),
+    ...(plan.statements.some(isBySite) && purposeOf(plan) !== 'keys' && { site: release.chosen }),
     capped: cappedPeople(release),
     join: identifier === undefined ? undefined : { identifier, vaults: joined },
   };
 };
 
 /** Returns the keys of GROUP BY with their values, if the statement has exactly one grouping. */
-const groupByOf = ({ statement: { aggregates } }: AnsweredStatement): GroupKey[] | undefined => {
-  const [only, ...others] = aggregates;
-  if (!only || others.length > 0) return undefined;
-  return only.keys.map((key, i) => ({ key, values: only.dimensions[i]!.cells }));
+const groupByOf = ({ statement }: AnsweredStatement): GroupKey[] | undefined => {
+  if (!hasOneGrouping(statement)) return undefined;
+  const { aggregates } = statement;
+  const valuesAt = (i: number) => [...new Set(aggregates.flatMap(({ dimensions }) => dimensions[i]!.cells))];
+  return aggregates[0]!.keys.map((key, i) => ({ key, values: valuesAt(i) }));
 };
 
 /**

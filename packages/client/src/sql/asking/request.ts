@@ -24,12 +24,23 @@ export const requestOf = (
       'The budget is too small to be split among all sums. Raise it, or ask fewer statements.',
     );
   }
-  const asked = report.statements.filter(({ aggregates }) => aggregates.some(({ key }) => !reused.has(key)));
+  // A part keeps the statements of the other parts, so that each owner approves the whole text once.
+  const asked = report.statements.filter(({ aggregates }) =>
+    aggregates.length === 0 ? report.isPart : aggregates.some(({ key }) => !reused.has(key)),
+  );
   const text =
     asked.length === report.statements.length
       ? report.source.text
       : asked.map((statement) => statement.text).join(';\n');
   const presentation = presentationOf(asked, plan);
   checkPresentation(presentation);
-  return { purpose, text, plan, presentation, planner: report.planner, epsilon };
+  return {
+    purpose,
+    text,
+    plan,
+    presentation,
+    planner: report.planner,
+    epsilon,
+    ...(report.only && { only: report.only }),
+  };
 };

@@ -16,6 +16,8 @@ export interface TaskRequest {
   readonly plan: ReportPlan;
   readonly presentation: Presentation;
   readonly planner: number;
+  /** Set if it asks only these of the question's Vaults. */
+  readonly only?: readonly string[] | undefined;
   /** The histograms that the plan's bounds came from. The Task's result must bring them back. */
   readonly histograms?: PlanHistograms | undefined;
   /** The Task carries these for its answer. */
@@ -25,7 +27,7 @@ export interface TaskRequest {
 }
 
 /** The opened result of a Task. */
-export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'histograms' | 'notes'> {
+export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'histograms' | 'notes' | 'only'> {
   /**
    * Set for a Task that has just run ahead of the answering one. The plan alone does not show that
    * a Task answered a preliminary question.
@@ -55,9 +57,11 @@ export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
 export interface TaskRunner {
   /** True if the report's first Tasks have run before, and `run` only fetches their results. */
   readonly isResuming?: boolean;
+  /** True if `run` may be called again before it has returned. */
+  readonly isConcurrent?: boolean | undefined;
   /**
    * The submitter's earlier Tasks under the same catalogue and minimum, newest first. It may leave
-   * out those that can't help with the report.
+   * out those that can't help with the report. They have asked the same Vaults as the report does.
    */
   stored(report?: Report): Promise<readonly StoredTask[]>;
   /** Submits the Task, waits for it and opens its result. Throws ScsError. */

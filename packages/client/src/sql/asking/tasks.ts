@@ -12,7 +12,7 @@ import { unknownSums } from './bounds/search.ts';
 import { budgetForAccuracy, evenBudget, leastPart, rhoOf, sumsPlan, type AggregateBudget } from './budget/split.ts';
 import { pricedBudgets } from './budget/target-error.ts';
 import { searchRequests } from './keys/search.ts';
-import type { Preparation } from './preparation.ts';
+import { partsIn, type Preparation } from './preparation.ts';
 import { requestOf } from './request.ts';
 import type { TaskRequest } from './runner.ts';
 
@@ -84,14 +84,14 @@ export const requestFor = (preparation: Preparation): TaskRequest | undefined =>
  * Returns the answering Task for a quote. If its cost depends on the results of earlier Tasks, it
  * is quoted with all the budget that they leave.
  */
-const plannedAnswer = (preparation: Preparation): TaskRequest | undefined => {
+const plannedAnswer = (preparation: Preparation, isOpen: boolean): TaskRequest | undefined => {
   const { search, preliminary, bounds, budgetRequest } = preparation;
   const { within, maxRho } = budgetRequest;
   // An accuracy can't be priced while a bound is missing.
   const unpriced = { ...preparation, pricing: undefined, budgetRequest: { ...budgetRequest, within: undefined } };
   const answer = requestFor(bounds ? unpriced : preparation);
   const accuracyAwaitsBounds = bounds !== undefined && within !== undefined;
-  const isCostOpen = search !== undefined || preliminary !== undefined || accuracyAwaitsBounds;
+  const isCostOpen = isOpen || search !== undefined || preliminary !== undefined || accuracyAwaitsBounds;
   if (!answer || !isCostOpen) return answer;
   const limit = within === undefined ? preparation.limit : maxRho;
   return { ...answer, epsilon: epsilonFor(limit - rhoOfBoundSearch(preparation)) };
@@ -101,20 +101,26 @@ const plannedAnswer = (preparation: Preparation): TaskRequest | undefined => {
  * The Tasks that asking would run, in order. Where the accuracy's cost depends on a missing bound
  * or on missing keys, they have the highest cost that is possible.
  */
-export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
-  const { report, search, preliminary = [], bounds } = preparation;
-  const answer = plannedAnswer(preparation);
+export const plannedRequests = (preparation: Preparation, isOpen = false): TaskRequest[] => {
+  const { report, search, preliminary = [], bounds, parts = [] } = preparation;
+  const answer = plannedAnswer(preparation, isOpen);
+  // Earlier Tasks may raise a part's cost to its limit.
+  const ofParts = parts.flatMap((part) =>
+    plannedRequests(part, isOpen || search !== undefined || preliminary.length > 0),
+  );
   const requests: TaskRequest[] = preliminary.flatMap((question) =>
     plannedRequests(question.preparation).map((request) => ({ ...request, purpose: question.purpose })),
   );
   if (search) requests.push(...searchRequests(report, search));
   if (bounds) requests.push(bounds);
   if (answer) requests.push(answer);
-  return requests;
+  return [...requests, ...ofParts];
 };
 
 /** The labels of the sums whose histogram has no bin that stands out from the noise. */
 export const faintSums = (preparation: Preparation): string[] => {
-  const budgets = finalBudgets(preparation).flatMap(({ sums }) => sums);
+  const budgets = partsIn(preparation)
+    .flatMap(finalBudgets)
+    .flatMap(({ sums }) => sums);
   return [...new Set(budgets.filter(({ choice }) => choice?.isFaint).map(({ sum }) => sizedAs(sum).label))];
 };

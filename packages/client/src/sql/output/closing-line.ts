@@ -1,5 +1,6 @@
 /** The line on cost and clipping that ends a brief answer. */
 import { formatSym, parseSym, textsOf, type Note, type NoteCode } from '@scs/protocol/core';
+import { total } from '@scs/statistics/numbers';
 import { briefNotes } from './brief-notes.ts';
 import { percentRange } from './clipping-notes.ts';
 import { deedText, taskNote, taskNotes } from './notes.ts';
@@ -49,13 +50,21 @@ const paidSentences = (paid: readonly PrintableTask[]): string[] => {
   const main = paid.findLast(({ purpose }) => purpose === 'answer') ?? paid.at(-1);
   if (!main) return [];
   const prices = paid.flatMap(({ price }) => (price === undefined ? [] : [parseSym(price)]));
-  const losses = paid.flatMap(({ privacyLoss }) => privacyLoss?.epsilon ?? []);
+  const sites = [...new Set(paid.flatMap(({ site }) => site ?? []))];
+  const lossesIn = (vault: string | undefined): string[] =>
+    paid.flatMap(({ privacyLoss, site }) => (site === undefined || site === vault ? (privacyLoss?.epsilon ?? []) : []));
+  const [losses = []] = [undefined, ...sites]
+    .map(lossesIn)
+    .toSorted((a, b) => total(b.map(Number)) - total(a.map(Number)));
+  const isBySite = sites.length > 1;
   const inAll = prices.length > 1 ? ' in all' : '';
   const costs = [
     ...(prices.length > 0 ? [`${formatSym(prices.reduce((sum, price) => sum + price, 0n))} SYM${inAll}`] : []),
-    ...(losses.length > 0 ? [`epsilon ${losses.join(' + ')}`] : []),
+    ...(losses.length > 0 ? [`epsilon ${losses.join(' + ')}${isBySite ? ' at most in each' : ''}`] : []),
   ];
-  return [`${[deedText(main), ...costs].join(', ')}.`];
+  return [
+    `${[isBySite ? `${paid.length} Tasks asked ${sites.length} Vaults one by one` : deedText(main), ...costs].join(', ')}.`,
+  ];
 };
 
 const costSentences = ({ trial, tasks }: PrintableAnswer, now: Date): string[] => {

@@ -6,7 +6,7 @@ import { needsCoins } from '@scs/protocol/governance';
 import { formatRoughly } from '@scs/statistics/numbers';
 import type { ExpectedError, Explanation } from '../../api/explanation.ts';
 import { listed } from '../../task/vault-availability.ts';
-import { needsEarlierTasks, type Preparation } from '../asking/preparation.ts';
+import { hasAllSumsStored, needsEarlierTasks, partsIn, type Preparation } from '../asking/preparation.ts';
 import { likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
 import { expectedMiss } from '../asking/budget/missed-target.ts';
 import { percentOfEpoch, type QuoteContext } from '../asking/quote-context.ts';
@@ -67,7 +67,7 @@ const forecastLines = ({ forecasts }: ReportQuote, tool: Tool): string[] =>
   forecasts.flatMap((forecast) => statementLines(forecast, tool));
 
 const tasksText = (preparation: Preparation): string => {
-  const { bounds, budgets, search, preliminary } = preparation;
+  const { bounds, budgets, search, preliminary, parts } = preparation;
   if (preliminary) {
     const aims = preliminary.map(({ purpose }) => (purpose === 'keys' ? 'find the cells' : 'answer a subquery'));
     return `up to ${plannedRequests(preparation).length}: preliminary ones ${[...new Set(aims)].join(' and ')}, and the last answers`;
@@ -75,9 +75,13 @@ const tasksText = (preparation: Preparation): string => {
   if (search) {
     const requests = plannedRequests(preparation);
     const searching = requests.filter(({ purpose }) => purpose === 'keys').length > 1 ? 'two find' : 'one finds';
-    return `${requests.length}: ${searching} the common values of free text${bounds ? ', a small one finds the bounds,' : ''} and one answers`;
+    return `${requests.length}: ${searching} the common values of free text${bounds ? ', a small one finds the bounds,' : ''} and ${parts ? 'each Vault is asked alone' : 'one answers'}`;
   }
-  if (budgets.length === 0) return 'none: every answer is stored';
+  if (hasAllSumsStored(preparation)) return 'none: every answer is stored';
+  if (parts) {
+    const pooled = parts.at(-1)!.report.only ? '' : ', and all together for the numbers that are not by vault';
+    return `${plannedRequests(preparation).length}: each Vault is asked alone${pooled}`;
+  }
   if (!bounds) return '1';
   const findsBounds = budgets.some(({ sums }) => sums.some(({ source }) => source === 'unknown'));
   return `2: a small one finds ${findsBounds ? 'the bounds' : 'how many people there are'}, and one answers`;
@@ -129,8 +133,9 @@ export const explainLines = (quote: ReportQuote, tool: Tool = 'command'): string
   if (today) lines.push(line('current_date', today));
   lines.push(line('Tasks', tasksText(preparation)), vaultsLine(quoteContext));
   if (join) lines.push(line('matched by', `${join.identifier.name}, of the people who consent to matching`));
-  lines.push(...costLines(quote), ...targetLines(preparation, quoteContext, tool));
-  if (noiseShares) lines.push(line('shared noise', noiseSharesText(noiseShares, vaults.length)));
+  lines.push(...costLines(quote), ...targetLines(partsIn(preparation)[0] ?? preparation, quoteContext, tool));
+  if (noiseShares && partsIn(preparation).some(({ report }) => !report.only))
+    lines.push(line('shared noise', noiseSharesText(noiseShares, vaults.length)));
   lines.push(
     line('privacy loss', personLossText(cost.privacyLoss, Math.max(1, vaults.length))),
     line('suppressed', `cells whose noised count of people is below ${setting.threshold}`),
@@ -158,7 +163,11 @@ export const explanationOf = (quote: ReportQuote, tool: Tool = 'command'): Expla
   const { price, rho, privacyLoss } = quote.cost;
   const likely = likelyRho(preparation);
   return {
-    tasks: plannedRequests(preparation).map(({ purpose, epsilon }) => ({ purpose, epsilon: formatEpsilon(epsilon) })),
+    tasks: plannedRequests(preparation).map(({ purpose, epsilon, only }) => ({
+      purpose,
+      epsilon: formatEpsilon(epsilon),
+      ...(only && { vaults: only }),
+    })),
     vaults: quoteContext.availability?.able.map(({ vault }) => vault) ?? null,
     quorum: quoteContext.quorum,
     price: formatSym(price),

@@ -15,6 +15,8 @@ export interface PrintableTask extends TaskFacts {
   /** True if an earlier question paid for it. */
   readonly stored: boolean;
   readonly domains: readonly string[];
+  /** Set if GROUP BY vault made it ask this Vault alone. */
+  readonly site?: string | undefined;
   /** The people above the record cap, if the Task counted them. */
   readonly capped?: People | undefined;
   /** Present if it matched people across these Vaults. */

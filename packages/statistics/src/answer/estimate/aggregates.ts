@@ -7,6 +7,7 @@
  * and its answer is a table. A faint cell may have reached the minimum of people by noise alone.
  */
 import { remembered } from '@scs/protocol/core';
+import { siteOf } from '@scs/planner/formats';
 import { withHiddenPeople } from '../intervals/hidden-people.ts';
 import type { PrintableAggregate, PrintableStatement } from '../printable.ts';
 import { estimatedSums, type DerivableAnswer } from './roll-up.ts';
@@ -45,6 +46,8 @@ interface NoisedTable {
   readonly isRuledOut?: (cell: number) => boolean;
   /** Its index in its Task's plan, or -1. Tables with different places have independent noise. */
   readonly place: number;
+  /** Differs between Vaults that were asked alone, whose tables have the same places. */
+  readonly seed: number;
   /** For each sum whose cells add up, the name of their total. */
   readonly totals: readonly (string | undefined)[];
 }
@@ -102,14 +105,16 @@ const tablesOf = ({ statement, answers }: StatementAnswers): NoisedTable[] =>
   statement.aggregates.map((aggregate, i) => {
     const answer = answers[i]!;
     // Older stored results lack this flag or `allowsForSelection`, and must print unchanged.
-    if (!statement.refinesCells) return { aggregate, answer, place: -1, totals: [] };
+    if (!statement.refinesCells) return { aggregate, answer, place: -1, seed: 0, totals: [] };
     const { release, planned } = answer;
     // An answer that is derived from a stored table is in no plan, and has no noise of its own.
     const place = release && planned ? release.plan.statements.indexOf(planned) : -1;
+    const sites = [...new Set(statement.aggregates.flatMap((one) => siteOf(one) ?? []))];
+    const seed = FIRST_SEED * (2 + sites.indexOf(siteOf(aggregate) ?? '')) + place;
     const totals = aggregate.sums.map(({ of }, index) =>
       place >= 0 && addsUp(aggregate, index) ? JSON.stringify([release?.task, planned?.input, of]) : undefined,
     );
-    return { aggregate, ...refined(statement, aggregate, answer), place, totals };
+    return { aggregate, ...refined(statement, aggregate, answer), place, seed, totals };
   });
 
 /** For each total, the tables that split it. Two statements may show the same table. */
@@ -127,7 +132,7 @@ const familiesOf = (tables: readonly NoisedTable[]): Map<string, NoisedTable[]> 
  * people, so they share the seed of that loss, and no table lessens the doubt about them.
  */
 const sumsInFamily = (
-  { aggregate, answer, place, totals }: NoisedTable,
+  { aggregate, answer, seed, totals }: NoisedTable,
   familyNames: readonly string[],
 ): EstimatedSum[] => {
   // A family's seed is negative, and so differs from that of any sum.
@@ -135,7 +140,7 @@ const sumsInFamily = (
     const family = familyNames.findIndex((name) => indices.some((index) => totals[index] === name));
     return family >= 0 ? -1 - family : undefined;
   };
-  return trueSumsOf(aggregate, answer, FIRST_SEED + place, lossSeed);
+  return trueSumsOf(aggregate, answer, seed, lossSeed);
 };
 
 /** Makes the tables that split the total `name` add up. Returns each table's sum by its place. */

@@ -60,6 +60,8 @@ export interface KnownBounds {
 }
 
 export interface Setting {
+  /** Set for a report with GROUP BY vault. */
+  readonly sites?: Sites | undefined;
   /** The total noise equals this many full draws: one per Vault, or fewer with shared noise. */
   readonly draws: number;
   /** Cells with fewer people than this are suppressed. */
@@ -361,3 +363,16 @@ export const givenBounds = (
   }
   return byKey;
 };
+
+/** The Vaults that GROUP BY vault asks one by one. */
+export interface Sites {
+  /** Each with the people that its size band allows. */
+  readonly asked: readonly {
+    readonly vault: string;
+    readonly people?: { readonly fewest: number; readonly most: number } | undefined;
+  }[];
+  /** So many of them must answer. */
+  readonly quorum: number;
+  /** The chosen Vaults that are not asked. */
+  readonly missing: readonly { readonly vault: string; readonly reason: string }[];
+}

@@ -152,6 +152,8 @@ const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation
 const refusalText = (preparation: Judged): Message | undefined => {
   const { pricing, budgets } = preparation;
   if (!pricing || budgets.length === 0) return undefined;
+  // One small Vault must not cost the others their rows.
+  if (!pricing.isRequired && preparation.report.only) return undefined;
   if (!pricing.isRequired && !pricing.pacing) return allNoiseRefusal(preparation, pricing);
   const tooExpensive = leastChargeRefusal(preparation, pricing);
   if (tooExpensive) return tooExpensive;
@@ -165,6 +167,7 @@ const refusalText = (preparation: Judged): Message | undefined => {
 
 /** Undefined if the question may be asked, as far as is known yet. */
 export const accuracyRefusal = (preparation: Judged): ScsError | undefined => {
+  if (preparation.parts) return preparation.parts.map(accuracyRefusal).find(Boolean);
   // A sum without an earlier result is judged by its guessed histogram.
   const earlier = new Map([...preparation.earlier, ...preparation.guesses]);
   const text = refusalText({ ...preparation, earlier });

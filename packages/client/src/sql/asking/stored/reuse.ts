@@ -84,6 +84,7 @@ export const answersByIndex = readOnce((release: ReleasedTask): readonly (Releas
       release,
       planned,
       isJoined: isJoin(release.plan),
+      site: release.chosen,
       joinSize: isJoin(release.plan) ? { vaults: release.vaults, sides: release.plan.sides.length } : undefined,
       sums,
       weights: planned.sums.map(({ of }) => withoutWeights(of, planned.dimensions).weights),
