@@ -254,7 +254,14 @@ const prepareParts = async (question: BudgetedReport, runner: Pick<TaskRunner, '
   const parts: Preparation[] = [];
   for (const part of partsOf(question, question.setting.sites!)) parts.push(await prepareSums(part, runner));
   const nothing = { reused: new Map(), earlier: new Map(), guesses: new Map(), pricing: undefined, bounds: undefined };
-  return { ...question, ...nothing, known: { histograms: new Map(), given: new Map() }, budgets: [], parts };
+  return {
+    ...question,
+    ...nothing,
+    known: { histograms: new Map(), given: new Map() },
+    limit: question.budgetRequest.rho,
+    budgets: [],
+    parts,
+  };
 };
 
 /**

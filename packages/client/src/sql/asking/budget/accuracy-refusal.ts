@@ -166,7 +166,7 @@ const refusalText = (preparation: Judged): Message | undefined => {
 };
 
 /** Undefined if the question may be asked, as far as is known yet. */
-export const accuracyRefusal = (preparation: Judged): ScsError | undefined => {
+export const accuracyRefusal = (preparation: Judged & { readonly parts?: readonly Judged[] }): ScsError | undefined => {
   if (preparation.parts) return preparation.parts.map(accuracyRefusal).find(Boolean);
   // A sum without an earlier result is judged by its guessed histogram.
   const earlier = new Map([...preparation.earlier, ...preparation.guesses]);

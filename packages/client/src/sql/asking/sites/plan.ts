@@ -3,6 +3,7 @@ import { pooledPart, sitePart, type Report } from '@scs/planner';
 import { isBySite } from '@scs/planner/formats';
 import { total } from '@scs/statistics/numbers';
 import type { Setting, Sites } from '../bounds/sum-bound.ts';
+import { partForPeople } from '../budget/default-limit.ts';
 import { sharesOf } from '../budget/split.ts';
 import type { Target } from '../budget/target-error.ts';
 
@@ -28,6 +29,14 @@ const shareOf = <Request extends Budget>(request: Request, share: number): Reque
   return { ...request, rho: share * rho, maxRho: share * maxRho, target: target && { ...target, pacing } };
 };
 
+/** The default limit falls with the people, and one Vault has fewer than all. */
+const targetFor = (target: Target, people: Target['people']): Target => {
+  const { partOfLimit } = target;
+  if (partOfLimit === undefined) return { ...target, people };
+  const raised = (partOfLimit * partForPeople(people)) / partForPeople(target.people);
+  return { ...target, people, partOfLimit: Math.min(1, raised) };
+};
+
 /** Every Vault's part gets the same budget, since each has its own. The part of all Vaults, if any, comes last. */
 export const partsOf = <Request extends Budget>(
   { report, budgetRequest, setting }: Question<Request>,
@@ -41,7 +50,7 @@ export const partsOf = <Request extends Budget>(
   const alone: Setting = { ...setting, draws: 1 };
   const parts = asked.map(({ vault, people }) => ({
     report: sitePart(report, vault),
-    budgetRequest: { ...request, target: target && { ...target, people } },
+    budgetRequest: { ...request, target: target && targetFor(target, people) },
     setting: alone,
   }));
   if (pooled.length === 0) return parts;
