@@ -84,8 +84,7 @@ const rehearse = async (invocation: StudyInvocation, request: Request, hooks: Tr
   using records = await openFiles(invocation, sqlTextsOf(request.file).join('\n;'), { ...hooks, onNotes });
 
   const rehearsal = new Rehearsal(records, policy ?? studyPolicy(), now);
-  if (!policy)
-    hooks.progress?.("This assumes the policy study, where your budget is a year's. --policy names another.");
+  if (!policy) hooks.progress?.('This assumes the study policy, whose budget is for a year. --policy names another.');
   const quote = await rehearsal.quote(request.file);
   if (invocation.flag('explain')) return { quote };
   printWarnings(invocation, quote);

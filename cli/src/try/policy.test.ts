@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { parseEpsilon, parseSym } from '@scs/protocol/core';
+import type { QuoteContext } from '@scs/client/sql';
+import { chargeOf } from '@scs/trial/internal/policy.ts';
 import { policyOption } from './policy.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-policy-test-'));
@@ -54,4 +56,13 @@ test.each([
 ])('%s is refused', async (text, message) => {
   writeFileSync(join(folder, 'policy.yaml'), text);
   await expect(privacyUnder(join(folder, 'policy.yaml'))).rejects.toThrow(message);
+});
+
+test.each([
+  ['production', 'quarter'],
+  ['study', 'year'],
+  ['consumer', 'quarter'],
+])('a charge under the policy %s names it, and is of one %s', async (policy, budgetPeriod) => {
+  const context = { policy: await policyOption({ text: () => policy }), epochRho: 1, terms: { usage: 'analytics' } };
+  expect(chargeOf(0.02, context as QuoteContext)).toEqual({ budget: '2%', budgetPeriod, usage: 'analytics', policy });
 });

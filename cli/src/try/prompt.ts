@@ -1,7 +1,8 @@
 /** The prompt of `try`. As in psql, a statement ends with a semicolon. */
+import { budgetName } from '@scs/protocol/governance';
 import { ScsError } from '@scs/client/core';
 import { findTable } from '@scs/client/planner';
-import { describeLines } from '@scs/client/sql';
+import { describeLines, type PrintableTrial } from '@scs/client/sql';
 import type { Trial } from '@scs/trial';
 import type { Invocation, Terminal } from '../shell/command.ts';
 
@@ -22,15 +23,24 @@ const describeTables = async (trial: Trial, command: string): Promise<string> =>
   return wanted.map((table) => describeLines(table).join('\n')).join('\n\n');
 };
 
+/** A group answers a repeated question for free, and a trial does not. So this is an upper limit. */
+const runningTotal = (charges: readonly PrintableTrial[]): string => {
+  const percent = charges.reduce((sum, { budget }) => sum + Number.parseFloat(budget), 0);
+  const rounded = Number(percent.toPrecision(3));
+  const excess = rounded > 100 ? ' That is more than you would have.' : '';
+  return `These ${charges.length} questions would take up to ${rounded}% of ${budgetName(charges[0]!.budgetPeriod)}.${excess}`;
+};
+
 /** Runs until the input ends. A refusal is printed, and the prompt goes on. */
 export const runPrompt = async (
   { out, err, signal }: Invocation,
   terminal: Terminal,
   trial: Trial,
-  answer: (text: string) => Promise<void>,
+  answer: (text: string) => Promise<PrintableTrial | undefined>,
 ): Promise<void> => {
   err(trial.warning.text);
   err(HELP);
+  const charges: PrintableTrial[] = [];
   let pending = '';
   for await (const line of terminal(() => (pending === '' ? 'try> ' : '...> '))) {
     // Inside an unfinished statement, only a line that begins with a backslash is a command.
@@ -45,9 +55,12 @@ export const runPrompt = async (
     if (!pending.trimEnd().endsWith(';')) continue;
     const text = pending;
     pending = '';
-    await answer(text).catch((cause: unknown) => {
+    const charge = await answer(text).catch((cause: unknown) => {
       if (signal.aborted || !(cause instanceof ScsError)) throw cause;
       err(`${cause.message} (${cause.code})`);
     });
+    if (!charge) continue;
+    charges.push(charge);
+    if (charges.length > 1) err(runningTotal(charges));
   }
 };

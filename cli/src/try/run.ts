@@ -110,10 +110,11 @@ const run = async (invocation: TryInvocation): Promise<void> => {
   const models = await modelsOption(invocation);
   using opened = await openTrial(invocation, source && { ...source, models }, hooks);
 
-  const askAndPrint = async (statements: SqlSource): Promise<void> => {
+  const askAndPrint = async (statements: SqlSource): Promise<PrintableAnswer['trial']> => {
     const printer = printerOf(invocation);
     const answer = await opened.trial.ask({ ...statements, lookups, models }, options);
     printAnswer(printer, format, { ...answer, fileNotes });
+    return answer.trial;
   };
   if (source) await askAndPrint(source);
   else if (invocation.flag('console') || !terminal) await runConsole(invocation, opened);

@@ -215,7 +215,10 @@ export class Session {
   }
 
   #underCap<Q extends Quote>(quote: Q): Q {
-    return { ...quote, obstacle: quote.obstacle ?? this.#tally.obstacleTo(spendingOf(quote)) };
+    return {
+      ...quote,
+      obstacle: quote.obstacle ?? this.#tally.obstacleTo(spendingOf(quote), quote.quoteContext.policy),
+    };
   }
 
   /** Throws the quote's obstacle, or else counts its cost until the real one is known. */

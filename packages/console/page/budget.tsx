@@ -35,7 +35,7 @@ export const Budget = ({ tasks }: { readonly tasks: TaskListState }) => {
       <summary>
         <meter min={0} max={100} value={tightest.percent} aria-hidden="true" />
         <span>
-          <b>{tightest.percent} %</b> of your budget left for {featured.usage}
+          <b>{tightest.percent} %</b> of {value.of} left for {featured.usage}
         </span>
         <span class="quiet">
           Back {returnText(value.returnsAt)}

@@ -73,8 +73,8 @@ export interface SqlEstimate {
   /** Whether other Tasks must run first, for example to find contribution bounds. */
   readonly findsBounds: boolean;
   readonly quorum: number;
-  /** Shares of your budget, such as "10%". */
-  readonly budget: { readonly takes: string; readonly left: string };
+  /** Shares such as "10%", and their base, such as "this quarter's budget". */
+  readonly budget: { readonly of: string; readonly takes: string; readonly left: string };
   readonly privacyLoss: { readonly figure: string; readonly meaning: string };
   /** A cell, which is one group of GROUP BY, shows no numbers if it has fewer people than this. */
   readonly suppressedBelow: number;

@@ -57,6 +57,8 @@ export interface BudgetView {
 }
 /** The user's remaining privacy budget for each usage, such as analytics, for the page's header. */
 export interface OwnBudget {
+  /** The base of the percentages, such as "this quarter's budget". */
+  readonly of: string;
   readonly usages: readonly {
     readonly usage: string;
     /** The Vault with the least left comes first. Percentages are rounded down. */

@@ -8,7 +8,7 @@ import {
   isNumberColumn,
   mayBeBiased,
   messageIn,
-  percentOfEpoch,
+  shareOfBudget,
   type ReportQuote,
   type ResultColumn,
   type ResultValue,
@@ -44,8 +44,8 @@ export const stateErrorOf = ({ code, wording }: ScsError): SqlStateError =>
 
 export const priceNote = ({ cost, quoteContext }: ReportQuote): string => {
   const fee = cost.price > 0n ? `${formatSym(cost.price)} SYM and ` : '';
-  const share = percentOfEpoch(cost.rho, quoteContext);
-  return `Asking ${quoteContext.vaults.length} Vaults for at most ${fee}${share} of your budget.`;
+  const share = shareOfBudget(cost.rho, quoteContext);
+  return `Asking ${quoteContext.vaults.length} Vaults for at most ${fee}${share}.`;
 };
 
 /** How a connection wants a question's numbers. */

@@ -5,7 +5,7 @@ import { formatSym } from '@scs/protocol/core';
 import { keysOf, readPublicFile, ScsError, type Settings } from '@scs/client/core';
 import { kubeConfig } from '@scs/client/cluster';
 import { Session } from '@scs/client/sql';
-import { needsCoins } from '@scs/protocol/governance';
+import { budgetName, needsCoins, type Policy } from '@scs/protocol/governance';
 import { Answerer, type Caps } from './answerer.ts';
 import { EnginePool } from './engine-pool.ts';
 import { DATABASE, ROLE } from './engine/calls.ts';
@@ -15,10 +15,10 @@ import { DEFAULT_SETTINGS, QUESTION_OPTIONS } from './settings.ts';
 
 const REFRESH_MS = 60_000;
 
-const capsLine = ({ fee, budget }: Caps): string =>
+const capsLine = ({ fee, budget }: Caps, policy: Policy): string =>
   fee === 0n
     ? 'It pays nothing: looking, EXPLAIN and stored answers work. Give --cap SYM to ask new questions.'
-    : `It pays at most ${formatSym(fee)} SYM, and spends at most ${budget}% of your budget.`;
+    : `It pays at most ${formatSym(fee)} SYM, and spends at most ${budget}% of ${budgetName(policy)}.`;
 
 export interface ServeOptions {
   /** 0 stands for any free port. */
@@ -57,7 +57,7 @@ export const runServer = async (clientSettings: Settings, options: ServeOptions)
   err('Give this string to pandas or a dashboard. Ctrl-C stops the server.');
   // Other users can read a command's arguments, so psql asks for the password.
   err(`For psql, run this and paste the password: psql -h ${HOST} -p ${server.port} -U ${ROLE} ${DATABASE}`);
-  err(needsCoins(policy) ? capsLine(caps) : `It spends at most ${caps.budget}% of your budget.`);
+  err(needsCoins(policy) ? capsLine(caps, policy) : `It spends at most ${caps.budget}% of ${budgetName(policy)}.`);
   const refresh = (): Promise<void> =>
     answerer.refresh().catch((error: unknown) => {
       if (!signal.aborted) err(`Warning: the catalogue could not be read again. ${String(error)}`);

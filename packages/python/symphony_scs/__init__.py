@@ -4,6 +4,7 @@
 """
 
 from ._answer import Answer
+from ._charge import Charge
 from ._client import Client, Explanation, FitOptions, Options, Spending, Verification, connect
 from ._errors import CapReached, PluginError, ScsError, ScsWarning, SqlError, UsageError, VerificationFailed
 from ._fit import Fit
@@ -15,6 +16,7 @@ __all__ = [
     "Answer",
     "AudienceOptions",
     "CapReached",
+    "Charge",
     "Client",
     "Explanation",
     "Fit",

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import pandas as pd
 
+from ._charge import Charge, charge_of
 from ._errors import UsageError, warn
 
 if TYPE_CHECKING:
@@ -40,12 +41,14 @@ class Answer(pd.DataFrame):
     A suppressed cell has no row. A frame that is derived from an answer is a plain DataFrame.
     """
 
-    _metadata = ["notes", "suppressed_cells", "task_names", "json", "_noised", "_keys"]  # noqa: RUF012
+    _metadata = ["notes", "suppressed_cells", "task_names", "charge", "json", "_noised", "_keys"]  # noqa: RUF012
 
     notes: tuple[str, ...]
     """All that is missing or biased, which was also raised as warnings."""
     suppressed_cells: tuple[tuple[object, ...], ...]
     task_names: tuple[str, ...]
+    charge: Charge | None
+    """In a trial, the cost of the whole report in real use."""
     json: dict[str, Any]
     """The statement as `sql -o json` prints it."""
     _noised: tuple[NoisedColumn, ...]
@@ -59,7 +62,7 @@ class Answer(pd.DataFrame):
     def clipped_values(self) -> "Answer":
         """The numbers with each person counted only up to the bound. Their intervals rest on no model."""
         rows = [row | {name: _clipped(row[name]) for name in self.column_bounds} for row in self.json["rows"]]
-        return _answer_of(self.json | {"rows": rows}, self.notes)
+        return _answer_of(self.json | {"rows": rows}, self.notes, self.charge)
 
     def draw(self, column: str | None = None, ax: "Axes | None" = None) -> "Axes":
         """Draws a noised column, by default the first: a series with a band, and others as bars."""
@@ -103,7 +106,8 @@ class Answer(pd.DataFrame):
         picture = self._picture() if needed <= set(self.columns) else ""
         unsampled = [UNSAMPLED] if self.json.get("intervalsCover") == "noise" else []
         bounds = [f"{name}: {bound}." for name, bound in self.column_bounds.items()]
-        notes = "".join(f"<li>{html.escape(note)}</li>" for note in (*self.notes, *bounds, *unsampled))
+        cost = [self.charge.text] if self.charge else []
+        notes = "".join(f"<li>{html.escape(note)}</li>" for note in (*self.notes, *bounds, *unsampled, *cost))
         return table and f"{table}{picture}<ul>{notes}</ul>"
 
 
@@ -162,7 +166,7 @@ def _noise_notes(name: str, cells: Sequence[Any]) -> list[str]:
     return [f"{name} is mostly noise in {noisy} of {len(cells)} rows: it can't be told from zero there."]
 
 
-def _answer_of(statement: dict[str, Any], warnings: Sequence[str]) -> Answer:
+def _answer_of(statement: dict[str, Any], warnings: Sequence[str], charge: Charge | None) -> Answer:
     """Builds the frame: each key, and each noised column followed by its parts."""
     taken = {column["name"] for column in statement["columns"]}
     series: dict[str, pd.Series[Any]] = {}
@@ -193,6 +197,7 @@ def _answer_of(statement: dict[str, Any], warnings: Sequence[str]) -> Answer:
     answer.notes = tuple(dict.fromkeys(notes))
     answer.suppressed_cells = tuple(tuple(keys) for keys in statement["suppressed"])
     answer.task_names = tuple(statement["tasks"])
+    answer.charge = charge
     answer.json = statement
     answer._noised = tuple(noised)
     answer._keys = tuple(column["name"] for column in statement["columns"] if not column["noised"])
@@ -203,7 +208,8 @@ def answers_of(
     report: Mapping[str, Any], warnings: Sequence[str] = (), is_warning: Callable[[str], bool] = bool
 ) -> list[Answer]:
     """Returns an answer for each statement, and warns of the notes that `is_warning` accepts."""
-    answers = [_answer_of(statement, [*warnings, *report["warnings"]]) for statement in report["statements"]]
+    charge = charge_of(report)
+    answers = [_answer_of(statement, [*warnings, *report["warnings"]], charge) for statement in report["statements"]]
     warn(note for answer in answers for note in answer.notes if is_warning(note))
     return answers
 

@@ -10,17 +10,19 @@ class ScsError(Exception):
     """An error that the caller can fix. The manual's Troubleshooting explains each `code`.
 
     `message` names the cause, and says what to do. For a statement that is refused, `position` is
-    the index in its text at which the cause begins.
+    the index in its text at which the cause begins. `notes` has the warnings that came before the
+    refusal, which often explain it.
     """
 
-    def __init__(self, code: str, message: str, position: int | None = None) -> None:
+    def __init__(self, code: str, message: str, position: int | None = None, notes: Iterable[str] = ()) -> None:
         super().__init__(code, message, position)
         self.code = code
         self.message = message
         self.position = position
+        self.notes = tuple(dict.fromkeys(notes))
 
     def __str__(self) -> str:
-        return f"{self.message} ({self.code})"
+        return "\n".join([f"{self.message} ({self.code})", *(f"Note: {note}" for note in self.notes)])
 
 
 class UsageError(ScsError, ValueError):
@@ -47,9 +49,9 @@ class ScsWarning(UserWarning):
     """Something is missing from an answer, or biases it."""
 
 
-def error_of(code: str, message: str, position: int | None = None) -> ScsError:
+def error_of(code: str, message: str, position: int | None = None, notes: Iterable[str] = ()) -> ScsError:
     known = {"Usage": UsageError, "CapReached": CapReached, "PluginFailed": PluginError}
-    return known.get(code, SqlError if code.startswith("Sql") else ScsError)(code, message, position)
+    return known.get(code, SqlError if code.startswith("Sql") else ScsError)(code, message, position, notes)
 
 
 def warn(messages: Iterable[str]) -> None:

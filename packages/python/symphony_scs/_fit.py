@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypedDict
 
 import pandas as pd
 
+from ._charge import Charge, charge_of
 from ._effects import draw_effects, effects_table
 from ._errors import ScsError, UsageError
 from ._model import predict
@@ -56,6 +57,11 @@ class Fit:
     task_names: tuple[str, ...]
     json: Mapping[str, Any] = field(repr=False)
     """The fields of `fit -o json`."""
+
+    @property
+    def charge(self) -> Charge | None:
+        """In a trial, the fit's cost in real use."""
+        return charge_of(self.json)
 
     def _model(self) -> dict[str, Any]:
         if self.model is None:

@@ -11,7 +11,7 @@ import pandas as pd
 
 from ._errors import PluginError, ScsError, error_of
 from ._frames import Frames, Vault
-from ._notes import Note
+from ._notes import Note, quiet_texts
 from ._plugin import Plugin
 
 
@@ -67,7 +67,15 @@ def _trial_reply(reply: Mapping[str, Any], frames: Frames) -> TrialReply:
     notes = list(frames.notes)
     for note in reply["notes"]:
         notes.append(Note(note["code"], note["about"].get("columns", []), frames.named(note["text"])))
-    return TrialReply(reply["result"], warnings, notes, frames)
+    return TrialReply(reply.get("result"), warnings, notes, frames)
+
+
+def _refusal(reply: Mapping[str, Any], frames: Frames, sql: str) -> ScsError:
+    """Gives the error the notes that an answer would have raised as warnings."""
+    error, said = reply["error"], _trial_reply(reply, frames)
+    quiet = quiet_texts(said.notes, sql)
+    notes = [text for text in said.warnings if text not in quiet]
+    return error_of(error["code"], frames.named(error["message"]), error.get("position"), notes)
 
 
 class Loaded:
@@ -97,15 +105,18 @@ class Loaded:
             inputs = {"types": frames.types, **own}
             try:
                 reply = running.plugin.reply_to(method, inputs, *running.data_flags, *arguments)
+                if "error" in reply:
+                    # The last argument is the statement.
+                    raise _refusal(reply, frames, arguments[-1])
             except (PluginError, KeyboardInterrupt):
                 self.close()
                 raise
-            except ScsError as error:
+            except ScsError:
                 # Stop a plugin that this call started. The error's traceback keeps the trial alive,
                 # and a caller that never stored the trial could not close it.
                 if self._running is not before:
                     self.close()
-                raise error_of(error.code, frames.named(error.message), error.position) from None
+                raise
             return _trial_reply(reply, frames)
 
     def close(self) -> None:

@@ -90,10 +90,12 @@ class Plugin:
     def call(self, method: str, *params: object) -> tuple[Any, list[str]]:
         """Returns the result, and the warnings that came with it. Raises ScsError."""
         reply = self.reply_to(method, *params)
+        if "error" in reply:
+            raise error_of(**reply["error"], notes=reply["warnings"])
         return reply.get("result"), reply["warnings"]
 
     def reply_to(self, method: str, *params: object) -> Any:
-        """Returns the whole reply, which has a trial's notes with their codes. Raises ScsError."""
+        """Returns the whole reply, with its error or result and a trial's notes. Raises ScsError if there is none."""
         with self._lock:
             if not self.close.alive:
                 raise UsageError("Usage", "This client is closed. Connect again.")
@@ -104,8 +106,6 @@ class Plugin:
             except KeyboardInterrupt:
                 self._send({"id": call, "method": "cancel", "params": []})
                 raise
-        if "error" in reply:
-            raise error_of(**reply["error"])
         return reply
 
     def _send(self, request: dict[str, object]) -> None:

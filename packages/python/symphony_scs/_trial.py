@@ -9,6 +9,7 @@ from typing import Any, Self, TypedDict, Unpack
 import pandas as pd
 
 from ._answer import Answer, answers_of, only_answer
+from ._charge import Charge, charge_of
 from ._client import Amount, Explanation, FilePath, amount_text, lookup_rows, model_files
 from ._errors import UsageError, warn
 from ._fit import Fit, FitKind, ModelOptions, fit_of
@@ -86,6 +87,18 @@ class Trial:
     _vaults: Sequence[Vault] = field(repr=False)
     _flags: Sequence[str]
     _loaded: Loaded = field(default_factory=Loaded, repr=False)
+    _charges: list[Charge] = field(default_factory=list, repr=False)
+
+    @property
+    def spent(self) -> dict[str, float]:
+        """For each usage, the percent of one period's budget that all questions and fits so far would take.
+
+        It is an upper limit, because a group answers a repeated question for free.
+        """
+        totals: dict[str, float] = {}
+        for charge in self._charges:
+            totals[charge.usage] = round(totals.get(charge.usage, 0) + charge.budget, 6)
+        return totals
 
     def close(self) -> None:
         """Removes the copy of the records. A later question loads them again."""
@@ -141,7 +154,10 @@ class Trial:
 
     def _run(self, method: str, options: Mapping[str, Any], *arguments: str) -> TrialReply:
         own = {"lookups": lookup_rows(options.get("lookups") or {}), "models": model_files(options.get("models") or {})}
-        return self._loaded.call(self._vaults, method, own, *self._flags, *arguments)
+        reply = self._loaded.call(self._vaults, method, own, *self._flags, *arguments)
+        if charge := charge_of(reply.result):
+            self._charges.append(charge)
+        return reply
 
 
 def trial(

@@ -1,6 +1,7 @@
 import io
 import math
 import os
+import pickle
 import subprocess
 import sys
 import time
@@ -94,6 +95,18 @@ def test_a_prompt_to_sign_in_shows_while_the_plugin_waits(temporary: Path, monke
     monkeypatch.setenv("SCS_PLUGIN", f"sh -c 'printf \"Enter the code AB12: \" >&2; cat {pipe}'")
     scs.connect().close()
     assert screen.getvalue() == "Enter the code AB12: "
+
+
+def test_a_trial_explains_a_refusal_and_adds_up_its_charges() -> None:
+    people = pd.DataFrame({"id": range(3000), "ratio": ["2.5"] * 2940 + ["Infinity"] * 60})
+    with scs.trial(people, subject="id", policy="study") as trial:
+        with pytest.raises(scs.SqlError, match=r"takes a number(?s:.*)Note: .*Infinity") as refusal:
+            trial.ask("SELECT avg(ratio) FROM p")
+        assert trial.spent == {}
+        charges = [trial.ask("SELECT count(*) FROM p", budget=budget).charge for budget in (2, 5)]
+    assert pickle.loads(pickle.dumps(refusal.value)).notes == refusal.value.notes
+    assert str(charges[0]).startswith("Real use would take 2% of this year's budget, under the study policy")
+    assert trial.spent == {"analytics": 7}
 
 
 def test_a_trial_keeps_the_types_of_frames_and_lookups() -> None:

@@ -8,14 +8,14 @@ import type { AskOptions } from '@scs/client';
 import { planAudience, todayOf, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { trialSizeTable } from '@scs/client/query';
-import { formatNumber, percentOfEpoch, quoteContextOf, termsOf, type PrintableAnswer } from '@scs/client/sql';
+import { formatNumber, quoteContextOf, termsOf, type PrintableAnswer } from '@scs/client/sql';
 import { audienceEpsilon, expectedOf, refuse } from '@scs/client/submit';
 import { combine, withBestPart } from '@scs/enclave-sidecar';
 import { valueOf } from './exact.ts';
 import type { FileRecords } from './local-data/file-records.ts';
 import { withNoise } from './local-group.ts';
 import { offersOf } from './offers.ts';
-import { lentBudgetNotes, productionPolicy, withBudgetFor } from './policy.ts';
+import { chargeOf, lentBudgetNotes, productionPolicy, withBudgetFor } from './policy.ts';
 import { resolveTask, type LocalTask } from './resolve.ts';
 import { namedAsIn } from './table-names.ts';
 import { TRIAL_WARNING } from './trial.ts';
@@ -98,7 +98,7 @@ export const trialAudience = async (
     trial: {
       dummyData: false,
       runs: undefined,
-      budget: percentOfEpoch(asRho(plan.microRho), context),
+      ...chargeOf(asRho(plan.microRho), context),
       vaults: names.length,
       privacyLoss,
     },

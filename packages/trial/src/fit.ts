@@ -30,7 +30,7 @@ import {
 } from '@scs/client/fit';
 import { planRows, todayOf, type Report, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import { percentOfEpoch, quoteContextOf } from '@scs/client/sql';
+import { quoteContextOf } from '@scs/client/sql';
 import { plainFit } from '@scs/statistics/fit';
 import { withCommonValues } from './common-values.ts';
 import { exactNumbers, valueOf } from './exact.ts';
@@ -39,7 +39,7 @@ import { comparedRuns } from './fit-runs.ts';
 import { heldOutQuality } from './held-out/index.ts';
 import { withNoise } from './local-group.ts';
 import { offersOf } from './offers.ts';
-import { lentBudgetNotes, productionPolicy, withBudgetFor } from './policy.ts';
+import { chargeOf, lentBudgetNotes, productionPolicy, withBudgetFor } from './policy.ts';
 import type { Snapshots } from './records.ts';
 import type { LocalTask, LocalVault } from './resolve.ts';
 import { namedAsIn } from './table-names.ts';
@@ -209,7 +209,7 @@ const trialFit = async (
     trial: {
       dummyData: false,
       runs,
-      budget: percentOfEpoch(cost.rho, quoteContext),
+      ...chargeOf(cost.rho, quoteContext),
       vaults: vaults.length,
       privacyLoss: cost.privacyLoss,
     },

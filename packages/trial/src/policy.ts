@@ -1,6 +1,8 @@
 /** The shipped policies, under which a trial answers. */
-import { noteOf, parseEpsilon, parseSym, type Note } from '@scs/protocol/core';
-import { periodLimits, type Policy, type Usage } from '@scs/protocol/governance';
+import { isDeepStrictEqual } from 'node:util';
+import { percentOfEpoch, type PrintableTrial, type QuoteContext } from '@scs/client/sql';
+import { noteOf, parseEpsilon, parseSym, type Note, type Rho } from '@scs/protocol/core';
+import { budgetPeriod, periodLimits, type Policy, type Usage } from '@scs/protocol/governance';
 
 const MINUTE_MS = 60_000;
 const DELTA_EXPONENT = 6;
@@ -57,6 +59,36 @@ export const studyPolicy = (): Policy => {
   };
   return { ...policy, privacy };
 };
+
+/** The privacy terms of the preset consumer. A trial has no use for its fees. */
+const consumerPrivacy = (): Policy['privacy'] => ({
+  ...productionPolicy().privacy,
+  yearlyLimit: { ...yearlyLimit, shares: { analytics: 3000, marketing: 4000, training: 3000 } },
+  maxEpsilonPerTask: parseEpsilon('0.12'),
+});
+
+/** The limits follow from `yearlyLimit`, unless `withBudgetFor` has changed them. */
+const statedTerms = (privacy: Policy['privacy']): object => ({ ...privacy, subjectLimitMicroRho: undefined });
+
+const nameOf = ({ privacy }: Policy): PrintableTrial['policy'] => {
+  const shipped = [
+    ['production', productionPolicy().privacy],
+    ['study', studyPolicy().privacy],
+    ['consumer', consumerPrivacy()],
+  ] as const;
+  return shipped.find(([, terms]) => isDeepStrictEqual(statedTerms(terms), statedTerms(privacy)))?.[0];
+};
+
+/** The share of a submitter's budget that a group would take, with all that it is a share of. */
+export const chargeOf = (
+  rho: Rho,
+  context: QuoteContext,
+): Pick<PrintableTrial, 'budget' | 'budgetPeriod' | 'usage' | 'policy'> => ({
+  budget: percentOfEpoch(rho, context),
+  budgetPeriod: budgetPeriod(context.policy),
+  usage: context.terms.usage,
+  policy: nameOf(context.policy),
+});
 
 /** A trial has no budget to save, so a usage without one borrows that of analytics. */
 export const withBudgetFor = (usage: Usage, policy: Policy): Policy => {

@@ -4,7 +4,7 @@
  * `drawn` holds an answer under each run's noise, and `truth` the same without noise.
  */
 import { noteOf, type Note } from '@scs/protocol/core';
-import type { Policy } from '@scs/protocol/governance';
+import { budgetPeriod, type Policy } from '@scs/protocol/governance';
 import { tablesOf } from '@scs/protocol/sql';
 import { ignoring } from '@scs/client/core';
 import { vaultNamesOf, type FitNumbers } from '@scs/client/fit';
@@ -170,7 +170,8 @@ export class Rehearsal {
     // If the file states no expectations, the rehearsal measures them.
     const reading = study.file.spec.cohort.expect ? undefined : planExpectations(study);
     const expect = reading && (await this.#exactly(study, reading));
-    return studyResult(study, { steps, spent, warnings, rehearsal: { repeats, expect } });
+    const result = studyResult(study, { steps, spent, warnings, rehearsal: { repeats, expect } });
+    return { ...result, budgetPeriod: budgetPeriod(quote.context.policy) };
   }
 
   #studyWarnings({ study, context }: StudyQuote, fileNotes: readonly Note[]): Note[] {

@@ -20,7 +20,6 @@ import {
   costOf,
   domainObject,
   findBounds,
-  percentOfEpoch,
   quoteOf,
   reportQuoteContext,
   shownTable,
@@ -39,7 +38,7 @@ import { LocalGroup, type RunnerOptions } from './local-group.ts';
 import { missNotes } from './misses.ts';
 import { offersOf } from './offers.ts';
 import { plainTruth, type Truth } from './plain/index.ts';
-import { productionPolicy } from './policy.ts';
+import { chargeOf, productionPolicy } from './policy.ts';
 import type { Snapshots, StoredTable, TrialRecords, TrialSnapshot, TrialVault } from './records.ts';
 import { namedAsIn } from './table-names.ts';
 import { mergedTableWarnings, unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
@@ -390,7 +389,7 @@ export class Trial {
       trial: {
         dummyData: this.#records.isDummy,
         runs,
-        budget: percentOfEpoch(cost.rho, quoteContext),
+        ...chargeOf(cost.rho, quoteContext),
         vaults: quoteContext.vaults.length,
         privacyLoss: cost.privacyLoss,
       },

@@ -23,6 +23,10 @@ export { Seat, signSeat } from './seat.ts';
 export { affiliationInGenesis, confirmedSideOf, sideOf } from './side.ts';
 export {
   BESIDE_YEARLY_LIMIT_PROBLEM,
+  BUDGET_PERIODS,
+  budgetName,
+  budgetPeriod,
+  type BudgetPeriod,
   ceilingProblem,
   lossUnder,
   nextBudgetTime,

@@ -31,6 +31,19 @@ export const periodsAYear = ({ schedule }: YearlyLimit): number => (schedule ? 1
 export const periodOf = ({ schedule }: YearlyLimit, time: number): number =>
   schedule ? yearOf(time) : quarterOf(time);
 
+/** The time for which one budget is meant. Without a yearly limit, it follows no calendar. */
+export const BUDGET_PERIODS = ['quarter', 'year', 'period'] as const;
+export type BudgetPeriod = (typeof BUDGET_PERIODS)[number];
+
+export const budgetPeriod = ({ privacy: { yearlyLimit } }: Policy): BudgetPeriod => {
+  if (!yearlyLimit) return 'period';
+  return yearlyLimit.schedule ? 'year' : 'quarter';
+};
+
+/** Names the base of a percentage, as in "2% of this quarter's budget". */
+export const budgetName = (of: Policy | BudgetPeriod = 'period'): string =>
+  `this ${typeof of === 'string' ? of : budgetPeriod(of)}'s budget`;
+
 /** Returns the next time at which more budget is handed out. */
 export const nextBudgetTime = ({ schedule }: YearlyLimit, time: number): number =>
   schedule === 'atOnce' ? nextYearStart(time) : nextQuarterStart(time);

@@ -68,11 +68,11 @@ export const hospitals = scenario('three hospitals', () => {
   });
 
   test('a trial answers the report', async () => {
-    expect(await runBlock(TRY, shell)).toMatch(/^I10 [^]*A group would take 40% of your budget/m);
+    expect(await runBlock(TRY, shell)).toMatch(/^I10 [^]*Real use would take 40% of this year's budget/m);
   });
 
   test('a rehearsal answers the study', async () => {
-    expect(await run('rehearse')).toMatch(/^sex\[M\] [^]*A group would take 56\.[45]% of your budget/m);
+    expect(await run('rehearse')).toMatch(/^sex\[M\] [^]*Real use would take 56\.[45]% of this year's budget/m);
   });
 
   test('G5, C5: the masters vote for the limits and the tables, and each hospital imports its files', async () => {

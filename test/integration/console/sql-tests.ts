@@ -82,7 +82,10 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
     await save(MARKUP, 'SELECT brand, count(DISTINCT subject) AS households FROM purchase GROUP BY 1');
     await save('Misspelt', 'SELECT sum(spnd) FROM purchase');
     const percentLeft = async () => Number.parseInt(await page.locator('.own-budget summary').innerText());
-    await expectText(page.locator('.own-budget'), /^\d+ % of your budget left for analytics\s+Back when two masters/);
+    await expectText(
+      page.locator('.own-budget'),
+      /^\d+ % of this period's budget left for analytics\s+Back when two masters/,
+    );
     const before = await percentLeft();
     const earlier = await namesLike('sql-');
     await go('dashboard');

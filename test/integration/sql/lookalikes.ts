@@ -64,7 +64,7 @@ export const lookalikeScenarios = (systemOf: () => ConsoleSystem, example: (file
 
   test("the example's lookalike model and its audience can be asked", async () => {
     const fit = ['fit', 'logistic', '--label', 'chosen', '-f', example('lookalike.sql'), '--explain'];
-    expect(await command(...fit)).toMatch(/10% of your budget for training[^]*people needed/);
+    expect(await command(...fit)).toMatch(/10% of this period's budget for training[^]*people needed/);
     const terms = [
       { column: 'lines', range: [1, 1000] },
       { column: 'coffees', range: [0, 10] },

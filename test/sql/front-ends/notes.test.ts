@@ -30,7 +30,7 @@ const PHRASES = {
   'noise-expected': /Noise will (probably )?drown/,
   'outside-period': /say that they cover/,
   // A manifest gets this note where the other front ends refuse.
-  'rejection-expected': /of your budget, and 0% is left/,
+  'rejection-expected': /of this \w+'s budget, and 0% is left/,
   'rule-refuses': /In cedar\/shoppers, /,
   'suppression-expected': /will probably fill no more/,
   'threshold-raised': /though the task's minimum/,

@@ -38,7 +38,10 @@ const sessionOf = (catalogue: Catalogue, vaults: LocalRunner, caps: Caps): Askin
     const report = question as Report;
     const quoteContext = await reportQuoteContext(report, rules.policy, termsOf(options, undefined, report), kube);
     const quoted = await quoteOf(report, options, quoteContext, new Date(), vaults);
-    const obstacle = tally.obstacleTo(spendingOn(plannedRequests(quoted.preparation), quoteContext));
+    const obstacle = tally.obstacleTo(
+      spendingOn(plannedRequests(quoted.preparation), quoteContext),
+      quoteContext.policy,
+    );
     return { ...quoted, obstacle, warnings: [] };
   };
   const answer = async (question: ReportSource, options: QuoteOptions = {}) => {

@@ -129,7 +129,9 @@ describe('questions', () => {
   test('the price comes first, the error after, and every wrapping of the question is free', async () => {
     const rows = await client.rows(`${BY_BRAND} ORDER BY 1`);
     for (const [brand, cents] of rows) expectNear(cents, (one) => one['brand'] === brand && one['spend']);
-    expect(client.notices[0]).toMatch(/^NOTICE: Asking 3 Vaults for at most [\d.]+ SYM and 10% of your budget/);
+    expect(client.notices[0]).toMatch(
+      /^NOTICE: Asking 3 Vaults for at most [\d.]+ SYM and 10% of this period's budget/,
+    );
     expect(said()).toMatch(/cents is noised by up to ±[\d,]+ cents, in 95 of 100 cases/);
     for (const wrapped of [
       `-- Metabase:: userID: 1\nSELECT "source"."brand", "source"."cents" FROM (${BY_BRAND}) AS "source" ORDER BY 1 LIMIT 2000`,
@@ -261,7 +263,7 @@ describe('questions', () => {
   test('settings choose the budget, and none raises a cap', async () => {
     await client.query(`SET scs.budget = '2%'`);
     expect((await client.rows('EXPLAIN SELECT count(*) FROM purchase WHERE spend > 7')).join()).toContain(
-      '2% of your budget',
+      "2% of this period's budget",
     );
     expect(await client.refusal('SET scs.budget = 7')).toMatchObject({
       code: '22023',

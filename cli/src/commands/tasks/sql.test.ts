@@ -81,7 +81,7 @@ test('--explain shows price, budget, privacy loss and errors from a genesis alon
   ]);
   expect(out).toMatch(/^Tasks +2: /m);
   expect(out).toMatch(/^price +at most [\d.]+ SYM$/m);
-  expect(out).toMatch(/^budget +25% of your budget$/m);
+  expect(out).toMatch(/^budget +25% of this period's budget$/m);
   // A quarter of rho 1.5 is epsilon 4.4407, by the call in opendp-losses.ts.
   expect(out).toMatch(/^privacy loss +at most epsilon 4\.45 at delta 10\^-6 for a person in all 3 Vaults$/m);
   expect(out).toMatch(/^cents +±14,222 cents, where one person adds at most 1,000$/m);

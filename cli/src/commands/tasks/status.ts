@@ -1,15 +1,25 @@
 /** `status` lists the tasks of a namespace, or shows one task in full. */
 import type { Task } from '@scs/protocol/resources';
+import { tablesOf } from '@scs/protocol/sql';
 import { alignColumns, sleep } from '@scs/runtime';
-import { ScsError, UsageError } from '@scs/client/core';
-import { connect, MAX_TASKS, taskName, tryCluster, type KubeAccess } from '@scs/client/cluster';
-import { planOf, summaryLines, taskSummary, unsignedLines } from '@scs/client/status';
+import { keysIfGiven, readPublicFile, ScsError, UsageError } from '@scs/client/core';
+import {
+  connect,
+  findGenesis,
+  MAX_TASKS,
+  rulesInForce,
+  taskName,
+  tryCluster,
+  type KubeAccess,
+} from '@scs/client/cluster';
+import { domainObject } from '@scs/client/sql';
+import { ownBudgetLines, ownBudgets, planOf, summaryLines, taskSummary, unsignedLines } from '@scs/client/status';
 import { orUnsigned } from '@scs/client/tasks';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { onErrorCode } from '../../shell/errors.ts';
 import { printerOf } from '../../shell/output.ts';
 import { followTaskToEnd, followUnsignedTask } from '../../task/follow-task.ts';
-import { KUBE_OPTIONS } from '../../shell/options.ts';
+import { GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
 import { listRows, listTable, taskTree, type ListRow } from '../../task/task-list.ts';
 
 /** Reads a Task. If the task was deleted while it ran, the error says what it cost. */
@@ -71,6 +81,29 @@ const watchList = async ({ out, now, signal }: Invocation, kube: KubeAccess, fir
   }
 };
 
+/** The owner of the keys. A signer's user has none, and is known by the namespace's tasks. */
+const submitterOf = async (invocation: Invocation, tasks: readonly Task[]): Promise<string | undefined> => {
+  const keys = keysIfGiven(invocation);
+  if (keys !== undefined) return (await readPublicFile(keys)).address;
+  const [only, ...others] = new Set(tasks.map(({ spec }) => spec.submitter));
+  return others.length === 0 ? only : undefined;
+};
+
+/** Undefined if the submitter or the rules in force are not known. The list of tasks needs neither. */
+const budgetLines = (invocation: Invocation, tasks: readonly Task[]): Promise<string[] | undefined> =>
+  tryCluster(invocation, async (kube) => {
+    const submitter = await submitterOf(invocation, tasks);
+    if (submitter === undefined) return undefined;
+    const { genesis } = await findGenesis(invocation, () => kube);
+    const { catalogue, policy, isCurrent } = await rulesInForce(invocation, genesis);
+    if (!isCurrent) return undefined;
+    const tables = tablesOf(catalogue).map(async (table) => ({
+      overlapBound: table.overlapBound,
+      odometers: (await kube.odometers(domainObject(table))) ?? [],
+    }));
+    return ownBudgetLines(ownBudgets(await Promise.all(tables), policy, submitter), policy, invocation.now());
+  });
+
 const showList = async (invocation: Invocation<'output', 'watch'>): Promise<void> => {
   const kube = connect(invocation);
   const tasks = await kube.tasks(kube.namespace);
@@ -82,16 +115,21 @@ const showList = async (invocation: Invocation<'output', 'watch'>): Promise<void
     invocation.err(`There are no signed tasks in namespace ${kube.namespace}. kubectl symphony new count writes one.`);
   if (tasks.length >= MAX_TASKS) invocation.err(`Only the first ${tasks.length} tasks by name are shown.`);
   if (invocation.flag('watch')) await watchList(invocation, kube, tasks);
+  else if (invocation.text('output') === 'text')
+    (await budgetLines(invocation, tasks))?.forEach((line) => invocation.err(line));
 };
 
 export const status = defineCommand({
   usage: 'kubectl symphony status [task/NAME] [--watch]',
-  about: `Without a name, lists the signed tasks of the namespace, with the rounds of a training beneath it. With a name, shows
-what the masters say of the task: its state, what it waits for or why it ended, its steps in their order, events, fee,
-and where the result is. For a task in SQL it shows the plan, which is what runs. It is a view; "verify" checks the proof.`,
+  about: `Without a name, lists the signed tasks of the namespace, with the rounds of a training beneath it, and says how much
+privacy budget you have left and when it is renewed. With a name, shows what the masters say of the task: its state,
+what it waits for or why it ended, its steps in their order, events, fee, and where the result is. For a task in SQL
+it shows the plan, which is what runs. It is a view; "verify" checks the proof.`,
   options: {
     watch: { short: 'w', help: 'print each change; of one task until it ends, with exit code 1 unless it completed' },
     output: outputOption('text, json or yaml'),
+    keys: { value: 'FOLDER', help: 'your keys, for your budget' },
+    ...GENESIS_OPTIONS,
     ...KUBE_OPTIONS,
   },
   arguments: 1,

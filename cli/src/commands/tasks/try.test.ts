@@ -62,11 +62,14 @@ test('the policy is that of the example for production', () => {
 
 describe('files', () => {
   if (LONG_RUN)
-    test("the README's trial answers within a tenth of the truth on the default budget", async () => {
+    test("the README's trial answers within a tenth of the truth on the default budget, at the cost that it states", async () => {
       const readme = readFileSync(join(root, 'README.md'), 'utf8');
       const [, options = '', sql = ''] = /symphony try ([^"]+)"([^"]+)"/.exec(readme) ?? [];
       const paths = options.match(/examples\S+/g)?.map((path) => join(root, path)) ?? [];
-      const { out } = await symphony(['try', ...data(...paths), '--runs', '20', '-o', 'csv', sql]);
+      const [, policy = ''] = /--policy (\w+)/.exec(options) ?? [];
+      const command = ['try', '--policy', policy, ...data(...paths), sql];
+      expect(readme).toContain(`\n${(await symphony(command)).out.split('\n').at(-1)}\n`);
+      const { out } = await symphony([...command, '--runs', '20', '-o', 'csv']);
       const [head = [], ...rows] = out.split('\n').map((line) => line.split(','));
       expect(rows).toHaveLength(2);
       const field = (row: string[], name: string): number => Number(row[head.indexOf(name)]);
@@ -84,7 +87,9 @@ describe('files', () => {
     expect(err).toBe(
       'Read 2,000 rows, and people by id (a guess; see --subject): 1,000 in north/main, 1,000 in south/main.',
     );
-    expect(out).toMatch(/^sex .*\nF .*\nM .*\n\nTrial, not private\. A group would take [\d.]+% .* See --notes\.$/);
+    expect(out).toMatch(
+      /^sex .*\nF .*\nM .*\n\nTrial, not private\. Real use would take [\d.]+% of this quarter's budget, under the production policy\..* See --notes\.$/,
+    );
   });
 
   test('each number has its truth and coverage, and the input stays as it was', async () => {
@@ -175,10 +180,21 @@ describe('files', () => {
   });
 
   test('the prompt goes on after a refusal', async () => {
-    const typed = ['\\d', 'SELECT age FROM north;', 'SELECT count(*)', 'FROM north;', '\\q', 'SELECT;'];
-    const { code, out, err } = await symphony(['try', ...data(north)], { typed });
+    const typed = [
+      '\\d',
+      'SELECT age FROM north;',
+      'SELECT count(*)',
+      'FROM north;',
+      'SELECT avg(age) FROM north;',
+      '\\q',
+      'SELECT;',
+    ];
+    const { code, out, err } = await symphony(['try', ...data(north), '--budget', '60%'], { typed });
     expect(code).toBe(0);
     expect(err.match(/\(Sql\w+\)/g)).toEqual(['(SqlShowsRows)']);
+    expect(err.match(/^These .*/gm)).toEqual([
+      "These 2 questions would take up to 120% of this quarter's budget. That is more than you would have.",
+    ]);
     expect(out).toMatch(/subject +key[^]+truth\n.* 1,000\n\nTrial, not private/);
   });
 

@@ -26,6 +26,7 @@ export {
   domainObject,
   leftOutWarnings,
   percentOfEpoch,
+  shareOfBudget,
   quoteContextOf,
   type PublishedOffers,
   type QuoteContext,
@@ -44,7 +45,7 @@ export { answerJson } from '../sql/output/json.ts';
 export { taskNotes } from '../sql/output/notes.ts';
 export { describePlan } from '@scs/planner';
 export { unsampledNote } from '../sql/output/sampling.ts';
-export type { PrintableAnswer, PrintableTable } from '../sql/output/printable-answer.ts';
+export type { PrintableAnswer, PrintableTable, PrintableTrial } from '../sql/output/printable-answer.ts';
 export {
   describeLines,
   granularityText,

@@ -1,4 +1,4 @@
-/** Summaries of a Task's status. */
+/** Summaries of a Task's status, and of the budget that is left. */
 export {
   coverageNote,
   coverageOfStatus,
@@ -8,3 +8,4 @@ export {
   taskSummary,
   unsignedLines,
 } from '../status/task-summary.ts';
+export { ownBudgetLines, ownBudgets } from '../status/own-budget.ts';

@@ -1,5 +1,5 @@
 /** Opens the rules that Vaults have for this submitter, and puts them in words (ADR 0119). */
-import type { Policy } from '@scs/protocol/governance';
+import { budgetName, type Policy } from '@scs/protocol/governance';
 import { DEFAULT_WAIT_DAYS, MAX_SEALED_RULE_LENGTH, type SealedRule } from '@scs/protocol/resources';
 import { allowsTable, hasEnded, type Parameter, type RuleNote } from '@scs/protocol/rules';
 import { openRuleNote } from '@scs/proto';
@@ -62,7 +62,7 @@ const statementLines = ({ rule, statements }: OwnRule): string[] => {
 const budgetLine = (percent: number, policy: Policy | undefined): string => {
   const share = (policy?.privacy.actorShareBasisPoints ?? 10_000) / 100;
   const ofVault = Math.min(percent, share);
-  return `At most ${Number(((100 * ofVault) / share).toPrecision(3))}% of your budget, which is ${ofVault}% of the Vault's.`;
+  return `At most ${Number(((100 * ofVault) / share).toPrecision(3))}% of ${budgetName(policy)}, which is ${ofVault}% of the Vault's.`;
 };
 
 /** Says what the rule allows in one table. */

@@ -15,7 +15,7 @@ test("an explanation splits the total, and has each step's forecasts", async () 
     'Deaths',
     '',
     'Vaults|alder/main, birch/main',
-    'total|20% of your budget',
+    "total|20% of this period's budget",
     'of which|2% spent, 5% to pay, 13% in reserve',
     'price|at most 1 SYM',
     expect.stringMatching(/^privacy loss\|.* 2 of the 3 Vaults/),

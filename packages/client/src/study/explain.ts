@@ -1,6 +1,6 @@
 /** Prints a study's shares, precision and obstacles, before anything is paid. */
 import { formatSym, textsOf } from '@scs/protocol/core';
-import { needsCoins } from '@scs/protocol/governance';
+import { budgetName, needsCoins } from '@scs/protocol/governance';
 import { personLossText } from '@scs/protocol/privacy';
 import { inOneLine } from '../one-line.ts';
 import { percentOfEpoch } from '../sql/asking/quote-context.ts';
@@ -72,7 +72,7 @@ const overviewLines = (quote: StudyQuote, { vaults, total, spent, needed, price 
   const split = `${percentText(spent.percent)} spent, ${percentText(needed.percent)} to pay, ${percentText(reserve)} in reserve`;
   const lines = [
     vaults.length > 0 ? line('Vaults', vaults.join(', ')) : vaultsLine(context),
-    line('total', `${percentText(total.percent)} of your budget${left}`),
+    line('total', `${percentText(total.percent)} of ${budgetName(context.policy)}${left}`),
     line('of which', split),
   ];
   if (needsCoins(context.policy)) lines.push(line('price', `at most ${price} SYM`));

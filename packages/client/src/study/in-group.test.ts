@@ -93,7 +93,9 @@ describe('paying', () => {
     const { group, run } = await aGroup();
     const budget = { limit: '154353', actorShare: '154353', reserved: '0', spent: String(154_353 - 7_720) };
     group.odometers = [{ vault: BIRCH, usage: 'analytics', actors: [], ...budget }];
-    await expect(run(BOTH)).rejects.toMatchObject(refusal('BudgetExhausted', /need 6% of your budget, and 5% is left/));
+    await expect(run(BOTH)).rejects.toMatchObject(
+      refusal('BudgetExhausted', /need 6% of this year's budget, and 5% is left/),
+    );
     expect(group.created).toEqual([]);
   });
 

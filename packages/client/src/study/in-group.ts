@@ -5,6 +5,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { formatSym, mention, msg, parseSym } from '@scs/protocol/core';
+import { budgetPeriod } from '@scs/protocol/governance';
 import type { Task } from '@scs/protocol/resources';
 import { MAX_PARENT_NAME } from '@scs/protocol/task';
 import { loadPostgres } from '@scs/planner/postgres';
@@ -121,7 +122,8 @@ export class GroupStudy {
     checkRunnable(quote);
     await this.#options.onQuote?.(quote);
     const runs = await this.#payOrders(standing, quote, folders);
-    return this.#finished(standing.study, runs, folders);
+    const finished = await this.#finished(standing.study, runs, folders);
+    return { ...finished, result: { ...finished.result, budgetPeriod: budgetPeriod(quote.context.policy) } };
   }
 
   /** Pays one order after another, as long as the rest fits into the total. Returns all runs. */

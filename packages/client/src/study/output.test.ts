@@ -85,6 +85,6 @@ test.each([
 test("a rehearsal's figures are YAML to paste", () => {
   const result = resultWith({}, { steps: [], rehearsal: { expect: { died: '7%', 'sex[M]': '9%', 'a b': 1 } } });
   expect(studyText(result, new Date(0))).toContain(
-    '\n  expect:\n    died: 7%\n    "sex[M]": 9%\n    "a b": 1\n\nA group',
+    '\n  expect:\n    died: 7%\n    "sex[M]": 9%\n    "a b": 1\n\nReal use',
   );
 });

@@ -1,5 +1,6 @@
 /** Prints a finished study, as text or as JSON. */
 import { distinctNotes, textsOf, type Note } from '@scs/protocol/core';
+import { budgetName } from '@scs/protocol/governance';
 import { lossText } from '@scs/protocol/privacy';
 import type { Estimate } from '@scs/statistics/cohort';
 import { formatNumber } from '@scs/statistics/numbers';
@@ -14,7 +15,7 @@ import { answerLines, tableLines, type TextStyle } from '../sql/output/text.ts';
 import { percentText } from './file.ts';
 import type { Flow, Repeats, StepResult, StudyResult } from './result.ts';
 
-type PrintedStudy = Pick<StudyResult, 'title' | 'warnings' | 'steps' | 'rehearsal' | 'spent'>;
+type PrintedStudy = Pick<StudyResult, 'title' | 'warnings' | 'steps' | 'rehearsal' | 'spent' | 'budgetPeriod'>;
 
 const IN_STUDY = { tool: 'study' } as const;
 
@@ -92,13 +93,13 @@ const expectText = (expected: Expectations): string =>
     ...Object.entries(expected).map(([name, figure]) => `    ${inOneLine(yamlKey(name))}: ${figure}`),
   ].join('\n');
 
-const spentText = ({ rehearsal, spent: { percent, privacyLoss, runs } }: PrintedStudy): string => {
+const spentText = ({ rehearsal, budgetPeriod, spent: { percent, privacyLoss, runs } }: PrintedStudy): string => {
   const unused = runs
     .filter(({ outcome }) => outcome !== 'used')
     .map(({ task, outcome }) => `task/${task} (${outcome})`);
-  const opening = rehearsal ? 'A group would take' : 'The study has spent';
+  const opening = rehearsal ? 'Real use would take' : 'The study has spent';
   const included = unused.length > 0 ? ` That includes ${unused.join(', ')}.` : '';
-  return `${opening} ${percentText(percent)} of your budget: at most ${lossText(privacyLoss)} for a person.${included}`;
+  return `${opening} ${percentText(percent)} of ${budgetName(budgetPeriod)}: at most ${lossText(privacyLoss)} for a person.${included}`;
 };
 
 export const studyText = (result: PrintedStudy, now: Date, { isBrief = false } = {}): string => {

@@ -6,6 +6,7 @@
  * for a step that asks each Vault alone, and is undefined otherwise.
  */
 import { asMicroRho, asRho, epsilonFor, formatEpsilon, type Note } from '@scs/protocol/core';
+import { budgetName } from '@scs/protocol/governance';
 import type { SqlSource } from '@scs/planner';
 import type { AskOptions, FitOptions } from '../api/options.ts';
 import { statedPeople } from '../cohort/expected.ts';
@@ -267,7 +268,7 @@ const remainingBudgetObstacle = (
   const needed = microRhoOf(orders);
   if (needed <= left) return undefined;
   const leftRoundedDown = Math.floor(10 * inPercent(left, units)) / 10;
-  const message = `The steps need ${percentText(inPercent(needed, units))} of your budget, and ${leftRoundedDown}% is left. Ask for less, or wait until budget comes back.`;
+  const message = `The steps need ${percentText(inPercent(needed, units))} of ${budgetName(orders[0]?.context.policy)}, and ${leftRoundedDown}% is left. Ask for less, or wait until budget comes back.`;
   return errorAt(file, ['budget'], new ScsError('BudgetExhausted', message));
 };
 

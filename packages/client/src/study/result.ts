@@ -2,6 +2,7 @@
 import type { Cap } from '@scs/planner';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Note, Rho } from '@scs/protocol/core';
+import type { BudgetPeriod } from '@scs/protocol/governance';
 import type { PrivacyLoss } from '@scs/protocol/privacy';
 import type { BaselineTable, Comparison, Estimate } from '@scs/statistics/cohort';
 import type { Expectations } from '../cohort/expected.ts';
@@ -125,6 +126,8 @@ export interface StudyResult extends Pick<StudySpec, 'name' | 'title' | 'purpose
   /** These concern the whole study. */
   readonly warnings: readonly Note[];
   readonly steps: readonly StepResult[];
+  /** The time for which the budget is meant. A study's record does not keep it. */
+  readonly budgetPeriod?: BudgetPeriod | undefined;
   /** It includes failed and replaced runs. A rehearsal has no runs, and gives a group's cost. */
   readonly spent: Spending & { readonly runs: readonly PaidRun[] };
 }

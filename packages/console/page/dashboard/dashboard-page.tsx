@@ -114,7 +114,9 @@ const Price = ({ asker }: { readonly asker: Asker }): ComponentChildren => {
       <div class="row wide">
         <AskButton asker={asker} />
         {estimate && !estimate.stored && (
-          <p class="quiet">It takes at most {estimate.budget.takes} of your budget, for all questions together.</p>
+          <p class="quiet">
+            It takes at most {estimate.budget.takes} of {estimate.budget.of}, for all questions together.
+          </p>
         )}
       </div>
       <ProblemNotice problem={asker.problem ?? obstacle} />

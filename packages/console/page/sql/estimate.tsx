@@ -74,7 +74,7 @@ export const Estimate = (estimate: SqlEstimate & { readonly isBrief?: boolean })
           {findsBounds && ' A small task finds the bounds first.'}
         </Figure>
         <Figure name="Privacy budget, at most" value={budget.takes}>
-          of your budget; {budget.left} is left.
+          of {budget.of}; {budget.left} is left.
         </Figure>
         <Figure name="Privacy loss, at most" value={privacyLoss.figure}>
           {privacyLoss.meaning}.

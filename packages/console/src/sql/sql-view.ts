@@ -1,5 +1,6 @@
 /** Presents tables, quotes of SQL, and answers to the page. */
 import { lineageOf, type Catalogue } from '@scs/protocol/catalogue';
+import { budgetName } from '@scs/protocol/governance';
 import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/core';
 import {
@@ -109,7 +110,11 @@ export const costView = ({ quoteContext, cost, obstacle, isStored }: Quote): Cos
   price: priceText(cost.price),
   stored: isStored,
   quorum: quoteContext.quorum,
-  budget: { takes: percentOfEpoch(cost.rho, quoteContext), left: percentOfEpoch(quoteContext.leftRho, quoteContext) },
+  budget: {
+    of: budgetName(quoteContext.policy),
+    takes: percentOfEpoch(cost.rho, quoteContext),
+    left: percentOfEpoch(quoteContext.leftRho, quoteContext),
+  },
   privacyLoss: lossView(cost.privacyLoss, Math.max(1, quoteContext.vaults.length)),
   suppressedBelow: quoteContext.setting.threshold,
   obstacle: obstacle && { code: obstacle.code, message: messageIn('console', obstacle.wording) },

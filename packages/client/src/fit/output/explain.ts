@@ -4,7 +4,7 @@ import { personLossText } from '@scs/protocol/privacy';
 import { needsCoins } from '@scs/protocol/governance';
 import { formatNumber } from '@scs/statistics/numbers';
 import type { FitExplanation } from '../../api/explanation.ts';
-import { percentOfEpoch } from '../../sql/asking/quote-context.ts';
+import { percentOfEpoch, shareOfBudget } from '../../sql/asking/quote-context.ts';
 import { line, vaultsLine } from '../../sql/output/explain.ts';
 import { tableLines, type TextColumn } from '../../sql/output/text.ts';
 import type { FitForecast } from '../forecast.ts';
@@ -62,7 +62,7 @@ export const fitExplainLines = (quote: FitQuote): string[] => {
     line('rounds', String(rounds)),
     vaultsLine(quoteContext),
     ...(needsCoins(quoteContext.policy) ? [line('price', `${vaults ? '' : 'at most '}${price} SYM`)] : []),
-    line('budget', `${percentOfEpoch(budget.rho, quoteContext)} of your budget for ${quoteContext.terms.usage}${left}`),
+    line('budget', `${shareOfBudget(budget.rho, quoteContext)} for ${quoteContext.terms.usage}${left}`),
     line('privacy loss', personLossText(quote.cost.privacyLoss, noise.vaults)),
     ...warnings.map((warning) => line('warning', warning)),
     ...forecastLines(quote.forecast),

@@ -55,7 +55,15 @@ test('curves show their medians, hazard ratios and log-rank test', () => {
 });
 
 test('the shares of repeated runs are rounded down', () => {
-  const trial = { dummyData: false, runs: 40, budget: '10%', vaults: 3, privacyLoss: { epsilon: '1.5', delta: 1e-6 } };
+  const trial = {
+    dummyData: false,
+    runs: 40,
+    budget: '10%',
+    budgetPeriod: 'year' as const,
+    usage: 'analytics' as const,
+    vaults: 3,
+    privacyLoss: { epsilon: '1.5', delta: 1e-6 },
+  };
   const runs = [
     { of: 'age', withoutNoise: 0.4567, bounded: 0.975, typicalError: 0.01234, coverage: 0.949, significant: 0.29 },
     { of: 'rare', withoutNoise: 2, bounded: 0 },

@@ -7,6 +7,7 @@
  *   --within 2%, or none    for a relative target error, with the budget as a limit
  */
 import { asRho, mention, msg, parseEpsilon, parseSym, rhoFor, type Message, type Rho } from '@scs/protocol/core';
+import { budgetPeriod } from '@scs/protocol/governance';
 import { parseVaultChoice, vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
 import type { Report } from '@scs/planner';
 import { BOUND_SEARCH, PACING } from '@scs/statistics/tuning';
@@ -16,7 +17,7 @@ import { QUESTION_KINDS } from '../../task/short-form.ts';
 import { partForPeople } from './budget/default-limit.ts';
 import type { Target } from './budget/target-error.ts';
 import type { BudgetRequest } from './preparation.ts';
-import { peopleOf, percentOfEpoch, type QuoteContext, type Terms } from './quote-context.ts';
+import { peopleOf, shareOfBudget, type QuoteContext, type Terms } from './quote-context.ts';
 
 /** The options of a question, whether flags, a call or a manifest gave them. */
 export interface QuoteRequest extends AskOptions, Pick<BudgetRequest, 'sumWeights'> {
@@ -110,6 +111,7 @@ export const withTargetError = (
     pacing,
     leastCharge,
     epochRho: quoteContext.epochRho,
+    period: budgetPeriod(quoteContext.policy),
     taskRho: quoteContext.taskRho,
     people: peopleOf(quoteContext),
   };
@@ -143,7 +145,7 @@ export const budgetRequestOf = (options: QuoteRequest, quoteContext: QuoteContex
   if (givenRho !== undefined && givenRho > taskRho)
     throw new ScsError(
       'EpsilonAboveMaximum',
-      `One Task may take at most ${percentOfEpoch(taskRho, quoteContext)} of your budget. Ask for less.`,
+      `One Task may take at most ${shareOfBudget(taskRho, quoteContext)}. Ask for less.`,
     );
   const reuse = {
     fresh,

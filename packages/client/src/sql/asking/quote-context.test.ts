@@ -23,7 +23,11 @@ const contextOf = (text: string, offers: Offers, terms: Partial<Terms> = {}) =>
 
 test.each([
   [{ leftRho: 0.2, terms: { maxFee: 5n } }, undefined, ''],
-  [{ leftRho: 0.1999, epochRho: 2 }, 'BudgetExhausted', '10% of your budget, and 9.9% is left. Ask with --budget 9.9%'],
+  [
+    { leftRho: 0.1999, epochRho: 2 },
+    'BudgetExhausted',
+    "10% of this period's budget, and 9.9% is left. Ask with --budget 9.9%",
+  ],
   [{ leftRho: 0.0009 }, 'BudgetExhausted', '0% is left. Wait'],
   [{ terms: { maxFee: 4n } }, 'FeeAboveMaximum', '5 SYM, and'],
   [{ terms: { maxFee: 4n }, quorum: 3, availability: undefined }, undefined, ''],

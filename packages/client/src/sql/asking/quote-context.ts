@@ -20,7 +20,7 @@ import {
   type Note,
   type Rho,
 } from '@scs/protocol/core';
-import { overlapOf, type Policy, type Usage } from '@scs/protocol/governance';
+import { budgetName, overlapOf, type Policy, type Usage } from '@scs/protocol/governance';
 import { noiseDraws, type NoiseShares } from '@scs/protocol/plan';
 import { privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
 import type { VaultChoice } from '@scs/protocol/resources';
@@ -307,6 +307,10 @@ export const peopleOf = ({ policy, vaults, availability }: QuoteContext): Target
 export const percentOfEpoch = (rho: Rho, { epochRho }: QuoteContext): string =>
   `${Number(((100 * rho) / epochRho).toPrecision(3))}%`;
 
+/** Such as "2% of this quarter's budget". */
+export const shareOfBudget = (rho: Rho, quoteContext: QuoteContext): string =>
+  `${percentOfEpoch(rho, quoteContext)} of ${budgetName(quoteContext.policy)}`;
+
 /** Warns of the Vaults that don't take the Task, and of spare ones with less than `rho` left. */
 const lackWarnings = (
   { able, unable }: VaultAvailability,
@@ -380,7 +384,7 @@ const budgetError = (rho: Rho, quoteContext: QuoteContext): ScsError => {
   const instead = percentLeft > 0 ? msg`${less}, or wait` : 'Wait';
   return new ScsError(
     'BudgetExhausted',
-    msg`This takes ${percentOfEpoch(rho, quoteContext)} of your budget, and ${percentLeft}% is left. ${instead} until budget comes back.`,
+    msg`This takes ${shareOfBudget(rho, quoteContext)}, and ${percentLeft}% is left. ${instead} until budget comes back.`,
   );
 };
 

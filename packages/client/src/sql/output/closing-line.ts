@@ -3,7 +3,7 @@ import { formatSym, parseSym, textsOf, type Note, type NoteCode } from '@scs/pro
 import { total } from '@scs/statistics/numbers';
 import { briefNotes } from './brief-notes.ts';
 import { percentRange } from './clipping-notes.ts';
-import { deedText, taskNote, taskNotes } from './notes.ts';
+import { deedText, taskNote, taskNotes, trialCostText } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTask } from './printable-answer.ts';
 import type { Tool } from './tools.ts';
 
@@ -68,8 +68,7 @@ const paidSentences = (paid: readonly PrintableTask[]): string[] => {
 };
 
 const costSentences = ({ trial, tasks }: PrintableAnswer, now: Date): string[] => {
-  if (trial)
-    return [...(trial.dummyData ? [] : ['Trial, not private.']), `A group would take ${trial.budget} of your budget.`];
+  if (trial) return [...(trial.dummyData ? [] : ['Trial, not private.']), `${trialCostText(trial)}.`];
   const stored = tasks.filter((task) => task.stored && task.purpose === 'answer');
   return [...paidSentences(tasks.filter((task) => !task.stored)), ...stored.map((task) => taskNote(task, now).text)];
 };

@@ -12,7 +12,7 @@ test('a count at a rho of 0.02 has a noise of √50', async () => {
     'Tasks|1',
     'Vaults|a/a, b/b; 2 must answer',
     expect.stringMatching(/^price\|[\d.]+ SYM$/),
-    'budget|2% of your budget; 100% is left',
+    "budget|2% of this period's budget; 100% is left",
     containing('privacy loss|at most'),
     expect.stringMatching(/^suppressed.* 20$/),
     '',
@@ -39,7 +39,7 @@ test('a count at a rho of 0.02 has a noise of √50', async () => {
   });
   expect(
     withBars(explainLines({ ...quote, quoteContext: { ...quote.quoteContext, availability: undefined } })).slice(1, 4),
-  ).toEqual([containing('2 of the largest'), containing('price|at most'), 'budget|2% of your budget']);
+  ).toEqual([containing('2 of the largest'), containing('price|at most'), "budget|2% of this period's budget"]);
 });
 
 test.each([

@@ -9,7 +9,7 @@ import { listed } from '../../task/vault-availability.ts';
 import { hasAllSumsStored, needsEarlierTasks, partsIn, type Preparation } from '../asking/preparation.ts';
 import { likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
 import { expectedMiss } from '../asking/budget/missed-target.ts';
-import { percentOfEpoch, type QuoteContext } from '../asking/quote-context.ts';
+import { percentOfEpoch, shareOfBudget, type QuoteContext } from '../asking/quote-context.ts';
 import { generalNotes, mayCostLess, type ReportQuote } from '../asking/quote.ts';
 import { plannedRequests } from '../asking/tasks.ts';
 import { carriedText } from './notes.ts';
@@ -120,7 +120,7 @@ const costLines = ({ cost: { price, rho }, preparation, quoteContext }: ReportQu
   }
   const atMost = isLimit ? 'at most ' : '';
   const left = availability ? `; ${percentOfEpoch(leftRho, quoteContext)} is left` : '';
-  lines.push(line('budget', `${atMost}${percentOfEpoch(rho, quoteContext)} of your budget${left}`));
+  lines.push(line('budget', `${atMost}${shareOfBudget(rho, quoteContext)}${left}`));
   return lines;
 };
 

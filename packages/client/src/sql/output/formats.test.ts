@@ -66,7 +66,18 @@ const answerWith = (changes: Partial<StatementResult>): PrintableAnswer => ({
     },
   ],
 });
-const answer = { ...answerWith({}), trial: { dummyData: true, runs: 40, budget: '10%', vaults: 2, privacyLoss } };
+const answer = {
+  ...answerWith({}),
+  trial: {
+    dummyData: true,
+    runs: 40,
+    budget: '10%',
+    budgetPeriod: 'year' as const,
+    usage: 'analytics' as const,
+    vaults: 2,
+    privacyLoss,
+  },
+};
 const BOUND = 'clipped at 25 EUR in sum(cost) a person, counting at most 30 rows a person';
 
 test('each format marks a faint row, also after it was saved', () => {

@@ -14,7 +14,7 @@ import {
 } from '@scs/protocol/core';
 import { isJoin, MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
 import { personLossText } from '@scs/protocol/privacy';
-import { isPilot } from '@scs/protocol/governance';
+import { budgetName, isPilot } from '@scs/protocol/governance';
 import {
   clipsWithinLimit,
   isAdditive,
@@ -323,10 +323,13 @@ export const taskNote = (printable: PrintableTask, now: Date, tool: Tool = 'comm
   return noteOf('task-cost', `${parts.join(', ')}.`);
 };
 
-const trialNote = ({ budget, privacyLoss, vaults }: PrintableTrial): Note =>
+export const trialCostText = ({ budget, budgetPeriod, policy }: PrintableTrial): string =>
+  `Real use would take ${budget} of ${budgetName(budgetPeriod)}, under ${policy ? `the ${policy}` : 'your'} policy`;
+
+const trialNote = (trial: PrintableTrial): Note =>
   noteOf(
     'trial-cost',
-    `A group would take ${budget} of your budget for this, at a privacy loss of ${personLossText(privacyLoss, vaults)}.`,
+    `${trialCostText(trial)}, at a privacy loss of ${personLossText(trial.privacyLoss, trial.vaults)}.`,
   );
 
 /** The meaning of the intervals, and a line for each Task behind the answer or one for a trial. */

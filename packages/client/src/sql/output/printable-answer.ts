@@ -3,6 +3,7 @@
  * (`asking/report-answer.ts`) and the result of `spec.query` (`spec-query/`) both take it.
  */
 import type { Note, Tool } from '@scs/protocol/core';
+import type { BudgetPeriod, Usage } from '@scs/protocol/governance';
 import type { PrivacyLoss } from '@scs/protocol/privacy';
 import type { Constant } from '@scs/protocol/sql';
 import type { LookalikeDesign } from '@scs/planner/formats';
@@ -53,6 +54,11 @@ export interface PrintableTrial {
   readonly runs: number | undefined;
   /** The share of a submitter's budget that a group would take, such as "10%". */
   readonly budget: string;
+  /** That budget is for one such period and for this usage. */
+  readonly budgetPeriod: BudgetPeriod;
+  readonly usage: Usage;
+  /** Absent if the policy is none of those that ship. */
+  readonly policy?: 'production' | 'study' | 'consumer' | undefined;
   readonly vaults: number;
   readonly privacyLoss: PrivacyLoss;
 }

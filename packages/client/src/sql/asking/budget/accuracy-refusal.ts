@@ -10,6 +10,7 @@
  * target error: `isRequired` says that the user named it, and `pacing` is set with `--questions`.
  */
 import { ifSettable, mention, msg, type Message } from '@scs/protocol/core';
+import { budgetName } from '@scs/protocol/governance';
 import { populationOf } from '@scs/statistics/answer';
 import { total, Z95 } from '@scs/statistics/numbers';
 import { sizedAs, type PrivateAggregate, type Report } from '@scs/planner';
@@ -104,7 +105,7 @@ const isAllNoise = ({ aggregate, rho }: AggregateBudget, knowledge: Knowledge): 
   );
 };
 
-const allNoiseRefusal = (preparation: Judged, { epochRho }: Pricing): Message | undefined => {
+const allNoiseRefusal = (preparation: Judged, { epochRho, period }: Pricing): Message | undefined => {
   const { budgets, reused, budgetRequest } = preparation;
   // Under a lowered limit, the histogram can miss people whom the usual limit would show.
   if (preparation.limit < budgetRequest.rho) return undefined;
@@ -112,15 +113,15 @@ const allNoiseRefusal = (preparation: Judged, { epochRho }: Pricing): Message | 
   if (reused.size > 0 || !budgets.every((limit) => isAllNoise(limit, preparation))) return undefined;
   const share = percent(budgetRequest.rho / epochRho);
   const cells = budgets.some(({ aggregate }) => possibleCellsIn(aggregate) > 1) ? ', ask for coarser cells,' : '';
-  return msg`Too few people add to this, so it would probably be all noise with ${share} of your budget. Loosen its conditions${cells} or give a larger ${mention('budget')}.${ifSettable(msg` With ${mention('budget', share)} it is asked anyway.`)}`;
+  return msg`Too few people add to this, so it would probably be all noise with ${share} of ${budgetName(period)}. Loosen its conditions${cells} or give a larger ${mention('budget')}.${ifSettable(msg` With ${mention('budget', share)} it is asked anyway.`)}`;
 };
 
 /** Refuses if the policy's least charge alone is more than budget pacing gives a question. */
-const leastChargeRefusal = ({ bounds }: Judged, { pacing, leastCharge, epochRho }: Pricing): Message | undefined => {
+const leastChargeRefusal = ({ bounds }: Judged, { pacing, leastCharge, epochRho, period }: Pricing): Message | undefined => {
   const tasks = bounds ? 2 : 1;
   const charge = tasks * leastCharge;
   if (pacing && charge > pacing.cap)
-    return msg`The policy charges this at least ${percent(charge / epochRho)} of your budget, and one of ${pacing.questions} questions may take ${percent(pacing.cap / epochRho)}. Lower ${mention('questions')}, and ask several statements as one report.`;
+    return msg`The policy charges this at least ${percent(charge / epochRho)} of ${budgetName(period)}, and one of ${pacing.questions} questions may take ${percent(pacing.cap / epochRho)}. Lower ${mention('questions')}, and ask several statements as one report.`;
   return undefined;
 };
 
@@ -146,7 +147,7 @@ const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation
   const share = percent(preparation.budgetRequest.rho / pricing.epochRho);
   const taker = pricing.pacing ? `one of ${pricing.pacing.questions} questions` : 'it';
   const advice = adviceFor(limit, pricing, preparation);
-  return msg`${subject} would ${outcome} with the ${share} of your budget that ${taker} may take. ${advice}`;
+  return msg`${subject} would ${outcome} with the ${share} of ${budgetName(pricing.period)} that ${taker} may take. ${advice}`;
 };
 
 const refusalText = (preparation: Judged): Message | undefined => {

@@ -21,8 +21,12 @@ test.each<[string, Cap, string | undefined]>([
   ['no cap', {}, undefined],
   ['a cap that it just meets', cost('3', 0.3), undefined],
   ['a lower cap on fees', cost('2.5', 0.3), 'This costs 2 SYM, and 1.5 of the cap of 2.5 SYM is left'],
-  ['a lower cap on budget', { budget: 0.25 }, 'This takes 0.2% of your budget, and 0.15% of the cap of 0.25% is left'],
-  ['a cap of zero', { budget: 0 }, 'This takes 0.2% of your budget, and 0% of the cap of 0% is left'],
+  [
+    'a lower cap on budget',
+    { budget: 0.25 },
+    "This takes 0.2% of this period's budget, and 0.15% of the cap of 0.25% is left",
+  ],
+  ['a cap of zero', { budget: 0 }, "This takes 0.2% of this period's budget, and 0% of the cap of 0% is left"],
 ])('the obstacle to a second question under %s', (_, cap, reason) => {
   const tally = new Tally(cap);
   tally.reserve(cost('1', 0.1));

@@ -1,5 +1,6 @@
 /** A limit on what all questions of a session cost together. */
 import { formatSym } from '@scs/protocol/core';
+import { budgetName, type Policy } from '@scs/protocol/governance';
 import { ScsError } from '../../../errors.ts';
 import { costOf, type Cost, type QuoteContext } from '../quote-context.ts';
 import type { TaskRequest } from '../runner.ts';
@@ -38,7 +39,7 @@ export class Tally {
   }
 
   /** The reason why this much more can't be spent, if it can't. */
-  obstacleTo({ fee, budget }: Spent): ScsError | undefined {
+  obstacleTo({ fee, budget }: Spent, policy?: Policy): ScsError | undefined {
     const cap = this.#cap;
     const refusal = (costs: string, left: string, limit: string): ScsError =>
       new ScsError(
@@ -50,7 +51,7 @@ export class Tally {
     if (cap.budget === undefined || rounded(this.#budget + budget) <= cap.budget) return undefined;
     const percent = (value: number): string => `${Number(Math.max(0, rounded(value)).toPrecision(3))}%`;
     const left = percent(cap.budget - this.#budget);
-    return refusal(`takes ${percent(budget)} of your budget`, left, percent(cap.budget));
+    return refusal(`takes ${percent(budget)} of ${budgetName(policy)}`, left, percent(cap.budget));
   }
 
   /** Counts `planned` at once. The function that it returns puts the real cost in its place. */

@@ -32,7 +32,7 @@ test.each<[number, AskOptions, RegExp]>([
   [
     102,
     { within: '5%' },
-    /^This would have an error of ±6.1% with the 10% of your budget that it may take. About --budget 19% would give ±5%/,
+    /^This would have an error of ±6.1% with the 10% of this period's budget that it may take. About --budget 19% would give ±5%/,
   ],
   [42, { within: '5%' }, /needs a larger --budget/],
   [20, { within: '5%' }, /No budget is enough. It needs a larger --within,/],
@@ -52,7 +52,7 @@ test('the size bands alone can rule an accuracy out', async () =>
 
 test.each([
   [0.1, undefined],
-  [0.11, containing('at least 11% of your budget, and one of 10 questions may take 10%')],
+  [0.11, containing("at least 11% of this period's budget, and one of 10 questions may take 10%")],
 ])('a least charge of %d under pacing', async (leastCharge, refusal) => {
   const { preparation } = await knowing(1000, { questions: 10 });
   expect(accuracyRefusal({ ...preparation, pricing: { ...preparation.pricing!, leastCharge } })?.message).toEqual(
@@ -91,7 +91,7 @@ test('half the error takes four times all that was spent, the searches included'
 });
 
 test.each([
-  ['', 0, containing('10% of your budget. Loosen its conditions or')],
+  ['', 0, containing("10% of this period's budget. Loosen its conditions or")],
   [' GROUP BY kind', 0, containing('coarser cells')],
   ['', 5000, undefined],
 ])('a sum%s whose histogram has %i people', async (grouping, people, refusal) => {

@@ -13,6 +13,7 @@ import {
   type Message,
   type Note,
 } from '@scs/protocol/core';
+import { budgetName } from '@scs/protocol/governance';
 import type { ResultValue, StatementResult } from '@scs/statistics/answer';
 import { total } from '@scs/statistics/numbers';
 import type { PlannedStatement, PrivateAggregate } from '@scs/planner';
@@ -56,8 +57,8 @@ const largestShare = ({ taskRho, epochRho }: Pricing): number => {
   return Math.floor(100 * share) / 100 || share;
 };
 
-const budgetOf = (share: number): Message =>
-  ifSettable(mention('budget', percent(share)), `${percent(share)} of your budget`);
+const budgetOf = (share: number, { period }: Pricing): Message =>
+  ifSettable(mention('budget', percent(share)), `${percent(share)} of ${budgetName(period)}`);
 
 const describeMiss = (
   { error, lasting = error, shownShare }: RelativeError,
@@ -78,16 +79,16 @@ const describeMiss = (
   const fault = `The error is about ${percent(error)}, and the target is ${percent(pricing.error)}.`;
   if (neededShare <= most) {
     const remedy = moreBudget(percent(neededShare));
-    return { text: msg`${opening} ${budgetOf(neededShare)}, or ${morePeople}`, fault, remedy };
+    return { text: msg`${opening} ${budgetOf(neededShare, pricing)}, or ${morePeople}`, fault, remedy };
   }
   const coarser = coarserGrouping(report, budget.aggregate, neededShare / most, shownShare);
   if (coarser) {
     const share = Math.min(most, Math.max(paidShare, neededShare / coarser.saving));
-    const way = msg`${budgetOf(share)} without ${coarser.keys} in GROUP BY`;
+    const way = msg`${budgetOf(share, pricing)} without ${coarser.keys} in GROUP BY`;
     return { text: msg`${opening} ${way}, or ${morePeople}`, fault, remedy: msg`Try ${way}.` };
   }
   const wider = `${morePeople}, from a wider WHERE or a longer period`;
-  const best = msg`${budgetOf(most)} gives ${roughly} ${percent(lasting * Math.sqrt(paidShare / most))}`;
+  const best = msg`${budgetOf(most, pricing)} gives ${roughly} ${percent(lasting * Math.sqrt(paidShare / most))}`;
   const remedy = msg`Ask about ${wider}. As it stands, ${best}.`;
   return { text: msg`${opening} ${wider}. No budget is enough, but ${best}`, fault, remedy };
 };

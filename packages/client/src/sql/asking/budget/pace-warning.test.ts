@@ -10,7 +10,7 @@ const tenth = { most: 0.1, likely: () => undefined };
 
 test('B4: under a yearly limit, a quote says how many such questions are left until when', () => {
   expect(paceWarning(tenth, yearly, {}, now)?.text).toBe(
-    'This takes up to 10% of your budget, which comes back on 2027-04-01. The 70% that is left covers at least 7 such questions, this one included. Give --questions to make it last.',
+    "This takes up to 10% of this quarter's budget, which is renewed on 2027-04-01. The 70% that is left covers at least 7 such questions, this one included. Give --questions to make it last.",
   );
   expect(paceWarning({ ...tenth, likely: () => 0.02 }, yearly, {}, now)?.text).toMatch(/about 2% .* about 35 such/);
 });

@@ -2,7 +2,7 @@
 import { ifSettable, mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import { nextBudgetTime } from '@scs/protocol/governance';
 import type { AskOptions } from '../../../api/options.ts';
-import { percentOfEpoch, type QuoteContext } from '../quote-context.ts';
+import { percentOfEpoch, shareOfBudget, type QuoteContext } from '../quote-context.ts';
 
 /** There is no warning while the budget covers this many such questions. */
 const PLENTY = 100;
@@ -25,11 +25,11 @@ export const paceWarning = (
   const [takes, pays] = foretold === undefined ? ['up to', 'at least'] : ['about', 'about'];
   const day = new Date(nextBudgetTime(policy.privacy.yearlyLimit, now.getTime())).toISOString().slice(0, 10);
   const returning =
-    policy.privacy.yearlyLimit.schedule === 'carryOver' ? 'whose next fourth comes' : 'which comes back';
+    policy.privacy.yearlyLimit.schedule === 'carryOver' ? 'whose next fourth comes' : 'which is renewed';
   const less = 'Ask with less';
   const advice = (budget ?? epsilon) === undefined ? ifSettable(msg`Give ${mention('questions')}`, less) : less;
   return noteOf(
     'budget-pace',
-    msg`This takes ${takes} ${percentOfEpoch(rho, quoteContext)} of your budget, ${returning} on ${day}. The ${percentOfEpoch(leftRho, quoteContext)} that is left covers ${pays} ${count} such ${count === 1 ? 'question' : 'questions'}, this one included. ${advice} to make it last.`,
+    msg`This takes ${takes} ${shareOfBudget(rho, quoteContext)}, ${returning} on ${day}. The ${percentOfEpoch(leftRho, quoteContext)} that is left covers ${pays} ${count} such ${count === 1 ? 'question' : 'questions'}, this one included. ${advice} to make it last.`,
   );
 };

@@ -8,6 +8,7 @@
  * - `pricedBudgets` prices the answer, from all that is known by then.
  */
 import type { Rho } from '@scs/protocol/core';
+import type { BudgetPeriod } from '@scs/protocol/governance';
 import { total } from '@scs/statistics/numbers';
 import { isMeasured, isOfPlainSums, plansWith, type PrivateAggregate, type Report } from '@scs/planner';
 import { BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
@@ -40,6 +41,8 @@ export interface Target {
   readonly leastCharge: number;
   /** The rho that one submitter may spend in a Vault until budgets come back. */
   readonly epochRho: Rho;
+  /** The time for which `epochRho` is meant. */
+  readonly period?: BudgetPeriod;
   /** The most rho that one Task may cost. */
   readonly taskRho: Rho;
   /** The range that the Vaults' size bands allow, if they are known. */
