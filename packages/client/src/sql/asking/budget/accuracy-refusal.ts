@@ -117,7 +117,10 @@ const allNoiseRefusal = (preparation: Judged, { epochRho, period }: Pricing): Me
 };
 
 /** Refuses if the policy's least charge alone is more than budget pacing gives a question. */
-const leastChargeRefusal = ({ bounds }: Judged, { pacing, leastCharge, epochRho, period }: Pricing): Message | undefined => {
+const leastChargeRefusal = (
+  { bounds }: Judged,
+  { pacing, leastCharge, epochRho, period }: Pricing,
+): Message | undefined => {
   const tasks = bounds ? 2 : 1;
   const charge = tasks * leastCharge;
   if (pacing && charge > pacing.cap)
