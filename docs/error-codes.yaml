@@ -2097,6 +2097,13 @@ topics:
         fix: |-
           Ask their holders, and compare with `kubectl symphony masters recover status`. If they did not do it, a thief
           can take over the group: tell all members to withdraw.
+      OwnBuildDiffers:
+        cause: |-
+          A published module is not the one that you built. The publisher chose other code, or you built another release,
+          for another address, or with another version of the Aptos CLI.
+        fix: |-
+          Ask the operators which release they published, and [compare again](reference/contracts.md#comparing-the-code-on-aptos).
+          If a module still differs, pay nothing in, and withdraw what is yours.
       ContractsUnsafe:
         cause: |-
           The contracts fail [their check](reference/contracts.md#the-check-of-published-contracts), so somebody else
@@ -2872,6 +2879,7 @@ notCodes:
   - RequestsAnswered
   - ApprovalsInForce
   - RoleBinding
+  - ScsOrder
   - SignatureDoesNotMatch
   - SourcesMatch
   - StartRound

@@ -11,16 +11,10 @@ import { symphony } from '@scs/cli/testing/cli.ts';
 import { Ledger, loadGenesis } from '@scs/client/cluster';
 import { chainOf, genesisDigest } from '@scs/protocol/governance';
 import { startDevnet } from '../../contracts/devnet/testing/devnet.ts';
-import { PACKAGES, PLACEHOLDER_ADDRESS } from '../../contracts/packages.ts';
+import { PACKAGES } from '../../contracts/packages.ts';
 import { compileForRelease, payloadOf } from '../../contracts/publish.ts';
 import { repository } from '../../tools/demo/folders.ts';
-
-const FAKE_CLI = `#!/bin/sh -e
-[ "$1" != --version ] || exec echo aptos ${APTOS.cli}
-package=\${3#--package-dir=}
-grep -q 'rev = "${APTOS.framework}"' "$package/Move.toml"
-sed "s/${PLACEHOLDER_ADDRESS.slice(2)}/\${4##*=0x}/g" "\${0%/*}/kit/contracts/\${package##*/}.devnet.json" > "\${6#--json-output-file=}"
-`;
+import { FAKE_CLI } from './network/fake-aptos-cli.ts';
 
 test('both packages are built before one account pays for all, and an interrupted run goes on', async () => {
   const chain = await startDevnet({ chainId: 2 });

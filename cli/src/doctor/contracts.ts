@@ -5,6 +5,7 @@ import type { HealthStatus } from '@scs/console/api';
 import { CODE_NOT_COMPARED, uncheckedMastersText } from '@scs/proto';
 import type { Genesis } from '@scs/protocol/governance';
 import { contractProblems, rotationNotes } from '../masters/contracts.ts';
+import { comparisonText, lastComparison, type CodeComparison } from '../money/code-comparison.ts';
 import { requiredUrl } from '../money/money.ts';
 import type { Invocation } from '../shell/command.ts';
 import { attempt } from './attempt.ts';
@@ -16,12 +17,19 @@ const FIRST_EDITION =
 successors. Masters that bond from one account share one bond. Offences of absence never expire. One submitter's debt can
 block other people's rewards and dividends. Nothing checks who got the first supply.`.replaceAll('\n', ' ');
 
-export const contractFindings = (standing: ContractsStanding | undefined): HealthStatus[] => {
+const codeFinding = ({ isCodeCompared }: ContractsStanding, own: CodeComparison | undefined): HealthStatus => {
+  if (isCodeCompared) return { name, mood: 'good', message: `${PASSED} Their code is a release's.` };
+  if (!own) return { name, mood: 'waiting', message: `${PASSED} ${CODE_NOT_COMPARED}` };
+  if (own.differences.length > 0) return { name, mood: 'bad', reason: 'OwnBuildDiffers', message: comparisonText(own) };
+  return { name, mood: 'good', message: `${PASSED} ${comparisonText(own)}` };
+};
+
+/** `own` is the user's last comparison of the code. */
+export const contractFindings = (standing: ContractsStanding | undefined, own?: CodeComparison): HealthStatus[] => {
   if (!standing) return [];
   const findings = contractProblems(standing).map((problem): HealthStatus => ({ name, mood: 'bad', ...problem }));
   if (standing.faults.length > 0) return findings;
-  if (standing.isCodeCompared) findings.push({ name, mood: 'good', message: `${PASSED} Their code is a release's.` });
-  else findings.push({ name, mood: 'waiting', message: `${PASSED} ${CODE_NOT_COMPARED}` });
+  findings.push(codeFinding(standing, own));
   if (standing.uncheckedGeneration)
     findings.push({ name, mood: 'waiting', message: uncheckedMastersText(standing.uncheckedGeneration) });
   for (const message of rotationNotes(standing)) findings.push({ name, mood: 'waiting', message });
@@ -39,7 +47,7 @@ export const ownContractFindings = async (
   const check = async (): Promise<HealthStatus[]> => {
     const ledger = new Ledger(requiredUrl(invocation), genesis, invocation);
     await ledger.check();
-    return contractFindings(await examineContracts(ledger, genesis));
+    return contractFindings(await examineContracts(ledger, genesis), await lastComparison(invocation, genesis));
   };
   return attempt(name, check, 'waiting');
 };

@@ -13,6 +13,7 @@ import { backupStanding } from '../vault/backup-standing.ts';
 import { attempt } from './attempt.ts';
 import { contractFindings, ownContractFindings, withoutRepeats } from './contracts.ts';
 import { contractsOf } from '../masters/contracts.ts';
+import { lastComparison } from '../money/code-comparison.ts';
 import { loadBalancerFindings } from './load-balancers.ts';
 import { journalDiskFindings } from './journal-disk.ts';
 import { timeOf, workloadFindings, type Installed, type Workloads } from './workloads.ts';
@@ -61,10 +62,17 @@ const readInstallation = async ({ namespace, core, callApi }: Target): Promise<I
   return { installed, workloads };
 };
 
-const genesisFindings = async ({ invocation, namespace, kube }: Target): Promise<readonly HealthStatus[]> => {
+const installedGenesis = async ({ invocation, namespace, kube }: Target): Promise<Genesis> => {
   // Ignore the environment, because $SCS_GENESIS would hide the installed genesis.
   const inNamespace = { ...withTexts(invocation, { 'system-namespace': namespace }), variable: () => undefined };
-  const { genesis } = await findGenesis(inNamespace, () => kube);
+  return (await findGenesis(inNamespace, () => kube)).genesis;
+};
+
+const genesisFindings = async (
+  invocation: Invocation,
+  installed: Promise<Genesis>,
+): Promise<readonly HealthStatus[]> => {
+  const genesis = await installed;
   return [...enclaveFindings(genesis), ...(await ownContractFindings(invocation, genesis))];
 };
 
@@ -75,9 +83,14 @@ const enclaveFindings = ({ name, enclave, profile }: Genesis): readonly HealthSt
     : [{ name: 'genesis', mood: 'good', message: `The enclaves of ${name} run on hardware.` }];
 };
 
-const masterFindings = async ({ invocation, namespace, kube }: Target): Promise<readonly HealthStatus[]> => {
+const masterFindings = async (
+  { invocation, namespace, kube }: Target,
+  installed: Promise<Genesis>,
+): Promise<readonly HealthStatus[]> => {
   const metrics = await findMasters(kube, [namespace], invocation.err);
-  return [...groupStanding(metrics), ...settlementAlarms(metrics), ...contractFindings(contractsOf(metrics))];
+  // A genesis that can't be read has a finding of its own.
+  const own = await installed.then((genesis) => lastComparison(invocation, genesis)).catch(() => undefined);
+  return [...groupStanding(metrics), ...settlementAlarms(metrics), ...contractFindings(contractsOf(metrics), own)];
 };
 
 const vaultFindings = async (
@@ -108,12 +121,13 @@ export const examine = async (
   if (!installation) return undefined;
   const { installed, workloads } = installation;
 
-  const ofGenesis = await attempt('genesis', () => genesisFindings(target));
+  const genesis = installedGenesis(target);
+  const ofGenesis = await attempt('genesis', () => genesisFindings(invocation, genesis));
   const findings = [...ofGenesis, ...workloadFindings(workloads, installed)];
   if (installed.masters.length > 0) {
     findings.push(...(await loadBalancerFindings(invocation, namespace)));
     const isAnyRunning = workloads.pods.some(({ status }) => status?.phase === 'Running');
-    if (isAnyRunning) findings.push(...(await attempt('masters', () => masterFindings(target))));
+    if (isAnyRunning) findings.push(...(await attempt('masters', () => masterFindings(target, genesis))));
   }
   if (installed.agent) findings.push(...(await attempt('Vaults', () => vaultFindings(target, workloads))));
   return withoutRepeats(findings);

@@ -5,10 +5,12 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { PLACEHOLDER_ADDRESS, type PackageName } from '@scs/contracts/packages.ts';
 import { chainOf, type Genesis } from '@scs/protocol/governance';
+import type { Ledger } from '@scs/client/cluster';
+import { DEVNET_GIT_HASH } from '@scs/proto/aptos';
 import { parseYamlWithSchema, readText, ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
 import { runProgram } from '../shell/programs.ts';
-import { SEATS } from './group-file.ts';
+import { CHAIN_IDS, SEATS } from './group-file.ts';
 
 /**
  * Each master's first gas money, in APT, the coin of the Aptos chain. It pays for the largest
@@ -63,6 +65,10 @@ export const buildForAptos = async (
     await rm(copy, { recursive: true });
   }
 };
+
+/** Aptos' own localnet has the same chain ID as the devnet. */
+export const isOnDevnet = async ({ aptos }: Ledger, genesis: Genesis): Promise<boolean> =>
+  chainOf(genesis).chainId === CHAIN_IDS.devnet && (await aptos.getLedgerInfo()).git_hash === DEVNET_GIT_HASH;
 
 /**
  * Returns a package's code for the genesis' address: precompiled for the devnet, and otherwise

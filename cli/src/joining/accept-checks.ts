@@ -2,10 +2,11 @@
 import { existsSync } from 'node:fs';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { proxyFor, reachMaster } from '@scs/runtime';
-import { Ledger, requireSafeContracts } from '@scs/client/cluster';
+import { Ledger } from '@scs/client/cluster';
 import { chainUrlOf, readText, ScsError, SETTINGS_FILE, UsageError } from '@scs/client/core';
 import type { GroupFolder } from '../founding/group-folder.ts';
 import { printGenesis } from '../genesis/print.ts';
+import { checkBeforePaying } from '../money/code-comparison.ts';
 import type { Invocation } from '../shell/command.ts';
 import { confirm } from '../shell/confirm.ts';
 import { checkInviters, invitationDigest, type Invitation } from './invitation.ts';
@@ -73,7 +74,7 @@ export const checkContracts = async (member: Invocation, genesis: Genesis): Prom
   const ledger = new Ledger(url, genesis, member);
   try {
     await ledger.check();
-    await requireSafeContracts(ledger, genesis, member.err);
+    await checkBeforePaying(member, ledger, genesis);
   } catch (cause) {
     if (!(cause instanceof ScsError) || cause.code === 'ContractsUnsafe' || cause.code === 'Interrupted') throw cause;
     unchecked(cause.message);

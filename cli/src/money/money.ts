@@ -7,7 +7,6 @@ import {
   hasGenesisOption,
   Ledger,
   noChainError,
-  requireSafeContracts,
   tryFindGenesis,
   type FoundGenesis,
 } from '@scs/client/cluster';
@@ -15,6 +14,7 @@ import { chainUrlOf, ScsError, UsageError } from '@scs/client/core';
 import { outputOption, type Invocation, type Options } from '../shell/command.ts';
 import { GENESIS_OPTIONS, KUBE_OPTIONS } from '../shell/options.ts';
 import { openWallet, WALLET_OPTIONS, type Wallet } from '../keys/wallet.ts';
+import { checkBeforePaying } from './code-comparison.ts';
 
 export const CHAIN_OPTIONS = {
   'chain-url': {
@@ -117,7 +117,7 @@ export const openMoney = async (invocation: Invocation<'wallet-secret' | 'contra
     wallet,
     ledger,
     genesis: async () => (found ?? (await openChain(invocation)).found).genesis,
-    checkContracts: () => requireSafeContracts(ledger, found?.genesis, invocation.err),
+    checkContracts: () => checkBeforePaying(invocation, ledger, found?.genesis),
   };
 };
 

@@ -98,6 +98,8 @@ export class Gateway {
   conditions = CALM;
   /** Chooses a fault for a path, such as `/v1/transactions`, before the seed does. */
   script: (path: string) => Fault | undefined = () => undefined;
+  /** With another value than the devnet's, programs take the chain for Aptos itself. */
+  gitHash: string | undefined;
   readonly asked: string[] = [];
   readonly played = new Set<Fault>();
   /** The API, ending in `/v1`, once it listens. */
@@ -233,7 +235,10 @@ export class Gateway {
 
   async #ledger(asked: Asked, { version, oldest, timeUs }: NodeView): Promise<Reply> {
     const own = { ledger_version: `${version}`, oldest_ledger_version: `${oldest}`, ledger_timestamp: `${timeUs}` };
-    return { status: 200, json: Object.assign({}, (await this.#pass(asked)).json, own) };
+    return {
+      status: 200,
+      json: Object.assign({}, (await this.#pass(asked)).json, own, this.gitHash && { git_hash: this.gitHash }),
+    };
   }
 
   async #byHash(asked: Asked, node: NodeView): Promise<Reply> {

@@ -45,6 +45,16 @@ type Package = z.infer<typeof Package>;
 const readPackages = async (at: ContractsAt): Promise<readonly Package[]> =>
   (await readResource(at, 'code::PackageRegistry', z.object({ packages: z.array(Package) }), '0x1')).packages;
 
+const Module = z.object({ bytecode: z.string() });
+const readModules = async (
+  { aptos, contract }: ContractsAt,
+  names: readonly string[],
+): Promise<Map<string, string>> => {
+  const read = async (name: string) =>
+    [name, (await readNode(aptos, `accounts/${contract}/module/${name}`, Module)).bytecode] as const;
+  return new Map(await Promise.all(names.map(read)));
+};
+
 /** An earlier version of a package could have kept a right to mint, or planted a balance. */
 const wasAlwaysImmutable = ({ upgrade_policy, upgrade_number }: Package): boolean =>
   upgrade_policy.policy === IMMUTABLE && upgrade_number === 0n;
@@ -55,12 +65,17 @@ const isKnownBuild = async (
   { modules }: Package,
 ): Promise<boolean> => {
   const { aptos, contract, register = contract } = at;
-  const bytecode = z.object({ bytecode: z.string() }).transform((module) => module.bytecode);
-  const address = name === 'order' ? register : contract;
-  const code = await Promise.all(
-    modules.map((module) => readNode(aptos, `accounts/${address}/module/${module}`, bytecode)),
-  );
-  return KNOWN_BUILDS[name].includes(buildDigest(code, contract, register));
+  const code = await readModules({ aptos, contract: name === 'order' ? register : contract }, modules);
+  return KNOWN_BUILDS[name].includes(buildDigest([...code.values()], contract, register));
+};
+
+/** Returns each module's bytes in the package that has `module`, or undefined if none has it. */
+export const readPackageCode = async (
+  at: ContractsAt,
+  module: string,
+): Promise<ReadonlyMap<string, string> | undefined> => {
+  const found = (await readPackages(at)).find(({ modules }) => modules.includes(module));
+  return found && readModules(at, found.modules);
 };
 
 const hasSameHolders = async (at: ContractsAt, genesis: Genesis): Promise<boolean> => {

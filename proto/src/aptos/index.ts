@@ -1,7 +1,7 @@
 /** Every program's way to Aptos. This entry point loads the SDK, which most programs don't need. */
 export { connectAptos, senderOf } from './connect.ts';
 export { buildDigest, KNOWN_BUILDS } from './contract-builds.ts';
-export { checkPublishedContracts, DEVNET_GIT_HASH } from './contract-check.ts';
+export { checkPublishedContracts, DEVNET_GIT_HASH, readPackageCode } from './contract-check.ts';
 export {
   ContractsMissing,
   readRecoveryActivity,

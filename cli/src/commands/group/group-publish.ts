@@ -19,8 +19,7 @@ import { PACKAGES } from '@scs/contracts/packages.ts';
 import { chainOf, type Genesis } from '@scs/protocol/governance';
 import { accountOf, Ledger, noChainError, requireSafeContracts, toChainError } from '@scs/client/cluster';
 import { chainUrlOf, readSeed, relayedError, ScsError } from '@scs/client/core';
-import { DEVNET_GIT_HASH } from '@scs/proto/aptos';
-import { APT_PER_MASTER, APTOS, FUNDS_TO_PUBLISH, packageCode } from '../../founding/contracts.ts';
+import { APT_PER_MASTER, APTOS, FUNDS_TO_PUBLISH, isOnDevnet, packageCode } from '../../founding/contracts.ts';
 import { CHAIN_IDS } from '../../founding/group-file.ts';
 import { OPERATOR_OPTIONS, operatorsGroup } from '../../founding/group-folder.ts';
 import { installedGenesis } from '../../joining/invitation.ts';
@@ -64,11 +63,10 @@ const publish = async (
   genesis: Genesis,
 ): Promise<void> => {
   const { aptos } = ledger;
-  const { contract, chainId } = chainOf(genesis);
+  const { contract } = chainOf(genesis);
   await ledger.check();
   await ledger.catchUp();
-  // Aptos' own localnet has the same chain ID as the devnet.
-  const isDevnet = chainId === CHAIN_IDS.devnet && (await aptos.getLedgerInfo()).git_hash === DEVNET_GIT_HASH;
+  const isDevnet = await isOnDevnet(ledger, genesis);
   if (isDevnet) await fundOnDevnet(aptos, genesis);
   const unfunded = [];
   for (const { rewardAddress } of genesis.masters)

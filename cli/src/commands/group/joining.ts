@@ -16,7 +16,6 @@ import {
   findGenesis,
   formatChainTime,
   readBond,
-  requireSafeContracts,
   type Bond,
   type Ledger,
 } from '@scs/client/cluster';
@@ -46,6 +45,7 @@ import {
   waitForActor,
   type ActorStanding,
 } from '../../joining/objects.ts';
+import { checkBeforePaying } from '../../money/code-comparison.ts';
 import { parseAmountArgument, openChain, sym } from '../../money/money.ts';
 import { GENESIS_OPTIONS, keysOf } from '../../shell/options.ts';
 import { checkContracts } from '../../joining/accept-checks.ts';
@@ -259,7 +259,7 @@ const applyForMembership = async (
   const { name, address, tlsAuthority } = signer;
   const stake = await stakeWanted(invocation, signer.genesis);
   const ledger = stake > 0n ? await openLedger(invocation) : undefined;
-  if (ledger) await requireSafeContracts(ledger, signer.genesis, invocation.err);
+  if (ledger) await checkBeforePaying(invocation, ledger, signer.genesis);
   else if (!invocation.text('invitation')) await checkContracts(invocation, signer.genesis);
   const enterprise = {
     namespace,

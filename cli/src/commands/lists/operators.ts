@@ -9,6 +9,7 @@ import { common, listed, movedUnder, type ListedCommand } from '../../shell/list
 const admit = () => import('../group/admit.ts');
 const approve = () => import('../group/approve.ts');
 const attest = () => import('../group/attest.ts');
+const checkCode = () => import('../money/check-code.ts');
 const doctor = () => import('../group/doctor.ts');
 const genesis = () => import('../group/genesis.ts');
 const groupNew = () => import('../group/group-new.ts');
@@ -27,6 +28,7 @@ const supply = () => import('../money/supply.ts');
 export const forOperators: readonly ListedCommand[] = [
   listed('group new', groupNew, 'found a group: write its keys, genesis, Secrets and Helm values'),
   listed('group publish', groupPublish, "publish a new group's contracts on its chain"),
+  listed('group check-code', checkCode, 'compare the published contracts with your own build of them'),
   listed('group use', groupNew, 'choose the group that the plugin remembers'),
   ...movedUnder('group', [
     listed('invite', invite, 'write the file with which a member joins'),

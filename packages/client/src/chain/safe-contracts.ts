@@ -27,11 +27,15 @@ export const examineContracts = (ledger: Ledger, genesis: Genesis | undefined): 
     return { ...report, recoveryRipensAt: open?.ripensAt, rotations };
   });
 
-/** Throws ScsError unless the contracts pass. `warn` hears of whatever was not checked. */
+/**
+ * Throws ScsError unless the contracts pass. `warn` hears of whatever was not checked. `codeDoubts`
+ * are the warnings for code that no release's build can vouch for.
+ */
 export const requireSafeContracts = async (
   ledger: Ledger,
   genesis: Genesis | undefined,
   warn: (line: string) => void,
+  codeDoubts: readonly string[] = [CODE_NOT_COMPARED],
 ): Promise<void> => {
   const { faults, isCodeCompared, recoveryRipensAt, uncheckedGeneration } = await examineContracts(ledger, genesis);
   if (faults.length > 0)
@@ -44,6 +48,6 @@ export const requireSafeContracts = async (
       "Warning: without the genesis file, the contracts' masters, recovery keys, delays and supply were not checked.",
     );
   if (uncheckedGeneration) warn(`Warning: ${uncheckedMastersText(uncheckedGeneration)}`);
-  if (!isCodeCompared) warn(`Warning: ${CODE_NOT_COMPARED}`);
+  if (!isCodeCompared) for (const doubt of codeDoubts) warn(`Warning: ${doubt}`);
   if (recoveryRipensAt !== undefined) warn(`Warning: ${openRecoveryText(recoveryRipensAt)}`);
 };

@@ -407,6 +407,7 @@ export type ErrorCode =
   | 'OutputMissing'
   | 'OutputReleased'
   | 'Overrun'
+  | 'OwnBuildDiffers'
   | 'OwnWork'
   | 'ParentMismatch'
   | 'PartnerHosts'
