@@ -112,6 +112,14 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 100
+                unshared:
+                  description: Identifiers that no two subjects of a Vault share.
+                  maxItems: 8
+                  type: array
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 100
                 key:
                   description: Columns in which no two records of a Vault agree.
                   maxItems: 8

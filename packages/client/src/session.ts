@@ -49,6 +49,7 @@ import { ask, findBounds, type PostProcessor } from './sql/asking/ask.ts';
 import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
 import { clusterRunner, OpenedResults, type Connection } from './sql/asking/cluster-runner.ts';
 import { waitForResult } from './sql/asking/waiting.ts';
+import { placedReport, placementOf } from './sql/asking/placed-report.ts';
 import { domainObject, withCellLosses } from './sql/asking/quote-context.ts';
 import { notesOfTask, quoteOf, type ReportQuote } from './sql/asking/quote.ts';
 import type { TaskRequest, TaskRunner } from './sql/asking/runner.ts';
@@ -239,11 +240,12 @@ export class Session {
     return quote;
   }
 
-  async #quoteReport({ report, rules }: PlannedReport, options: QuoteOptions): Promise<QuotedReport> {
-    if (!report.table)
+  async #quoteReport({ report: planned, rules }: PlannedReport, options: QuoteOptions): Promise<QuotedReport> {
+    if (!planned.table)
       throw new ScsError('SqlUnknownName', 'The statement reads no table. kubectl symphony tables lists them.');
     const view = this.#view(rules, options);
     const { kube, keys, now } = view;
+    const report = await placedReport(planned, await placementOf(planned, kube), rules.catalogue);
     // With the feature `cellLosses`, a Task can release how much clipping took from each cell.
     const { has } = rules.isCurrent ? view : viewOf(this.#settings, rules, undefined);
     const context = await readReportContext(report, options, view);

@@ -163,6 +163,8 @@ export interface ReportJoin {
     /** The tables that each Vault joins to `table` by itself, before people are matched. */
     readonly further: readonly Table[];
     readonly vaults: VaultChoice | undefined;
+    /** Set if the plan takes the side's subjects for people, which they are only within one Vault. */
+    readonly needsOneVault?: boolean;
   }[];
   /** The Vaults that the text names. Each must take part. */
   readonly namedVaults: readonly string[];

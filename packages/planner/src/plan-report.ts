@@ -20,8 +20,7 @@ import { reportJoin } from './bind/join-identifier.ts';
 import { withDeclaredMeaning } from './bind/declared/statement.ts';
 import { choicesWithLists } from './bind/site-column.ts';
 import { tablesTogether } from './bind/several-tables.ts';
-import type { Over } from './assemble/assemble.ts';
-import { aggregatesOf, distinctAggregates, overOf } from './assemble/sums-statements.ts';
+import { distinctAggregates, overOf, withAggregatesOver } from './assemble/sums-statements.ts';
 import { checkAggregates } from './assemble/check-plan.ts';
 import { preliminariesOf, type Block, type PlannedStatement, type Report } from './model.ts';
 import { parseStatements, type ParsedStatement } from './parse/parse.ts';
@@ -62,19 +61,13 @@ const planPart = (
   const statement = plansWith({ planner }, 'centredIndicators') ? withCentredIndicators(plain) : plain;
   return {
     statement: lookalike ? { ...statement, lookalike } : statement,
-    blocks: statement.blocks,
+    blocks: withItsPreliminaries(statement).flatMap(({ blocks }) => blocks),
     reads,
     matching,
     choices: choicesWithLists(parsed.choices, { reads, ...(sites && { sites }) }),
     start: parsed.tokens[0]!.start,
   };
 };
-
-/** Rebuilds a statement's aggregates for the tables, or the join's sides, of the whole report. */
-const withAggregatesOver = (over: Over, statement: PlannedStatement): PlannedStatement => ({
-  ...statement,
-  aggregates: statement.blocks.flatMap((block) => aggregatesOf(over, block)),
-});
 
 const withItsPreliminaries = (statement: PlannedStatement): PlannedStatement[] => [
   statement,

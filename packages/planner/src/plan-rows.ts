@@ -33,7 +33,8 @@ import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { signedText, type SignedText } from './parse/signed-text.ts';
 import { commonChoice } from './parse/vault-choice.ts';
 import { OLDEST_SQL_PLANNER } from './version.ts';
-import { contextOf, refusalInJoin } from './plan-statement.ts';
+import { refusalInJoin } from './plan-join.ts';
+import { contextOf } from './plan-statement.ts';
 import { Refusal, SUBJECT, type RefusalCode, type SqlError, type SqlSource } from './refusal.ts';
 import { planOutermost } from './split/query.ts';
 
@@ -130,7 +131,7 @@ const rowsContext = (
   const tables = tablesOf(catalogue);
   const declared = withDeclaredMeaning(parsed.select, tables, postgres);
   const select = rewrite ? rewrite(declared.select) : declared.select;
-  const report = matchedBy ? { matching: matchingBy(matchedBy, select, tables) } : {};
+  const report = matchedBy ? { matching: matchingBy(matchedBy, { ...parsed, select }, tables) } : {};
   // An approval of a fit or an audience knows only one plan.
   return contextOf({ ...parsed, ...declared, select }, { postgres, tables, planner: OLDEST_SQL_PLANNER }, report);
 };

@@ -5,24 +5,26 @@
  */
 import type { SelectStmt } from 'libpg-query';
 import type { Identifier } from '@scs/protocol/catalogue';
-import { distinctNotes, msg } from '@scs/protocol/core';
+import { distinctNotes } from '@scs/protocol/core';
 import type { Table } from '@scs/protocol/sql';
 import { relationsIn } from './algebra/tables-read.ts';
 import { PostgresError, type Postgres } from './postgres/postgres.ts';
-import { identifierIn, matchingBy, tablesOfSides } from './bind/join-identifier.ts';
+import { identifierIn, identifierBetween, tablesOfSides } from './bind/join-identifier.ts';
 import { columnWarnings } from './bind/column-warnings.ts';
 import { siteUseIn } from './bind/site-column.ts';
 import { plansWith } from './version.ts';
+import { withPlainIdentifier } from './bind/identifier-spellings.ts';
 import { tablesNamedIn } from './bind/links.ts';
 import type { Over } from './assemble/assemble.ts';
-import { aggregatesOf, furtherOf } from './assemble/sums-statements.ts';
+import { aggregatesOf, furtherOf, questionOver } from './assemble/sums-statements.ts';
 import { checkAggregates } from './assemble/check-plan.ts';
 import { translateExpression } from './lower/expression.ts';
 import type { PlannedStatement } from './model.ts';
 import type { ParsedStatement } from './parse/parse.ts';
 import { requirePublic, withPositiveDivisors } from './split/post-processing.ts';
 import { planOutermost, planQuery } from './split/query.ts';
-import { Refusal, withSubjectAs } from './refusal.ts';
+import { planJoin } from './plan-join.ts';
+import { Refusal } from './refusal.ts';
 import type { Context } from './bind/scope.ts';
 import { PreliminaryQuestions } from './assemble/preliminary.ts';
 
@@ -114,8 +116,15 @@ const checkEventsApply = ({ choices, blocks, report }: Context): void => {
 
 /** Makes one attempt to plan the statement. `report` collects the tables that it reads. */
 const runPhases = (parsed: ParsedStatement, base: BaseContext, report: Context['report']): PlannedStatement => {
-  const questions = new PreliminaryQuestions(parsed.text);
-  const context = { ...contextOf(parsed, base, report), preliminary: report.matching ? undefined : questions };
+  const { matching } = report;
+  const questions = new PreliminaryQuestions(
+    parsed.text,
+    matching && { identifier: matching.identifier.column, domains: [] },
+  );
+  const context = {
+    ...contextOf(parsed, base, report),
+    preliminary: matching && !matching.asksFirst ? undefined : questions,
+  };
   const { select: whole, columns } = requirePublic(planOutermost(parsed.select, context), parsed.select.targetList);
   const { select, blocks } = questions.remaining(context.blocks, whole, columns);
   checkEventsApply(context);
@@ -132,7 +141,7 @@ const runPhases = (parsed: ParsedStatement, base: BaseContext, report: Context['
     unlimitedPostProcessing: postProcessingOf(withoutLimit(select), base.postgres),
     aggregatesChosenRows: context.selection.isAggregated,
     warnings: distinctNotes([...context.warnings, ...columnNotes]),
-    preliminary: [...questions.open.values()],
+    preliminary: [...questions.open.values()].map((one) => (matching ? questionOver(over, one) : one)),
     notes: distinctNotes([...questions.notes, ...columnNotes]),
     mayBeBiased: questions.mayBeBiased,
   };
@@ -147,31 +156,11 @@ const runPhases = (parsed: ParsedStatement, base: BaseContext, report: Context['
 const isUnknownColumn = ({ detail }: Refusal, name: string): boolean =>
   detail?.kind === 'unknownColumn' && detail.column === name;
 
-/** The identifier takes the subject's place in a join, and so it does in all advice. */
-export const refusalInJoin = (refusal: Refusal, { name }: Identifier): Refusal => {
-  const { code, wording, location, detail } = refusal;
-  const instead = `write ${name} in place of subject.`;
-  if (detail?.kind === 'subjectLeavesVault')
-    return new Refusal(code, msg`${wording} Outside of that subquery, ${instead}`, location);
-  if (isUnknownColumn(refusal, 'subject'))
-    return new Refusal(code, `This statement matches people by ${name}, so ${instead}`, location);
-  return new Refusal(code, withSubjectAs(name, wording), location);
-};
-
 /** Sources are planned once for each node, so a second attempt needs a tree of its own. */
 const withFreshTree = (parsed: ParsedStatement): ParsedStatement => ({
   ...parsed,
   select: structuredClone(parsed.select),
 });
-
-const planJoin = (parsed: ParsedStatement, base: BaseContext, identifier: Identifier): StatementWithReads => {
-  const matching = matchingBy(identifier, parsed.select, base.tables);
-  try {
-    return { matching, statement: runPhases(withFreshTree(parsed), base, { matching }) };
-  } catch (error) {
-    throw error instanceof Refusal ? refusalInJoin(error, identifier) : error;
-  }
-};
 
 const hasKeyInSingleRow = ({ onePerSubject, columns }: Table): boolean =>
   onePerSubject === true && columns.some(({ type }) => type === 'key');
@@ -208,11 +197,19 @@ const planWithPairedRows = (
   }
 };
 
+const planAcrossVaults = (parsed: ParsedStatement, base: BaseContext, identifier: Identifier): StatementWithReads => {
+  const select = withPlainIdentifier(parsed.select, identifier, base.tables);
+  const plain = { ...parsed, select };
+  return planJoin(plain, base, identifier, (matching) => runPhases(withFreshTree(plain), base, { matching }));
+};
+
 /**
  * Plans a statement, within each Vault if possible. Naming an identifier such as `email` does not
  * prove that it joins across Vaults, since the name could be an alias. Throws Refusal.
  */
 export const planStatement = (parsed: ParsedStatement, base: BaseContext, hasSites = false): StatementWithReads => {
+  const between = identifierBetween(parsed, base.tables);
+  if (between) return planAcrossVaults(parsed, base, between);
   const newReport = (): Context['report'] => (hasSites ? { sites: siteUseIn(parsed.select) } : {});
   const report = newReport();
   try {
@@ -221,7 +218,7 @@ export const planStatement = (parsed: ParsedStatement, base: BaseContext, hasSit
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
     const identifier = identifierIn(parsed.select, base.tables);
-    if (identifier) return planJoin(parsed, base, identifier);
+    if (identifier) return planAcrossVaults(parsed, base, identifier);
     // The column comes only now, so that it hides no name of the statement's own, and changes no star.
     if (!hasSites && isUnknownColumn(error, 'vault') && plansWith(base, 'siteColumn'))
       return planStatement(withFreshTree(parsed), base, true);

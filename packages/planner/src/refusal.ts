@@ -19,7 +19,11 @@ export type RefusalCode =
 /** Marks the refusals that a later phase recovers from, or has better advice for. */
 type RefusalDetail =
   | { readonly kind: 'unknownColumn'; readonly column: string }
-  | { readonly kind: 'subjectLeavesVault' | 'tooCorrelated' | 'joinedKey' };
+  /** `events` is the most that a row of the refused join carries. */
+  | { readonly kind: 'tooMuchWork'; readonly events: number }
+  | { readonly kind: 'subjectLeavesVault' | 'tooCorrelated' | 'joinedKey' }
+  /** These concern joins across Vaults. */
+  | { readonly kind: 'repeatedKey' | 'repeatedRows' | 'notMatchable' | 'needsAnswer' };
 
 /** Stands for the person's column in advice. A join calls that column by its identifier. */
 export const SUBJECT: Message = { parts: ['subject'] };

@@ -22,6 +22,7 @@ const ROWS = [
       'faintCellsShown', // This is a presentation.
       'limitsBySize',
       'sizedCounts',
+      'physicalJoins',
     ],
   },
   { number: 7, since: 'homes', changes: ['centredIndicators', 'sharedIndicators', 'finerBins', 'ruledOutCells'] },

@@ -20,6 +20,8 @@ import {
   costOf,
   domainObject,
   findBounds,
+  placedReport,
+  placementOf,
   quoteOf,
   reportQuoteContext,
   shownTable,
@@ -249,14 +251,16 @@ export class Trial {
   async #planned(given: SqlSource, options: Pick<QuoteOptions, 'today'>): Promise<Planned> {
     const postgres = await loadPostgres();
     const { source, catalogue, renamed } = namedAsIn(given, this.#records, postgres);
-    const report = withUnknownNames(this.#records, () =>
+    const planned = withUnknownNames(this.#records, () =>
       planReport(source, catalogue, postgres, todayOf(options.today, this.#now())),
     );
-    if (!report.table) {
+    if (!planned.table) {
       const names = tablesOf(this.#records.catalogue).map(({ name }) => name);
       throw new ScsError('SqlUnknownName', `The statement reads no table. The tables are ${names.join(', ')}.`);
     }
-    const vaults = this.#records.vaults(report).map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
+    const vaults = this.#records.vaults(planned).map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
+    const placement = await placementOf(planned, offersOf(vaults, catalogue, this.#policy));
+    const report = await placedReport(planned, placement, catalogue);
     return { report, catalogue, vaults, renamed };
   }
 

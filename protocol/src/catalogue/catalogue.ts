@@ -67,6 +67,8 @@ export const Domain = z.strictObject({
   maxRows: z.int().min(2).max(MAX_ROW_LIMIT).exactOptional(),
   /** The table's own name for the person's column, such as patient_id. */
   subject: name.exactOptional(),
+  /** No two subjects of a Vault should share a value of these identifiers. No slice relies on that. */
+  unshared: z.array(name).min(1).max(8).exactOptional(),
   /** The primary key, which should be unique within a Vault. No slice relies on that. */
   key: KeyColumns.exactOptional(),
   links: z.array(Link).min(1).max(32).exactOptional(),

@@ -6,6 +6,7 @@
  */
 import { nearestName } from '../core/nearest-name.ts';
 import type { CanonicalAttribute, Catalogue, Domain, Link, QueryAttribute } from './catalogue.ts';
+import { identifiersOf } from './identifiers.ts';
 import {
   domainNamed,
   isWithoutPeople,
@@ -139,6 +140,9 @@ export const linkProblemsOf = (catalogue: Catalogue, domain: Domain): Record<str
   subject: [...subjectProblems(catalogue, domain)],
   rows: isWithoutPeople(domain) ? [...withoutPeopleProblems(catalogue, domain)] : [],
   maxRows: domain.rows && domain.maxRows ? [`maxRows does not go with rows: ${domain.rows}; leave one out`] : [],
+  unshared: (domain.unshared ?? [])
+    .filter((name) => !identifiersOf(catalogue, domain.name).some((one) => one.name === name))
+    .map((name) => `${name} is no identifier of this table; write ${name}: { identifier: email } among its columns`),
   key: [...columnProblems(catalogue, domain, domain.key ?? [])],
   links: (domain.links ?? []).flatMap((link) => [...linkProblems(catalogue, domain, link)]),
 });

@@ -216,6 +216,8 @@ export const INTRODUCED_IN = {
   // Version 10
   /** A Vault that begins to follow only every nth replenishment gets the next nth one (C5). */
   followedReplenishments: 10,
+  /** A table may declare that no two subjects of a Vault share an identifier. */
+  unsharedIdentifiers: 10,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

@@ -198,6 +198,9 @@ const tableChecks = [
     needsTables(catalogue),
   ),
   needs('rowLimits', 'a table has maxRows', ({ catalogue }) => catalogue.domains.some(({ maxRows }) => maxRows)),
+  needs('unsharedIdentifiers', 'a table has unshared', ({ catalogue }) =>
+    catalogue.domains.some(({ unshared }) => unshared),
+  ),
   needs('columnHints', 'a column has common, long, period or key', ({ catalogue }) =>
     catalogue.queryAttributes.some(hasHints),
   ),

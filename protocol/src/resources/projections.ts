@@ -231,6 +231,7 @@ export const DomainSpec = z.object({
     .describe('Present if Vaults are to hold one record of each subject, or records of nobody.'),
   maxRows: z.int().min(2).max(100_000).optional().describe('Most records of one subject that answers count.'),
   subject: attributeName.optional().describe("Own name of the person's column."),
+  unshared: z.array(attributeName).max(8).optional().describe('Identifiers that no two subjects of a Vault share.'),
   key: z.array(attributeName).max(8).optional().describe('Columns in which no two records of a Vault agree.'),
   links: z
     .array(

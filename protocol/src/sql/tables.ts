@@ -83,6 +83,8 @@ export interface Table {
   readonly withoutPeople?: true;
   /** The table's own name for the column `subject`. */
   readonly subject?: string;
+  /** No two subjects of a Vault are to share these identifiers. Neither privacy nor cost may rely on it. */
+  readonly unshared?: readonly string[];
   /** The primary key. Vaults refuse duplicates, but neither privacy nor cost may rely on that. */
   readonly key?: readonly string[];
   readonly links?: readonly TableLink[];
@@ -150,7 +152,7 @@ export const tableOf = (catalogue: Catalogue, name: string): Table | undefined =
     if (crosses && !(attribute.crossDomain?.approved && attribute.crossDomain.from === source.domain)) return [];
     return columnOf(attribute, crosses) ?? [];
   });
-  const { description, overlapBound, subject, key, links } = domain;
+  const { description, overlapBound, subject, unshared, key, links } = domain;
   const identifiers = identifiersOf(catalogue, name);
   return {
     name,
@@ -160,6 +162,7 @@ export const tableOf = (catalogue: Catalogue, name: string): Table | undefined =
     ...(domain.maxRows && { maxRows: domain.maxRows }),
     ...(isWithoutPeople(domain) && { withoutPeople: true }),
     ...(subject && { subject }),
+    ...(unshared && { unshared }),
     ...(key && { key }),
     ...(links && { links: links.map((link) => ({ ...link, key: keyOf(domainNamed(catalogue, link.table)) })) }),
     columns,

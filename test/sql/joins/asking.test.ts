@@ -206,8 +206,11 @@ test.each([
   ['SELECT count(p.email) FROM purchase p JOIN contact c ON day = contact_day', /Match both sides on email/],
   [`${OVERLAP}; SELECT count(*) FROM purchase`, /column 98:.*matches people by email, and this statement does not/s],
   [`SELECT p.vault, count(*) ${JOINED} GROUP BY 1`, /Name the Vaults, as in FROM retail.purchase\(vaults =>/],
-  [`SELECT sum(spend / 100.0) ${JOINED}`, /whole numbers only. Divide after the aggregate/],
-  [`SELECT count(DISTINCT basket) ${JOINED} WHERE day > contact_day`, /A key stays in its Vault.*GROUP BY email/],
+  [`SELECT stddev(spend / 100.0) ${JOINED}`, /whole numbers only. Divide after the aggregate/],
+  [
+    `SELECT count(DISTINCT basket) ${JOINED} WHERE day > contact_day`,
+    /A key or a subject stays in its Vault.*GROUP BY email/,
+  ],
   [`SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY spend) ${JOINED}`, /a percentile takes the rows of a subquery/],
   [`SELECT sample_avg(spend) ${JOINED}`, /takes one row of each in a group/],
   [`SELECT count(*) ${JOINED} WHERE day = '2017-03-01'`, /day is asked in ranges of at least 7 days/],

@@ -98,6 +98,9 @@ test.each([
   ['sum(round(spent)), sum(round(-spent * 2))', '5 -10'],
   ['count(*) FILTER (WHERE spent > 0.749), count(*) FILTER (WHERE spent > 0.75)', '2 1'],
   ['sum(CASE WHEN first > mailed THEN spent ELSE 1 END)', '1.75'],
+  ['sum(spent / 2)', '2.25'],
+  ['sum(spent / 7)', '0.6428'],
+  ['count(*) FILTER (WHERE spent / dearest > 1)', '1'],
 ])('people who spent 3.75 and 0.75 give %s', async (select, expected) =>
   expect(await rowsOf(select, '', PEOPLE)).toEqual([expected]),
 );
@@ -107,7 +110,7 @@ test('a percentile of decimals lies among them', async () => {
   expect(Number(high)).toBeCloseTo(3.75, 0);
 });
 
-test.each(['sum(spent / 2)', 'count(*) FILTER (WHERE spent / dearest > 1)'])('%s has no last digit', (select) =>
+test.each(['stddev(spent / 2)', 'sum(sqrt(spent))'])('%s has no last digit', (select) =>
   expect(rowsOf(select, '', PEOPLE)).rejects.toThrow(/whole numbers only/),
 );
 

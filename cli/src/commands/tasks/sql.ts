@@ -5,6 +5,8 @@ import { isOffline, tryCluster } from '@scs/client/cluster';
 import {
   checkCost,
   checkVaults,
+  placedReport,
+  placementOf,
   DEFAULT_BUDGET_PERCENT,
   DEFAULT_ERROR_PERCENT,
   explainLines,
@@ -73,16 +75,16 @@ const successLine = (statementCount: number): string =>
 /** `--check` plans the statements, and asks nothing. */
 const check = async (invocation: Given, source: SqlSource, format: string): Promise<void> => {
   const [{ catalogue, policy }, postgres] = await Promise.all([catalogueInUse(invocation), loadPostgres()]);
-  const report = planReport(source, catalogue, postgres, todayOption(invocation));
+  const planned = planReport(source, catalogue, postgres, todayOption(invocation));
+  const seesVaults = policy !== undefined && !isOffline(invocation);
+  const placement = seesVaults ? await tryCluster(invocation, (kube) => placementOf(planned, kube)) : undefined;
+  const report = await placedReport(planned, placement, catalogue);
   const { statements, table, join } = report;
   checkCost(report);
   const terms = termsOf(askOptions(invocation), undefined, report);
-  if (table && policy && !isOffline(invocation))
-    await tryCluster(invocation, (kube) => checkVaults(report, policy, terms, kube));
+  if (table && policy && seesVaults) await tryCluster(invocation, (kube) => checkVaults(report, policy, terms, kube));
   if (!policy && join && join.sides.length > 1)
-    invocation.err(
-      `No Vault was looked at. A join on ${join.identifier.name} needs other Vaults for each table. Tables of the same Vault are joined on subject.`,
-    );
+    invocation.err(`No Vault was looked at. A join on ${join.identifier.name} needs two Vaults at least.`);
   for (const warning of distinctNotes(statements.flatMap(({ warnings }) => warnings)))
     invocation.err(`Warning: ${warning.text}`);
   const shapes = statements.map(({ text, columns }) => ({ sql: text, columns: columns.map(({ name }) => name) }));

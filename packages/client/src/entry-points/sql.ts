@@ -83,3 +83,4 @@ export { accuracyOf, askOptions, boundsOption, option, percentOption, todayOptio
 export { chargesOf, microRhoOf } from '../sql/asking/sites/charge.ts';
 export { sitesIn } from '../sql/asking/sites/context.ts';
 export { holdsPart } from '../sql/parts-answer.ts';
+export { placedReport, placementOf } from '../sql/asking/placed-report.ts';

@@ -53,6 +53,7 @@ import { costOf, specOf, specTermsOf, type QuoteContext } from '../sql/asking/qu
 import { askPart, findBounds } from '../sql/asking/ask.ts';
 import { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
 import { guessedWarning } from '../sql/output/notes.ts';
+import { mayBeJoin, placedReport, placementOf } from '../sql/asking/placed-report.ts';
 import { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.ts';
 import { accuracyRefusal } from '../sql/asking/budget/accuracy-refusal.ts';
 import { presentationOf } from '../sql/asking/present.ts';
@@ -416,7 +417,10 @@ const planManifestReport = async (planning: Planning, source: SqlSource): Promis
     throw invalid(`${file}: SQL of class train needs a model. Add spec.fit: { kind: logistic, label: COLUMN }.`);
   if (manifest.spec.class === 'compute')
     throw invalid(`${file}: SQL of class compute selects an audience. Add spec.audience: { expiresSeconds: 604800 }.`);
-  const report = planReport({ ...source, lookalike: manifest.lookalike }, rules.catalogue, postgres, today);
+  const planned = planReport({ ...source, lookalike: manifest.lookalike }, rules.catalogue, postgres, today);
+  const mayMove = mayBeJoin(planned) && manifest.spec.sqlPlan === undefined;
+  const placement = mayMove ? await inGroup(planning, ({ kube }) => placementOf(planned, kube)) : undefined;
+  const report = await placedReport(planned, placement, rules.catalogue);
   const spec = withSignedText(manifest, report);
   if (!report.table) throw invalid(`spec.sql of ${file} reads no table. See kubectl symphony tables.`);
   const ofOwnPlan = spec.sqlPlan === undefined ? report : reportBehind(spec.sqlPlan, report, tablesOf(rules.catalogue));

@@ -162,6 +162,7 @@ const settingLines = (table: TableDefinition): string[] => {
     ['rows', table.rows],
     ['maxRows', table.maxRows],
     ['subject', through ? map([['through', keyText(through)]]) : subject],
+    ['unshared', table.unshared && list(table.unshared)],
     ['key', key && keyText(namesInFile(key, table))],
     ['joins', joins && list(joins)],
     ['overlapBound', table.overlapBound],

@@ -32,6 +32,7 @@ const KEYS = [
   'rows',
   'maxRows',
   'subject',
+  'unshared',
   'key',
   'links',
   'joins',
@@ -111,7 +112,7 @@ class PartReader {
   }
 
   /** Checks a setting against its schema, and returns it as an object to spread. */
-  setting<Key extends 'description' | 'maxRows' | 'key' | 'joins' | 'overlapBound' | 'parent'>(
+  setting<Key extends 'description' | 'maxRows' | 'unshared' | 'key' | 'joins' | 'overlapBound' | 'parent'>(
     key: Key,
     read: (item: Item) => unknown,
   ): Partial<Record<Key, unknown>> | undefined {
@@ -152,6 +153,7 @@ const readRowIdentity = (reader: PartReader): object => {
 const readSettings = (reader: PartReader): object => ({
   ...readRowIdentity(reader),
   ...reader.setting('maxRows', (item) => integerOf(item, 'maxRows: 20')),
+  ...reader.setting('unshared', (item) => namesOf(item, 'unshared: [email]')),
   ...reader.setting('description', descriptionOf),
   ...reader.setting('joins', (item) => namesOf(item, 'joins: [study.patient]')),
   ...reader.setting('overlapBound', (item) => integerOf(item, 'overlapBound: 3')),

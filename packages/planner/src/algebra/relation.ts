@@ -52,6 +52,13 @@ export interface RelationTree {
   readonly partial?: PartialAggregate;
 }
 
+/** The most events of a person that a row may carry, if the defaults make too much work for the joiner. */
+export interface EventRoom {
+  /** For tables with one row for each subject, which have several events only where subjects share an identifier. */
+  readonly ofSingleRows: number;
+  readonly ofOthers?: number;
+}
+
 /** A table as one item of FROM reads it in a join. */
 export interface TableUse {
   readonly domain: string;
@@ -61,6 +68,9 @@ export interface TableUse {
   readonly events: number | undefined;
   /** Whether its rows have the column `SUBJECT`. */
   readonly hasSubject?: boolean;
+  /** Whether the catalogue says that no two subjects of a Vault share the identifier. */
+  readonly isUnshared?: boolean;
+  readonly room?: EventRoom | undefined;
 }
 
 export interface PersonRelation extends RelationTree {
@@ -71,6 +81,8 @@ export interface PersonRelation extends RelationTree {
   readonly uniqueBy?: readonly string[] | undefined;
   /** In a join, the columns that are known to have one value for each person. */
   readonly fixed?: ReadonlySet<string> | undefined;
+  /** Says for a window in a join if its partition names the Vault, or may have rows of several subjects. */
+  readonly reach?: 'vault' | 'person' | undefined;
   /** Set for the scan of a join. */
   readonly use?: TableUse | undefined;
   /** Set for a scan that says how many of its rows a product pairs. */

@@ -50,6 +50,8 @@ export interface Value {
   readonly source?: TableColumn | undefined;
   /** The name that a table gives its person. A column of that name also answers to `subject`. */
   readonly personName?: string;
+  /** Set in a join for a subject that stands for the person: its table. */
+  readonly subjectOf?: string | undefined;
   /** Whether it is the name of a Vault of a join. */
   readonly isVault?: boolean;
 }
@@ -182,14 +184,14 @@ export const withOrigin = <T extends object>(part: T, location: number | undefin
   return part;
 };
 
-export const misusedIdentity = ({ type, source }: Value, at: object): Refusal => {
+export const misusedIdentity = ({ type, source, personName }: Value, at: object): Refusal => {
   if (type === 'subject')
     return new Refusal(
       'SqlNamesPerson',
       msg`No statement can pick out or show a person: ${SUBJECT} is only grouped by, joined on and counted. Describe the people by other columns, and use count(DISTINCT ${SUBJECT}).`,
       at,
     );
-  const name = source?.name ?? SUBJECT;
+  const name = source?.name ?? personName ?? SUBJECT;
   const message = msg`${name} belongs to one person, so it is only grouped by, joined on and counted. Use count(DISTINCT ${name}), or group by it in a subquery.`;
   return new Refusal('SqlNamesPerson', message, at);
 };

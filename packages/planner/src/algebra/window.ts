@@ -9,6 +9,8 @@ import { column, columnsIn, keyOf, withOrigin } from './value.ts';
 export interface Sorting {
   readonly partition: readonly Expression[];
   readonly order: readonly Ordering[];
+  /** In a join: whether a partition lies within one Vault by name, or may have rows of several subjects. */
+  readonly reach?: PersonRelation['reach'];
 }
 
 const resultValues = ({ fn, value, filter, frame: { start, end } }: WindowFunction, facts: Facts): ValueSet => {
@@ -33,7 +35,7 @@ const withNames = (calls: readonly Omit<WindowFunction, 'name'>[], depth: number
 /** The input with a column for each function. `columns` has them in the same order. */
 export const windowed = (
   input: PersonRelation,
-  { partition, order }: Sorting,
+  { partition, order, reach }: Sorting,
   calls: readonly Omit<WindowFunction, 'name'>[],
   location: number | undefined,
 ): { relation: PersonRelation; columns: Expression[] } => {
@@ -44,6 +46,7 @@ export const windowed = (
     ...input,
     operator: withOrigin({ op: 'window', partition: [...partition], order: [...order], functions }, location),
     inputs: [input],
+    reach,
     columns: [...input.columns, ...functions.map(({ name }) => name)],
     facts: new Map([...input.facts, ...results]),
     depth: input.depth + 1,

@@ -15,6 +15,7 @@ import type { Block, OutputColumn, PlannedStatement, PreliminaryQuestion } from 
 import { findingsIn, type Finding } from '../parse/findings.ts';
 import { isBySite } from '../formats/site-key.ts';
 import { Refusal } from '../refusal.ts';
+import type { Over } from './assemble.ts';
 import { aggregatesOf } from './sums-statements.ts';
 
 /** The share of the budget that a subquery across people gets. */
@@ -33,7 +34,7 @@ const columnsOf = (block: Block): OutputColumn[] => [
 ];
 
 /** A statement that shows the block's cells as they are. */
-const statementOf = (block: Block, text: string): PlannedStatement => {
+const statementOf = (block: Block, text: string, over: Over): PlannedStatement => {
   const columns = columnsOf(block);
   const typed = columns.map(({ name, measures }) => `${name} ${measures.length > 0 ? 'numeric' : 'text'}`);
   const postProcessing = { sql: `SELECT * FROM json_to_recordset($1) cells (${typed.join(', ')})` };
@@ -41,7 +42,7 @@ const statementOf = (block: Block, text: string): PlannedStatement => {
     text,
     title: undefined,
     blocks: [block],
-    aggregates: aggregatesOf([], block),
+    aggregates: aggregatesOf(over, block),
     columns,
     postProcessing,
     unlimitedPostProcessing: postProcessing,
@@ -96,8 +97,11 @@ export class PreliminaryQuestions implements Preliminaries {
   mayBeBiased = false;
   readonly #cells = new Map<Block, string>();
   readonly #text: string;
+  readonly #over: Over;
 
-  constructor(text: string) {
+  /** `over` has the identifier of a join, whose sides are not known yet. */
+  constructor(text: string, over: Over = []) {
+    this.#over = over;
     this.#text = text;
   }
 
@@ -108,7 +112,7 @@ export class PreliminaryQuestions implements Preliminaries {
         "People's rows can't depend on a result by vault. Ask for it first, and then ask each Vault with its own value, as in WHERE vault = 'NAME'.";
       throw new Refusal('SqlMixesPeople', message, bySite.location);
     }
-    const statement = statementOf(block, this.#text);
+    const statement = statementOf(block, this.#text, this.#over);
     // After an edit of the text, a finding counts only if its question is still the same.
     const question = JSON.stringify([statement.aggregates.map(({ key }) => key), block.measures]);
     const id = hash('sha256', question).slice(0, ID_LENGTH);

@@ -12,7 +12,15 @@ import {
   type JoinedDomains,
   type Over,
 } from './assemble.ts';
-import type { Block, Grouping, PrivateAggregate, PrivateSum, Report } from '../model.ts';
+import type {
+  Block,
+  Grouping,
+  PlannedStatement,
+  PreliminaryQuestion,
+  PrivateAggregate,
+  PrivateSum,
+  Report,
+} from '../model.ts';
 import { hasPeriods } from '../formats/periods.ts';
 import { withOrigin } from '../algebra/value.ts';
 import { centredPart } from '../formats/centred-parts.ts';
@@ -110,6 +118,18 @@ export const aggregateOf = (over: Over, block: Block, grouping: Grouping): Priva
 
 export const aggregatesOf = (over: Over, block: Block): PrivateAggregate[] =>
   block.groupings.map((grouping) => aggregateOf(over, block, grouping));
+
+/** Rebuilds a statement's aggregates for the tables, or the join's sides, of the whole report. */
+export const withAggregatesOver = (over: Over, statement: PlannedStatement): PlannedStatement => ({
+  ...statement,
+  aggregates: statement.blocks.flatMap((block) => aggregatesOf(over, block)),
+  ...(statement.preliminary && { preliminary: statement.preliminary.map((one) => questionOver(over, one)) }),
+});
+
+export const questionOver = (over: Over, question: PreliminaryQuestion): PreliminaryQuestion => ({
+  ...question,
+  statement: withAggregatesOver(over, question.statement),
+});
 
 /**
  * Merges aggregates that ask the same question. It prefers one that shows sum 0, the count of

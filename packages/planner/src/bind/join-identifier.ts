@@ -4,7 +4,13 @@
  * Vaults. The tables that a Vault joins by itself form one side of such a join.
  */
 import type { Node, SelectStmt } from 'libpg-query';
-import { unapprovedSides, type Catalogue, type Identifier } from '@scs/protocol/catalogue';
+import {
+  unapprovedJoin,
+  unapprovedSides,
+  unapprovedTables,
+  type Catalogue,
+  type Identifier,
+} from '@scs/protocol/catalogue';
 import { explain } from '@scs/protocol/core';
 import { vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
@@ -15,17 +21,23 @@ import { Refusal } from '../refusal.ts';
 import { tablesNamedIn } from './links.ts';
 import type { Matching } from './scope.ts';
 import { identifiersText, tablesTogether } from './several-tables.ts';
+import type { ParsedStatement } from '../parse/parse.ts';
+import { placementIn, type Placement } from '../parse/placement.ts';
 import { onlyNames } from '../parse/vault-choice.ts';
 
 const ONE_KIND =
   'A Task matches people by one identifier, because with two, one person could change who else matches. Choose one of them, and ask for the other in a report of its own.';
 
-/** The identifier of one of the statement's tables whose name it uses. Throws Refusal. */
-export const identifierIn = (select: SelectStmt, tables: readonly Table[]): Identifier | undefined => {
-  const names = new Set([
+/** The names of all columns that the statement uses. */
+export const namesIn = (select: SelectStmt): Set<string> =>
+  new Set([
     ...findAll('ColumnRef', select).map(({ fields }) => lastName(fields)),
     ...findAll('JoinExpr', select).flatMap(({ usingClause }) => namesOf(usingClause)),
   ]);
+
+/** The identifier of one of the statement's tables whose name it uses. Throws Refusal. */
+export const identifierIn = (select: SelectStmt, tables: readonly Table[]): Identifier | undefined => {
+  const names = namesIn(select);
   const [first, ...others] = tablesNamedIn(select, tables)
     .flatMap(({ identifiers = [] }) => identifiers)
     .filter(({ name }) => names.has(name));
@@ -35,7 +47,28 @@ export const identifierIn = (select: SelectStmt, tables: readonly Table[]): Iden
     'SqlUnsupported',
     ONE_KIND,
     findAll('ColumnRef', select).find(({ fields }) => lastName(fields) === second.name),
+    { kind: 'notMatchable' },
   );
+};
+
+/**
+ * The identifier that must match the statement's tables, if they are known to lie in different Vaults. Undefined if
+ * none has one. Throws Refusal.
+ */
+export const identifierBetween = (
+  { select, text }: Pick<ParsedStatement, 'select' | 'text'>,
+  tables: readonly Table[],
+): Identifier | undefined => {
+  const named = tablesNamedIn(select, tables);
+  const sides = placementIn(text)?.sides.filter((side) => named.some(({ name }) => side.includes(name))) ?? [];
+  if (sides.length < 2) return undefined;
+  return identifierIn(select, tables) ?? sharedIdentifier(named) ?? named.flatMap((one) => one.identifiers ?? [])[0];
+};
+
+/** The first identifier that two of the tables have. */
+export const sharedIdentifier = (tables: readonly Table[]): Identifier | undefined => {
+  const all = [...new Set(tables)].flatMap(({ identifiers = [] }) => identifiers);
+  return all.find((one, i) => all.findLastIndex(({ column }) => column === one.column) > i);
 };
 
 /** The names of the columns that hold a subject, or a link that leads to it. */
@@ -60,12 +93,38 @@ export const joinsOnSubject = (select: SelectStmt, tables: readonly Table[]): bo
 };
 
 /** The start of planning a statement that matches people by the identifier. */
-export const matchingBy = (identifier: Identifier, select: SelectStmt, tables: readonly Table[]): Matching => ({
+export const matchingBy = (
+  identifier: Identifier,
+  { select, text }: Pick<ParsedStatement, 'select' | 'text'>,
+  tables: readonly Table[],
+): Matching => ({
   identifier,
   reads: [],
   namedVaults: new Set(),
   hasSubject: joinsOnSubject(select, tables),
+  tied: [],
+  placement: placementIn(text),
+  inOneVault: new Set(),
 });
+
+/** Whether each subject of a Vault has an identifier of their own. That holds at least if it names them. */
+export const isUnshared = ({ subject, unshared = [] }: Table, { name }: Identifier): boolean =>
+  subject === name || unshared.includes(name);
+
+/** Whether the table is taken to have one subject for each person. That needs one Vault, which the client checks. */
+export const hasOneSubjectEach = (table: Table, identifier: Identifier, placement: Placement | undefined): boolean => {
+  const isSaidByOthers = !table.identifiers?.some(({ name }) => name === identifier.name);
+  return (isSaidByOthers || isUnshared(table, identifier)) && !placement?.pooled.includes(table.name);
+};
+
+/** The statement's tables whose column for the subject it may name. */
+export const tablesWithNamedSubject = (select: SelectStmt, tables: readonly Table[]): Table[] => {
+  const names = namesIn(select);
+  return tablesNamedIn(select, tables).filter(({ subject = 'subject', identifiers = [] }) => {
+    if (names.has('subject') && joinsOnSubject(select, tables)) return true;
+    return subject !== 'subject' && names.has(subject) && !identifiers.some(({ name }) => name === subject);
+  });
+};
 
 interface JoinedStatement {
   readonly matching: Matching;
@@ -93,18 +152,37 @@ const sideOf = (tables: readonly Table[], { column }: Identifier, reads: Matchin
   throw new Refusal('SqlUnsupported', message, location);
 };
 
+/** Refuses tables that the statement joins on a subject or a key, although no Vault has them all. */
+const checkNotApart = (
+  [first, ...others]: Table[],
+  { placement, identifier }: Matching,
+  reads: Matching['reads'],
+): void => {
+  const side = placement?.sides.find((names) => names.includes(first!.name));
+  const apart = side && others.find(({ name }) => !side.includes(name) && placement!.sides.flat().includes(name));
+  if (!apart) return;
+  const message = `${first!.name} and ${apart.name} lie in different Vaults, so only ${identifier.name} can match their rows. A key or a subject means nothing outside of its Vault, and could tie one person's rows to another's.`;
+  throw new Refusal('SqlMixesPeople', message, reads.find(({ table }) => table === apart)?.location);
+};
+
 /**
- * The tables of each side, in the order of the text. Tables that a slice reads together are one
- * side, and its first table has the identifier. Throws Refusal.
+ * The tables of each side, in the order of the text. Tables that a slice reads together, or that lie in the same
+ * Vaults, are one side, and its first table has the identifier. Throws Refusal.
  */
-export const tablesOfSides = (statements: readonly JoinedStatement[]): Side[] => {
+export const tablesOfSides = (
+  statements: readonly JoinedStatement[],
+  together: readonly (readonly string[])[] = [],
+): Side[] => {
   const reads = statements.flatMap(({ matching }) => matching.reads);
   const groupings = statements.flatMap(({ blocks }) => blocks.flatMap((block) => block.groupings));
   const partials = relationsIn(groupings.map(({ relation }) => relation)).flatMap(({ partial }) => partial ?? []);
   const tables = new Set(reads.map(({ table }) => table));
   let groups = [...tables].map((table) => [table]);
   for (const { relation } of partials) groups = mergeGroups(groups, tablesUnder([relation]));
-  const { identifier } = statements[0]!.matching;
+  const { identifier, placement } = statements[0]!.matching;
+  for (const names of statements.flatMap(({ matching }) => matching.tied)) groups = mergeGroups(groups, names);
+  for (const group of groups) checkNotApart(group, statements[0]!.matching, reads);
+  for (const names of [...(placement?.sides ?? []), ...together]) groups = mergeGroups(groups, names);
   return groups.map((group) => sideOf(group, identifier, reads));
 };
 
@@ -156,6 +234,19 @@ const checkApproved = (
   throw new Refusal('SqlUnsupported', explain({ code: 'JoinNotApproved', identifier: column, domains }), location);
 };
 
+/** Two tables that may go together in a Vault, but may not be matched across Vaults, can only be one side. */
+const approvedSides = (joined: readonly JoinedStatement[], { column }: Identifier, catalogue: Catalogue): Side[] => {
+  const together: (readonly string[])[] = [];
+  for (;;) {
+    const sides = tablesOfSides(joined, together);
+    const names = sides.map((side) => side.map(({ name }) => name));
+    const pairs = names.flatMap(([first], i) => names.slice(i + 1).map(([other]) => [first!, other!]));
+    const pair = pairs.find((one) => unapprovedJoin(catalogue, column, one) && !unapprovedTables(catalogue, one));
+    if (!pair || sides.length <= 2) return sides;
+    together.push(pair);
+  }
+};
+
 /**
  * The join of a report, if it is one. `statements` are those that read tables. Throws Refusal.
  */
@@ -164,15 +255,21 @@ export const reportJoin = (statements: readonly ReportStatement[], catalogue: Ca
   if (!identifier) return undefined;
   const joined = statements.map((statement) => requireJoinedBy(identifier, statement));
   const reads = joined.flatMap(({ matching }) => matching.reads);
-  const sides = tablesOfSides(joined);
+  const sides = approvedSides(joined, identifier, catalogue);
   checkApproved(sides, identifier, reads, catalogue);
+  const inOneVault = joined.flatMap(({ matching }) => [...matching.inOneVault, ...(matching.subjectIsPerson ?? [])]);
   const named = [
     ...joined.flatMap(({ matching }) => [...matching.namedVaults]),
     ...reads.flatMap(({ choice }) => onlyNames(choice) ?? []),
   ];
   return {
     identifier,
-    sides: sides.map((side) => ({ table: side[0], further: side.slice(1), vaults: choiceOf(readsOf(side, reads)) })),
+    sides: sides.map((side) => ({
+      table: side[0],
+      further: side.slice(1),
+      vaults: choiceOf(readsOf(side, reads)),
+      ...(side.some(({ name }) => inOneVault.includes(name)) && { needsOneVault: true }),
+    })),
     namedVaults: [...new Set(named)],
   };
 };

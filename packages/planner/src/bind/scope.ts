@@ -9,9 +9,11 @@ import { as, findOwn, lastName, namesOf, outputName, targetsOf } from '../postgr
 import type { Block, MeasureReference, OutputColumn, PreliminaryQuestion } from '../model.ts';
 import { SITE_KEY, SITE_VALUE } from '../formats/site-key.ts';
 import { Refusal } from '../refusal.ts';
-import type { PersonRelation } from '../algebra/relation.ts';
+import type { EventRoom, PersonRelation } from '../algebra/relation.ts';
 import { keyOf, type Value } from '../algebra/value.ts';
 import type { TableChoices } from '../parse/vault-choice.ts';
+import type { Placement } from '../parse/placement.ts';
+import { plansWith } from '../version.ts';
 import type { Finding } from '../parse/findings.ts';
 
 export interface Binding {
@@ -69,6 +71,17 @@ export interface Matching {
   readonly namedVaults: Set<string>;
   /** Whether the statement also joins tables of one Vault on their subject. */
   readonly hasSubject: boolean;
+  /** The tables whose subjects are read as people. The side of each must be one Vault, with unshared identifiers. */
+  readonly subjectIsPerson?: readonly string[];
+  /** Collects the names of tables that must be on one side, because the statement compares their subjects. */
+  readonly tied: (readonly string[])[];
+  /** The tables that are known to lie in the same Vaults, and those that are known not to. */
+  readonly placement: Placement | undefined;
+  /** Collects further tables that must be read from one Vault, because a slice's window stands for all of a person. */
+  readonly inOneVault: Set<string>;
+  readonly room?: EventRoom | undefined;
+  /** Set if the statement may have preliminary questions, each of which is a join too. */
+  readonly asksFirst?: boolean;
 }
 
 /** Collects how a statement that is no join uses the column `vault`. Places are byte offsets in the text. */
@@ -128,7 +141,7 @@ export interface Context {
   readonly selection: { readonly measures: MeasureReference[]; isAggregated: boolean };
   /** Collects what the submitter should know before paying. */
   readonly warnings: Note[];
-  /** Absent for a fit, an audience and a join across Vaults. */
+  /** Absent for a fit and an audience, and for a join across Vaults that can do without. */
   readonly preliminary?: Preliminaries | undefined;
   readonly named: ReadonlyMap<string, NamedQuery>;
   /** The public tables of the queries around this one. */
@@ -152,6 +165,13 @@ export const aboutColumn = (source: Value['source']): NoteSubject => (source ? {
 /** Whether a text or a number is declared as a key. Such a key is unique only within its Vault. */
 export const isDeclaredKey = ({ source }: Value, { context }: Scope): boolean =>
   source?.attribute.key === true && !source.linked && !context.report.matching;
+
+/** Whether no two people share the value. In a join that holds too, though two Vaults' keys can't be compared. */
+export const belongsToOnePerson = (value: Value, scope: Scope): boolean => {
+  const { type, source } = value;
+  if (type === 'key' || isDeclaredKey(value, scope)) return true;
+  return source?.attribute.key === true && !source.linked && plansWith(scope.context, 'physicalJoins');
+};
 
 /** A warning comes before payment, and a note stays with the stored answer. */
 export const warnAndNote = ({ warnings, preliminary }: Context, note: Note): void => {
@@ -177,7 +197,10 @@ export const answersTo = ({ name, value }: Binding, wanted: string | undefined):
 
 /** After an inner join, it does not matter which table's person is meant. */
 const isSamePerson = ({ value: a }: Binding, { value: b }: Binding): boolean =>
-  a.type === 'subject' && b.type === 'subject' && keyOf(a.expression) === keyOf(b.expression);
+  a.type === 'subject' &&
+  b.type === 'subject' &&
+  !a.subjectOf === !b.subjectOf &&
+  keyOf(a.expression) === keyOf(b.expression);
 
 export const bindingsNamed = (reference: ColumnRef, bindings: readonly Binding[]): Binding[] =>
   visible(bindings, qualifierOf(reference)).filter((binding) => answersTo(binding, lastName(reference.fields)));

@@ -29,11 +29,13 @@ import { findTable } from '../find-table.ts';
 import { Refusal } from '../refusal.ts';
 import { withoutPeople } from './links.ts';
 import { identifiersText } from './several-tables.ts';
-import { scan, SUBJECT, VAULT } from '../algebra/relation.ts';
+import { scan, SUBJECT, VAULT, type TableUse } from '../algebra/relation.ts';
+import { plansWith } from '../version.ts';
+import { isUnshared, namesIn } from './join-identifier.ts';
 import type { Binding, Context, Matching, NamedQuery, PrivateQuery, PublicQuery, Query } from './scope.ts';
 import { column, INSTANT, TRUE, type SqlType, type Value } from '../algebra/value.ts';
 import { siteColumns } from './site-column.ts';
-import { choiceOf, onlyNames, type TableChoice } from '../parse/vault-choice.ts';
+import { choiceOf, onlyNames } from '../parse/vault-choice.ts';
 
 export const renamed = <T extends { readonly name: string }>(
   columns: readonly T[],
@@ -133,8 +135,8 @@ export const constantRows = ({ select }: PublicQuery, context: Context, at: obje
     if (!('ParamRef' in node)) return undefined;
     if (preliminary) return { A_Const: { sval: { sval: preliminary.cellsOf(blocks[node.ParamRef.number! - 1]!) } } };
     const message =
-      "This is a result across people, on which the rows of a fit, an audience or a join across Vaults can't depend. Ask for it first, and write its value here.";
-    throw new Refusal('SqlMixesPeople', message, at);
+      "This is a result across people, on which the rows of a fit or an audience can't depend. Ask for it first, and write its value here.";
+    throw new Refusal('SqlMixesPeople', message, at, { kind: 'needsAnswer' });
   };
   const sqlOf = (node: Node): string => postgres.deparse(rewrite(node, withCells));
   const prefix = ctes.length > 0 ? `WITH RECURSIVE ${ctes.map(sqlOf).join(', ')} ` : '';
@@ -165,7 +167,7 @@ export const columnsOf = ({ columns }: Table): Binding[] =>
 /** The subject in a join across Vaults. It has no `source`, so it can be joined only to itself. */
 const SUBJECT_KEY: Value = { expression: column(SUBJECT), type: 'key' };
 
-const personColumn = ({ subject }: Table, value: Value): Binding =>
+const personColumn = ({ subject }: Pick<Table, 'subject'>, value: Value): Binding =>
   subject === undefined ? { name: 'subject', value } : { name: subject, value: { ...value, personName: subject } };
 
 const lacksIdentifier = (table: Table, { column: wanted }: Matching['identifier'], range: RangeVar): Refusal => {
@@ -178,36 +180,46 @@ const lacksIdentifier = (table: Table, { column: wanted }: Matching['identifier'
 const joinedTable = (
   table: Table,
   range: RangeVar,
-  { identifier, reads, hasSubject }: Matching,
-  given: TableChoice = {},
+  { identifier, reads, hasSubject, subjectIsPerson, room }: Matching,
+  context: Context,
 ): PrivateQuery => {
   const hasIdentifier = table.identifiers?.some((one) => one.column === identifier.column);
-  if (!hasIdentifier && !hasSubject) throw lacksIdentifier(table, identifier, range);
-  const { events, ...vaults } = given;
+  const isJoinedByKey = (): boolean =>
+    table.columns.some(({ name, type }) => type === 'key' && namesIn(context.outermost).has(name));
+  if (!hasIdentifier && !hasSubject && !subjectIsPerson && !isJoinedByKey())
+    throw lacksIdentifier(table, identifier, range);
+  const { events, ...vaults } = choiceOf(range, context.choices) ?? {};
   const choice = vaultChoiceText(vaults) === '' ? undefined : vaults;
   reads.push({ table, choice, location: range.location });
 
   const columns: Binding[] = [];
-  if (hasSubject) columns.push(personColumn(table, SUBJECT_KEY));
+  // The identifier may be the person's column too, and then takes that name.
+  const named = table.subject === identifier.name ? {} : table;
+  if (hasSubject) columns.push(personColumn(named, SUBJECT_KEY));
+  if (subjectIsPerson?.includes(table.name)) columns.push(personColumn(named, { ...PERSON, subjectOf: table.name }));
   if (hasIdentifier) columns.push({ name: identifier.name, value: PERSON });
   columns.push(...columnsOf(table));
   if (!table.columns.some(({ name }) => name === 'vault'))
     columns.push({ name: 'vault', value: { expression: column(VAULT), type: 'text', isVault: true } });
-  return {
-    kind: 'private',
-    relation: scan(table, { domain: table.name, vaults: onlyNames(choice), events, ...(hasSubject && { hasSubject }) }),
-    columns,
+  const use: TableUse = {
+    domain: table.name,
+    vaults: onlyNames(choice),
+    events,
+    room,
+    ...(hasSubject && { hasSubject }),
+    isUnshared: plansWith(context, 'physicalJoins') && isUnshared(table, identifier),
   };
+  return { kind: 'private', relation: scan(table, use), columns };
 };
 
-const tableQuery = (range: RangeVar, { tables, report, choices }: Context): PrivateQuery => {
+const tableQuery = (range: RangeVar, context: Context): PrivateQuery => {
+  const { tables, report, choices } = context;
   const table = findTable(tableName(range), tables);
   if (typeof table === 'string') throw new Refusal('SqlUnknownName', table, range);
   report.table ??= table;
-  const choice = choiceOf(range, choices);
-  if (report.matching) return joinedTable(table, range, report.matching, choice);
+  if (report.matching) return joinedTable(table, range, report.matching, context);
   report.reads = [...(report.reads ?? []), { table, location: range.location }];
-  const relation = { ...scan(table), events: choice?.events };
+  const relation = { ...scan(table), events: choiceOf(range, choices)?.events };
   return {
     kind: 'private',
     relation,

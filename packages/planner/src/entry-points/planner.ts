@@ -26,6 +26,7 @@ export {
   withCentredParts,
 } from '../assemble/sums-statements.ts';
 export { withDeclaredMeaning } from '../bind/declared/statement.ts';
+export { withPlainIdentifier } from '../bind/identifier-spellings.ts';
 export { identifierIn } from '../bind/join-identifier.ts';
 export { choosePlan, formsOf, plansBy, type Evidence } from '../choose-plan.ts';
 export { findTable } from '../find-table.ts';
@@ -49,6 +50,7 @@ export {
 export { findingsIn, hasFindings, textWithFinding, withoutFindings, type Finding } from '../parse/findings.ts';
 export { equivalentOf } from '../parse/other-dialects.ts';
 export { isComment, parseStatements } from '../parse/parse.ts';
+export { textWithPlacement, type Placement } from '../parse/placement.ts';
 export { signedText } from '../parse/signed-text.ts';
 export { todayOf } from '../parse/today.ts';
 export { onlyNames, takeChoices, withChoices, type TableChoices } from '../parse/vault-choice.ts';

@@ -28,6 +28,7 @@ import { translateCast } from './casts.ts';
 import { translateFunction } from './functions.ts';
 import { translateOperator } from './operator-syntax.ts';
 import { compare, condition, unify } from './operators.ts';
+import { tieSubjects } from './same-person.ts';
 import { translateWindow } from './windows.ts';
 import { checkSiteUse } from '../bind/site-column.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
@@ -72,11 +73,13 @@ const alternatives = (
   at: object,
 ): { expressions: Expression[]; result: Omit<Value, 'expression'> } => {
   const present = values.filter(({ expression }) => constantIn(expression) !== null);
-  if (present.length > 0 && present.every(({ type }) => type === 'subject'))
+  if (present.length > 0 && present.every(({ type }) => type === 'subject')) {
+    tieSubjects(present, scope.context, at);
     return {
       expressions: values.map(({ type, expression }) => (type === 'subject' ? expression : FALSE)),
-      result: { type: 'subject' },
+      result: { type: 'subject', subjectOf: present[0]!.subjectOf },
     };
+  }
   const unified = unify(values, scope, at);
   const units = new Set(values.filter(({ expression }) => expression.op !== 'constant').map(({ unit }) => unit));
   return {

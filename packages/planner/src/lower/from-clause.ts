@@ -15,6 +15,8 @@ import { conditionsOf, sidesOf, usedColumn } from './equalities.ts';
 import { joinLinked, linkedTable, type LinkedTable } from './linked-tables.ts';
 import { lookUpRows, publicTable, type PublicTable } from './lookups.ts';
 import { condition } from './operators.ts';
+import { inOrderOf, withOwnJoinsFirst } from './own-joins-first.ts';
+import { plansWith } from '../version.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter, type PersonRelation } from '../algebra/relation.ts';
 import { withoutPeople } from '../bind/links.ts';
@@ -241,7 +243,9 @@ const startingItem = (items: readonly Node[], context: Context): Node => {
  * The rows of FROM, and the conditions of WHERE that its joins have not used. An item waits until
  * a condition ties it to those that are joined already.
  */
-export const fromScope = (select: SelectStmt, context: Context): { scope: Scope; conditions: readonly Node[] } => {
+export const fromScope = (given: SelectStmt, context: Context): { scope: Scope; conditions: readonly Node[] } => {
+  const isPhysical = context.report.matching && plansWith(context, 'physicalJoins');
+  const select = isPhysical ? withOwnJoinsFirst(given, context) : given;
   const items = select.fromClause!;
   const where = conditionsOf(select.whereClause, context);
   const first = startingItem(items, context);
@@ -261,5 +265,8 @@ export const fromScope = (select: SelectStmt, context: Context): { scope: Scope;
     const { start, end } = places.get(item)!;
     return rows.bindings.slice(start, end);
   });
-  return { scope: { context, relation: rows.relation!, bindings }, conditions };
+  return {
+    scope: { context, relation: rows.relation!, bindings: select === given ? bindings : inOrderOf(given, bindings) },
+    conditions,
+  };
 };

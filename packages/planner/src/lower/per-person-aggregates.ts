@@ -14,7 +14,7 @@ import { condition } from './operators.ts';
 import { keptInRange } from '../algebra/declared-ranges.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { aggregate, join, type PersonRelation } from '../algebra/relation.ts';
-import { isDeclaredKey, fingerprint, translate, type GroupKey, type Scope } from '../bind/scope.ts';
+import { belongsToOnePerson, fingerprint, translate, type GroupKey, type Scope } from '../bind/scope.ts';
 import {
   and,
   call,
@@ -111,7 +111,7 @@ export const aggregateInput = (
   if (!argument) return { value: undefined, isSubject: false, isPerSubject: false, filter: and(...filters) };
   const guard = { holds: and(...filters), fail: [] };
   const value = underGuard(scope, guard, () => translate(soleBranch?.result ?? argument, scope));
-  const isPerSubject = value.type === 'key' || isDeclaredKey(value, scope);
+  const isPerSubject = belongsToOnePerson(value, scope);
   if (value.type === 'subject')
     return { value: undefined, isSubject: true, isPerSubject, filter: and(...filters, value.expression) };
   return { value, isSubject: false, isPerSubject, filter: and(...filters) };
@@ -238,8 +238,7 @@ const aggregatePerPerson = (
 
 /** Whether grouping by this value keeps people apart. A subject that may be NULL would not. */
 export const separatesPeople = (value: Value, scope: Scope): boolean =>
-  value.type === 'key' ||
-  isDeclaredKey(value, scope) ||
+  belongsToOnePerson(value, scope) ||
   (value.type === 'subject' && isAlwaysTrue(value.expression, scope.relation.facts));
 
 /** Whether the value is left out of a person's group keys, as a subject or a constant is. */

@@ -8,7 +8,7 @@
 import { msg } from '@scs/protocol/core';
 import { identifies, misusedIdentity, type Value } from '../algebra/value.ts';
 import { linksOfValue, tableOfValue } from '../bind/links.ts';
-import { isDeclaredKey, type Scope } from '../bind/scope.ts';
+import { isDeclaredKey, type Context, type Scope } from '../bind/scope.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { unify } from './operators.ts';
 
@@ -67,6 +67,18 @@ export const tiesPerson = (pairs: readonly Pair[], scope: Scope): boolean =>
       (!scope.context.report.matching && isAlongLink(pair, pairs, scope)),
   );
 
+/**
+ * Notes that the tables whose subjects these values are must be one side of a join across Vaults. Throws Refusal if
+ * one is a subject and another the identifier, whose values are never equal.
+ */
+export const tieSubjects = (values: readonly Value[], { report }: Context, at: object): void => {
+  const tables = values.flatMap(({ subjectOf }) => subjectOf ?? []);
+  if (tables.length === 0) return;
+  if (tables.length < values.length)
+    throw new Refusal('SqlInvalid', msg`This compares a subject with ${SUBJECT}. Use the same one on both sides.`, at);
+  report.matching?.tied.push(tables);
+};
+
 /** Throws unless the pairs are comparable, and one of them ties both sides to the same person. */
 export const checkSamePerson = (pairs: readonly Pair[], scope: Scope, at: object): void => {
   for (const pair of pairs) {
@@ -75,6 +87,7 @@ export const checkSamePerson = (pairs: readonly Pair[], scope: Scope, at: object
       left.source === right.source || isAlongLink(pair, pairs, scope) || areKeysOfTwoTables(pair, scope);
     if (!identifies(left) && !identifies(right)) unify([left, right], scope, at);
     else if (left.type !== right.type || !isOneThing) throw misusedIdentity(identifies(left) ? left : right, at);
+    tieSubjects([left, right], scope.context, at);
   }
   if (tiesPerson(pairs, scope)) return;
   const message = msg`This would combine the rows of different people. Match both sides on ${SUBJECT}, as in USING (${SUBJECT}) or b.${SUBJECT} = a.${SUBJECT}, or on a key.`;

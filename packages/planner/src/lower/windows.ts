@@ -7,6 +7,9 @@ import { unify } from './operators.ts';
 import { decompose, joinAggregates, separatesPeople } from './per-person-aggregates.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter, VAULT, type Ordering, type PersonRelation } from '../algebra/relation.ts';
+import { tablesUnder } from '../algebra/tables-read.ts';
+import { hasOneSubjectEach } from '../bind/join-identifier.ts';
+import { plansWith } from '../version.ts';
 import { windowed, type Sorting } from '../algebra/window.ts';
 import { namedTarget, translate, type Scope, type Target } from '../bind/scope.ts';
 import {
@@ -70,15 +73,18 @@ const frameOf = (
   return start === null && end === null ? ALL_ROWS : { start, end, peers };
 };
 
-/**
- * Refuses a window whose partition could span Vaults. A slice sees only its own Vault's rows of a
- * person.
- */
-const checkOneVault = (keys: readonly Value[], { context, relation }: Scope, at: object): void => {
-  if (!context.report.matching || keys.some(({ type, isVault }) => type === 'key' || isVault)) return;
-  if (relation.facts.get(keyOf(column(VAULT)))?.points?.length === 1) return;
-  const message = msg`Across Vaults, each Vault orders its own rows of a person. Write PARTITION BY ${SUBJECT}, vault or DISTINCT ON (${SUBJECT}, vault) over one table's rows. For the first row of all Vaults, use min or JOIN LATERAL (... ORDER BY ... LIMIT 1).`;
-  throw new Refusal('SqlUnsupported', message, at);
+/** How far a partition reaches in a join. A slice sees only the rows of one subject in its own Vault. */
+const reachOf = (keys: readonly Value[], { context, relation }: Scope): Sorting['reach'] => {
+  const { matching } = context.report;
+  if (!matching) return undefined;
+  if (keys.some(({ isVault }) => isVault)) return 'vault';
+  if (keys.some(({ type }) => type === 'key')) return undefined;
+  if (relation.facts.get(keyOf(column(VAULT)))?.points?.length === 1) return undefined;
+  const tables = context.tables.filter(({ name }) => tablesUnder([relation]).includes(name));
+  const areSubjects = tables.every((table) => hasOneSubjectEach(table, matching.identifier, matching.placement));
+  if (!areSubjects || !plansWith(context, 'physicalJoins')) return 'person';
+  for (const { name } of tables) matching.inOneVault.add(name);
+  return undefined;
 };
 
 /** `resolved` gives the expression that an item of ORDER BY stands for. */
@@ -86,10 +92,8 @@ const sortingOf = (
   keys: readonly Value[],
   sortClause: readonly Node[],
   scope: Scope,
-  at: object,
   resolved = (node: Node) => node,
 ): Sorting => {
-  checkOneVault(keys, scope, at);
   const varies = (value: Value): boolean =>
     !value.isVault &&
     value.expression.op !== 'constant' &&
@@ -103,7 +107,7 @@ const sortingOf = (
     if (value.type === 'subject') throw misusedIdentity(value, item);
     return [{ value: value.expression, ...directionOf(as('SortBy', item)!) }];
   });
-  return { partition, order };
+  return { partition, order, reach: reachOf(keys, scope) };
 };
 
 const checkedPartition = (functionCall: FuncCall, { partitionClause = [] }: WindowDef, scope: Scope): Value[] => {
@@ -177,7 +181,11 @@ const firstOrLastValue = (functionCall: FuncCall, sorting: Sorting, frame: Frame
   // If the wanted end of the frame is CURRENT ROW under RANGE or GROUPS, the value comes from the
   // rows that tie with the current row. So the keys of ORDER BY join the partition.
   const endsWithPeers = frame.peers && frame[fn === 'first' ? 'start' : 'end'] === 0;
-  const ofPeers = { partition: [...sorting.partition, ...sorting.order.map((key) => key.value)], order: [] };
+  const ofPeers = {
+    ...sorting,
+    partition: [...sorting.partition, ...sorting.order.map((key) => key.value)],
+    order: [],
+  };
   return {
     sorting: endsWithPeers ? ofPeers : sorting,
     parts: [{ fn, value: value.expression, frame: frame.peers ? ALL_ROWS : frame }],
@@ -193,12 +201,7 @@ const RANKINGS = new Map<string, Part['fn']>([
 
 const lowered = (functionCall: FuncCall, window: WindowDef, scope: Scope): Lowered => {
   const name = functionName(functionCall);
-  const sorting = sortingOf(
-    checkedPartition(functionCall, window, scope),
-    window.orderClause ?? [],
-    scope,
-    functionCall,
-  );
+  const sorting = sortingOf(checkedPartition(functionCall, window, scope), window.orderClause ?? [], scope);
   const ranking = RANKINGS.get(name);
   if (ranking) {
     checkedArguments(functionCall, NO_ARGUMENT);
@@ -320,7 +323,7 @@ export const firstRows = (
     const message = msg`This DISTINCT would choose among people's rows. Add ${SUBJECT} to its columns, as in DISTINCT ON (${SUBJECT}).`;
     throw new Refusal('SqlMixesPeople', message, at);
   }
-  const sorting = sortingOf(keys, select.sortClause ?? [], scope, at, resolved);
+  const sorting = sortingOf(keys, select.sortClause ?? [], scope, resolved);
   const { relation, columns } = windowed(
     scope.relation,
     sorting,

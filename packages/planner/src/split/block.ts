@@ -23,7 +23,6 @@ import { describedCuts } from '../algebra/cuts.ts';
 import { withDeclaredLimits } from './declared-limits.ts';
 import { dependenciesOf, type Dependencies } from './dependent-keys.ts';
 import { MAX_HISTOGRAM_VALUES } from './percentile-grid.ts';
-import { inWholeNumbers } from './federated/whole-numbers.ts';
 import { selectOverCells } from './cell-table.ts';
 import { dimensionOf, narrowed, withLimitedKeys, type Aggregation, type LimitedAggregation } from './key-cells.ts';
 
@@ -59,7 +58,7 @@ const groupingOf = (
     sums: withDeclaredLimits(bounded, scope.relation),
     location: locationOf(at),
   };
-  if (scope.context.report.matching) return inWholeNumbers(splitFederatedJoin(grouping, scope.relation));
+  if (scope.context.report.matching) return splitFederatedJoin(grouping, scope.relation);
   // A join may limit a row's matches. `clipped` then counts the people who exceed the limit.
   const overflows = overflowsIn(scope.relation);
   if (overflows.length === 0) return grouping;

@@ -28,7 +28,8 @@ import {
 } from '../algebra/value.ts';
 import { translate, type Scope } from '../bind/scope.ts';
 import { UnknownValues } from '../lower/evaluate.ts';
-import type { Block } from '../model.ts';
+import { splitFederatedJoin } from './federated/split-join.ts';
+import type { Block, Grouping } from '../model.ts';
 import { Refusal } from '../refusal.ts';
 import {
   doublingSieve,
@@ -47,6 +48,8 @@ const PLACEHOLDERS = 10;
 /** The years that are searched. Hospitals hide dates by shifting them up to two centuries ahead. */
 const YEARS: Span = [1900, 2249];
 const DAYS: Span = [dayOf(YEARS[0], 0), dayOf(YEARS[1], 11, 31)];
+/** The joiner works on every bin for every person, so a join searches fewer years. */
+const JOINED_DAYS: Span = [dayOf(1990, 0), dayOf(2059, 11, 31)];
 /** A bin holds at least four cells, so it stands out with a small part of the budget. */
 const DAYS_OF_BIN = { year: 1461, quarter: 365, month: 365, week: 91, day: 91 };
 const YEARS_OF_BIN = 4;
@@ -65,6 +68,8 @@ export interface Axis {
   readonly number: Expression;
   /** `number` is the value times this. */
   readonly scale: number;
+  /** Whether the rows are those of a join across Vaults. */
+  readonly isJoined: boolean;
 }
 
 /**
@@ -82,7 +87,13 @@ export const axisOf = (
   // are consecutive, while those of the bands lie far apart.
   const spreads = set.type === 'integer' ? /^multiply$/ : /^(add|addMonths|subtract|multiply|divide|toDecimal)$/;
   if (operand && !second && spreads.test(expression.op)) return axisOf({ expression: operand }, scope);
-  const axis = (number: Expression, scale = 1): Axis => ({ expression, set, number, scale });
+  const axis = (number: Expression, scale = 1): Axis => ({
+    expression,
+    set,
+    number,
+    scale,
+    isJoined: scope.context.report.matching !== undefined,
+  });
   if (set.type === 'integer') return axis(expression);
   if (set.type === 'date') return axis(call('subtract', expression, constant('date', '1970-01-01')));
   if (!source?.places) return undefined;
@@ -95,20 +106,25 @@ export const axisOf = (
  * 1, so no further Task has to find a bound.
  */
 export const countsIn = (dimensions: readonly Dimension[], expression: Expression, scope: Scope, at: Node): Block => ({
-  groupings: dimensions.map((dimension, i) => ({
-    relation: filter(scope.relation, isNotNull(expression)),
-    dimensions: [dimension],
-    keys: [i],
-    sums: [{ of: { fn: 'people' }, label: 'people', unit: 'people', scale: 'count', maxNorm: 1, sensitivity: 1 }],
-    location: locationOf(at),
-  })),
+  groupings: dimensions.map((dimension, i) => {
+    const relation = filter(scope.relation, isNotNull(expression));
+    const grouping: Grouping = {
+      relation,
+      dimensions: [dimension],
+      keys: [i],
+      sums: [{ of: { fn: 'people' }, label: 'people', unit: 'people', scale: 'count', maxNorm: 1, sensitivity: 1 }],
+      location: locationOf(at),
+    };
+    // A search only chooses cells, so it pays for no count of the people who lose events.
+    return scope.context.report.matching ? { ...splitFederatedJoin(grouping, relation), clipped: undefined } : grouping;
+  }),
   keyCount: dimensions.length,
   measures: [{ statistic: { kind: 'count' }, sums: [0], type: 'bigint', unit: 'people', whole: true }],
   related: [],
 });
 
-const calendarSieve = ({ expression, set, number }: Axis): Sieve | undefined => {
-  if (set.type === 'date') return evenSieve(number, DAYS, DAYS_OF_BIN[set.period ?? 'day']);
+const calendarSieve = ({ expression, set, number, isJoined }: Axis): Sieve | undefined => {
+  if (set.type === 'date') return evenSieve(number, isJoined ? JOINED_DAYS : DAYS, DAYS_OF_BIN[set.period ?? 'day']);
   return expression.op === 'datePart' ? evenSieve(number, YEARS, YEARS_OF_BIN) : undefined;
 };
 
@@ -195,7 +211,7 @@ const fineRound = (span: Span, search: Search): number[] | undefined => {
 const searchCells = (search: Search): number[] | undefined => {
   const { axis } = search;
   const calendar = calendarSieve(axis);
-  const coarse = askSpans(calendar ?? doublingSieve(axis.number), SHARES.coarse, search);
+  const coarse = askSpans(calendar ?? doublingSieve(axis.number, axis.isJoined), SHARES.coarse, search);
   if (calendar) return coarse ? cellsInSpans(coarse, search) : placeholders(search);
   // The fine round is planned before it is known to be needed, so that the quote holds its price.
   if (!coarse) return fineRound([0, FINE.bins], search);

@@ -26,6 +26,7 @@ import type { Aggregation } from './key-cells.ts';
 import { fromScope } from '../lower/from-clause.ts';
 import { applyConditions, joinEither } from '../lower/subject-joins.ts';
 import { aggregateCalls, groupPerPerson, isAggregateCall, separatesPeople } from '../lower/per-person-aggregates.ts';
+import { tieSubjects } from '../lower/same-person.ts';
 import { firstRows, withWindows } from '../lower/windows.ts';
 import { finishPublic, mergedColumn, planPublic, requirePublic } from './post-processing.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
@@ -283,6 +284,11 @@ const combinePeople = (
     const message = msg`Before they are aggregated, only queries that select ${SUBJECT} alone can be combined, and without ALL. For a key, write WHERE key IN (SELECT key ...) or NOT EXISTS. For rows, write one query with OR, CASE or FILTER, or aggregate each side first.`;
     throw new Refusal('SqlUnsupported', message, rarg);
   }
+  tieSubjects(
+    sides.map(({ columns }) => columns[0]!.value),
+    context,
+    rarg!,
+  );
   const people = sides.map(({ relation }) => ({ relation: subjectsIn(relation), values: [] }));
   const { columns } = sides[0]!;
   if (op === 'SETOP_UNION') return { kind: 'private', relation: joinEither(context, people).relation, columns };

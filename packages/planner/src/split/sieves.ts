@@ -33,13 +33,24 @@ export const evenSieve = (number: Expression, [low, high]: Span, width: number):
 /** The last bin lies above 2^32, and is too wide to be searched. */
 const DOUBLINGS = 30;
 
+/** The bin of `doublingSieve` without a logarithm, which the joiner lacks. Beyond 2^20 it takes the last bin. */
+const doublingsByComparing = (number: Expression): Expression => {
+  const starts = Array.from({ length: 17 }, (_, i) => 16 * 2 ** i);
+  const negative = starts.flatMap((start, i) => [call('gt', number, integer(-start)), integer(-1 - i)]);
+  const positive = starts.flatMap((start, i) => [call('lt', number, integer(start)), integer(i)]);
+  const ofNegative = call('case', ...negative, integer(-1 - DOUBLINGS));
+  return call('case', call('lt', number, integer(0)), ofNegative, call('case', ...positive, integer(DOUBLINGS)));
+};
+
 /** The bins 0 to 15, 16 to 31, 32 to 63 and so on, and their mirror images. */
-export const doublingSieve = (number: Expression): Sieve => {
+export const doublingSieve = (number: Expression, isJoined = false): Sieve => {
   // The bin is floor(log2(|n| / 8)), and at least 0. So 40 is in bin 2, which spans 32 to 63. A
   // negative number takes -1 minus that bin, so -40 is in bin -3.
   const eighths = call('greatest', call('divide', call('abs', number), integer(8)), integer(1));
   const size = call('floor', call('log', integer(2), eighths));
-  const signed = call('case', call('lt', number, integer(0)), call('subtract', integer(-1), size), size);
+  const signed = isJoined
+    ? doublingsByComparing(number)
+    : call('case', call('lt', number, integer(0)), call('subtract', integer(-1), size), size);
   const spanOf = (bin: number): Span => {
     if (bin >= 0) return [bin === 0 ? 0 : 8 * 2 ** bin, 16 * 2 ** bin - 1];
     const [low, high] = spanOf(-1 - bin);

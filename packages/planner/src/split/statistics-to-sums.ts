@@ -63,6 +63,9 @@ const OF_TWO: Readonly<Record<string, Statistic>> = {
   regr_slope: { kind: 'slope' },
   regr_intercept: { kind: 'intercept' },
 };
+/** A Vault's integers saturate at 10^12, so a larger value keeps fewer places. */
+const MAX_FINELY_ROUNDED = 1000;
+const ROUNDED_PLACES = 4;
 const OF_SAMPLES = ['sample_avg', 'sample_median'];
 const ALTERNATIVES: readonly (readonly [RegExp, string])[] = [
   [
@@ -154,7 +157,7 @@ export class Measures {
     const value = this.#number(input, functionCall);
     const text = labelText(argument, this.#scope);
     // A join across Vaults adds only whole numbers, so decimals are scaled up there.
-    const decimalPlaces = this.#scope.context.report.matching ? this.#decimalPlacesOf(value) : undefined;
+    const decimalPlaces = this.#scope.context.report.matching ? this.#decimalPlacesOf(value, name, text) : undefined;
     const possible = possibleValues(name, this.#sums.valuesWhere(value, input.filter));
     const measure = decimalPlaces
       ? this.#ofScaled(functionCall, value, input.filter, text, 10 ** decimalPlaces)
@@ -361,10 +364,18 @@ export class Measures {
     return { ...measure, divisor, unit: value.unit, whole: false };
   }
 
-  /** Undefined if the value may have more places than a join can scale. */
-  #decimalPlacesOf({ expression, source }: Value): number | undefined {
-    const places = placesIn(expression, this.#scope.relation);
-    return source?.places ?? (places <= MAX_JOINED_PLACES ? places : undefined);
+  /** Undefined if the value has more places than a join can scale, and is not rounded. */
+  #decimalPlacesOf({ expression, source }: Value, name: string, text: string): number | undefined {
+    const { relation, context } = this.#scope;
+    const places = source?.places ?? placesIn(expression, relation);
+    if (source?.places !== undefined || places <= MAX_JOINED_PLACES) return places;
+    // The squares of a rounded value would saturate, so only sums and means take one, such as a quotient.
+    if (name !== 'sum' && name !== 'avg') return undefined;
+    const { low, high } = this.#sums.valuesWhere({ expression }, TRUE);
+    if (Math.max(-low, high) <= MAX_FINELY_ROUNDED) return MAX_JOINED_PLACES;
+    const advice = `Across Vaults, each ${text} is rounded to ${ROUNDED_PLACES} decimal places. If it is that small, divide after ${name}().`;
+    context.warnings.push(noteOf('join-limit', advice));
+    return ROUNDED_PLACES;
   }
 
   /** A sum, a mean or a spread of one value. */

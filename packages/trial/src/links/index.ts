@@ -34,7 +34,7 @@ import {
   samePeopleNotes,
   strayNotes,
 } from './notes.ts';
-import { personColumns, rivalNotes } from './person.ts';
+import { matchedPersonColumns, personColumns, rivalNotes } from './person.ts';
 import { findSchema, type FoundTable } from './schema.ts';
 import { mappingNamesPerson, tableRoles, type FilesByTable, type TableRoles } from './table-roles.ts';
 
@@ -74,11 +74,11 @@ const MAX_TABLES = MAX_DOMAINS - 1;
 const copyAllCandidates = async (
   scratch: Scratch,
   given: FilesByTable,
-  subject: string | undefined,
+  named: readonly (string | undefined)[],
   mentions: Mentions,
 ): Promise<CopiedTable[]> => {
   const allFiles = [...given.values()].flat();
-  const personNames = [subject, ...allFiles.map(({ settings }) => settings.subject)];
+  const personNames = [...named, ...allFiles.map(({ settings }) => settings.subject)];
   const firstColumnNames = new Set([...given.values()].map((files) => tableColumns(files)[0]?.name));
   const tableStems = new Set([...given.keys()].map((name) => thingOf({ name, columns: [] })));
   const isWanted = (column: TableColumn & NamedColumn): boolean =>
@@ -100,8 +100,11 @@ const findTables = async (
 ): Promise<FoundTable[]> => {
   const allFiles = [...given.values()].flat();
   if (allFiles.every(({ isOnly }) => isOnly)) return [];
-  const copied = await copyAllCandidates(scratch, given, subject, mentions);
-  const subjects = personColumns(copied, subject, mentions, isProposal);
+  const copied = await copyAllCandidates(scratch, given, [subject, identifier], mentions);
+  const subjects =
+    identifier === undefined || isProposal
+      ? personColumns(copied, subject, mentions, isProposal)
+      : matchedPersonColumns(copied, { subject, identifier }, mentions);
   if (subjects.size === 0) return [];
   // An identifier is stored as a digest, so it can be no key.
   const tables = copied.map((table) => ({

@@ -1,7 +1,7 @@
 /** Tells the user what was assumed about a database's people and links, and what is left out. */
 import { ifSettable, mention, msg, noteOf, type Message, type Note } from '@scs/protocol/core';
 import { isBare, type InferredTable } from '../infer/index.ts';
-import { likelyPerson } from './person.ts';
+import { likelyPerson, sharesVault } from './person.ts';
 import type { FoundTable } from './schema.ts';
 import { tableOfOtherPeople, type TableRoles } from './table-roles.ts';
 
@@ -27,8 +27,9 @@ export const guessedPersonNotes = (tables: readonly FoundTable[]): Note[] => {
 /** Says where two headings are taken to name the same people, on no evidence. */
 export const samePeopleNotes = (table: FoundTable, found: readonly FoundTable[]): Note[] => {
   const person = table.subject ?? likelyPerson(table);
-  const earlier = found.slice(0, found.indexOf(table));
-  const other = table.subject ? tableOfOtherPeople(table, earlier) : found.find(({ subject }) => subject);
+  const inItsVaults = found.filter((one) => sharesVault(one, table));
+  const earlier = inItsVaults.slice(0, inItsVaults.indexOf(table));
+  const other = table.subject ? tableOfOtherPeople(table, earlier) : inItsVaults.find(({ subject }) => subject);
   if (!person || !other?.subject || table.files.every(({ isOnly }) => isOnly)) return [];
   return [
     noteOf(

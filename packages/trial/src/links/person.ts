@@ -22,6 +22,7 @@ import type { DataFile } from '../import/layout.ts';
 import type { Mentions } from '../names/mentions.ts';
 import type { Scratch } from '../files/scratch.ts';
 import { chosenSubject, rivalNote } from '../infer/subject.ts';
+import { columnCalled } from '../names/headings.ts';
 import { repeatsOf, type Candidate, type CopiedTable } from './candidates.ts';
 import type { FoundTable } from './schema.ts';
 import { declaredLikeness } from './declared.ts';
@@ -100,7 +101,7 @@ export const likelyPerson = ({ columns }: Pick<CopiedTable, 'columns'>): Candida
   return named.find(({ name, isKeyLike }) => isKeyLike || name === 'subject') ?? named[0] ?? likely[0];
 };
 
-const sharesVault = (a: CopiedTable, b: CopiedTable): boolean =>
+export const sharesVault = (a: CopiedTable, b: CopiedTable): boolean =>
   a.files.some(({ vault }) => b.files.some((file) => file.vault === vault));
 
 /** Whether two of the columns, within one Vault, name different kinds of people. */
@@ -218,6 +219,40 @@ export const personColumns = (
     personByTable.set(table, person);
   }
   return personByTable;
+};
+
+/** Groups the tables that share Vaults, directly or through others. */
+const byCompany = (tables: readonly CopiedTable[]): CopiedTable[][] =>
+  tables.reduce<CopiedTable[][]>((groups, table) => {
+    const own = groups.filter((group) => group.some((other) => sharesVault(table, other)));
+    return [...groups.filter((group) => !own.includes(group)), [...own.flat(), table]];
+  }, []);
+
+/**
+ * Like `personColumns`, for companies whose people are matched by the identifier. Each company has its own column for
+ * the person. In a table without one, the identifier names the person.
+ */
+export const matchedPersonColumns = (
+  tables: readonly CopiedTable[],
+  { subject, identifier }: { readonly subject: string | undefined; readonly identifier: string },
+  mentions: Mentions,
+): Map<CopiedTable, Candidate> => {
+  const ofCompany = (own: readonly CopiedTable[]): [CopiedTable, Candidate][] => {
+    const isNamed = subject !== undefined && own.some(({ columns }) => columnCalled(columns, subject));
+    const found = personColumns(own, isNamed ? subject : undefined, mentions);
+    return own.flatMap((table): [CopiedTable, Candidate][] => {
+      const matched = columnCalled(table.columns, identifier);
+      const person = found.get(table) ?? ((likelyPerson(table) ?? matched) === matched ? matched : undefined);
+      return person ? [[table, person]] : [];
+    });
+  };
+  try {
+    return new Map(byCompany(tables).flatMap(ofCompany));
+  } catch (error) {
+    if (!(error instanceof ScsError)) throw error;
+    // A person's column that is named for one company may settle another's too.
+    return personColumns(tables, subject, mentions);
+  }
 };
 
 /**

@@ -23,6 +23,7 @@ import { Scratch } from '../files/scratch.ts';
 import type { ReadOptions } from '../files/settings.ts';
 import { withNotes } from '../files/sites.ts';
 import { importVault, type ImportedVault, type ReadFile } from './import-vault.ts';
+import { withUnshared } from './unshared.ts';
 
 export interface FileOptions extends ReadOptions {
   /** Each is one Vault: a file, or a folder with a file for each table. */
@@ -154,10 +155,12 @@ export const recordsFor = async (mentions: Mentions, options: FileOptions): Prom
   const vaults = imported.map(({ vault, tables, people }) => ({ vault, tables, people }));
   const declared = options.catalogue && (await declaredMatchRates(scratch.sql, options.catalogue, stored));
   for (const site of data.sites.values()) site.closeWhenIdle?.();
+  const catalogue = withTrueRows(loaded.catalogue, files);
+  const described = options.catalogue ? catalogue : await withUnshared(scratch.sql, catalogue, stored);
   const open = closing.move();
   return {
     ...accountOf(data, loaded, !options.catalogue),
-    catalogue: withTrueRows(loaded.catalogue, files),
+    catalogue: described,
     rare: loaded.rare,
     isDummy: false,
     files,

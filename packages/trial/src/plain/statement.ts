@@ -5,7 +5,7 @@
 import type { Node, SelectStmt } from 'libpg-query';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
-import { findTable, takeChoices, withDeclaredMeaning } from '@scs/client/planner';
+import { findTable, identifierIn, takeChoices, withDeclaredMeaning, withPlainIdentifier } from '@scs/client/planner';
 import type { Postgres } from '@scs/client/postgres';
 import {
   as,
@@ -159,7 +159,13 @@ export const plainStatement = (text: string, tables: readonly Table[], postgres:
   const { tree, choices } = takeChoices(given);
   const asWritten = rewrite(rewrite(tree, withoutBins), plainAggregate);
   const typed = withDeclaredMeaning(asWritten, tables, postgres).select;
-  const { renamed, reads } = nameReads(typed, tables, choices);
+  // The pooled rows hold an identifier's digest, as the Vaults do.
+  const identifier = identifierIn(typed, tables);
+  const { renamed, reads } = nameReads(
+    identifier ? withPlainIdentifier(typed, identifier, tables) : typed,
+    tables,
+    choices,
+  );
   const readTables = reads.map(({ table }) => table);
   const select = withSharedVault(withQuotedCodes(renamed, readTables), reads);
 

@@ -14,6 +14,7 @@ function* rowStatements(catalogue: Catalogue, domain: Domain): Generator<string>
   if (domain.rows === 'without-people') yield 'has no people, so a Vault that offers it discloses its columns';
   if (domain.maxRows) yield `counts at most ${domain.maxRows} rows of each subject`;
   if (domain.subject) yield `names its person in ${domain.subject}`;
+  for (const name of domain.unshared ?? []) yield `has no two subjects with the same ${name}`;
   if (domain.key) yield `has the key ${domain.key.join(', ')}`;
   for (const { name, nullable } of servedColumns(catalogue, domain.name))
     if (nullable === false) yield `refuses rows in which ${name} is NULL`;

@@ -54,13 +54,13 @@ export const changeNeedsLinks = (change: CatalogueChange): boolean => {
   return domainNeedsLinks(change.table) || [...columns, ...fields, ...identifiers].some(hasNonAsciiName);
 };
 
-// The features `notNull`, `declaredTypes`, `rowLimits`, `bridges` and `columnHints`.
+// The features `notNull`, `declaredTypes`, `rowLimits`, `bridges`, `columnHints` and `unsharedIdentifiers`.
 
 const columnsDefinedBy = (change: CatalogueChange): readonly (QueryAttribute | ColumnDefinition)[] => {
   if (change.kind === 'addQuery') return [change.attribute];
   return change.kind === 'setTable' ? change.table.columns : [];
 };
-const domainsDefinedBy = (change: CatalogueChange): readonly Pick<Domain, 'maxRows' | 'links'>[] => {
+const domainsDefinedBy = (change: CatalogueChange): readonly Pick<Domain, 'maxRows' | 'links' | 'unshared'>[] => {
   if (change.kind === 'addDomain') return [change.domain];
   return change.kind === 'setTable' ? [change.table] : [];
 };
@@ -81,6 +81,9 @@ export const changeNeedsDeclaredTypes = (change: CatalogueChange): boolean =>
 
 export const changeNeedsRowLimits = (change: CatalogueChange): boolean =>
   domainsDefinedBy(change).some((domain) => 'maxRows' in domain);
+
+export const changeNeedsUnshared = (change: CatalogueChange): boolean =>
+  domainsDefinedBy(change).some(({ unshared }) => unshared);
 
 /** A bridge is a table that limits the matches of a link, so that a join can follow it back. */
 export const isBridge = ({ links = [] }: Pick<Domain, 'links'>): boolean => links.some(({ maxMatches }) => maxMatches);

@@ -14,6 +14,7 @@ import {
   changeNeedsNotNull,
   changeNeedsRowLimits,
   changeNeedsTables,
+  changeNeedsUnshared,
 } from '../../catalogue/tables/version.ts';
 import type { CommandOf } from '../../log/commands.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
@@ -121,6 +122,7 @@ const FEATURE_GATES: readonly FeatureGate[] = [
     isNeededBy: changeNeedsLinks,
     what: 'a table with subject, key or links, or a name beyond ASCII,',
   },
+  { feature: 'unsharedIdentifiers', isNeededBy: changeNeedsUnshared, what: 'a table with unshared' },
   { feature: 'rowLimits', isNeededBy: changeNeedsRowLimits, what: 'a table with maxRows' },
   {
     feature: 'declaredTypes',

@@ -21,12 +21,13 @@ const byName = <T extends { readonly name: string }>(items: readonly T[]): T[] =
 
 /** Covers what decides a text's meaning. Owners keep these digests, so the encoding is frozen. */
 const definitionDigest = (catalogue: Catalogue, table: string): string => {
-  const { rows, maxRows, subject, key, links } = catalogue.domains.find(({ name }) => name === table) ?? {};
+  const { rows, maxRows, subject, unshared, key, links } = catalogue.domains.find(({ name }) => name === table) ?? {};
   const { columns = [], identifiers = [] } = tableOf(catalogue, table) ?? {};
   const definition = {
     rows,
     maxRows,
     subject,
+    unshared,
     key,
     links,
     columns: byName(columns).map(({ attribute }) => {

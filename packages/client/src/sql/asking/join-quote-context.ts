@@ -115,12 +115,16 @@ const checkMembers = (members: readonly JoinMember[], { sides, namedVaults }: Re
   const duplicate = names.find((name, i) => names.indexOf(name) < i);
   if (duplicate)
     refuse(
-      `${duplicate} serves two tables of this join, and a Vault stands on one side only. To join the tables within each Vault, write USING (subject).`,
+      `${duplicate} serves two tables of this join, and a Vault stands on one side only. Choose the same Vaults for both tables, or different ones for each.`,
     );
   if (names.length < 2 || names.length > MAX_JOINED_VAULTS)
     refuse(
       `A join takes 2 to ${MAX_JOINED_VAULTS} Vaults, and this one has ${names.length}: ${names.slice(0, 12).join(', ')}. Within one Vault, count by subject.`,
     );
+  const isPooled = ({ name }: Table): boolean => members.filter(({ domain }) => domain === name).length > 1;
+  const pooled = sides.find(({ table, needsOneVault }) => needsOneVault && isPooled(table))?.table;
+  if (pooled)
+    refuse(`This plan takes each subject of ${pooled.name} for a person, so it reads that table from one Vault.`);
   const nonMember = namedVaults.find((name) => !names.includes(name));
   if (nonMember !== undefined)
     refuse(`The statement names ${nonMember}, and the Vaults of this join are ${names.join(', ')}.`);

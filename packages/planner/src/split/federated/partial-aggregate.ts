@@ -6,6 +6,7 @@
  * The request that arrives here has conditions, keys and terms, which are aggregates that can be
  * computed in parts (pushdown.ts). A subject is a person as one Vault knows them.
  */
+import { msg } from '@scs/protocol/core';
 import { isTime, type Aggregate, type Expression } from '@scs/protocol/sql';
 import {
   aggregate,
@@ -16,11 +17,24 @@ import {
   type TableUse,
 } from '../../algebra/relation.ts';
 import { valuesOf } from '../../algebra/facts.ts';
+import { keyAmong } from '../../algebra/one-row.ts';
+import { mergingFunction } from './merged-groups.ts';
 import { mostRows } from '../../algebra/row-limits.ts';
 import { isSubjectKey } from '../../algebra/tables-read.ts';
 import { pointsOf } from '../../algebra/value-set.ts';
-import { and, column, columnsIn, filterField, keyOf, operandsOf, origins } from '../../algebra/value.ts';
-import { Refusal } from '../../refusal.ts';
+import {
+  and,
+  call,
+  column,
+  columnsIn,
+  filterField,
+  integer,
+  isTrue,
+  keyOf,
+  operandsOf,
+  origins,
+} from '../../algebra/value.ts';
+import { Refusal, SUBJECT } from '../../refusal.ts';
 import {
   AskedTerms,
   distinctKeyRefusal,
@@ -54,10 +68,11 @@ const CLIPPED = '_clipped';
  * the relation may bring two subjects together, which only the joiner can do. Grouping or joining
  * by a column of the type `key` stays within one subject.
  */
-export const localUse = ({ operator, inputs, use }: PersonRelation): TableUse | undefined => {
+export const localUse = ({ operator, inputs, use, reach }: PersonRelation): TableUse | undefined => {
   const [first, second] = inputs.map(localUse);
   const isKey = (name: string): boolean => valuesOf(column(name), inputs[0]!.facts).type === 'key';
-  if (operator.op === 'filter' || operator.op === 'project' || operator.op === 'window') return first;
+  if (operator.op === 'filter' || operator.op === 'project') return first;
+  if (operator.op === 'window') return reach === 'person' ? undefined : first;
   if (operator.op === 'aggregate') return operator.keys.some(isKey) ? first : undefined;
   if (operator.op !== 'join' && operator.op !== 'product') return use;
   // A product only pairs rows of the same subject, so it needs no key.
@@ -65,12 +80,11 @@ export const localUse = ({ operator, inputs, use }: PersonRelation): TableUse | 
   if (first.domain === second.domain && !first.hasSubject)
     return JSON.stringify(first) === JSON.stringify(second) ? first : undefined;
   return first.vaults?.join() === second.vaults?.join()
-    ? { ...first, events: first.events ?? second.events }
+    ? { ...first, events: first.events ?? second.events, isUnshared: Boolean(first.isUnshared || second.isUnshared) }
     : undefined;
 };
 
-const SUBJECT_LEAVES_VAULT =
-  'A subject and a key mean nothing outside of their Vault. Join the tables of one Vault in a subquery of their own, with the same choice of Vaults for each.';
+const SUBJECT_LEAVES_VAULT = msg`A subject and a key mean nothing outside of their Vault, and several subjects may share one ${SUBJECT}. Join the tables of one Vault in a subquery of their own, with the same choice of Vaults for each. Outside of that subquery, write ${SUBJECT} in place of the subject's column.`;
 export const subjectLeavesVault = (at: object | number | undefined): Refusal =>
   new Refusal('SqlUnsupported', SUBJECT_LEAVES_VAULT, at, { kind: 'subjectLeavesVault' });
 
@@ -88,6 +102,18 @@ const possibleGroups = (keys: readonly Expression[], { facts }: PersonRelation):
   return groups;
 };
 
+/** The groups that a row carries unless the statement says otherwise. */
+const roomFor = (possible: number, rows: PersonRelation, { isUnshared, room }: TableUse): number => {
+  const isSingle = mostRows(rows) === 1;
+  if (isSingle && isUnshared) return 1;
+  const fitting = isSingle ? room?.ofSingleRows : room?.ofOthers;
+  return Math.min(fitting ?? Infinity, possible <= MAX_LISTED_GROUPS ? possible : DEFAULT_EVENTS);
+};
+
+/** The most groups that a person is declared to have. A small room must also reckon with shared identifiers. */
+const mostGroups = (rows: PersonRelation, { isUnshared, room }: TableUse): number =>
+  room && !isUnshared ? Infinity : mostRows(rows);
+
 interface SliceGroups {
   readonly partial: PartialAggregate;
   /** The columns of the keys, and then those of the terms. */
@@ -95,6 +121,28 @@ interface SliceGroups {
   /** Whether a person may have more groups than their row has room for. */
   readonly mayClip: boolean;
 }
+
+/**
+ * Groups one subject's rows. A slice adds up the counts of subjects who share an identifier, so a distinct count of
+ * subjects is a count of 1 for each group in which the subject has a row.
+ */
+const groupsOfSubject = (
+  rows: PersonRelation,
+  keys: readonly Expression[],
+  aggregates: readonly Aggregate[],
+): ReturnType<typeof aggregate> => {
+  const location = keys[0] && origins.get(keys[0]);
+  const countsSubjects = ({ fn, value }: Aggregate): boolean => fn === 'countDistinct' && readsSubject(value, rows);
+  if (!aggregates.some(countsSubjects)) return aggregate(rows, keys, aggregates, location);
+  const counted = aggregates.map((one): Aggregate => (countsSubjects(one) ? { ...one, fn: 'count' } : one));
+  const groups = aggregate(rows, keys, counted, location);
+  const merged = aggregates.map((one): Aggregate => {
+    const { name, fn } = one;
+    if (countsSubjects(one)) return { name, fn: 'count', filter: call('gt', column(name), integer(0)) };
+    return { name, fn: mergingFunction(fn), value: column(name) };
+  });
+  return aggregate(groups.relation, groups.keys.map(column), merged, location);
+};
 
 const partialAggregateOf = (
   rows: PersonRelation,
@@ -108,10 +156,9 @@ const partialAggregateOf = (
     ...(value && { value }),
     ...filterField(where),
   }));
-  const { relation, keys: keyNames } = aggregate(rows, keys, aggregates, keys[0] && origins.get(keys[0]));
+  const { relation, keys: keyNames } = groupsOfSubject(rows, keys, aggregates);
   const possible = possibleGroups(keys, rows);
-  const defaultRoom = possible <= MAX_LISTED_GROUPS ? possible : DEFAULT_EVENTS;
-  const limit = Math.min(possible, use.events ?? defaultRoom);
+  const limit = Math.min(possible, use.events ?? roomFor(possible, rows, use));
   const names = [...keyNames, ...aggregates.map(({ name }) => name)];
   return { partial: { domain: use.domain, relation, limit }, names, mayClip: limit < possible };
 };
@@ -160,16 +207,29 @@ const checkTextsStayInVault = (
   }
 };
 
+const readsSubject = (value: Expression | undefined, relation: PersonRelation): boolean =>
+  value !== undefined && columnsIn(value).some((name) => isSubjectKey(relation, name));
+
+/** Whether each value of the term's key lies in one row, and so in one group. */
+const isInOneRow = ({ value }: Term, relation: PersonRelation): boolean =>
+  mostRows(relation) === 1 || (!readsSubject(value, relation) && keyAmong(relation, [value!])?.length === 1);
+
 /** Refuses a subject that would reach the joiner, and a distinct count that it can't add up. */
-const checkKeysStayInVault = (keys: readonly Expression[], terms: readonly Term[], relation: PersonRelation): void => {
-  const distinctCounts = terms.filter(({ fn }) => fn === 'countDistinct');
-  const leaving = [...keys, ...distinctCounts.flatMap(({ value }) => value ?? [])];
-  const subject = leaving.find((value) => columnsIn(value).some((name) => isSubjectKey(relation, name)));
+const checkKeysStayInVault = (
+  keys: readonly Expression[],
+  terms: readonly Term[],
+  relation: PersonRelation,
+  { countsOnce }: Splitter,
+): void => {
+  const subject = keys.find((value) => readsSubject(value, relation));
   if (subject) throw subjectLeavesVault(origins.get(subject));
   // A key's values could lie in several groups that are added up later, and count in each.
-  for (const term of distinctCounts) {
+  for (const term of terms.filter(({ fn }) => fn === 'countDistinct')) {
     const keepsGroupsApart = keys.every((key) => term.within.some((one) => keyOf(one) === keyOf(key)));
-    if (!keepsGroupsApart) throw distinctKeyRefusal(term);
+    const isExact = countsOnce
+      ? keepsGroupsApart || isInOneRow(term, relation)
+      : keepsGroupsApart && !readsSubject(term.value, relation);
+    if (!isExact) throw distinctKeyRefusal(term);
   }
 };
 
@@ -201,23 +261,27 @@ export const pushIntoSlice = (
   );
   if (use.vaults) joinerConditions.push({ op: 'in', value: column(VAULT), list: use.vaults });
   const asked = new AskedTerms(splitter);
-  const terms = pushdown.terms.map((term) => termOfGroup(term, asked));
+  const isOneRow = splitter.trustsSingleRows && use.isUnshared && mostRows(relation) === 1;
+  const countsRows = ({ fn, value, filter: where }: Term): boolean => fn === 'count' && !value && isTrue(where);
+  const terms = pushdown.terms.map((term) => (isOneRow && countsRows(term) ? integer(1) : termOfGroup(term, asked)));
   const joinerExpressions = [...joinerConditions, ...pushdown.keys, ...terms];
   const keys = groupKeys(joinerExpressions, relation);
-  checkKeysStayInVault(keys, asked.terms, relation);
+  checkKeysStayInVault(keys, asked.terms, relation, splitter);
   const rows = filter(relation, and(...sliceConditions));
   checkTextsStayInVault(joinerExpressions, asked.terms, rows);
 
   const { partial, names, mayClip } = partialAggregateOf(rows, use, keys, asked.terms);
-  if (mayClip) splitter.clipping.set(partial, { ...partial, most: mostRows(relation), rows: relation });
+  if (mayClip) splitter.clipping.set(partial, { ...partial, most: mostGroups(relation, use), rows: relation });
 
   const carried = [...names, VAULT].map(column);
   const { tree, columns } = projected(splitter, carriedTree(partial, { vault: VAULT }), carried);
   const overCarried = replacing([...keys, ...asked.placeholders, column(VAULT)], columns);
+  const group = [...keys, column(VAULT)].map(overCarried);
   return {
     tree: filtered(tree, joinerConditions.map(overCarried)),
     keys: pushdown.keys.map(overCarried),
     terms: terms.map(overCarried),
     required: [partial],
+    sliceGroups: pushdown.terms.map(({ fn }) => (fn === 'countDistinct' && splitter.countsOnce ? group : undefined)),
   };
 };

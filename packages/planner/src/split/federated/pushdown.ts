@@ -64,9 +64,19 @@ export interface Parts {
   readonly terms: readonly Expression[];
   /** A person has a row only if each of these partial aggregates has a group. */
   readonly required: readonly PartialAggregate[];
+  /** With `countsOnce`, each distinct count has the values that tell its slice's groups apart. */
+  readonly sliceGroups?: readonly (readonly Expression[] | undefined)[];
 }
 
-export interface Splitter {
+/** Ways to split that cost more or assume more. Each is tried only after the plain way is refused. */
+export interface SplitOptions {
+  /** Lets a join repeat the groups that carry a distinct count (merged-groups.ts). */
+  readonly countsOnce?: boolean;
+  /** Takes a group for one row, if the catalogue says that a person has only one in a Vault. */
+  readonly trustsSingleRows?: boolean;
+}
+
+export interface Splitter extends SplitOptions {
   readonly split: (relation: PersonRelation, pushdown: Pushdown) => Parts;
   /** Gives a name that no other column has. */
   readonly name: () => string;
@@ -140,8 +150,9 @@ export const mapTerm = (term: Term, change: (expression: Expression) => Expressi
 export const distinctKeyRefusal = ({ value }: Term): Refusal =>
   new Refusal(
     'SqlUnsupported',
-    msg`A key stays in its Vault, so its distinct count must not depend on single rows of the join. Count it in a subquery with GROUP BY ${SUBJECT} and the day, and add those counts up after the join.`,
+    msg`A key or a subject stays in its Vault, and here one of its values could be counted twice. Count ${SUBJECT} instead. Or count it in a subquery with GROUP BY ${SUBJECT} and the day, and add those counts up after the join.`,
     value && origins.get(value),
+    { kind: 'repeatedKey' },
   );
 
 /** Gives `part` where the condition holds, and else the term's value over no rows: 0 or NULL. */

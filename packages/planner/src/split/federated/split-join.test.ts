@@ -47,6 +47,14 @@ test.each(
   sum(i), count(one) FROM sale s LEFT JOIN LATERAL (SELECT 1 one FROM contact WHERE email = s.email AND wave = size LIMIT 1) c ON true
   count(*) FROM contact JOIN sale USING (email) WHERE extract(month FROM day) = wave
   count(*) FROM contact JOIN sale USING (email) WHERE day + wave::int > date_trunc('month', day)::date + 30
+  count(DISTINCT bill), count(*), sum(cost), wave FROM contact JOIN sale USING (email) GROUP BY wave
+  count(DISTINCT bill) FILTER (WHERE wave = 1), count(DISTINCT bill), sum(i), size FROM sale LEFT JOIN contact USING (email) GROUP BY size
+  sum(k) FROM (SELECT count(DISTINCT bill) k, count(*) r FROM contact JOIN sale USING (email) GROUP BY email) p WHERE r > 1
+  sum(i), count(*), wave FROM (SELECT i, wave, row_number() OVER (PARTITION BY email, i ORDER BY wave DESC) r FROM contact JOIN sale USING (email) WHERE wave <= size) p WHERE r = 1 GROUP BY wave
+  sum(x), sum(wave) FROM (SELECT DISTINCT ON (email, size) x, wave FROM sale LEFT JOIN contact USING (email) ORDER BY email, size, wave, i) p
+  sum(i), sum(wave) FROM (SELECT i, wave, row_number() OVER (PARTITION BY email ORDER BY wave + size DESC NULLS LAST, i) r FROM contact JOIN sale USING (email)) p WHERE r < 2
+  sum(i * cost) FROM contact JOIN (SELECT DISTINCT ON (email) email, i FROM sale ORDER BY email, day) s USING (email)
+  sum(t / wave), count(*) FILTER (WHERE t / 200 > 0.01) FROM (SELECT email, max(wave) wave FROM contact WHERE wave < 3 GROUP BY 1) c JOIN (SELECT email, sum(x) t FROM sale GROUP BY 1) s USING (email)
   sum(r) FROM contact JOIN (SELECT a.email, count(*) r FROM sale a JOIN sale b USING (bill) GROUP BY 1) s USING (email)
 `),
 )('slices and joiner together answer as PostgreSQL: %s', (text) => {
@@ -85,7 +93,7 @@ test.each([
 
 test.each(
   lines(`
-  count(DISTINCT bill), count(*) FROM contact JOIN sale USING (email)
+  count(DISTINCT bill) FROM contact JOIN sale USING (email) WHERE wave < size
   count(*) FROM contact JOIN sale USING (email) WHERE length(code) > wave
   percentile_cont(0.5) WITHIN GROUP (ORDER BY size) FROM contact JOIN sale USING (email)
   count(*) FROM sale s, LATERAL (SELECT FROM contact WHERE email = s.email LIMIT 2) c

@@ -21,7 +21,13 @@ import {
 } from '@scs/protocol/sql';
 import type { Grouping } from '../../model.ts';
 import { Refusal, SUBJECT } from '../../refusal.ts';
-import { subjectsIn, type PartialAggregate, type PersonRelation, type RelationTree } from '../../algebra/relation.ts';
+import {
+  project,
+  subjectsIn,
+  type PartialAggregate,
+  type PersonRelation,
+  type RelationTree,
+} from '../../algebra/relation.ts';
 import { assuming, valuesOf } from '../../algebra/facts.ts';
 import {
   and,
@@ -37,19 +43,23 @@ import {
 } from '../../algebra/value.ts';
 import { describedCuts } from '../../algebra/cuts.ts';
 import { overflowsIn } from '../../algebra/product.ts';
+import { inWholeNumbers } from './whole-numbers.ts';
 import { clippingOf, pushIntoSlice, localUse, subjectLeavesVault } from './partial-aggregate.ts';
+import { firstRowsOf } from './first-rows.ts';
+import { mergedGroups, mergingFunction, withCountsOnce, type Merge } from './merged-groups.ts';
 import { splitPair } from './split-pair.ts';
 import {
   conjunctsOf,
+  distinctKeyRefusal,
   filtered,
   isOne,
   mapTerm,
   ofOneRow,
   partition,
-  projected,
   readsOnly,
   replacing,
   ROWS,
+  type SplitOptions,
   type Splitter,
   type Pushdown,
   type Parts,
@@ -62,9 +72,6 @@ const ANYBODY: RelationTree = { operator: { op: 'anybody' }, inputs: [] };
 
 /** Gives a result once the input has been split into these parts. */
 type AfterSplit<Result> = (parts: Parts) => Result;
-
-/** An aggregate of the joiner over the parts of its input. */
-type Merge = Unnamed & { readonly value: Expression };
 
 /**
  * Collects the keys and terms that aggregates need of their input. The input is split once for all
@@ -101,7 +108,7 @@ class Merging {
       return (parts) => ({ fn, value: counted(parts), ...filterField(passes(parts)) });
     }
     const part = this.term({ fn, value, filter, type: fn.startsWith('count') ? 'integer' : (type as ValueType) });
-    return (parts) => ({ fn: fn === 'min' || fn === 'max' ? fn : 'sum', value: part(parts) });
+    return (parts) => ({ fn: mergingFunction(fn), value: part(parts) });
   }
 
   /** Whether the condition holds for any of the rows that a part stands for. */
@@ -110,31 +117,14 @@ class Merging {
   }
 
   split(splitter: Splitter, conditions: readonly Expression[]): Parts {
-    return splitter.split(this.#input, { conditions, keys: this.#keys, terms: this.#terms });
+    const parts = splitter.split(this.#input, { conditions, keys: this.#keys, terms: this.#terms });
+    const counted = this.#terms.find((_, i) => parts.sliceGroups?.[i]);
+    if (!counted) return parts;
+    // A further key would divide a group, and each part would have the whole count.
+    if (this.#keys.length > this.#groupKeys.length) throw distinctKeyRefusal(counted);
+    return withCountsOnce(splitter, parts, this.#terms);
   }
 }
-
-/** The joiner's GROUP BY. `names` are the columns of the keys, and then those of the merges. */
-const mergedGroups = (
-  splitter: Splitter,
-  input: RelationTree,
-  keys: readonly Expression[],
-  merges: readonly Merge[],
-): { tree: RelationTree; names: string[] } => {
-  // Each key becomes a column first, and each merge two: its value and its filter.
-  const operands = merges.flatMap(({ value, filter = TRUE }) => [value, filter]);
-  const rows = projected(splitter, input, [...keys, ...operands]);
-  const keyNames = rows.names.slice(0, keys.length);
-  const operandColumns = rows.columns.slice(keys.length);
-  const aggregates = merges.map(({ fn, filter }, i): Aggregate => {
-    const aggregate = { name: splitter.name(), fn, value: operandColumns[2 * i]! };
-    return filter ? { ...aggregate, filter: operandColumns[2 * i + 1]! } : aggregate;
-  });
-  return {
-    tree: { operator: { op: 'aggregate', keys: keyNames, aggregates }, inputs: [rows.tree] },
-    names: [...keyNames, ...aggregates.map(({ name }) => name)],
-  };
-};
 
 /** Splits a GROUP BY: its input gives partial aggregates, and the joiner merges them. */
 const splitAggregate = (
@@ -163,6 +153,29 @@ const splitAggregate = (
   };
 };
 
+/** The joiner can only pick a window's first rows. Throws Refusal unless the request needs no more. */
+const withoutWindow = (
+  { inputs: [input], facts, reach }: PersonRelation,
+  operator: Extract<RelationTree['operator'], { op: 'window' }>,
+  { conditions, keys, terms }: Pushdown,
+): PersonRelation => {
+  const read = [...conditions, ...keys, ...terms.flatMap(({ value = TRUE, filter }) => [value, filter])].flatMap(
+    columnsIn,
+  );
+  const [used, ...others] = operator.functions.filter(({ name }) => read.includes(name));
+  if (!used) return input!;
+  const isFirst =
+    used.fn === 'rowNumber' && valuesOf(column(used.name), assuming(facts, and(...conditions))).high === 1;
+  if (isFirst && others.length === 0 && reach !== 'vault') {
+    const wanted = input!.columns.filter((name) => read.includes(name));
+    const first = firstRowsOf(input!, { partition: operator.partition, order: operator.order }, wanted);
+    const columns = wanted.map((name) => ({ name, value: column(name) }));
+    return project(first, [...columns, { name: used.name, value: integer(1) }]);
+  }
+  const message = msg`Across Vaults, a window can pick first rows, by DISTINCT ON or by row_number() = 1 in WHERE. Any other window takes one table's own rows, before they are joined or grouped. Put it into a subquery of that table, with PARTITION BY ${SUBJECT}, vault.`;
+  throw new Refusal('SqlUnsupported', message, origins.get(operator));
+};
+
 /** Pushes a request down through one operator, or into a slice if one can run the relation. */
 const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: Pushdown): Parts => {
   const { operator, inputs } = relation;
@@ -183,11 +196,7 @@ const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: P
   const use = localUse(relation);
   if (use) return pushIntoSlice(splitter, relation, use, pushdown);
   if (operator.op === 'aggregate') return splitAggregate(splitter, relation, operator, pushdown);
-  if (operator.op === 'window') {
-    const message =
-      "Across Vaults, a window or DISTINCT ON takes one table's own rows, before they are joined or grouped. Put it into a subquery of that table. For the first row of a join, write JOIN LATERAL (... ORDER BY ... LIMIT 1).";
-    throw new Refusal('SqlUnsupported', message, origins.get(operator));
-  }
+  if (operator.op === 'window') return splitter.split(withoutWindow(relation, operator, pushdown), pushdown);
   if (operator.op === 'product') throw subjectLeavesVault(origins.get(operator));
   if (operator.op === 'pairing') return splitPair(splitter, relation, operator, pushdown);
   if (operator.op !== 'join')
@@ -210,7 +219,7 @@ const contributionOf = (of: Contribution, merging: Merging, { facts }: PersonRel
     return (parts) => {
       if (isOne(rows(parts))) return { ...of, value: value(parts), ...filterField(passes(parts)) };
       const message = msg`In a join, a percentile takes the rows of a subquery with GROUP BY ${SUBJECT}, such as the sum of each person. Group them first.`;
-      throw new Refusal('SqlUnsupported', message, origins.get(of));
+      throw new Refusal('SqlUnsupported', message, origins.get(of), { kind: 'repeatedRows' });
     };
   }
   if (isKeyBits(of)) throw new Error('A join across Vaults searches no keys.');
@@ -270,10 +279,11 @@ const clippedOf = (splitter: Splitter, relation: PersonRelation, { required }: P
 /** Subqueries that read each other twice could make the work grow without end. */
 const MAX_SPLITS = 2000;
 
-const newSplitter = (location: number | undefined): Splitter => {
+const newSplitter = (location: number | undefined, options: SplitOptions): Splitter => {
   let names = 0;
   let splits = 0;
   const splitter: Splitter = {
+    ...options,
     name: () => `_${names++}`,
     clipping: new Map(),
     split: (input, pushdown) => {
@@ -285,9 +295,8 @@ const newSplitter = (location: number | undefined): Splitter => {
   return splitter;
 };
 
-/** `relation` has the grouping's rows, as if they lay in one place. Throws Refusal. */
-export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation): Grouping => {
-  const splitter = newSplitter(grouping.location);
+const splitGrouping = (grouping: Grouping, relation: PersonRelation, options: SplitOptions): Grouping => {
+  const splitter = newSplitter(grouping.location, options);
   const keys = grouping.dimensions.map(({ value }) => value);
   const merging = new Merging(relation, keys);
   const contributions = grouping.sums.map(({ of }) => contributionOf(of, merging, relation));
@@ -305,4 +314,25 @@ export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation)
     return { ...sum, of, sensitivity };
   });
   return { ...grouping, relation: parts.tree, dimensions, sums, clipped: clippedOf(splitter, relation, parts) };
+};
+
+/** The option that may get past each kind of refusal. */
+const REMEDIES: Readonly<Record<string, keyof SplitOptions>> = {
+  repeatedKey: 'countsOnce',
+  repeatedRows: 'trustsSingleRows',
+};
+
+/** `relation` has the grouping's rows, as if they lay in one place. Throws Refusal. */
+export const splitFederatedJoin = (
+  grouping: Grouping,
+  relation: PersonRelation,
+  options: SplitOptions = {},
+): Grouping => {
+  try {
+    return inWholeNumbers(splitGrouping(grouping, relation, options));
+  } catch (error) {
+    const remedy = error instanceof Refusal ? REMEDIES[error.detail?.kind ?? ''] : undefined;
+    if (!remedy || options[remedy]) throw error;
+    return splitFederatedJoin(grouping, relation, { ...options, [remedy]: true });
+  }
 };

@@ -72,6 +72,7 @@ interface Sides {
   readonly isInner: boolean;
   /** The condition that a left row found a match. It is the constant TRUE if `isInner` is set. */
   readonly matched: Expression;
+  readonly countsOnce: boolean;
 }
 
 /** The term over the row of NULLs that a left join puts in the place of a missing match. */
@@ -107,7 +108,7 @@ const partFromHome = (term: Term, home: Input, sides: Sides): Expression => {
   const { left, right, takesOne, matched } = sides;
   const other = home === left ? right : left;
   const meetsOneRow = (home === left && takesOne) || isPerPerson(other.relation);
-  if (term.fn === 'countDistinct' && !meetsOneRow) throw distinctKeyRefusal(term);
+  if (term.fn === 'countDistinct' && !meetsOneRow && !sides.countsOnce) throw distinctKeyRefusal(term);
   const { own, residual } = splitTerm(term, home.owns);
   const asked = home.asked.ask(own);
   const mayBeMissing = home === right && matched !== TRUE;
@@ -151,6 +152,7 @@ const sidesOf = (
     right: inputOf(inputs[1]!),
     takesOne: pairing.kind === 'first' || pairing.kind === 'unique',
     isInner,
+    countsOnce: splitter.countsOnce ?? false,
     matched: isInner ? TRUE : column(pairing.matched),
   };
 };
@@ -174,6 +176,8 @@ const placeConditions = (
 
 /** One side after its split. Over `tree`, `to[i]` stands for the key or placeholder `from[i]`. */
 interface SplitSide extends Pick<Parts, 'tree' | 'required'> {
+  /** The `sliceGroups` of its terms, by the keys of their placeholders. */
+  readonly sliceGroups: readonly (readonly [string, readonly Expression[] | undefined])[];
   readonly from: readonly Expression[];
   readonly to: readonly Expression[];
 }
@@ -191,6 +195,7 @@ const splitLeft = (
     required: parts.required,
     from: [...keys, ...asked.placeholders],
     to: [...parts.keys, ...parts.terms],
+    sliceGroups: asked.placeholders.map((one, i) => [keyOf(one), parts.sliceGroups?.[i]]),
   };
 };
 
@@ -205,7 +210,9 @@ const splitRight = (
   const keys = leaves.filter((leaf) => readsOnly(leaf, owns));
   const sortKeys = order.map(({ value }) => value);
   const parts = splitter.split(relation, { conditions, keys: [...sortKeys, ...keys], terms: asked.terms });
-  const { tree, names, columns } = projected(splitter, parts.tree, [...parts.keys, ...parts.terms]);
+  const groupKeys = parts.sliceGroups?.flatMap((group) => group ?? []) ?? [];
+  const { tree, names, columns } = projected(splitter, parts.tree, [...parts.keys, ...parts.terms, ...groupKeys]);
+  const groupColumn = (key: Expression): Expression => columns.at(groupKeys.indexOf(key) - groupKeys.length)!;
   const keyColumns = columns.slice(sortKeys.length, parts.keys.length);
   const termColumns = columns.slice(parts.keys.length);
   const terms = parts.terms.map((term, i) => (term.op === 'constant' ? term : termColumns[i]!));
@@ -214,6 +221,7 @@ const splitRight = (
     required: parts.required,
     from: [...keys, ...asked.placeholders],
     to: [...keyColumns, ...terms],
+    sliceGroups: asked.placeholders.map((one, i) => [keyOf(one), parts.sliceGroups?.[i]?.map(groupColumn)]),
     orderColumns: names.slice(0, sortKeys.length),
   };
 };
@@ -259,8 +267,14 @@ export const splitPair = (
   const where = conditions.afterwards.map(overPair);
   // The kind `first` keeps left rows without a match.
   if (sides.isInner && sides.takesOne) where.unshift(hasMatch);
+  const sliceGroups = new Map([...left.sliceGroups, ...right.sliceGroups]);
+  const sliceGroupOf = (term: Expression) =>
+    leavesIn([term])
+      .map((leaf) => sliceGroups.get(keyOf(leaf)))
+      .find(Boolean);
   return {
     tree: filtered(tree, where),
+    sliceGroups: terms.map(sliceGroupOf),
     keys: pushdown.keys.map(overPair),
     terms: terms.map((term) => withoutOnes(overPair(term))),
     required: sides.isInner ? [...left.required, ...right.required] : left.required,

@@ -22,7 +22,7 @@ interface Scaled {
   readonly places?: number | undefined;
 }
 
-/** Thrown for a value with too many decimal places or without a last one, such as a quotient. */
+/** Thrown for a value with too many decimal places or for a function that needs fractions. */
 class HasFractions extends Error {}
 
 const COMPARISONS = new Set(['eq', 'ne', 'lt', 'le', 'gt', 'ge', 'same', 'isNull']);
@@ -47,6 +47,16 @@ const scaledProduct = (a: Scaled, b: Scaled): Scaled => {
   return zeros <= places
     ? { value: a.value, places: places - zeros }
     : { value: call('multiply', a.value, b.value), places: checkedPlaces(places) };
+};
+
+/** A quotient is cut after the last place that a join has. */
+const scaledQuotient = (a: Scaled, b: Scaled): Scaled => {
+  const digits = MAX_JOINED_PLACES + (b.places ?? 0) - (a.places ?? 0);
+  // A divisor's zeros only move the point. Multiplying first could saturate, as with the microseconds of a month.
+  const divisor = constantIn(b.value);
+  const zeros = Math.min(digits, /[1-9](0*)$/.exec(String(divisor))?.[1]!.length ?? 0);
+  const by = zeros > 0 ? constant('integer', String(divisor).slice(0, -zeros)) : b.value;
+  return { value: call('divide', shifted(a.value, digits - zeros), by), places: MAX_JOINED_PLACES };
 };
 
 /** Halves round away from zero. */
@@ -81,6 +91,7 @@ const scaled = (expression: Expression, columns: Places): Scaled => {
   if (args.every((argument) => argument.places === undefined))
     return { value: withSameOrigin(call(op, ...args.map(requireUnscaled))) };
   if (op === 'multiply') return scaledProduct(args[0]!, args[1]!);
+  if (op === 'divide') return scaledQuotient(args[0]!, args[1]!);
   if (op === 'round') return { value: rounded(args[0]!) };
   if (op !== 'case' && !KEEP_PLACES.has(op) && !COMPARISONS.has(op)) throw new HasFractions();
 
@@ -127,11 +138,11 @@ const scaledOperator = (
   }
   if (operator.op !== 'aggregate') return { operator, columns };
   // The split gives an aggregate only columns, so its filter needs no change.
-  const aggregates = operator.aggregates.map((aggregate) => {
-    if (!aggregate.value) return aggregate;
-    const { value, places } = scaled(aggregate.value, input);
-    columns.set(aggregate.name, aggregate.fn.startsWith('count') ? undefined : places);
-    return { ...aggregate, value };
+  const aggregates = operator.aggregates.map((one) => {
+    if (!one.value) return one;
+    const { value, places } = scaled(one.value, input);
+    columns.set(one.name, one.fn.startsWith('count') ? undefined : places);
+    return { ...one, value };
   });
   return { operator: { ...operator, aggregates }, columns };
 };

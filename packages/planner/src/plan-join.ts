@@ -1,0 +1,131 @@
+/**
+ * The physical planning of a join across Vaults. It tries the readings of the statement in turn, and gives each fewer
+ * events for a person until the joiner's work fits. The first attempt is the plan of earlier planners.
+ */
+import type { Identifier } from '@scs/protocol/catalogue';
+import { noteOf, type Note } from '@scs/protocol/core';
+import type { Table } from '@scs/protocol/sql';
+import type { EventRoom } from './algebra/relation.ts';
+import { hasOneSubjectEach, isUnshared, matchingBy, tablesWithNamedSubject } from './bind/join-identifier.ts';
+import { tablesNamedIn } from './bind/links.ts';
+import type { Context, Matching } from './bind/scope.ts';
+import type { PlannedStatement } from './model.ts';
+import type { ParsedStatement } from './parse/parse.ts';
+import { placementIn } from './parse/placement.ts';
+import { Refusal, withSubjectAs } from './refusal.ts';
+import { plansWith } from './version.ts';
+
+type Base = Pick<Context, 'tables' | 'planner'>;
+/** Plans a fresh copy of the statement. Throws Refusal. */
+type Attempt = (matching: Matching) => PlannedStatement;
+/** How a statement's subjects are read. */
+type Reading = Partial<Pick<Matching, 'hasSubject' | 'subjectIsPerson'>>;
+
+export interface PlannedJoin {
+  readonly matching: Matching;
+  readonly statement: PlannedStatement;
+}
+
+/** The identifier takes the subject's place in a join, and so it does in all advice. */
+export const refusalInJoin = (refusal: Refusal, { name }: Identifier): Refusal => {
+  const { code, wording, location, detail } = refusal;
+  if (detail?.kind === 'unknownColumn' && detail.column === 'subject')
+    return new Refusal(
+      code,
+      `This statement matches people by ${name}, so write ${name} in place of subject.`,
+      location,
+    );
+  return new Refusal(code, withSubjectAs(name, wording), location, detail);
+};
+
+/** Few subjects share an address, so the tables with one row for each subject give way first. */
+const SMALLER_ROOMS: readonly EventRoom[] = [
+  { ofSingleRows: 2 },
+  { ofSingleRows: 1 },
+  ...[16, 8, 4].map((ofOthers) => ({ ofSingleRows: 1, ofOthers })),
+];
+
+const roomWarning = ({ ofSingleRows, ofOthers }: EventRoom, { name }: Identifier): Note =>
+  noteOf(
+    'join-limit',
+    ofOthers
+      ? `So that the joiner's work fits, it reads only the latest ${ofOthers} events of a person in each table. The answer says how many people had more. Fewer groups or a narrower WHERE leave more room.`
+      : `So that the joiner's work fits, it reads only ${ofSingleRows} of the subjects who share one ${name} and differ in their groups. The answer says how many people had more.`,
+  );
+
+/** Takes the most events for which the joiner has room. If none fits, it gives the first attempt's refusal. */
+const withFittingRoom = (
+  start: () => Matching,
+  attempt: Attempt,
+  rooms: readonly EventRoom[],
+): PlannedJoin | Refusal => {
+  let first: Refusal | undefined;
+  let widest = Infinity;
+  for (const room of [undefined, ...rooms]) {
+    if (room && (room.ofOthers ?? room.ofSingleRows) >= widest) continue;
+    const matching = { ...start(), room };
+    try {
+      const statement = attempt(matching);
+      const warnings = room ? [...statement.warnings, roomWarning(room, matching.identifier)] : statement.warnings;
+      return { matching, statement: { ...statement, warnings } };
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      if (error.detail?.kind !== 'tooMuchWork') return error;
+      first ??= error;
+      widest = error.detail.events;
+    }
+  }
+  return first!;
+};
+
+const roomsFor = ({ choices }: ParsedStatement, tables: readonly Table[], identifier: Identifier): EventRoom[] => {
+  if (choices.values().some(({ events }) => events !== undefined)) return [];
+  const mayShare = tables.some((table) => table.onePerSubject && !isUnshared(table, identifier));
+  return SMALLER_ROOMS.filter(({ ofOthers }) => ofOthers ?? mayShare);
+};
+
+/**
+ * A statement that names a table's subject, such as user_id, has two more readings. If no two subjects share an
+ * address, the subject is the person. Otherwise it is a key, which can be counted and joined on in its Vault.
+ */
+const readingsOf = (parsed: ParsedStatement, tables: readonly Table[], identifier: Identifier): Reading[] => {
+  const named = tablesWithNamedSubject(parsed.select, tables);
+  if (named.length === 0) return [{}];
+  const isPerson = named.every((table) => hasOneSubjectEach(table, identifier, placementIn(parsed.text)));
+  return [
+    {},
+    ...(isPerson ? [{ hasSubject: false, subjectIsPerson: named.map(({ name }) => name) }] : []),
+    { hasSubject: true },
+  ];
+};
+
+/** Whether a preliminary Task could find the cells, or the result across people, that the statement lacks. */
+const needsAnswer = ({ code, detail }: Refusal): boolean =>
+  code === 'SqlCellsUnknown' || detail?.kind === 'needsAnswer';
+
+/** Throws Refusal. */
+export const planJoin = (
+  parsed: ParsedStatement,
+  base: Base,
+  identifier: Identifier,
+  attempt: Attempt,
+): PlannedJoin => {
+  const tables = tablesNamedIn(parsed.select, base.tables);
+  const isPhysical = plansWith(base, 'physicalJoins');
+  const rooms = isPhysical ? roomsFor(parsed, tables, identifier) : [];
+  const refusals: Refusal[] = [];
+  for (const reading of isPhysical ? readingsOf(parsed, tables, identifier) : [{}]) {
+    const plan = (asksFirst: boolean): PlannedJoin | Refusal =>
+      withFittingRoom(
+        () => ({ ...matchingBy(identifier, parsed, base.tables), ...reading, asksFirst }),
+        attempt,
+        rooms,
+      );
+    const direct = plan(false);
+    const result = isPhysical && direct instanceof Refusal && needsAnswer(direct) ? plan(true) : direct;
+    if (!(result instanceof Refusal)) return result;
+    refusals.push(result);
+  }
+  // The first reading may not know the subject's column, so its refusal could deny a column that exists.
+  throw refusalInJoin(refusals[1] ?? refusals[0]!, identifier);
+};
