@@ -3,7 +3,7 @@ import { afterAll, expect, test, vi } from 'vitest';
 import { loadPostgres } from '@scs/client/postgres';
 import { plannedForApproval } from '@scs/client/sql';
 import { withTableFile } from '@scs/client/tables';
-import { partsOf, questionOf, standingOf, type StatementRequest } from '@scs/protocol/rules';
+import { partsOf, questionOf, standingOf, withoutLosses, type StatementRequest } from '@scs/protocol/rules';
 import { tablesOf } from '@scs/protocol/sql';
 import type { AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { aFolder } from '@scs/vault/testing/a-store.ts';
@@ -48,5 +48,7 @@ const approved = tasks.filter(
 test.each(approved)('C5: $task.name, planned again, is still approved', ({ task: { name, spec } }) => {
   const released = questionOf(spec, store.vault);
   const { sqlPlan } = plannedForApproval({ text: spec.sql!, name }, released, catalogue, postgres)!;
-  expect(standingOf({ ...released, sqlPlan }, patterns, WRITTEN_AT, tablesOf(catalogue)).state).toBe('approved');
+  expect(standingOf(withoutLosses({ ...released, sqlPlan }), patterns, WRITTEN_AT, tablesOf(catalogue)).state).toBe(
+    'approved',
+  );
 });

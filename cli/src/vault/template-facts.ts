@@ -49,6 +49,8 @@ const boundLines = (releases: readonly Release[]): string[] => {
     lines.push('one such count over several sums of a statement, which shows how many are high in both');
   if (releases.some(clipsSumsTogether))
     lines.push('clipping some sums together, as for a mean, which shows how they are related');
+  if (releases.some(({ sums }) => sums.some(({ hasLoss }) => hasLoss)))
+    lines.push('the noised amount that clipping takes from each group');
   if (releases.some(({ clipped }) => clipped))
     lines.push('a noised count of the people who have more matches than a join keeps');
   return lines;

@@ -13,6 +13,7 @@ import {
   reachPlan,
   resolvedJoin,
   rowFields,
+  withLosses,
   type Group,
 } from '@scs/protocol/testing/sql/sql-join.ts';
 import { call, column, DOMAIN, integer, sum as sumOf } from '@scs/protocol/testing/sql/sql.ts';
@@ -145,6 +146,18 @@ test('B7: a long vector is scaled down to its bound, and one of exactly that nor
       expect(Math.abs(entry - (cents[i]! * 1e5) / Math.hypot(...cents))).toBeLessThan(1e5 / 20);
     expect(Math.hypot(...scaled!)).toBeGreaterThan(95_000);
   }
+});
+
+test.each([
+  ['within the bound', [30_000, -40_000, 0], 0],
+  ['a quarter above it', [75_000, 0, -100_000], 1 / 4],
+  ['at ten times the bound', [0, 600_000, 800_000], 1],
+])('B7: the loss of a person %s counts in their cells, up to what they kept', async (_, cents, lostOverKept) => {
+  const subjects = [[contacted('ann'), contacted('bob')], [spending('ann', ...cents)], [spending('cyd', 1e6)]];
+  const [, kept, , centred, cut] = await answer(withLosses(attributionPlan(3), 1), subjects);
+  expect(centred).toEqual(kept!.map((one) => expect.closeTo(2 * lostOverKept * one - one, 1)));
+  expect(Math.hypot(...centred!)).toBeLessThanOrEqual(1e5);
+  expect([Math.hypot(...kept!) >= 50_000, cut]).toEqual([true, [0]]);
 });
 
 test('B7: sums that share a factor are scaled together, and norms are counted in their bins', async () => {

@@ -50,6 +50,7 @@ import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/askin
 import { clusterRunner, OpenedResults, type Connection } from './sql/asking/cluster-runner.ts';
 import { waitForResult } from './sql/asking/waiting.ts';
 import { placedReport, placementOf } from './sql/asking/placed-report.ts';
+import { featureOfLosses } from './sql/asking/budget/cell-losses.ts';
 import { domainObject, withCellLosses } from './sql/asking/quote-context.ts';
 import { notesOfTask, quoteOf, type ReportQuote } from './sql/asking/quote.ts';
 import type { TaskRequest, TaskRunner } from './sql/asking/runner.ts';
@@ -246,10 +247,9 @@ export class Session {
     const view = this.#view(rules, options);
     const { kube, keys, now } = view;
     const report = await placedReport(planned, await placementOf(planned, kube), rules.catalogue);
-    // With the feature `cellLosses`, a Task can release how much clipping took from each cell.
     const { has } = rules.isCurrent ? view : viewOf(this.#settings, rules, undefined);
     const context = await readReportContext(report, options, view);
-    const quoteContext = withCellLosses(context, await has('cellLosses').catch(withoutFeature));
+    const quoteContext = withCellLosses(context, await has(featureOfLosses(report)).catch(withoutFeature));
     const created: TaskRequest[] = [];
     const onCreate = (request: TaskRequest): number => created.push(request);
     const runner =

@@ -191,6 +191,8 @@ export interface Report {
   readonly isPart?: true;
   /** Set if its Tasks ask only these of the question's Vaults. */
   readonly only?: readonly string[];
+  /** Whether its Task may release the loss of each cell in all `measurableSums`. Older planners measure fewer. */
+  readonly measuresLosses?: boolean;
   /** The number of the planner that gave these plans. */
   readonly planner: number;
   /** The text under each older planner that takes it, the newest first. Each is planned when it is first read. */

@@ -21,7 +21,7 @@ import { withDeclaredMeaning } from './bind/declared/statement.ts';
 import { choicesWithLists } from './bind/site-column.ts';
 import { tablesTogether } from './bind/several-tables.ts';
 import { distinctAggregates, overOf, withAggregatesOver } from './assemble/sums-statements.ts';
-import { checkAggregates } from './assemble/check-plan.ts';
+import { checkAggregates, hasRoomForLosses } from './assemble/check-plan.ts';
 import { preliminariesOf, type Block, type PlannedStatement, type Report } from './model.ts';
 import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { planStatement } from './plan-statement.ts';
@@ -114,7 +114,11 @@ const planOnce = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, to
       parts.push(planPart(parsed, given, knownTables, postgres));
     }
     const combined = combineParts(parts, source.text, catalogue, knownTables);
-    const report = { source, today: signed.today, planner: plannersFrom(planner)[0]!, older: [], ...combined };
+    const asked = distinctAggregates(combined.statements.flatMap(withItsPreliminaries));
+    const measuresLosses =
+      plansWith(given, 'measuredLosses') && hasRoomForLosses(asked, overOf(combined), knownTables, source.text);
+    const planned = { source, today: signed.today, planner: plannersFrom(planner)[0]!, older: [] };
+    const report = { ...planned, ...combined, measuresLosses };
     return preliminariesOf(report).length > 0 ? { ...report, catalogue } : report;
   } catch (error) {
     throw error instanceof Refusal ? signed.locate(error, start) : error;

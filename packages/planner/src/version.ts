@@ -23,6 +23,7 @@ const ROWS = [
       'limitsBySize',
       'sizedCounts',
       'physicalJoins',
+      'measuredLosses',
     ],
   },
   { number: 7, since: 'homes', changes: ['centredIndicators', 'sharedIndicators', 'finerBins', 'ruledOutCells'] },

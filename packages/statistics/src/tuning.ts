@@ -307,6 +307,8 @@ export const CELL_BIAS = {
    * norms.
    */
   oneCellSpread: 1.2,
+  /** A cell is presumed heavy if its people's squared norm is so many times the table's. */
+  largePeople: 1.5,
   /** A cell's loss has no upper end if its measured loss is this share of what it kept. */
   saturatedLoss: 0.4,
   /**

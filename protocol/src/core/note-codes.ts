@@ -79,6 +79,7 @@ const OF_ANSWERS = {
   'clipping-corrected': 'info',
   'clipping-uncorrected': 'critical',
   'clipping-uneven': 'critical',
+  'clipping-unmeasured': 'critical',
   'coarse-bins': 'warning',
   'column-withheld': 'warning',
   'distinct-lower-limit': 'warning',

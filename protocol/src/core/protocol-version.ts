@@ -218,6 +218,8 @@ export const INTRODUCED_IN = {
   followedReplenishments: 10,
   /** A table may declare that no two subjects of a Vault share an identifier. */
   unsharedIdentifiers: 10,
+  /** A join can release what clipping took from each cell of a sum. */
+  joinedLosses: 10,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

@@ -51,6 +51,7 @@ export {
   comparedColumns,
   Decision,
   hasSumsOf,
+  withoutLosses,
   isCovered,
   MAX_STUDY_STEPS,
   parameterProblem,

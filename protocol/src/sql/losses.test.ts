@@ -26,10 +26,18 @@ test.each([
   expect(() => checkPlan(planWith(...indices), tablesOf(sqlCatalogue()))).toThrow(problem),
 );
 
-test('a join has no losses', () => {
+test('X4, J5: a join has losses from version 10 on, with the noise of a vector that can turn around', () => {
   const plan = liftPlan();
   const statements = plan.statements.map((statement) => ({ ...statement, losses: [{ sum: 0, weight: 1 }] }));
-  expect(() => resolveJoin({ ...plan, statements }, tablesOf(joinCatalogue()), () => '')).toThrow('measures no losses');
+  const resolved = (version: number) =>
+    resolveJoin({ ...plan, statements }, tablesOf(joinCatalogue()), () => '', version);
+  expect(() => resolved(9)).toThrow('measures no losses');
+  // The count of people has the same bound and weight, and no negative entry.
+  const {
+    sums: [people],
+    losses: [loss] = [],
+  } = readAnswers(resolved(10), { epsilon: 1_000_000n, vaults: 2 })[0]!;
+  expect(loss!.deviation / people!.deviation).toBeCloseTo(Math.SQRT2);
 });
 
 test("B7, S5: a loss pays its share under its sum's bound, and is suppressed with its cell", () => {

@@ -245,8 +245,7 @@ export const SumsStatement = z.strictObject({
   /**
    * Each entry measures how much clipping took from the cells of one sum. If clipping keeps the
    * fraction k of a person's vector, they add that vector times `2 * min(1 - k, k) - k`. This
-   * centred factor lies between -k and k, so the sum's bound holds for it too. A join across Vaults
-   * has no `losses`.
+   * centred factor lies between -k and k, so the sum's bound holds for it too.
    */
   losses: z
     .array(z.strictObject({ sum: z.int().min(0).max(MAX_SUMS), weight }))

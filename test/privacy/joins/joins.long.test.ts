@@ -5,7 +5,15 @@ import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { JoinPlan, type JoinerRelation, type NormsStatement, type SumsStatement } from '@scs/protocol/sql';
-import { attributionPlan, BRAND, CAMPAIGNS, EMAIL, joinCatalogue, sideOf } from '@scs/protocol/testing/sql/sql-join.ts';
+import {
+  attributionPlan,
+  BRAND,
+  CAMPAIGNS,
+  EMAIL,
+  joinCatalogue,
+  sideOf,
+  withLosses,
+} from '@scs/protocol/testing/sql/sql-join.ts';
 import { call, column, DOMAIN, integer, scan, sum } from '@scs/protocol/testing/sql/sql.ts';
 import type { TestRecord } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { reportOf } from '@scs/protocol/plan';
@@ -60,7 +68,7 @@ const leftJoin = (left: number, right: number, matched: string): JoinerRelation 
   matched,
 });
 /** Statements over the full join of brand and retailers. */
-const ofAnybody = (...statements: (Pick<SumsStatement, 'dimensions' | 'sums'> | NormsStatement)[]) =>
+const ofAnybody = (...statements: (Pick<SumsStatement, 'dimensions' | 'sums' | 'losses'> | NormsStatement)[]) =>
   certifiedPlan({
     identifier: EMAIL,
     sides: [BRAND, DOMAIN].map((domain) => sideOf(domain, [scan()], [], [], 1)),
@@ -99,7 +107,18 @@ const findingBounds = ofAnybody({
   dimensions: [],
   histograms: [{ of: { fn: 'sum', value: oneOrThousand }, edges: ['10'], weight: 1 }],
 });
-const QUESTIONS = [moving, counting, averaging, findingBounds, certifiedPlan(attributionPlan(2))];
+const atBoundOrFarAbove = call('greatest', call('case', column('member'), integer(1000), integer(10)), integer(0));
+/** A person who leaves the brand falls to the bound, and so turns their loss around, although no entry is negative. */
+const losing = ofAnybody({
+  dimensions: [],
+  sums: [people(1), sum({ fn: 'sum', value: atBoundOrFarAbove }, '10')],
+  losses: [{ sum: 1, weight: 40 }],
+});
+const attributing = certifiedPlan(withLosses(attributionPlan(2), 1));
+const QUESTIONS = [moving, counting, averaging, findingBounds, losing, attributing];
+
+test("J5, B7: a loss that turns around takes nearly all of Ann's charge", async () =>
+  expect(exactLoss((await audit.observe(losing, ONE, [[0]]))[0]!)).toBeCloseTo(40 / 42, 2));
 
 test.each(Object.keys(PEOPLE))(
   'J5, B7: with %s, Ann loses no more than she pays when she leaves one Vault or all',

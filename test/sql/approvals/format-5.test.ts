@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { loadPostgres } from '@scs/client/postgres';
 import { plannedForApproval } from '@scs/client/sql';
 import { withTableFile } from '@scs/client/tables';
-import { partsOf, questionOf, standingOf, type StatementRequest } from '@scs/protocol/rules';
+import { partsOf, questionOf, standingOf, withoutLosses, type StatementRequest } from '@scs/protocol/rules';
 import type { AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { OURS } from '@scs/vault/testing/a-group.ts';
 import { recorded, recordedText, WRITTEN_AT } from '@scs/vault/testing/releases/format-5.ts';
@@ -27,5 +27,5 @@ const verdicts = recorded<{ verdict: string; task: AdmitCommand }[]>('verdicts.j
 test.each(verdicts)('$task.name, planned again, is still $verdict', ({ task: { name, spec }, verdict }) => {
   const released = questionOf(spec, OURS);
   const { sqlPlan } = plannedForApproval({ text: spec.sql!, name }, released, catalogue, postgres)!;
-  expect(VERDICTS[standingOf({ ...released, sqlPlan }, patterns, WRITTEN_AT).state]).toBe(verdict);
+  expect(VERDICTS[standingOf(withoutLosses({ ...released, sqlPlan }), patterns, WRITTEN_AT).state]).toBe(verdict);
 });

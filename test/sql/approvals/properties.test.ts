@@ -95,7 +95,7 @@ const HARMLESS = [
   /^(set|drop) .relations\[\]\.(matched|vault)/,
   /histograms.* from "creatinine" to "follow_up"/,
   /\.sharedFactor of /,
-  /^drop .statements\[\](\.(sums\[\](\.sharedFactor)?|histograms\[\]|scaledDown.*|clipped))?$/,
+  /^drop .statements\[\](\.(sums\[\](\.sharedFactor)?|histograms\[\]|scaledDown.*|losses(\[\])?|clipped))?$/,
 ];
 
 test.each([...reports, audience])('only holes may vary in $text', ({ text, catalogue, ...use }) => {

@@ -2,20 +2,18 @@
  * Judges what `try` prints for generated tables and statements, by DuckDB's answers alone.
  * SCS_SEED chooses other cases, and SCS_TEST_STATEMENTS the number of statements of each form.
  */
-import crypto from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
-import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, test } from 'vitest';
 import { put } from '../exports/tried.ts';
 import { printedBy } from './printed.ts';
+import { expectPromisesKept, SEED, seedNoise } from './promises.ts';
 import { scored, type Scored } from './score.ts';
 import { FORMS } from './statements.ts';
 import { chanceOf, salesOf } from './tables.ts';
 
-const SEED = Number(process.env['SCS_SEED'] ?? 1);
 const STATEMENTS_OF_A_TABLE = 4;
 const TABLES = Math.ceil(Number(process.env['SCS_TEST_STATEMENTS'] ?? 16) / STATEMENTS_OF_A_TABLE);
 
@@ -35,17 +33,6 @@ const tables = Array.from({ length: TABLES }, (_, i) => {
   return { seed, sales, files, format: i % 2 === 0 ? ('json' as const) : ('csv' as const) };
 });
 
-/** A trial seeds its noise with a UUID. With counted ones, a failure can be repeated. */
-const seedNoise = (form: number): void => {
-  let drawn = 0;
-  const spy = vi.spyOn(crypto, 'randomUUID').mockImplementation(() => `${SEED}-${form}-0-0-${drawn++}`);
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    spy.mockRestore();
-    syncBuiltinESMExports();
-  });
-};
-
 const numbersOf = async (name: string): Promise<Scored[]> => {
   const form = Object.keys(FORMS).indexOf(name);
   seedNoise(form);
@@ -61,22 +48,6 @@ const numbersOf = async (name: string): Promise<Scored[]> => {
   return numbers;
 };
 
-const atMost = (share: number, fault: string, all: readonly Scored[], isFaulty: (one: Scored) => boolean) => {
-  const faulty = all.filter(isFaulty).map(({ description }) => description);
-  return { faulty, allowed: share * all.length, summary: `${faulty.length} of ${all.length} ${fault}` };
-};
-
-test.for(Object.keys(FORMS))('the printed numbers hold for %s', async (name, { annotate }) => {
-  const numbers = await numbersOf(name);
-  const unmarked = numbers.filter(({ isUnmarked }) => isUnmarked);
-  const tame = numbers.filter(({ isTame }) => isTame);
-  const promises = [
-    atMost(0, 'truths are wrong', numbers, ({ hasTrueFacts }) => !hasTrueFacts),
-    atMost(0.1, 'unmarked intervals miss', unmarked, ({ holds }) => !holds),
-    atMost(0.1, 'tame numbers are marked or withheld', tame, ({ isUnmarked }) => !isUnmarked),
-  ];
-  await annotate(promises.map(({ summary }) => summary).join('; '));
-  expect(unmarked.length).toBeGreaterThan(0);
-  for (const { faulty, allowed, summary } of promises)
-    expect.soft(faulty.length, [summary, ...faulty.slice(0, 10), ''].join('\n')).toBeLessThanOrEqual(allowed);
-});
+test.for(Object.keys(FORMS))('the printed numbers hold for %s', async (name, { annotate }) =>
+  expectPromisesKept(await numbersOf(name), annotate),
+);

@@ -70,9 +70,11 @@ export const printedBy = async (
   files: readonly string[],
   statements: readonly string[],
   format: 'csv' | 'json',
+  flags: readonly string[] = [],
 ): Promise<PrintedRow[][]> => {
   const answers: string[] = [];
-  const { err } = await symphony(['try', ...files.flatMap((file) => ['--data', file]), '--runs', '1', '-o', format], {
+  const data = files.flatMap((file) => ['--data', file]);
+  const { err } = await symphony(['try', ...data, ...flags, '--runs', '1', '-o', format], {
     typed: statements.map((sql) => `${sql};`),
     onOut: (answer) => answers.push(answer),
   });

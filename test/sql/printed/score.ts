@@ -12,6 +12,7 @@ export interface Scored {
   readonly isUnmarked: boolean;
   readonly holds: boolean;
   readonly isTame: boolean;
+  readonly isHeavy: boolean;
 }
 
 /** The two engines round the last digits of a division differently. */
@@ -38,7 +39,7 @@ const trueRows = async (duckDb: DuckDBConnection, sql: string) => {
 };
 
 export const scored = async (
-  { sql, unfiltered, tameColumns }: Statement,
+  { sql, unfiltered, tameColumns, heavyColumns }: Statement,
   printed: readonly PrintedRow[],
   duckDb: DuckDBConnection,
 ): Promise<Scored[]> => {
@@ -59,6 +60,7 @@ export const scored = async (
         isUnmarked: number !== undefined && !number.mayBeBiased && number.high - number.low < Infinity,
         holds: number !== undefined && holds(number, truth),
         isTame: truth !== null && tameColumns(key.split(',')).includes(column),
+        isHeavy: heavyColumns?.(key.split(',')).includes(column) ?? false,
       };
     }),
   );

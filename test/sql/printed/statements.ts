@@ -10,6 +10,8 @@ export interface Statement {
   readonly unfiltered?: string;
   /** The columns of this row that read only large groups, and no sum of a skewed amount. */
   readonly tameColumns: (keys: readonly string[]) => readonly string[];
+  /** The columns of this row from which clipping takes far more than from the other rows. */
+  readonly heavyColumns?: (keys: readonly string[]) => readonly string[];
 }
 
 const RATES = [

@@ -1,7 +1,7 @@
 /** C5: the Vault enforces a submitter's rule, whatever the masters certify. */
 import { describe, expect, test } from 'vitest';
 import type { SubmitterRule } from '@scs/protocol/resources';
-import { cataloguePin } from '@scs/protocol/rules';
+import { cataloguePin, patternsOf, standingOf } from '@scs/protocol/rules';
 import { encodeSqlPlan } from '@scs/protocol/sql';
 import { aJoin, ALDER, joiningWorld, matchingOf } from '@scs/protocol/testing/joins.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
@@ -110,6 +110,22 @@ describe('with approved statements only', () => {
     await approvals.decide({ kind: 'approve', number: 1, parameters: [] });
     expect(await answerTo(aged('45_and_over'))).toMatch(/^ApprovalPending: /);
     expect(await answerTo(aged('under_45'))).toBe('reserved');
+  });
+
+  test("the cells' losses need an approval of their own, and a decline holds with or without them", async () => {
+    const { approvals, answerTo } = await aVault({ statements: 'approved' });
+    const byAge = [{ value: column('age_group'), cells: ['under_45', '45_and_over'] }];
+    const counting = (weight?: number) =>
+      coffee().sql(planOf([scan('age_group')], byAge, [], weight ? { losses: [{ sum: 0, weight }] } : {}));
+    await answerTo(counting());
+    await approvals.decide({ kind: 'approve', number: 1, parameters: [] });
+    expect(await answerTo(counting(1))).toMatch(/^ApprovalPending: /);
+    await approvals.decide({ kind: 'approve', number: 2, parameters: [] });
+    expect(await answerTo(counting(2))).toBe('reserved');
+    await approvals.decide({ kind: 'decline', number: 2, reason: 'No.' });
+    expect(await answerTo(counting())).toMatch(/^ApprovalDeclined: /);
+    const [plain, measuring] = approvals.requests;
+    expect(standingOf(measuring!, patternsOf(plain!), 0).state).toBe('declined');
   });
 
   test('a request outlasts a restart, is in the journal, and expires', async () => {

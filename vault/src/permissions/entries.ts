@@ -10,7 +10,7 @@
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { ApprovalEntry } from '@scs/protocol/resources';
-import { isCovered, patternsOf, type Pattern, type StatementRequest } from '@scs/protocol/rules';
+import { isCovered, patternsOf, withoutLosses, type Pattern, type StatementRequest } from '@scs/protocol/rules';
 import type { Table } from '@scs/protocol/sql';
 
 /** A cache of `versionOf`, because each Task looks at all entries, and an entry can be large. */
@@ -44,16 +44,16 @@ const isSameStatement: Relation = (a, b) =>
   a.usage === b.usage &&
   a.terms === b.terms &&
   a.sqlPlan !== undefined &&
-  a.sqlPlan === b.sqlPlan;
+  withoutLosses(a).sqlPlan === withoutLosses(b).sqlPlan;
 
 /** Both requests are about the same study or statement, whether by a command or by an entry. */
 export const isSameQuestion: Relation = (a, b) => isSameStudy(a, b) || isSameStatement(a, b);
 
 /** Picks the fields that decide which tasks a request allows. */
-const allowedBy = ({ usage, parameters, sqlPlan, study }: StatementRequest): object => ({
+const allowedBy = ({ usage, parameters, study, ...request }: StatementRequest): object => ({
   usage,
   parameters,
-  sqlPlan,
+  sqlPlan: withoutLosses(request).sqlPlan,
   steps: study?.steps,
   total: study?.microRho,
 });
@@ -98,7 +98,7 @@ export const declinedWith = (
   tables: readonly Table[],
 ): StatementRequest[] => {
   const others = requests.filter(({ number, state }) => number !== declined.number && state !== 'declined');
-  const allowing = declined.study ? [] : approvalsOf(declined, others, tables);
+  const allowing = declined.study ? [] : approvalsOf(withoutLosses(declined), others, tables);
   const asksTheSame = (request: StatementRequest): boolean =>
     allowing.includes(request) || (request.entry ? isSameQuestion(request, declined) : isSameStudy(request, declined));
   const withdrawn = [declined, ...others.filter((request) => request.state === 'approved' && asksTheSame(request))];

@@ -2,12 +2,19 @@
 import { expect, test } from 'vitest';
 import { formatDay } from '@scs/protocol/sql';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { attributionPlan, BRAND, CAMPAIGNS, membersOf, resolvedJoin } from '@scs/protocol/testing/sql/sql-join.ts';
+import {
+  attributionPlan,
+  BRAND,
+  CAMPAIGNS,
+  membersOf,
+  resolvedJoin,
+  withLosses,
+} from '@scs/protocol/testing/sql/sql-join.ts';
 import { AccessTrace, disassembled } from '../../testing/access-trace.ts';
 import { joinRows, rowsOf, type TestSubject } from '../../testing/join-rows.ts';
 import { joinerModule } from './kernels.ts';
 
-const plan = resolvedJoin(attributionPlan(2));
+const plan = resolvedJoin(withLosses(attributionPlan(2), 1));
 const members = membersOf(plan, 2);
 
 interface People {

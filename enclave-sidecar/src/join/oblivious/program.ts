@@ -151,11 +151,18 @@ const scaleVector = (steps: Steps, vector: readonly Value[], decimalBound: strin
   return { entries, factor: steps.emit('select', exceedsBound, factorIfClipped, steps.constant(FULL_FACTOR)) };
 };
 
+/** The factor of a person's entries in a loss, as `SumsStatement.losses` defines it. It lies from -kept to kept. */
+const centredLossFactor = (steps: Steps, kept: Value): Value => {
+  const lost = steps.emit('min', steps.emit('subtract', steps.constant(FULL_FACTOR), kept), kept);
+  return steps.emit('subtract', steps.emit('add', lost, lost), kept);
+};
+
 /**
  * Adds the steps that clip each person's vectors and sum them. A sum's `length` is its bound. Each
  * counter in `scaledDown` counts the people who were clipped in any of the sums that it lists.
  */
-const tallySums = ({ sums, scaledDown }: SumsStatement, { steps, vectors, offsets, person }: TallyInput): void => {
+const tallySums = (statement: SumsStatement, { steps, vectors, offsets, person }: TallyInput): void => {
+  const { sums, scaledDown, losses = [] } = statement;
   const full = steps.constant(FULL_FACTOR);
   const scaled = sums.map(({ length }, sum) => scaleVector(steps, vectors[sum]!, length));
   // Vectors that share a factor all take the smallest of theirs.
@@ -164,16 +171,19 @@ const tallySums = ({ sums, scaledDown }: SumsStatement, { steps, vectors, offset
     const sharing = scaled.filter((_, other) => sums[other]!.sharedFactor === sharedFactor);
     return steps.minimum(sharing.map(({ factor }) => factor));
   });
-  for (const [sum, { entries }] of scaled.entries()) {
-    const fraction = steps.emit('multiply', factors[sum]!, steps.constant(1 / FULL_FACTOR));
+  const tallyScaled = (offset: number, { entries }: ScaledVector, factor: Value): void => {
+    const fraction = steps.emit('multiply', factor, steps.constant(1 / FULL_FACTOR));
     const oncePerPerson = steps.emit('atLastRow', fraction);
-    for (const [i, entry] of entries.entries()) steps.tally(offsets[sum]! + i, entry, oncePerPerson);
-  }
+    for (const [i, entry] of entries.entries()) steps.tally(offset + i, entry, oncePerPerson);
+  };
+  for (const [sum, vector] of scaled.entries()) tallyScaled(offsets[sum]!, vector, factors[sum]!);
   for (const [i, counter] of scaledDown.entries()) {
     const smallestFactor = steps.minimum(counter.sums.map((sum) => factors[sum]!));
     const isClipped = steps.emit('less', smallestFactor, full);
     steps.tally(offsets[sums.length + i]!, isClipped, person);
   }
+  for (const [i, { sum }] of losses.entries())
+    tallyScaled(offsets[sums.length + scaledDown.length + i]!, scaled[sum]!, centredLossFactor(steps, factors[sum]!));
 };
 
 /** Adds the steps that count people in a histogram by the length of their vector. */

@@ -14,7 +14,7 @@ import { withAbsentSites } from '../sql/asking/absent-sites.ts';
 import { termsOf, type QuoteRequest } from '../sql/asking/budget-request.ts';
 import { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
 import type { QuoteContext, Terms } from '../sql/asking/quote-context.ts';
-import { approvedForm } from '../permissions/approved-form.ts';
+import { approvedForm, approvesLosses } from '../permissions/approved-form.ts';
 
 /** A group as one submitter sees it. Without `kube`, its Vaults are assumed. */
 export interface GroupView extends Omit<Rules, 'isCurrent'>, Asker<KubeAccess> {
@@ -67,7 +67,9 @@ export const readReportContext = async (
 ): Promise<QuoteContext> => {
   const offers = await readOffers(report, termsOf(request, undefined, report), view);
   const form = await approvedForm(report, offers, view);
-  const context = { ...(await withOwnRules(offers, form, view)), planner: form.planner };
+  const ruled = await withOwnRules(offers, form, view);
+  const setting = { ...ruled.setting, approvesLosses: await approvesLosses(form, offers, view) };
+  const context = { ...ruled, setting, planner: form.planner };
   // A manifest with a target error goes by the public budgets, so that no rule changes its plan.
   return request.manifest && (request.within ?? request.questions) ? { ...context, leftRho: offers.leftRho } : context;
 };

@@ -6,9 +6,9 @@ import { hasSumsOf, standingOf, type Pattern, type Question } from '@scs/protoco
 import { encodeSqlPlan, type ReportPlan } from '@scs/protocol/sql';
 import { withoutFeature } from '../governance/policy.ts';
 import type { QuoteContext } from '../sql/asking/quote-context.ts';
-import { ownRulesIn } from './own-rules.ts';
+import { ownRulesIn, type OwnRule } from './own-rules.ts';
 import type { Asker } from './ruled-quote.ts';
-import { approvableForm, planToApprove, wholePlan } from './whole-plan.ts';
+import { approvableForm, planOfLosses, planToApprove, wholePlan } from './whole-plan.ts';
 
 interface Group extends Pick<Asker, 'keys' | 'now'> {
   readonly catalogue: Catalogue;
@@ -70,4 +70,27 @@ export const approvedForm = async (
     fits,
     approvalsLacking: (form) => rules.reduce((sum, _, i) => sum + LEFT_TO_DECIDE[statesOf(form)[i]!], 0),
   });
+};
+
+/**
+ * Whether each owner has approved the losses of this form's cells, or is about to. An approval without them is never
+ * asked for again.
+ */
+export const approvesLosses = async (
+  form: Report,
+  { vaults, terms: { usage, joined = [] } }: QuoteContext,
+  group: Group,
+): Promise<boolean> => {
+  const rules = (await ownRulesIn(vaults, group.keys)).filter(({ rule }) => rule.statements === 'approved');
+  const losses = rules.length > 0 && planOfLosses(form);
+  if (!losses) return false;
+  const isApproved = (plan: ReportPlan | undefined, { vault, statements }: OwnRule): boolean => {
+    const partners = joined.map((member) => member.vault).filter((other) => other !== vault);
+    return standingOf({ ...questionOf(plan), usage, partners }, statements, group.now.getTime()).state === 'approved';
+  };
+  const lacking = rules.filter((own) => !isApproved(losses, own));
+  if (lacking.length === 0) return true;
+  if (lacking.some((own) => own.mayBeCut || isApproved(wholePlan(form), own))) return false;
+  const has: Group['has'] = (feature) => group.has(feature).catch(withoutFeature);
+  return planToApprove(form, group.catalogue).hasLosses === true && suitsGroup(form.planner, has, true);
 };

@@ -22,6 +22,7 @@ import {
   formsOf,
   hasFindings,
   isOfPlainSums,
+  measurableSums,
   nextToAsk,
   overOf,
   planAudience,
@@ -34,6 +35,7 @@ import {
   SqlError,
   sumsStatement,
   withCentredParts,
+  withLossesOf,
   type DraftStatement,
   type PrivateAggregate,
   type Report,
@@ -70,6 +72,17 @@ export const wholePlan = (report: Report): ReportPlan | undefined => {
   return drafts.length > 0 ? assemble(overOf(report), drafts) : undefined;
 };
 
+const lossDraftsOf = (report: Report): DraftStatement[] =>
+  (report.measuresLosses ? distinctAggregates(report.statements) : [])
+    .filter((aggregate) => measurableSums(aggregate).length > 0)
+    .map((aggregate) => withLossesOf(sumsStatement(withCentredParts(aggregate)), measurableSums(aggregate)));
+
+/** The report's statements that may measure the loss of each cell, with those losses. Undefined if there are none. */
+export const planOfLosses = (report: Report): ReportPlan | undefined => {
+  const drafts = lossDraftsOf(report);
+  return drafts.length > 0 ? assemble(overOf(report), drafts) : undefined;
+};
+
 /** Hashes ignore centring, which an approval must cover. */
 const approvalKeyOf = (aggregate: PrivateAggregate): string =>
   JSON.stringify([aggregate.key, withCentredParts(aggregate).sums.map(({ of }) => of)]);
@@ -77,11 +90,13 @@ const approvalKeyOf = (aggregate: PrivateAggregate): string =>
 /**
  * The plan that an owner approves, and the newest planner whose aggregates it holds. It begins with the oldest, because
  * a submitter's plugin or another Vault's approval may need those. Each later planner's are added while they fit.
+ *
+ * The losses come last, in statements of their own. A Vault of release 9 would hold every Task to a statement's losses.
  */
 export const planToApprove = (
   report: Report,
   catalogue: Catalogue,
-): { plan: ReportPlan | undefined; planner: number } => {
+): { plan: ReportPlan | undefined; planner: number; hasLosses?: true } => {
   const [oldest = report, ...later] = [...formsOf(report)].toReversed();
   let approved = { plan: wholePlan(oldest), planner: oldest.planner };
   const held = distinctAggregates(oldest.statements);
@@ -93,7 +108,10 @@ export const planToApprove = (
     if (plan && !fitsOnePlan(plan, tablesOf(catalogue))) break;
     approved = { plan: plan ?? approved.plan, planner: form.planner };
   }
-  return approved;
+  const lossDrafts = approved.planner === report.planner ? lossDraftsOf(report) : [];
+  if (lossDrafts.length === 0) return approved;
+  const plan = assemble(overOf(report), [...held.flatMap(draftsOf), ...lossDrafts]);
+  return fitsOnePlan(plan, tablesOf(catalogue)) ? { ...approved, plan, hasLosses: true } : approved;
 };
 
 /**

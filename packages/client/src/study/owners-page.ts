@@ -6,10 +6,11 @@ import type { MicroRhoNumber } from '@scs/protocol/core';
 import { overlapOf } from '@scs/protocol/governance';
 import { bestFactGuessPercent, lossText } from '@scs/protocol/privacy';
 import { MAX_STUDY_STEPS, type ApprovedStudy, type CataloguePin } from '@scs/protocol/rules';
-import { decodeSignedPlan, isJoin } from '@scs/protocol/sql';
+import { decodeSignedPlan, encodeSqlPlan, isJoin } from '@scs/protocol/sql';
 import { inOneLine } from '../one-line.ts';
 import { pinOf } from '../permissions/pin.ts';
 import { useIn } from '../permissions/ruled-quote.ts';
+import { planOfLosses } from '../permissions/whole-plan.ts';
 import { withMarksFact } from '../review/page-marks.ts';
 import type { QuoteContext } from '../sql/asking/quote-context.ts';
 import { inMicroRho, spendingOf, unitsOf } from './budget.ts';
@@ -66,14 +67,18 @@ const FREEDOM = 'any split of the total among the steps, repeating a step, and a
 /**
  * Lists each step in all its forms, because other owners' approvals, older plugins and older protocol versions may need
  * any. The forms that exceed the approval's limit are left out. Entries in manifests pin this order: one form of each
- * step, then the regressions' revisions, and then the other steps' older plans.
+ * step, then the regressions' revisions, then the other steps' older plans, and last the losses of SQL's cells.
  */
 const listedSteps = (steps: readonly PlannedStep[]): ApprovedStudy['steps'] => {
   const ranked = steps.flatMap((step) => {
     const [questions, laterRank] = step.kind === 'fit' ? [questionsOf(step).toReversed(), 1] : [questionsOf(step), 2];
     return questions.map((question, i) => ({ rank: i === 0 ? 0 : laterRank, name: step.name, ...question }));
   });
-  const inOrder = ranked.toSorted((a, b) => a.rank - b.rank);
+  const losses = steps.flatMap((step) => {
+    const plan = step.kind === 'sql' && planOfLosses(step.report);
+    return plan ? { rank: 3, name: step.name, sqlPlan: encodeSqlPlan(plan) } : [];
+  });
+  const inOrder = [...ranked, ...losses].toSorted((a, b) => a.rank - b.rank);
   return inOrder.slice(0, MAX_STUDY_STEPS).map(({ rank: _rank, ...step }) => step);
 };
 

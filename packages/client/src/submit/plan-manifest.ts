@@ -50,6 +50,7 @@ import { withTexts, keysIfGiven, type Settings } from '../settings.ts';
 import { agreedChoice, budgetRequestOf, type QuoteRequest } from '../sql/asking/budget-request.ts';
 import { clusterRunner } from '../sql/asking/cluster-runner.ts';
 import { costOf, specOf, specTermsOf, type QuoteContext } from '../sql/asking/quote-context.ts';
+import { featureOfLosses } from '../sql/asking/budget/cell-losses.ts';
 import { askPart, findBounds } from '../sql/asking/ask.ts';
 import { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
 import { guessedWarning } from '../sql/output/notes.ts';
@@ -342,7 +343,9 @@ const quoteReport = async (
   const runner = context.availability && keys ? runnerFor(planning, context, keys) : undefined;
   // Measuring what clipping takes from each cell needs a newer protocol. It stays off without a
   // runner, because nothing then shows whether a Vault takes only approved statements.
-  const cellLossesInGroup = runner ? groupHas(settings, rules.genesis, 'cellLosses') : Promise.resolve(false);
+  const cellLossesInGroup = runner
+    ? groupHas(settings, rules.genesis, featureOfLosses(report))
+    : Promise.resolve(false);
   const hasCellLosses = await (options.earlierTasks ? cellLossesInGroup : cellLossesInGroup.catch(withoutFeature));
   const setting = { ...context.setting, keepsRanges: !runner || missingBounds !== 'find', hasCellLosses };
   const asked = planning.manifest.lookalike ? withWholeBudget(request, context) : request;

@@ -28,6 +28,7 @@ import {
 } from '@scs/protocol/sql';
 import { sumsStatement, withCentredParts } from './sums-statements.ts';
 import { assemble, type DraftStatement, type Over } from './assemble.ts';
+import { hasFewNumbers, lastOfEachFactor, measurableSums, withLossesOf } from './cell-losses.ts';
 import type { PrivateAggregate } from '../model.ts';
 import { Refusal, type RefusalCode } from '../refusal.ts';
 import { VAULT } from '../algebra/relation.ts';
@@ -188,6 +189,33 @@ const checkCircuit = (join: ResolvedJoin): void => {
   circuitOf(join, members);
 };
 
+/** Throws PlanError. */
+const checkTaskSize = (plan: ReportPlan, tables: readonly Table[], text: string): ResolvedSql | ResolvedJoin => {
+  const resolved = resolvedPlan(plan, tables);
+  const sqlPlan = encodedAs(isJoin(plan) ? JoinPlan : SqlPlan, plan);
+  const terms = { sql: text, sqlPlan, others: ' '.repeat(MAX_OTHER_TERMS_BYTES) };
+  checkResultSize(terms, resolved);
+  return resolved;
+};
+
+/** Whether the aggregates still fit into one Task with the losses of their cells. */
+export const hasRoomForLosses = (
+  aggregates: readonly PrivateAggregate[],
+  over: Over,
+  tables: readonly Table[],
+  text: string,
+): boolean => {
+  if (hasFewNumbers(aggregates)) return true;
+  const drafts = aggregates.map((one) => withLossesOf(longestDraft(one), lastOfEachFactor(one, measurableSums(one))));
+  try {
+    checkTaskSize(assemble(over, drafts), tables, text);
+    return true;
+  } catch (error) {
+    if (error instanceof PlanError) return false;
+    throw error;
+  }
+};
+
 /** Throws Refusal unless the aggregates fit into one Task that the masters would accept. */
 export const checkAggregates = (
   aggregates: readonly PrivateAggregate[],
@@ -198,10 +226,7 @@ export const checkAggregates = (
   checkCounts(aggregates);
   const plan = assemble(over, aggregates.map(longestDraft));
   try {
-    const resolved = resolvedPlan(plan, tables);
-    const sqlPlan = encodedAs(isJoin(plan) ? JoinPlan : SqlPlan, plan);
-    const terms = { sql: text, sqlPlan, others: ' '.repeat(MAX_OTHER_TERMS_BYTES) };
-    checkResultSize(terms, resolved);
+    const resolved = checkTaskSize(plan, tables, text);
     if (isJoin(resolved)) checkCircuit(resolved);
   } catch (error) {
     throw asRefusal(error, plan, tables);

@@ -1,4 +1,5 @@
 /** Plans SQL against a catalogue: reports, audiences and fits. */
+export { hasFewNumbers, lastOfEachFactor, measurableSums, withLossesOf } from '../assemble/cell-losses.ts';
 export { minusText, WIDE_RANGE } from '../algebra/declared-ranges.ts';
 export { assuming, valuesOf, type Facts } from '../algebra/facts.ts';
 export { conjunctsOf } from '../algebra/product.ts';

@@ -17,7 +17,7 @@ import type { TrialFacts } from '../estimates.ts';
 import { estimateAggregates, type StatementAnswers } from './estimate/aggregates.ts';
 import { cellsJson, cellsOf, type Cell } from './estimate/cells.ts';
 import { UNBOUNDED, type Interval } from '../numbers/gaussian.ts';
-import { mayBeBiased } from './intervals/bias.ts';
+import { isUnmeasured, mayBeBiased } from './intervals/bias.ts';
 import { clausesOf } from './intervals/clauses.ts';
 import { computedValues, measureValues, WITHHELD, type ShownValue } from './intervals/columns.ts';
 import { faintRowsOf, markedAsFaint } from './intervals/faint-rows.ts';
@@ -41,6 +41,8 @@ export interface ResultColumn {
   readonly noised: boolean;
   /** Whether it may have a bias that can't be estimated. The name is that of the released JSON. */
   readonly noiseOnly?: boolean;
+  /** Set if that is because nothing shows which cells lost what clipping took. */
+  readonly isUnmeasured?: boolean;
   /** Set if people may be clipped in it. */
   readonly bounds?: readonly StatedBound[];
   /** Set if the bins of a percentile limit it. */
@@ -140,10 +142,9 @@ const resultColumn = (
   estimated: readonly EstimatedAggregate[],
 ): ResultColumn => {
   const { unit, measures, direct, key } = traced;
-  const noiseOnly = measures.some(
-    ({ block, measure }) =>
-      statement.mayBeBiased || estimated.some((one) => one.aggregate.block === block && mayBeBiased(one, measure)),
-  );
+  const readsAny = (test: typeof mayBeBiased): boolean =>
+    measures.some(({ block, measure }) => estimated.some((one) => one.aggregate.block === block && test(one, measure)));
+  const noiseOnly = (statement.mayBeBiased === true && measures.length > 0) || readsAny(mayBeBiased);
   const bounds = statement.statesBounds ? statedBounds(traced, estimated) : [];
   const isOnlyKey = direct && hasOneGrouping(statement);
   return {
@@ -152,6 +153,7 @@ const resultColumn = (
     unit,
     noised: measures.length > 0,
     noiseOnly,
+    ...(readsAny(isUnmeasured) && { isUnmeasured: true }),
     key: isOnlyKey ? key?.index : undefined,
     ...(bounds.length > 0 && { bounds }),
   };

@@ -76,6 +76,8 @@ export interface EstimatedSum extends TrueSum {
   readonly mayHideOutliers?: boolean;
   /** Gives the bias of a cell that is not suppressed. Set if some cells lost clearly more. */
   readonly bias?: ((cell: number) => Bias) | undefined;
+  /** Set if clipping took much, and nothing shows from which cells. Any of them may then be biased. */
+  readonly isUnmeasured?: boolean;
   /** Set if the sum may be biased. */
   readonly noEstimate?: NoEstimate;
 }

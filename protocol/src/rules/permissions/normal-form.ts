@@ -33,6 +33,8 @@ export interface ReleasedSum extends Pick<Sum, 'of' | 'sharedFactor'> {
   readonly bins: readonly string[];
   /** The bounds above which people are counted. */
   readonly counted: readonly number[];
+  /** Set if the amount that clipping took from each cell is released too. */
+  readonly hasLoss?: boolean;
 }
 
 export interface ReleasedDimension {
@@ -88,11 +90,17 @@ interface FoundKeys {
 }
 
 const OTHER_KEYS = '(other)';
-/**
- * The fields of a statement that this file handles by name. Any other field enters the digest as it
- * is. `losses` is left out on purpose, so that an approval without `losses` permits none.
- */
-const STATEMENT_FIELDS = new Set(['kind', 'input', 'dimensions', 'sums', 'scaledDown', 'clipped', 'histograms']);
+/** The fields of a statement that this file handles by name. Any other field enters the digest as it is. */
+const STATEMENT_FIELDS = new Set([
+  'kind',
+  'input',
+  'dimensions',
+  'sums',
+  'scaledDown',
+  'losses',
+  'clipped',
+  'histograms',
+]);
 
 const isEverybody = (of: Contribution): boolean => of.fn === 'people' && !of.filter;
 
@@ -106,8 +114,9 @@ const pairsOf = (sums: readonly Term[]): Term[] =>
  * Whether a search for keys has only unfiltered sums with the bound 1. Any other bound, factor or
  * count would show who has two of the texts.
  */
-const isPlainSearch = ({ sums, scaledDown, clipped }: SumsStatement): boolean =>
+const isPlainSearch = ({ sums, scaledDown, losses, clipped }: SumsStatement): boolean =>
   !clipped &&
+  !losses &&
   scaledDown.length === 0 &&
   sums.every(
     ({ of, length, sharedFactor }, i) =>
@@ -206,14 +215,15 @@ const reduceSum = (
 const reduceSums = (statement: Statement, scope: Scope): ReleasedSum[] => {
   if (statement.kind === 'lengths')
     return statement.histograms.map(({ edges, ...sum }) => reduceSum(sum, edges, scope));
-  const { sums, scaledDown } = statement;
+  const { sums, scaledDown, losses = [] } = statement;
   // A sum that shares no factor gets a negative number of its own.
   const clippingGroupOf = (index: number): number => sums[index]?.sharedFactor ?? -1 - index;
   const countedGroups = new Set(scaledDown.flatMap((count) => count.sums).map(clippingGroupOf));
   return sums.map(({ length: bound, sharedFactor, ...sum }, i) => {
     // Under a bound below 1, a count would mark everybody who has a row.
     const isCounted = countedGroups.has(clippingGroupOf(i)) || (sum.of.fn !== 'sum' && Number(bound) < 1);
-    const released = reduceSum(sum, isCounted ? [bound] : [], scope);
+    const hasLoss = losses.some((loss) => loss.sum === i);
+    const released = { ...reduceSum(sum, isCounted ? [bound] : [], scope), hasLoss };
     return sharedFactor === undefined ? released : { ...released, sharedFactor };
   });
 };
@@ -246,7 +256,8 @@ const sumsPiece = (release: Release, scope: Scope): Piece => {
   const { sums, clipped } = release;
   const people = sums.filter(({ of }) => isEverybody(of)).map((sum) => sumPart(sum, release, scope));
   const others = sums.filter(({ of }) => !isEverybody(of)).map((sum) => sumPart(sum, release, scope));
-  const parts = [...people, ...others, ...pairsOf(others)];
+  const losses = sums.filter(({ hasLoss }) => hasLoss).map((sum) => termOf('loss', sumPart(sum, release, scope)));
+  const parts = [...people, ...others, ...pairsOf(others), ...losses];
   if (clipped) parts.push(clipped);
   return { parts, release };
 };

@@ -12,8 +12,9 @@ import type { TaskSpec } from '../../resources/task.ts';
 import { Parameter } from '../../resources/vault-approvals.ts';
 import { SubmitterRule } from '../../resources/vault-rules.ts';
 import { Quota } from '../../resources/vault-storage.ts';
-import { decodeSignedPlan } from '../../sql/encoding.ts';
+import { decodeSignedPlan, encodeSqlPlan } from '../../sql/encoding.ts';
 import { MAX_PLAN_BYTES, MAX_SQL_TEXT_LENGTH } from '../../sql/plan.ts';
+import { givesRows } from '../../sql/rows-plan.ts';
 import type { Table } from '../../sql/tables.ts';
 import { rowsSectionOf } from '../classes/task-classes.ts';
 import { CataloguePin } from './catalogue-pin.ts';
@@ -135,6 +136,22 @@ export const questionOf = (spec: TaskSpec, vault: string): Question => ({
   ...(spec.sqlPlan !== undefined && { sqlPlan: spec.sqlPlan }),
   ...termsAsked(spec),
 });
+
+/**
+ * The question without the loss of each cell. A decline is of the statement, so that adding or dropping the losses
+ * does not get around it. Throws PlanError.
+ */
+export const withoutLosses = <Asked extends Pick<Question, 'sqlPlan'>>(question: Asked): Asked => {
+  const plan = question.sqlPlan === undefined ? undefined : decodeSignedPlan(question.sqlPlan);
+  if (!plan || givesRows(plan) || !plan.statements.some((one) => 'losses' in one)) return question;
+  const plain = plan.statements.map((one) => {
+    if (one.kind !== 'sums') return one;
+    const { losses: _measured, ...rest } = one;
+    return rest;
+  });
+  const statements = [...new Map(plain.map((one) => [JSON.stringify(one), one])).values()];
+  return { ...question, sqlPlan: encodeSqlPlan({ ...plan, statements }) };
+};
 
 type Approved = Pick<StatementRequest, 'sqlPlan' | 'terms' | 'parameters' | 'isTextChecked'>;
 
@@ -287,9 +304,11 @@ export const standingOf = (
 ): Standing => {
   const inState = (wanted: Pattern['state']) => patterns.filter((pattern) => stateAt(pattern, now) === wanted);
   const cache: TemplateCache = new Map();
-  const covering = (wanted: Pattern['state']) =>
-    inState(wanted).find((pattern) => isCovered(question, [pattern], tables, cache));
   if (isCovered(question, inState('approved'), tables, cache)) return { state: 'approved' };
+  const plain = withoutLosses(question);
+  const plainCache: TemplateCache = plain === question ? cache : new Map();
+  const covering = (wanted: Pattern['state']) =>
+    inState(wanted).find((pattern) => isCovered(plain, [pattern], tables, plainCache));
   const waiting = covering('waiting');
   if (waiting) return { state: 'waiting', deadline: waiting.deadline ?? now };
   const declined = covering('declined');

@@ -220,6 +220,7 @@ export class Template {
     for (const sum of asked.sums) {
       const match = approved.sums.find((one) => unmatched.has(one) && this.#fillsHoles(one.term, sum.term, filled));
       if (!match || !this.#allowsBins(match, sum) || !this.#allowsBounds(match, sum, asked, tables)) return false;
+      if (sum.hasLoss && !match.hasLoss) return false;
       unmatched.delete(match);
       matches.push({ asked: sum, approved: match });
     }

@@ -213,9 +213,10 @@ const checkShape = (plan: JoinPlan, takesTimes: boolean): void => {
   checkSize(plan);
 };
 
-const checkStatements = ({ statements }: JoinPlan, relations: readonly CheckedRelation[]): void => {
+const checkStatements = ({ statements }: JoinPlan, relations: readonly CheckedRelation[], version: number): void => {
   for (const [index, statement] of statements.entries()) {
-    if ('losses' in statement) throw malformed('a join measures no losses', ['statements', index]);
+    if ('losses' in statement && !versionHas(version, 'joinedLosses'))
+      throw malformed('a join measures no losses', ['statements', index]);
     checkStatement(statement, relations[statement.input]!, ['statements', index]);
     if (statement.kind === 'sums' && statement.clipped)
       checkCuts(cutsWhere(relations[statement.clipped.input]!.conditions));
@@ -254,7 +255,7 @@ export const resolveJoin = (
     checkPartialAggregates(side, checked, ['sides', index], takesTimes);
     return checked;
   });
-  checkStatements(plan, checkJoinerRelations(plan, checkedSides, size));
+  checkStatements(plan, checkJoinerRelations(plan, checkedSides, size), version);
   checkCutsOfAnybody(plan, checkedSides);
 
   const sides = plan.sides.map((side, index) => ({

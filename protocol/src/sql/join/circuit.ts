@@ -11,6 +11,7 @@
 import { hex, utf8 } from '../../core/encoding/bytes.ts';
 import { sha3 } from '../../core/encoding/hash.ts';
 import { RecentCache } from '../../core/recent-cache.ts';
+import { outputVectors } from '../layout.ts';
 import type { Statement } from '../plan.ts';
 import { Gates, type Gate } from './gates.ts';
 import { constantWires, flagWires, lowerExpression, type Lowering, type Wires } from './lower-expression.ts';
@@ -170,6 +171,9 @@ export const circuitOf = (plan: ResolvedJoin, members: readonly JoinMember[]): C
  */
 const knownWork = /* @__PURE__ */ new RecentCache<number>(256);
 
+const lossEntries = (plan: ResolvedJoin): number =>
+  outputVectors(plan).reduce((sum, { kind, size }) => (kind === 'loss' ? sum + size : sum), 0);
+
 /**
  * The joiner's steps for each identifier: its gates, and the entries that it scales and adds.
  * Throws as `circuitOf` does.
@@ -179,6 +183,6 @@ export const joinWork = (plan: ResolvedJoin, members: readonly JoinMember[]): nu
   const known = knownWork.get(key);
   if (known !== undefined) return known;
   const { gates, statements } = circuitOf(plan, members);
-  const work = statements.reduce((sum, { vectors }) => sum + vectors.flat().length, gates.length);
+  const work = statements.reduce((sum, { vectors }) => sum + vectors.flat().length, gates.length + lossEntries(plan));
   return knownWork.keep(key, work);
 };

@@ -154,6 +154,12 @@ export const attributionPlan = (days = 16): JoinPlan => ({
   ],
 });
 
+/** The plan with the loss of each cell in this sum of its statements. */
+export const withLosses = (plan: JoinPlan, index: number): JoinPlan => ({
+  ...plan,
+  statements: plan.statements.map((one) => ({ ...one, losses: [{ sum: index, weight: 1 }] })),
+});
+
 /** People, buyers and spend within two weeks of the first contact of a campaign, by arm. */
 export const liftPlan = (days = 16): JoinPlan => ({
   identifier: EMAIL,

@@ -18,7 +18,7 @@ import { UsageError } from '../../errors.ts';
 import { normsPlan, unknownSums, usableHistograms } from './bounds/search.ts';
 import { givenBounds, type KnownBounds, type Setting } from './bounds/sum-bound.ts';
 import { accuracyRefusal } from './budget/accuracy-refusal.ts';
-import { settingForSize } from './budget/cell-losses.ts';
+import { settingForLosses } from './budget/cell-losses.ts';
 import { loweredLimits } from './budget/default-limit.ts';
 import type { Knowledge } from './budget/expected-error.ts';
 import { evenBudget, isShownDirectly, rhoOf, sharesOf, type AggregateBudget, type Basis } from './budget/split.ts';
@@ -273,7 +273,7 @@ export const prepareSums = async (
   runner: Pick<TaskRunner, 'stored'>,
 ): Promise<Preparation> => {
   const { report, budgetRequest } = question;
-  const setting = settingForSize(report, question.setting);
+  const setting = settingForLosses(report, question.setting);
   if (!report.isPart) checkApplies(report, budgetRequest);
   if (asksEachSite(report)) return prepareParts({ report, budgetRequest, setting: question.setting }, runner);
   // At first, only the bounds that the user gave are known.

@@ -46,6 +46,16 @@ export const unevenNotes = ({ columns, rows }: StatementResult): Note[] => {
   return [noteOf('clipping-uneven', text, { columns: names })];
 };
 
+/** Warns of the columns for which the Task has not measured what each cell lost. */
+export const unmeasuredNotes = ({ columns }: StatementResult): Note[] => {
+  const names = columns.filter(({ isUnmeasured }) => isUnmeasured).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const fault = `May be biased: ${names.join(', ')}, because people were clipped, and it was not measured in which groups.`;
+  const text = `${fault} A Task measures that only if its report has room, the owners' approvals include it, and the group's protocol allows it. Split the report, have older approvals renewed, or ask for a group alone with WHERE.`;
+  const note = noteOf('clipping-unmeasured', text, { columns: names });
+  return [withAdvice(note, fault, 'Ask for a group alone, with WHERE.')];
+};
+
 /** Estimates of people have one significant digit, or two from a hundred on. */
 const roughPeople = (people: number): string =>
   formatNumber(Number(Math.max(2, people).toPrecision(people < 100 ? 1 : 2)));

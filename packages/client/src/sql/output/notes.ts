@@ -32,7 +32,7 @@ import { cappedWarning } from './capped.ts';
 import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable-answer.ts';
 import { faintNotes, rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
-import { estimateNotes, biasNotes, peopleText, unevenNotes } from './clipping-notes.ts';
+import { estimateNotes, biasNotes, peopleText, unevenNotes, unmeasuredNotes } from './clipping-notes.ts';
 import { incompleteNotes, OF_PILOT, PROVISIONAL, unconfirmedNotes } from '../../result/notes.ts';
 import { messageIn, type Tool } from './tools.ts';
 import { binsNotes } from './bins-note.ts';
@@ -204,6 +204,7 @@ const SPACES_AND_CONTROLS = /[\s\p{C}]+/gu;
 export const statementNotes = (answered: AnsweredStatement): Note[] => [
   ...biasNotes(answered.result),
   ...unevenNotes(answered.result),
+  ...unmeasuredNotes(answered.result),
   ...clippingNote(answered),
   ...limitNotes(answered.result),
   ...answered.statement.notes.map((note) => reworded(note, note.text.replaceAll(SPACES_AND_CONTROLS, ' '))),

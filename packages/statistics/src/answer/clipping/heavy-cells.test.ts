@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { seededNormal } from '../../numbers/gaussian.ts';
 import { noised } from '../testing/made-up.ts';
 import { cellBias } from './cell-bias.ts';
-import { loadsByLoss, loadsByMean, type CellLoads } from './heavy-cells.ts';
+import { loadsByLoss, loadsByMean, loadsByNorm, type CellLoads } from './heavy-cells.ts';
 
 const verdicts = (loads: CellLoads): string[] =>
   Array.from(loads.values(), ({ isHeavy, isSaturated }) => (isSaturated ? 'saturated' : isHeavy ? 'heavy' : 'usual'));
@@ -21,6 +21,22 @@ test.each([
   expect(verdicts(loadsByMean({ released, bound: 100 }, people, { values: [clipped], deviation: 10 }))).toEqual(
     expected,
   );
+});
+
+// The last cell's people add 240 there. `lost` is what that cell is seen to lose, and the others lose 20,000 each.
+test.each([
+  ['a few large people, whose loss noise may hide', 800, 800, 20_000, 20_000, true],
+  ['the same people, who clearly lost no more than others', 800, 800, 10_000, 1000, false],
+  ['everybody, so that all cells have the same people', 5000, 1300, 80_000, 20_000, false],
+])('a cell of %s', (_, members, thousandsOfNorms, lost, noise, isHeavy) => {
+  const kept = { values: [300_000, 300_000, 300_000, 240 * members], deviation: 5000 };
+  const centred = {
+    values: kept.values.map((value, cell) => 2 * (cell < 3 ? 20_000 : lost) - value),
+    deviation: noise,
+  };
+  const people = { values: [5000, 5000, 5000, members], deviation: 50 };
+  const verdict = verdicts(loadsByNorm(kept, centred, people, 1000 * thousandsOfNorms));
+  expect(verdict).toEqual(isHeavy ? ['usual', 'usual', 'usual', 'heavy'] : []);
 });
 
 test('noise alone finds a heavy cell in about one table of twenty', () => {

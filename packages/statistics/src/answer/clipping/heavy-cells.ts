@@ -6,6 +6,8 @@
  *   its mean over the bound                for free, where each person is in one cell
  *
  * A one-sided z-test holds each cell's ratio against the table's, with Bonferroni's correction.
+ * A measured loss is noisy, so a cell that passes this test may still be heavy. `loadsByNorm` then
+ * reverses the burden of proof for the cells whose people are far larger than the others.
  */
 import type { Estimate } from '@scs/protocol/sql';
 import { CELL_BIAS } from '../../tuning.ts';
@@ -62,11 +64,7 @@ const tested = (ratios: readonly Ratio[], noise: number) => {
   return scored.map((one) => ({ ...one, usual, ratio: one.standsOut ? pooled([one]) : usual }));
 };
 
-/**
- * Finds the heavy cells by their measured losses. `kept` has each cell's sum after clipping.
- * `centred` has 2 * lost - kept, a form in which the loss needs less noise.
- */
-export const loadsByLoss = (kept: Estimate, centred: Estimate): CellLoads => {
+const measuredRatios = (kept: Estimate, centred: Estimate): { ratios: Ratio[]; noise: number } => {
   const ratios = kept.values.flatMap((value, cell) => {
     if (value === null) return [];
     const lost = (centred.values[cell]! + value) / 2;
@@ -74,6 +72,15 @@ export const loadsByLoss = (kept: Estimate, centred: Estimate): CellLoads => {
   });
   // With the table's ratio r, the test reads lost - r * kept = (centred + (1 - 2r) * kept) / 2.
   const noise = Math.hypot(centred.deviation, (1 - 2 * pooled(ratios)) * kept.deviation) / 2;
+  return { ratios, noise };
+};
+
+/**
+ * Finds the heavy cells by their measured losses. `kept` has each cell's sum after clipping.
+ * `centred` has 2 * lost - kept, a form in which the loss needs less noise.
+ */
+export const loadsByLoss = (kept: Estimate, centred: Estimate): CellLoads => {
+  const { ratios, noise } = measuredRatios(kept, centred);
   return new Map(
     tested(ratios, noise).map(({ cell, isHeavy, ratio }) => {
       const measuredShare = isHeavy ? ratio : 0;
@@ -101,5 +108,44 @@ export const loadsByMean = (
       const isSaturated = isHeavy && ratio > ofBound && mayBeClipped;
       return [cell, { isHeavy, rate: ratio ** CELL_BIAS.meanPower, measuredShare: 0, isSaturated }];
     }),
+  );
+};
+
+/**
+ * Estimates the squared norm of each shown cell's people: their mean there, and what an average person adds to the
+ * other cells. Where everybody is in every cell, all cells get the same. `norms` is the total of the kept norms.
+ */
+const squaredNorms = (means: readonly Ratio[], norms: number): number[] => {
+  const squares = total(means.map(({ numerator, denominator }) => numerator ** 2 / denominator));
+  const everybody = norms ** 2 / squares;
+  return means.map(
+    ({ numerator, denominator }) =>
+      (numerator / denominator) ** 2 * Math.max(0, 1 - denominator / everybody) + squares / everybody,
+  );
+};
+
+/** Takes the cells of far larger people for heavy, unless their measured losses are clearly too low for that. */
+export const loadsByNorm = (kept: Estimate, centred: Estimate, people: Estimate, norms: number): CellLoads => {
+  const means = kept.values.flatMap((value, cell) => {
+    if (value === null) return [];
+    return { cell, numerator: Math.abs(value), denominator: Math.max(people.values[cell]!, people.deviation) };
+  });
+  const meanOfTable = total(means.map(({ numerator }) => numerator)) / total(means.map((one) => one.denominator));
+  const meanNoise = Math.hypot(kept.deviation, meanOfTable * people.deviation);
+  const rates = squaredNorms(means, norms);
+  const usualRate =
+    total(rates.map((rate, i) => rate * means[i]!.numerator)) / total(means.map((one) => one.numerator));
+  const measured = measuredRatios(kept, centred);
+  const lostByTable = pooled(measured.ratios);
+  const isHeavy = means.map(({ numerator, denominator }, i) => {
+    const timesUsual = rates[i]! / usualRate;
+    const z = (numerator - meanOfTable * denominator) / meanNoise;
+    const shortfall = Math.min(1, lostByTable * timesUsual) * numerator - measured.ratios[i]!.numerator;
+    const isLarge = timesUsual > CELL_BIAS.largePeople && normalTail(z) < CELL_BIAS.level / means.length;
+    return isLarge && shortfall < Z95 * measured.noise;
+  });
+  if (!isHeavy.includes(true)) return new Map();
+  return new Map(
+    means.map(({ cell }, i) => [cell, { isHeavy: isHeavy[i]!, rate: rates[i]!, measuredShare: 0, isSaturated: false }]),
   );
 };

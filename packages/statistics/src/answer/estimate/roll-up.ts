@@ -58,12 +58,15 @@ const intervalOfTotal = (stored: EstimatedSum, cells: readonly number[]): Interv
  */
 const rolledUp = (stored: EstimatedSum, { members }: RollUp, hidden: Interval, seed: number): EstimatedSum => {
   // The weights are those of the stored cells, so the result has none.
-  const { weights: _weights, bias, ...rest } = stored;
+  const { weights: _weights, bias, isUnmeasured, ...rest } = stored;
   const { values, deviation } = stored.noised;
   const shown = members.map((cells) => cells.filter((cell) => values[cell] !== null));
   const suppressedIn = (cell: number): number => members[cell]!.length - shown[cell]!.length;
+  // The table's total has the whole loss, wherever it fell.
+  const isTotal = members.length === 1 && members[0]!.length === values.length;
   return {
     ...rest,
+    ...(isUnmeasured && !isTotal && { isUnmeasured }),
     noised: {
       values: shown.map((cells) => (cells.length > 0 ? total(cells.map((cell) => values[cell]!)) : null)),
       deviation: deviation * Math.sqrt(Math.max(...shown.map((cells) => cells.length))),

@@ -12,7 +12,7 @@
  */
 import { centringOf, hasPeriods, weightAt, type CellWeights } from '@scs/planner/formats';
 import { RANGE_CHOICE } from '../../tuning.ts';
-import { cellBias, cellLoadsOf, type ClippedSum } from '../clipping/cell-bias.ts';
+import { cellBias, cellLoadsOf, mayFallOnOneCell, type ClippedSum } from '../clipping/cell-bias.ts';
 import { clipsWithinLimit, plainSum } from '../clipping/plain-sum.ts';
 import type { PrintableAggregate } from '../printable.ts';
 import { lossesOf, type BoundedSum, type Loss } from '../clipping/loss.ts';
@@ -151,6 +151,7 @@ const restoreGroup = (
   const { aggregate, answer, clipped } = table;
   const members = membersWithLosses(table, group, byLeader);
   const loads = cellLoadsOf(members, aggregate, answer);
+  const isUnmeasured = !loads && members.some(mayFallOnOneCell);
   const restored = new Map<number, RestoredSum>();
   for (const { index, losses, sum, released } of members) {
     const scaled = { noised: released, people: answer.sums[0]!, losses, isShared: members.length > 1 };
@@ -161,7 +162,8 @@ const restoreGroup = (
     restored.set(index, {
       ...estimate,
       losses,
-      bias: cellBias(released, losses, loads),
+      bias: loads && cellBias(released, losses, loads),
+      ...(isUnmeasured && { isUnmeasured }),
       mayHideOutliers: mayHideOutliers(sum, losses, population),
     });
   }

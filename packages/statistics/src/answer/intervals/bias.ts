@@ -13,8 +13,13 @@ export const BOTH_SIDES = [-Infinity, Infinity];
 const lacksPart = (estimated: EstimatedAggregate, index: number): boolean =>
   estimated.sums[index]!.noEstimate !== undefined || estimated.answer.hasCappedPeople === true || isClipped(estimated);
 
-export const mayBeBiased = (estimated: EstimatedAggregate, { sums }: PrintableMeasure): boolean =>
-  sums.some((index) => lacksPart(estimated, index));
+/** Whether a count, a sum or a mean reads a sum whose cells' losses are unknown. Other statistics are not judged. */
+export const isUnmeasured = ({ sums }: EstimatedAggregate, measure: PrintableMeasure): boolean =>
+  (isAdditive(measure) || measure.statistic.kind === 'mean' || measure.statistic.kind === 'sampleMean') &&
+  measure.sums.some((index) => sums[index]!.isUnmeasured);
+
+export const mayBeBiased = (estimated: EstimatedAggregate, measure: PrintableMeasure): boolean =>
+  measure.sums.some((index) => lacksPart(estimated, index)) || isUnmeasured(estimated, measure);
 
 /** A sum that lacks a part is too near to zero, and so is a mean whose count is complete. */
 export const openSides = (estimated: EstimatedAggregate, measure: PrintableMeasure): number[] => {
@@ -25,7 +30,8 @@ export const openSides = (estimated: EstimatedAggregate, measure: PrintableMeasu
   const mayMovePeople = isClipped(estimated) && aggregate.clipped?.effect !== 'fewerRows';
   if (mayMovePeople || (aggregate.isJoined && answer.hasCappedPeople)) return BOTH_SIDES;
   if (statistic.kind === 'distinct') return [Infinity];
-  const hasCompleteCount = statistic.kind === 'mean' && !ranges && !lacksPart(estimated, sums[0]!);
+  const lacksCount = lacksPart(estimated, sums[0]!) || estimated.sums[sums[0]!]!.isUnmeasured;
+  const hasCompleteCount = statistic.kind === 'mean' && !ranges && !lacksCount;
   const { low, high } = isAdditive(measure) || hasCompleteCount ? rangeOf(measure) : UNBOUNDED;
   return BOTH_SIDES.filter((side) => (side < 0 ? low < 0 : high > 0));
 };

@@ -77,6 +77,10 @@ export interface Setting {
   readonly savesFees?: boolean;
   /** Set if the group's protocol can release what clipping took from each cell. */
   readonly hasCellLosses?: boolean;
+  /** With `needsApproval`, set if the owners' approvals cover those losses too. */
+  readonly approvesLosses?: boolean;
+  /** Set for an older planner, which buys no loss for `sample_avg`. */
+  readonly measuresNoSamples?: boolean;
 }
 
 export interface SumBudget {

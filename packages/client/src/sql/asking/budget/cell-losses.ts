@@ -1,37 +1,40 @@
 /** Decides for which sums a question buys the noised loss of each cell. */
-import { binCount } from '@scs/protocol/sql';
-import { distinctAggregates, isOfPlainSums, type PrivateAggregate, type Report } from '@scs/planner';
-import { total } from '@scs/statistics/numbers';
-import { cellsIn, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
+import type { ProtocolFeature } from '@scs/protocol/core';
+import {
+  distinctAggregates,
+  hasFewNumbers,
+  isOfPlainSums,
+  lastOfEachFactor,
+  measurableSums,
+  type PrivateAggregate,
+  type Report,
+} from '@scs/planner';
+import type { Setting, SumBudget } from '../bounds/sum-bound.ts';
 
-/** Losses can double an output. A report up to this size stays far below a Task's limit. */
-const MOST_NUMBERS = 2000;
+/** The feature that the group's protocol needs to release the report's losses. */
+export const featureOfLosses = ({ join }: Report): ProtocolFeature => (join ? 'joinedLosses' : 'cellLosses');
 
-/** The planner has checked the report's size without losses, so a large report buys none. */
-export const settingForSize = ({ statements }: Report, setting: Setting): Setting => {
-  const sizes = distinctAggregates(statements).flatMap((one) => one.sums.map(({ of }) => cellsIn(one) * binCount(of)));
-  return total(sizes) > MOST_NUMBERS ? { ...setting, hasCellLosses: false } : setting;
+/** Leaves the losses out where the report has no room for them, or an owner has not approved them. */
+export const settingForLosses = ({ measuresLosses, join, statements }: Report, setting: Setting): Setting => {
+  const { hasCellLosses = false, needsApproval, approvesLosses = false } = setting;
+  if (measuresLosses) return { ...setting, hasCellLosses: hasCellLosses && (!needsApproval || approvesLosses) };
+  // Planners up to 7 measure no more than this.
+  const isPlain = !needsApproval && !join && hasFewNumbers(distinctAggregates(statements));
+  return { ...setting, hasCellLosses: hasCellLosses && isPlain, measuresNoSamples: true };
 };
 
-/**
- * Returns the indices of the sums whose loss is bought. Sums that share a factor lose the same
- * people, so the last stands for all.
- */
+/** Returns the indices of the sums whose loss is bought. */
 export const sumsWithLosses = (
   aggregate: PrivateAggregate,
   sums: readonly Pick<SumBudget, 'source' | 'sum'>[],
-  { hasCellLosses, needsApproval }: Setting,
+  { hasCellLosses, measuresNoSamples }: Setting,
 ): number[] => {
-  const { block, factors, isJoined } = aggregate;
-  // Where each person is in one cell, a cell's mean tells as much for free.
-  const isInOneCell = aggregate.sums[0]!.maxNorm <= 1;
-  if (!hasCellLosses || needsApproval || isJoined || isInOneCell) return [];
-  const read = new Set(block.measures.filter(isOfPlainSums).flatMap((measure) => measure.sums));
-  const searched = [...sums.keys()].filter((index) => {
+  if (!hasCellLosses) return [];
+  const plain = new Set(aggregate.block.measures.filter(isOfPlainSums).flatMap((measure) => measure.sums));
+  const searched = measurableSums(aggregate).filter((index) => {
     // The budget decides whether a sum follows its rows' bound, and must not change this choice.
-    const { source, sum } = sums[sums[index]!.sum.perRow?.count ?? index]!;
-    return read.has(index) && !sum.isCentred && (source === 'found' || source === 'unknown');
+    const { source } = sums[sums[index]!.sum.perRow?.count ?? index]!;
+    return (plain.has(index) || !measuresNoSamples) && (source === 'found' || source === 'unknown');
   });
-  const groups = Map.groupBy(searched, (index) => factors[index] ?? `alone ${index}`);
-  return Array.from(groups.values(), (members) => members.at(-1)!);
+  return lastOfEachFactor(aggregate, searched);
 };

@@ -1,0 +1,94 @@
+/** A question buys the loss of each cell wherever the protocol and the owners allow it. */
+import { afterAll, expect, test } from 'vitest';
+import { plannedForApproval } from '@scs/client/internal/permissions/whole-plan.ts';
+import { loadPostgres } from '@scs/client/postgres';
+import { signManifest } from '@scs/client/submit';
+import { PLANNER_VERSION } from '@scs/planner';
+import { sealRuleNote } from '@scs/proto';
+import type { Task } from '@scs/protocol/resources';
+import { isCovered, partsOf, questionOf, type Pattern } from '@scs/protocol/rules';
+import { decodeReportPlan } from '@scs/protocol/sql';
+import { vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { aManifest, aSlot, CATALOGUE, SettlingGroup, TWO_SIDES, type Published } from './settling-group.ts';
+import { signerIn } from './signer-steps.ts';
+
+const postgres = await loadPostgres();
+const groups = { 9: await SettlingGroup.start({ protocolVersion: 9 }), 10: await SettlingGroup.start() };
+afterAll(() => Promise.all(Object.values(groups).map((group) => group[Symbol.asyncDispose]())));
+
+const BY_KIND = 'SELECT kind, avg(cents) FROM sale GROUP BY 1';
+
+const approvalOf = (planner = PLANNER_VERSION): Pattern => {
+  const { sqlPlan } = plannedForApproval({ text: BY_KIND, name: 'it', planner }, {}, CATALOGUE, postgres)!;
+  const request = { sqlPlan, usage: 'analytics' as const, partners: [], parameters: [] };
+  return { ...request, state: 'approved', parts: partsOf(request) };
+};
+const [OLDER, NEWER] = [approvalOf(7), approvalOf()];
+
+/** Each Vault takes only approved statements, and has one of these lists. */
+const approving = async (...lists: readonly Pattern[][]): Promise<Published> => {
+  const { address, publicKey } = actorKey('roastery');
+  const slots = vaultNames.map(async (vault, i) => {
+    const note = { rule: { statements: 'approved' as const }, statements: lists[i % lists.length]! };
+    return aSlot(vault, { rules: [{ actor: address, sealed: (await sealRuleNote(publicKey, vault, note))! }] });
+  });
+  const published = await Promise.all(slots);
+  return { slots: () => published };
+};
+
+const hasLosses = (sqlPlan = ''): boolean => decodeReportPlan(sqlPlan).statements.some((one) => 'losses' in one);
+const covers = (approval: Pattern, { spec }: Task): boolean => isCovered(questionOf(spec, ''), [approval]);
+
+test.each<[string, 9 | 10, Pattern[][], boolean]>([
+  ['new approvals', 10, [[NEWER]], true],
+  ['new approvals in an older group', 9, [[NEWER]], true],
+  ['one older approval', 10, [[NEWER], [OLDER]], false],
+  ['approvals that are still to come', 10, [[]], true],
+  ['owners whose plugins may be older', 9, [[]], false],
+])('with %s, under protocol version %i', async (_, version, lists, isBought) => {
+  const group = groups[version];
+  group.reset(await approving(...lists));
+  const { err } = await group.run(['sql', BY_KIND, '--budget', '5%']);
+  const answer = group.created[1]!;
+  expect(hasLosses(answer?.spec.sqlPlan), err).toBe(isBought);
+  expect([covers(NEWER, answer), covers(OLDER, answer)]).toEqual([true, !isBought]);
+
+  group.published = await approving([NEWER]);
+  await group.run(['sql', BY_KIND, '--budget', '5%']);
+  expect(group.created).toHaveLength(2);
+});
+
+test('a new approval also holds the statement without losses, which a Vault of release 9 needs', () => {
+  const { statements } = decodeReportPlan(NEWER.sqlPlan!);
+  expect(statements.slice(0, -1)).toEqual(decodeReportPlan(OLDER.sqlPlan!).statements);
+});
+
+/** These groups run no join, so the plan gets stand-ins for its bounds. */
+const isSignedWithLosses = async (group: SettlingGroup, published: Published, sql: string): Promise<boolean> => {
+  group.reset(published);
+  const { settings, genesis } = await signerIn(group);
+  const yaml = JSON.stringify(aManifest({ sql, coordination: undefined }));
+  const { task } = await signManifest(
+    settings,
+    { yaml, file: 'it', validSeconds: 3600, missingBounds: 'stand-in' },
+    genesis,
+  );
+  return hasLosses(task.spec.sqlPlan);
+};
+
+test.each([9, 10] as const)(
+  'a join under protocol version %i buys losses if the masters take them',
+  async (version) => {
+    const sql = 'SELECT kind, sum(cents) FROM sale JOIN contact USING (email) GROUP BY 1';
+    expect(await isSignedWithLosses(groups[version], TWO_SIDES, sql)).toBe(version === 10);
+  },
+);
+
+test.each([
+  ['sum(cents)', true],
+  ['sum(cents), count(*), count(code), count(cents), sum(cents % 7)', false],
+])('a report of over a thousand cells with %s buys losses if its Task has room', async (columns, hasRoom) => {
+  const sql = `SELECT day, kind, ${columns} FROM sale WHERE day BETWEEN '2025-01-01' AND '2025-12-31' GROUP BY 1, 2`;
+  expect(await isSignedWithLosses(groups[10], {}, sql)).toBe(hasRoom);
+});
