@@ -192,6 +192,8 @@ doctor:
 sponsor:
   # Run a pod that pays the gas when people collect, send or stake SYM on a Vault's page. It needs the Secret scs-sponsor-keys, with its own account's key under `actor.key`.
   enabled: false
+  # Give the sponsor the certificate of the Secret scs-sponsor-tls. Without this, it holds the enterprise's TLS key, which is deprecated.
+  ownCertificate: false
   # URL of an Aptos fullnode's REST API, ending in /v1. An API key goes under `apiKey` in that Secret.
   # @schema {pattern: "^(https?://[^ ,]+)?$"}
   chainUrl: ""

@@ -137,7 +137,7 @@ export {
   enterpriseIdentity,
   masterIdentity,
   ownCallerCheck,
-  ownHttps,
+  pinnedHttps,
   ownIdentity,
   serverCredentials,
   tlsKeyDigest,

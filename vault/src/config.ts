@@ -51,6 +51,8 @@ const Environment = z.object({
   SCS_RIGHTS_PAGE: path.default('/app/rights'),
   SCS_RIGHTS_LISTEN: listen.default('0.0.0.0:8443'),
   SCS_SPONSOR: hostPort.optional(),
+  /** The folder with the sponsor's certificate, without its key. */
+  SCS_SPONSOR_TLS: path.default('/etc/scs/sponsor-tls'),
   /** The folder with the credentials of the sources' databases. */
   SCS_SOURCE_SECRETS: path.default('/etc/scs/sources'),
   /** DuckDB's other extensions lie beside this one. */

@@ -175,7 +175,7 @@ const listenForSubjects = async (
     certificate: env.SCS_RIGHTS_TLS,
     client: env.SCS_RIGHTS_CLIENT,
     page: env.SCS_RIGHTS_PAGE,
-    sponsor: env.SCS_SPONSOR === undefined ? undefined : sponsorClient(env.SCS_SPONSOR, tls, log),
+    sponsor: env.SCS_SPONSOR === undefined ? undefined : sponsorClient(env.SCS_SPONSOR, tls, env.SCS_SPONSOR_TLS, log),
   });
   cleanup.defer(() => rights.close());
 };

@@ -50,6 +50,7 @@ spec:
             - { name: SCS_GENESIS, value: /etc/scs/genesis/genesis.bin }
             - { name: SCS_KEYS, value: /etc/scs/keys }
             - { name: SCS_TLS, value: /etc/scs/tls }
+            - { name: SCS_VAULTS_TLS, value: /etc/scs/vaults-tls }
             - { name: SCS_DATA, value: /var/lib/scs }
             - { name: SCS_CHAIN_URL, value: {{ $sponsor.chainUrl | quote }} }
             - name: SCS_CHAIN_API_KEY
@@ -76,6 +77,7 @@ spec:
             - { name: genesis, mountPath: /etc/scs/genesis, readOnly: true }
             - { name: keys, mountPath: /etc/scs/keys, readOnly: true }
             - { name: tls, mountPath: /etc/scs/tls, readOnly: true }
+            - { name: vaults-tls, mountPath: /etc/scs/vaults-tls, readOnly: true }
             - { name: data, mountPath: /var/lib/scs }
       volumes:
         - name: genesis
@@ -83,7 +85,10 @@ spec:
         - name: keys
           secret: { secretName: scs-sponsor-keys, defaultMode: 288 }
         - name: tls
-          secret: { secretName: scs-tls, defaultMode: 288 }
+          secret: { secretName: {{ if $sponsor.ownCertificate }}scs-sponsor-tls{{ else }}scs-tls{{ end }}, defaultMode: 288 }
+        # The Vaults' certificate, without its key.
+        - name: vaults-tls
+          secret: { secretName: scs-tls, defaultMode: 288, items: [{ key: tls.crt, path: tls.crt }] }
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

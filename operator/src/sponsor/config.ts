@@ -13,6 +13,8 @@ const Environment = z.object({
   SCS_GENESIS: z.string(),
   SCS_KEYS: z.string(),
   SCS_TLS: z.string(),
+  /** The folder with the Vaults' certificate. Without it, that is the sponsor's own. */
+  SCS_VAULTS_TLS: z.string().optional(),
   SCS_DATA: z.string(),
   SCS_CHAIN_URL: z.url(),
   SCS_MINIMUM_SYM: amount,

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { pino } from 'pino';
 import { Ledger, requireSafeContracts } from '@scs/client/cluster';
 import { readSeed } from '@scs/client/core';
@@ -10,7 +11,7 @@ import { errorCode, errorFields, realClock, serveHealth } from '@scs/runtime';
 import { readEnvironment } from './config.ts';
 import { metricsOf } from './metrics.ts';
 import { Quotas } from './quotas.ts';
-import { serveSponsor } from './server.ts';
+import { serveSponsor, type SponsorTls } from './server.ts';
 import { Sponsor } from './sponsor.ts';
 
 const logger = pino({ name: 'sponsor' });
@@ -27,6 +28,15 @@ const keepReconciling = async (sponsor: Sponsor): Promise<never> => {
   }
 };
 
+const HOLDS_ENTERPRISE_KEY =
+  "This sponsor has the enterprise's TLS key. Give it its own certificate: docs/operate/sponsor.md#its-own-certificate";
+
+const readTls = ({ SCS_TLS: own, SCS_VAULTS_TLS: vaults = own }: ReturnType<typeof readEnvironment>): SponsorTls => ({
+  certificatePem: readFileSync(join(own, 'tls.crt'), 'utf8'),
+  keyPem: readFileSync(join(own, 'tls.key'), 'utf8'),
+  vaultsPem: readFileSync(join(vaults, 'tls.crt'), 'utf8'),
+});
+
 const run = async (): Promise<void> => {
   const env = readEnvironment(process.env);
   const genesis = decodeGenesisFile(Uint8Array.from(readFileSync(env.SCS_GENESIS)));
@@ -41,17 +51,17 @@ const run = async (): Promise<void> => {
     isChecked = true;
   };
   const sponsor = new Sponsor({ ledger, checkContracts, seed, quotas, minimum: env.SCS_MINIMUM_SYM });
-  const tlsFile = (name: string): string => readFileSync(join(env.SCS_TLS, name), 'utf8');
-  const tls = { certificatePem: tlsFile('tls.crt'), keyPem: tlsFile('tls.key') };
+  const tls = readTls(env);
   const server = await serveSponsor(sponsor, tls, { port: env.SCS_PORT }, logger);
   const probes = {
-    // The Vaults accept only the current certificate, so a new one must restart this pod.
-    stuck: () => (tlsFile('tls.crt') === tls.certificatePem ? [] : ['Secret scs-tls has changed']),
+    // Each side accepts only the other's current certificate, so a new one must restart this pod.
+    stuck: () => (isDeepStrictEqual(readTls(env), tls) ? [] : ['a certificate has changed']),
     unready: () => [],
     metrics: () => metricsOf(sponsor),
   };
   await serveHealth(probes, { port: env.SCS_HEALTH_PORT, logger });
   logger.info({ account: sponsor.address, port: server.port }, 'serving');
+  if (tls.certificatePem === tls.vaultsPem) logger.warn({}, HOLDS_ENTERPRISE_KEY);
   await Promise.race([once(process, 'SIGTERM'), keepReconciling(sponsor)]);
   await server.close();
 };

@@ -1,6 +1,6 @@
 import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { createAuthority, issueCertificate, ownHttps } from '@scs/proto';
+import { createAuthority, issueCertificate, pinnedHttps } from '@scs/proto';
 import { PreparedTransaction } from '@scs/protocol/economy';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { httpRequest } from '@scs/runtime';
@@ -9,19 +9,32 @@ import { serveSponsor } from './server.ts';
 import { aSponsor, signatureOn } from './testing/a-sponsor.ts';
 
 const { seed } = actorKey('alder');
+const SPONSOR_SEED = 'ab'.repeat(32);
 const IDENTITY = 'scs://enterprise/test';
 const SINCE = new Date('2026-01-01');
 const authority = await createAuthority(seed, IDENTITY, SINCE, 50);
-const own = await issueCertificate(authority, seed, IDENTITY, SINCE, 50);
+const vaults = await issueCertificate(authority, seed, IDENTITY, SINCE, 50);
+const own = await issueCertificate(
+  await createAuthority(SPONSOR_SEED, 'sponsor', SINCE, 50),
+  SPONSOR_SEED,
+  'sponsor',
+  SINCE,
+  50,
+);
 const other = await issueCertificate(authority, seed, IDENTITY, SINCE, 50);
 
 const serve = async () => {
   const { sponsor, owner } = aSponsor();
   const log = memoryLogger();
-  const { port, close } = await serveSponsor(sponsor, own, { host: '127.0.0.1', port: 0 }, log);
+  const { port, close } = await serveSponsor(
+    sponsor,
+    { ...own, vaultsPem: vaults.certificatePem },
+    { host: '127.0.0.1', port: 0 },
+    log,
+  );
   onTestFinished(close);
   const post = async (path: string, body: object, { identity = {}, padding = 0 } = {}) => {
-    const options = { ...ownHttps(own).client, ...identity, method: 'POST', agent: false };
+    const options = { ...pinnedHttps(vaults, [own.certificatePem]).client, ...identity, method: 'POST', agent: false };
     const reply = await httpRequest(`https://127.0.0.1:${port}${path}`, options, JSON.stringify(body).padEnd(padding));
     expect(reply.headers['content-type']).toBe('application/json');
     return { status: reply.statusCode, body: await json(reply) };
@@ -49,6 +62,7 @@ test.each([
 
 test.each([
   ['another certificate of the enterprise', { cert: other.certificatePem, key: other.keyPem }],
+  ["the sponsor's own certificate", { cert: own.certificatePem, key: own.keyPem }],
   ['no certificate', { cert: undefined, key: undefined }],
 ])('a caller with %s gets nothing', async (_, identity) => {
   const { post, owner } = await serve();

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import https from 'node:https';
 import type { ListenOptions } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { ownHttps, type TlsFiles } from '@scs/proto';
+import { pinnedHttps, type TlsFiles } from '@scs/proto';
 import { sponsorCalls, type SponsorRefusal } from '@scs/protocol/economy';
 import { close, errorCode, listen, readAtMost, type Logger } from '@scs/runtime';
 import { SponsorError, Unconfirmed } from './refusal.ts';
@@ -26,12 +26,17 @@ const refusalOf = (error: unknown, log: Logger): SponsorRefusal => {
   return { code: isOwn ? error.code : 'SponsorAway', ...(error instanceof Unconfirmed && { hash: error.hash }) };
 };
 
-export const serveSponsor = async (sponsor: Sponsor, tls: TlsFiles, at: ListenOptions, log: Logger) => {
-  const own = ownHttps(tls);
-  const server = https.createServer(own.server, (request, response) => {
+export interface SponsorTls extends TlsFiles {
+  /** The certificate that the Vaults show, without its key. */
+  readonly vaultsPem: string;
+}
+
+export const serveSponsor = async (sponsor: Sponsor, tls: SponsorTls, at: ListenOptions, log: Logger) => {
+  const pinned = pinnedHttps(tls, [tls.vaultsPem]);
+  const server = https.createServer(pinned.server, (request, response) => {
     const reply = (status: number, body: object): void =>
       void response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
-    if (!own.isOwn((request.socket as TLSSocket).getPeerCertificate())) return reply(403, {});
+    if (!pinned.isPeer((request.socket as TLSSocket).getPeerCertificate())) return reply(403, {});
     answer(sponsor, request).then(
       (body) => reply(200, body),
       (error: unknown) => reply(409, refusalOf(error, log)),

@@ -92,20 +92,23 @@ export const ownCallerCheck = (tls: TlsFiles): ((call: Call) => boolean) => {
   return (call) => call.getAuthContext().sslPeerCertificate?.fingerprint256 === ownFingerprint;
 };
 
-/** The same rule for HTTPS between an enterprise's pods. A server must call `isOwn` itself. */
-export const ownHttps = (tls: TlsFiles) => {
+/**
+ * Returns options for HTTPS between pods that accept only each other's exact certificates, in PEM.
+ * A server must call `isPeer` itself.
+ */
+export const pinnedHttps = (tls: TlsFiles, peers: readonly string[]) => {
   const identity = { cert: tls.certificatePem, key: tls.keyPem };
-  const ownFingerprint = fingerprintOf(tls);
-  const isOwn = (peer: { readonly fingerprint256?: string }): boolean => peer.fingerprint256 === ownFingerprint;
+  const pinned = new Set<string | undefined>(peers.map((pem) => new X509Certificate(pem).fingerprint256));
+  const isPeer = (peer: { readonly fingerprint256?: string }): boolean => pinned.has(peer.fingerprint256);
   return {
-    isOwn,
+    isPeer,
     server: { ...identity, requestCert: true, rejectUnauthorized: false },
     client: {
       ...identity,
-      ca: tls.certificatePem,
+      ca: [...peers],
       allowPartialTrustChain: true,
       checkServerIdentity: (_host: string, peer: { readonly fingerprint256: string }) =>
-        isOwn(peer) ? undefined : new Error('server has another certificate than this pod'),
+        isPeer(peer) ? undefined : new Error('server has another certificate than this pod expects'),
     },
   };
 };

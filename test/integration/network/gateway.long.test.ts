@@ -113,9 +113,14 @@ test('a person collects and sends through her Vault, and only what ran counts ag
     quotas,
     minimum: 1n,
   });
-  const server = await serveSponsor(paying, tls, { host: '127.0.0.1', port: 0 }, silent);
+  const server = await serveSponsor(
+    paying,
+    { ...tls, vaultsPem: tls.certificatePem },
+    { host: '127.0.0.1', port: 0 },
+    silent,
+  );
   onTestFinished(server.close);
-  const sponsor = sponsorClient(`127.0.0.1:${server.port}`, tls, silent);
+  const sponsor = sponsorClient(`127.0.0.1:${server.port}`, tls, '/no-certificate', silent);
   const rights = await openRights(folder, store, rightsManifest(issuer.jwks), { dividends, sponsor });
   onTestFinished(() => rights.close());
   const headers = { authorization: `Bearer ${await issuer.token({ sub: 'ann' })}` };

@@ -37,9 +37,14 @@ const aSponsoredChain = async (genesis: Genesis) => {
   await chain.fund(SPONSOR.address);
   const quotas = new Quotas(':memory:', { transactionsPerYear: 12, octasPerDay: 10n ** 8n }, Date.now);
   const sponsor = new Sponsor({ ledger: chain.ledger, seed: SPONSOR.seed, quotas, minimum: 1000n });
-  const server = await serveSponsor(sponsor, tls, { host: '127.0.0.1', port: 0 }, silent);
+  const server = await serveSponsor(
+    sponsor,
+    { ...tls, vaultsPem: tls.certificatePem },
+    { host: '127.0.0.1', port: 0 },
+    silent,
+  );
   onTestFinished(server.close);
-  return { chain, sponsor: sponsorClient(`127.0.0.1:${server.port}`, tls, silent) };
+  return { chain, sponsor: sponsorClient(`127.0.0.1:${server.port}`, tls, '/no-certificate', silent) };
 };
 const seedIn = (keyFile: string): string => keyFile.trim().replace('ed25519-priv-0x', '');
 

@@ -1,10 +1,10 @@
 /** K5, K6: the sponsor's program, as its image has it, against the contracts in the Move VM. */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFile } from 'node:fs/promises';
+import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { ownHttps } from '@scs/proto';
+import { pinnedHttps } from '@scs/proto';
 import { fromHex, sign } from '@scs/protocol/core';
 import { dividendProofsJson, encodeDividendRoot, type DividendClaim, type WalletAction } from '@scs/protocol/economy';
 import { encodeGenesis } from '@scs/protocol/governance';
@@ -19,6 +19,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { advanceTime } from '../../../contracts/devnet/testing/devnet.ts';
 import { bundleProgram } from '../../../tools/images/oci/build-image.ts';
 import { imageSpec } from '../../../tools/images/specs.ts';
+import { repository } from '../../../tools/demo/folders.ts';
 import { aChain, enterpriseTls, SPONSOR } from './chain.ts';
 
 const ANN = testKey('ann');
@@ -37,6 +38,8 @@ test('K5, K6: it pays for collecting, staking and sending, within quotas that ou
   };
   for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content);
   const logged: string[] = [];
+  // The Vault runs throughout, and finds the sponsor's certificate here once that exists.
+  const own = join(folder, 'own');
   const start = async (limits: object = {}) => {
     const env = {
       SCS_GENESIS: join(folder, 'genesis.bin'),
@@ -62,10 +65,10 @@ test('K5, K6: it pays for collecting, staking and sending, within quotas that ou
     };
     onTestFinished(kill);
     const lines = createInterface(child.stdout).on('line', (line) => logged.push(line));
-    await Promise.race([once(lines, 'line'), exited]);
-    expect(logged.at(-1)).toContain('serving');
-    const address = `127.0.0.1:${(JSON.parse(logged.at(-1)!) as { port: number }).port}`;
-    return { address, kill, call: sponsorClient(address, tls, silent) };
+    const [first] = (await Promise.race([once(lines, 'line'), exited])) as [string];
+    expect(first).toContain('serving');
+    const address = `127.0.0.1:${(JSON.parse(first) as { port: number }).port}`;
+    return { address, kill, call: sponsorClient(address, tls, own, silent) };
   };
   let sponsor = await start();
 
@@ -124,14 +127,32 @@ test('K5, K6: it pays for collecting, staking and sending, within quotas that ou
   expect(await refusalOf(send('1000'))).toBe('SponsorQuotaUsed');
   await sponsor.kill();
   const spent = 10 ** 8 - Number(await chain.ledger.gasBalance(SPONSOR.address));
-  sponsor = await start({ SCS_TRANSACTIONS_PER_YEAR: '6', SCS_APT_PER_DAY: (spent / 10 ** 8).toFixed(8) });
+  const warnings = (): number => logged.filter((line) => line.includes("has the enterprise's TLS key")).length;
+  const warned = warnings();
+  expect(warned).toBeGreaterThan(0);
+
+  // The sponsor moves to a certificate of its own, made as the manual says.
+  const manual = await readFile(join(repository, 'docs/operate/sponsor.md'), 'utf8');
+  await mkdir(join(folder, 'keys/producer-sponsor'), { recursive: true });
+  execFileSync('sh', ['-c', /^openssl req.*\\\n.*/m.exec(manual)![0]], { cwd: folder, stdio: 'ignore' });
+  const made = join(folder, 'keys/producer-sponsor');
+  sponsor = await start({
+    SCS_TLS: made,
+    SCS_VAULTS_TLS: folder,
+    SCS_TRANSACTIONS_PER_YEAR: '6',
+    SCS_APT_PER_DAY: (spent / 10 ** 8).toFixed(8),
+  });
+  expect(await refusalOf(send('1000'))).toBe('SponsorAway');
+  await cp(join(made, 'tls.crt'), join(own, 'tls.crt'));
   expect(await refusalOf(send('1000'))).toBe('SponsorExhausted');
   expect(await Promise.all([ANN, BEN].map(({ address }) => chain.symOf(address)))).toEqual([1999n, 1000n]);
   expect(await chain.ledger.gasBalance(ANN.address)).toBe(0n);
   expect(logged.join()).not.toMatch(new RegExp(`${ANN.address}|${person}`));
 
-  // Each side accepts only its own certificate.
-  const other = ownHttps(await enterpriseTls()).client;
+  expect(warnings()).toBe(warned);
+
+  // Each side accepts only the other's certificate.
+  const other = pinnedHttps(await enterpriseTls(), [tls.certificatePem]).client;
   const url = `https://${sponsor.address}/wallet`;
   await expect(httpRequest(url, other)).rejects.toThrow('certificate');
   for (const identity of [other, {}])

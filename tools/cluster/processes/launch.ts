@@ -20,6 +20,7 @@ const DEFAULT_PATHS = {
   SCS_RIGHTS_PAGE: '/app/rights',
   SCS_RIGHTS_TLS: '/etc/scs/rights-tls',
   SCS_RIGHTS_CLIENT: '/etc/scs/rights-client',
+  SCS_SPONSOR_TLS: '/etc/scs/sponsor-tls',
   SCS_SOURCE_SECRETS: '/etc/scs/sources',
 };
 const NODE_PROGRAM = ['/usr/local/bin/node', 'node'];

@@ -83,10 +83,13 @@ export type ContainerSpec = z.infer<typeof ContainerSpec>;
 /** The API server adds such a volume to a pod that may use its service account. */
 export const isAccountVolume = ({ name }: { readonly name: string }): boolean => name.startsWith('kube-api-access-');
 
+const Items = z.array(z.strictObject({ key: z.string(), path: z.string() }));
 const Volume = z
   .strictObject({
     name: z.string(),
-    secret: z.strictObject({ secretName: z.string(), defaultMode: z.number(), optional }).optional(),
+    secret: z
+      .strictObject({ secretName: z.string(), defaultMode: z.number(), optional, items: Items.optional() })
+      .optional(),
     configMap: z.strictObject({ name: z.string(), defaultMode: z.number(), optional }).optional(),
     emptyDir: z.strictObject({ ...unread(IGNORED_FIELDS.emptyDir), medium: z.literal('Memory').optional() }).optional(),
     persistentVolumeClaim: z

@@ -104,7 +104,10 @@ export class Sandbox {
     if (version === undefined && !settings.optional) return false;
     if (this.#versions.get(name) === version) return true;
     const files = [...decoded(foundSecret?.data ?? foundMap?.binaryData, 'base64'), ...decoded(foundMap?.data, 'utf8')];
-    this.#replaceFiles(this.folderOf(name), new Map(files), settings.defaultMode);
+    const chosen = secret?.items?.flatMap(({ key, path }) =>
+      files.filter(([file]) => file === key).map(([, content]) => [path, content] as const),
+    );
+    this.#replaceFiles(this.folderOf(name), new Map(chosen ?? files), settings.defaultMode);
     this.#versions.set(name, version);
     return true;
   }

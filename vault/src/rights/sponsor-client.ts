@@ -1,5 +1,8 @@
-/** Calls the enterprise's gas sponsor, which must show the Vault's own certificate. */
-import { ownHttps, type TlsFiles } from '@scs/proto';
+/** Calls the enterprise's gas sponsor, which must show its own certificate or the Vault's. */
+import { X509Certificate } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pinnedHttps, type TlsFiles } from '@scs/proto';
 import {
   sponsorCalls,
   SponsorRefusal,
@@ -25,13 +28,21 @@ export type SponsorClient = <Call extends SponsorCall>(
 const refusalOf = ({ code, hash }: SponsorRefusal): RequestRefused =>
   new RequestRefused(code, hash && `${problems[code].detail} Its reference is ${hash}.`);
 
-export const sponsorClient = (address: string, tls: TlsFiles, log: Logger): SponsorClient => {
-  const options = { ...ownHttps(tls).client, method: 'POST', agent: false, timeout: TIMEOUT_MS };
+/** A missing or broken file must not cut off a sponsor that still shows the Vault's certificate. */
+const certificatesIn = (folder: string): Promise<string[]> =>
+  readFile(join(folder, 'tls.crt'))
+    .then((pem) => [new X509Certificate(pem).toString()])
+    .catch(() => []);
+
+/** `folder` may hold the sponsor's certificate. It is read for each call, so it can come later. */
+export const sponsorClient = (address: string, tls: TlsFiles, folder: string, log: Logger): SponsorClient => {
   const calls = new ConcurrencyLimit(MAX_CALLS);
   return async (call, request) => {
     using slot = calls.enter();
     if (!slot) throw new RequestRefused('Busy');
     try {
+      const { client } = pinnedHttps(tls, [...(await certificatesIn(folder)), tls.certificatePem]);
+      const options = { ...client, method: 'POST', agent: false, timeout: TIMEOUT_MS };
       const response = await httpRequest(`https://${address}/${call}`, options, JSON.stringify(request));
       const body: unknown = JSON.parse(String(await readAtMost(response, MAX_REPLY_BYTES)));
       if (response.statusCode !== 200) throw refusalOf(SponsorRefusal.parse(body));

@@ -24,10 +24,23 @@ const TO_SPONSOR = {
 
 type Rights = NonNullable<VaultSpec['rights']>;
 
-/** Lists the Secrets that the pod mounts. `name` is the volume's. */
-const secretsOf = ({ tlsSecret, oidc }: Rights): { name: string; secretName: string }[] => {
+/** `name` is the volume's. */
+interface MountedSecret {
+  readonly name: string;
+  readonly secretName: string;
+  readonly items?: { key: string; path: string }[];
+}
+
+/** The Vault gets the sponsor's certificate, and not its key. */
+const SPONSOR_CERTIFICATE: MountedSecret = {
+  name: 'sponsor-tls',
+  secretName: 'scs-sponsor-tls',
+  items: [{ key: 'tls.crt', path: 'tls.crt' }],
+};
+
+const secretsOf = ({ tlsSecret, oidc }: Rights): MountedSecret[] => {
   const clientSecret = oidc?.login?.clientSecret;
-  const secrets: { name: string; secretName: string }[] = [];
+  const secrets: MountedSecret[] = [];
   if (tlsSecret !== undefined) secrets.push({ name: 'rights-tls', secretName: tlsSecret });
   if (clientSecret !== undefined) secrets.push({ name: 'rights-client', secretName: clientSecret });
   return secrets;
@@ -47,16 +60,16 @@ const issuerEgress = ({ oidc }: Rights): { ports: ReturnType<typeof tcp>[] }[] =
 /** Returns parts of the pod and its network policy. All are empty without `rights`. */
 export const rightsParts = ({ rights }: Pick<VaultSpec, 'rights'>, sponsor?: string) => {
   if (!rights) return { env: [], ports: [], mounts: [], volumes: [], ingress: [], egress: [] };
-  const secrets = secretsOf(rights);
+  const secrets = [...secretsOf(rights), ...(sponsor ? [SPONSOR_CERTIFICATE] : [])];
   const sponsorEgress = sponsor ? [TO_SPONSOR] : [];
   return {
     env: sponsor ? [{ name: 'SCS_SPONSOR', value: sponsor }] : [],
     ports: [{ name: 'rights', containerPort: RIGHTS_PORT }],
     mounts: secrets.map(({ name }) => ({ name, mountPath: `/etc/scs/${name}`, readOnly: true })),
     // The Secrets are optional, so that the Vault serves tasks before they exist.
-    volumes: secrets.map(({ name, secretName }) => ({
+    volumes: secrets.map(({ name, ...secret }) => ({
       name,
-      secret: { secretName, defaultMode: 0o440, optional: true },
+      secret: { ...secret, defaultMode: 0o440, optional: true },
     })),
     ingress: [{ ports: [tcp(RIGHTS_PORT)] }],
     egress: [...issuerEgress(rights), ...sponsorEgress],

@@ -135,7 +135,11 @@ const allowed = (subjectRights: boolean, more: object) => withAllowedRights(vaul
 test.each([true, false])('K6: a Vault reaches the sponsor only if it serves subjects (%s)', (serves) => {
   const vault = allowed(serves, { rights });
   const sponsored = { ...config, sponsor: 'scs-sponsor.alder.svc:7447' };
-  const { env } = vaultStatefulSet(vault, sponsored).spec!.template.spec!.containers[0]!;
+  const pod = vaultStatefulSet(vault, sponsored).spec!.template.spec!;
+  const { env } = pod.containers[0]!;
+  expect(pod.volumes!.filter(({ secret }) => secret?.secretName === 'scs-sponsor-tls')).toMatchObject(
+    serves ? [{ name: 'sponsor-tls', secret: { optional: true, items: [{ key: 'tls.crt', path: 'tls.crt' }] } }] : [],
+  );
   expect(env!.some(({ name, value }) => name === 'SCS_SPONSOR' && value === sponsored.sponsor)).toBe(serves);
   expect(/scs-sponsor.*7447/.test(JSON.stringify(vaultNetworkPolicy(vault, sponsored)))).toBe(serves);
 });
