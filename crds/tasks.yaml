@@ -86,6 +86,23 @@ spec:
           type: string
           jsonPath: .status.signer.task
           description: "For a question: its latest signed Task."
+        - name: Schedule
+          type: string
+          jsonPath: .spec.schedule
+          description: "For a question: when it is asked again."
+        - name: Timezone
+          type: string
+          jsonPath: .spec.timeZone
+          description: The zone of that schedule.
+          priority: 1
+        - name: Answered
+          type: date
+          jsonPath: .status.signer.askedAt
+          description: "For a question: the age of its answer."
+        - name: Next-run
+          type: string
+          jsonPath: .status.signer.nextRunAt
+          description: "For a question: its next run or try."
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -1423,10 +1440,18 @@ spec:
                     - expiry
                     - signature
                 schedule:
-                  description: 'The signer asks at once, and again at these times in UTC. As in a CronJob: "0 6 * * 1".'
+                  description: 'The signer asks at once, and again at these times. As in a CronJob: "0 6 * * 1".'
                   type: string
                   maxLength: 100
-                  pattern: ^(@(hourly|daily|weekly|monthly)|[0-9*/,-]+( +[0-9A-Za-z*/,?-]+){4})$
+                  x-kubernetes-validations:
+                    - rule: self.matches('^(@(hourly|daily|weekly|monthly)|[0-9*/,-]+( +[0-9A-Za-z*/,?-]+){4})$')
+                      message: write minute, hour, day, month and weekday, as in "0 6 * * 1" for Mondays at 06:00, or @hourly, @daily, @weekly
+                        or @monthly. A time zone goes into spec.timeZone
+                timeZone:
+                  description: The zone of spec.schedule and of its current_date, such as Europe/Berlin; UTC if absent.
+                  type: string
+                  maxLength: 64
+                  pattern: ^[A-Za-z][A-Za-z0-9/_+-]*$
               anyOf:
                 - not:
                     anyOf:
@@ -1451,6 +1476,8 @@ spec:
                   reason: FieldValueForbidden
                 - rule: "!has(self.schedule) || !has(self.ttlSecondsAfterFinished)"
                   message: "a Task with spec.schedule never finishes: remove spec.ttlSecondsAfterFinished"
+                - rule: has(self.schedule) || !has(self.timeZone)
+                  message: spec.timeZone goes with spec.schedule
                 - rule: "self.?class.orValue(has(self.audience) ? 'compute' : has(self.fit) ? 'train' : 'query') != 'query' ||
                     has(self.query) || has(self.sql)"
                   message: a task of class query needs spec.query or spec.sql
@@ -1561,7 +1588,7 @@ spec:
                       maxLength: 40
                       format: date-time
                     nextRunAt:
-                      description: When the schedule asks next, or a failed step is tried again.
+                      description: When the schedule asks next, or a failed step is tried again. A past time is that of a due run that waits.
                       type: string
                       maxLength: 40
                       format: date-time
@@ -1572,13 +1599,38 @@ spec:
                     used:
                       type: string
                       maxLength: 16
-                      description: The share that this answer took, such as 2.5%.
+                      description: The share that the answer took, or the present run so far, such as 2.5%.
                     left:
                       description: The share that was left when it arrived.
                       type: string
                       maxLength: 16
                   required:
                     - used
+                share:
+                  description: A schedule's part of that budget, which the signer holds back from its other Tasks.
+                  type: object
+                  properties:
+                    perRun:
+                      type: string
+                      maxLength: 16
+                      description: The most that each run takes, such as 3.8%.
+                    renewsAt:
+                      type: string
+                      maxLength: 40
+                      format: date-time
+                      description: When the budget is renewed, and the share is fixed again.
+                    endsAt:
+                      description: The time of the first run that it cannot pay, if it does not last.
+                      type: string
+                      maxLength: 40
+                      format: date-time
+                    warning:
+                      description: Says that it was lowered, ends early, or was spent elsewhere.
+                      type: string
+                      maxLength: 1024
+                  required:
+                    - perRun
+                    - renewsAt
                 envelopeDigest:
                   description: Digest of the certified envelope (E2).
                   type: string

@@ -84,8 +84,8 @@ topics:
         cause: The answer is verified, and a critical warning says not to use some of its numbers.
         fix: Read `signer.warnings` in the Secret's `result.json`.
       Retrying:
-        cause: A signed Task has failed at no cost, for a reason that may pass.
-        fix: Wait until the time in the message.
+        cause: A signed Task has failed at no cost, for a reason that passes by itself.
+        fix: Wait. The signer tries again within an hour, or once the Vaults that the message names are back.
       AnswerHasWarnings:
         cause: An event that lists the codes of an answer's warnings. Their texts may quote the answer, so it omits them.
         fix: Read `signer.warnings` in the Secret's `result.json`.
@@ -96,16 +96,26 @@ topics:
           `system:authenticated` does.
       CreatorUnknown:
         cause: The Task is older than the signer's present admission policy, so anybody may have created it.
-        fix: Wait until the signer is ready. If the Task is yours, delete it and apply it again.
+        fix: Wait until the signer is ready. If the Task is yours, edit it, as by a change of `spec.maxFee`.
       EditorUnknown:
         cause: The Task's last edit is older than the signer's present admission policy, so anybody may have made it.
-        fix: Wait until the signer is ready, and check the whole spec. Then edit it again, or delete and apply it.
+        fix: Wait until the signer is ready, and check the whole spec. Then edit it, as by a change of `spec.maxFee`.
       SignerClockWrong:
         cause: The clocks of the signer and its API server differ by over five minutes.
         fix: Correct the time on their nodes.
       ScheduleLimitReached:
-        cause: With this run, all schedules would take more than their part of the budget.
-        fix: Wait for the budget's renewal, lower `spec.privacy.budget`, or raise `limits.scheduledPercent`.
+        cause: The schedule's share has ended, or questions outside the signer have spent it.
+        fix: |-
+          Wait until the time in the message. If the budget itself has room, lower `spec.privacy.budget`, ask less
+          often, or raise `limits.scheduledPercent`.
+      ShareAtRisk:
+        cause: |-
+          An event of a schedule. Its share was lowered for a new schedule, does not last until the renewal, or was
+          spent outside the signer.
+        fix: Read `status.share.warning`, which has the date or the Task, and [the rules](guides/signer.md#a-schedules-share).
+      BudgetHeldBack:
+        cause: The Task would take budget that is held back for the signer's schedules.
+        fix: Wait for the renewal, or ask with the budget that the message names.
       SignerLimitExceeded:
         cause: The Task's fee or privacy budget is above a limit of the signer.
         fix: Lower it, or raise the chart value that the message names.

@@ -8,23 +8,56 @@ import { isRecord } from '../kube/errors.ts';
 /** The client checks the spec when it plans it. */
 export type AppliedTask = Omit<Task, 'spec'> & { readonly spec: Readonly<Record<string, unknown>> };
 
-/** Another schedule asks the same question, so a change of it pays for no period twice. */
-export const idOf = ({ metadata, spec }: AppliedTask): string =>
-  questionId(metadata.namespace!, metadata.name, canonicalSpec({ ...spec, schedule: undefined }));
+interface Identity extends WrittenCost {
+  readonly id: string;
+  readonly meaning?: string | undefined;
+  readonly name: string;
+}
 
-/** Release 8 hashed the spec as it was stored, which may lack the default quorum. */
-export const idsOf = (task: AppliedTask): string[] => {
-  const { schedule: _, ...spec } = task.spec;
-  return [idOf(task), questionId(task.metadata.namespace!, task.metadata.name, spec)];
+const hashOf = ({ metadata }: AppliedTask, spec: object): string =>
+  questionId(metadata.namespace!, metadata.name, spec);
+
+const textOf = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
+
+const withoutTiming = ({ spec }: AppliedTask): AppliedTask['spec'] => ({
+  ...spec,
+  schedule: undefined,
+  timeZone: undefined,
+});
+
+/** The id leaves out all that changes no answer. `maxFee` goes last, because it may decide the default quorum. */
+export const idOf = (task: AppliedTask): string =>
+  hashOf(task, { ...canonicalSpec(withoutTiming(task)), sql: textOf(task.spec['sql'])?.trim(), maxFee: undefined });
+
+/**
+ * Returns a test for the records of the Task's question. Release 9 hashed `maxFee` and the SQL's outer white space, and
+ * release 8 a spec that may lack the default quorum. Such a record may be edited before it has its `meaning`, so the
+ * usual spellings are tried.
+ */
+export const recognizerOf = (task: AppliedTask): ((record: Identity) => boolean) => {
+  const id = idOf(task);
+  const spec = withoutTiming(task);
+  const sql = textOf(task.spec['sql']);
+  const spellings = sql === undefined ? [sql] : [sql, sql.trim(), `${sql.trim()}\n`];
+  const wasSpeltOtherwise = (record: Identity): boolean =>
+    spellings.some((text) => hashOf(task, { ...canonicalSpec(spec), sql: text, maxFee: record.maxFee }) === record.id);
+  return (record) =>
+    record.name === task.metadata.name &&
+    ((record.meaning ?? record.id) === id || hashOf(task, spec) === record.id || wasSpeltOtherwise(record));
 };
 
-export const scheduleOf = ({ spec: { schedule } }: AppliedTask): string | undefined =>
-  typeof schedule === 'string' ? schedule : undefined;
+export const timingOf = ({ spec }: AppliedTask): { schedule: string | undefined; timeZone: string | undefined } => ({
+  schedule: textOf(spec['schedule']),
+  timeZone: textOf(spec['timeZone']),
+});
 
 /** An obstacle that passes by itself. Any other ScsError stalls the Task. */
 export class Delay extends ScsError {}
 
 export const ASK_AGAIN = 'To ask again, edit the question, as by a comment in its SQL, or use a new name.';
+
+/** Such an edit keeps the question, and so its answer and its paid steps. */
+export const HARMLESS_EDIT = 'edit the Task, as by a change of spec.maxFee';
 
 /** The most that a Task may spend, in decimals. */
 export const Cost = z.object({ maxFee: z.string(), epsilon: z.string() });

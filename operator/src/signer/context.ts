@@ -4,10 +4,15 @@ import type { EventRecorder } from '../kube/events.ts';
 import type { Masters } from './masters/masters.ts';
 import type { Installation } from './policy.ts';
 import type { Records, Spending } from './records.ts';
+import type { Pools } from './schedule/pools.ts';
+import type { Outlook } from './schedule/review.ts';
 
 export interface SignerContext extends Installation {
   readonly masters: Masters;
   readonly records: Records;
+  readonly pools: Pools;
+  /** By the question's id. */
+  readonly outlooks: Map<string, Outlook>;
   /** Questions are signed one at a time, so that two can't both take the rest of a day's limit. */
   readonly signing: ConcurrencyLimiter;
   /** The last plan of each question that waits for a day's limit, which saves planning it again. */

@@ -7,7 +7,7 @@
  *                      |-- found keys or bounds -----'             |
  *                      `-- next period ----------------------------'
  *
- * Each spec of an unsigned Task is a question. Its record lists its steps, the signed Tasks that
+ * The meaning of an unsigned Task's spec is a question. Its record lists its steps, the signed Tasks that
  * the signer sends to the masters. Early steps may find the keys of a GROUP BY or contribution
  * bounds. Only a run's last step, which has `answers` set, gives the answer.
  */
@@ -17,21 +17,14 @@ import { isApiError } from '../kube/errors.ts';
 import type { Secret } from '../kube/objects.ts';
 import { ownerUid } from '../kube/owner.ts';
 import { sameJson } from '../kube/same-json.ts';
-import { costOf, idOf, scheduleOf, type AppliedTask } from './applied-task.ts';
+import { costOf, idOf, timingOf, type AppliedTask } from './applied-task.ts';
 import { isRecordOf, seemsFailed, type Dependents, type Observed, type Sighting } from './gather.ts';
 import { signedTaskGone } from './masters/group.ts';
 import { VALID_SECONDS } from './masters/next-step.ts';
-import {
-  answered,
-  progressOfError,
-  progressOfFailure,
-  progressOfRetry,
-  progressOfSigned,
-  type Progress,
-} from './progress.ts';
+import { answered, progressOfError, progressOfFailure, progressOfSigned, type Progress } from './progress.ts';
 import type { Failure, QuestionRecord, Step } from './records.ts';
+import { nextRunOf, timingProblem, withTiming } from './schedule/timetable.ts';
 import { answerSecret, claimsAnswerOf, holdsAnswerOf, isLabelledFor, type Source } from './secret.ts';
-import { nextTimeMs } from './spending/schedule.ts';
 import { isShownReady } from './status.ts';
 import { beforeCancelling, forNextPeriod, forRetry, withStep } from './steps.ts';
 
@@ -47,8 +40,10 @@ export type Action =
   | { type: 'sendStep'; record: QuestionRecord; step: Step; json: string }
   | { type: 'cancelStep'; signed: Task };
 
-/** The pauses double from half a minute up to an hour, so ten retries span four hours. */
-const RETRY = { most: 10, firstMs: 30_000, longestMs: 3_600_000 };
+/** A pause is as long as the failures have lasted, so the pauses double from half a minute up to an hour. */
+const RETRY = { firstMs: 30_000, longestMs: 3_600_000 };
+/** Release 9 gave up after so many retries. */
+const RELEASED_RETRIES = 10;
 /** A new period does not go on from keys, bounds or an answer that are older than this. */
 const STALE_RUN_MS = 3_600_000;
 
@@ -71,27 +66,34 @@ const newRecord = (task: AppliedTask): QuestionRecord => ({
 const isPaid = ({ steps }: QuestionRecord): boolean =>
   steps.some(({ answers, unsent }) => answers && unsent === undefined);
 
-/** A user who asks a question again may have removed the cause of its failure. */
-const withRetriesRenewed = (record: QuestionRecord): QuestionRecord => {
+/** A user who edits a Task, or applies it again, may have removed the cause of its failure. */
+const withRetryNow = (record: QuestionRecord, task: AppliedTask): QuestionRecord => {
   const step = record.steps.at(-1);
-  if (!step?.failure) return record;
-  return withStep({ ...record, retries: 0 }, { ...step, failure: { ...step.failure, isPassing: true, atMs: 0 } });
+  // Release 8 recorded no budget, and told its users that a rejection is final unless they edit.
+  if (!step?.failure || (!step.budget && record.taskUid !== task.metadata.uid)) return record;
+  return withStep(
+    { ...record, failingSinceMs: undefined },
+    { ...step, failure: { ...step.failure, mayPass: true, atMs: 0 } },
+  );
 };
 
 /**
  * Records each generation, and each certified failure. Later changes of the admission policy or of
  * a status then don't matter. Throws ScsError if the spec states no valid cost.
  */
-export const decideRecord = ({ task, record, refusal, failed }: Observed): Action | undefined => {
+export const decideRecord = ({ task, record, refusal, failed }: Observed, nowMs: number): Action | undefined => {
   const isRecorded = record && isRecordOf(task, record);
-  const identity = { taskUid: task.metadata.uid, generation: task.metadata.generation };
+  const id = idOf(task);
+  const meaning = record?.id === id ? undefined : record && id;
+  const identity = { taskUid: task.metadata.uid, generation: task.metadata.generation, meaning };
   if (!refusal && (!isRecorded || record.isAuthorUnknown)) {
-    const asked = record ? withRetriesRenewed(record) : newRecord(task);
-    return save({ ...asked, ...identity, schedule: scheduleOf(task), isAuthorUnknown: undefined }, record);
+    const asked = withTiming(record ? withRetryNow(record, task) : newRecord(task), timingOf(task), nowMs);
+    return save({ ...asked, ...identity, isAuthorUnknown: undefined }, record);
   }
   // A Task from a backup may be older than the restored policy. It gets an answer that is paid for.
-  if (record && !isRecorded && isPaid(record))
-    return save({ ...record, ...identity, schedule: undefined, isAuthorUnknown: true }, record);
+  if (record && !isRecorded && isPaid(record)) return save({ ...record, ...identity, isAuthorUnknown: true }, record);
+  // Release 9 wrote no meaning, which an edit would leave no way to compute.
+  if (isRecorded && record.meaning !== meaning) return save({ ...record, meaning }, record);
   const news = failed.find(({ newFailure }) => newFailure);
   return news && save(withStep(news.record, { ...news.step, failure: news.newFailure }), news.record);
 };
@@ -136,42 +138,41 @@ const isDue = ({ nextRunMs = Infinity, nowMs }: Run): boolean => nextRunMs <= no
 const sign = ({ task, record: before, refusal }: Observed, record: QuestionRecord): Action | Progress =>
   refusal ? progressOfError(refusal) : { type: 'signStep', task, record, before: before! };
 
-const signNextPeriod = (run: Run): Action | Progress => sign(run, forNextPeriod(run.record, run.nowMs));
-
 const secretTaken = (name: string): ScsError =>
   new ScsError(
     'SecretTaken',
     `Secret ${name}-result exists, and is not this Task's answer. Delete it, or give the Task another name.`,
   );
 
-const afterAnswer = (run: Run): Action | Progress => {
-  const { task, last, secret, secretError, nextRunMs } = run;
-  const isDelivered = holdsAnswerOf(last.step, secret);
-  // No further run is paid for while the cluster refuses the Secret.
-  if (isDue(run) && (isDelivered || !isApiError(secretError))) return signNextPeriod(run);
-  if (!isDelivered) return { ...progressOfError(secretError ?? secretTaken(task.metadata.name)), nextRunMs };
+const afterAnswer = ({ task, last, secret, secretError }: Run): Progress => {
+  if (!holdsAnswerOf(last.step, secret)) return progressOfError(secretError ?? secretTaken(task.metadata.name));
   // An answer that was in doubt is not cleared by the masters' silence.
   if (last.mastersError && !isShownReady(task)) return progressOfError(last.mastersError);
-  return { ...answered(task, last), nextRunMs };
+  return answered(task, last);
+};
+
+/** A Task that stalled under an earlier release waits for its next period or an edit. */
+const isTriedAgain = ({ record, last }: Run, { isFree, isPassing, mayPass, atMs }: Failure): boolean => {
+  const isRenewed = mayPass === true && atMs === 0;
+  if (!isFree || (!last.step.budget && !isRenewed)) return false;
+  return mayPass ?? (isPassing && (record.retries ?? 0) < RELEASED_RETRIES);
 };
 
 const afterFailure = (run: Run, failure: Failure): Action | Progress => {
-  const { record, last, nowMs, nextRunMs } = run;
-  const { retries = 0 } = record;
-  // Release 8 recorded no budget, and told its users that a rejection is final.
-  const mayRetry = failure.isFree && last.step.budget !== undefined;
-  if (!mayRetry || !failure.isPassing || retries >= RETRY.most)
-    return { ...progressOfFailure(last, failure, mayRetry), nextRunMs };
-  const retryAtMs = failure.atMs + Math.min(RETRY.longestMs, RETRY.firstMs * 2 ** retries);
+  const { record, last, nowMs } = run;
+  if (!isTriedAgain(run, failure)) return progressOfFailure(last, failure);
+  const failingMs = failure.atMs - (record.failingSinceMs ?? failure.atMs);
+  const retryAtMs = failure.atMs + Math.min(RETRY.longestMs, RETRY.firstMs + Math.max(0, failingMs));
   const isPausing = failure.atMs <= nowMs && nowMs < retryAtMs;
   if (!isPausing) return sign(run, forRetry(record));
-  return progressOfRetry(failure, Math.min(retryAtMs, nextRunMs ?? Infinity), RETRY.most - retries);
+  return progressOfFailure(last, failure, Math.min(retryAtMs, run.nextRunMs ?? Infinity));
 };
 
 /** A schedule stays Ready during its next run, unless that run fails or outlasts its period. */
 const whileRunning = (run: Run, progress: Progress): Progress => {
   const { task, record, good, secret, nowMs } = run;
-  const isOnTime = progress.phase === 'Reconciling' && !record.retried && !isDue(run);
+  const isOnTime =
+    progress.phase === 'Reconciling' && record.failingSinceMs === undefined && !record.retried && !isDue(run);
   if (!isOnTime || good?.record !== record || !holdsAnswerOf(good.step, secret)) return progress;
   // An answer may arrive when the next run is due already. An old, restored one does not count.
   const isFresh = nowMs - good.step.signedAtMs < STALE_RUN_MS && !good.mastersError;
@@ -180,24 +181,64 @@ const whileRunning = (run: Run, progress: Progress): Progress => {
   return { ...ready, message: `${ready.message} The next run is under way: ${progress.message}`, isRunning: true };
 };
 
-const advance = (run: Run): Action | Progress => {
-  const { record, last, good, secretError, nowMs, nextRunMs } = run;
+/** Whether the masters will do no more for this run, and its result has had its time. */
+const hasEnded = ({ last, good, secret, secretError, nowMs }: Run): boolean => {
   const { step, signed, mastersError } = last;
   const ageMs = nowMs - step.signedAtMs;
-  if (step.unsent !== undefined) {
-    const hasExpired = ageMs > VALID_SECONDS * 1000;
-    return hasExpired && isDue(run) ? signNextPeriod(run) : { type: 'sendStep', record, step, json: step.unsent };
+  if (step.unsent !== undefined) return ageMs > VALID_SECONDS * 1000;
+  if (step.failure) return true;
+  // No further run is paid for while the cluster refuses the Secret.
+  if (good === last) return holdsAnswerOf(step, secret) || !isApiError(secretError);
+  if (mastersError) return false;
+  return !signed || seemsFailed(last) || (hasResult(last) && ageMs > STALE_RUN_MS && !isApiError(secretError));
+};
+
+/** A policy returns undefined if it does not apply. */
+type Policy = (run: Run) => Action | Progress | undefined;
+
+const nextPeriodIsDue: Policy = (run) =>
+  isDue(run) && hasEnded(run) ? sign(run, forNextPeriod(run.record, run.nowMs)) : undefined;
+
+const stepIsUnsent: Policy = ({ record, last: { step } }) =>
+  step.unsent === undefined ? undefined : { type: 'sendStep', record, step, json: step.unsent };
+
+const runIsAnswered: Policy = (run) => (run.good === run.last ? afterAnswer(run) : undefined);
+
+const failureIsCertified: Policy = (run) => run.last.step.failure && afterFailure(run, run.last.step.failure);
+
+const mastersAreAway: Policy = ({ last }) => (last.mastersError ? progressOfError(last.mastersError) : undefined);
+
+const stepIsGone: Policy = ({ last }) => (last.signed ? undefined : progressOfError(signedTaskGone(last.step)));
+
+const stepSeemsFailed: Policy = ({ last }) =>
+  seemsFailed(last) ? progressOfSigned(last.step, last.signed!) : undefined;
+
+const stepIsRunning: Policy = (run) =>
+  hasResult(run.last) ? undefined : whileRunning(run, progressOfSigned(run.last.step, run.last.signed!));
+
+const resultGivesNoAnswer: Policy = ({ last: { step, signed }, secretError }) =>
+  step.answers ? { ...progressOfError(secretError), latest: { step, signed: signed! } } : undefined;
+
+/** The first that applies decides, so each may assume that those before it don't. */
+const POLICIES: readonly Policy[] = [
+  nextPeriodIsDue,
+  stepIsUnsent,
+  runIsAnswered,
+  failureIsCertified,
+  mastersAreAway,
+  stepIsGone,
+  stepSeemsFailed,
+  stepIsRunning,
+  resultGivesNoAnswer,
+];
+
+/** If no policy applies, the last step has found keys or bounds, and the next one follows. */
+const advance = (run: Run): Action | Progress => {
+  for (const policy of POLICIES) {
+    const outcome = policy(run);
+    if (outcome) return outcome;
   }
-  if (good === last) return afterAnswer(run);
-  if (step.failure) return isDue(run) ? signNextPeriod(run) : afterFailure(run, step.failure);
-  if (mastersError) return progressOfError(mastersError);
-  if (!signed || seemsFailed(last)) {
-    if (isDue(run)) return signNextPeriod(run);
-    return { ...(signed ? progressOfSigned(step, signed) : progressOfError(signedTaskGone(step))), nextRunMs };
-  }
-  if (!hasResult(last)) return whileRunning(run, progressOfSigned(step, signed));
-  if (step.answers) return { ...progressOfError(secretError), latest: { step, signed } };
-  return isDue(run) && ageMs > STALE_RUN_MS ? signNextPeriod(run) : sign(run, record);
+  return sign(run, run.record);
 };
 
 /** Comes last. `secretError` is the first error among the actions of `decideSecret`. */
@@ -209,15 +250,13 @@ export const decideRun = (observed: Observed, secretError: unknown, nowMs: numbe
     const { message, ...progress } = progressOfError(secretError);
     return { ...progress, message: `Don't use Secret ${secret.metadata.name}: its answer is withdrawn. ${message}` };
   }
-  const schedule = scheduleOf(task);
-  const nextRunMs = schedule === undefined ? undefined : nextTimeMs(schedule, last?.step.signedAtMs ?? nowMs);
-  if (schedule !== undefined && nextRunMs === undefined) {
-    const form = 'Write minute, hour, day, month and weekday, as in "0 6 * * 1".';
-    return progressOfError(new ScsError('ScheduleInvalid', `spec.schedule "${schedule}" names no time. ${form}`));
-  }
+  const timing = timingOf(task);
   // A schedule that will not run says so at once.
-  if (schedule !== undefined && refusal) return progressOfError(refusal);
-  return last ? advance({ ...observed, record, last, secretError, nowMs, nextRunMs }) : sign(observed, record);
+  const problem = timingProblem(timing) ?? (timing.schedule === undefined ? undefined : refusal);
+  if (problem) return progressOfError(problem);
+  if (!last) return sign(observed, record);
+  const nextRunMs = timing.schedule === undefined ? undefined : nextRunOf(record, nowMs);
+  return advance({ ...observed, record, last, secretError, nowMs, nextRunMs });
 };
 
 /** Cancels what a deleted Task started. Finished steps stay, in case the question comes back. */

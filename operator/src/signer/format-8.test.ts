@@ -64,9 +64,13 @@ test.each([
 ])('an edit %s is never signed, and its rollback is free', async (_, passing) => {
   const { signer, spending } = await takeOver(CLUSTERS.stopped);
   const { context, failures, clock } = signer;
-  const [csv, denial, { maxFee }] = [signer.answer('answered'), failures.get('probe')!, signer.task('answered')!.spec];
+  const [csv, denial, { deadlineSeconds }] = [
+    signer.answer('answered'),
+    failures.get('probe')!,
+    signer.task('answered')!.spec,
+  ];
   for (const probe of passing) failures.delete(probe);
-  signer.edit({ maxFee: '19' }, 'answered');
+  signer.edit({ deadlineSeconds: 601 }, 'answered');
   expect(await signer.after(0, 'answered')).toBe('Stalled SignerPolicyMissing');
 
   for (const probe of passing) failures.set(probe, denial);
@@ -74,7 +78,7 @@ test.each([
   clock.advance(60_000);
   await generationsAt(context, await inForceSinceMs(context));
   expect([await signer.after(0, 'answered'), signer.answer('answered')]).toEqual(['Stalled EditorUnknown', csv]);
-  signer.edit({ maxFee }, 'answered');
+  signer.edit({ deadlineSeconds }, 'answered');
   expect(await signer.after(0, 'answered')).toContain('Ready');
   expect([signer.answer('answered'), await spending()]).toEqual([csv, NOTHING]);
 });

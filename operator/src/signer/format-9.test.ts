@@ -66,6 +66,40 @@ test.each([
   expect(signer.answer(name)).toContain(`\n${firstRow},`);
 });
 
+test.each([
+  ['has seen the Task', true],
+  ['was down', false],
+])('white space, maxFee and a moved time pay nothing, if the new signer %s', async (_, hasSeen) => {
+  const { signer, spending } = await takeOver(CLUSTER);
+  const csv = signer.answer('weekly');
+  if (hasSeen) await signer.reconcile('weekly');
+  const sql = String(signer.task('weekly')!.spec['sql']).trim();
+  signer.edit({ sql: hasSeen ? `  ${sql}` : sql, maxFee: '20', schedule: '0 4 * * 1' }, 'weekly');
+  expect([await signer.after(0, 'weekly'), signer.answer('weekly'), await spending()]).toEqual([
+    'Ready Answered',
+    csv,
+    NOTHING,
+  ]);
+});
+
+test.each(['rejected', 'gave-up'])('the Task %s is tried again after the edit that it advises', async (name) => {
+  const { signer, spending } = await takeOver(CLUSTER);
+  await signer.reconcile(name);
+  expect(signer.task(name)?.status?.message).toMatch(/To try again, edit the Task, as by a change of spec.maxFee.$/);
+  for (const { metadata, ...domain } of signer.cluster.all('Domain'))
+    signer.cluster.put({ ...JSON.parse(JSON.stringify(domain).replaceAll('"Away"', '"Serving"')), metadata });
+  signer.edit({ maxFee: '20' }, name);
+  expect([await signer.after(0, name), await spending()]).toEqual(['Reconciling Submitted', ONE_TASK]);
+});
+
+test('running schedules get their shares, and say if they do not last', async () => {
+  const { signer } = await takeOver(CLUSTER);
+  for (const name of ['weekly', 'daily']) await signer.reconcile(name);
+  // Other questions have left 80 %, whose half pays 53 runs. Runs of 2 % take the other half in 25 days.
+  expect(signer.task('weekly')?.status?.share).toMatchObject({ perRun: '0.753%' });
+  expect(signer.task('daily')?.status?.share).toMatchObject({ perRun: '2%', endsAt: '2027-01-27T02:00:00Z' });
+});
+
 test('the rollback of an edit brings back the earlier answer for free', async () => {
   const { signer, spending } = await takeOver(CLUSTER);
   signer.edit(releasedManifests(9).find(({ metadata }) => metadata.name === 'edited')!.spec, 'edited');

@@ -3,7 +3,7 @@ import type { ScsError } from '@scs/client/core';
 import type { Task } from '@scs/protocol/resources';
 import * as kinds from '../kube/kinds.ts';
 import type { Secret } from '../kube/objects.ts';
-import { idsOf, type AppliedTask } from './applied-task.ts';
+import { recognizerOf, type AppliedTask } from './applied-task.ts';
 import type { SignerContext } from './context.ts';
 import { hasFailed } from './masters/group.ts';
 import type { Masters } from './masters/masters.ts';
@@ -87,13 +87,23 @@ const findGood = async (
   return { good: undefined, failed };
 };
 
+const answeredAtMs = (record: QuestionRecord): number =>
+  allSteps(record).findLast(({ answer, failure }) => answer && !failure)?.signedAtMs ?? 0;
+
+/** Release 9 may have left several records with one meaning. The Task keeps its own, or takes the latest answer. */
+const recordAmong = (task: AppliedTask, records: readonly QuestionRecord[]): QuestionRecord | undefined => {
+  const alike = records.filter(recognizerOf(task));
+  return (
+    alike.find((record) => isRecordOf(task, record)) ?? alike.toSorted((a, b) => answeredAtMs(b) - answeredAtMs(a))[0]
+  );
+};
+
 export const gather = async (context: SignerContext, task: AppliedTask): Promise<Observed> => {
-  const ids = idsOf(task);
   const all = await context.records.all();
   const records = all
     .filter(({ taskUid }) => taskUid === task.metadata.uid)
     .toSorted((a, b) => (b.generation ?? 1) - (a.generation ?? 1));
-  const record = [...records, ...all].find(({ id }) => ids.includes(id));
+  const record = recordAmong(task, [...records, ...all]);
   const present = record && isRecordOf(task, record) ? record : undefined;
   const refusal = present && !present.isAuthorUnknown ? undefined : await authorRefusal(context, task);
   const secret = await readSecret(context, task.metadata.name);

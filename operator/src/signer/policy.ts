@@ -7,11 +7,12 @@ import * as z from 'zod';
 import { ScsError } from '@scs/client/core';
 import { parseJsonAs } from '@scs/protocol/core';
 import { API_VERSION } from '@scs/protocol/resources';
+import type { Clock } from '@scs/runtime';
 import type { Cluster } from '../kube/client.ts';
 import { ignoring, isApiError } from '../kube/errors.ts';
 import * as kinds from '../kube/kinds.ts';
 import type { KubeObject, Secret } from '../kube/objects.ts';
-import type { AppliedTask } from './applied-task.ts';
+import { Delay, HARMLESS_EDIT, type AppliedTask } from './applied-task.ts';
 import type { SignerConfig } from './config.ts';
 
 export interface Installation {
@@ -41,9 +42,20 @@ const createdAtMs = ({ metadata }: KubeObject): number => Date.parse(metadata.cr
 const notInForce = (problem: string): ScsError =>
   new ScsError('SignerPolicyMissing', `The signer signs nothing, because ${problem}`);
 
-export const serverTimeMs = async ({ cluster, config }: Installation): Promise<number> => {
+const serverTimeMs = async ({ cluster, config }: Installation): Promise<number> => {
   const metadata = { name: 'scs-signer-clock', namespace: config.namespace };
   return createdAtMs(await cluster.create({ apiVersion: 'v1', kind: 'Secret', metadata }, { dryRun: true }));
+};
+
+const MAX_SKEW_MS = 300_000;
+
+/** A clock that has jumped ahead would open a new day and a new period. Throws ScsError. */
+export const checkClock = async (context: Installation & { readonly clock: Clock }): Promise<void> => {
+  if (Math.abs((await serverTimeMs(context)) - context.clock.now()) <= MAX_SKEW_MS) return;
+  throw new Delay(
+    'SignerClockWrong',
+    "The signer's clock is over five minutes from its API server's, so it signs nothing. Correct the time on their nodes.",
+  );
 };
 
 /** The signer is no listed user, so the policy must deny its dry run. Throws ScsError otherwise. */
@@ -132,13 +144,13 @@ const checkAuthor = async (installation: Installation, task: AppliedTask): Promi
   if (generation === 1)
     throw new ScsError(
       'CreatorUnknown',
-      "This Task was created before the signer's present admission policy was in force, so anybody may have created it. If it is yours, delete it and apply it again.",
+      `This Task was created before the signer's present admission policy was in force, so anybody may have created it. Check its whole spec. Then ${HARMLESS_EDIT}.`,
     );
   const generations = await generationsAt(installation, sinceMs);
   if (generations && generation > (generations[uid] ?? 1)) return;
   throw new ScsError(
     'EditorUnknown',
-    "This Task was edited before the signer's present admission policy was in force, so anybody may have edited it. Check its whole spec. Then edit it again, or delete it and apply it again.",
+    `This Task was edited before the signer's present admission policy was in force, so anybody may have edited it. Check its whole spec. Then ${HARMLESS_EDIT}.`,
   );
 };
 

@@ -6,7 +6,7 @@ import { coverageWarning } from '@scs/protocol/task';
 import { errorCode } from '@scs/runtime';
 import { rfc3339 } from '../kube/conditions.ts';
 import { isApiError, REFUSALS } from '../kube/errors.ts';
-import { ASK_AGAIN, Delay, type AppliedTask } from './applied-task.ts';
+import { ASK_AGAIN, Delay, HARMLESS_EDIT, type AppliedTask } from './applied-task.ts';
 import type { Sighting } from './gather.ts';
 import { hasFailed } from './masters/group.ts';
 import type { Failure, Step } from './records.ts';
@@ -26,9 +26,8 @@ export interface Progress {
   readonly fields?: TaskStatus;
   /** Whether the masters work on a step. */
   readonly isRunning?: boolean;
-  /** The time of the answer in the Secret. */
-  readonly askedAtMs?: number | undefined;
-  readonly nextRunMs?: number | undefined;
+  /** The time at which a failed step is tried again. */
+  readonly retryAtMs?: number | undefined;
 }
 
 export const PLANNING: Progress = {
@@ -53,21 +52,25 @@ export const answered = ({ metadata }: AppliedTask, { step, signed }: Sighting):
   };
 };
 
-export const progressOfRetry = ({ message }: Failure, nextRunMs: number, triesLeft: number): Progress => ({
-  phase: 'Reconciling',
-  reason: 'Retrying',
-  message: `The last try cost nothing, and the next is at ${rfc3339(nextRunMs)} (${triesLeft} left). ${message}`,
-  nextRunMs,
-});
+const costText = ({ isFree, charged }: Failure): string => {
+  if (isFree) return 'It cost nothing.';
+  if (charged === undefined || charged === '0') return 'It may have cost a fee or privacy budget.';
+  return `It cost ${charged} SYM, and its privacy budget.`;
+};
 
-export const progressOfFailure = ({ step, signed }: Sighting, failure: Failure, mayRetry: boolean): Progress => {
-  const cost = failure.isFree ? 'It cost nothing.' : 'It may have cost a fee or privacy budget.';
-  const advice = mayRetry ? 'To try again, delete the Task and apply it again.' : ASK_AGAIN;
+/** A cause that needs a person stalls the Task, even while the signer tries again. */
+export const progressOfFailure = ({ step, signed }: Sighting, failure: Failure, retryAtMs?: number): Progress => {
+  const { reason, message, isFree, isPassing } = failure;
+  const retry = retryAtMs !== undefined && `The last try cost nothing, and the next is at ${rfc3339(retryAtMs)}.`;
+  if (retry && isPassing)
+    return { phase: 'Reconciling', reason: 'Retrying', message: `${retry} ${message}`, retryAtMs };
+  const advice = isFree ? `To try again, ${HARMLESS_EDIT}.` : ASK_AGAIN;
   return {
     phase: 'Stalled',
-    reason: failure.reason,
-    message: `${failure.message} ${cost} ${advice}`,
+    reason,
+    message: `${message} ${retry || `${costText(failure)} ${advice}`}`,
     latest: signed && hasFailed(signed) ? { step, signed } : undefined,
+    retryAtMs,
   };
 };
 

@@ -1,4 +1,4 @@
-/** Deletes the signed Tasks of a schedule's superseded runs, once nothing can change them. */
+/** Deletes the signed Tasks of superseded runs and tries, once they are no longer kept and nothing can change them. */
 import { ignoring } from '@scs/client/core';
 import type { Task } from '@scs/protocol/resources';
 import type { SignerContext } from './context.ts';
@@ -13,7 +13,7 @@ const hasEnded = async ({ masters }: SignerContext, step: Step, signed: Task): P
 };
 
 export const prune = async (context: SignerContext, record: QuestionRecord): Promise<void> => {
-  const { masters, records } = context;
+  const { masters, records, clock } = context;
   const { superseded = [], steps } = record;
   if (steps.some(({ unsent }) => unsent !== undefined)) return;
   // The Secret goes back to the last good answer if a challenge overturns the new one.
@@ -23,6 +23,7 @@ export const prune = async (context: SignerContext, record: QuestionRecord): Pro
   );
   const pruned = new Set<Step>();
   for (const step of superseded) {
+    if (clock.now() < (step.keptUntilMs ?? 0)) continue;
     if (needsFallback && (step.answer || ofAnswers.has(step.name))) continue;
     const signed = await masters.find(step);
     if (signed && !(await hasEnded(context, step, signed))) continue;

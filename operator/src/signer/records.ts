@@ -2,7 +2,7 @@
  * The signer's write-ahead log, with one Secret for each question. Masters have no rights on
  * Secrets, and a record has no owner, so it outlives its Task and the chart's release.
  *
- * A question is one spec of an unsigned Task. The signer records each Task that it signs for a
+ * A question is the meaning of an unsigned Task's spec. The signer records each Task that it signs for a
  * question before it sends that Task. Fields that release 8 did not write are optional.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -26,7 +26,14 @@ const Budget = z.object({
   whole: z.number(),
   left: z.number(),
   leastCharge: z.number(),
+  /** The end of the period for which `whole` is the budget. */
   renewsAtMs: z.number(),
+  /** Such as "this quarter's budget". */
+  name: z.string().optional(),
+  /** The parts of `whole` that are handed out later in the period. */
+  instalments: z.array(z.object({ atMs: z.number(), microRho: z.number() })).optional(),
+  /** Budget comes back with the end of an epoch, so just after its date `left` still lacks this much. */
+  awaited: z.number().optional(),
 });
 export type Budget = z.infer<typeof Budget>;
 
@@ -47,8 +54,12 @@ const Failure = z.object({
   message: z.string(),
   /** Whether the step's signature has cost neither fee nor privacy budget. */
   isFree: z.boolean(),
-  /** Whether another try may succeed. */
+  /** Whether its cause passes without a person. */
   isPassing: z.boolean(),
+  /** Whether another try may ever succeed. Release 9 recorded none. */
+  mayPass: z.boolean().optional(),
+  /** The step's certified charge, in SYM. */
+  charged: z.string().optional(),
   /** The time at which the signer learned of it. */
   atMs: z.number(),
 });
@@ -91,6 +102,10 @@ const Step = Spending.extend({
   unsent: z.string().optional(),
   /** The object that the first try at sending has created. No earlier one had this signature. */
   firstUid: z.string().optional(),
+  /** The first step's `current_date`, if the Task has a time zone. */
+  today: z.string().optional(),
+  /** A past run's answering Task stays readable until then. */
+  keptUntilMs: z.number().optional(),
   answer: RecordedAnswer.optional(),
   failure: Failure.optional(),
 });
@@ -99,6 +114,8 @@ export type Step = z.infer<typeof Step>;
 const QuestionRecord = WrittenCost.extend({
   version: z.literal(1),
   id: z.string(),
+  /** The id that the question has today, if an earlier release gave it another. */
+  meaning: z.string().optional(),
   namespace: z.string(),
   name: z.string(),
   /** The applied Task. This is absent once that Task is deleted. */
@@ -106,18 +123,24 @@ const QuestionRecord = WrittenCost.extend({
   /** The Task's last generation with this spec, and its schedule. */
   generation: z.int().optional(),
   schedule: z.string().optional(),
+  timeZone: z.string().optional(),
+  /** The last change of those two, and the first run after it. */
+  rescheduled: z.object({ atMs: z.number(), nextRunMs: z.number() }).optional(),
   /** Anybody may have written that generation, so it only gets an answer that is paid for. */
   isAuthorUnknown: z.boolean().optional(),
   /** The present run. It stays until the next begins, and so shows the last paid period. */
   steps: z.array(Step),
   /** This run's lowered default budget, with which each of its steps is planned. */
   maxMicroRho: z.number().optional(),
-  /** The steps of this run that were tried again, and their number since a user last asked. */
+  /** The time of the first free failure since the last run that had none. */
+  failingSinceMs: z.number().optional(),
+  /** The failed steps of this run that name a lost Vault in `only`. Release 9 kept all that it tried again. */
   retried: z.array(Step).optional(),
+  /** Only release 9 counted its retries. */
   retries: z.int().optional(),
   /** Grows with each run and each retry, and keeps the names of their Tasks apart. */
   attempt: z.int().optional(),
-  /** The steps of earlier runs until they are pruned, and their cost while a limit counts it. */
+  /** The steps of earlier runs and tries until they are pruned, and their cost while a limit counts it. */
   superseded: z.array(Step).optional(),
   ledger: z.array(Spending).optional(),
 });

@@ -1,7 +1,7 @@
 /** Decides when a Task is reconciled next, or that its time to live is over. */
 import type { TaskStatus } from '@scs/protocol/resources';
 import { isTerminal } from '@scs/protocol/rules';
-import { scheduleOf, type AppliedTask } from './applied-task.ts';
+import type { AppliedTask } from './applied-task.ts';
 import { isFinished } from './finished-tasks.ts';
 import type { Progress } from './progress.ts';
 
@@ -50,10 +50,11 @@ export const decideRequeue = (
   if (ttlLeftMs <= 0) return { type: 'delete', withSteps: progress.phase === 'Ready' };
   const transitions = (status.conditions ?? []).map(({ lastTransitionTime }) => Date.parse(lastTransitionTime));
   const ageMs = Math.max(0, nowMs - Math.max(lastSignedMs, ...transitions));
-  const { nextRunMs = Infinity } = progress;
+  const { nextRunAt } = status.signer ?? {};
+  const nextRunMs = progress.retryAtMs ?? (nextRunAt === undefined ? Infinity : Date.parse(nextRunAt));
   const untilRunMs = nextRunMs > nowMs ? nextRunMs - nowMs : Infinity;
-  // A schedule is always polled, because a long timer would miss a correction of the clock.
-  if (ageMs <= OLD_MS || !isFinished(status) || scheduleOf(task) !== undefined || progress.isRunning)
+  // A Task with a next run is always polled, because a long timer would miss a correction of the clock.
+  if (ageMs <= OLD_MS || !isFinished(status) || nextRunMs < Infinity || progress.isRunning)
     return { type: 'poll', requeueAfterMs: Math.min(ttlLeftMs, untilRunMs, pauseMs(progress, ageMs)) };
   if (ttlLeftMs === Infinity) return { type: 'checkInTurns' };
   return { type: 'checkInTurns', requeueAfterMs: Math.min(ttlLeftMs, MAX_TIMER_MS) };

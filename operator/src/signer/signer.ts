@@ -14,6 +14,7 @@ import type { SignerContext } from './context.ts';
 import { checkInTurns } from './finished-tasks.ts';
 import { generationsAt, inForceSinceMs, probePolicy } from './policy.ts';
 import { Records } from './records.ts';
+import { Pools } from './schedule/pools.ts';
 import { taskNameOf } from './secret.ts';
 import { reconcileTask } from './task-reconciler.ts';
 
@@ -95,6 +96,8 @@ export const runSigner = async (
     ...parts,
     events,
     records,
+    pools: new Pools(cluster, config.namespace),
+    outlooks: new Map(),
     signal,
     waiting: new Map(),
     finished: new Set(),

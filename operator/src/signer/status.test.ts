@@ -4,9 +4,9 @@ import { ScsError } from '@scs/client/core';
 import type { TaskStatus } from '@scs/protocol/resources';
 import { ApiError } from '../kube/errors.ts';
 import { ASK_AGAIN, Delay, type AppliedTask } from './applied-task.ts';
-import type { Step } from './records.ts';
+import type { QuestionRecord, Step } from './records.ts';
 import { PLANNING, progressOfError, progressOfSigned, type Progress } from './progress.ts';
-import { statusOf } from './status.ts';
+import { accountOf, statusOf } from './status.ts';
 import { aSignedTask } from './testing/fake-masters.ts';
 import { anAppliedTask } from './testing/test-signer.ts';
 
@@ -80,28 +80,39 @@ test.each([
   [true, { quoted: '3' }, { quoted: '4.5' }],
   [false, { quoted: '3', charged: '2' }, { charged: '3.5' }],
 ])('the fee is that of all steps, and only the last has a quote: %s, %j', (answers, ofStep, total) => {
-  const progress = relayed({ fee: { maximum: '8', locked: '7', ...ofStep } }, answers);
-  expect(statusOf(TASK, progress, 0).fee).toEqual({ maximum: '10', locked: '7', ...total });
+  const step = { ...STEP, answers };
+  const record: QuestionRecord = { version: 1, id: 'ab', namespace: '', name: '', maxFee: '10', steps: [step] };
+  const last = { record, step, signed: aSignedTask(step.name, { fee: { maximum: '8', locked: '7', ...ofStep } }) };
+  const nothing = { refusal: undefined, good: undefined, secret: undefined, failed: [] };
+  expect(accountOf({ task: TASK, record, records: [record], last, ...nothing }, 0).fee).toEqual({
+    maximum: '10',
+    locked: '7',
+    ...total,
+  });
 });
 
 test('only an answered Task names its Secret, and no relayed status makes it completed', () => {
-  const status = statusOf(TASK, relayed({ state: 'completed' }), 0);
+  const status = statusOf(TASK, relayed({ state: 'completed' }), undefined, 0);
   expect([status.state, status.signer?.secret, status.signer?.task]).toEqual([undefined, undefined, 'buyers-1']);
-  expect(statusOf(TASK, READY, 0).signer?.secret).toBe('buyers-result');
+  expect(statusOf(TASK, READY, undefined, 0).signer?.secret).toBe('buyers-result');
 });
 
 test.each([
   [1, ['Ready True 9', 'Reconciling False 9', 'Stalled False 1']],
   [2, ['Ready True 9', 'Reconciling False 9', 'Stalled False 9']],
 ])('a condition keeps its time while its status and generation stay: generation %i', (generation, expected) => {
-  const task = { ...TASK, metadata: { name: 'buyers', generation }, status: statusOf(TASK, PLANNING, 1_000) };
-  const { conditions = [], observedGeneration } = statusOf(task, READY, 9_000);
+  const task = {
+    ...TASK,
+    metadata: { name: 'buyers', generation },
+    status: statusOf(TASK, PLANNING, undefined, 1_000),
+  };
+  const { conditions = [], observedGeneration } = statusOf(task, READY, undefined, 9_000);
   const shown = conditions.map((one) => `${one.type} ${one.status} ${Date.parse(one.lastTransitionTime) / 1000}`);
   expect([observedGeneration, shown]).toEqual([generation, expected]);
 });
 
 test('a long message is cut', () => {
-  const { message = '', conditions } = statusOf(TASK, { ...PLANNING, message: 'ä'.repeat(2000) }, 0);
+  const { message = '', conditions } = statusOf(TASK, { ...PLANNING, message: 'ä'.repeat(2000) }, undefined, 0);
   expect(Buffer.byteLength(message)).toBeLessThanOrEqual(2048);
   expect(conditions?.[0]?.message).toBe(message);
 });

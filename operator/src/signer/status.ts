@@ -7,37 +7,40 @@ import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { shownCoverage } from '@scs/protocol/task';
 import { rfc3339 } from '../kube/conditions.ts';
 import { cutUtf8 } from '../kube/text.ts';
-import { costOf, idOf, type AppliedTask, type WrittenCost } from './applied-task.ts';
+import { ASK_AGAIN, idOf, type AppliedTask, type WrittenCost } from './applied-task.ts';
+import { isRecordOf, type Observed, type Sighting } from './gather.ts';
 import type { VerifiedAnswer } from './masters/masters.ts';
 import { PHASES, type Conditions, type Progress } from './progress.ts';
 import type { Step } from './records.ts';
-import { answerName, type Source } from './secret.ts';
-import { microRhoOf } from './spending/ledger.ts';
+import { nextRunOf } from './schedule/timetable.ts';
+import { answerName, holdsAnswerOf, type Source } from './secret.ts';
+import { microRhoOf, paidSteps } from './spending/ledger.ts';
 import { shareText } from './spending/limits.ts';
 
 const MAX_MESSAGE_BYTES = 2048;
 
+type Fee = NonNullable<TaskStatus['fee']>;
+
 export const isShownReady = ({ status }: AppliedTask): boolean =>
   status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') ?? false;
 
-/**
- * Copies the signed Task's status fields. The fee is that of the whole question, with the Tasks
- * that found its keys and bounds.
- */
-const relayedFields = ({ maxFee }: WrittenCost, step: Step, { metadata, status }: Task): TaskStatus => {
-  const { state, fee, vaults, coverage, training } = status ?? {};
+/** The fee of the whole run, with the Tasks that found its keys and bounds. */
+const feeOfRun = ({ maxFee }: WrittenCost, step: Step, fee: Omit<Fee, 'maximum'>): Fee => {
   const plusEarlierCharges = (amount: string | undefined): string | undefined =>
     amount && formatSym(parseSym(amount) + parseSym(step.chargedBefore));
-  const totalFee = fee && {
+  return {
     maximum: maxFee ?? step.quote?.maxFee ?? plusEarlierCharges(step.maxFee)!,
     locked: fee.locked,
     quoted: step.answers ? plusEarlierCharges(fee.quoted) : undefined,
     charged: plusEarlierCharges(fee.charged),
   };
+};
+
+const relayedFields = ({ metadata, status }: Task): TaskStatus => {
+  const { state, vaults, coverage, training } = status ?? {};
   return {
     // Users wait for this state, so only a final answer has it.
     state: state === 'completed' ? undefined : state,
-    fee: totalFee,
     vaults,
     coverage,
     training,
@@ -57,11 +60,47 @@ const sharesOf = ({ record, step }: Source, { microRho, budget: now }: VerifiedA
 
 /** The fields that a Task shows for as long as it has this answer. */
 export const answerFields = (source: Source, verified: VerifiedAnswer): TaskStatus => ({
-  ...relayedFields(source.record, source.step, verified.signed),
+  ...relayedFields(verified.signed),
+  fee: verified.signed.status?.fee && feeOfRun(source.record, source.step, verified.signed.status.fee),
   state: verified.isFinal ? 'completed' : 'awaiting_settlement',
   coverage: verified.coverage && shownCoverage(verified.coverage),
   budget: sharesOf(source, verified),
 });
+
+/** The cost of a run so far. A step counts with its plan's charge, unless it is proved free. */
+const costFields = ({ record, step, signed }: Sighting): Pick<TaskStatus, 'fee' | 'budget'> => {
+  const { answer, failure, budget } = step;
+  if (answer && !failure) return { fee: answer.status.fee, budget: answer.status.budget };
+  const charged = failure?.isFree ? '0' : failure?.charged;
+  const fee = feeOfRun(record, step, signed?.status?.fee ?? { locked: '0', charged });
+  if (!budget?.whole) return { fee };
+  const left = Math.max(0, budget.left - (failure?.isFree ? 0 : microRhoOf([step])));
+  return {
+    fee,
+    budget: { used: shareText(microRhoOf(paidSteps(record)), budget.whole), left: shareText(left, budget.whole) },
+  };
+};
+
+/** The facts that a Task shows in every phase. */
+export interface Account extends Pick<TaskStatus, 'fee' | 'budget' | 'share'> {
+  readonly question: string;
+  /** The time of the answer in the Secret. */
+  readonly askedAtMs?: number | undefined;
+  readonly nextRunMs?: number | undefined;
+}
+
+export const accountOf = ({ task, record, refusal, last, good, secret }: Observed, nowMs: number): Account => ({
+  ...(last && costFields(last)),
+  question: record?.id ?? idOf(task),
+  askedAtMs: good && holdsAnswerOf(good.step, secret) ? good.step.signedAtMs : undefined,
+  nextRunMs: record && isRecordOf(task, record) && !refusal ? nextRunOf(record, nowMs) : undefined,
+});
+
+/** A schedule needs no edit to go on, and an edit would pay for its period again. */
+const messageOf = ({ message }: Progress, { nextRunMs, share }: Account): string => {
+  const again = nextRunMs === undefined ? ASK_AGAIN : `The schedule asks again at ${rfc3339(nextRunMs)}.`;
+  return [message.replace(ASK_AGAIN, again), share?.warning].filter(Boolean).join(' ');
+};
 
 /** Builds one condition for each phase. An unchanged one keeps its time of transition. */
 const conditionsOf = (task: AppliedTask, { phase, reason, message }: Progress, nowMs: number): Conditions => {
@@ -72,19 +111,32 @@ const conditionsOf = (task: AppliedTask, { phase, reason, message }: Progress, n
       (old) => old.type === type && old.status === status && old.observedGeneration === observedGeneration,
     );
     const lastTransitionTime = unchanged?.lastTransitionTime ?? rfc3339(nowMs);
-    return { type, status, reason, message, observedGeneration, lastTransitionTime } as const;
+    // Tools read the message of Ready. `kubectl describe` would repeat it for each other condition.
+    const text = type === 'Ready' || type === phase ? message : '';
+    return { type, status, reason, message: text, observedGeneration, lastTransitionTime } as const;
   });
 };
 
-export const statusOf = (task: AppliedTask, progress: Progress, nowMs: number): TaskStatus => {
+/** `account` is undefined until the Task's records are read. */
+export const statusOf = (
+  task: AppliedTask,
+  progress: Progress,
+  account: Account | undefined,
+  nowMs: number,
+): TaskStatus => {
   const { generation: observedGeneration, name } = task.metadata;
-  const message = cutUtf8(progress.message, MAX_MESSAGE_BYTES);
-  const { phase, reason, latest, askedAtMs, nextRunMs } = progress;
-  const question = idOf(task);
-  const shown = task.status?.signer;
-  const keptFields = { signer: shown?.question === question ? shown : undefined };
-  const fields = progress.fields ?? (latest ? relayedFields(costOf(task), latest.step, latest.signed) : keptFields);
-  const conditions = conditionsOf(task, { phase, reason, message }, nowMs);
+  const { phase, reason, latest, retryAtMs } = progress;
+  const known = account ?? { question: idOf(task) };
+  const { question, askedAtMs, share } = known;
+  const message = cutUtf8(messageOf(progress, known), MAX_MESSAGE_BYTES);
+  const shown = task.status?.signer?.question === question ? task.status : {};
+  const { fee, budget } = account ?? shown;
+  const fields = progress.fields ?? {
+    ...(latest ? relayedFields(latest.signed) : { signer: shown.signer }),
+    fee,
+    budget,
+  };
+  const nextRunMs = retryAtMs ?? known.nextRunMs;
   const signer = {
     ...fields.signer,
     question,
@@ -92,5 +144,6 @@ export const statusOf = (task: AppliedTask, progress: Progress, nowMs: number): 
     askedAt: askedAtMs === undefined ? undefined : rfc3339(askedAtMs),
     nextRunAt: nextRunMs === undefined ? undefined : rfc3339(nextRunMs),
   };
-  return { ...fields, observedGeneration, reason, message, signer, conditions };
+  const conditions = conditionsOf(task, { phase, reason, message }, nowMs);
+  return { ...fields, share, observedGeneration, reason, message, signer, conditions };
 };

@@ -5,6 +5,10 @@ import { ledgerAfter } from './spending/ledger.ts';
 
 /** A record must fit into a Secret. Older steps are forgotten, and their Tasks stay. */
 const MAX_SUPERSEDED = 200;
+/** This covers a quarter of daily runs, and a year of weekly ones. */
+const MAX_PAST_RUNS = 100;
+/** A run of GROUP BY vault has a result for each Vault. */
+const MAX_PAST_RESULTS = 500;
 
 /** The oldest comes first. */
 export const allSteps = ({ superseded = [], retried = [], steps }: QuestionRecord): Step[] => [
@@ -42,36 +46,60 @@ export const beforeCancelling = (record: QuestionRecord, step: Step, signed: Tas
 
 const nextAttempt = ({ attempt = 1 }: QuestionRecord): number => attempt + 1;
 
-/** Takes back the last step, which has failed at no cost. */
-export const forRetry = (record: QuestionRecord): QuestionRecord => ({
-  ...record,
-  attempt: nextAttempt(record),
-  retries: (record.retries ?? 0) + 1,
-  steps: record.steps.slice(0, -1),
-  retried: [...(record.retried ?? []), ...record.steps.slice(-1)],
-});
-
 /** Pruning needs only a step's name and signature. */
 const forPruning = (step: Step): Step => ({
   ...asSent(step),
   warnings: [],
+  budget: undefined,
   answer: undefined,
   failure: undefined,
   parts: undefined,
 });
 
-/** Supersedes the present run. Only the last good answer stays whole. */
-export const forNextPeriod = (record: QuestionRecord, nowMs: number): QuestionRecord => {
-  const steps = allSteps(record);
-  const good = steps.findLast(({ answer, failure }) => answer && !failure);
-  const others = steps.filter((step) => step !== good).slice(-MAX_SUPERSEDED);
+/** Supersedes these steps. Only the last good answer stays whole. */
+const superseding = (record: QuestionRecord, steps: readonly Step[]): QuestionRecord => {
+  const all = [...(record.superseded ?? []), ...steps];
+  const good = all.findLast(({ answer, failure }) => answer && !failure);
+  const kept = all.filter(({ keptUntilMs }) => keptUntilMs !== undefined);
+  const lastDropped = kept.filter(({ answers }) => answers).at(-MAX_PAST_RUNS - 1);
+  const pastRuns = kept.slice(lastDropped ? kept.indexOf(lastDropped) + 1 : 0).slice(-MAX_PAST_RESULTS);
+  const others = all.filter((step) => step !== good && !pastRuns.includes(step)).slice(-MAX_SUPERSEDED);
+  const superseded = all.flatMap((step) => {
+    if (step === good) return [step];
+    if (pastRuns.includes(step)) return [forPruning(step)];
+    return others.includes(step) ? [{ ...forPruning(step), keptUntilMs: undefined }] : [];
+  });
+  const { failure } = record.steps.at(-1)!;
+  const failingSinceMs = failure?.isFree ? (record.failingSinceMs ?? failure.atMs) : undefined;
   return {
     ...record,
     attempt: nextAttempt(record),
+    failingSinceMs,
     retries: undefined,
     retried: undefined,
+    superseded,
+  };
+};
+
+/** Takes back the last step, which has failed at no cost. Planning needs the last failure of each single Vault. */
+export const forRetry = (record: QuestionRecord): QuestionRecord => {
+  const tries = [...(record.retried ?? []), record.steps.at(-1)!];
+  const ofVaults = new Map(tries.filter(({ only }) => only).map((step) => [step.only!.join(), step]));
+  const retried = [...ofVaults.values()];
+  const others = tries.filter((step) => !retried.includes(step));
+  return { ...superseding(record, others), steps: record.steps.slice(0, -1), ...(retried.length > 0 && { retried }) };
+};
+
+/** Supersedes the present run. Its result is kept until the renewal, even if it gave no answer for the Secret. */
+export const forNextPeriod = (record: QuestionRecord, nowMs: number): QuestionRecord => {
+  const last = record.steps.at(-1)!;
+  const hasResult = last.answers && !last.failure && last.unsent === undefined;
+  const results = hasResult ? [last, ...(last.parts?.earlier ?? [])].map(({ name }) => name) : [];
+  const kept = (step: Step): Step =>
+    results.includes(step.name) ? { ...step, keptUntilMs: last.budget?.renewsAtMs } : step;
+  return {
+    ...superseding(record, [...(record.retried ?? []), ...record.steps.map(kept)]),
     steps: [],
-    superseded: [...others.map(forPruning), ...(good ? [good] : [])],
     ledger: ledgerAfter(record, nowMs),
   };
 };

@@ -6,7 +6,7 @@ import { identityOf, refOf } from '../kube/kinds.ts';
 import { sameJson } from '../kube/same-json.ts';
 import type { Requeue } from '../kube/work-queue.ts';
 import { act } from './act.ts';
-import { idsOf, type AppliedTask } from './applied-task.ts';
+import { recognizerOf, type AppliedTask } from './applied-task.ts';
 import type { SignerContext } from './context.ts';
 import { decideDeleted, decideRecord, decideRun, decideSecret, type SecretAction } from './decide.ts';
 import { gather, gatherDeleted, type Observed } from './gather.ts';
@@ -14,8 +14,8 @@ import { PLANNING, progressOfError, type Progress } from './progress.ts';
 import { prune } from './pruning.ts';
 import type { QuestionRecord } from './records.ts';
 import { decideRequeue } from './requeue.ts';
-import { holdsAnswerOf } from './secret.ts';
-import { isShownReady, statusOf } from './status.ts';
+import { shareStatus } from './schedule/review.ts';
+import { accountOf, isShownReady, statusOf, type Account } from './status.ts';
 import { allSteps } from './steps.ts';
 
 /** Cleans up after the deleted Tasks of this name. A question that `task` asks again goes on. */
@@ -23,7 +23,7 @@ const reconcileDeleted = async (context: SignerContext, name: string, task?: App
   const deleted = (await context.records.all())
     .filter((record) => record.name === name && record.namespace === context.config.taskNamespace)
     .filter(({ taskUid }) => taskUid !== undefined && taskUid !== task?.metadata.uid)
-    .filter(({ id }) => !task || !idsOf(task).includes(id));
+    .filter((record) => !task || !recognizerOf(task)(record));
   for (const record of deleted) {
     const dependents = await gatherDeleted(context, record);
     for (const action of decideDeleted(record, dependents)) await act(context, action);
@@ -44,7 +44,7 @@ const reconcileOnce = async (
   observed: Observed,
   attempts: SecretAttempts,
 ): Promise<Progress | void> => {
-  const onRecord = decideRecord(observed);
+  const onRecord = decideRecord(observed, context.clock.now());
   if (onRecord) return act(context, onRecord);
   const onSecret = decideSecret(observed).find((action) => !attempts.tried.has(keyOf(action)));
   if (onSecret) {
@@ -61,8 +61,13 @@ const reconcileOnce = async (
   return next;
 };
 
+interface Outcome {
+  readonly progress: Progress;
+  readonly account?: Account;
+}
+
 /** Goes on until the question must wait. A lasting error becomes progress for the status. */
-const reconcileQuestion = async (context: SignerContext, task: AppliedTask): Promise<Progress> => {
+const reconcileQuestion = async (context: SignerContext, task: AppliedTask): Promise<Outcome> => {
   const attempts: SecretAttempts = { tried: new Set() };
   let observed: Observed | undefined;
   let progress: Progress | void = undefined;
@@ -78,27 +83,25 @@ const reconcileQuestion = async (context: SignerContext, task: AppliedTask): Pro
     progress = progressOfError(error);
   }
   context.signal.throwIfAborted();
-  const step = observed?.good?.step;
-  return step && holdsAnswerOf(step, observed?.secret) ? { ...progress, askedAtMs: step.signedAtMs } : progress;
+  if (!observed) return { progress };
+  const account = accountOf(observed, context.clock.now());
+  if (account.nextRunMs === undefined) return { progress, account };
+  return { progress, account: { ...account, share: await shareStatus(context, task, observed.record!) } };
 };
 
 const updateStatus = async (
   { cluster, events, clock }: SignerContext,
   task: AppliedTask,
-  progress: Progress,
+  { progress, account }: Outcome,
 ): Promise<TaskStatus> => {
-  const status = statusOf(task, progress, clock.now());
+  const status = statusOf(task, progress, account, clock.now());
   if (sameJson(task.status, status)) return status;
   await cluster.replaceStatus({ ...task, status });
-  const { phase, reason, message } = progress;
-  if (reason !== task.status?.reason)
-    events.record({
-      regarding: identityOf(task),
-      type: phase === 'Stalled' ? 'Warning' : 'Normal',
-      reason,
-      action: 'Ask',
-      note: message,
-    });
+  const record = (isWarning: boolean, reason: string, note: string): void =>
+    events.record({ regarding: identityOf(task), type: isWarning ? 'Warning' : 'Normal', reason, action: 'Ask', note });
+  if (progress.reason !== task.status?.reason) record(progress.phase === 'Stalled', progress.reason, status.message!);
+  const warning = status.share?.warning;
+  if (warning !== undefined && warning !== task.status?.share?.warning) record(true, 'ShareAtRisk', warning);
   return status;
 };
 
@@ -122,11 +125,12 @@ export const reconcileTask = async (
   }
   if (task.status?.signer === undefined || task.status.observedGeneration !== task.metadata.generation) {
     // The status is not yet about this spec. This write brings the Task back into the queue.
-    await updateStatus(context, task, PLANNING);
+    await updateStatus(context, task, { progress: PLANNING });
     return {};
   }
-  const progress = await reconcileQuestion(context, task);
-  const status = await updateStatus(context, task, progress);
+  const outcome = await reconcileQuestion(context, task);
+  const { progress } = outcome;
+  const status = await updateStatus(context, task, outcome);
   const own = (await context.records.all()).filter(({ taskUid }) => taskUid === task.metadata.uid);
   for (const record of progress.isRunning ? [] : own)
     await prune(context, record).catch((error: unknown) =>

@@ -32,6 +32,7 @@ export {
   nextBudgetTime,
   noYearlyLimitWarning,
   periodLimits,
+  periodOf,
   periodsAYear,
   yearlyMicroRho,
 } from './yearly-limit.ts';

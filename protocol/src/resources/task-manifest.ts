@@ -102,7 +102,13 @@ export const WrittenTaskSpec = TaskSpec.extend({
     .describe('Most SYM that the task may cost, such as 12.5. With spec.sql, the default is its quoted price.'),
   resultKey: resultKey.optional(),
   deadlineSeconds: inPlaceOf(deadlineSeconds, deadlineSeconds.unwrap()),
-  schedule: Schedule.shape.cron
+  // A rule checks the form, so that a wrong schedule gets a message with an example.
+  schedule: z
+    .string()
+    .max(100)
     .optional()
-    .describe('The signer asks at once, and again at these times in UTC. As in a CronJob: "0 6 * * 1".'),
+    .describe('The signer asks at once, and again at these times. As in a CronJob: "0 6 * * 1".'),
+  timeZone: Schedule.shape.timeZone.describe(
+    'The zone of spec.schedule and of its current_date, such as Europe/Berlin; UTC if absent.',
+  ),
 });

@@ -210,17 +210,32 @@ export const TaskStatus = z.object({
       secret: z.string().max(253).optional().describe('Secret beside this Task that holds the answer.'),
       question: z.string().max(63).optional().describe('Digest of the present spec. Its runs have it as a label.'),
       askedAt: Timestamp.optional().describe('When the answer in the Secret was asked for.'),
-      nextRunAt: Timestamp.optional().describe('When the schedule asks next, or a failed step is tried again.'),
+      nextRunAt: Timestamp.optional().describe(
+        'When the schedule asks next, or a failed step is tried again. A past time is that of a due run that waits.',
+      ),
     })
     .optional()
     .describe('The progress of the signer with an unsigned Task.'),
   budget: z
     .object({
-      used: z.string().max(16).describe('The share that this answer took, such as 2.5%.'),
+      used: z.string().max(16).describe('The share that the answer took, or the present run so far, such as 2.5%.'),
       left: z.string().max(16).optional().describe('The share that was left when it arrived.'),
     })
     .optional()
     .describe("The submitter's privacy budget for this usage. Only the signer writes it."),
+  share: z
+    .object({
+      perRun: z.string().max(16).describe('The most that each run takes, such as 3.8%.'),
+      renewsAt: Timestamp.describe('When the budget is renewed, and the share is fixed again.'),
+      endsAt: Timestamp.optional().describe('The time of the first run that it cannot pay, if it does not last.'),
+      warning: z
+        .string()
+        .max(1024)
+        .optional()
+        .describe('Says that it was lowered, ends early, or was spent elsewhere.'),
+    })
+    .optional()
+    .describe("A schedule's part of that budget, which the signer holds back from its other Tasks."),
   envelopeDigest: DigestHex.optional().describe('Digest of the certified envelope (E2).'),
   epoch: z.int().min(0).optional().describe('Epoch of admission.'),
   policyVersion: z.int().min(0).optional().describe('Policy version that it is judged under (G1).'),

@@ -45,7 +45,7 @@ const columns = async (...args: readonly string[]): Promise<string[][]> =>
 
 test('get shows the columns, wide ones too', async () => {
   const [head, row] = await columns('task', 'shown', '-n', 'retail');
-  expect(head).toEqual(['NAME', 'READY', 'STATE', 'REASON', 'FEE', 'VAULTS', 'RUN-OF', 'LAST-RUN', 'AGE']);
+  expect(head).toEqual(['NAME', 'READY', 'STATE', 'REASON', 'FEE', 'VAULTS', 'RUN-OF', 'LAST-RUN', 'SCHEDULE', 'ANSWERED', 'NEXT-RUN', 'AGE']);
   expect(row).toContain('completed');
   expect(row).toContain('12.25');
   const [wide] = await columns('tk', 'shown', '-n', 'retail', '-o', 'wide');
@@ -64,6 +64,10 @@ test('get shows the columns, wide ones too', async () => {
     'ROUND',
     'RUN-OF',
     'LAST-RUN',
+    'SCHEDULE',
+    'TIMEZONE',
+    'ANSWERED',
+    'NEXT-RUN',
     'AGE',
     'MESSAGE',
   ]);

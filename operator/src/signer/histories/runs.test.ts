@@ -1,8 +1,10 @@
 /** Edits, retries, schedules and the default limits, each in a short history. */
 import { describe, expect, test, vi } from 'vitest';
+import { ScsError } from '@scs/client/core';
 import { DAY_MS } from '@scs/protocol/core';
+import { Delay } from '../applied-task.ts';
 import { generationsAt, inForceSinceMs } from '../policy.ts';
-import { COMPLETED, OUTAGE, PROVISIONAL, REJECTED, RUNNING, WHOLE } from '../testing/fake-masters.ts';
+import { COMPLETED, OUTAGE, PROVISIONAL, REJECTED, RUNNING, WHOLE, type FakeMasters } from '../testing/fake-masters.ts';
 import { BINDING, SHORT, SUM, TestSigner } from '../testing/test-signer.ts';
 
 const READY = 'Ready Answered';
@@ -24,12 +26,12 @@ describe('an edit', () => {
     await signer.ask();
     const [first, uid] = [source(signer), signer.secret()?.metadata.uid];
     signer.masters.firstStatus = RUNNING;
-    signer.edit({ maxFee: '9' });
+    signer.edit({ usage: 'marketing' });
     expect([await signer.after(HOUR_MS), source(signer)]).toEqual([WAITING, first]);
-    signer.edit({ maxFee: '10' });
+    signer.edit({ usage: undefined });
     expect([await signer.after(), source(signer)]).toEqual([READY, first]);
     signer.masters.show(COMPLETED);
-    signer.edit({ maxFee: '9' });
+    signer.edit({ usage: 'marketing' });
     expect([await signer.after(), signer.masters.paid.size]).toEqual([READY, 2]);
     expect(signer.task()?.status?.budget).toEqual({ used: '12.5%', left: '75%' });
     const annotations = {
@@ -47,24 +49,42 @@ describe('an edit', () => {
     await signer.ask();
     signer.install(BINDING);
     expect(await generationsAt(signer.context, await inForceSinceMs(signer.context))).toBeUndefined();
-    if (order === 'before') signer.edit({ schedule: '@daily' });
+    if (order === 'before') signer.edit(SUM);
     signer.clock.advance(5_000);
     await generationsAt(signer.context, await inForceSinceMs(signer.context));
-    if (order === 'after') signer.edit({ schedule: '@daily' });
+    if (order === 'after') signer.edit(SUM);
     signer.restart();
-    expect([await signer.after(DAY_MS), signer.masters.paid.size]).toEqual([shown, order === 'after' ? 2 : 1]);
-    signer.edit({ schedule: '0 0 * * *' });
-    expect([await signer.after(), signer.masters.paid.size]).toEqual([READY, 2]);
+    expect([await signer.after(DAY_MS), signer.masters.paid.size]).toEqual([shown, order === 'after' ? 3 : 1]);
+    signer.edit({ maxFee: '11' });
+    expect([await signer.after(), signer.masters.paid.size]).toEqual([READY, 3]);
+  });
+
+  test.each([{ sql: `\n ${SUM.sql}\n` }, { maxFee: '11' }, { maxFee: undefined }])(
+    'to %j pays nothing',
+    async (change) => {
+      const signer = aSigner();
+      await signer.ask(SUM);
+      const first = source(signer);
+      signer.edit(change);
+      expect([await signer.after(), source(signer), signer.masters.paid.size]).toEqual([READY, first, 2]);
+    },
+  );
+
+  test("of maxFee frees no part of the day's limit", async () => {
+    const signer = aSigner(COMPLETED, { SCS_MAX_FEE_PER_DAY: '25' });
+    await signer.ask({ maxFee: '20' });
+    signer.edit({ maxFee: '1' });
+    expect([await signer.after(), await signer.ask({}, 'other')]).toEqual([READY, 'Reconciling DailyLimitReached']);
   });
 });
 
 describe('a failed step', () => {
-  test('is tried ten more times with growing pauses, and again once a user applies it again', async () => {
+  test('is tried again with pauses that grow to an hour, and leaves no tries behind', async () => {
     const signer = aSigner(RUNNING);
     await signer.ask(SUM);
     signer.masters.show(COMPLETED);
     await signer.reconcile();
-    for (const minutes of [0.5, 1, 2, 4, 8, 16, 32, 60, 60, 60]) {
+    for (const minutes of [0.5, 1, 2, 4, 8, 16, 32, ...Array.from({ length: 20 }, () => 60)]) {
       signer.masters.fail();
       await signer.reconcile();
       signer.restart();
@@ -75,28 +95,59 @@ describe('a failed step', () => {
     }
     signer.masters.fail();
     await signer.reconcile();
-    expect(await signer.after(DAY_MS)).toBe('Stalled QuorumUnreachable');
+    expect(signer.masters.tasks.size).toBe(2);
     signer.masters.firstStatus = COMPLETED;
-    expect([await signer.ask(SUM), signer.masters.budget().left]).toEqual([READY, WHOLE - 125_000]);
+    expect([await signer.after(HOUR_MS), signer.masters.budget().left]).toEqual([READY, WHOLE - 125_000]);
+  });
+
+  test.each<[string, (masters: FakeMasters, isOn: boolean) => unknown, string]>([
+    [
+      'a Vault is away',
+      (masters, isOn) => (masters.obstacle = isOn ? new Delay('Retrying', 'Away.') : undefined),
+      'Reconciling Retrying',
+    ],
+    ['the budget is spent', (masters, isOn) => (masters.spentOutside = isOn ? WHOLE : 0), 'Stalled BudgetExhausted'],
+  ])('is not signed again while the masters show that %s', async (_, turn, shown) => {
+    const signer = aSigner(RUNNING);
+    await signer.ask();
+    signer.masters.fail();
+    turn(signer.masters, true);
+    await signer.reconcile();
+    expect([await signer.after(DAY_MS), signer.masters.signatures]).toEqual([shown, 1]);
+    turn(signer.masters, false);
+    expect(await signer.after()).toBe(WAITING);
+  });
+
+  test("that needs a person stalls, is tried again, and keeps nobody from the day's limit", async () => {
+    const signer = aSigner(RUNNING, { SCS_MAX_FEE_PER_DAY: '25' });
+    await signer.ask({ maxFee: '20' });
+    signer.masters.fail({ ...OUTAGE, reason: 'EscrowInsufficient', isPassing: false });
+    expect([await signer.after(), await signer.reconcile()]).toEqual([
+      'Stalled EscrowInsufficient',
+      { requeueAfterMs: 2000 },
+    ]);
+    signer.masters.firstStatus = COMPLETED;
+    expect([await signer.ask({ maxFee: '5.5' }, 'other'), await signer.after(DAY_MS)]).toEqual([READY, READY]);
   });
 
   test.each<[string, (signer: TestSigner) => void, number]>([
     ['has no certificate', ({ masters }) => masters.show(REJECTED), 1],
     ['cost something', ({ masters }) => masters.fail({ ...OUTAGE, isFree: false }), 1],
-    ['needs a person', ({ masters }) => masters.fail({ ...OUTAGE, isPassing: false }), 2],
+    ['was declined', ({ masters }) => masters.fail({ ...OUTAGE, isPassing: false, mayPass: false }), 2],
   ])('stalls if it %s', async (_, fail, signedInTheEnd) => {
     const signer = aSigner(RUNNING);
     await signer.ask();
     fail(signer);
     await signer.reconcile();
     expect(await signer.after(DAY_MS)).toMatch(/^Stalled/);
-    await signer.ask();
+    signer.edit({ maxFee: '11' });
+    await signer.reconcile();
     expect(signer.masters.paid.size).toBe(signedInTheEnd);
   });
 });
 
 describe('a schedule', () => {
-  test('asks once in a period of UTC, makes up none, and prunes what is superseded', async () => {
+  test('asks once in a period of UTC, makes up none, and keeps its runs until the renewal', async () => {
     vi.stubEnv('TZ', 'Asia/Tokyo');
     const signer = aSigner();
     const { masters } = signer;
@@ -107,10 +158,60 @@ describe('a schedule', () => {
     expect([await signer.reconcile(), masters.paid.size]).toEqual([{ requeueAfterMs: 1000 }, 1]);
     expect([await signer.after(1000), masters.paid.size]).toEqual([READY, 2]);
     expect([await signer.after(30 * DAY_MS), await signer.after(), masters.paid.size]).toEqual([READY, READY, 3]);
-    expect([...masters.tasks.keys()]).toEqual([source(signer)]);
+    expect(masters.tasks.size).toBe(3);
     signer.deleteTask();
     await signer.reconcile();
     expect([await signer.ask(WEEKLY), masters.paid.size]).toEqual([READY, 3]);
+    await signer.after(365 * DAY_MS);
+    expect([...masters.tasks.keys()]).toEqual([source(signer)]);
+  });
+
+  test('keeps a hundred past runs', async () => {
+    const signer = aSigner();
+    await signer.ask({ ...SHORT, schedule: '@hourly' });
+    for (let hour = 0; hour < 103; hour++) await signer.after(HOUR_MS);
+    expect([...signer.masters.tasks.keys()]).toEqual([...signer.masters.paid.values()].slice(-101));
+  });
+
+  test.each(['AnswerUnprintable', 'ResultUnverified', 'NoResult'] as const)(
+    'goes on after a run with %s',
+    async (code) => {
+      const signer = aSigner();
+      signer.failures.set('answer step', new ScsError(code, 'Only this run.'));
+      expect(await signer.ask(WEEKLY)).toContain(code);
+      await signer.after(7 * DAY_MS);
+      expect(signer.masters.paid.size).toBe(2);
+      signer.failures.delete('answer step');
+      expect(await signer.after()).toBe(READY);
+    },
+  );
+
+  test.each<[string, (signer: TestSigner) => unknown, string]>([
+    ['runs', () => undefined, 'Submitted'],
+    ['waits for a retry', ({ masters }) => masters.fail(), 'Retrying'],
+    ['has failed at a cost', ({ masters }) => masters.fail({ ...OUTAGE, isFree: false }), 'QuorumUnreachable'],
+    [
+      'stalls after its bounds',
+      ({ masters, failures }) => {
+        masters.show({ ...COMPLETED, fee: { maximum: '1', locked: '0', charged: '1' } });
+        failures.set('sign step', new ScsError('AccuracyUnreachable', 'Too few.'));
+      },
+      'AccuracyUnreachable',
+    ],
+  ])('shows fee, budget, share and next run while it %s, and advises no edit', async (_, change, reason) => {
+    const signer = aSigner(RUNNING);
+    await signer.ask({ ...WEEKLY, ...SUM });
+    change(signer);
+    await signer.reconcile();
+    const isFree = reason === 'Retrying';
+    expect(signer.task()?.status).toMatchObject({
+      reason,
+      message: expect.not.stringContaining('edit'),
+      fee: { maximum: '2', ...(reason === 'AccuracyUnreachable' && { charged: '1' }) },
+      budget: isFree ? { used: '0%', left: '100%' } : { used: '0.189%', left: '99.8%' },
+      share: { perRun: '0.943%' },
+      signer: { nextRunAt: isFree ? '2030-01-01T00:01:30Z' : '2030-01-07T06:00:00Z' },
+    });
   });
 
   test('stays Ready while a run is under way, and goes back to its last good answer', async () => {
@@ -141,26 +242,6 @@ describe('a schedule', () => {
   test.each(['61 * * * *', '0 0 30 2 *'])('"%s" pays nothing', async (schedule) => {
     const signer = aSigner();
     expect([await signer.ask({ schedule }), signer.masters.signatures]).toEqual(['Stalled ScheduleInvalid', 0]);
-  });
-
-  test('shares half of what is left with the others, evenly until the renewal', async () => {
-    const signer = aSigner();
-    await signer.ask({ privacy: { epsilon: '0.6' } }, 'once');
-    for (const name of ['a', 'b']) await signer.ask(WEEKLY, name);
-    for (let week = 0; week < 52; week++)
-      expect([await signer.after(7 * DAY_MS, 'a'), await signer.after(0, 'b')]).toEqual([READY, READY]);
-    // The single question leaves 820,000, whose half gives each of 106 runs about 3,868.
-    expect(signer.masters.budget().left).toBeGreaterThanOrEqual(410_000);
-    for (const { step } of signer.masters.admitted.slice(2)) expect(step.microRho! / 3868).toBeCloseTo(1, 1);
-    expect((await signer.context.records.all()).at(-1)?.ledger).toHaveLength(1);
-  });
-
-  test('with a budget of its own waits for the renewal once the half is taken', async () => {
-    const signer = aSigner();
-    await signer.ask({ schedule: '@daily' });
-    for (let day = 0; day < 6; day++) await signer.after(DAY_MS);
-    expect([signer.shown(), signer.masters.paid.size]).toEqual(['Reconciling ScheduleLimitReached', 4]);
-    expect(await signer.after(360 * DAY_MS)).toBe(READY);
   });
 });
 

@@ -71,5 +71,7 @@ test.each(Array.from({ length: soak({ short: 8, long: 150 }) }, (_, seed) => see
   }
   history.checkPayments();
   for (const { status } of signer.cluster.all<AppliedTask>('Task'))
-    expect(status?.message).toMatch(/^The verified answer|To ask again|apply it again|(raise|set) limits\./);
+    expect(status?.message).toMatch(
+      /^The verified answer|To (ask|try) again|asks again at|Then edit the Task|held back|(raise|set) limits\./,
+    );
 });

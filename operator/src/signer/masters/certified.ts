@@ -78,6 +78,17 @@ const isPassing = ({ rejection, parts = [], spec }: CertifiedRecord): boolean =>
   return ['DeadlineExceeded', 'EscrowReadingStale', 'NoAggregator'].includes(rejection!.code);
 };
 
+/** An owner who has declined is not asked again every hour. Any other cause may be removed unseen. */
+const mayPass = ({ parts = [], spec }: CertifiedRecord): boolean => {
+  const declined = parts.filter(({ refusal }) => refusal?.code === 'ApprovalDeclined');
+  return declined.length === 0 || parts.length - declined.length >= spec.coordination.quorum;
+};
+
+const causeOf = (record: CertifiedRecord): Pick<Failure, 'isPassing' | 'mayPass'> => ({
+  isPassing: isPassing(record),
+  mayPass: mayPass(record),
+});
+
 const failureIn = async (
   group: GroupClient,
   record: CertifiedRecord | undefined,
@@ -86,14 +97,14 @@ const failureIn = async (
   if (!record?.rejection || (record.state !== 'rejected' && record.state !== 'timed_out')) return undefined;
   const failure = { reason: record.rejection.code, message: explain(record.rejection), atMs: group.clock.now() };
   const [first, ...later] = record.training?.rounds ?? [];
-  if (!first)
-    return { ...failure, isFree: hadFreshNonce(record) && spentNothing(record), isPassing: isPassing(record) };
+  const charged = formatSym(record.charge ?? 0n);
+  if (!first) return { ...failure, ...causeOf(record), charged, isFree: hadFreshNonce(record) && spentNothing(record) };
   if (later.length > 0 || first.sealedResult || record.training?.interrupted)
     return { ...failure, isFree: false, isPassing: false };
   // A training spends only through its rounds.
   const round = await readRound(first.name);
   if (round?.uid !== first.uid || !round.rejection) return undefined;
-  return { ...failure, isFree: spentNothing(round), isPassing: isPassing(round) };
+  return { ...failure, ...causeOf(round), isFree: spentNothing(round) };
 };
 
 /**
@@ -128,7 +139,7 @@ export const certifiedCancellation = async (
   if (record?.rejection?.code !== 'Cancelled' || record.spec.authorization?.signature !== signature) return undefined;
   const failure = await failureIn(group, record, () => provenRecord(group, roundProof));
   // There is no outage to wait out.
-  return failure && { ...failure, isPassing: true, atMs: 0 };
+  return failure && { ...failure, isPassing: true, mayPass: true, atMs: 0 };
 };
 
 /** The records of a verified proof. A training has one for each round. */

@@ -25,10 +25,17 @@ export interface VerifiedAnswer {
   readonly budget: Budget | undefined;
 }
 
+export interface RunQuote {
+  /** The most that all steps of a run take, even if the budget does not cover it. */
+  readonly microRho: number;
+  readonly budget: Budget;
+  /** Says why the run would fail now, apart from its budget. */
+  readonly obstacle?: ScsError | undefined;
+}
+
 /** Each verb throws ScsError. */
 export interface Masters {
-  /** The most that all steps of a question in SQL take, and the budget that they take it from. */
-  quote(task: AppliedTask, record: QuestionRecord): Promise<{ readonly microRho: number; readonly budget: Budget }>;
+  quote(task: AppliedTask, record: QuestionRecord): Promise<RunQuote>;
   /** Plans and signs the question's next Task. This costs nothing until the Task is sent. */
   sign(task: AppliedTask, record: QuestionRecord): Promise<Step>;
   /** Creates the step's Task from its JSON. It may be repeated. Returns a new object's uid. */

@@ -5,21 +5,24 @@
  * A question is one spec of an unsigned Task. Its steps are signed Tasks: first those that find
  * keys or bounds, if any are needed, and then the one that answers.
  */
-import { rulesInForce } from '@scs/client/cluster';
+import { groupHas, openEpochStartMs, rulesInForce } from '@scs/client/cluster';
 import { ignoring, ScsError } from '@scs/client/core';
 import { plannerOf, signManifest, type EarlierTasks, type PlanOptions } from '@scs/client/submit';
 import { checkQuorum, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 import { asMicroRho, asRho, formatSym, remembered, type Note } from '@scs/protocol/core';
+import type { Policy } from '@scs/protocol/governance';
 import { API_VERSION, QUESTION_LABEL, RUN_OF_LABEL, vaultChoiceText, type Task } from '@scs/protocol/resources';
-import { notesIn, rethrowIn, type Quote } from '@scs/client/sql';
+import { messageIn, notesIn, rethrowIn, type Quote } from '@scs/client/sql';
 import { warningsAmong } from './answer.ts';
 import { ASK_AGAIN, Delay, type AppliedTask } from '../applied-task.ts';
 import { verifiedProof, type GroupClient } from './group.ts';
-import { budgetOfQuote, readBudget } from './budget.ts';
+import { budgetOfQuote, readBudget, withAwaited } from './budget.ts';
 import { addedMicroRho, epsilonOf, lostIn, onlyOf, partsBefore } from './parts.ts';
 import { feeOf, microRhoAt } from '../spending/ledger.ts';
 import { fitsWithin } from '../spending/limits.ts';
 import type { Budget, QuestionRecord, Step } from '../records.ts';
+import { dayIn } from '../schedule/timetable.ts';
+import type { RunQuote } from './masters.ts';
 import { choosePlan, plannersFrom } from '@scs/client/planner';
 
 /** Release 9 had this planner, and was the last to record none. */
@@ -66,6 +69,8 @@ const replay = async (proof: TaskProof | undefined, wanted: Task): Promise<TaskP
   return proof;
 };
 
+type Vaults = NonNullable<Quote['quoteContext']['availability']>;
+
 /** A plan's charge, and the budget that it is taken from. */
 interface Charge {
   readonly microRho: number;
@@ -81,7 +86,7 @@ const signAnswer = async (
   applied: AppliedTask,
   question: QuestionRecord,
   options: PlanOptions,
-): Promise<Charge & { readonly task: Task }> => {
+): Promise<Charge & { readonly task: Task; readonly vaults: Vaults; readonly policy: Policy }> => {
   const { settings, genesis } = group;
   const problems: string[] = [];
   const rules = await rulesInForce({ ...settings, err: (line) => problems.push(line) }, genesis);
@@ -91,7 +96,7 @@ const signAnswer = async (
   }
   const name = signedName(question);
   // With a TTL, the masters could delete a result before the signer has read it.
-  const { ttlSecondsAfterFinished: _ttl, schedule: _schedule, ...spec } = applied.spec;
+  const { ttlSecondsAfterFinished: _ttl, schedule: _schedule, timeZone: _zone, ...spec } = applied.spec;
   const yaml = JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name }, spec });
   const { task, preview } = await signManifest(
     settings,
@@ -106,6 +111,8 @@ const signAnswer = async (
   checkQuorum(vaults, task.spec.coordination.quorum, resolved.plan);
   return {
     task,
+    vaults,
+    policy: rules.policy,
     microRho: Number(resolved.plan.microRho),
     budget: await readBudget(group, task.spec, resolved, vaults.able),
   };
@@ -123,6 +130,10 @@ interface Planning {
   quote?: Quote;
 }
 
+/** All steps read `current_date` as the day of the first, in the Task's time zone. */
+const dayOfRun = ({ steps: [first], timeZone }: QuestionRecord, nowMs: number): string =>
+  first ? (first.today ?? dayIn(first.signedAtMs, undefined)) : dayIn(nowMs, timeZone);
+
 const planOptionsOf = (planning: Planning): PlanOptions => {
   const { question, proofs, signedAtMs, notes } = planning;
   const earlierTasks: EarlierTasks = {
@@ -131,9 +142,7 @@ const planOptionsOf = (planning: Planning): PlanOptions => {
     nameOf: (index) => `${signedName(question)}-${index + 1}`,
     run: (wanted, index) => replay(proofs[index], wanted),
   };
-  // All steps read `current_date` as the day of the first.
-  const firstSignedAt = new Date(question.steps[0]?.signedAtMs ?? signedAtMs);
-  const today = firstSignedAt.toISOString().slice(0, 'YYYY-MM-DD'.length);
+  const today = dayOfRun(question, signedAtMs);
   const onNotes = (more: readonly Note[]): void => void notes.push(...more);
   const maxDefaultRho = question.maxMicroRho === undefined ? undefined : asRho(question.maxMicroRho);
   return {
@@ -173,6 +182,7 @@ const stepOf = (
     signature,
     planner: plannerOf(task),
     signedAtMs,
+    ...(question.timeZone !== undefined && { today: dayOfRun(question, signedAtMs) }),
     chargedBefore: formatSym(proofs.reduce((sum, proof) => sum + chargeOf(proof), 0n)),
     warnings: answers ? warningsAmong(notesIn('signer', notes)) : [],
     unsent: JSON.stringify({ ...task, metadata }),
@@ -187,14 +197,52 @@ const preparingStep = (planning: Planning, task: Task): Step => {
   return stepOf(planning, task, { answers: false, microRho, budget, quote });
 };
 
-/** The charge of a whole run in SQL, even if the budget does not cover it. Throws ScsError. */
-export const quoteOf = async (group: GroupClient, applied: AppliedTask, question: QuestionRecord): Promise<Charge> => {
+/** Under an older protocol only a Task finds that a Vault is back, so its absence is no reason to wait. */
+const absence = async (
+  { settings, genesis }: GroupClient,
+  vaults: Vaults | undefined,
+  quorum: number,
+): Promise<Delay | undefined> => {
+  if (!vaults?.away.length || vaults.able.length - vaults.away.length >= quorum) return undefined;
+  if (!(await groupHas(settings, genesis, 'returningVaults'))) return undefined;
+  const away = vaults.away.join(', ');
+  return new Delay('Retrying', `The last try cost nothing. The next follows once these Vaults are back: ${away}.`);
+};
+
+/** Throws ScsError. */
+export const quoteOf = async (
+  group: GroupClient,
+  applied: AppliedTask,
+  question: QuestionRecord,
+): Promise<RunQuote> => {
   const planning: Planning = { question, proofs: [], signedAtMs: group.clock.now(), notes: [] };
-  await signAnswer(group, applied, question, planOptionsOf(planning)).catch((error: unknown) => {
+  const signed = await signAnswer(group, applied, question, planOptionsOf(planning)).catch((error: unknown) => {
     if (!planning.quote) throw error;
   });
-  const quote = planning.quote!;
-  return { microRho: asMicroRho(quote.cost.rho), budget: budgetOfQuote(quote, planning.signedAtMs) };
+  const { quote, signedAtMs } = planning;
+  const current = (budget: Budget, policy: Policy): Promise<Budget> =>
+    withAwaited(budget, policy, signedAtMs, () => openEpochStartMs(group.settings));
+  if (!quote) {
+    const { microRho, budget, policy, vaults, task } = signed!;
+    const obstacle = await absence(group, vaults, task.spec.coordination.quorum);
+    return { microRho, budget: await current(budget, policy), obstacle };
+  }
+  const { availability, quorum, policy } = quote.quoteContext;
+  const obstacle = quote.obstacle?.code === 'BudgetExhausted' ? undefined : quote.obstacle;
+  return {
+    microRho: asMicroRho(quote.cost.rho),
+    budget: await current(budgetOfQuote(quote, signedAtMs), policy),
+    obstacle: obstacle?.reword(messageIn('signer', obstacle.wording)) ?? (await absence(group, availability, quorum)),
+  };
+};
+
+/** Days without records look like too few people, for which more budget is no remedy. */
+const withWindowNamed = (error: ScsError, { quote }: Planning): ScsError => {
+  const outside = quote?.warnings.find(({ code }) => code === 'outside-period');
+  if (!outside || (error.code !== 'AccuracyUnreachable' && error.code !== 'TooFewPeople')) return error;
+  return error.reword(
+    `${outside.text} So too few people add to it. Ask for days that the Vaults cover, or wait for their next import.`,
+  );
 };
 
 type PlanChoice = Pick<PlanOptions, 'planner' | 'keepsPlanner'>;
@@ -208,12 +256,12 @@ const plannedStep = async (
   const { question } = planning;
   const options = { ...planOptionsOf(planning), ...choice };
   try {
-    const { task, ...charge } = await signAnswer(group, applied, question, options);
-    return stepOf(planning, task, { answers: true, ...charge });
+    const { task, microRho, budget } = await signAnswer(group, applied, question, options);
+    return stepOf(planning, task, { answers: true, microRho, budget });
   } catch (error) {
     if (error instanceof MustRunFirst) return preparingStep(planning, error.task);
     if (error instanceof ScsError && error.code === 'BoundsUnknown') throw groupUnseen('any Vault for this Task');
-    throw error;
+    throw error instanceof ScsError ? withWindowNamed(error, planning) : error;
   }
 };
 

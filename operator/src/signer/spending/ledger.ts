@@ -12,7 +12,7 @@ import {
   parseSym,
   rhoOfEpsilon,
 } from '@scs/protocol/core';
-import type { QuestionRecord, Spending, Step } from '../records.ts';
+import type { Budget, QuestionRecord, Spending, Step } from '../records.ts';
 
 export const microRhoAt = (epsilon: string): number => Number(rhoOfEpsilon(parseEpsilon(epsilon)));
 export const epsilonAt = (microRho: number): string => formatEpsilon(epsilonFor(asRho(microRho)));
@@ -24,6 +24,14 @@ export const microRhoOf = (charges: readonly Pick<Step, 'microRho' | 'epsilon'>[
 export const feeOf = (costs: readonly Pick<Step, 'maxFee'>[]): bigint =>
   costs.reduce((sum, { maxFee }) => sum + parseSym(maxFee), 0n);
 
+export const paidSteps = ({ steps }: QuestionRecord): Step[] => steps.filter(({ failure }) => !failure?.isFree);
+
+/** The record as if its run had ended, so that no quote counts. */
+const asEnded = (record: QuestionRecord): QuestionRecord => ({
+  ...record,
+  steps: paidSteps(record).map((step) => ({ ...step, quote: undefined })),
+});
+
 /** The present run. Until its last step is signed, it counts with its whole quote. */
 export const spendingOfRun = ({ steps, maxFee, epsilon }: QuestionRecord): Spending | undefined => {
   const last = steps.at(-1);
@@ -34,21 +42,50 @@ export const spendingOfRun = ({ steps, maxFee, epsilon }: QuestionRecord): Spend
   return { maxFee: maxFee ?? fee, epsilon: epsilon ?? epsilonAt(microRho), microRho, signedAtMs, budget, isScheduled };
 };
 
-export const spendingsOf = (record: QuestionRecord): Spending[] =>
-  [...(record.ledger ?? []), spendingOfRun(record)].filter((spending) => spending !== undefined);
+/** A run that fails for free every hour must not keep the day's limits from others. */
+export const spendingsOf = (record: QuestionRecord): Spending[] => {
+  const run = spendingOfRun(record.steps.at(-1)?.failure?.isFree ? asEnded(record) : record);
+  return [...(record.ledger ?? []), ...(run ? [run] : [])];
+};
 
 export const isOfLastDay = ({ signedAtMs }: Pick<Spending, 'signedAtMs'>, nowMs: number): boolean =>
   signedAtMs > nowMs - DAY_MS;
 
-export const countsForSchedules = ({ isScheduled, budget }: Spending, nowMs: number): boolean =>
+const countsForSchedules = ({ isScheduled, budget }: Spending, nowMs: number): boolean =>
   isScheduled === true && budget !== undefined && budget.renewsAtMs > nowMs;
 
 /** Adds the present run. Older entries are merged by their day of renewal, and end with it. */
 export const ledgerAfter = (record: QuestionRecord, nowMs: number): Spending[] => {
-  const paidSteps = record.steps.filter(({ failure }) => !failure?.isFree);
-  const all = spendingsOf({ ...record, steps: paidSteps.map((step) => ({ ...step, quote: undefined })) });
+  const all = spendingsOf(asEnded(record));
   const old = all.filter((spending) => !isOfLastDay(spending, nowMs) && countsForSchedules(spending, nowMs));
   const byRenewal = Map.groupBy(old, ({ budget }) => Math.ceil(budget!.renewsAtMs / DAY_MS));
   const merged = Array.from(byRenewal.values(), (some) => ({ ...some.at(-1)!, microRho: microRhoOf(some) }));
   return [...merged, ...all.filter((spending) => isOfLastDay(spending, nowMs))];
+};
+
+/** The micro-rho that scheduled runs have taken since the renewal. */
+export const takenBySchedules = (records: readonly QuestionRecord[], usage: string, nowMs: number): number =>
+  microRhoOf(
+    records
+      .flatMap(({ ledger = [], ...record }) => [...ledger, ...paidSteps(record)])
+      .filter((spending) => countsForSchedules(spending, nowMs) && spending.budget!.usage === usage),
+  );
+
+/** The masters may not yet show the charges of steps that are this young. */
+const UNSHOWN_MS = 60_000;
+
+/** Each young step saw a budget, from which it and all that saw no more have taken since. */
+export const leftAfterUnshown = (
+  { usage, left }: Budget,
+  records: readonly QuestionRecord[],
+  nowMs: number,
+): number => {
+  const young = records
+    .flatMap(paidSteps)
+    .filter(({ signedAtMs, unsent }) => unsent !== undefined || Math.abs(nowMs - signedAtMs) < UNSHOWN_MS)
+    .filter(({ budget }) => budget?.usage === usage && budget.renewsAtMs > nowMs && budget.awaited === undefined);
+  const bounds = young.map(
+    ({ budget }) => budget!.left - microRhoOf(young.filter((other) => other.budget!.left <= budget!.left)),
+  );
+  return Math.max(0, Math.min(left, ...bounds));
 };

@@ -9,9 +9,10 @@ import {
   type MicroEpsilon,
   type Sym,
 } from '@scs/protocol/core';
+import { budgetName } from '@scs/protocol/governance';
 import { rfc3339 } from '../../kube/conditions.ts';
 import { Delay, type Cost, type WrittenCost } from '../applied-task.ts';
-import type { Spending } from '../records.ts';
+import type { Budget, Spending } from '../records.ts';
 import { feeOf, isOfLastDay, microRhoAt, microRhoOf } from './ledger.ts';
 
 export interface Limits {
@@ -25,6 +26,9 @@ export interface Limits {
 
 export const shareText = (microRho: number, whole: number): string =>
   `${Number(((100 * microRho) / whole).toPrecision(3))}%`;
+
+export const shareOfBudget = (microRho: number, { whole, name = budgetName() }: Budget): string =>
+  `${shareText(microRho, whole)} of ${name}`;
 
 /** Whether the steps stay within what their manifest states. Epsilons add in squares. */
 export const fitsWithin = (parts: readonly Cost[], { maxFee, epsilon }: WrittenCost): boolean =>
@@ -115,6 +119,6 @@ export const quarterRefusal = (
   if (isBelowQuarter(recent)) return undefined;
   return new Delay(
     'DailyLimitReached',
-    `The Tasks of the last 24 hours may take ${shareText(microRhoOf(recent), whole)} of your budget for ${usage}, and the signer stops at a quarter. ${waitingUntil(recent, isBelowQuarter)}, unless running Tasks need less or you set limits.epsilonPerDay in the signer's chart.`,
+    `The Tasks of the last 24 hours may take ${shareOfBudget(microRhoOf(recent), budget)} for ${usage}, and the signer stops at a quarter. ${waitingUntil(recent, isBelowQuarter)}, unless running Tasks need less or you set limits.epsilonPerDay in the signer's chart.`,
   );
 };

@@ -1,75 +1,131 @@
 /** Signs a question's next step within the limits, and records it. Nothing else spends. */
-import type { ScsError } from '@scs/client/core';
+import { ScsError } from '@scs/client/core';
 import { rhoOfEpsilon } from '@scs/protocol/core';
-import { Delay, namesBudget, type AppliedTask } from '../applied-task.ts';
+import { costOf, namesBudget, type AppliedTask } from '../applied-task.ts';
 import type { SignerContext } from '../context.ts';
-import { probePolicy, serverTimeMs } from '../policy.ts';
+import type { RunQuote } from '../masters/masters.ts';
+import { checkClock, probePolicy } from '../policy.ts';
 import type { QuestionRecord, Spending } from '../records.ts';
-import { isOfLastDay, spendingOfRun, spendingsOf } from './ledger.ts';
-import { limitRefusal, quarterRefusal, type Charge } from './limits.ts';
-import { runsToCome, scheduleAllowance, scheduleRefusal } from './schedule.ts';
+import { claimsOf } from '../schedule/claims.ts';
+import { availableTo, heldBackRefusal, scheduleRefusal } from '../schedule/refusals.ts';
+import { allocationFor, outlookOf, storeAllocation } from '../schedule/review.ts';
+import type { Allocation } from '../schedule/shares.ts';
+import { isOfLastDay, microRhoOf, spendingOfRun, spendingsOf } from './ledger.ts';
+import { limitRefusal, quarterRefusal, shareOfBudget, shareText, type Charge } from './limits.ts';
 
-const MAX_SKEW_MS = 300_000;
+/** A default budget is lowered this far below its share at most. With less, the run waits. */
+const LEAST_OF_SHARE = 0.95;
+const LOWERINGS = 4;
 
-/** A clock that has jumped ahead would open a new day and a new period. Throws ScsError. */
-const checkClock = async (context: SignerContext): Promise<void> => {
-  if (Math.abs((await serverTimeMs(context)) - context.clock.now()) <= MAX_SKEW_MS) return;
-  throw new Delay(
-    'SignerClockWrong',
-    "The signer's clock is over five minutes from its API server's, so it signs nothing. Correct the time on their nodes.",
+/** The terms of a run's next step. */
+interface Terms {
+  readonly maxMicroRho: number | undefined;
+  /** Is set if the signer has a schedule. */
+  readonly allocation?: Allocation;
+}
+
+/** Returns a default budget whose quote is within `most`. Each step may be rounded up to the least charge. */
+const loweredTo = async (
+  most: number,
+  quote: RunQuote,
+  quoteAt: (maxMicroRho: number) => Promise<RunQuote>,
+): Promise<number | undefined> => {
+  if (quote.microRho <= most) return undefined;
+  const least = Math.max(1, quote.budget.leastCharge);
+  let limit = Math.max(least, Math.floor(most));
+  for (let round = 0; round < LOWERINGS && limit > least; round++) {
+    const excess = (await quoteAt(limit)).microRho - most;
+    if (excess <= 0) break;
+    // The steps that are rounded up give nothing back.
+    limit = Math.max(least, limit - Math.ceil(excess * (1.25 + round)));
+  }
+  return limit;
+};
+
+/** A retry is not signed while the masters show that it would fail again. */
+const lastingCause = ({ obstacle, budget }: RunQuote, microRho: number): ScsError | undefined => {
+  if (obstacle || microRho <= budget.left) return obstacle;
+  return new ScsError(
+    'BudgetExhausted',
+    `This takes ${shareOfBudget(microRho, budget)}, and ${shareText(budget.left, budget.whole)} is left. The signer asks once budget comes back.`,
   );
 };
 
-/** Lowers a default budget to the limit for a Task, and to a schedule's even share. */
-const loweredDefault = async (
-  { masters, records, config: { limits }, clock }: SignerContext,
-  task: AppliedTask,
-  record: QuestionRecord,
-  others: readonly Spending[],
-): Promise<number | undefined> => {
-  if (namesBudget(task)) return undefined;
-  const { microRho, budget } = await masters.quote(task, { ...record, maxMicroRho: undefined });
-  let most = Number(rhoOfEpsilon(limits.epsilonPerTask));
-  if (record.schedule !== undefined) {
-    const runs = runsToCome(await records.all(), budget, clock.now());
-    most = Math.min(most, scheduleAllowance(budget, others, limits, clock.now()) / runs);
-  }
-  if (microRho <= most) return undefined;
-  // A step that finds bounds may be rounded up to the least charge.
-  return Math.floor(Math.max(most - budget.leastCharge, budget.leastCharge, 1));
+/** Lowers a default budget to the limit for a Task, and to a schedule's share. Throws ScsError if the run must wait. */
+const termsOf = async (context: SignerContext, task: AppliedTask, record: QuestionRecord): Promise<Terms> => {
+  const { masters, records, outlooks, config, clock } = context;
+  const { id, steps, schedule, failingSinceMs } = record;
+  const hasSchedules = claimsOf(await records.all(), clock.now()).length > 0;
+  const mayLower = steps.length === 0 && !namesBudget(task);
+  const begunWith = steps.length > 0 ? record.maxMicroRho : undefined;
+  if (!hasSchedules && !mayLower && failingSinceMs === undefined) return { maxMicroRho: begunWith };
+
+  const quoteAt = (maxMicroRho: number | undefined): Promise<RunQuote> =>
+    masters.quote(task, { ...record, steps: [], maxMicroRho });
+  const quote = await quoteAt(undefined);
+  if (failingSinceMs !== undefined && quote.obstacle) throw quote.obstacle;
+  const allocation = hasSchedules ? await allocationFor(context, task, record, quote) : undefined;
+  const share = allocation?.pool.shares[id];
+  const most = share
+    ? Math.min(share.perRun, availableTo(share, allocation))
+    : Number(rhoOfEpsilon(config.limits.epsilonPerTask));
+  const ofRun =
+    spendingOfRun(record)?.microRho ?? (mayLower ? Math.min(quote.microRho, share?.perRun ?? most) : quote.microRho);
+  const rest = Math.max(ofRun - microRhoOf(steps), quote.budget.leastCharge);
+  const least =
+    share && mayLower ? Math.max(LEAST_OF_SHARE * rest, Math.min(rest, 2 * quote.budget.leastCharge)) : rest;
+
+  if (allocation && schedule !== undefined) outlooks.set(id, outlookOf(allocation, record, clock.now()));
+  const refusal =
+    (allocation && (share ? scheduleRefusal(task, id, least, allocation) : heldBackRefusal(task, rest, allocation))) ??
+    (failingSinceMs === undefined ? undefined : lastingCause(quote, least));
+  // A refused schedule that has never run takes no room from others.
+  if (refusal && allocation && share && record.attempt !== undefined) await storeAllocation(context, allocation);
+  if (refusal) throw refusal;
+  return {
+    maxMicroRho: mayLower ? await loweredTo(most, quote, quoteAt) : begunWith,
+    ...(allocation && { allocation }),
+  };
 };
 
-/** `record` has the steps that the new one follows. Throws ScsError, and then nothing is signed. */
+/** `asked` has the steps that the new one follows. Throws ScsError, and then nothing is signed. */
 const signInTurn = async (
   context: SignerContext,
   task: AppliedTask,
-  record: QuestionRecord,
+  asked: QuestionRecord,
   before: QuestionRecord,
 ): Promise<QuestionRecord> => {
   const { masters, records, waiting, clock, config, logger } = context;
+  // An edit of `maxFee` counts from here on. It frees no part of the day's limit that a signature has taken.
+  const record = { ...asked, ...costOf(task) };
   const { id, steps, ledger = [], maxFee = '0', epsilon = '0' } = record;
+  const isScheduled = record.schedule !== undefined;
   const others = [...(await records.all()).filter((other) => other.id !== id).flatMap(spendingsOf), ...ledger];
   // A run that has begun counts with its whole quote already.
   const hasBegun = steps.some((step) => isOfLastDay(step, clock.now()));
   const dailyRefusal = (run: Charge): ScsError | undefined =>
     limitRefusal(run, others, config.limits, clock.now()) ??
-    (hasBegun ? undefined : quarterRefusal(run, others, config.limits, clock.now()));
+    (hasBegun || isScheduled ? undefined : quarterRefusal(run, others, config.limits, clock.now()));
 
-  const knownRefusal = dailyRefusal(waiting.get(id) ?? { maxFee, epsilon });
+  const version = `${id} ${record.taskUid} ${record.generation}`;
+  const knownRefusal = dailyRefusal(waiting.get(version) ?? { maxFee, epsilon });
   if (knownRefusal) throw knownRefusal;
-  waiting.delete(id);
+  waiting.delete(version);
   await probePolicy(context);
   await checkClock(context);
 
-  const maxMicroRho = steps.length > 0 ? record.maxMicroRho : await loweredDefault(context, task, record, others);
+  const { maxMicroRho, allocation } = await termsOf(context, task, record);
   const signed = await masters.sign(task, { ...record, maxMicroRho });
-  const step = { ...signed, isScheduled: record.schedule !== undefined };
+  // Without a calendar the renewal has no date, so a run counts until its share ends.
+  const ofPool = allocation && { renewsAtMs: allocation.pool.untilMs, awaited: allocation.budget.awaited };
+  const budget = signed.budget && { ...signed.budget, ...ofPool };
+  const step = { ...signed, budget, isScheduled };
   const next = { ...record, maxMicroRho, steps: [...steps, step] };
-  const run = spendingOfRun(next)!;
-  const refusal =
-    dailyRefusal(run) ?? (hasBegun ? undefined : scheduleRefusal(run, others, config.limits, clock.now()));
-  if (refusal?.code === 'DailyLimitReached') waiting.set(id, run);
+  const run: Spending = spendingOfRun(next)!;
+  const refusal = dailyRefusal(run);
+  if (refusal?.code === 'DailyLimitReached') waiting.set(version, run);
   if (refusal) throw refusal;
+  if (allocation) await storeAllocation(context, allocation);
   const saved = await records.save(next, before);
   logger.info({ task: record.name, signed: step.name, maxFee: step.maxFee, epsilon: step.epsilon }, 'signed a Task');
   return saved;

@@ -6,7 +6,7 @@ import { aTask } from '@scs/protocol/testing/task.ts';
 import type { Clock } from '@scs/runtime';
 import { costOf, type AppliedTask } from '../applied-task.ts';
 import { signedTaskGone } from '../masters/group.ts';
-import type { Masters, VerifiedAnswer } from '../masters/masters.ts';
+import type { Masters, RunQuote, VerifiedAnswer } from '../masters/masters.ts';
 import type { Budget, Failure, QuestionRecord, Step, Warning } from '../records.ts';
 import { epsilonAt, microRhoAt } from '../spending/ledger.ts';
 
@@ -21,6 +21,7 @@ export const OUTAGE = {
   message: 'birch has not answered.',
   isFree: true,
   isPassing: true,
+  mayPass: true,
 };
 
 /** The submitter's budget for each year, in micro-rho. A default question takes a tenth. */
@@ -48,6 +49,10 @@ export class FakeMasters implements Masters {
   firstStatus = RUNNING;
   /** The certified cost of a Task that is deleted while it runs. */
   cancelled: Pick<Failure, 'isFree'> | undefined;
+  /** The masters show this cause of a failure. */
+  obstacle: ScsError | undefined;
+  /** The micro-rho that the plugin has spent. */
+  spentOutside = 0;
   warnings: Warning[] = [];
   coverage = coverageFrom(3, []);
   /** The failures that have a certificate, by their Task's name. */
@@ -79,12 +84,22 @@ export class FakeMasters implements Masters {
     const spent = this.admitted
       .filter(({ step }) => step.budget!.renewsAtMs === renewsAtMs && !this.certified.get(step.name)?.isFree)
       .reduce((sum, { step }) => sum + step.microRho!, 0);
-    return { usage: 'analytics', whole: WHOLE, left: WHOLE - spent, leastCharge: LEAST_CHARGE, renewsAtMs };
+    return {
+      usage: 'analytics',
+      whole: WHOLE,
+      left: WHOLE - spent - this.spentOutside,
+      leastCharge: LEAST_CHARGE,
+      renewsAtMs,
+    };
   }
 
-  async quote(task: AppliedTask, { maxMicroRho = WHOLE / 10 }: Partial<QuestionRecord>) {
+  async quote(task: AppliedTask, { maxMicroRho = Infinity }: Partial<QuestionRecord>): Promise<RunQuote> {
+    const budget = this.budget();
     const { epsilon } = costOf(task);
-    return { microRho: Math.max(LEAST_CHARGE, epsilon ? microRhoAt(epsilon) : maxMicroRho), budget: this.budget() };
+    const percent = Number.parseFloat(Object(task.spec['privacy']).budget);
+    const ofShare = percent ? (budget.whole * percent) / 100 : Math.min(maxMicroRho, budget.whole / 10);
+    const microRho = Math.max(budget.leastCharge, epsilon ? microRhoAt(epsilon) : Math.floor(ofShare));
+    return { microRho, budget, obstacle: this.obstacle };
   }
 
   /** A sum takes two steps, of which the first finds its bounds. */

@@ -31,6 +31,8 @@ export class History {
   readonly listed = new Set<string>();
   /** The true time of each signature. */
   readonly #signedAt = new Map<string, number>();
+  /** The day from which a question's added schedule counts. It is Infinity until the Task is Ready with it. */
+  readonly #addedOn = new Map<string, number>();
   readonly #random: () => number;
 
   constructor(seed: number) {
@@ -48,6 +50,7 @@ export class History {
   write(): AppliedTask {
     const name = this.pick(NAMES);
     const spec = { ...this.pick(QUESTIONS), schedule: this.pick([undefined, '@daily', '0 0 * * *']) };
+    if (spec.schedule === undefined) this.#addedOn.set(`${name} ${spec.sql}`, Infinity);
     return this.signer.task(name) ? this.signer.edit(spec, name) : this.signer.apply(spec, name);
   }
 
@@ -114,12 +117,12 @@ export class History {
     const canSee = (signed: string): boolean => !isBlind && !masters.lies.has(signed) && masters.tasks.has(signed);
     for (const step of [source!, runs.at(-1)!])
       assert.strictEqual(canSee(step.name) && masters.certified.has(step.name), false, 'no failure is hidden');
-    if (task.spec['schedule'] !== undefined && signer.skewMs === 0)
-      assert.strictEqual(
-        dayOf(this.#signedAt.get(runs.at(-1)!.signature)!),
-        dayOf(this.nowMs),
-        'the due run has begun',
-      );
+    if (task.spec['schedule'] === undefined || signer.skewMs !== 0) return;
+    const today = dayOf(this.nowMs);
+    const addedOn = Math.min(today, this.#addedOn.get(questionOf(task)) ?? 0);
+    this.#addedOn.set(questionOf(task), addedOn);
+    const askedOn = dayOf(this.#signedAt.get(runs.at(-1)!.signature)!);
+    assert.strictEqual(Math.max(askedOn, addedOn), today, 'the due run has begun');
   }
 
   checkPayments(): void {
@@ -149,7 +152,7 @@ export class History {
       );
       const day = earlier.filter((one) => one.atMs > atMs - DAY_MS);
       assert.isBelow(day.length, FEE_PER_DAY, "the day's fees");
-      if (isFirstStep) assert.isBelow(total(day), WHOLE / 4, "the day's quarter");
+      if (isFirstStep && !isScheduled) assert.isBelow(total(day), WHOLE / 4, "the day's quarter");
     }
     assert.isAtMost(total(paid.filter(({ isScheduled }) => isScheduled)), WHOLE / 2, "the schedules' half");
   }

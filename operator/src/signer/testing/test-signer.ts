@@ -1,6 +1,6 @@
 /** A signer on a cluster in memory, with its admission policy in force and with fake masters. */
 import { API_VERSION } from '@scs/protocol/resources';
-import { ConcurrencyLimiter } from '@scs/runtime';
+import { ConcurrencyLimiter, type Clock } from '@scs/runtime';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { memoryLogger } from '@scs/runtime/testing/loggers.ts';
 import { ApiError } from '../../kube/errors.ts';
@@ -12,6 +12,7 @@ import type { AppliedTask } from '../applied-task.ts';
 import { readConfig, type SignerConfig } from '../config.ts';
 import type { SignerContext } from '../context.ts';
 import { Records } from '../records.ts';
+import { Pools } from '../schedule/pools.ts';
 import { reconcileTask } from '../task-reconciler.ts';
 import { ENVIRONMENT } from './environment.ts';
 import { FakeMasters } from './fake-masters.ts';
@@ -40,6 +41,7 @@ const nameOf = ({ verb, kind, name = '', options }: ApiRequest): string => {
   if (options?.dryRun) return verb === 'create' ? 'probe' : 'edit probe';
   if (verb === 'replaceStatus') return 'status';
   if (name.startsWith('scs-question-')) return `${verb} record`;
+  if (name === 'scs-schedule-shares') return `${verb} shares`;
   return `${verb} ${name.endsWith('-result') ? 'answer' : kind}`;
 };
 
@@ -48,7 +50,7 @@ export class TestSigner {
   /** The signer's clock is this far ahead of the API server's. */
   skewMs = 0;
   readonly cluster = new MemoryCluster([], () => this.clock.now() - this.skewMs);
-  readonly masters = new FakeMasters(this.clock);
+  readonly masters: FakeMasters;
   readonly logger = memoryLogger();
   readonly shutdown = new AbortController();
   readonly events: EventOccurrence[] = [];
@@ -62,7 +64,8 @@ export class TestSigner {
   onWrite: (name: string) => unknown = () => undefined;
   context: SignerContext;
 
-  constructor(variables: NodeJS.ProcessEnv = {}) {
+  constructor(variables: NodeJS.ProcessEnv = {}, mastersAt = (clock: Clock) => new FakeMasters(clock)) {
+    this.masters = mastersAt(this.clock);
     this.context = this.#newContext(readConfig({ ...ENVIRONMENT, ...variables }));
     this.cluster.onRequest = (request) => this.#request(nameOf(request));
     this.cluster.onWrite = (request) => this.#write(nameOf(request));
@@ -151,6 +154,8 @@ export class TestSigner {
       logger,
       signal: this.shutdown.signal,
       records: new Records(cluster, config.namespace),
+      pools: new Pools(cluster, config.namespace),
+      outlooks: new Map(),
       signing: new ConcurrencyLimiter(1),
       waiting: new Map(),
       finished: new Set(),

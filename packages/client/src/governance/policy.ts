@@ -71,3 +71,18 @@ export const certifiedPolicy = async (settings: Settings, genesis: Genesis, want
   await checkCertified(settings, genesis, [proof], `policy version ${version}`);
   return decodeRecord('policy', proof.value);
 };
+
+const Epochs = z.object({ items: z.array(z.object({ spec: z.object({ start: z.string() }) })) });
+
+/** The start of the open epoch, on one master's word. Returns undefined if none is shown. Throws ScsError. */
+export const openEpochStartMs = async (settings: Settings): Promise<number | undefined> => {
+  const { items } = await requestClusterObject(settings, 'the open epoch', Epochs, (api) =>
+    api.listClusterCustomObject({
+      group: GROUP,
+      version: VERSION,
+      plural: 'epochs',
+      fieldSelector: 'status.state=Open',
+    }),
+  );
+  return items.length === 0 ? undefined : Math.max(...items.map(({ spec }) => Date.parse(spec.start)));
+};

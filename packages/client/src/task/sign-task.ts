@@ -270,6 +270,7 @@ export const completeSpec = (
   const {
     authorization: _replaced,
     schedule: _forSigner,
+    timeZone: _ofSchedule,
     ...asked
   } = withChoiceParsed(asLongForm(withFiles(given, file), file), `${file}: spec.coordination.vaults`);
   const complete = { ...known, ...(asksAllVaults(asked) ? withQuorum(asked, 1) : asked) };

@@ -1,6 +1,7 @@
 import type { Definition, Validation } from '../definition.ts';
 import { BUDGET_PERCENT, WrittenTaskSpec } from '../task-manifest.ts';
 import { RUN_OF_LABEL, TaskStatus } from '../task.ts';
+import { CRON } from '../source-reading.ts';
 import { age, nameAtMost, readiness, readyMessage } from './parts.ts';
 
 /**
@@ -149,6 +150,16 @@ export const Task: Definition = {
       description: 'For a run: the question for which the signer has signed it.',
     },
     { name: 'Last-run', jsonPath: '.status.signer.task', description: 'For a question: its latest signed Task.' },
+    { name: 'Schedule', jsonPath: '.spec.schedule', description: 'For a question: when it is asked again.' },
+    { name: 'Timezone', jsonPath: '.spec.timeZone', priority: 1, description: 'The zone of that schedule.' },
+    {
+      name: 'Answered',
+      jsonPath: '.status.signer.askedAt',
+      type: 'date',
+      description: 'For a question: the age of its answer.',
+    },
+    // A column of type date shows no time that lies ahead.
+    { name: 'Next-run', jsonPath: '.status.signer.nextRunAt', description: 'For a question: its next run or try.' },
     age,
     readyMessage,
   ],
@@ -161,6 +172,7 @@ export const Task: Definition = {
         rule: '!has(self.schedule) || !has(self.ttlSecondsAfterFinished)',
         message: 'a Task with spec.schedule never finishes: remove spec.ttlSecondsAfterFinished',
       },
+      { rule: 'has(self.schedule) || !has(self.timeZone)', message: 'spec.timeZone goes with spec.schedule' },
       {
         rule: `${CLASS} != 'query' || has(self.query) || has(self.sql)`,
         message: 'a task of class query needs spec.query or spec.sql',
@@ -194,6 +206,13 @@ export const Task: Definition = {
       {
         rule: "self.?usage.orValue('') == 'marketing' || !has(self.query) || !has(self.query.audience)",
         message: 'an audience is for usage marketing',
+      },
+    ],
+    'spec.schedule': [
+      {
+        rule: `self.matches('${CRON.source}')`,
+        message:
+          'write minute, hour, day, month and weekday, as in "0 6 * * 1" for Mondays at 06:00, or @hourly, @daily, @weekly or @monthly. A time zone goes into spec.timeZone',
       },
     ],
     'spec.privacy': [

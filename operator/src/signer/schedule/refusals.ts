@@ -1,0 +1,100 @@
+/** Says why a run must wait for the schedules' shares, and warns of a share that is at risk. */
+import { ScsError } from '@scs/client/core';
+import { rfc3339 } from '../../kube/conditions.ts';
+import { Delay, type AppliedTask } from '../applied-task.ts';
+import { epsilonAt } from '../spending/ledger.ts';
+import { shareOfBudget, shareText } from '../spending/limits.ts';
+import { heldBefore, heldNow } from './claims.ts';
+import type { Pool, Share } from './pools.ts';
+import type { Allocation } from './shares.ts';
+
+const RAISE = "raise limits.scheduledPercent in the signer's chart";
+const MAX_NAMED = 5;
+
+const nextBudgetMs = ({ budget, pool }: Allocation): number => budget.instalments?.[0]?.atMs ?? pool.untilMs;
+
+const budgetField = ({ spec }: AppliedTask): string =>
+  `spec.privacy.${spec['sql'] === undefined ? 'epsilon' : 'budget'}`;
+
+const makeRoom = (task: AppliedTask, { demand }: Share): string =>
+  demand.isNamed ? `Lower ${budgetField(task)}, or ${RAISE}.` : `Ask less often, delete another schedule, or ${RAISE}.`;
+
+const spentBy = ({ isAhead }: Share): string =>
+  isAhead
+    ? 'Its share counts on budget that comes later in the year.'
+    : "Questions that this signer did not ask, such as the plugin's, have spent a part of the schedules' shares.";
+
+const leftFor = (share: Share, { holdings, budget, pool }: Allocation): number => {
+  const first = share.isAhead ? holdings.filter((one) => !one.share.isAhead) : [];
+  return Math.max(0, budget.left - heldNow(first, budget, pool.untilMs));
+};
+
+/** The most that a scheduled run may take now. */
+export const availableTo = (share: Share, allocation: Allocation): number =>
+  Math.min(allocation.allowance, leftFor(share, allocation));
+
+/** `microRho` is the least that the rest of the run takes. */
+export const scheduleRefusal = (
+  task: AppliedTask,
+  id: string,
+  microRho: number,
+  allocation: Allocation,
+): ScsError | undefined => {
+  const { pool, holdings, budget, allowance } = allocation;
+  const { claim, share } = holdings.find((one) => one.claim.record.id === id)!;
+  const isUnpaid = (share.endsAtMs ?? Infinity) <= claim.owedSinceMs!;
+  if (!isUnpaid && microRho <= availableTo(share, allocation)) return undefined;
+  const takes = `This run takes ${shareOfBudget(Math.max(microRho, share.perRun - claim.paid), budget)}`;
+  if (100 * microRho > budget.whole * pool.percent)
+    return new ScsError(
+      'SignerLimitExceeded',
+      `${takes}, and schedules get ${pool.percent}%. ${makeRoom(task, share)}`,
+    );
+  if (microRho > leftFor(share, allocation)) {
+    const left = `${takes}, and ${shareText(leftFor(share, allocation), budget.whole)} is left for it.`;
+    if (budget.awaited) return new Delay('ScheduleLimitReached', `${left} It waits for the renewal that is due.`);
+    const until = `It waits until ${rfc3339(nextBudgetMs(allocation))}.`;
+    return new Delay('ScheduleLimitReached', [left, !isUnpaid && spentBy(share), until].filter(Boolean).join(' '));
+  }
+  const others = holdings.filter((one) => one.share !== share);
+  const free = Math.max(0, Math.min(allowance, budget.left) - heldBefore(others, pool.untilMs));
+  // A larger part for schedules helps only if the budget itself has room.
+  const hasRoom = budget.left - heldNow(others, budget, pool.untilMs) >= microRho;
+  const advice = hasRoom && pool.percent < 100 ? makeRoom(task, share) : 'Deleting another schedule makes room.';
+  return new Delay(
+    'ScheduleLimitReached',
+    `${takes}, and schedules have ${shareText(free, budget.whole)} left for it. It waits until ${rfc3339(pool.untilMs)}. ${advice}`,
+  );
+};
+
+/** Keeps a question without a schedule out of the shares. */
+export const heldBackRefusal = (task: AppliedTask, microRho: number, allocation: Allocation): ScsError | undefined => {
+  const { pool, holdings, budget } = allocation;
+  const held = heldNow(holdings, budget, pool.untilMs);
+  const free = budget.left - held;
+  if (held <= 0 || microRho <= free) return undefined;
+  const names = holdings.map(({ claim }) => `task/${claim.record.name}`);
+  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
+  // This rounds down to a tenth of a percent, so that the advised budget is really free.
+  const percent = Math.floor((1000 * (free - budget.leastCharge)) / budget.whole) / 10;
+  const amount = task.spec['sql'] === undefined ? epsilonAt((percent * budget.whole) / 100) : `${percent}%`;
+  const advice = percent > 0 ? `, unless you set ${budgetField(task)} to ${amount} or less` : '';
+  return new Delay(
+    'BudgetHeldBack',
+    `This takes ${shareOfBudget(microRho, budget)}. Of the ${shareText(budget.left, budget.whole)} that is left, ${shareText(Math.min(held, budget.left), budget.whole)} is held back for the schedules of ${names.slice(0, MAX_NAMED).join(', ')}${more}. It waits until ${rfc3339(nextBudgetMs(allocation))}${advice}.`,
+  );
+};
+
+/** `shortfallMs` is the time from which the budget will not cover the shares. */
+export const shareWarning = (task: AppliedTask, pool: Pool, share: Share, shortfallMs?: number): string | undefined => {
+  const { lowered, endsAtMs, perRun, demand } = share;
+  const percent = (microRho: number): string => shareText(microRho, demand.whole);
+  const sentences = [
+    lowered &&
+      `Its share was lowered from ${percent(lowered.from)} to ${percent(perRun)}, to make room for task/${lowered.forTask}.`,
+    endsAtMs !== undefined &&
+      `Its share does not last until the renewal: no run is paid from ${rfc3339(endsAtMs)} until ${rfc3339(pool.untilMs)}. ${makeRoom(task, share)}`,
+    shortfallMs !== undefined && `${spentBy(share)} Runs from ${rfc3339(shortfallMs)} on may wait for more budget.`,
+  ];
+  return sentences.filter(Boolean).join(' ') || undefined;
+};

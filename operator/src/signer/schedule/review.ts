@@ -1,0 +1,102 @@
+/** Keeps a schedule's share current between its runs, and words it for the status. */
+import type { TaskStatus } from '@scs/protocol/resources';
+import { errorCode } from '@scs/runtime';
+import { rfc3339 } from '../../kube/conditions.ts';
+import { sameJson } from '../../kube/same-json.ts';
+import { namesBudget, type AppliedTask } from '../applied-task.ts';
+import type { SignerContext } from '../context.ts';
+import type { RunQuote } from '../masters/masters.ts';
+import { checkClock } from '../policy.ts';
+import type { QuestionRecord } from '../records.ts';
+import { shareText } from '../spending/limits.ts';
+import { rivalsOf, shortfallMs } from './claims.ts';
+import { shareWarning } from './refusals.ts';
+import { allocate, type Allocation } from './shares.ts';
+
+/** The outcome of a schedule's last review. */
+export interface Outlook {
+  readonly atMs: number;
+  readonly generation: number | undefined;
+  /** The time of the next review. */
+  readonly untilMs: number;
+  readonly shortfallMs?: number | undefined;
+}
+
+/** A review plans the question, to learn what the plugin has spent. */
+const REVIEW_MS = 1_800_000;
+
+export const allocationFor = async (
+  { records, pools, config: { limits }, clock }: SignerContext,
+  task: AppliedTask,
+  record: QuestionRecord,
+  { microRho, budget }: RunQuote,
+): Promise<Allocation> =>
+  allocate({
+    records: await records.all(),
+    stored: (await pools.all())[budget.usage],
+    quoted: { id: record.id, demand: { microRho, isNamed: namesBudget(task), whole: budget.whole }, budget },
+    limits,
+    nowMs: clock.now(),
+  });
+
+/** Stores changed shares. The caller has the turn to sign. */
+export const storeAllocation = async (context: SignerContext, { pool, budget }: Allocation): Promise<void> => {
+  const stored = (await context.pools.all())[budget.usage];
+  if (sameJson(stored, pool) || (!stored && Object.keys(pool.shares).length === 0)) return;
+  await checkClock(context);
+  await context.pools.save(budget.usage, pool);
+};
+
+export const outlookOf = ({ pool, holdings, budget }: Allocation, record: QuestionRecord, nowMs: number): Outlook => ({
+  atMs: nowMs,
+  generation: record.generation,
+  untilMs: Math.min(nowMs + REVIEW_MS, pool.untilMs),
+  shortfallMs: shortfallMs(rivalsOf(holdings, pool.shares[record.id]!), budget, pool.untilMs, nowMs),
+});
+
+const review = async (context: SignerContext, task: AppliedTask, record: QuestionRecord): Promise<void> => {
+  const { masters, outlooks, clock } = context;
+  // A failed review is not repeated at each poll.
+  outlooks.set(record.id, { atMs: clock.now(), generation: record.generation, untilMs: clock.now() + REVIEW_MS });
+  const allocation = await allocationFor(
+    context,
+    task,
+    record,
+    await masters.quote(task, { ...record, steps: [], maxMicroRho: undefined }),
+  );
+  await storeAllocation(context, allocation);
+  outlooks.set(record.id, outlookOf(allocation, record, clock.now()));
+};
+
+/** A schedule gets its share with its first signature, so that one which can't run lowers no other. */
+export const shareStatus = async (
+  context: SignerContext,
+  task: AppliedTask,
+  record: QuestionRecord,
+): Promise<TaskStatus['share']> => {
+  const { outlooks, pools, signing, clock, logger } = context;
+  if (record.steps.length === 0) return undefined;
+  const last = outlooks.get(record.id);
+  const isRecent =
+    last && last.generation === record.generation && last.atMs <= clock.now() && clock.now() < last.untilMs;
+  if (!isRecent)
+    await signing
+      .run(() => review(context, task, record))
+      .catch((error: unknown) =>
+        logger.info({ task: record.name, code: errorCode(error) }, 'a share was not reviewed'),
+      );
+  const pool = Object.values(await pools.all()).find(
+    ({ shares, untilMs }) => record.id in shares && clock.now() < untilMs,
+  );
+  if (!pool) return undefined;
+  const share = pool.shares[record.id]!;
+  // A share that has ended is the reason of a waiting run, which says more.
+  const hasEnded = (share.endsAtMs ?? Infinity) <= clock.now();
+  const shown = hasEnded ? { ...share, endsAtMs: undefined } : share;
+  return {
+    perRun: shareText(share.perRun, share.demand.whole),
+    renewsAt: rfc3339(pool.untilMs),
+    endsAt: share.endsAtMs === undefined ? undefined : rfc3339(share.endsAtMs),
+    warning: shareWarning(task, pool, shown, hasEnded ? undefined : outlooks.get(record.id)?.shortfallMs),
+  };
+};

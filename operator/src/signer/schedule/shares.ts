@@ -1,0 +1,207 @@
+/**
+ * Fixes each schedule's share once for a budget period. Amounts are in micro-rho.
+ *
+ * 1. A new share takes the room that running ones leave.
+ * 2. If that is too little to run on, all are divided evenly, and the running ones are lowered.
+ * 3. Room that comes free goes to shares that end early, or were lowered for a schedule that is gone.
+ */
+import { rhoOfEpsilon } from '@scs/protocol/core';
+import type { Budget, QuestionRecord } from '../records.ts';
+import { leftAfterUnshown, spendingOfRun, takenBySchedules } from '../spending/ledger.ts';
+import type { Limits } from '../spending/limits.ts';
+import { claimsOf, firstExcessMs, heldBefore, runsBefore, stretchesOf, sumOf } from './claims.ts';
+import type { Claim, Holding } from './claims.ts';
+import type { Demand, Pool, Share } from './pools.ts';
+
+export interface Situation {
+  readonly records: readonly QuestionRecord[];
+  /** The stored pool of the budget's usage. It may be of an earlier period. */
+  readonly stored: Pool | undefined;
+  /** The question that has just been quoted. */
+  readonly quoted: { readonly id: string; readonly demand: Demand; readonly budget: Budget };
+  readonly limits: Limits;
+  readonly nowMs: number;
+}
+
+export interface Allocation {
+  readonly pool: Pool;
+  readonly holdings: readonly Holding[];
+  /** The budget without the charges that the masters may not yet show. */
+  readonly budget: Budget;
+  /** The part that all schedules may still take. */
+  readonly allowance: number;
+}
+
+interface Bid {
+  readonly claim: Claim;
+  readonly demand: Demand;
+  /** Its share in this period, unless that must be fixed again. */
+  readonly fixed: Share | undefined;
+  readonly runs: number;
+  readonly held: number;
+  readonly wanted: number;
+}
+
+/** Release 9 stored no demand. A run whose default it had lowered would have taken more. */
+const demandOfRun = (record: QuestionRecord, usage: string): Demand | undefined => {
+  const { budget, isScheduled, microRho = 0 } = spendingOfRun(record) ?? {};
+  if (!isScheduled || budget?.usage !== usage) return undefined;
+  return { microRho: record.maxMicroRho === undefined ? microRho : budget.whole, whole: budget.whole };
+};
+
+const stillFits = ({ demand: old, times }: Share, { timetable }: Claim, demand: Demand): boolean =>
+  times === timetable.key &&
+  old.whole === demand.whole &&
+  old.isNamed === demand.isNamed &&
+  (!demand.isNamed || old.microRho === demand.microRho);
+
+const bidsOf = ({ records, stored, quoted, limits, nowMs }: Situation, pool: Pool, mostPerRun: number): Bid[] => {
+  const claims = claimsOf(records, nowMs);
+  const areLimitsLower = limits.scheduledPercent < pool.percent || mostPerRun < pool.mostPerRun;
+  const areLimitsHigher = limits.scheduledPercent > pool.percent || mostPerRun > pool.mostPerRun;
+  return claims.flatMap((claim): Bid[] => {
+    const { id } = claim.record;
+    const demand =
+      id === quoted.id ? quoted.demand : (stored?.shares[id]?.demand ?? demandOfRun(claim.record, quoted.budget.usage));
+    if (!demand) return [];
+    const share = pool.shares[id];
+    const fixed = share && !areLimitsLower && stillFits(share, claim, demand) ? share : undefined;
+    const runs = runsBefore(claim, pool.untilMs);
+    const most = demand.isNamed ? demand.microRho : Math.min(demand.microRho, mostPerRun);
+    if (!fixed) return [{ claim, demand, fixed, runs, held: 0, wanted: runs * most }];
+    const { lowered, perRun } = fixed;
+    const isRoomBack = lowered && !claims.some(({ record }) => record.name === lowered.forTask);
+    const wantedPerRun = Math.max(perRun, areLimitsHigher ? most : isRoomBack ? lowered.from : 0);
+    const held = heldBefore([{ claim, share: fixed }], pool.untilMs);
+    const kept = isRoomBack || areLimitsHigher ? { ...fixed, lowered: undefined } : fixed;
+    const wanted = Math.max(held, runs * wantedPerRun - Math.min(perRun, claim.paid));
+    return [{ claim, demand, fixed: kept, runs, held, wanted }];
+  });
+};
+
+/**
+ * Gives equal parts, and passes on what one doesn't want. A named budget can't be spread thinner, so it gets all that it
+ * wants if it runs already, or if that leaves the others half of an equal part.
+ */
+const divide = (room: number, bids: readonly Bid[], wantedBy: (bid: Bid) => number): Map<Bid, number> => {
+  const amounts = new Map<Bid, number>();
+  const modestFirst = bids.toSorted((a, b) => wantedBy(a) - wantedBy(b));
+  const rest = (): number => Math.max(0, room - sumOf([...amounts.values()]));
+  const named = modestFirst.filter(({ demand }) => demand.isNamed);
+  for (const bid of named) if (bid.fixed && bid.fixed.endsAtMs === undefined) amounts.set(bid, wantedBy(bid));
+  for (const bid of named.filter((one) => !amounts.has(one))) {
+    const open = bids.length - amounts.size;
+    if (wantedBy(bid) <= (rest() * (open + 1)) / (2 * open)) amounts.set(bid, wantedBy(bid));
+  }
+  for (const bid of modestFirst.filter((one) => !amounts.has(one)))
+    amounts.set(bid, Math.min(wantedBy(bid), Math.floor(rest() / (bids.length - amounts.size))));
+  return amounts;
+};
+
+interface Division {
+  /** For the rest of the period. */
+  readonly amounts: ReadonlyMap<Bid, number>;
+  /** The bid for which running ones are lowered. */
+  readonly newcomer?: Bid;
+}
+
+const amountsOf = (room: number, bids: readonly Bid[]): Division => {
+  const [running, added] = [bids.filter(({ fixed }) => fixed), bids.filter(({ fixed }) => !fixed)];
+  const free = room - sumOf(running.map(({ held }) => held));
+  const ofFree = divide(free, added, ({ wanted }) => wanted);
+  const even = divide(room, bids, ({ fixed, held, wanted }) => (fixed ? held : wanted));
+  const newcomer = added.find((bid) => {
+    const wouldLast = bid.demand.isNamed && even.get(bid) === bid.wanted;
+    return ofFree.get(bid)! < (wouldLast ? bid.wanted : even.get(bid)! / 2);
+  });
+  if (newcomer) return { amounts: even, newcomer };
+  const growing = running.filter(({ held, wanted }) => wanted > held);
+  const more = divide(free - sumOf([...ofFree.values()]), growing, ({ held, wanted }) => wanted - held);
+  return { amounts: new Map(bids.map((bid) => [bid, ofFree.get(bid) ?? bid.held + (more.get(bid) ?? 0)])) };
+};
+
+/** A run of two Tasks can't take less than two least charges. A share that small ends early instead. */
+const spread = ({ claim, demand, runs }: Bid, amount: number, { budget, pool }: Allocation, nowMs: number): Share => {
+  const most = demand.isNamed ? demand.microRho : Math.min(demand.microRho, pool.mostPerRun);
+  const least = demand.isNamed ? most : Math.min(most, Math.max(1, 2 * budget.leastCharge));
+  const perRun = runs === 0 ? most : Math.max(least, Math.min(most, Math.floor(amount / runs)));
+  const share = { demand, times: claim.timetable.key, perRun };
+  const isTooMuch = (timeMs: number): boolean => perRun * runsBefore(claim, timeMs) > amount;
+  if (!isTooMuch(pool.untilMs)) return share;
+  const isOwedUnpaid = claim.owedSinceMs !== undefined && perRun > amount;
+  return { ...share, endsAtMs: isOwedUnpaid ? claim.owedSinceMs : firstExcessMs(isTooMuch, nowMs, pool.untilMs) };
+};
+
+/** The most that each run can take beside the others, so that none waits for an instalment. */
+const mostBetweenInstalments = (
+  claim: Claim,
+  share: Share,
+  others: readonly Holding[],
+  { budget, pool }: Allocation,
+): number => {
+  const limits = stretchesOf(budget, pool.untilMs)
+    .slice(0, -1)
+    .map(({ endMs, arrived }) => {
+      const runs = runsBefore(claim, Math.min(endMs, share.endsAtMs ?? Infinity));
+      const room = budget.left + (budget.awaited ?? 0) + arrived - heldBefore(others, endMs) + claim.paid;
+      return runs === 0 ? Infinity : Math.floor(room / runs);
+    });
+  return Math.min(...limits);
+};
+
+/** A default share gives up half at most, to fit between the instalments. A running one keeps what it had. */
+const fitted = ({ demand, fixed }: Bid, share: Share, most: number): Share => {
+  if (share.perRun <= most) return share;
+  if (fixed && fixed.perRun < share.perRun)
+    return { ...share, perRun: Math.max(fixed.perRun, most), isAhead: fixed.isAhead };
+  const mayShrink = !fixed && !demand.isNamed && most >= share.perRun / 2;
+  if (mayShrink) return { ...share, perRun: most };
+  const isNoMore = fixed && (share.endsAtMs ?? Infinity) <= (fixed.endsAtMs ?? Infinity);
+  return { ...share, isAhead: isNoMore ? fixed.isAhead : true };
+};
+
+/** Lowered shares give up their room first, and new ones come last. */
+const holdingsOf = (
+  bids: readonly Bid[],
+  { amounts, newcomer }: Division,
+  allocation: Allocation,
+  nowMs: number,
+): Holding[] => {
+  const holdings = new Map<Bid, Holding>();
+  for (const bid of bids)
+    if (bid.fixed) holdings.set(bid, { claim: bid.claim, share: { ...bid.fixed, demand: bid.demand } });
+  const changed = bids.filter((bid) => !bid.fixed || amounts.get(bid) !== bid.held);
+  for (const bid of changed.toSorted((a, b) => Number(!a.fixed) - Number(!b.fixed))) {
+    const { claim, fixed } = bid;
+    holdings.delete(bid);
+    const even = spread(bid, amounts.get(bid)! + Math.min(fixed?.perRun ?? 0, claim.paid), allocation, nowMs);
+    const share = fitted(bid, even, mostBetweenInstalments(claim, even, [...holdings.values()], allocation));
+    const isLowered = fixed && newcomer && share.perRun < fixed.perRun;
+    const lowered = isLowered && { from: fixed.lowered?.from ?? fixed.perRun, forTask: newcomer.claim.record.name };
+    holdings.set(bid, { claim, share: { ...share, lowered: lowered || fixed?.lowered } });
+  }
+  return [...holdings.values()];
+};
+
+/** The same situation gives the same pool again, so only a changed one needs to be stored. */
+export const allocate = (situation: Situation): Allocation => {
+  const { records, stored, quoted, limits, nowMs } = situation;
+  const budget = { ...quoted.budget, left: leftAfterUnshown(quoted.budget, records, nowMs) };
+  const { whole, left, awaited = 0, instalments = [], renewsAtMs } = budget;
+  const terms = { percent: limits.scheduledPercent, mostPerRun: Number(rhoOfEpsilon(limits.epsilonPerTask)) };
+  const isLive = stored && nowMs < stored.untilMs && stored.untilMs <= renewsAtMs;
+  const before = isLive ? stored : { ...terms, untilMs: renewsAtMs, base: 0, shares: {} };
+  const bids = bidsOf(situation, before, terms.mostPerRun);
+  const hasNew = bids.some(({ fixed }) => !fixed);
+
+  const taken = takenBySchedules(records, budget.usage, nowMs);
+  const toSpend = left + awaited + sumOf(instalments.map(({ microRho }) => microRho));
+  const base = hasNew ? Math.max(before.base, Math.min(whole, toSpend + taken)) : before.base;
+  const allowance = Math.max(0, Math.floor((base * terms.percent) / 100) - taken);
+  const division = amountsOf(Math.min(allowance, toSpend), bids);
+
+  const allocation = { pool: { ...before, ...terms, base }, holdings: [], budget, allowance };
+  const holdings = holdingsOf(bids, division, allocation, nowMs);
+  const shares = Object.fromEntries(holdings.map(({ claim, share }) => [claim.record.id, share]));
+  return { ...allocation, holdings, pool: { ...allocation.pool, shares } };
+};

@@ -1,0 +1,76 @@
+/** Fake masters that keep a policy's odometer, end each Task at once, and have outages. */
+import { DAY_MS } from '@scs/protocol/core';
+import type { Policy } from '@scs/protocol/governance';
+import type { Clock } from '@scs/runtime';
+import { Delay, type AppliedTask } from '../applied-task.ts';
+import { budgetUnder, withAwaited } from '../masters/budget.ts';
+import type { RunQuote } from '../masters/masters.ts';
+import type { Budget, QuestionRecord, Step } from '../records.ts';
+import { COMPLETED, FakeMasters, OUTAGE } from './fake-masters.ts';
+
+/** Budgets come back with the end of an epoch, which is this long after midnight. */
+const RENEWAL_LAG_MS = (14 * DAY_MS) / 24;
+
+const FAILURES = {
+  vault: OUTAGE,
+  escrow: { ...OUTAGE, reason: 'EscrowInsufficient', message: 'The escrow is empty.', isPassing: false },
+  budget: { ...OUTAGE, reason: 'BudgetExhausted', message: 'Nothing is left.', isPassing: false },
+};
+
+export class CalendarMasters extends FakeMasters {
+  /** A Vault's absence shows once it has missed a Task. An empty escrow never shows. */
+  outage: 'vault' | 'escrow' | undefined;
+  readonly whole: number;
+  readonly #spent = new Map<number, number>();
+  readonly #policy: Policy;
+  readonly #clock: Clock;
+
+  constructor(clock: Clock, policy: Policy) {
+    super(clock);
+    this.#clock = clock;
+    this.#policy = policy;
+    this.firstStatus = COMPLETED;
+    const { subjectLimitMicroRho, actorShareBasisPoints } = policy.privacy;
+    this.whole = Math.floor((Number(subjectLimitMicroRho.analytics) * actorShareBasisPoints) / 10_000);
+  }
+
+  periodAt(timeMs: number): number {
+    const date = new Date(timeMs);
+    const quarter = this.#policy.privacy.yearlyLimit!.schedule ? 0 : Math.floor(date.getUTCMonth() / 3);
+    return 4 * date.getUTCFullYear() + quarter;
+  }
+
+  spend(microRho: number): void {
+    const period = this.periodAt(this.#clock.now() - RENEWAL_LAG_MS);
+    this.#spent.set(period, (this.#spent.get(period) ?? 0) + microRho);
+  }
+
+  endOutage(): void {
+    this.outage = undefined;
+    this.obstacle = undefined;
+  }
+
+  override budget(): Budget {
+    const epochMs = this.#clock.now() - RENEWAL_LAG_MS;
+    const isByQuarters = this.#policy.privacy.yearlyLimit!.schedule === 'carryOver';
+    const quarters = isByQuarters ? Math.floor(new Date(epochMs).getUTCMonth() / 3) + 1 : 4;
+    const left = Math.floor((this.whole * quarters) / 4) - (this.#spent.get(this.periodAt(epochMs)) ?? 0);
+    return budgetUnder(this.#policy, { usage: 'analytics', whole: this.whole, left }, this.#clock.now());
+  }
+
+  override async quote(task: AppliedTask, record: Partial<QuestionRecord>): Promise<RunQuote> {
+    const quote = await super.quote(task, record);
+    const nowMs = this.#clock.now();
+    const epochStartMs = nowMs - ((nowMs - RENEWAL_LAG_MS) % DAY_MS);
+    return { ...quote, budget: await withAwaited(quote.budget, this.#policy, nowMs, async () => epochStartMs) };
+  }
+
+  override async send(step: Step): Promise<string | undefined> {
+    const cause = this.outage ?? (step.microRho! > this.budget().left ? 'budget' : undefined);
+    const uid = await super.send(step);
+    if (cause) this.fail(FAILURES[cause], step.name);
+    else this.spend(step.microRho!);
+    if (cause === 'vault') this.obstacle = new Delay('Retrying', 'birch is away.');
+    return uid;
+  }
+}
