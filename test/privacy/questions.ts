@@ -183,6 +183,18 @@ const everyKindOfReport: Readonly<Record<string, SqlPlan>> = {
       (cells) => planOf(records, cells, [sum(spent, '5000')]).statements,
     ),
   },
+  'a table of six keys': planOf(
+    records,
+    [
+      ...byAge,
+      byMonth,
+      ...[0, 100, 1000, 10_000].map((cents) => ({
+        value: call('gt', column('spend'), integer(cents)),
+        cells: [false, true],
+      })),
+    ],
+    [sum(spent, '5000')],
+  ),
   'signed sums': planOf(records, byAge, [
     sum({ fn: 'sum', value: call('case', isCoffee, column('spend'), call('negate', column('spend'))) }, '5000'),
     sum({ fn: 'sum', value: call('subtract', integer(1), column('spend')) }, '0.5', { weight: 7 }),

@@ -12,6 +12,7 @@ import type { VaultChoice } from '@scs/protocol/resources';
 import type { Contribution, Dimension, Table } from '@scs/protocol/sql';
 import type {
   CutEffect,
+  PooledEnd,
   PresentedMeasure,
   PresentedStatement,
   PresentedSum,
@@ -60,6 +61,7 @@ export interface Grouping {
   readonly dependencies?: readonly KeyDependency[];
   /** Set with `dependencies`: the most cells that can have people. */
   readonly possibleCells?: number;
+  readonly pooled?: readonly PooledEnd[];
   /** For each dimension, its index among the block's keys. */
   readonly keys: readonly number[];
   /** The first sum counts people, so that cells with too few of them can be suppressed. */
@@ -82,6 +84,8 @@ export interface Grouping {
  * A SELECT that aggregates across people. It has several groupings if it uses ROLLUP or the like.
  */
 export interface Block {
+  /** Set for a search that only drops nearly empty cells. With an empty finding, the statement keeps them. */
+  readonly onlyTrims?: boolean;
   readonly groupings: readonly Grouping[];
   readonly keyCount: number;
   readonly measures: readonly Measure[];

@@ -90,7 +90,7 @@ test.each([
   ],
   [
     'SqlTooManyCells',
-    'SELECT count(*) FROM purchase GROUP BY »brand, category, department, age_band, income_band',
+    `SELECT count(*) FROM purchase GROUP BY »${Array.from({ length: 33 }, (_, i) => `NOT spend > ${i}`).join()}`,
     'Leave one out',
   ],
   ['SqlTooFine', `SELECT »purchase_day, count(*) FROM purchase WHERE ${YEAR} GROUP BY 1`, BY_WEEKS],

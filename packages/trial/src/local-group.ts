@@ -137,6 +137,8 @@ export class LocalGroup {
   async withTrueFindings(report: Report, postgres: Postgres, answer?: ReportAnswer): Promise<Report> {
     const [question] = preliminariesOf(report);
     if (!question) return report;
+    if (question.statement.blocks[0]!.onlyTrims)
+      return this.withTrueFindings(await withFinding(report, question.id, { rows: [] }), postgres, answer);
     const answered = question.purpose === 'keys' ? answer?.statements : undefined;
     const foundByAnswer = answered?.map(({ statement }) => findingsIn(statement.text)[question.id]).find(Boolean);
     const finding = foundByAnswer ?? findingOf(question, (await this.truth(question.report, postgres))[0]!);

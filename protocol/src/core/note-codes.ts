@@ -131,6 +131,7 @@ const OF_STATEMENTS = {
   'currencies-listed': 'warning',
   'date-ordered-as-text': 'warning',
   'digits-ordered-as-text': 'warning',
+  'ends-pooled': 'warning',
   'integer-division': 'warning',
   'join-limit': 'warning',
   'late-equality': 'warning',

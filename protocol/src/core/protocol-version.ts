@@ -220,6 +220,8 @@ export const INTRODUCED_IN = {
   unsharedIdentifiers: 10,
   /** A join can release what clipping took from each cell of a sum. */
   joinedLosses: 10,
+  /** A statement of SQL can group by more than four expressions. */
+  manyDimensions: 10,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

@@ -46,3 +46,14 @@ test("X4: a function's name in a column or a text is no call", () => {
   const plan = planWith(call('eq', column('toNumber'), text('"op":"toNumber"')));
   expect(() => checkFunctionVersions(plan, 4)).not.toThrow();
 });
+
+test('X4: version 9 refuses a fifth dimension as a master of that release does', () => {
+  const withKeys = (length: number) =>
+    planOf(
+      [scan('category')],
+      Array.from({ length }, () => ({ value: column('category'), cells: ['TEA'] })),
+    );
+  expect(() => checkFunctionVersions(withKeys(4), 9)).not.toThrow();
+  expect(() => checkFunctionVersions(withKeys(5), 9)).toThrow(NO_PLAN);
+  expect(() => checkFunctionVersions(withKeys(5), 10)).not.toThrow();
+});

@@ -1,7 +1,9 @@
 /** Reads from a group what the quotes of reports, fits and audiences all need. */
-import { noteOf, type Note, type ProtocolFeature } from '@scs/protocol/core';
+import { INTRODUCED_IN, noteOf, type Note, type ProtocolFeature } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
+import { FEW_DIMENSIONS } from '@scs/protocol/sql';
 import type { Report } from '@scs/planner';
+import { ScsError } from '../errors.ts';
 import { isOffline, tryCluster } from '../genesis/optional-cluster.ts';
 import { groupHas } from '../governance/policy.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
@@ -59,6 +61,14 @@ export const readOffers = async (
   return { ...context, catalogue, termsNotes: thresholdNotes(terms.minimum, context) };
 };
 
+/** Refuses a table of many keys before anything is paid, if the group's masters would reject it. */
+const checkDimensions = async ({ statements }: Report, { kube, has }: GroupView): Promise<void> => {
+  const isWide = statements.some(({ aggregates }) => aggregates.some((one) => one.dimensions.length > FEW_DIMENSIONS));
+  if (!isWide || !kube || (await has('manyDimensions'))) return;
+  const message = `GROUP BY takes at most ${FEW_DIMENSIONS} expressions until the group has protocol version ${INTRODUCED_IN.manyDimensions}. Leave some out, or ask several statements.`;
+  throw new ScsError('SqlTooManyCells', message);
+};
+
 /** Reads the Vaults' offers for a report, and their rules for this submitter. Throws ScsError. */
 export const readReportContext = async (
   report: Report,
@@ -67,6 +77,7 @@ export const readReportContext = async (
 ): Promise<QuoteContext> => {
   const offers = await readOffers(report, termsOf(request, undefined, report), view);
   const form = await approvedForm(report, offers, view);
+  await checkDimensions(form, view);
   const ruled = await withOwnRules(offers, form, view);
   const setting = { ...ruled.setting, approvesLosses: await approvesLosses(form, offers, view) };
   const context = { ...ruled, setting, planner: form.planner };

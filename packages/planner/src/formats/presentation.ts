@@ -98,6 +98,13 @@ export type PresentedSum = z.infer<typeof PresentedSum>;
 const CutEffect = z.enum(['none', 'fewerRows']);
 export type CutEffect = z.infer<typeof CutEffect>;
 
+/**
+ * A place in a dimension that holds many values, and is hidden. With `beside`, it is shown as its own value, and an
+ * unknown part of it belongs to that other value or beyond.
+ */
+const PooledEnd = z.strictObject({ dimension: index, place: index, beside: z.string().optional() });
+export type PooledEnd = z.infer<typeof PooledEnd>;
+
 /** One grouping of a block. One statement of the plan feeds it. */
 const PresentedAggregate = z.strictObject({
   block: index,
@@ -105,6 +112,7 @@ const PresentedAggregate = z.strictObject({
   keys: list(index),
   /** Set if some combinations of its keys can't exist. */
   dependencies: list(KeyDependency).optional(),
+  pooled: list(PooledEnd).optional(),
   /** One for each sum of the plan's statement. */
   sums: list(PresentedSum),
   /** Set if its cells are only the first found keys, which take the place of a LIMIT. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { expectRefusal, lowered } from '../testing/few-rows.ts';
+import { expectMeaning, expectRefusal, lines, lowered, planned } from '../testing/few-rows.ts';
 
 test.each([
   [
@@ -33,8 +33,33 @@ test.each([
 test.each([
   ["kind IN (NULL, ^'Tee')", "Did you mean 'tea'?"],
   ["kind = ^'K'", "Did you mean 'milk'?"],
+  ["size <> 2 AND kind = ^'Tee'", "Did you mean 'tea'?"],
   ["kind = ^''", "It has 'tea', 'milk', 'ice'."],
   ['size IN (11, 12)', 'It has 1, 2, 3.'],
 ])('%s is refused', (condition, hint) =>
   expectRefusal(`SELECT count(*) FROM sale WHERE ${condition}`, 'SqlUnknownName', hint),
 );
+
+test.each(
+  lines(`
+  kind <> 'test'
+  'test' != kind
+  kind NOT IN ('test', 'void')
+  kind NOT IN ('test', NULL)
+  kind <> ALL (ARRAY['test'])
+  kind NOT IN (VALUES ('test'))
+  size NOT IN (11, 12)
+  kind IS DISTINCT FROM 'test'
+  NOT (kind = 'test' AND paid)
+  (kind = 'test') IS NOT TRUE
+  NOT (kind LIKE 'test%')
+  nullif(kind, '') IS NULL
+  kind = 'tea' OR kind = 'test'
+  CASE kind WHEN 'tea' THEN true WHEN 'test' THEN false END
+  NOT EXISTS (SELECT FROM sale WHERE subject = o.subject AND kind = 'test')
+`),
+)('%s only warns of the absent value', (condition) => {
+  expectMeaning(`SELECT i, ${condition} FROM sale o`);
+  const { warnings } = planned(`SELECT count(*) FROM sale o WHERE ${condition}`);
+  expect(warnings).toMatchObject([{ code: 'value-matches-nothing' }]);
+});

@@ -1,6 +1,7 @@
 /** Checks the texts of a statement against the values that the catalogue lists for a column. */
 import { nearestName, noteOf, quoteLiteral } from '@scs/protocol/core';
 import type { TableColumn } from '@scs/protocol/sql';
+import { as, lastName, locationOf, walk } from '../postgres/syntax-tree.ts';
 import { Refusal } from '../refusal.ts';
 import type { Scope } from '../bind/scope.ts';
 import { constantIn, type Value } from '../algebra/value.ts';
@@ -41,10 +42,33 @@ const matchesNothingText = (column: TableColumn, unlisted: readonly string[]): s
   return hint === undefined ? text : `${text} ${hint}`;
 };
 
+/** The parts of the node that exclude rows, or that are one of several alternatives. */
+const optionalParts = (node: object): unknown => {
+  if ('BoolExpr' in node) return as('BoolExpr', node)!.boolop !== 'AND_EXPR' && node;
+  if ('BooleanTest' in node) return /NOT_TRUE|IS_FALSE/.test(as('BooleanTest', node)!.booltesttype!) && node;
+  if ('CaseExpr' in node) return as('CaseExpr', node)!.args!.length > 1 && node;
+  if ('SubLink' in node) return as('SubLink', node)!.subLinkType === 'ALL_SUBLINK' && node;
+  if ('JoinExpr' in node) return as('JoinExpr', node)!.jointype === 'JOIN_LEFT' && as('JoinExpr', node)!.quals;
+  if ('SelectStmt' in node) return as('SelectStmt', node)!.op === 'SETOP_EXCEPT' && as('SelectStmt', node)!.rarg;
+  const { kind, name } = as('A_Expr', node) ?? {};
+  return (kind === 'AEXPR_DISTINCT' || kind === 'AEXPR_NULLIF' || lastName(name) === '<>') && node;
+};
+
+/**
+ * Whether the statement makes sense although the test at this place matches nothing. Shared reports are full of
+ * guards such as `status <> 'test'`.
+ */
+export const mayMatchNothing = (at: object, { context }: Pick<Scope, 'context'>): boolean => {
+  const location = locationOf(at);
+  const optional = walk(walk({ SelectStmt: context.outermost }).map(optionalParts));
+  return optional.some((node) => 'location' in node && node.location === location);
+};
+
 /**
  * Drops the items of an IN list or equality that the value's column does not list. Some unlisted
  * items only get a warning, because a published list of codes may have some that no Vault has. If
- * no item remains, the statement is refused before anything is paid. `places` has each item's node.
+ * no item remains and the statement needs a match, it is refused before anything is paid. `places`
+ * has each item's node.
  */
 export const listedItems = (
   { source }: Value,
@@ -65,14 +89,14 @@ export const listedItems = (
   // `mayBeBiased` is set once the statement uses a subquery across people. An unlisted number may
   // then be that subquery's noised result or its placeholder, and not a misspelling.
   if (context.preliminary?.mayBeBiased && source.type !== 'text') return kept;
-  if (kept.some(({ expression }) => constantIn(expression) !== null)) {
+  const at = places[items.findIndex((item) => unlistedText(item) === first)] ?? places[0]!;
+  if (kept.some(({ expression }) => constantIn(expression) !== null) || mayMatchNothing(at, { context })) {
     context.warnings.push(
       noteOf('value-matches-nothing', matchesNothingText(source, unlisted), { columns: [source.name] }),
     );
     return kept;
   }
   const hint = spellingHint(source, first) ?? valuesHint(source);
-  const at = places[items.findIndex((item) => unlistedText(item) === first)] ?? places[0];
   throw new Refusal('SqlUnknownName', `${lacksText(source, unlisted)}. ${hint}`, at);
 };
 

@@ -4,10 +4,11 @@
  * it for each possible value. The rules for types are in operators.ts.
  */
 import type { A_Expr, Node } from 'libpg-query';
+import { noteOf } from '@scs/protocol/core';
 import type { Expression, FunctionName } from '@scs/protocol/sql';
 import { as, binaryOperation, lastName, locationOf, nameNodes } from '../postgres/syntax-tree.ts';
 import { evaluate, evaluateSql, isConstantNode } from './evaluate.ts';
-import { listedItems, warnOfTextOrder } from './listed-values.ts';
+import { listedItems, mayMatchNothing, warnOfTextOrder } from './listed-values.ts';
 import { isOpenValue, freeTextPattern } from './free-text.ts';
 import { warnOfTextDates } from './text-dates.ts';
 import { valuesOf } from '../algebra/facts.ts';
@@ -20,6 +21,7 @@ import {
   constant,
   constantIn,
   expressionsOf,
+  FALSE,
   identifies,
   INSTANT,
   integer,
@@ -162,19 +164,20 @@ const like = (node: Node, { name, rexpr }: A_Expr, scope: Scope): Value => {
   const { expression } = value;
   const matchesNone = expression.op === 'in' && expression.list.length === 0 && expression.value.op === 'column';
   if (!matchesNone || lastName(name).startsWith('!')) return value;
-  throw new Refusal(
-    'SqlUnknownName',
-    'No value matches this pattern. ILIKE ignores case, and kubectl symphony describe lists the values.',
-    rexpr,
-  );
+  const advice = 'ILIKE ignores case, and kubectl symphony describe lists the values.';
+  if (!mayMatchNothing(node, scope))
+    throw new Refusal('SqlUnknownName', `No value matches this pattern. ${advice}`, rexpr);
+  const text = `No value matches ${scope.context.postgres.deparse(node)}. ${advice}`;
+  scope.context.warnings.push(noteOf('value-matches-nothing', text));
+  return value;
 };
 
 const distinctFrom = (node: Node, { kind, lexpr, rexpr }: A_Expr, scope: Scope): Value => {
   const left = translate(lexpr!, scope);
   const right = translate(rexpr!, scope);
-  // This refuses a constant that the catalogue does not list for the column.
-  listedItems(left, [right], scope, [rexpr!]);
-  const same = call('same', ...expressionsOf(unify([left, right], scope, node)));
+  const sides = expressionsOf(unify([left, right], scope, node));
+  const isUnlisted = listedItems(left, [right], scope, [rexpr!]).length === 0 && left.type === 'text';
+  const same = isUnlisted ? FALSE : call('same', ...sides);
   return booleanValue(kind === 'AEXPR_DISTINCT' ? not(same) : same);
 };
 

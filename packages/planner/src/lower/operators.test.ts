@@ -35,7 +35,7 @@ test.each([
   ['SqlUnsupported', "at < 'now'", 'current_date'],
   ['SqlUnsupported', "least(at - day, interval '1 month')", 'Months'],
   ['SqlUnknownName', "kind LIKE 'T%'", 'ILIKE'],
-  ['SqlUnknownName', "kind IS DISTINCT FROM 'Tea'", "'tea'"],
+  ['SqlUnknownName', "kind IS NOT DISTINCT FROM 'Tea'", "'tea'"],
   ['SqlNamesPerson', "bill IN ('a')", 'bill'],
 ])('%s: %s', (code, text, advice) => expect(() => lowered(`SELECT ${text} FROM sale`)).toThrow(refusal(code, advice)));
 

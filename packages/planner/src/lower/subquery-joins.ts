@@ -7,10 +7,11 @@ import type { Node, SubLink } from 'libpg-query';
 import { msg } from '@scs/protocol/core';
 import type { Aggregate, Expression } from '@scs/protocol/sql';
 import { as } from '../postgres/syntax-tree.ts';
-import { checkSamePerson, type Pair } from './same-person.ts';
+import { checkSamePerson, tiesPerson, type Pair } from './same-person.ts';
 import { joinOnPairs } from './subject-joins.ts';
 import { compare } from './operators.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
+import { plansWith } from '../version.ts';
 import { aggregate, filter, join, type PersonRelation } from '../algebra/relation.ts';
 import { translate, type PrivateQuery, type Scope } from '../bind/scope.ts';
 import {
@@ -115,7 +116,9 @@ const isIn = (
   at: SubLink,
 ): Expression => {
   const { found } = lookUp(scope, rows, [...tested, ...correlated], [], at);
-  const values = tested.filter(({ left }) => !identifies(left));
+  // A key is a value like any other once the subquery's own conditions choose the person.
+  const keyIsValue = tested.length === 1 && tiesPerson(correlated, scope) && plansWith(scope.context, 'nullKeysInIn');
+  const values = tested.filter(({ left }) => !identifies(left) || (keyIsValue && left.type === 'key'));
   if (values.length === 0) {
     const known = tested.map(({ left }) => (left.type === 'subject' ? left.expression : isNotNull(left.expression)));
     return onlyIf(and(...known), booleanValue(found)).expression;

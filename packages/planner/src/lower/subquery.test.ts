@@ -19,6 +19,14 @@ test.each(
   EXISTS (SELECT ${OWN} AND i > o.i AND n >= o.n), EXISTS (SELECT ${OWN} AND n + o.n = 0)
   EXISTS (SELECT ${OWN} AND size = o.i AND size = o.size), (SELECT count(*) ${OWN} AND size = o.i AND size = o.size)
   (SELECT max(total) FROM invoice WHERE subject = o.subject AND o.x + 4.5 = total AND total > o.i)
+  subject NOT IN (SELECT subject FROM sale WHERE kind <> o.kind), subject IN (SELECT subject FROM person WHERE o.paid)
+  o.subject <> ALL (SELECT DISTINCT s.subject FROM sale s WHERE s.day < o.day AND s.n >= o.n)
+  n NOT IN (SELECT n ${OWN} AND i < o.i), kind NOT IN (SELECT kind ${OWN} AND i > o.i), n IN (SELECT -n ${OWN} AND i <> o.i)
+  size NOT IN (SELECT size ${OWN} AND (i > o.i + 1 OR paid <> o.paid))
+  (n, x) IN (SELECT n, x ${OWN}), (n, size) NOT IN (SELECT n, size ${OWN} AND i <> o.i)
+  (subject, kind) NOT IN (SELECT subject, kind FROM sale WHERE i > o.i)
+  bill NOT IN (SELECT bill ${OWN} AND i > 2), bill NOT IN (SELECT bill ${OWN} AND i > 5), bill IN (SELECT bill ${OWN} AND i > o.i)
+  bill IS NOT NULL AND bill NOT IN (SELECT bill FROM invoice WHERE total > o.n)
   n IN (VALUES (7), (NULL)), n IN (SELECT 1 WHERE false), EXISTS (SELECT 1), EXISTS (SELECT WHERE false), (SELECT 2)
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text} FROM sale o`));
@@ -30,8 +38,8 @@ test.each([
   ['SqlUnsupported', `n > ALL (SELECT n ${OWN})`],
   ['SqlUnsupported', `n > ANY (SELECT n ${OWN})`],
   ['SqlUnsupported', `(SELECT n ${OWN})`],
-  ['SqlUnsupported', `n IN (SELECT n ${OWN} AND i < o.i)`],
-  ['SqlUnsupported', `(n, x) IN (SELECT n, x ${OWN})`],
+  ['SqlUnsupported', `n IN (SELECT max(n) ${OWN} AND i < o.i)`],
+  ['SqlMixesPeople', 'n NOT IN (SELECT n FROM sale WHERE i < o.i)'],
   ['SqlUnsupported', `EXISTS (SELECT ${OWN} AND i < o.i GROUP BY kind)`],
   ['SqlUnsupported', `EXISTS (SELECT count(*) ${OWN} AND i < o.i)`],
   ['SqlMixesPeople', `EXISTS (SELECT ${OWN} LIMIT 0)`],

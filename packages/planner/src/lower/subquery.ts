@@ -17,6 +17,7 @@ import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
 import { allOf, as, binaryOperation, findOwn, lastName, targetsOf } from '../postgres/syntax-tree.ts';
 import { conditionsOf } from './equalities.ts';
 import { groupResults } from './group-results.ts';
+import { inAsExists, selectsPlainRows } from './in-as-exists.ts';
 import { columnValues } from './evaluate.ts';
 import { checkKeyTypes, lookUpInSubquery } from './lookups.ts';
 import { overPairs } from './products.ts';
@@ -227,7 +228,8 @@ const translateBySource = (link: SubLink, scope: Scope): Value => {
   if (withoutPeople(select.fromClause, context)) return ofLinkedTables(link, select, scope, context);
   if (readsPrivateRows(select, context)) {
     const parts = decorrelate(select, scope, context);
-    if (parts.correlations.length > 0) return ofCorrelated(link, parts, scope, context);
+    const namesOuterRow = parts.correlations.length > 0 || (link.testexpr && parts.outerConditions.length > 0);
+    if (namesOuterRow) return ofCorrelated(link, parts, scope, context);
   } else if (!link.testexpr) {
     const lookedUp = lookUpInSubquery(select, link.subLinkType === 'EXISTS_SUBLINK', scope, context);
     if (lookedUp) return lookedUp;
@@ -245,7 +247,7 @@ export const translateSubquery = (link: SubLink, scope: Scope): Value => {
   const { context: outerContext, relation: relationBefore } = scope;
   const select = simplified(link);
   const innerContext = enterWith(select, outerContext);
-  if (link.testexpr || !readsPrivateRows(select, innerContext)) return translateBySource(link, scope);
+  if (!readsPrivateRows(select, innerContext)) return translateBySource(link, scope);
   const isAcrossVaults = outerContext.report.matching !== undefined && !joinsOnSubject(select, outerContext.tables);
   if (
     isAcrossVaults &&
@@ -263,6 +265,11 @@ export const translateSubquery = (link: SubLink, scope: Scope): Value => {
     if (!(error instanceof Refusal) || error.detail?.kind !== 'tooCorrelated') throw error;
     // Drop the joins that the failed attempt has added.
     scope.relation = relationBefore;
+    if (link.testexpr) {
+      if (!selectsPlainRows(select, scope)) throw error;
+      const isIn = inAsExists(link, select, scope);
+      return link.subLinkType === 'ALL_SUBLINK' ? booleanValue(not(isIn.expression)) : isIn;
+    }
     if (!isAcrossVaults) return overPairs(link, select, scope, fromScope(select, innerContext));
     if (link.subLinkType !== 'EXISTS_SUBLINK' || select.limitCount || !isPlainSelect(select, outerContext)) {
       const message = msg`With this condition, a subquery is EXISTS or has ORDER BY ... LIMIT 1. For an aggregate, write LEFT JOIN ... ON with the condition, and GROUP BY ${SUBJECT}.`;

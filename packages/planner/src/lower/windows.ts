@@ -1,6 +1,6 @@
 /** Windows and DISTINCT ON over the rows of one person (ADR 0111). */
 import type { FuncCall, Node, SelectStmt, WindowDef } from 'libpg-query';
-import { msg } from '@scs/protocol/core';
+import { msg, type Message } from '@scs/protocol/core';
 import { MAX_WINDOW_OFFSET, type Expression, type WindowFunction } from '@scs/protocol/sql';
 import { as, directionOf, findOwn, functionName, locationOf } from '../postgres/syntax-tree.ts';
 import { unify } from './operators.ts';
@@ -30,11 +30,12 @@ type Part = Omit<WindowFunction, 'name'>;
 const ALL_ROWS: Frame = { start: null, end: null, peers: false };
 
 /** The bits of a window's options in PostgreSQL's parser. */
-const FRAME = {
+export const FRAME = {
   explicit: 0x1,
   rows: 0x4,
   startsUnbounded: 0x20,
   endsUnbounded: 0x100,
+  endsHere: 0x400,
   startsBefore: 0x800,
   endsBefore: 0x1000,
   excludes: 0x38000,
@@ -110,17 +111,17 @@ const sortingOf = (
   return { partition, order, reach: reachOf(keys, scope) };
 };
 
-const checkedPartition = (functionCall: FuncCall, { partitionClause = [] }: WindowDef, scope: Scope): Value[] => {
-  const partition = partitionClause.map((node) => translate(node, scope));
-  if (partition.some((value) => separatesPeople(value, scope))) return partition;
+export const comparesPeople = (functionCall: FuncCall): Message => {
   const instead = /^(ntile|percent_rank|cume_dist)$/.test(functionName(functionCall))
     ? 'Ask for the limits with percentile_cont first, and then make the bands with CASE.'
     : msg`Write PARTITION BY ${SUBJECT}, or aggregate first and put the window over the result, as in sum(sum(spend)) OVER (ORDER BY month).`;
-  throw new Refusal(
-    'SqlMixesPeople',
-    msg`A window over rows would compare people with each other. ${instead}`,
-    functionCall,
-  );
+  return msg`A window over rows would compare people with each other. ${instead}`;
+};
+
+const checkedPartition = (functionCall: FuncCall, { partitionClause = [] }: WindowDef, scope: Scope): Value[] => {
+  const partition = partitionClause.map((node) => translate(node, scope));
+  if (partition.some((value) => separatesPeople(value, scope))) return partition;
+  throw new Refusal('SqlMixesPeople', comparesPeople(functionCall), functionCall);
 };
 
 /** A call as functions of the plan, and how to compute it from their columns. */
@@ -266,6 +267,28 @@ const definitionOf = (window: WindowDef, name: string | undefined, named: readon
   return name === undefined ? { ...base, ...window } : base;
 };
 
+/** The windows of the select list, and of DISTINCT's order, each with its whole definition. */
+const windowsOf = (select: SelectStmt, targets: readonly Target[]): [FuncCall, WindowDef][] => {
+  const named = (select.windowClause ?? []).flatMap((node) => as('WindowDef', node) ?? []);
+  const ordering = select.distinctClause ? [select.distinctClause, select.sortClause] : [];
+  return findOwn('FuncCall', [targets.map(({ node }) => node), ordering]).flatMap((one): [FuncCall, WindowDef][] =>
+    one.over ? [[one, definitionOf(one.over, one.over.name, named)]] : [],
+  );
+};
+
+/** The windows whose partitions hold the rows of several people. */
+export const windowsAcrossPeople = (
+  select: SelectStmt,
+  rows: Scope,
+  targets: readonly Target[],
+): Map<FuncCall, WindowDef> =>
+  new Map(
+    windowsOf(select, targets).filter(([, { partitionClause = [] }]) => {
+      const scope = { ...rows };
+      return !partitionClause.some((node) => separatesPeople(translate(node, scope), scope));
+    }),
+  );
+
 interface SortedCall extends Lowered {
   readonly functionCall: FuncCall;
 }
@@ -287,18 +310,13 @@ const addWindow = (scope: Scope, calls: readonly SortedCall[], values: Map<FuncC
  * Calls with the same partition and order share one sort, and so agree on the order of ties.
  */
 export const withWindows = (select: SelectStmt, rows: Scope, targets: readonly Target[]): Scope => {
-  const named = (select.windowClause ?? []).flatMap((node) => as('WindowDef', node) ?? []);
-  const ordering = select.distinctClause ? [select.distinctClause, select.sortClause] : [];
   const values = new Map<FuncCall | undefined, Value>();
   const scope: Scope = { ...rows, computed: (node) => values.get(as('FuncCall', node)) ?? rows.computed?.(node) };
   const sorted: SortedCall[] = [];
-  for (const functionCall of findOwn('FuncCall', [targets.map(({ node }) => node), ordering])) {
-    const { over } = functionCall;
-    if (!over) continue;
-    const window = definitionOf(over, over.name, named);
+  for (const [functionCall, window] of windowsOf(select, targets)) {
     if (!isOfAllRows(functionCall, window, scope)) {
       sorted.push({ functionCall, ...lowered(functionCall, window, scope) });
-    } else if (window !== over) {
+    } else if (window !== functionCall.over) {
       // Other aggregates of all rows can wait, but only this step knows the names of WINDOW.
       values.set(functionCall, translateWindow({ ...functionCall, over: window }, scope));
     }

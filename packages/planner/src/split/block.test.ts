@@ -48,7 +48,7 @@ test.each([
   ['SqlInvalid', 'grouping(size) FROM sale GROUP BY kind'],
   ['SqlInvalid', 'size FROM sale GROUP BY kind'],
   ['SqlNamesPerson', 'bill FROM sale GROUP BY kind'],
-  ['SqlTooManyCells', '1 FROM sale GROUP BY i, size, kind, grade, paid'],
+  ['SqlTooManyCells', '1 FROM sale GROUP BY i, size, kind, grade, paid, n > 0, x > 0'],
 ])('%s: %s', (code, text) => expect(() => planned(`SELECT ${text}`)).toThrow(refusal(code)));
 
 // A join across Vaults searches no values, so each key needs its limits.

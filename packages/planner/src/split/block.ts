@@ -23,6 +23,7 @@ import { describedCuts } from '../algebra/cuts.ts';
 import { withDeclaredLimits } from './declared-limits.ts';
 import { dependenciesOf, type Dependencies } from './dependent-keys.ts';
 import { MAX_HISTOGRAM_VALUES } from './percentile-grid.ts';
+import { pooledCells } from './pooled-ends.ts';
 import { selectOverCells } from './cell-table.ts';
 import { dimensionOf, narrowed, withLimitedKeys, type Aggregation, type LimitedAggregation } from './key-cells.ts';
 
@@ -173,7 +174,16 @@ export const planBlock = (select: SelectStmt, scope: Scope, aggregation: Aggrega
   const groupings = sets.map((set, i): Grouping => {
     const rows = narrowed(scope, ...set.map((index) => limits[index]!));
     const grouping = withSearched(groupingOf(set, dimensions, measures, rows, at), cells.searched);
-    return { ...grouping, ...dependencies[i], ...(topLength ? { isTopList: true } : {}) };
+    const pooled = pooledCells(
+      set.map((index) => keys[index]!),
+      grouping.dimensions,
+    );
+    return {
+      ...grouping,
+      ...dependencies[i],
+      ...(pooled.length > 0 && { pooled }),
+      ...(topLength ? { isTopList: true } : {}),
+    };
   });
   const block = blockOf(groupings, keys.length, measures);
   const table = { block, keys, freeTexts: cells.freeTexts, labels, measureOf, ofIntervals: measures.ofIntervals };

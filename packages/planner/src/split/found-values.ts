@@ -208,10 +208,10 @@ const fineRound = (span: Span, search: Search): number[] | undefined => {
 };
 
 /** The numbers of the axis that become cells. Undefined if more than `room` remain. */
-const searchCells = (search: Search): number[] | undefined => {
+const searchCells = (search: Search, share: number): number[] | undefined => {
   const { axis } = search;
   const calendar = calendarSieve(axis);
-  const coarse = askSpans(calendar ?? doublingSieve(axis.number, axis.isJoined), SHARES.coarse, search);
+  const coarse = askSpans(calendar ?? doublingSieve(axis.number, axis.isJoined), share, search);
   if (calendar) return coarse ? cellsInSpans(coarse, search) : placeholders(search);
   // The fine round is planned before it is known to be needed, so that the quote holds its price.
   if (!coarse) return fineRound([0, FINE.bins], search);
@@ -234,18 +234,29 @@ export const isAmong = (value: Expression, list: readonly Constant[], orNull: bo
   return orNull ? or(isListed, call('isNull', value)) : isListed;
 };
 
+const isDeclared = (axis: Axis, room: number): boolean => knownSpan(axis)[1] - knownSpan(axis)[0] < room;
+
+/** At most `room` numbers of the axis, in ascending order. `share` pays for the first round. Throws Refusal. */
+export const foundNumbers = (axis: Axis, room: number, scope: Scope, at: Node, share = SHARES.coarse): number[] => {
+  const numbers = isDeclared(axis, room)
+    ? [...numbersIn([knownSpan(axis)])]
+    : searchCells({ axis, room, scope, at }, share);
+  if (numbers) return numbers;
+  const message = `A preliminary Task was paid, and could not narrow this to the ${room} values that fit into the table. Limit it with BETWEEN or IN in WHERE, or group more coarsely.`;
+  throw new Refusal('SqlTooManyCells', message, at);
+};
+
 /** The condition that a row has one of at most `room` found values, or NULL. Throws Refusal. */
-export const hasFoundValue = (axis: Axis, room: number, scope: Scope, at: Node): Expression => {
+export const hasFoundValue = (
+  axis: Axis,
+  room: number,
+  scope: Scope,
+  at: Node,
+  numbers = foundNumbers(axis, room, scope, at),
+): Expression => {
   const { expression, set, scale } = axis;
-  const declared = knownSpan(axis);
-  const isDeclared = declared[1] - declared[0] < room;
-  const numbers = isDeclared ? [...numbersIn([declared])] : searchCells({ axis, room, scope, at });
-  if (!numbers) {
-    const message = `A preliminary Task was paid, and could not narrow this to the ${room} values that fit into the table. Limit it with BETWEEN or IN in WHERE, or group more coarsely.`;
-    throw new Refusal('SqlTooManyCells', message, at);
-  }
   const list = [...new Set(numbers)].map((number) => toConstant(set.type, number / scale));
-  if (!isDeclared) noteFound(list, scope, at);
+  if (!isDeclared(axis, room)) noteFound(list, scope, at);
   return isAmong(expression, list, set.nullable, at);
 };
 

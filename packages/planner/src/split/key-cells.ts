@@ -25,16 +25,17 @@ import { fingerprint, type GroupKey, type Scope, type Target } from '../bind/sco
 import { pointsOf, toConstant, type ValueSet } from '../algebra/value-set.ts';
 import { and, identifies, isInterval, keyOf, misusedIdentity, TRUE, withOrigin } from '../algebra/value.ts';
 import { filter } from '../algebra/relation.ts';
-import { axisOf, hasCommonValue, hasFoundValue, MAX_FOUND_VALUES, type Axis } from './found-values.ts';
+import { axisOf, hasCommonValue, MAX_FOUND_VALUES, type Axis } from './found-values.ts';
 import { foundLabels, labelledKey, MAX_LABELLED_VALUES } from './key-labels.ts';
 import { checkSiteKey } from '../bind/site-column.ts';
+import { searchedKey, type GroupingSelect, type PooledKey } from './pooled-ends.ts';
 import { tableOfValue } from '../bind/links.ts';
 import { MAX_FOUND_KEYS } from '../formats/found-keys.ts';
 import { CELLS } from './cell-table.ts';
 
 export interface Aggregation {
   readonly targets: readonly Target[];
-  readonly keys: readonly GroupKey[];
+  readonly keys: readonly PooledKey[];
   /** Each grouping set lists its keys by index. */
   readonly sets: readonly (readonly number[])[];
   readonly calls: readonly FuncCall[];
@@ -168,16 +169,24 @@ const roomPerAxis = (keys: readonly SizedKey[], sets: Aggregation['sets'], perCe
   return Math.max(MIN_FOUND_KEYS, Math.min(room, MAX_FOUND_VALUES));
 };
 
-/** For each key, the condition that gives it few values. */
-const limitsOf = (aggregation: Aggregation, scope: Scope): Expression[] => {
+/** For each key, the condition that gives it few values. With `grouping`, its ends may be pooled instead. */
+const limitsOf = (
+  aggregation: Aggregation,
+  scope: Scope,
+  grouping?: GroupingSelect,
+): Pick<LimitedAggregation, 'keys' | 'limits'> => {
   const { sets } = aggregation;
   const keys = aggregation.keys.map((key) => sized(key, scope));
   const lacksRoom = isCrowded(keys, sets);
   const limits = keys.map((key) => (lacksRoom ? vocabularyLimit(key, scope) : TRUE));
-  if (!keys.some(({ axis }) => axis)) return limits;
+  if (!keys.some(({ axis }) => axis)) return { keys: aggregation.keys, limits };
   const limited = narrowed(scope, ...limits);
   const room = roomPerAxis(keys, sets, numbersPerCell(aggregation, scope), limited);
-  return keys.map(({ axis, node }, i) => (axis ? hasFoundValue(axis, room, scope, node) : limits[i]!));
+  const found = aggregation.keys.map((key, i) => {
+    const { axis } = keys[i]!;
+    return axis ? searchedKey(key, { axis, room }, grouping, scope) : { key, limit: limits[i]! };
+  });
+  return { keys: found.map(({ key }) => key), limits: found.map(({ limit }) => limit) };
 };
 
 /** Keeps only the key's common values, if it has too many to search for their labels. */
@@ -201,10 +210,15 @@ export interface LimitedAggregation extends Aggregation {
 export const withLimitedKeys = (given: Aggregation, select: SelectStmt, scope: Scope): LimitedAggregation => {
   const hasOneSet = given.sets.length === 1;
   const labelled = hasOneSet ? labelledKey(given.keys, () => numbersPerCell(given, scope), select, scope) : undefined;
-  if (!labelled) return { ...given, limits: limitsOf(given, scope), labels: new Map<string, string>() };
+  if (!labelled)
+    return {
+      ...given,
+      ...limitsOf(given, scope, { select, targets: given.targets }),
+      labels: new Map<string, string>(),
+    };
   const keys = given.keys.filter((key) => !labelled.labels.includes(key));
   const aggregation = { ...given, keys, sets: [[...keys.keys()]] };
-  const limits = limitsOf(aggregation, scope);
+  const { limits } = limitsOf(aggregation, scope);
 
   const index = keys.indexOf(labelled.key);
   const rows = withFewValues(labelled.key, narrowed(scope, limits[index]!));

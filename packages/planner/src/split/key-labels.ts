@@ -10,7 +10,7 @@
 import type { Node, SelectStmt } from 'libpg-query';
 import { noteOf } from '@scs/protocol/core';
 import {
-  MAX_DIMENSIONS,
+  FEW_DIMENSIONS,
   MAX_SQL_OUTPUT_VALUES,
   type Constant,
   type Dimension,
@@ -24,6 +24,7 @@ import { dependsOn } from '../bind/dependent-columns.ts';
 import type { GroupKey, Scope } from '../bind/scope.ts';
 import { Refusal } from '../refusal.ts';
 import { countsIn, isAmong, SHARES } from './found-values.ts';
+import { plansWith } from '../version.ts';
 
 /** Keeps the search small: its plan lists every cell, and its answer goes into the SQL text. */
 const MAX_SEARCH_CELLS = 4000;
@@ -70,7 +71,8 @@ export const labelledKey = (
   const sizes = keys.map(
     (key) => (listOf(key, scope)?.length ?? MAX_LABELLED_VALUES) + Number(setOf(key, scope).nullable),
   );
-  const fits = keys.length <= MAX_DIMENSIONS && sizes.reduce((a, b) => a * b, numbers()) <= MAX_SQL_OUTPUT_VALUES;
+  const hasRoom = keys.length <= FEW_DIMENSIONS || plansWith(scope.context, 'manyDimensions');
+  const fits = hasRoom && sizes.reduce((a, b) => a * b, numbers()) <= MAX_SQL_OUTPUT_VALUES;
   return fits ? undefined : best;
 };
 

@@ -27,7 +27,7 @@ import { fromScope } from '../lower/from-clause.ts';
 import { applyConditions, joinEither } from '../lower/subject-joins.ts';
 import { aggregateCalls, groupPerPerson, isAggregateCall, separatesPeople } from '../lower/per-person-aggregates.ts';
 import { tieSubjects } from '../lower/same-person.ts';
-import { firstRows, withWindows } from '../lower/windows.ts';
+import { firstRows, windowsAcrossPeople, withWindows } from '../lower/windows.ts';
 import { finishPublic, mergedColumn, planPublic, requirePublic } from './post-processing.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter, join, subjectsIn } from '../algebra/relation.ts';
@@ -51,6 +51,7 @@ import { withSemiJoins } from '../lower/semi-joins.ts';
 import { enterWith, leaveWith, readsPrivateRows } from '../bind/sources.ts';
 import { expressionsOf, isTrue, not } from '../algebra/value.ts';
 import { translateLabel } from './found-values.ts';
+import { SharedWindows, withWindowsOverCells } from './shared-windows.ts';
 
 /**
  * Resolves an item of GROUP BY to its expression. GROUP BY prefers a column of FROM to a name of
@@ -180,7 +181,10 @@ const distinctByGrouping = (
 
 /** The select list over private rows. Only DISTINCT ON heeds an order of such rows. */
 const selectRows = (select: SelectStmt, rows: Scope, targets: readonly Target[]): Query => {
-  const { distinctClause } = select;
+  const { distinctClause, ...plain } = select;
+  const windows = windowsAcrossPeople(select, rows, targets);
+  const rowsWith = (others: readonly Target[]): Query => selectRows(plain, { ...rows }, others);
+  if (windows.size > 0) throw new SharedWindows({ select, scope: rows, targets, windows, rowsWith });
   const scope = withWindows(select, rows, targets);
   const keys = targets.map(({ node }) => {
     const isUnused = (): boolean => unusedTargets(select, scope.context).some(({ val }) => val === node);
@@ -305,9 +309,18 @@ const planSetOperation = (select: SelectStmt, context: Context): Query => {
   return { ...finishPublic({ ...select, larg: left!.select, rarg: right!.select }, [], context), columns };
 };
 
+const planPlainSelect = (select: SelectStmt, context: Context): Query =>
+  readsPrivateRows(select, context) ? planOverRows(select, context) : planPublic(select, context);
+
 const planSelect = (select: SelectStmt, context: Context): Query => {
   if (select.larg) return planSetOperation(select, context);
-  return readsPrivateRows(select, context) ? planOverRows(select, context) : planPublic(select, context);
+  try {
+    return planPlainSelect(select, context);
+  } catch (error) {
+    if (!(error instanceof SharedWindows)) throw error;
+    const rewritten = withWindowsOverCells(select, context, error);
+    return planPlainSelect(rewritten.select, rewritten.context);
+  }
 };
 
 /**

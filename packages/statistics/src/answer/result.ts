@@ -245,7 +245,7 @@ const estimatedResult = (
   const hasNoise = answers.some(({ sums }) => sums.some(({ deviation }) => deviation > 0));
   const hidden = hasNoise ? hiddenRowsOf(evaluation) : undefined;
   const ranking = hasNoise ? rankingOf(evaluation, hidden) : undefined;
-  const allCells = [...evaluation.cells.values()].flat();
+  const allCells = [...evaluation.cells.values()].flat().filter(({ isPooled }) => !isPooled);
   const suppressed = new Set(allCells.filter(({ values }) => !values).map(({ keys, oneOf }) => oneOf ?? keys));
   const result: StatementResult = {
     columns,

@@ -3,6 +3,7 @@ import { INTRODUCED_IN, NEWEST_PROTOCOL, versionHas } from '../../core/protocol-
 import { NO_PLAN, type SignedPlan } from '../encoding.ts';
 import { FUNCTIONS, isFunction } from '../functions.ts';
 import { nodesIn } from '../join/parts.ts';
+import { FEW_DIMENSIONS } from '../plan.ts';
 import { malformed } from '../problem.ts';
 
 /**
@@ -17,4 +18,6 @@ export const checkFunctionVersions = (plan: SignedPlan, version = NEWEST_PROTOCO
     if (isFunction(op) && !versionHas(checked, FUNCTIONS[op].since)) throw malformed(NO_PLAN);
   const hasLosses = 'statements' in plan && plan.statements.some((statement) => 'losses' in statement);
   if (hasLosses && !versionHas(version, 'cellLosses')) throw malformed(NO_PLAN);
+  const isWide = 'statements' in plan && plan.statements.some(({ dimensions }) => dimensions.length > FEW_DIMENSIONS);
+  if (isWide && !versionHas(version, 'manyDimensions')) throw malformed(NO_PLAN);
 };

@@ -18,12 +18,13 @@ const presentedSum = (sum: PrivateSum): PresentedAggregate['sums'][number] => {
 };
 
 const presentedAggregate = (
-  { block, keys, dependencies, sums, isTopList, clipped }: PrivateAggregate,
+  { block, keys, dependencies, pooled, sums, isTopList, clipped }: PrivateAggregate,
   blocks: Blocks,
 ): PresentedAggregate => ({
   block: blocks.indexOf(block),
   keys,
   ...(dependencies && { dependencies }),
+  ...(pooled && { pooled }),
   sums: sums.map(presentedSum),
   allowsForSpread: true,
   ...(isTopList && { isTopList }),

@@ -97,6 +97,10 @@ const RULES: Partial<Record<NoteCode, Rule>> = {
 
   'all-suppressed': saying('All is suppressed: too few people are in each cell.', 'Ask about larger groups.'),
   'bound-guessed': naming((sums) => `${sums} may be far too low, because its bound is a guess.`, MORE_BUDGET),
+  'ends-pooled': unlessNamed(
+    'A private search chose the groups. A running total starts with all rows before them.',
+    'To choose yourself, use WHERE.',
+  ),
   'cells-searched': unlessNamed(
     'A private search chose the groups. Other rows are left out, also of totals.',
     'To choose yourself, use WHERE.',

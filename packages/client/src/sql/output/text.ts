@@ -154,6 +154,7 @@ const ABOUT_ROWS = new Set<NoteCode>([
   'filter-uncertain',
   'keys-searched',
   'cells-searched',
+  'ends-pooled',
 ]);
 
 const MOSTLY_NOISE = "* Mostly noise: the interval can't tell this number from zero.";

@@ -10,6 +10,7 @@ const STORED: readonly (readonly [RegExp, NoteCode])[] = [
   [/^May be biased/, 'clipping-uncorrected'],
   [/^This Task only prepared/, 'preliminary-task'],
   [/^A private search .* All others are in the row/, 'keys-searched'],
+  [/^A private search .* Running totals include/, 'ends-pooled'],
   [/^A private search/, 'cells-searched'],
   [/ is grouped by \d+ common value/, 'common-values-only'],
   [/ may be in several currencies/, 'currencies-listed'],

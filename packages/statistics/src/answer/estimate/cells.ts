@@ -14,6 +14,7 @@ import { keptWithin, notNegativeInTotal } from '../intervals/possible.ts';
 import type { PrintableAggregate, PrintableBlock, PrintableMeasure, PrintableStatement } from '../printable.ts';
 import type { EstimatedAggregate } from '../sums.ts';
 import { limitOfOnePerson, rangeOfOnePerson } from './one-person.ts';
+import { pooledCells } from './pooled-cells.ts';
 import { ruledOutCells } from './ruled-out.ts';
 import { isAdditive, noisedValue, rangeOf, type NoisedValue } from './statistics.ts';
 
@@ -28,6 +29,10 @@ export interface Cell {
   readonly ifSuppressed: (people: 'fewest' | 'most', endOf: (measure: PrintableMeasure) => keyof Interval) => number[];
   /** Shared by the suppressed cells of one key, of which only one has that key's label. */
   readonly oneOf?: Cell['keys'] | undefined;
+  /** Set if it holds many values under the key of one. It is hidden, but not listed as suppressed. */
+  readonly isPooled?: boolean;
+  /** The hidden cell to which a part of these values may belong. `ifSuppressed` then gives the rest. */
+  readonly sharesWith?: Cell;
 }
 
 /**
@@ -125,9 +130,13 @@ export const cellsOf = (statement: PrintableStatement, estimated: EstimatedAggre
   return cells.flatMap((values, cell): Cell[] => {
     if (isRuledOut(cell)) return [];
     const keys = keysAt(aggregate, cell);
+    const pooled = aggregate.pooled?.find(
+      ({ dimension, place }) => placesOfCell(aggregate.dimensions, cell)[dimension] === place,
+    );
+    const own = { keys, values, ifSuppressed, ...(estimated.isFaint?.[cell] && { isFaint: true }) };
+    if (pooled) return pooledCells(own, pooled, aggregate);
     const unknown = unknownLabels(cell).map((dimension) => aggregate.keys[dimension]);
-    if (unknown.length === 0)
-      return [{ keys, values, ifSuppressed, ...(estimated.isFaint?.[cell] && { isFaint: true }) }];
+    if (unknown.length === 0) return [own];
     const known = keys.map((key, i) => (unknown.includes(i) ? UNKNOWN_LABEL : key));
     const name = JSON.stringify(known);
     if (!shared.has(name)) shared.set(name, known);

@@ -22,6 +22,7 @@ const ALL: Chooser = () => true;
 const filled = (cells: CellsByBlock, size: 'fewest' | 'most', endOf: Ends, isChosen = ALL): CellsByBlock => {
   const taken = new Set<Cell['oneOf']>();
   return changed(cells, (cell, block) => {
+    if (cell.sharesWith && isChosen(cell.sharesWith, block)) return cell.ifSuppressed(size, endOf).map(exactly);
     if (cell.values ?? (!isChosen(cell, block) || taken.has(cell.oneOf))) return cell.values;
     // A key's people count once, under whichever label.
     if (cell.oneOf && size === 'most') taken.add(cell.oneOf);
@@ -89,7 +90,8 @@ export const hiddenRowsOf = (evaluation: Evaluation): HiddenRows | undefined => 
   const { statement, columns, cells, clauses } = evaluation;
   const all = [...cells.values()].flat();
   const hasHiddenRows = all.length > 1 && all.some(({ values }) => !values);
-  if (!hasHiddenRows || !clauses.combinesRows || !statement.allowsForSelection) return undefined;
+  const mayChange = clauses.combinesRows || all.some(({ sharesWith }) => sharesWith);
+  if (!hasHiddenRows || !mayChange || !statement.allowsForSelection) return undefined;
   const follow = follower(evaluation, textToRerun(evaluation).sql, amongMoreRows);
   const runsOver = (fillings: readonly CellsByBlock[]): Followed[] =>
     fillings.map((filling) => follow({ cells: filling })).filter(({ hasFailed }) => !hasFailed);
