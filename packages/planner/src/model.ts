@@ -148,6 +148,8 @@ export interface PlannedStatement extends Readonly<
    * quote a price.
    */
   readonly preliminary?: readonly PreliminaryQuestion[];
+  /** A join's open searches for free text, each with the statements that could make it. */
+  readonly sideSearches?: readonly { readonly id: string; readonly texts: readonly string[] }[];
 }
 
 /** A question whose answer the planner needs: the values of a key, or a subquery across people. */
@@ -157,6 +159,8 @@ export interface PreliminaryQuestion {
   /** The fraction of its statement's remaining budget that the question may spend. */
   readonly share: number;
   readonly statement: PlannedStatement;
+  /** Set if only one side of a join is asked, and only this report's search for keys is run. */
+  readonly ofSide?: Report;
 }
 
 export interface ReportJoin {
@@ -205,12 +209,13 @@ export interface Report {
   readonly catalogue?: Catalogue;
 }
 
-/** The open questions in the order of asking, each as a report to the same Vaults. */
+/** The open questions in the order of asking, each as a report. */
 export const preliminariesOf = (report: Report): (PreliminaryQuestion & { readonly report: Report })[] => {
   const all = report.statements.flatMap(({ preliminary = [] }) => preliminary);
   return all
     .filter(({ id }, i) => all.findIndex((other) => other.id === id) === i)
     .map((question) => {
+      if (question.ofSide) return { ...question, report: question.ofSide };
       const source = { ...report.source, text: question.statement.text };
       return { ...question, report: { ...report, source, statements: [question.statement], older: [] } };
     });

@@ -24,6 +24,7 @@ import { distinctAggregates, overOf, withAggregatesOver } from './assemble/sums-
 import { checkAggregates, hasRoomForLosses } from './assemble/check-plan.ts';
 import { preliminariesOf, type Block, type PlannedStatement, type Report } from './model.ts';
 import { parseStatements, type ParsedStatement } from './parse/parse.ts';
+import { withSideSearches } from './plan-side-searches.ts';
 import { planStatement } from './plan-statement.ts';
 import { Refusal, SqlError, type SqlSource } from './refusal.ts';
 import type { Matching, TableRead } from './bind/scope.ts';
@@ -71,7 +72,7 @@ const planPart = (
 
 const withItsPreliminaries = (statement: PlannedStatement): PlannedStatement[] => [
   statement,
-  ...(statement.preliminary ?? []).map((question) => question.statement),
+  ...(statement.preliminary ?? []).flatMap((question) => (question.ofSide ? [] : question.statement)),
 ];
 
 /** Finds the tables and Vaults of all statements, and checks that one Task can ask them. */
@@ -107,11 +108,13 @@ const planOnce = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, to
   const source = { ...signed.source, ...(lookalike && { lookalike }), ...(planner !== undefined && { planner }) };
   // A refusal without a place of its own points at the start of the latest statement.
   let start = 0;
+  const planAlone = (text: string): Report => planOnce({ text, name: given.name, planner }, catalogue, postgres);
   try {
     const parts: ReportPart[] = [];
     for (const parsed of parseStatements(source.text, postgres)) {
       start = parsed.tokens[0]!.start;
-      parts.push(planPart(parsed, given, knownTables, postgres));
+      const part = planPart(parsed, given, knownTables, postgres);
+      parts.push({ ...part, statement: withSideSearches(part.statement, planAlone) });
     }
     const combined = combineParts(parts, source.text, catalogue, knownTables);
     const asked = distinctAggregates(combined.statements.flatMap(withItsPreliminaries));

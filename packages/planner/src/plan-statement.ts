@@ -124,6 +124,7 @@ const runPhases = (parsed: ParsedStatement, base: BaseContext, report: Context['
   const context = {
     ...contextOf(parsed, base, report),
     preliminary: matching && !matching.asksFirst ? undefined : questions,
+    sideSearches: questions,
   };
   const { select: whole, columns } = requirePublic(planOutermost(parsed.select, context), parsed.select.targetList);
   const { select, blocks } = questions.remaining(context.blocks, whole, columns);
@@ -142,6 +143,9 @@ const runPhases = (parsed: ParsedStatement, base: BaseContext, report: Context['
     aggregatesChosenRows: context.selection.isAggregated,
     warnings: distinctNotes([...context.warnings, ...columnNotes]),
     preliminary: [...questions.open.values()].map((one) => (matching ? questionOver(over, one) : one)),
+    ...(questions.openSearches.size > 0 && {
+      sideSearches: Array.from(questions.openSearches, ([id, texts]) => ({ id, texts })),
+    }),
     notes: distinctNotes([...questions.notes, ...columnNotes]),
     mayBeBiased: questions.mayBeBiased,
   };

@@ -19,6 +19,7 @@ const ROWS = [
     since: 'followedReplenishments',
     changes: [
       'siteColumn',
+      'sideTexts',
       'faintCellsShown', // This is a presentation.
       'limitsBySize',
       'sizedCounts',

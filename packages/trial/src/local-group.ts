@@ -24,6 +24,7 @@ import { noiseDraws, noiseSharesOf, reportLayoutOf, roundedSums } from '@scs/pro
 import { noisedVectors, readAnswers, type StatementAnswer } from '@scs/protocol/sql';
 import {
   findingOf,
+  findingOfKeys,
   withFinding,
   type ReleasedTask,
   type ReportAnswer,
@@ -141,7 +142,11 @@ export class LocalGroup {
       return this.withTrueFindings(await withFinding(report, question.id, { rows: [] }), postgres, answer);
     const answered = question.purpose === 'keys' ? answer?.statements : undefined;
     const foundByAnswer = answered?.map(({ statement }) => findingsIn(statement.text)[question.id]).find(Boolean);
-    const finding = foundByAnswer ?? findingOf(question, (await this.truth(question.report, postgres))[0]!);
+    const finding =
+      foundByAnswer ??
+      (question.ofSide
+        ? findingOfKeys(await withTrueKeys(question.report, this.#terms))
+        : findingOf(question, (await this.truth(question.report, postgres))[0]!));
     return this.withTrueFindings(await withFinding(report, question.id, finding), postgres, answer);
   }
 

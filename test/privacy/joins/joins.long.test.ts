@@ -4,6 +4,8 @@ import { planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
 import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { loadPostgres } from '@scs/client/postgres';
+import { withFinding } from '@scs/client/sql';
+import { planReport, preliminariesOf } from '@scs/client/planner';
 import { JoinPlan, type JoinerRelation, type NormsStatement, type SumsStatement } from '@scs/protocol/sql';
 import {
   attributionPlan,
@@ -150,6 +152,34 @@ test('J5: a lookalike model tells no more of whether Ann is listed, or shops, th
   expect(leaksIn(losses)).toEqual([]);
   // Leaving the list moves only the sums by label, which have half of the budget.
   expect(losses[0]).toBeCloseTo(0.5, 1);
+});
+
+/** Ann has one text that the search has found, and two that it has not. */
+const FOUND = ['spring', 'winter'];
+const BY_TEXT = [
+  'SELECT title, count(DISTINCT email), sum(spend) FROM contact JOIN purchase USING (email) GROUP BY 1',
+  'SELECT left(title, 6), count(*) FROM purchase LEFT JOIN contact USING (email) GROUP BY 1',
+  `SELECT title, count(*) FROM (SELECT DISTINCT email, title FROM contact) c
+   WHERE email IN (SELECT email FROM purchase) GROUP BY 1`,
+];
+
+test.each(BY_TEXT)("J5: one side's free text tells no more than Ann pays: %s", async (text) => {
+  const listed = joinCatalogue();
+  const campaign = listed.queryAttributes.find(({ name }) => name === 'campaign')!;
+  const title = { ...campaign, name: 'title', derivation: { kind: 'text', from: 'contact.campaign' } } as const;
+  const catalogue = { ...listed, queryAttributes: [...listed.queryAttributes, title] };
+  const open = planReport({ text, name: 'statement' }, catalogue, await loadPostgres());
+  const report = await withFinding(open, preliminariesOf(open)[0]!.id, { rows: [FOUND] });
+  const budget = { rho: 0.1, maxRho: 0.1, fresh: true };
+  const preparation = await prepare(report, budget, { draws: 3, threshold: 10 }, { stored: async () => [] });
+  const observations: Observation[] = [];
+  for (const request of plannedRequests(preparation)) {
+    const plan = certifiedPlan(JoinPlan.parse(request.plan), catalogue);
+    for (const records of Object.values(PEOPLE)) observations.push(...(await audit.observe(plan, records, REMOVALS)));
+  }
+  const losses = observations.map(exactLoss);
+  expect(leaksIn(losses)).toEqual([]);
+  expect(Math.max(...losses.map(Number))).toBeGreaterThan(0.05);
 });
 
 const withoutReplacement = ({ plan, ...seen }: Observation): Observation => ({

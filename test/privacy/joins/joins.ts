@@ -20,8 +20,8 @@ import { ANN } from '@scs/executor/testing/people.ts';
 /** The records of the brand and of two retailers. */
 export type JoinedRecords = readonly (readonly TestRecord[])[];
 
-export const certifiedPlan = (plan: JoinPlan): Plan => {
-  const world = World.ready(aGenesis({ catalogue: joinCatalogue() }));
+export const certifiedPlan = (plan: JoinPlan, catalogue = joinCatalogue()): Plan => {
+  const world = World.ready(aGenesis({ catalogue }));
   const { rejection, plan: certified } = world.task(world.submit(joining(plan, aTask(), world)));
   if (!certified) throw new Error(`the join is refused: ${JSON.stringify(rejection)}`);
   return certified;

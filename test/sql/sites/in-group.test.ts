@@ -48,8 +48,8 @@ test('each Vault gets a Task of its own with the whole budget, and asking again 
   });
   const first = await asked('sql', BY_SITE, '--epsilon', '0.3');
   expect(sitesIn(first)).toEqual(vaultNames);
-  expect(group.created.map((task) => [siteOf(task), task.spec.coordination.quorum]).toSorted()).toEqual(
-    vaultNames.map((vault) => [vault, 1]),
+  expect(group.created.map((task) => `${siteOf(task)} ${task.spec.coordination.quorum}`).toSorted()).toEqual(
+    vaultNames.map((vault) => `${vault} 1`),
   );
   const again = await asked('sql', BY_SITE, '--epsilon', '0.3');
   expect(again.statements[0]!.rows).toEqual(first.statements[0]!.rows);

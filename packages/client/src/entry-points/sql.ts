@@ -68,7 +68,7 @@ export { SqlPrinter } from '../review/sql-printer.ts';
 export { inOneLine } from '../one-line.ts';
 export { parameterText } from '../permissions/own-rules.ts';
 export { withOwnColumns } from '../permissions/ruled-table.ts';
-export { findingOf, withFinding } from '../sql/asking/preliminary.ts';
+export { findingOf, findingOfKeys, withFinding } from '../sql/asking/preliminary.ts';
 export {
   approvalOf,
   plannedForApproval,

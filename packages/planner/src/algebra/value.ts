@@ -48,11 +48,13 @@ export interface Value {
   readonly unit?: string | undefined;
   /** The table's column, while the value is one of that column's values. */
   readonly source?: TableColumn | undefined;
+  /** Set for a function of a column's free text: that column, and the function in SQL over its table. */
+  readonly textPart?: { readonly source: TableColumn; readonly sql: string } | undefined;
   /** The name that a table gives its person. A column of that name also answers to `subject`. */
   readonly personName?: string;
   /** Set in a join for a subject that stands for the person: its table. */
   readonly subjectOf?: string | undefined;
-  /** Whether it is the name of a Vault of a join. */
+  /** Whether it is the name of a row's Vault. */
   readonly isVault?: boolean;
 }
 

@@ -10,9 +10,10 @@ import { hash } from 'node:crypto';
 import type { SelectStmt } from 'libpg-query';
 import { noteOf, type Note } from '@scs/protocol/core';
 import { as, rewrite } from '../postgres/syntax-tree.ts';
-import type { Preliminaries } from '../bind/scope.ts';
+import type { Preliminaries, SideSearches } from '../bind/scope.ts';
 import type { Block, OutputColumn, PlannedStatement, PreliminaryQuestion } from '../model.ts';
 import { findingsIn, type Finding } from '../parse/findings.ts';
+import { OTHER_KEY } from '../formats/found-keys.ts';
 import { isBySite } from '../formats/site-key.ts';
 import { Refusal } from '../refusal.ts';
 import type { Over } from './assemble.ts';
@@ -90,9 +91,11 @@ const subqueryNote = ({ rows, intervals }: Finding): Note => {
   );
 };
 
-export class PreliminaryQuestions implements Preliminaries {
+export class PreliminaryQuestions implements Preliminaries, SideSearches {
   /** The unanswered questions by their ids. Each may hold placeholders for earlier answers. */
   readonly open = new Map<string, PreliminaryQuestion>();
+  /** The same for searches of one side of a join. */
+  readonly openSearches = new Map<string, readonly string[]>();
   readonly notes: Note[] = [];
   mayBeBiased = false;
   readonly #cells = new Map<Block, string>();
@@ -119,6 +122,13 @@ export class PreliminaryQuestions implements Preliminaries {
     const finding = findingsIn(this.#text)[id];
     if (!finding) this.open.set(id, { id, purpose, share, statement });
     return finding;
+  }
+
+  keysOf(texts: readonly string[]): string[] | undefined {
+    const id = hash('sha256', JSON.stringify(texts)).slice(0, ID_LENGTH);
+    const found = findingsIn(this.#text)[id]?.rows[0];
+    if (!found) this.openSearches.set(id, texts);
+    return found && [...new Set(found)].flatMap((key) => (key === null || key === OTHER_KEY ? [] : key));
   }
 
   cellsOf(block: Block): string {

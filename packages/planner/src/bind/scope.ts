@@ -106,6 +106,13 @@ export interface Preliminaries {
   mayBeBiased: boolean;
 }
 
+/** Gives a join the values of a free text, which Tasks of one side must find. */
+export interface SideSearches {
+  /** `texts` are ordinary statements that would find them, the best first. Undefined while the question is open. */
+  keysOf(texts: readonly string[]): readonly string[] | undefined;
+  readonly notes: Note[];
+}
+
 /**
  * The state of planning one statement. It holds `planQuery` and `translate`, because queries and
  * expressions contain each other.
@@ -143,6 +150,8 @@ export interface Context {
   readonly warnings: Note[];
   /** Absent for a fit and an audience, and for a join across Vaults that can do without. */
   readonly preliminary?: Preliminaries | undefined;
+  /** Absent for a fit and an audience. */
+  readonly sideSearches?: SideSearches | undefined;
   readonly named: ReadonlyMap<string, NamedQuery>;
   /** The public tables of the queries around this one. */
   readonly outer: readonly PublicSource[];

@@ -35,6 +35,15 @@ export const foundKeysIn = (dimension: Dimension): FoundKeys | undefined => {
   return found && isDeepStrictEqual(dimensionWith(found), dimension) ? found : undefined;
 };
 
+/** The text that the value of `dimensionWith` or `commonDimension` sorts into cells. Undefined for any other value. */
+export const textOfCells = (value: Expression): Expression | undefined => {
+  const known = value.op === 'case' ? value.args.at(-1) : undefined;
+  const [found] = known?.op === 'coalesce' ? known.args : [];
+  if (found?.op !== 'lookup') return undefined;
+  const isSame = isDeepStrictEqual(dimensionWith({ text: found.value, keys: found.from.map(String) }).value, value);
+  return isSame ? found.value : undefined;
+};
+
 /** Placeholders that stand for the keys until a search has found them. */
 export const standInKeys = (count: number): string[] => Array.from({ length: count }, (_, i) => `(key ${i + 1})`);
 

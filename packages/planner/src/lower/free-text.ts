@@ -3,6 +3,7 @@
  * list or under WHERE code IN (...), `evaluate` takes any function instead.
  */
 import type { A_Expr, Node } from 'libpg-query';
+import { quoteIdentifier } from '@scs/protocol/core';
 import {
   canSeek,
   floatingPlaces,
@@ -15,7 +16,18 @@ import {
 } from '@scs/protocol/sql';
 import { as, functionName, lastName } from '../postgres/syntax-tree.ts';
 import { valuesOf } from '../algebra/facts.ts';
-import { booleanValue, call, constant, constantIn, integer, isWhole, not, or, type Value } from '../algebra/value.ts';
+import {
+  booleanValue,
+  call,
+  constant,
+  constantIn,
+  integer,
+  isWhole,
+  not,
+  or,
+  quotedConstant,
+  type Value,
+} from '../algebra/value.ts';
 import { translate, type Scope } from '../bind/scope.ts';
 import { Refusal } from '../refusal.ts';
 
@@ -116,10 +128,12 @@ export const freeTextFunction = (node: Node, scope: Scope): Value | undefined =>
   if (!translation || !first) return undefined;
   const text = translate(first, scope);
   if (!isOpenValue(text, scope)) return undefined;
-  return translation(
-    text.expression,
-    others.map((other) => translate(other, scope)),
-  );
+  const values = others.map((other) => translate(other, scope));
+  const result = translation(text.expression, values);
+  const { source, sql } = text.textPart ?? { source: text.source, sql: quoteIdentifier(text.source?.name ?? '') };
+  if (!result || !source) return result;
+  const name = quoteIdentifier(functionName(functionCall));
+  return { ...result, textPart: { source, sql: `${name}(${[sql, ...values.map(quotedConstant)].join(', ')})` } };
 };
 
 /**

@@ -14,7 +14,16 @@ import { cellCount, MAX_DIMENSIONS, MAX_SQL_OUTPUT_VALUES, type Dimension } from
 import { splitFederatedJoin } from './federated/split-join.ts';
 import { functionName, locationOf } from '../postgres/syntax-tree.ts';
 import { anyOverflow, overflowsIn } from '../algebra/product.ts';
-import { commonValuesOf, isSearched, noteCommonValues, topListLength, withStandIns } from './searched-dimensions.ts';
+import {
+  commonValuesOf,
+  isSearched,
+  noteCommonValues,
+  roomForTexts,
+  topListLength,
+  withStandIns,
+} from './searched-dimensions.ts';
+import { sideDimension } from './side-texts.ts';
+import { MAX_FOUND_KEYS } from '../formats/found-keys.ts';
 import { Measures } from './statistics-to-sums.ts';
 import type { Block, Grouping } from '../model.ts';
 import { Refusal } from '../refusal.ts';
@@ -85,11 +94,16 @@ interface KeyCells {
   readonly searched: readonly number[];
 }
 
-const cellsOfKeys = ({ keys, limits }: LimitedAggregation, scope: Scope): KeyCells => {
+const cellsOfKeys = ({ keys, limits }: LimitedAggregation, select: SelectStmt, scope: Scope): KeyCells => {
   const listed = keys.map((key, i) =>
     isSearched(key, scope) ? undefined : dimensionOf(key, narrowed(scope, limits[i]!)),
   );
   const freeTexts = [...keys.keys()].filter((index) => !listed[index]);
+  if (scope.context.report.matching) {
+    const room = Math.min(MAX_FOUND_KEYS, roomForTexts(listed));
+    const dimensions = keys.map((key, i) => listed[i] ?? sideDimension(key, room, select, scope));
+    return { dimensions, listed, freeTexts, searched: [] };
+  }
   const searched = freeTexts.filter((index) => !commonValuesOf(keys[index]!));
   const dimensions = withStandIns(keys, listed);
   for (const index of freeTexts)
@@ -149,7 +163,7 @@ export const planBlock = (select: SelectStmt, scope: Scope, aggregation: Aggrega
   // `limits` has a condition for each key that leaves it few values, and `narrowed` applies those.
   const limited = withLimitedKeys(aggregation, select, scope);
   const { targets, keys, sets, calls, limits, labels } = limited;
-  const cells = cellsOfKeys(limited, scope);
+  const cells = cellsOfKeys(limited, select, scope);
 
   const dependencies = sets.map((set) => {
     const listed = set.map((index) => ({ value: keys[index]!.value, dimension: cells.listed[index] }));

@@ -14,24 +14,27 @@ import { VAULT } from '../algebra/relation.ts';
 import { columnsIn, withOrigin } from '../algebra/value.ts';
 import { aboutColumn, fingerprint, namedTarget, type GroupKey, type Scope, type Target } from '../bind/scope.ts';
 import { isOpenValue } from '../lower/free-text.ts';
-import { Refusal } from '../refusal.ts';
 
 /** A table with further dimensions gets fewer keys, so that eight sums still fit into a Task. */
 const USUAL_CELLS = 1000;
 export const MIN_FOUND_KEYS = 10;
 
-/** Whether the key is a free text with unknown values. Throws Refusal for one across Vaults. */
-export const isSearched = ({ node, value }: GroupKey, scope: Scope): boolean => {
-  if (!isOpenValue(value, scope) || columnsIn(value.expression).includes(VAULT)) return false;
-  if (!scope.context.report.matching) return true;
-  const message =
-    'Free text stays in its Vault, so a join across Vaults does not find its values. Ask its table alone for the commonest, and name them with WHERE ... IN (...).';
-  throw new Refusal('SqlCellsUnknown', message, node);
-};
+/** Whether the key is a free text with unknown values. */
+export const isSearched = ({ value }: GroupKey, scope: Scope): boolean =>
+  isOpenValue(value, scope) && !columnsIn(value.expression).includes(VAULT);
 
 /** A key whose column lists its common values needs no search. */
 export const commonValuesOf = ({ value: { source } }: GroupKey): readonly string[] | undefined =>
   source?.attribute.common && [...new Set(source.attribute.common)].filter((one) => one !== OTHER_KEY);
+
+/** The most values of each free text, whose place in `listed` is undefined. */
+export const roomForTexts = (listed: readonly (Dimension | undefined)[]): number => {
+  const dimensions = listed.filter((dimension) => dimension !== undefined);
+  // The cell counts of all keys multiply, so n free texts each get the nth root of the room left.
+  const cells = (USUAL_CELLS / cellCount({ dimensions })) ** (1 / (listed.length - dimensions.length));
+  // Two cells go to NULL and to all other values.
+  return Math.max(MIN_FOUND_KEYS, Math.floor(cells) - 2);
+};
 
 /**
  * Completes the dimensions: a free text gets its common values, or stand-ins for a search. `listed`
@@ -42,11 +45,7 @@ export const withStandIns = (
   listed: readonly (Dimension | undefined)[],
   most = MAX_FOUND_KEYS,
 ): Dimension[] => {
-  const dimensions = listed.filter((dimension) => dimension !== undefined);
-  // The cell counts of all keys multiply, so n free texts each get the nth root of the room left.
-  const cells = (USUAL_CELLS / cellCount({ dimensions })) ** (1 / (keys.length - dimensions.length));
-  // Two cells go to NULL and to all other values.
-  const room = Math.max(MIN_FOUND_KEYS, Math.floor(cells) - 2);
+  const room = roomForTexts(listed);
   const ofText = (key: GroupKey): Dimension => {
     const text = key.value.expression;
     const common = commonValuesOf(key);

@@ -17,16 +17,17 @@ import {
   type PrintableStatement,
   type StatementResult,
 } from '@scs/statistics/answer';
-import { preliminariesOf, type Report } from '@scs/planner';
+import { preliminariesOf, type Finding, type Report } from '@scs/planner';
 import { loadPostgres, type Postgres } from '@scs/planner/postgres';
 import { ScsError } from '../../errors.ts';
 import type { Setting } from './bounds/sum-bound.ts';
 import { accuracyRefusal } from './budget/accuracy-refusal.ts';
 import { missedTarget } from './budget/missed-target.ts';
 import { findKeys } from './keys/search.ts';
-import { findingOf, withFinding } from './preliminary.ts';
+import { findingOf, findingOfKeys, withFinding } from './preliminary.ts';
 import {
   prepareKeys,
+  prepareSideSearch,
   prepareSums,
   type BudgetRequest,
   type Preparation,
@@ -49,20 +50,26 @@ const withRun = (runner: Pick<TaskRunner, 'stored' | 'isConcurrent'>, run: TaskR
 
 const refuseToRun = (): Promise<never> => Promise.reject(new Error('A quote runs no Task.'));
 
-/** Asks a preliminary question, and prepares the report with its answer. */
-const answerPreliminary = async (
-  report: Report,
-  question: PreparedQuestion,
-  runner: TaskRunner,
-): Promise<Preparation> => {
-  const { id, purpose, preparation, left } = question;
+const askFinding = async (question: PreparedQuestion, runner: TaskRunner): Promise<Finding> => {
+  const { purpose, preparation, ofSide } = question;
+  if (ofSide) return findingOfKeys(await findKeys(preparation.report, preparation.search!, runner));
   const questionRunner = withRun(runner, (request) => runner.run({ ...request, purpose }));
   const postgres = await loadPostgres();
   // A faint cell may be empty, and no mark would follow its key or its number into the report.
   const { statements } = await ask(preparation, questionRunner, async (statement, answers) =>
     statementResult({ ...statement, showsFaintCells: false }, answers, postgres),
   );
-  const answered = await withFinding(report, id, findingOf(question, statements[0]!.result));
+  return findingOf(question, statements[0]!.result);
+};
+
+/** Asks a preliminary question, and prepares the report with its answer. */
+const answerPreliminary = async (
+  report: Report,
+  question: PreparedQuestion,
+  runner: TaskRunner,
+): Promise<Preparation> => {
+  const { id, preparation, left } = question;
+  const answered = await withFinding(report, id, await askFinding(question, runner));
   return prepare(answered, left, preparation.setting, runner);
 };
 
@@ -84,7 +91,7 @@ export const prepare = async (
     // A stored answer takes its share too, so that the same question finds its stored result again.
     const rho = (left.rho * question.share) / report.statements.length;
     const own = { report: question.report, budgetRequest: { rho, maxRho: rho, fresh }, setting };
-    const preparation = await prepareKeys(own, runner);
+    const preparation = await (question.ofSide ? prepareSideSearch(own, report, runner) : prepareKeys(own, runner));
     left = { ...left, rho: left.rho - rho, maxRho: left.maxRho - rho };
     questions.push({ ...question, preparation, left });
     // If the first question needs no Task, its answer goes into the report at once.

@@ -6,6 +6,7 @@
 import { Z95 } from '@scs/statistics/numbers';
 import type { StatementResult } from '@scs/statistics/answer';
 import { planReport, textWithFinding, type Finding, type PreliminaryQuestion, type Report } from '@scs/planner';
+import { foundKeysIn } from '@scs/planner/formats';
 import { loadPostgres } from '@scs/planner/postgres';
 
 /** Noise lifts about one empty bin in 30,000 by this many standard deviations. */
@@ -38,6 +39,11 @@ export const findingOf = ({ purpose, statement }: PreliminaryQuestion, result: S
     intervals: singleRow?.map(({ interval }) => (interval ? [interval.low, interval.high] : [])),
   };
 };
+
+/** The finding of one side's search, from its report with the found keys. */
+export const findingOfKeys = ({ statements }: Report): Finding => ({
+  rows: [[...foundKeysIn(statements[0]!.aggregates[0]!.dimensions[0]!)!.keys]],
+});
 
 /** Writes the finding into each statement with that question, and plans again. Throws SqlError. */
 export const withFinding = async (report: Report, id: string, finding: Finding): Promise<Report> => {

@@ -250,18 +250,22 @@ const sumsToGuess = ({ budgets, earlier }: Allocation, { target }: BudgetRequest
   return budgets.flatMap(unknownSums).filter((key) => !earlier.has(key));
 };
 
+const withoutSums = (question: BudgetedReport): Preparation => ({
+  ...question,
+  limit: question.budgetRequest.rho,
+  known: { histograms: new Map(), given: new Map() },
+  reused: new Map(),
+  earlier: new Map(),
+  guesses: new Map(),
+  pricing: undefined,
+  budgets: [],
+  bounds: undefined,
+});
+
 const prepareParts = async (question: BudgetedReport, runner: Pick<TaskRunner, 'stored'>): Promise<Preparation> => {
   const parts: Preparation[] = [];
   for (const part of partsOf(question, question.setting.sites!)) parts.push(await prepareSums(part, runner));
-  const nothing = { reused: new Map(), earlier: new Map(), guesses: new Map(), pricing: undefined, bounds: undefined };
-  return {
-    ...question,
-    ...nothing,
-    known: { histograms: new Map(), given: new Map() },
-    limit: question.budgetRequest.rho,
-    budgets: [],
-    parts,
-  };
+  return { ...withoutSums(question), parts };
 };
 
 /**
@@ -326,4 +330,23 @@ export const prepareKeys = async (
   // All keys are stored. The stored answer was bought with the budget left after their search, so
   // it is looked up under that smaller budget. If a new answer is needed, it gets the whole budget.
   return hasAllSumsStored(afterSearch) ? afterSearch : prepareWith(budgetRequest);
+};
+
+/** Prepares only the search for keys, with all of the budget. It asks the Vaults of one side of the join `whole`. */
+export const prepareSideSearch = async (
+  question: BudgetedReport,
+  whole: Report,
+  runner: Pick<TaskRunner, 'stored'>,
+): Promise<Preparation> => {
+  const { budgetRequest, setting } = question;
+  const { name } = question.report.table!;
+  const side = whole.join!.sides.find(({ table, further }) => [table, ...further].some((one) => one.name === name))!;
+  const only = setting.joined?.filter(({ domain }) => domain === side.table.name).map(({ vault }) => vault);
+  const report = { ...question.report, ...(only && { only }) };
+  const tasks = usesStoredSearches(budgetRequest) ? await runner.stored(report) : [];
+  // `storedKeys` leaves one half to the statement.
+  return {
+    ...withoutSums({ ...question, report }),
+    search: await storedKeys({ report, tasks }, 2 * budgetRequest.rho),
+  };
 };

@@ -72,7 +72,12 @@ const prepareChosen = async (
   runner: Pick<TaskRunner, 'stored'>,
 ): Promise<Preparation> => {
   const request = budgetRequestOf(options, context);
-  const setting = asksEachSite(report) ? { ...context.setting, sites: sitesIn(context) } : context.setting;
+  const { joined } = context.terms;
+  const setting = {
+    ...context.setting,
+    ...(joined && { joined }),
+    ...(asksEachSite(report) && { sites: sitesIn(context) }),
+  };
   const prepared = remembered((form: Report) => prepare(form, request, setting, runner));
   const sought = new Set<string>();
   const isPaid = async (form: Report): Promise<boolean> => {

@@ -34,6 +34,7 @@ import {
   operandsOf,
   origins,
 } from '../../algebra/value.ts';
+import { textOfCells } from '../../formats/found-keys.ts';
 import { Refusal, SUBJECT } from '../../refusal.ts';
 import {
   AskedTerms,
@@ -243,7 +244,11 @@ const termOfGroup = (term: Term, asked: AskedTerms): Expression => {
 /** The values that the slice must group by, so that the joiner can compute its expressions. */
 const groupKeys = (joinerExpressions: readonly Expression[], { columns, facts }: PersonRelation): Expression[] => {
   const isSliceColumn = (name: string): boolean => inSlices(name) && columns.includes(name);
-  const keys = leavesIn(joinerExpressions).filter((leaf) => readsOnly(leaf, isSliceColumn));
+  // A slice's work must not follow from a condition, so it groups by a text itself, and the joiner finds its cell.
+  const leaves = leavesIn(joinerExpressions).map((leaf) => textOfCells(leaf) ?? leaf);
+  const keys = [...new Map(leaves.map((leaf) => [keyOf(leaf), leaf])).values()].filter((leaf) =>
+    readsOnly(leaf, isSliceColumn),
+  );
   // The greatest groups are kept, so times come first.
   const [times, others] = partition(keys, (key) => isTime(valuesOf(key, facts).type));
   return [...times, ...others];

@@ -16,6 +16,7 @@ import {
   type ValueType,
 } from '@scs/protocol/sql';
 import type { EventCut } from '../../algebra/product.ts';
+import { textOfCells } from '../../formats/found-keys.ts';
 import { Refusal, SUBJECT } from '../../refusal.ts';
 import type { PartialAggregate, NamedExpression, PersonRelation, RelationTree } from '../../algebra/relation.ts';
 import {
@@ -104,9 +105,10 @@ export const partition = <T>(items: readonly T[], holds: (item: T) => boolean): 
 const isColumnOrItsDate = (expression: Expression): boolean =>
   (expression.op === 'toDate' ? expression.args[0] : expression)?.op === 'column';
 
-/** Whether a slice can group by it: a column, its calendar period, or a part of its text. */
+/** Whether a slice can group by it: a column, its calendar period, a part of its text, or that text's cell. */
 export const isLeaf = (expression: Expression): boolean =>
   isColumnOrItsDate(expression) ||
+  [textOfCells(expression)].some((text) => text && isLeaf(text)) ||
   ('args' in expression && givesFreeText(expression.op) && isLeaf(expression.args[0]!)) ||
   ((expression.op === 'dateTrunc' || expression.op === 'datePart') && isColumnOrItsDate(expression.value));
 

@@ -20,6 +20,7 @@ import {
   type ValueType,
 } from '@scs/protocol/sql';
 import type { Grouping } from '../../model.ts';
+import { textOfCells } from '../../formats/found-keys.ts';
 import { Refusal, SUBJECT } from '../../refusal.ts';
 import {
   project,
@@ -53,6 +54,7 @@ import {
   distinctKeyRefusal,
   filtered,
   isOne,
+  leavesIn,
   mapTerm,
   ofOneRow,
   partition,
@@ -126,6 +128,12 @@ class Merging {
   }
 }
 
+/** The joiner can't tell rare free texts apart. If only a text's cell is read, they all count as one value. */
+const keyOrItsCell = (name: string, read: readonly Expression[]): Expression => {
+  const [only, ...others] = leavesIn(read).filter((leaf) => columnsIn(leaf).includes(name));
+  return only && others.length === 0 && textOfCells(only)?.op === 'column' ? only : column(name);
+};
+
 /** Splits a GROUP BY: its input gives partial aggregates, and the joiner merges them. */
 const splitAggregate = (
   splitter: Splitter,
@@ -137,14 +145,14 @@ const splitAggregate = (
   const terms = pushdown.terms.map(ofOneRow);
   const wanted = new Set([...afterwards, ...pushdown.keys, ...terms].flatMap(columnsIn));
   const used = aggregates.filter(({ name }) => wanted.has(name));
-  const merging = new Merging(input!, keys.map(column));
+  const groupKeys = keys.map((name) => keyOrItsCell(name, [...afterwards, ...pushdown.keys, ...terms]));
+  const merging = new Merging(input!, groupKeys);
   const merges = used.map((one) => merging.add(one));
   const parts = merging.split(splitter, before);
   const merged = merges.map((merge) => merge(parts));
   const { tree, names } = mergedGroups(splitter, parts.tree, parts.keys.slice(0, keys.length), merged);
   withOrigin(tree.operator, origins.get(operator));
-  const oldNames = [...keys, ...used.map(({ name }) => name)];
-  const overGroups = replacing(oldNames.map(column), names.map(column));
+  const overGroups = replacing([...groupKeys, ...used.map(({ name }) => column(name))], names.map(column));
   return {
     tree: filtered(tree, afterwards.map(overGroups)),
     keys: pushdown.keys.map(overGroups),

@@ -6,7 +6,7 @@
  * bound is then the range's `reach`, which is half its width.
  */
 import { boundOnGrid } from '@scs/protocol/rules';
-import { binCount, cellCount, type Contribution } from '@scs/protocol/sql';
+import { type JoinMember, binCount, cellCount, type Contribution } from '@scs/protocol/sql';
 import {
   boundText,
   isAdditive,
@@ -62,6 +62,8 @@ export interface KnownBounds {
 export interface Setting {
   /** Set for a report with GROUP BY vault. */
   readonly sites?: Sites | undefined;
+  /** The Vaults of a join, once they are chosen. */
+  readonly joined?: readonly JoinMember[] | undefined;
   /** The total noise equals this many full draws: one per Vault, or fewer with shared noise. */
   readonly draws: number;
   /** Cells with fewer people than this are suppressed. */
