@@ -1,7 +1,7 @@
 /** The options with which a user says what a report may cost. */
 import type { Progress } from '@scs/client';
 import { readText, UsageError } from '@scs/client/core';
-import type { SqlSource } from '@scs/client/planner';
+import { withinLimit, type SqlSource } from '@scs/client/planner';
 import { option, whole } from '@scs/client/sql';
 import type { Invocation, Options } from '../shell/command.ts';
 
@@ -55,10 +55,9 @@ export const sourceOption = async (invocation: Invocation<'file'>, command: stri
   const text = invocation.positionals[0];
   if ((file === undefined) === (text === undefined))
     throw new UsageError(`Give one statement in quotes, or -f FILE. See kubectl symphony ${command} --help.`);
-  if (text !== undefined) return { text, name: 'The statement' };
-  return file === '-'
-    ? { text: await invocation.input(), name: 'Standard input' }
-    : { text: await readText(file!, 'SQL'), name: file! };
+  if (text !== undefined) return withinLimit({ text, name: 'The statement' });
+  if (file === '-') return withinLimit({ text: await invocation.input(), name: 'Standard input' });
+  return withinLimit({ text: await readText(file!, 'SQL'), name: file! });
 };
 
 /** Throws UsageError. */

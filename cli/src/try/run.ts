@@ -4,7 +4,7 @@
  */
 import type { Note } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/core';
-import type { SqlSource } from '@scs/client/planner';
+import { withinLimit, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { Trial, type TrialOptions, type TrialRecords } from '@scs/trial';
 import { briefNotes, FORMATS, printAnswer, type PrintableAnswer } from '@scs/client/sql';
@@ -36,7 +36,7 @@ const sourceOf = async (
     throw new UsageError(`Give each file its own --data, as in --data ${positionals[0]}.`);
   if (isGiven) return sourceOption(invocation, 'try');
   if (flag('console') || terminal) return undefined;
-  return { text: await invocation.input(), name: 'Standard input' };
+  return withinLimit({ text: await invocation.input(), name: 'Standard input' });
 };
 
 type TryInvocation = InvocationOf<typeof TRY_OPTIONS>;

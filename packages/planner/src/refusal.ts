@@ -1,5 +1,6 @@
 /** Why a statement can't be asked, and where in the text the cause lies. */
 import { joinMessages, msg, spellOut, type Message } from '@scs/protocol/core';
+import { MAX_SQL_TEXT_LENGTH } from '@scs/protocol/sql';
 import { ScsError } from './errors.ts';
 import type { FittedModel, LookalikeDesign } from './formats/model-file.ts';
 import { locationOf } from './postgres/syntax-tree.ts';
@@ -84,6 +85,15 @@ export class SqlError extends ScsError {
     this.position = position;
   }
 }
+
+export const tooLongText = ({ length }: string): string =>
+  `The text has ${length} characters, and a Task takes ${MAX_SQL_TEXT_LENGTH}. Split the report, or shorten lists with LIKE.`;
+
+/** Refuses a text that the planner would refuse, before other code spends time on it. Throws SqlError. */
+export const withinLimit = (source: SqlSource): SqlSource => {
+  if (source.text.length <= MAX_SQL_TEXT_LENGTH) return source;
+  throw new SqlError('SqlTooLarge', tooLongText(source.text), source, MAX_SQL_TEXT_LENGTH);
+};
 
 const EXCERPT_REACH = 60;
 

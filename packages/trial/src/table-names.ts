@@ -9,7 +9,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { RangeVar } from 'libpg-query';
 import { quoteIdentifier } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
-import { Refusal, withTableNames, type SqlSource } from '@scs/client/planner';
+import { Refusal, withinLimit, withTableNames, type SqlSource } from '@scs/client/planner';
 import { PostgresError, type Postgres } from '@scs/client/postgres';
 import { findAll, functionName, tableName } from '@scs/client/syntax-tree';
 import { singular } from './names/link-names.ts';
@@ -123,7 +123,7 @@ export const namedAsIn = (
   postgres: Postgres,
 ): { readonly source: SqlSource; readonly catalogue: Catalogue; readonly renamed: (table: string) => string } => {
   const { catalogue, unnamed } = records;
-  const source = withTrialNames(given, records, postgres);
+  const source = withTrialNames(withinLimit(given), records, postgres);
   if (unnamed.length === 0) return { source, catalogue, renamed: (name) => name };
   const renaming = renamingFor(source, records, postgres);
   const renamed = (name: string): string => (renaming && name === renaming.from ? renaming.to : name);

@@ -33,6 +33,7 @@ const OF_IMPORTS = {
   'merged-cells': 'warning',
   'cells-doubtful': 'warning',
   'ids-as-floats': 'warning',
+  'ids-cut': 'warning',
   'placeholder-days': 'warning',
   'identifiers-unusable': 'warning',
   'several-currencies': 'warning',

@@ -26,10 +26,11 @@ const group = await SettlingGroup.start();
 afterAll(() => group[Symbol.asyncDispose]());
 group.settles = ({ metadata }) => /-(bounds|\d)$/.test(metadata.name);
 
-/** The digest covers all that is signed, except for nonce, expiry and sealed histograms. */
+/** The digest covers all that is signed, except for nonce, expiry, sealed histograms and later flags for printing. */
 const summaryOf = ({ metadata, spec: signed }: Task): string => {
   const { authorization: _, ...spec } = signed;
-  const presentation = JSON.stringify(plannedParts(unverifiedPresentation(metadata.annotations![PRESENTATION]!)!));
+  const parts = plannedParts(unverifiedPresentation(metadata.annotations![PRESENTATION]!)!);
+  const presentation = JSON.stringify(parts, (key, value: unknown) => (key === 'showsFaintCells' ? undefined : value));
   const digest = hash('sha256', encodeCanonical({ spec, presentation })).slice(0, 24);
   return `epsilon ${spec.privacy.epsilon}, ${spec.maxFee} SYM, quorum ${spec.coordination.quorum}, ${digest}`;
 };

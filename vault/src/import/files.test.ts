@@ -93,6 +93,11 @@ if (LONG_RUN)
     }
   });
 
+test.each(['code', '"a quoted name"'])('a header of 100,000 names such as %s is not counted in part', async (name) => {
+  const path = await put('wide.csv', `who${`,${name}`.repeat(100_000)}\nann\n`);
+  await expect(csvLayout(path, [])).rejects.toThrow('its line of names has more than 262144 bytes');
+});
+
 test('markers are missing values, and the report says what was changed', async () => {
   await load('who,what\nann ,\\N\nbob,NA\n');
   expect((await importReports(store)).at(-1)!.notes.join('\n')).toMatch(

@@ -118,6 +118,11 @@ describe('files', () => {
       expect(rows).toMatchObject([{ count: { truth: 250 }, avg: { truth: expect.closeTo(47.6) } }]);
     });
 
+  test('a statement above the limit is refused before any file is read', async () => {
+    const { err } = await symphony(['try', ...data(join(folder, 'absent.csv')), `SELECT ${'1 + '.repeat(9000)}1`]);
+    expect(err).toMatch(/The text has 36008 characters, and a Task takes 32768.*\(SqlTooLarge\)/);
+  });
+
   test('files that the statement names are tables of their own, and join by an identifier', async () => {
     const sql = 'SELECT count(DISTINCT email) FROM north JOIN south USING (email)';
     expect((await answerOf(...data(north, south), '--identifier', 'email', sql)).rows).toMatchObject([

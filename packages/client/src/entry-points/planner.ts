@@ -25,6 +25,7 @@ export {
   withChoices,
   withConditions,
   withDeclaredMeaning,
+  withinLimit,
   withTableNames,
   withKeys,
   withKeysOf,

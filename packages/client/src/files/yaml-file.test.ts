@@ -14,6 +14,11 @@ const Order = z.strictObject({
 const read = (text: string) => parseYamlWithSchema(Order, text, 'order.yaml', 'ManifestInvalid');
 const coffee = { coffee: { beans: 'arabica' } };
 
+test('a file above the limit is refused for its size, before its syntax', () =>
+  expect(() => read('{'.repeat(2 ** 24 + 1))).toThrow(
+    'order.yaml has 16777217 characters, and a YAML file may have 16777216.',
+  ));
+
 test.each([
   ['Windows line ends', 'coffee:\r\n  beans: arabica\r\n'],
   ['line ends of old Macs', '# today\rcoffee:\r  beans: arabica\r'],

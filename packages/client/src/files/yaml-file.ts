@@ -40,10 +40,22 @@ export interface YamlPositions {
 }
 
 /**
+ * The parser takes about 60 bytes of memory for each character. A group stores nothing of a tenth of
+ * this size: a catalogue has at most 1 MiB, and a Kubernetes object 1.5 MiB.
+ */
+const MAX_YAML_LENGTH = 16 * 1024 ** 2;
+
+/** Completes a sentence that begins with the file. Undefined if the text is short enough. */
+export const yamlSizeFault = ({ length }: string, maxLength = MAX_YAML_LENGTH): string | undefined =>
+  length > maxLength ? `has ${length} characters, and a YAML file may have ${maxLength}` : undefined;
+
+/**
  * Throws ScsError with `code` when the text is not YAML. Empty documents don't count, as for
  * kubectl; duplicate keys and alias bombs are refused.
  */
-export const parseYamlDocuments = (text: string, file: string, code: ErrorCode): ParsedYaml[] => {
+export const parseYamlDocuments = (text: string, file: string, code: ErrorCode, maxLength?: number): ParsedYaml[] => {
+  const sizeFault = yamlSizeFault(text, maxLength);
+  if (sizeFault) throw new ScsError(code, `${file} ${sizeFault}.`);
   const lines = new LineCounter();
   // A lone CR ends a line in YAML, but not for this parser.
   const source = text.replace(/\r(?!\n)/g, '\n');
@@ -65,8 +77,8 @@ export const parseYamlDocuments = (text: string, file: string, code: ErrorCode):
 };
 
 /** The same, for a text that must be one document. */
-export const parseYaml = (text: string, file: string, code: ErrorCode): ParsedYaml => {
-  const [document, second] = parseYamlDocuments(text, file, code);
+export const parseYaml = (text: string, file: string, code: ErrorCode, maxLength?: number): ParsedYaml => {
+  const [document, second] = parseYamlDocuments(text, file, code, maxLength);
   if (!document) throw new ScsError(code, `${file} is not valid: it is empty.`);
   if (!second) return document;
   throw new ScsError(

@@ -11,7 +11,7 @@ import { fileWriteError, readText } from '../files/text-file.ts';
 import type { ProofFiles } from '../verify/bundle.ts';
 import { ignoring, ScsError } from '../errors.ts';
 import { configMapFiles, taskFrom } from '../kube/objects.ts';
-import { parseYamlWithSchema } from '../files/yaml-file.ts';
+import { parseWithSchema, parseYaml } from '../files/yaml-file.ts';
 
 const CODE = 'SavedResultInvalid';
 const text = z.record(z.string(), z.string()).optional();
@@ -34,7 +34,9 @@ export interface SavedResult {
 
 /** Throws ScsError when the file is not what `saveResult` writes. */
 export const readSavedResult = async (path: string): Promise<SavedResult> => {
-  const { items, printed = null } = parseYamlWithSchema(SavedList, await readText(path, 'a saved result'), path, CODE);
+  // A training's file holds the proofs of all its rounds, and stays readable at any size.
+  const { value, places } = parseYaml(await readText(path, 'a saved result'), path, CODE, Infinity);
+  const { items, printed = null } = parseWithSchema(SavedList, value, path, CODE, places);
   const [task, ...tasks] = items.filter(({ kind }) => kind === 'Task');
   const [map, ...maps] = items.filter(({ kind }) => kind === 'ConfigMap');
   if (!task || !map)

@@ -5,6 +5,7 @@
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
 import type * as z from 'zod';
 import { nearestName } from '@scs/protocol/core';
+import { yamlSizeFault } from '../files/yaml-file.ts';
 
 /** A YAML node with its line. A text is plain if it has no quotes, block style or tag. */
 export type Item = { readonly line: number } & (
@@ -76,6 +77,8 @@ class ItemBuilder {
 const LONE_CARRIAGE_RETURN = /\r(?!\n)/g;
 
 const parseDocuments = (text: string): Documents => {
+  const sizeFault = yamlSizeFault(text);
+  if (sizeFault) return { documents: [], faults: [new LineFault({ line: 1 }, `the file ${sizeFault}`)] };
   const lines = new LineCounter();
   const options = { schema: 'failsafe', lineCounter: lines, prettyErrors: false };
   const parsed = [...parseAllDocuments(text.replace(LONE_CARRIAGE_RETURN, '\n'), options)];

@@ -218,7 +218,7 @@ export const parseTableFile = (text: string, adapt: TableAdapter = (table) => ta
   const { documents, faults: notYaml } = readDocuments(text);
   const findings = new Findings();
   findings.faults.push(...notYaml.map(({ message, line }) => ({ message, line })));
-  if (documents.length === 0) findings.faults.push({ message: 'it is empty; begin with table: NAME' });
+  if (documents.length + notYaml.length === 0) findings.faults.push({ message: 'it is empty; begin with table: NAME' });
   const tables = notYaml.length > 0 ? [] : documents.flatMap((document) => readTable(document, findings) ?? []);
   const changes = tables
     .toSorted((a, b) => depthOf(a) - depthOf(b))

@@ -6,7 +6,7 @@ import type { Mapping } from '@scs/protocol/resources';
 import { foldColumnName } from '../column-names.ts';
 import { formatColumnNames } from '../fields.ts';
 import { describeRowPosition, HeaderError, ImportError } from '../import-error.ts';
-import { readFileHead, wrongEncodingMessage, readTextChunks, unreadableFileError } from './text.ts';
+import { CHUNK_BYTES, readFileHead, wrongEncodingMessage, readTextChunks, unreadableFileError } from './text.ts';
 import { importNote, type ImportNote } from '../import-note.ts';
 
 export interface CsvLayout {
@@ -205,6 +205,10 @@ export const csvLayout = async (
   const { encoding } = head;
   const { columns } = options;
   const header = findHeader(text, wanted, options);
+  // A header that ends with the head has more columns than were counted.
+  const isHeaderCut = head.isCut && (header ? header.end === text.length : linesIn(head.text) === 0);
+  if (isHeaderCut && !columns)
+    throw new ImportError('FileTooLarge', `its line of names has more than ${CHUNK_BYTES} bytes; export fewer columns`);
   if (!header) throw unreadableFileError('csv', 'it has no line of names');
   const { cells, delimiter, linesAbove, end } = header;
   if (columns) return { encoding, delimiter, names: columns, width: columns.length, lead: '', notes: [] };

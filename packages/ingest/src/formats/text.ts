@@ -10,7 +10,7 @@ import { ImportError } from '../import-error.ts';
 
 export const MAX_FILE_BYTES = 16 * 1024 ** 3;
 const SIGNATURE_BYTES = 256;
-const CHUNK_BYTES = 256 * 1024;
+export const CHUNK_BYTES = 256 * 1024;
 
 export type FileFormat = (typeof fileFormats)[number];
 /** Matches the start of a text, with any byte order mark and white space. */
@@ -140,6 +140,8 @@ export interface FileHead {
   readonly encoding: string;
   /** Bytes that are invalid in the encoding appear as U+FFFD. */
   readonly text: string;
+  /** Whether the file may go on. */
+  readonly isCut: boolean;
 }
 /** Reads the beginning of a text file. Throws ImportError if it is not text. */
 export const readFileHead = async (
@@ -153,7 +155,7 @@ export const readFileHead = async (
   const encoding = encodingOf(start, given);
   const text = new TextDecoder(encoding).decode(start, { stream: true });
   if (text.slice(0, 16).includes('\0')) throw unreadableFileError(format, 'it is no text');
-  return { encoding, text };
+  return { encoding, text, isCut: start.length >= CHUNK_BYTES };
 };
 
 export const wrongEncodingMessage = (encoding: string): string =>

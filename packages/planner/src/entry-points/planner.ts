@@ -62,7 +62,7 @@ export { capOf, type Cap } from '../algebra/caps.ts';
 export { limitsAdvice } from '../limits-advice.ts';
 export { planRows, type MeasuredLimits, type PlannedRows, type RowColumn } from '../plan-rows.ts';
 export { describePlan } from '../plan-text.ts';
-export { Refusal, SqlError, type LookupRows, type RefusalCode, type SqlSource } from '../refusal.ts';
+export { Refusal, SqlError, withinLimit, type LookupRows, type RefusalCode, type SqlSource } from '../refusal.ts';
 export { COARSE_BINS, coarseEdges } from '../split/percentile-grid.ts';
 export { withConditions, withTableNames } from '../table-conditions.ts';
 export { OLDEST_SQL_PLANNER, PLANNER_VERSION, plannersFrom, plansWith, suitsGroup } from '../version.ts';

@@ -28,7 +28,7 @@ import { ifSettable, mention, msg, nearestName, type Message, type Note } from '
 import { MAX_SQL_TEXT_LENGTH } from '@scs/protocol/sql';
 import { PostgresError, type Postgres } from '../postgres/postgres.ts';
 import { as, findAll, functionName, lastName, locationOf, walk } from '../postgres/syntax-tree.ts';
-import { Refusal } from '../refusal.ts';
+import { Refusal, tooLongText } from '../refusal.ts';
 import { equivalentOf } from './other-dialects.ts';
 import { withoutShorthands } from './shorthands.ts';
 import { takeChoices, type TableChoices } from './vault-choice.ts';
@@ -160,10 +160,7 @@ export const parseTrees = (
   postgres: Postgres,
 ): { trees: ReturnType<Postgres['parse']>; tokens: readonly ScanToken[] } => {
   const text = withoutMark(given);
-  if (text.length > MAX_SQL_TEXT_LENGTH) {
-    const message = `The text has ${text.length} characters, and a Task takes ${MAX_SQL_TEXT_LENGTH}. Split the report, or shorten lists with LIKE.`;
-    throw new Refusal('SqlTooLarge', message, MAX_SQL_TEXT_LENGTH);
-  }
+  if (text.length > MAX_SQL_TEXT_LENGTH) throw new Refusal('SqlTooLarge', tooLongText(text), MAX_SQL_TEXT_LENGTH);
   const control = text.search(/(?![\t\n\r])\p{Cc}/u);
   if (control >= 0)
     throw new Refusal('SqlInvalid', 'Remove this control character.', Buffer.byteLength(text.slice(0, control)));

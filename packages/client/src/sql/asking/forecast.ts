@@ -4,7 +4,7 @@
  */
 import { advisingNote, distinctNotes, MORE_BUDGET, noteOf, prefixedNote, rhoFor, type Note } from '@scs/protocol/core';
 import { Z95 } from '@scs/statistics/numbers';
-import { withoutMiddles } from '@scs/planner/formats';
+import { withoutMiddles, writtenLabel } from '@scs/planner/formats';
 import {
   isMeasured,
   type OutputColumn,
@@ -89,7 +89,10 @@ const noiseWarnings = (
     const error = knownErrors[i] ?? guessedRelativeError(cells, sumBudget, people.count, preparation.setting.draws);
     return error >= DROWNING_ERROR;
   });
-  const labels = drowned.map(({ sum }) => (sum.isCentred ? withoutMiddles(sum.label) : sum.label));
+  const labels = drowned.map((one) => {
+    const { label, isCentred } = one.sum;
+    return writtenLabel(isCentred ? withoutMiddles(label) : label, aggregate.block.measures, sums.indexOf(one));
+  });
   return labels.map((label) =>
     advisingNote(
       'noise-expected',

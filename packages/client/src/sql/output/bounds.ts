@@ -1,5 +1,6 @@
 /** Names the bounds of clipped numbers in the user's terms, and warns where they may mislead. */
 import { ifSettable, mention, msg, noteOf, type Note } from '@scs/protocol/core';
+import { withoutFactor } from '@scs/planner/formats';
 import type { ResultColumn, ShownValue, StatedBound, StatementResult } from '@scs/statistics/answer';
 import { NOTABLE } from '@scs/statistics/tuning';
 import { formatRoughly } from '@scs/statistics/numbers';
@@ -14,8 +15,7 @@ const amountText = ({ sum, unit, divisor }: StatedBound, norm: number): string =
   if (unit === 'rows') return counted(norm, 'row');
   // A person in n cells has the norm sqrt(n).
   if (unit === 'people') return counted(norm ** 2, 'cell');
-  // A join counts a decimal in parts, as in sum(price * 100). The reader sees sum(price).
-  const label = divisor === 1 ? sum : sum.replace(` * ${divisor})`, ')');
+  const label = withoutFactor(sum, divisor);
   const amount = formatRoughly(norm / divisor);
   return unit === undefined ? `${amount} in ${label}` : `${amount} ${unit} in ${label}`;
 };

@@ -24,12 +24,14 @@ const REASONS: Readonly<Record<NoEstimate, Message>> = {
   outgrown: msg`The data have outgrown the stored bound${ifSettable(msg`, and ${mention('fresh')} finds a new one`)}.`,
 };
 
+const nameOf = ({ sum, written = sum }: AddedBack): string => written;
+
 /** Warns of clipping for which nothing could be added back. This is the gravest note. */
 export const biasNotes = ({ scaling, scaledDown, columns }: StatementResult): Note[] => {
   const reasons = (scaling?.withoutEstimate ?? []).map((reason) => REASONS[reason]);
   if (reasons.length === 0) return [];
   const who = scaledDown ? peopleText(scaledDown).toLowerCase() : 'some people';
-  const corrected = (scaling?.addedBack ?? []).map(({ sum }) => sum);
+  const corrected = (scaling?.addedBack ?? []).map(nameOf);
   const exception = corrected.length > 0 ? `, except to ${corrected.join(', ')}` : '';
   const fault = `May be biased: ${who} were clipped, and nothing is added back for them${exception}.`;
   const note = noteOf('clipping-uncorrected', joinMessages([fault, ...reasons], ' '), {
@@ -69,14 +71,14 @@ export const percentRange = (sums: readonly Pick<AddedBack, 'share'>[]): string 
 const addedBackNote = (sums: readonly AddedBack[], isShared: boolean): Note[] => {
   const [first] = sums;
   if (!first) return [];
-  const subject = sums.length === 1 ? `${first.sum} includes` : 'The sums include';
+  const subject = sums.length === 1 ? `${nameOf(first)} includes` : 'The sums include';
   const people = roughPeople(Math.max(...sums.map((sum) => sum.people)));
   const together = isShared ? ' All cells share that correction, so they err together.' : '';
   return [
     noteOf(
       'clipping-corrected',
       `${subject} an estimated ${percentRange(sums)} % for about ${people} people who were clipped.${together} No interval allows for a few people far above all others.`,
-      { columns: sums.map(({ sum }) => sum) },
+      { columns: sums.map(nameOf) },
     ),
   ];
 };

@@ -23,7 +23,7 @@ import {
   type PrintableStatement,
   type StatementResult,
 } from '@scs/statistics/answer';
-import { countsValues, foundKeysIn, momentsAt, OTHER_KEY } from '@scs/planner/formats';
+import { countsValues, foundKeysIn, momentsAt, OTHER_KEY, writtenLabel } from '@scs/planner/formats';
 import { dominantPart } from '../asking/bounds/dominant-cell.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import type { AnsweredStatement } from '../asking/stored/reuse.ts';
@@ -228,7 +228,7 @@ export const guessedWarning = (guessed: readonly string[]): Note[] => {
   return [noteOf('bound-guessed', text, { columns: guessed })];
 };
 
-/** A sum's label, as `--bound` takes it, and the names by which the user knows its numbers. */
+/** A sum's label, and the names by which the user knows its numbers. */
 interface GuessedSum {
   readonly label: string;
   readonly names: readonly string[];
@@ -244,7 +244,7 @@ const sumsWithGuessedBound = ({ statement, answers }: AnsweredStatement): Guesse
       const isCentred = momentsAt(block.measures, index) !== undefined;
       if ((sum.declared ?? isCentred) && !clipsWithinLimit({ sum, bound })) return [];
       if (!sum.isGuessed && !(histogram && populationOf(histogram, sum).isFaint)) return [];
-      const { label } = plainSum(aggregate, answers[i]!, index).sum;
+      const label = writtenLabel(plainSum(aggregate, answers[i]!, index).sum.label, block.measures, index);
       const readers = block.measures.filter(({ sums }) => sums.includes(index));
       const columns = statement.columns.filter(({ measures }) =>
         measures.some(({ measure }) => readers.includes(measure)),

@@ -1,6 +1,7 @@
 /** Samples a file's rows, and warns of what its exporting tool did to them. */
 import { columnFinder } from '../../column-names.ts';
 import { isIdHeading, isLoadingHeading, isToolHeading } from '../../exports/columns.ts';
+import { cutIdNotes } from '../../exports/cut-ids.ts';
 import { repeatedRecordNotes } from '../../exports/repeated-records.ts';
 import { writtenTimeNotes } from '../../exports/written-times.ts';
 import { problemOf, type ImportField } from '../../fields.ts';
@@ -80,6 +81,7 @@ const notesOfSample = async (sql: Pick<Sql, 'rows'>, table: FileTable, rules: Ex
   const plain = plainHeadings(table, rules).filter((name) => name !== person?.name);
   return [
     ...(dropsRepeats ? [] : repeatedRecordNotes({ columns, anchor: columns[0]!, hasPerson: person !== undefined })),
+    ...columns.filter(({ name }) => name === person?.name || isIdHeading(name)).flatMap(cutIdNotes),
     ...columns.filter(({ name }) => plain.includes(name)).flatMap(writtenTimeNotes),
   ];
 };

@@ -4,6 +4,7 @@
  * removed. Their quantile `estimateFraction`, about the median, is added back to the answer.
  */
 import type { Estimate } from '@scs/protocol/sql';
+import { writtenLabel } from '@scs/planner/formats';
 import { NOTABLE, ROW_LIMIT } from '../../tuning.ts';
 import { Z95 } from '../../numbers/gaussian.ts';
 import type { PrintableSum } from '../printable.ts';
@@ -16,13 +17,15 @@ import type { EstimatedAggregate, EstimatedSum, NoEstimate } from '../sums.ts';
 export interface AddedBack {
   /** The sum's label, such as "sum(spend)". */
   readonly sum: string;
+  /** Set if the user wrote it otherwise. */
+  readonly written?: string;
   /** The part of the shown sum that is an estimate, from 0 to 1. */
   readonly share: number;
   /** About how many people were clipped. */
   readonly people: number;
 }
 
-/** Sums are named by their labels. */
+/** Sums are named as the user wrote them. */
 export interface ClippingReport {
   readonly addedBack: readonly AddedBack[];
   /** Sums with both signs. Their loss is not added back, and widens both sides of the interval. */
@@ -67,6 +70,7 @@ export const mayHideOutliers = (sum: PrintableSum, losses: readonly Loss[], popu
 /** The likely loss of one sum. */
 interface LossSummary {
   readonly label: string;
+  readonly written: string;
   /** The loss over the amount that was kept. */
   readonly share: number;
   readonly people: number;
@@ -76,8 +80,19 @@ interface LossSummary {
   readonly hasOutliers: boolean;
 }
 
+interface WrittenSum {
+  readonly estimated: EstimatedSum;
+  readonly written: string;
+}
+
+const writtenSums = ({ aggregate, sums }: EstimatedAggregate): WrittenSum[] =>
+  sums.map((estimated, i) => ({
+    estimated,
+    written: writtenLabel(estimated.plain!.sum.label, aggregate.block.measures, i),
+  }));
+
 /** Undefined if the sum has no estimated loss, or is a histogram, to which none is added back. */
-const lossSummary = (estimated: EstimatedSum): LossSummary | undefined => {
+const lossSummary = ({ estimated, written }: WrittenSum): LossSummary | undefined => {
   const { losses } = estimated;
   // Losses are those of the released table, of which a derived answer may show a small part.
   const { sum, released } = estimated.plain!;
@@ -86,6 +101,7 @@ const lossSummary = (estimated: EstimatedSum): LossSummary | undefined => {
   const share = shareAt(estimateFraction(losses));
   return {
     label: sum.label,
+    written,
     share,
     people: quantilesOf(losses, (loss) => loss.people)(estimateFraction(losses)),
     cancelled: cancellation(released, losses),
@@ -94,16 +110,17 @@ const lossSummary = (estimated: EstimatedSum): LossSummary | undefined => {
   };
 };
 
-const addedBackOf = ({ label, share, people, cancelled }: LossSummary): AddedBack => {
+const addedBackOf = ({ label, written, share, people, cancelled }: LossSummary): AddedBack => {
   const added = (1 - cancelled) * share;
-  return { sum: label, share: added / (1 + added), people };
+  return { sum: label, ...(written !== label && { written }), share: added / (1 + added), people };
 };
 
 /** With ROLLUP a sum is in several aggregates. The first is the finest, and speaks for all. */
 const firstOfEachLabel = (summaries: readonly LossSummary[]): LossSummary[] =>
   summaries.filter((one, i) => summaries.findIndex(({ label }) => label === one.label) === i);
 
-const labelsOf = (summaries: readonly LossSummary[]): string[] => firstOfEachLabel(summaries).map(({ label }) => label);
+const labelsOf = (summaries: readonly LossSummary[]): string[] =>
+  firstOfEachLabel(summaries).map(({ written }) => written);
 
 const hasShownCell = ({ answer }: EstimatedAggregate): boolean =>
   answer.sums[0]!.values.some((people) => people !== null);
@@ -111,15 +128,15 @@ const hasShownCell = ({ answer }: EstimatedAggregate): boolean =>
 export const clippingReport = (estimated: readonly EstimatedAggregate[]): ClippingReport => {
   const allSums = estimated
     .filter(hasShownCell)
-    .flatMap(({ sums }) => sums)
-    .filter(({ plain }) => plain!.sum.squaresOf === undefined);
+    .flatMap(writtenSums)
+    .filter((one) => one.estimated.plain!.sum.squaresOf === undefined);
   const summaries = allSums.flatMap((sum) => lossSummary(sum) ?? []);
   const notable = summaries.filter(({ isNotable }) => isNotable);
   return {
     addedBack: firstOfEachLabel(notable.filter(({ cancelled }) => cancelled < BOTH_SIGNS)).map(addedBackOf),
     withBothSigns: labelsOf(notable.filter(({ cancelled }) => cancelled >= BOTH_SIGNS)),
     withOutliers: labelsOf(summaries.filter(({ hasOutliers }) => hasOutliers)),
-    withoutEstimate: [...new Set(allSums.flatMap(({ noEstimate }) => noEstimate ?? []))],
+    withoutEstimate: [...new Set(allSums.flatMap((one) => one.estimated.noEstimate ?? []))],
     isClipped: estimated.some(isClipped),
   };
 };
