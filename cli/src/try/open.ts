@@ -57,7 +57,7 @@ const reportFiles = (
   err(isBrief ? briefSummary(records, hasStatement) : summary.text);
   const printedNotes = isBrief ? briefNotes(notes) : notes;
   for (const note of printedNotes) err(`Note: ${note.text}`);
-  for (const advice of mappingAdvice(printedNotes)) err(advice);
+  for (const advice of mappingAdvice(printedNotes, tool)) err(advice);
 };
 
 /** The text that decides which columns are read. It also names those of its models. */

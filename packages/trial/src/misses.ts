@@ -11,6 +11,7 @@ import {
   histogramEdges,
   statementResult,
   takesBound,
+  withoutFactor,
   type ReportAnswer,
   type ResultColumn,
   type ResultValue,
@@ -101,7 +102,8 @@ const boundOptions = async (
       const used = bounds.find((one) => one.sum === label);
       if (!used || !takesBound(aggregate, i)) continue;
       const bound = await findSufficientBound(asked, aggregate, i);
-      if (bound > used.bound) wanted.set(label, Math.max(Math.ceil(bound), wanted.get(label) ?? 0));
+      const name = withoutFactor(label, used.divisor);
+      if (bound > used.bound) wanted.set(name, Math.max(Math.ceil(bound / used.divisor), wanted.get(name) ?? 0));
     }
   return wanted.size > 0 ? mention('bound', Object.fromEntries(wanted)) : undefined;
 };

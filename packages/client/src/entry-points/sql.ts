@@ -84,3 +84,4 @@ export { chargesOf, microRhoOf } from '../sql/asking/sites/charge.ts';
 export { sitesIn } from '../sql/asking/sites/context.ts';
 export { holdsPart } from '../sql/parts-answer.ts';
 export { placedReport, placementOf } from '../sql/asking/placed-report.ts';
+export { withoutFactor } from '@scs/planner/formats';

@@ -19,7 +19,8 @@ test.each([
   ['sum(price * 100)', 1, 'sum(price)'],
   ['sum(price * 100 * 100)', 1, 'sum(price * 100)'],
   ['sum(visits * 100)', 2, 'sum(visits * 100)'],
-  ['sum((price * 100)^2)', 3, 'sum((price)^2)'],
+  ['sum(price * 100^2)', 3, 'sum(price^2)'],
+  ['count(price * 100)', 1, 'count(price)'],
 ])('%s as sum %i was written as %s', (label, index, written) =>
   expect(writtenLabel(label, MEASURES, index)).toBe(written),
 );

@@ -66,10 +66,11 @@ export const boundLines = ({ columns, rows }: StatementResult): string[] => {
 
 const farBelowLimitNote = (bound: StatedBound): Note => {
   const { norm } = bound.limit!;
+  const label = withoutFactor(bound.sum, bound.divisor);
   return noteOf(
     'bound-far-below-limit',
-    msg`The total may be higher: the table allows a person ${amountText(bound, norm)}, far above the bound, and noise can hide a few such people.${ifSettable(msg` ${mention('bound', { [bound.sum]: Math.ceil(norm) })} counts them, with more noise.`)}`,
-    { columns: [bound.sum] },
+    msg`The total may be higher: the table allows a person ${amountText(bound, norm)}, far above the bound, and noise can hide a few such people.${ifSettable(msg` ${mention('bound', { [label]: Math.ceil(norm / bound.divisor) })} counts them, with more noise.`)}`,
+    { columns: [label] },
   );
 };
 
@@ -80,7 +81,9 @@ export const limitNotes = ({ columns, scaledDown, cells, suppressed }: Statement
   const farBelowLimit = bounds.filter(({ isFarBelowLimit }) => isFarBelowLimit);
   const onePerSum = [...Map.groupBy(farBelowLimit, ({ sum }) => sum).values()].map(([first]) => first!);
   const notes = onePerSum.map(farBelowLimitNote);
-  const exceededSums = bounds.filter(({ isExceeded }) => isExceeded).map(({ sum }) => sum);
+  const exceededSums = bounds
+    .filter(({ isExceeded }) => isExceeded)
+    .map(({ sum, divisor }) => withoutFactor(sum, divisor));
   if (scaledDown && exceededSums.length > 0) {
     const text = `${peopleText(scaledDown)} have more rows than the table declares, and count only in part. To count them in full, raise its maxRows.`;
     notes.push(noteOf('max-rows-exceeded', text, { columns: exceededSums }));

@@ -53,7 +53,7 @@ test.each<[string, Change, Partial<StatedBound>]>([
   ['without room even there', { bound: 5, facts: spread }, { isFarBelowLimit: true }],
   ['of a variance', { kind: 'variance' }, { divisor: 10 }],
   ['of a count', { sum: { scale: 'count' } }, { divisor: 1 }],
-  ['of squares', { sum: { scale: 'square' } }, { divisor: 1 }],
+  ['of squares', { sum: { scale: 'square' } }, { divisor: 10_000 }],
   ['that few exceed', { clipped: 40 }, { isExceeded: false }],
   ['that many exceed', { clipped: 41 }, { isExceeded: true }],
   ['beside a loss', { clipped: 41, facts: spread }, { isExceeded: false }],

@@ -2,6 +2,7 @@
  * The contribution bounds behind a column, in the units of its statement. A bound is the most that
  * one person adds to a sum. A row limit is the most rows of one person that a table declares.
  */
+import { factorOf } from '@scs/planner/formats';
 import type { PrintableColumn, PrintableMeasure } from '../printable.ts';
 import { ROW_LIMIT } from '../../tuning.ts';
 import { isAdditive } from '../estimate/statistics.ts';
@@ -53,8 +54,6 @@ const roomBySpread = ({ plain, losses }: EstimatedSum): number => {
 
 const boundsOf = ({ answer, sums }: EstimatedAggregate, measure: PrintableMeasure): StatedBound[] => {
   const onlyLimitsClip = sums.every(({ losses, noEstimate }) => !losses && !noEstimate);
-  // A variance is in squared units, but its bound is on the values.
-  const divisor = (measure.divisor ?? 1) ** (measure.statistic.kind === 'variance' ? 0.5 : 1);
   return measure.sums.flatMap((index) => {
     const plain = sums[index]!.plain!;
     const { sum, bound } = plain;
@@ -64,7 +63,7 @@ const boundsOf = ({ answer, sums }: EstimatedAggregate, measure: PrintableMeasur
     return {
       sum: sum.label,
       unit: sum.unit,
-      divisor: sum.scale === 'count' || sum.scale === 'square' ? 1 : divisor,
+      divisor: factorOf([measure], index, sum.scale),
       bound,
       limit,
       isLimit: limit !== undefined && !clipsWithinLimit(plain),

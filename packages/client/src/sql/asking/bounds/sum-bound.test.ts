@@ -21,6 +21,11 @@ const boundsOf = (text: string, named: Record<string, number>, setting: Partial<
     .map(({ bound, source }) => (source === 'unknown' ? source : `${bound} ${source}`))
     .join(', ');
 };
+test('in a join, a bound under the written name of a sum of decimals is in its own unit', () => {
+  const join = 'sum(x) FROM contact JOIN sale USING (email)';
+  expect(boundsOf(join, { 'sum(x)': 0.5 })).toBe(boundsOf(join, { 'sum(x * 100)': 50 }));
+});
+
 const TOTALS = '(SELECT coalesce(sum(n), 0) s FROM sale GROUP BY subject) p';
 
 test.each<[string, Record<string, number>, Partial<Setting>, string]>([

@@ -19,10 +19,12 @@ import {
 import { Z95 } from '@scs/statistics/numbers';
 import {
   centringOf,
+  factorOf,
   momentsAt,
   rangeWithin,
   recentred,
   weighted,
+  withoutFactor,
   type Moments,
   type ValueRange,
 } from '@scs/planner/formats';
@@ -332,19 +334,26 @@ interface NameableSum {
   readonly label: string;
   /** Its label, and the names of the columns that show it unchanged. All are normalised. */
   readonly names: readonly string[];
+  /** A bound under one of these names is multiplied by this. */
+  readonly factor: number;
 }
 
 const nameableSums = (aggregate: PrivateAggregate, columns: PlannedStatement['columns']): NameableSum[] =>
   aggregate.sums.flatMap((sum, index) => {
     if (!takesBound(aggregate, index)) return [];
-    const { label } = sizedAs(sum);
+    const { label, scale } = sizedAs(sum);
     const isOnlyThisSum = (sums: readonly number[]): boolean => sums.length === 1 && sums[0] === index;
     const showing = columns.filter(
       ({ direct, measures }) =>
         direct && measures.some(({ block, measure }) => block === aggregate.block && isOnlyThisSum(measure.sums)),
     );
     const names = [label, ...showing.map(({ name }) => name)].map(normalised);
-    return [{ key: aggregate.sumKeys[index]!, label, names }];
+    const key = aggregate.sumKeys[index]!;
+    // In a join, sum(price)=9.5 stands for sum(price * 100)=950.
+    const factor = factorOf(aggregate.block.measures, index, scale);
+    const written = withoutFactor(label, factor);
+    const asPlanned = { key, label: written, names, factor: 1 };
+    return written === label ? [asPlanned] : [asPlanned, { key, label: written, names: [normalised(written)], factor }];
   });
 
 const unknownSumError = (name: string, candidates: readonly NameableSum[]): UsageError => {
@@ -365,7 +374,7 @@ export const givenBounds = (
   for (const [name, bound] of bounds) {
     const named = candidates.filter(({ names }) => names.includes(normalised(name)));
     if (named.length === 0) throw unknownSumError(name, candidates);
-    for (const { key } of named) byKey.set(key, bound);
+    for (const { key, factor } of named) byKey.set(key, bound * factor);
   }
   return byKey;
 };
