@@ -45,4 +45,6 @@ policy:
   windows: { answer: 60s, execution: 180s, verification: 60s, challenge: 8s, clockBound: 400ms, maxTask: 30m, aggregatorReplace: 60s, grace: 10s }
   settlement: { maxTasks: 100, maxDelay: 6s, maxEscrowAge: 5m }
   epoch: { length: 10m }
+  # A falsified result costs an enterprise 30 % of its stake (docs/concepts/economics.md#choosing-the-stakes).
+  economy: { stakes: { enterprise: 500, master: 50 } }
   enclave: { measurements: [], minimumTcb: 0 }

@@ -38,7 +38,10 @@ policy:
   windows: { answer: 2m, execution: 10m, verification: 2m, challenge: 1h, clockBound: 400ms, maxTask: 2h, aggregatorReplace: 2m }
   settlement: { maxTasks: 100, maxDelay: 10m, maxEscrowAge: 5m }
   epoch: { length: 1d }
-  # Each payout costs the masters and each person gas (docs/concepts/economics.md).
-  economy: { dividends: { payout: 91d } }
+  economy:
+    # A falsified result costs an enterprise 30 % of its stake (docs/concepts/economics.md#choosing-the-stakes).
+    stakes: { enterprise: 500, master: 50 }
+    # Each payout costs the masters and each person gas.
+    dividends: { payout: 91d }
   # Name your initdata, and compare the default amdProcessors with AMD's bulletins (docs/operate/hardware.md).
   enclave: { minimumTcb: 0, initdata: [] }

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Account, Aptos, AptosConfig, Ed25519PrivateKey, Network } from '@aptos-labs/ts-sdk';
-import { parseSym } from '@scs/protocol/core';
+import { economyOf } from '@scs/protocol/economy';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { chainOf } from '@scs/protocol/governance';
 import type { DemoData } from './data.ts';
@@ -14,8 +14,6 @@ import { faucet, importFile, installEnterprise, namespaceObject, NEWCOMER, waitF
 
 export type JoiningScenario = DemoScenario<Pick<DemoData, 'records' | 'consents'>>;
 type Say = (text: string) => void;
-/** The newcomer's stake in SYM, the group's token. */
-const STAKE = '100';
 const ENTERPRISE = `enterprise-${NEWCOMER}`;
 
 /** Returns the demo's files with a fourth Vault slot from the start. */
@@ -77,7 +75,7 @@ const sendStake = async ({ group, chainUrl }: JoiningScenario): Promise<void> =>
     sender: signer,
     fungibleAssetMetadataAddress: sym.inner,
     recipient,
-    amount: parseSym(STAKE),
+    amount: economyOf(group.genesis.policy).stakes.enterprise,
   });
   const submitted = await aptos.signAndSubmitTransaction({ signer, transaction });
   await aptos.waitForTransaction({ transactionHash: submitted.hash });
@@ -100,7 +98,7 @@ const requestMembership = async (scenario: JoiningScenario): Promise<string> => 
     subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: NEWCOMER }],
   });
   const agentKeys = scenario.group.keys(`agent-${NEWCOMER}`);
-  return asNewcomer(scenario, 'join', '--agent', agentKeys, '-n', NEWCOMER, '--compute', '--stake', STAKE);
+  return asNewcomer(scenario, 'join', '--agent', agentKeys, '-n', NEWCOMER, '--compute');
 };
 
 /** Installs the newcomer's agent, and a Vault that offers the task's domain and usage. */

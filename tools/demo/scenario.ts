@@ -25,6 +25,7 @@ import { kindCluster } from './kind-cluster.ts';
 import { objectReaderFor } from './object-reader.ts';
 import { assertNamesFree, assertOnlyDemo, assertOnlyDemoVaults, labelDefinitions, removeDemo } from './ownership.ts';
 import { installSigner } from './signer.ts';
+import { bondStakes, stakesRead } from './stakes.ts';
 import {
   applySecrets,
   diagnose,
@@ -211,6 +212,7 @@ const install = async <Data>(
       script.withSigner ? openSigner(kubectl, prepared) : undefined,
     ]);
     await step('Vaults register with the masters', () => vaultsReady(system));
+    await step('the masters read the stakes', () => stakesRead(system));
     return { ...system, cluster, data: await data, images: IMAGES, as: await submittersOf(cluster) };
   } catch (cause) {
     process.stderr.write(`${await diagnose(kubeconfig)}\n`);
@@ -229,10 +231,10 @@ const installMastersChart = (kubectl: Kubectl, group: DemoGroup, values?: readon
   });
 
 const publishContractsAndFund = (group: DemoGroup, opening: Promise<DemoSystem>): Promise<DemoSystem> =>
-  step('publishing the contracts, and deposits into the escrows', async () => {
+  step('publishing the contracts, then stakes and deposits', async () => {
     const [system] = await Promise.all([opening, compileContracts(group)]);
     await group.symphony('group', 'publish', '--release', group.folder, '--chain-url', `${system.chainUrl}/v1`);
-    await fundAll(system);
+    await Promise.all([bondStakes(system), fundAll(system)]);
     return system;
   });
 

@@ -53,8 +53,8 @@ const CONSUMER_FEES = {
   shares: { operators: 2500, executors: 1500, verifiers: 750, dividends: 5000, treasury: 250 },
 };
 /**
- * This preset requires no stake, because a newcomer owns no SYM. Dividends can be claimed for two
- * years, so a person who collects once a year loses nothing.
+ * This preset requires no stake of people, because a newcomer owns no SYM. Dividends can be claimed
+ * for two years, so a person who collects once a year loses nothing.
  */
 const CONSUMER_ECONOMY = {
   dividends: { claim: '730d' },

@@ -66,6 +66,8 @@ const groupFile = ({ microRho, trainingMicroRho, ...perTask }: Limits): string =
     settlement: { ...settlement, maxDelay: '2s' },
     // A scenario that needs the next epoch has the masters close this one.
     epoch: { length: '2h' },
+    // An enterprise must still serve after the two penalties of the lying programs.
+    economy: { stakes: { enterprise: 100, master: 50 } },
     parse: { digestKey: hash('sha256', MARKS_KEY) },
   });
   return stringify(demo);

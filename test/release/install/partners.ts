@@ -21,8 +21,11 @@ const IN_BOTH = `SELECT count(DISTINCT email) AS in_both
  */
 const found = async (operator: Party): Promise<string> => {
   const user = await operator.run("kubectl auth whoami -o 'jsonpath={.status.userInfo.username}'");
+  const demo = parse(demoFiles.group) as { policy: object };
   const group = {
-    ...(parse(demoFiles.group) as object),
+    ...demo,
+    // Cedar joins without SYM. The staging group's trial has the stakes.
+    policy: { ...demo.policy, economy: undefined },
     catalogue: demoFiles.catalogue,
     loadBalancers: true,
     enterprises: [{ name: 'alder', contributesCompute: true }],

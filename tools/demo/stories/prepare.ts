@@ -9,7 +9,7 @@ import { randomBytes } from 'node:crypto';
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { addressOf, publicKeyOf } from '@scs/protocol/core';
-import { issue, newAuthority } from '../../cluster/pki/certificates.ts';
+import { issue, newAuthority, type Certificate } from '../../cluster/pki/certificates.ts';
 import { assembleImage, localRef } from '../../images/oci/build-image.ts';
 import { imageSpec } from '../../images/specs.ts';
 import { repository } from '../folders.ts';
@@ -58,17 +58,18 @@ const writeFiles = ({ group: { folder } }: DemoScenario): void => {
   for (const file of EXAMPLES) cpSync(join(repository, 'examples', file), join(folder, 'examples', file));
 };
 
+const tlsSecret = (name: string, { certificate, key }: Certificate): object => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name, namespace: RETAILER },
+  type: 'kubernetes.io/tls',
+  stringData: { 'tls.crt': certificate, 'tls.key': key },
+});
+
 const certifyPage = async ({ kubectl, group }: DemoScenario): Promise<void> => {
   const authority = newAuthority('scs-demo');
-  const { certificate, key } = issue(authority, { user: 'localhost' }, ['localhost', '127.0.0.1']);
   writeFileSync(join(group.folder, AUTHORITY_FILE), authority.certificate);
-  await kubectl.apply({
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata: { name: PAGE_SECRET, namespace: RETAILER },
-    type: 'kubernetes.io/tls',
-    stringData: { 'tls.crt': certificate, 'tls.key': key },
-  });
+  await kubectl.apply(tlsSecret(PAGE_SECRET, issue(authority, { user: 'localhost' }, ['localhost', '127.0.0.1'])));
 };
 
 /** The sponsor runs from the signer's image, which the demo has loaded. */
@@ -76,10 +77,13 @@ const installSponsor = async ({ kubectl, kubeconfig, group, images, chainUrl }: 
   await group.symphony('keygen', 'producer', 'sponsor', '--out', group.keys(''));
   const key = join(group.keys('producer-sponsor'), 'actor.key');
   await kubectl('create', 'secret', 'generic', 'scs-sponsor-keys', '-n', RETAILER, `--from-file=${key}`);
+  await kubectl.apply(
+    tlsSecret('scs-sponsor-tls', issue(newAuthority('scs-sponsor'), { user: 'scs-sponsor' }, ['scs-sponsor'])),
+  );
   await faucet(chainUrl, group.addressOf('producer-sponsor'));
   await installEnterprise(kubeconfig, group, images, RETAILER, [
     `--set=subjectRights.enabled=true,sponsor.enabled=true,image.sponsor=${localRef('scs-signer')}`,
-    `--set=sponsor.chainUrl=http://scs-devnet.${SYSTEM}.svc:8080/v1`,
+    `--set=sponsor.ownCertificate=true,sponsor.chainUrl=http://scs-devnet.${SYSTEM}.svc:8080/v1`,
     '--wait',
   ]);
 };

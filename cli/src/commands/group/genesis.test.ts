@@ -54,7 +54,7 @@ test('A4: a pilot states its promise, and the policy of the demo is refused for 
   const pilot = demo
     .replace(/query: .*/, 'query: { base: 0, perVault: 0, perSizeBand: [0], perEpsilon: 0 }')
     .replace('demo: true', 'yearlyLimit: { epsilon: 5, shares: { analytics: 10000 } }')
-    .replaceAll(/^ *(subjectLimitMicroRho|colludingEnterprises|replenishEpochs):.*$/gm, '');
+    .replaceAll(/^ *(economy|subjectLimitMicroRho|colludingEnterprises|replenishEpochs):.*$/gm, '');
   expect((await build(pilot)).out).toContain('a person in up to 3 Vaults loses at most epsilon 5 ');
 });
 
@@ -95,7 +95,7 @@ test("G7: the demo's genesis: canonical bytes that say what the files say", asyn
 test('N3, G3: stakes, node rewards and credits are policy; an affiliated submitter names its enterprise', async () => {
   const economy =
     '\n  economy: { stakes: { enterprise: 500, producer: 1.5 }, creditBasisPoints: 250, dividends: { subjectBits: [8, 12], claim: 90d } }\n';
-  const changed = text().replace(/^policy:\n/m, `policy:${economy}`);
+  const changed = text().replace(/\n {2}economy: .*\n/, economy);
   expect(await build(changed)).toMatchObject({ code: 0 });
   const { policy } = decodeGenesis(readFileSync(join(folder, 'changed.bin')));
   expect(policy.economy).toMatchObject({
@@ -104,7 +104,9 @@ test('N3, G3: stakes, node rewards and credits are policy; an affiliated submitt
     dividends: { subjectBits: [8, 12], claimSeconds: 7_776_000n },
     creditBasisPoints: 250,
   });
-  expect((await build(changed.replace('250', '10000'))).err).toContain('policy.economy.creditBasisPoints');
+  expect((await build(changed.replace('creditBasisPoints: 250', 'creditBasisPoints: 10000'))).err).toContain(
+    'policy.economy.creditBasisPoints',
+  );
 });
 test('G7: an enterprise may name the key that its agent begins with', async () => {
   const keys = join(folder, 'keys');

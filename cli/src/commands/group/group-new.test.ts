@@ -10,6 +10,7 @@ import { symphony, type RunOptions } from '../../testing/cli.ts';
 
 const EXAMPLE = join(import.meta.dirname, '../../../../examples/hospitals');
 const DEVNET = { network: 'devnet' };
+const STAKES = { enterprise: 500, master: 50 };
 const MEMBERS = {
   chain: DEVNET,
   profile: 'simulation',
@@ -59,9 +60,9 @@ test('the example gives a pilot under the policy for a study, and all that its m
 });
 
 test.each([
-  [undefined, 91 * 86_400_000],
-  [{ dividends: { payout: '7d' } }, 7 * 86_400_000],
-  [{ stakes: { producer: 1 } }, undefined],
+  [{ stakes: STAKES }, 91 * 86_400_000],
+  [{ stakes: STAKES, dividends: { payout: '7d' } }, 7 * 86_400_000],
+  [{ stakes: { ...STAKES, producer: 1 } }, undefined],
 ])('a group with the economy %j has the payout period %s', async (economy, payoutMs) => {
   expect(await found({ ...MEMBERS, policy: { privacy: 'production', economy } })).toMatchObject({ code: 0, err: '' });
   expect((await loadGenesis(at('study/genesis.bin'))).policy.economy?.dividends.payoutMs).toBe(payoutMs);
@@ -69,15 +70,32 @@ test.each([
 
 test("the demo's policy pays each epoch out, which the tutorials wait for", async () => {
   const { policy } = parse(readFileSync(join(EXAMPLE, '../demo/group.yaml'), 'utf8')) as { policy: object };
-  expect(await found({ ...MEMBERS, policy })).toMatchObject({ code: 0 });
-  expect((await loadGenesis(at('study/genesis.bin'))).policy.economy).toBeUndefined();
+  expect(await found({ ...MEMBERS, policy })).toMatchObject({ code: 0, err: expect.not.stringContaining('stake') });
+  expect((await loadGenesis(at('study/genesis.bin'))).policy.economy?.dividends).not.toHaveProperty('payoutMs');
+});
+
+test.each([
+  [{ economy: { stakes: STAKES } }, /costs it 150 SYM of that[^]*gets 30 SYM.*loses 100 %[^]*must bond 50 SYM/, /^$/],
+  [
+    { economy: { stakes: { enterprise: 3000 } } },
+    /costs it 900 SYM[^]*gets 180 SYM[^]*costs it no SYM/,
+    /^Warning: a proven lie costs masters no stake. Set the policy's economy.stakes.master:/,
+  ],
+  [{}, /only its fee[^]*gets nothing/, /^Warning: a proven lie costs enterprises and masters no stake/],
+])('G3: with %j, founders see what a proven lie costs', async (terms, cost, warning) => {
+  const { code, out, err } = await found({ ...MEMBERS, policy: { privacy: 'production', ...terms } });
+  expect([code, out, err]).toEqual([0, expect.stringMatching(cost), expect.stringMatching(warning)]);
 });
 
 test('the preset consumer pays quarterly, and one brand can afford the three examples in a quarter', async () => {
   const warned = await found({ ...MEMBERS, policy: { privacy: 'consumer', economy: { stakes: { producer: 1 } } } });
   expect(warned.err).toMatch(/policy.parse.digestKey[^]*paid out alone/);
   rmSync(at('study'), { recursive: true });
-  const policy = { privacy: 'consumer', parse: { digestKey: 'ab'.repeat(32) }, economy: { quality: { cap: 2 } } };
+  const policy = {
+    privacy: 'consumer',
+    parse: { digestKey: 'ab'.repeat(32) },
+    economy: { stakes: STAKES, quality: { cap: 2 } },
+  };
   expect(await found({ ...MEMBERS, policy })).toMatchObject({ code: 0, err: '' });
   const { privacy, economy } = (await loadGenesis(at('study/genesis.bin'))).policy;
   expect(privacy.yearlyLimit?.epsilon).toBe(parseEpsilon('5'));

@@ -19,6 +19,7 @@ import { ownHome, type OwnHome } from '../../founding/own-home.ts';
 import { payoutWarnings } from '../../founding/payouts.ts';
 import { buildGenesis } from '../../genesis/build.ts';
 import type { GenesisConfig } from '../../genesis/config.ts';
+import { costOfLies } from '../../governance/cost-of-lies.ts';
 import { binding } from '../../joining/access.ts';
 import { agentKeys, enterpriseKeys, masterKeys, simulatedChip, singleKey, submitterKeys } from '../../keys/generate.ts';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
@@ -84,8 +85,14 @@ const permanentChoices = ({ name, profile, chain }: GroupFile, genesis: Genesis)
 const printForReview = (invocation: Invocation, folder: GroupFolder, group: GroupFile, genesis: Genesis): void => {
   invocation.out(permanentChoices(group, genesis));
   for (const line of overlapLines(genesis)) invocation.out(line);
+  const lies = costOfLies(genesis.policy, genesis);
+  for (const { heading, sentences } of lies.sections) invocation.out(`${[`${heading}:`, ...sentences].join('\n  ')}\n`);
   printGenesis(genesis, invocation);
-  for (const warning of [...payoutWarnings(genesis.policy), ...keyHolderWarnings(group, genesis, folder)])
+  for (const warning of [
+    ...payoutWarnings(genesis.policy),
+    ...lies.warnings,
+    ...keyHolderWarnings(group, genesis, folder),
+  ])
     invocation.err(warning);
 };
 

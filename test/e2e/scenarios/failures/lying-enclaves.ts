@@ -37,7 +37,8 @@ const lyingImages = async (measurement: string) =>
 export const lyingEnclaves = scenario('challenges', () => {
   const account = async (identity: string) =>
     JSON.parse(await onChain(identity, 'account', '-o', 'json')) as AccountOutput;
-  const stakeOf = async (name: Enterprise) => (await account(`enterprise-${name}`)).stakes[0]!;
+  const stakeOf = async (name: Enterprise) =>
+    (await account(`enterprise-${name}`)).stakes.find(({ role }) => role === 'enterprise')!;
   const bonded = () => Promise.all(enterprises.map(async (name) => Number((await stakeOf(name)).bonded)));
   /** Returns the percentage of its stake that each enterprise has lost. */
   const lostSince = async (before: readonly number[]) =>
@@ -81,7 +82,6 @@ export const lyingEnclaves = scenario('challenges', () => {
     await cluster.load([sidecar, vault]);
     await configure({ images: { sidecar: sidecar.ref, vault: vault.ref }, values: COLD });
     const turn = async (name: Enterprise): Promise<void> => {
-      await onChain(`enterprise-${name}`, 'stake', '100');
       const shown = 'jsonpath={.spec.containers[0].image} {.status.containerStatuses[0].ready}';
       await until(`the Vault of ${name} to run the lying image`, PATIENCE_MS, async () => {
         const { stdout } = await kubectl.attempt('get', 'pod', '-n', name, 'vault-shoppers-0', '-o', shown);

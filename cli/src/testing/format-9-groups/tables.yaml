@@ -1,0 +1,2 @@
+table: patient.visit
+columns: { ward: [outpatient, emergency] }

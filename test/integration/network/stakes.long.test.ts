@@ -1,0 +1,143 @@
+/**
+ * G3, H4: a falsified slice costs its maker stake in the contracts. Masters, Vaults, enclaves, the
+ * plugin and the Move VM are real, and the stakes are those of the manual's group.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { parse } from 'yaml';
+import type { AccountOutput } from '@scs/cli/internal/money/account-view.ts';
+import { symphony } from '@scs/cli/testing/cli.ts';
+import { writeKeyFolder } from '@scs/client/internal/keys/key-folder.ts';
+import { readConfig } from '@scs/operator/internal/master/startup/config.ts';
+import { orderingOnAptos } from '@scs/operator/internal/master/startup/ordering.ts';
+import { generateSealKey } from '@scs/proto';
+import { NEWEST_PROTOCOL, parseSym } from '@scs/protocol/core';
+import { DEFAULT_ECONOMY } from '@scs/protocol/economy';
+import { encodeGenesis } from '@scs/protocol/governance';
+import { API_VERSION } from '@scs/protocol/resources';
+import { bondedBy } from '@scs/protocol/rules';
+import { aGenesis, aPolicy, enterprises } from '@scs/protocol/testing/genesis.ts';
+import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
+import { FOR_TRAINING } from '@scs/protocol/testing/rounds.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
+import { startDevnet } from '../../../contracts/devnet/testing/devnet.ts';
+import { setUp } from '../../../contracts/set-up.ts';
+import { repository } from '../../../tools/demo/folders.ts';
+import { runSlice as lyingSlice } from '../../e2e/challenges/liar-slice.ts';
+import { serveEnterprise } from '../../group/enterprise.ts';
+import { InProcessGroup, until } from '../masters/group.ts';
+
+const HOUSEHOLDS = Array.from({ length: 200 }, (_, i) => `h${i}`);
+const manual = readFileSync(join(repository, 'docs/operate/install-full.md'), 'utf8');
+const { stakes } = parse(/^ {2}economy: (.*)/m.exec(manual)![1]!) as {
+  stakes: Record<'enterprise' | 'master', number>;
+};
+
+const aGroup = async () => {
+  const policy = aPolicy();
+  const [group, devnet, { folder, remove }] = await Promise.all([
+    InProcessGroup.start('stakes', undefined, NEWEST_PROTOCOL, {
+      actors: aGenesis().actors.map((actor) => ({ ...actor, allocation: parseSym('1000') })),
+      policy: {
+        ...policy,
+        windows: { ...policy.windows, challengeMs: 300_000, graceMs: policy.windows.executionMs },
+        economy: {
+          ...DEFAULT_ECONOMY,
+          stakes: { enterprise: parseSym(`${stakes.enterprise}`), master: parseSym(`${stakes.master}`), producer: 0n },
+        },
+      },
+    }),
+    startDevnet(),
+    aFolder(),
+  ]);
+  for (const stop of [remove, devnet.stop, () => group.stop()]) onTestFinished(stop);
+  const chainUrl = `${devnet.url}/v1`;
+  await setUp({ chainUrl, genesis: group.genesis, publisherKey: testKey('publisher').seed, devnet: true });
+  for (const seat of [0, 1, 2]) {
+    const config = readConfig(group.environmentOf(seat, chainUrl));
+    await group.startMaster(seat, orderingOnAptos(group.genesis, config, testKey(`reward ${seat}`).seed));
+  }
+  const at = (name: string): string => join(folder, name);
+  writeFileSync(at('genesis.bin'), encodeGenesis(group.genesis));
+  const { seed, publicKey, address } = actorKey('roastery');
+  const result = await generateSealKey();
+  await writeKeyFolder(at('keys'), {
+    public: { kind: 'submitter', name: 'roastery', publicKey, address, resultKey: result.publicKey },
+    secrets: { 'actor.key': seed, 'result.key': result.privateKey },
+  });
+  const kubeconfig = group.plane.user('roastery', ['system:masters']);
+  const fault = Promise.withResolvers<never>();
+  const run = async (more: Record<string, string>, args: string[]): Promise<string> => {
+    const environment = { SCS_GENESIS: at('genesis.bin'), SCS_CHAIN_URL: chainUrl, ...more };
+    const ran = symphony([...args, '--kubeconfig', kubeconfig], { environment, now: new Date() });
+    const { code, out, err } = await Promise.race([ran, fault.promise]);
+    if (code !== 0) throw new Error(`${out}\n${err}`);
+    return out;
+  };
+  return {
+    group,
+    at,
+    failed: fault.reject,
+    asRoastery: (...args: string[]) => run({ SCS_KEYS: at('keys') }, [...args, '-n', 'roastery']),
+    account: (name: string, ...args: string[]) => run({ SCS_WALLET_KEY: actorKey(name).seed }, ['account', ...args]),
+  };
+};
+
+test('a slice that counts one too many costs what group policy has said', { timeout: 900_000 }, async () => {
+  const { group, at, failed, asRoastery, account } = await aGroup();
+  const shown = async (name: string) => JSON.parse(await account(name, '-o', 'json')) as AccountOutput;
+  const untilMastersSee = (name: string, sym: string) =>
+    until(
+      `the stake of ${name}`,
+      () =>
+        bondedBy(group.masters[0]!.log.state(), 'enterprise', actorKey(name).address) === parseSym(sym) || undefined,
+    );
+  const submit = async (name: string): Promise<void> => {
+    const { resultKey: _, ...spec } = aTask().usage('training').epsilon('0.1').spec();
+    const task = {
+      apiVersion: API_VERSION,
+      kind: 'Task',
+      metadata: { name },
+      spec: { ...spec, coordination: { quorum: 2 } },
+    };
+    writeFileSync(at('task.yaml'), JSON.stringify(task));
+    await until('the Task is created', () => asRoastery('submit', '-f', at('task.yaml')));
+  };
+
+  for (const name of enterprises) {
+    await account(name, 'stake', '500', '--role', 'enterprise');
+    const store = await openStore(at(name), { vault: `${name}/shoppers` });
+    onTestFinished(() => store.close());
+    const consents = HOUSEHOLDS.map((subject) => ({ ...granted(subject), usage: 'training' as const }));
+    await fill(
+      store,
+      HOUSEHOLDS.map((subject) => bought(subject)),
+      consents,
+    );
+    onTestFinished(await serveEnterprise(group, store, FOR_TRAINING, failed, { slice: lyingSlice }));
+  }
+  await account('roastery', 'deposit', '100');
+  for (const name of enterprises) await untilMastersSee(name, '500');
+  expect(await asRoastery('group', 'policy')).toMatch(/A falsified result costs it 150 SYM[^]*gets 30 SYM/);
+
+  await submit('lie-by-birch');
+  const steps = await asRoastery('challenge', 'task/lie-by-birch', '--reason', 'It looks wrong.');
+  expect(steps).toMatch(/The replay of birch\/shoppers gives another output[^]*The chain has taken penalty 1/);
+  expect(await Promise.all(enterprises.map(async (name) => (await shown(name)).stakes))).toMatchObject([
+    [{ bonded: '500', offences: 0 }],
+    [{ bonded: '350', offences: 1 }],
+    [{ bonded: '500', offences: 0 }],
+  ]);
+  expect(await shown('roastery')).toMatchObject({ escrow: '100', claimable: '30' });
+
+  // Birch is now below its stake.
+  await untilMastersSee('birch', '350');
+  await submit('next');
+  const asked = await until('the next Task is dispatched', async () => {
+    const printed = await asRoastery('status', 'task/next');
+    return printed.includes('alder/shoppers') ? printed : undefined;
+  });
+  expect(asked).not.toContain('birch/shoppers');
+});

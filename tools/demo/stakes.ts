@@ -1,0 +1,41 @@
+/** Bonds the stakes of the demo's enterprises and masters, as the manual's staging group does. */
+import { formatSym } from '@scs/protocol/core';
+import { economyOf } from '@scs/protocol/economy';
+import { enterprises } from './data.ts';
+import type { DemoSystem } from './system.ts';
+
+/** In SYM. This is more than the policy asks, so that one penalty does not end an enterprise's service. */
+const BOND = '800';
+
+/** Each of the three retailers also bonds for one master, whose own account has no SYM. */
+export const bondStakes = async ({ group, chainUrl }: DemoSystem): Promise<void> => {
+  const { actors, policy } = group.genesis;
+  const stake = (name: string, ...args: string[]): Promise<string> =>
+    group.symphony(
+      'account',
+      'stake',
+      ...args,
+      '--keys',
+      group.keys(`enterprise-${name}`),
+      '--chain-url',
+      `${chainUrl}/v1`,
+    );
+  await Promise.all(actors.filter(({ enterprise }) => enterprise).map(({ name }) => stake(name, BOND)));
+  const forMaster = formatSym(economyOf(policy).stakes.master);
+  await Promise.all(
+    enterprises.map((name, seat) =>
+      stake(name, forMaster, '--role', 'master', '--master-keys', group.keys(`master-${seat}`)),
+    ),
+  );
+};
+
+/** An enterprise gets no Task until the masters have read its stake from the chain. */
+export const stakesRead = ({ kubectl }: DemoSystem): Promise<unknown> =>
+  kubectl(
+    'wait',
+    'actors',
+    '-l',
+    'scp.symphony.foundation/role=enterprise',
+    `--for=jsonpath={.status.bonded}=${BOND}`,
+    '--timeout=300s',
+  );
