@@ -100,8 +100,8 @@ describe('by default', () => {
     const february = between('2017-02-01', '2017-02-28');
     expect((await analyst.explain(february)).budget.likelyRho).toBeUndefined();
     const first = await analyst.ask(between('2017-01-01', '2017-01-31'));
-    const { budget, statements, text } = await analyst.explain(february);
-    const { rho } = await analyst.ask(february);
+    const { budget, statements, text } = await analyst.explain(february, { fresh: true });
+    const { rho } = await analyst.ask(february, { fresh: true });
     expect(rho).toBeLessThan(first.rho);
     expect(Math.abs(Math.log2(rho / budget.likelyRho!))).toBeLessThan(1);
     expect(statements[0]!.columns[0]!.sums[0]!.percent).toBeLessThanOrEqual(5);

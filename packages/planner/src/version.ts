@@ -28,6 +28,7 @@ const ROWS = [
       'manyDimensions',
       'nullKeysInIn',
       'pooledEnds',
+      'borrowedHistograms',
     ],
   },
   { number: 7, since: 'homes', changes: ['centredIndicators', 'sharedIndicators', 'finerBins', 'ruledOutCells'] },

@@ -25,6 +25,26 @@ export const BOUND_SEARCH = {
   staleNoise: 2,
 };
 
+/** Histograms of an earlier period. Evidence: sql-year and sql-drift. */
+export const BORROWING = {
+  /** A new group of very heavy people shows only in a new histogram, so one is bought after so many answers. */
+  mostTimes: 9,
+  /** The periods may begin so many days apart, or so many of their lengths if that is more. */
+  reach: { oneDate: 35, days: 92, periods: 2 },
+  /** Their lengths may differ by this share, as February and March do. */
+  unequalDays: 0.12,
+  /** The lender's count of clipped people may lie so many deviations from what its histograms expect. */
+  disagrees: 2.5,
+  /** The lender's cells may be this many times as large or as small as those that the histogram was bought for. */
+  growth: 1.5,
+  /** The lender's half widths may be so many times their noise alone, or else this share of the values. */
+  widest: { timesNoise: 3, share: 0.1 },
+  /** By this share, the number of clipped people may differ from the histogram's. */
+  drift: 0.3,
+  /** The budget of their count, which alone shows that difference. It replaces `BUDGET_SPLIT.clippedPeople`. */
+  clippedPeople: 0.08,
+};
+
 /** Evidence: sql-coverage, and sql-breakdowns for the count that suppresses. */
 export const BOUND_CHOICE = {
   /** The answer's norm over the sum of people's norms. It is 1 if all add to the same cells. */

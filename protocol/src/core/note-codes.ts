@@ -74,6 +74,7 @@ const OF_IMPORTS = {
 
 const OF_ANSWERS = {
   'both-signs': 'info',
+  'bound-borrowed': 'info',
   'bound-far-below-limit': 'warning',
   'bound-guessed': 'warning',
   'cells-suppressed': 'warning',

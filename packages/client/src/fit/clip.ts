@@ -136,6 +136,7 @@ const findHistograms = async (
     ...withBudgetShare(options, SEARCH_SHARE / BOUND_SEARCH.share, cost),
     usage: quoteContext.terms.usage,
     onQuote: undefined,
+    ownPeriodOnly: true,
   };
   const { preparation } = await fitter.quote(search, searchOptions);
   // `preparation.bounds` is the Task that must still find histograms. Without it, they are stored.

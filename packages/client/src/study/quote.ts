@@ -45,7 +45,7 @@ export interface Quoter {
 /** An answer that is still to be paid for. */
 export interface Order extends Charge {
   readonly note: RunNote;
-  readonly options: AskOptions & Pick<BudgetRequest, 'sumWeights'>;
+  readonly options: AskOptions & Pick<BudgetRequest, 'sumWeights' | 'ownPeriodOnly'>;
   readonly context: QuoteContext;
   /** In base units of SYM. */
   readonly price: bigint;
@@ -206,6 +206,7 @@ const orderFor = async (standing: Standing, step: PlannedStep, note: RunNote, qu
   const options = {
     usage: study.file.spec.usage,
     epsilon: formatEpsilon(epsilonFor(asRho(microRho))),
+    ownPeriodOnly: true,
     ...vaultsFor(standing, step, note.site),
     ...(step.kind === 'comparison' && { sumWeights: step.analysis.sumWeights }),
   };

@@ -21,6 +21,7 @@ const Histogram = z
     deviation: z.number().min(0),
     edges: z.array(z.number().positive()),
     weights: CellWeights.optional(),
+    borrowed: z.strictObject({ times: z.int().min(1), size: z.number() }).optional(),
   })
   .refine(({ values, edges }) => values.length === edges.length + 1);
 const Stored = z.array(z.array(Histogram.nullable()));

@@ -275,14 +275,9 @@ const planOf = (plan: ReportPlan, statement: Statement): ReportPlan => {
     : reducedReport({ ...plan, statements }, []);
 };
 
-const digestOf = (plan: ReportPlan, statement: Statement): string =>
-  hash('sha256', encodeSqlPlan(planOf(plan, statement)));
-
-/**
- * Equal for two statements that ask the same, whatever their bounds, budgets and centring.
- */
-export const statementKey = (plan: ReportPlan, statement: Statement): string => {
-  if (statement.kind !== 'sums') return digestOf(plan, statement);
+/** A plan that holds only what a statement asks, without its bounds, budgets and centring. */
+export const statementPlan = (plan: ReportPlan, statement: Statement): ReportPlan => {
+  if (statement.kind !== 'sums') return planOf(plan, statement);
   const sums = statement.sums.map((sum) => ({
     ...sum,
     of: asDeclared(withoutWeights(uncentredPart(sum.of, statement.sums), statement.dimensions).of),
@@ -291,8 +286,12 @@ export const statementKey = (plan: ReportPlan, statement: Statement): string => 
   }));
   const clipped = statement.clipped && { clipped: { ...statement.clipped, weight: 1 } };
   const { losses: _measured, ...asked } = statement;
-  return digestOf(plan, { ...asked, sums, scaledDown: [], ...clipped });
+  return planOf(plan, { ...asked, sums, scaledDown: [], ...clipped });
 };
+
+/** Equal for two statements that ask the same. */
+export const statementKey = (plan: ReportPlan, statement: Statement): string =>
+  hash('sha256', encodeSqlPlan(statementPlan(plan, statement)));
 
 /** A plan that holds only the values, conditions and cells of one sum. */
 export const sumPlan = (plan: ReportPlan, { input, dimensions }: Statement, of: Contribution): ReportPlan =>

@@ -6,7 +6,15 @@ export { conjunctsOf } from '../algebra/product.ts';
 export { hasOneRowPerSubject, scan, type PersonRelation, type RelationTree } from '../algebra/relation.ts';
 export { endOfPeriod, pointsOf, startOfPeriod, toConstant, toPoint, type Point } from '../algebra/value-set.ts';
 export { column, columnsIn, decimalText, isNumber, keyOf, operandsOf } from '../algebra/value.ts';
-export { assemble, statementKey, sumKey, sumPlan, type DraftStatement, type Over } from '../assemble/assemble.ts';
+export {
+  assemble,
+  statementKey,
+  statementPlan,
+  sumKey,
+  sumPlan,
+  type DraftStatement,
+  type Over,
+} from '../assemble/assemble.ts';
 export { checkAggregates, resolvedPlan, sentencesOf } from '../assemble/check-plan.ts';
 export {
   searchesOf,

@@ -7,11 +7,12 @@ export {
   visibleBins,
   type NormHistogram,
 } from '../answer/clipping/histogram.ts';
-export { lossesWithMinority, roughLosses, type Loss } from '../answer/clipping/loss.ts';
+export { clippedCountGap, lossesWithMinority, roughLosses, type Loss } from '../answer/clipping/loss.ts';
 export { clipsWithinLimit, plainSum } from '../answer/clipping/plain-sum.ts';
 export type { AddedBack } from '../answer/clipping/report.ts';
 export { lostShares, quantilesOf } from '../answer/clipping/restored-sum.ts';
 export { populationOf, squaredPopulation, type Population, type SumLimits } from '../answer/clipping/tail.ts';
+export { withHiddenPeople } from '../answer/intervals/hidden-people.ts';
 export { binWeights } from '../answer/estimate/damped-bins.ts';
 export { centringAt, releasedSum } from '../answer/estimate/parts.ts';
 export { quantileEstimate, quantileInterval } from '../answer/estimate/quantile.ts';

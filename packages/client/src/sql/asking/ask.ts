@@ -90,7 +90,7 @@ export const prepare = async (
   for (const question of preliminariesOf(report)) {
     // A stored answer takes its share too, so that the same question finds its stored result again.
     const rho = (left.rho * question.share) / report.statements.length;
-    const own = { report: question.report, budgetRequest: { rho, maxRho: rho, fresh }, setting };
+    const own = { report: question.report, budgetRequest: { rho, maxRho: rho, fresh, ownPeriodOnly: true }, setting };
     const preparation = await (question.ofSide ? prepareSideSearch(own, report, runner) : prepareKeys(own, runner));
     left = { ...left, rho: left.rho - rho, maxRho: left.maxRho - rho };
     questions.push({ ...question, preparation, left });

@@ -20,7 +20,7 @@ import type { BudgetRequest } from './preparation.ts';
 import { peopleOf, shareOfBudget, type QuoteContext, type Terms } from './quote-context.ts';
 
 /** The options of a question, whether flags, a call or a manifest gave them. */
-export interface QuoteRequest extends AskOptions, Pick<BudgetRequest, 'sumWeights'> {
+export interface QuoteRequest extends AskOptions, Pick<BudgetRequest, 'sumWeights' | 'ownPeriodOnly'> {
   /**
    * The terms as a manifest wrote them. Its epsilon or percentage is a limit, and does not replace
    * budget pacing. It always makes a Task, but may take its bounds from stored ones.
@@ -151,6 +151,7 @@ export const budgetRequestOf = (options: QuoteRequest, quoteContext: QuoteContex
     fresh,
     bounds: new Map(Object.entries(options.bounds ?? {})),
     ...(manifest && { keepsBounds: true }),
+    ...(options.ownPeriodOnly && { ownPeriodOnly: true }),
   };
   const usualRho = (DEFAULT_BUDGET_PERCENT / 100) * epochRho;
   const defaultRho = Math.min(taskRho, usualRho, options.maxDefaultRho ?? Infinity);

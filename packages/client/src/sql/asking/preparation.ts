@@ -8,6 +8,7 @@ import {
   asksEachSite,
   distinctAggregates,
   overOf,
+  plansWith,
   searchesOf,
   type PreliminaryQuestion,
   type Report,
@@ -27,6 +28,7 @@ import { isOpen, storedKeys, withFoundKeys, type Search } from './keys/search.ts
 import { requestOf } from './request.ts';
 import type { TaskRequest, TaskRunner } from './runner.ts';
 import { partsOf } from './sites/plan.ts';
+import { borrowedFor } from './stored/borrowed-histograms.ts';
 import { derivedAnswer } from './stored/derived-answers.ts';
 import { guessedResults, weightsFrom } from './stored/earlier-breakdowns.ts';
 import { earlierResultsIn, type EarlierResults } from './stored/earlier-results.ts';
@@ -49,6 +51,8 @@ export interface BudgetRequest {
   readonly fresh: boolean;
   /** Lets a fresh answer use stored histograms, as a manifest does that is signed often. */
   readonly keepsBounds?: boolean;
+  /** Borrows no histogram of another period. A fit or a study must find the same plan again. */
+  readonly ownPeriodOnly?: boolean;
   /** Bounds by hand, each by the name of a column or of a sum. */
   readonly bounds?: ReadonlyMap<string, number>;
 }
@@ -200,6 +204,10 @@ const needsHistograms = (limit: AggregateBudget, known: KnownBounds, pricing: Pr
 
 const usesStoredSearches = ({ fresh, keepsBounds = false }: BudgetRequest): boolean => !fresh || keepsBounds;
 
+/** Weights raise the bound, and so the noise of the largest cell, which `within` is about. */
+const mayWeigh = ({ within }: BudgetRequest, { needsApproval }: Setting): boolean =>
+  within === undefined && !needsApproval;
+
 interface Allocation extends Pick<Preparation, 'known' | 'earlier' | 'pricing'> {
   readonly budgets: AggregateBudget[];
 }
@@ -213,15 +221,19 @@ const allocateBudgets = async (
   limits: AggregateBudget[],
   request: BudgetRequest,
   basis: Knowledge,
+  borrows: boolean,
 ): Promise<Allocation> => {
   const { setting, earlier } = basis;
   const { pricing, likely } = request.target
     ? pricingFor(request.target, history.report, limits, basis)
     : { pricing: undefined, likely: limits };
+  const own = await usableHistograms(usesStoredSearches(request) ? history.tasks : [], likely, setting);
+  const borrowed = await borrowedFor(history, borrows ? likely : [], own, setting, mayWeigh(request, setting));
   const known = {
     ...basis.known,
     spendable: spendableBySum(limits, request),
-    histograms: await usableHistograms(usesStoredSearches(request) ? history.tasks : [], likely, setting),
+    histograms: new Map([...borrowed.histograms, ...own]),
+    peopleBounds: borrowed.peopleBounds,
   };
   const budgets = limits.map((limit, i) => {
     const forHistograms = needsHistograms(limit, known, pricing) ? BOUND_SEARCH.share * likely[i]!.rho : 0;
@@ -234,14 +246,12 @@ const allocateBudgets = async (
 const planHistograms = async (
   history: History,
   { budgets, pricing }: Allocation,
-  { within }: BudgetRequest,
-  { needsApproval }: Setting,
+  request: BudgetRequest,
+  setting: Setting,
 ): Promise<TaskRequest['plan'] | undefined> => {
   const { report } = history;
-  // Weights raise the bound, and so the noise of the largest cell, which `within` is about.
-  const mayWeigh = within === undefined && !needsApproval;
-  const weights = await weightsFrom(history, mayWeigh ? budgets : []);
-  return report.table && normsPlan(overOf(report), budgets, pricing, weights, needsApproval);
+  const weights = await weightsFrom(history, mayWeigh(request, setting) ? budgets : []);
+  return report.table && normsPlan(overOf(report), budgets, pricing, weights, setting.needsApproval);
 };
 
 /** Under budget pacing, the keys of the sums that have neither a bound nor an earlier result. */
@@ -289,8 +299,8 @@ export const prepareSums = async (
 
   const reused = await reusableAnswers(history, limits, budgetRequest, basis);
   const unanswered = limits.filter(({ aggregate }) => !reused.has(aggregate.key));
-  const prepareWith = async (earlier: EarlierResults): Promise<Preparation> => {
-    const allocation = await allocateBudgets(history, unanswered, budgetRequest, { ...basis, earlier });
+  const prepareWith = async (earlier: EarlierResults, borrows = false): Promise<Preparation> => {
+    const allocation = await allocateBudgets(history, unanswered, budgetRequest, { ...basis, earlier }, borrows);
     const { budgets } = allocation;
     const plan = await planHistograms(history, allocation, budgetRequest, setting);
     const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(unanswered) - rhoOf(budgets));
@@ -298,7 +308,13 @@ export const prepareSums = async (
     return { report, budgetRequest, setting, limit, reused, ...allocation, guesses, bounds };
   };
 
-  const byNewest = await prepareWith(await earlierResultsIn(history, unanswered));
+  const newest = await earlierResultsIn(history, unanswered);
+  const mayBorrow = usesStoredSearches(budgetRequest) && !budgetRequest.ownPeriodOnly && history.tasks.length > 0;
+  if (mayBorrow && plansWith(report, 'borrowedHistograms')) {
+    const borrowing = await prepareWith(newest, true);
+    if (!accuracyRefusal(borrowing)) return borrowing;
+  }
+  const byNewest = await prepareWith(newest);
   if (byNewest.earlier.size === 0 || !accuracyRefusal(byNewest)) return byNewest;
   // A refusal prevents newer results, so one unlucky result would refuse the question for good.
   for (let passedOver = 1; passedOver < TARGET_ERROR.resultsToRefuse; passedOver++) {

@@ -198,6 +198,12 @@ const noisedTextNote = ({ columns }: StatementResult): Note[] =>
       ),
     );
 
+const borrowingNote = ({ answers }: AnsweredStatement): Note[] => {
+  const borrows = answers.some(({ histograms }) => histograms?.some((histogram) => histogram?.borrowed));
+  const text = msg`The contribution bounds come from an earlier answer's histogram. If some people have since begun to add far more, the sums are too low${ifSettable(msg`, and ${mention('fresh')} finds new bounds`)}.`;
+  return borrows ? [noteOf('bound-borrowed', text)] : [];
+};
+
 const SPACES_AND_CONTROLS = /[\s\p{C}]+/gu;
 
 /** The gravest note comes first. */
@@ -217,6 +223,7 @@ export const statementNotes = (answered: AnsweredStatement): Note[] => [
   ...faintNotes(answered.result),
   ...dominanceNote(answered),
   ...estimateNotes(answered.result),
+  ...borrowingNote(answered),
   ...samplingNotes(answered.statement),
   ...matchingNote(answered),
   ...derivationNote(answered),

@@ -11,6 +11,8 @@ export interface NormHistogram extends Estimate {
   readonly edges: readonly number[];
   /** Set if the norms are those of weighted cells. An answer under its bound has the same. */
   readonly weights?: CellWeights | undefined;
+  /** Set if it was bought for an earlier answer, whose cells had the L2 norm `size`. `times` counts its borrowers. */
+  readonly borrowed?: { readonly times: number; readonly size: number } | undefined;
 }
 
 /** Whether one person's entries may be fractions, or are squares. */

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { total } from '../../numbers/total.ts';
 import { about } from '../../testing/about.ts';
 import { noised } from '../testing/made-up.ts';
-import { lossesOf, lossesWithMinority, roughLosses, type BoundedSum } from './loss.ts';
+import { clippedCountGap, lossesOf, lossesWithMinority, roughLosses, type BoundedSum } from './loss.ts';
 import type { Population, TrueHistogram } from './tail.ts';
 
 const NORMS = [1, 2, 4, 8];
@@ -77,4 +77,26 @@ test.each<Partial<Population>>([{ last: 1 }, { scale: 'square' }])(
     const [losses] = lossesOf([bounded(2, [aDraw(COUNTS)], change)], undefined)!;
     expect([0, 15, 30].map((rank) => losses![rank]!.lost)).toEqual(about([0, 50 * (15 / 29.85) ** 2, 50]));
   },
+);
+
+// The prior's deviation is 0.3 times 1,500 people. A count with that noise moves the tail half way, and halves its variance.
+test.each([
+  [1500, 1],
+  [2400, 1.3],
+  [600, 0.7],
+])('under a borrowed histogram, %i clipped people make the loss %d times as large', (counted, factor) => {
+  const draws = Array.from({ length: 400 }, () => aDraw(COUNTS.map((people) => 100 * people)));
+  const [losses] = lossesOf([{ ...bounded(2, draws), isBorrowed: true }], noised([counted], 450))!;
+  const [low, middle, high] = [31, 99, 167].map((rank) => losses![rank]!.lost / 5000);
+  expect([middle, (high! - low!) / 2]).toEqual([expect.closeTo(factor, 1), expect.closeTo(0.3 / Math.SQRT2, 1)]);
+});
+
+test.each([
+  [[sum], 15, 0],
+  [[sum], 20, 5 / Math.hypot(2, 1.5, 1)],
+  [[sum], 10, 5 / Math.hypot(2, 1.5, 1)],
+  [[sum, twice], 40, 0],
+  [[sum, twice], 25, 5 / Math.hypot(2, 3, 1)],
+])('the gap of a count of clipped people, case %#', (sums, counted, gap) =>
+  expect(clippedCountGap(sums, noised([counted], 2))).toBeCloseTo(gap),
 );

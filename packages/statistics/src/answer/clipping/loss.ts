@@ -7,8 +7,8 @@
  * and each draw gives one plausible loss.
  */
 import type { Estimate } from '@scs/protocol/sql';
-import { LOSS } from '../../tuning.ts';
-import { SIMULATIONS } from '../../numbers/gaussian.ts';
+import { BORROWING, LOSS } from '../../tuning.ts';
+import { seededNormal, SIMULATIONS } from '../../numbers/gaussian.ts';
 import { total } from '../../numbers/total.ts';
 import { resample } from '../../numbers/sampling.ts';
 import type { Population, TrueHistogram } from './tail.ts';
@@ -16,6 +16,8 @@ import type { Population, TrueHistogram } from './tail.ts';
 export interface BoundedSum {
   readonly population: Population;
   readonly bound: number;
+  /** Set if the histogram is of an earlier period. */
+  readonly isBorrowed?: boolean;
 }
 
 /** One plausible outcome of clipping. Amounts are norms, added up over people. */
@@ -130,16 +132,28 @@ interface ClippedByOthers {
   readonly unrelated: number;
 }
 
+/** Multiplies the number of people above the bound. Under a power law, the loss changes by the same factor. */
+const withTailTimes = (sum: DrawnSum, factor: number): DrawnSum => {
+  const { population, bound, histogram } = sum;
+  const added = population.norms.map((norm, bin) => (norm > bound ? (factor - 1) * (histogram.counts[bin] ?? 0) : 0));
+  const counts = histogram.counts.map((count, bin) => count + (added[bin] ?? 0));
+  const amount = histogram.amount + total(added.map((people, bin) => people * population.norms[bin]!));
+  return { ...sum, histogram: { ...histogram, counts, amount } };
+};
+
 /**
  * Picks `SIMULATIONS` draws, from the least loss to the greatest. Draws that agree with
  * `scaledDown`, the noised count of clipped people, come more often (importance resampling).
- * Undefined if that count is too high for every draw.
+ * Undefined if that count is too high for every draw. A borrowed histogram's tail may have grown or
+ * shrunk, so each draw's tail also moves toward the count, by a draw from the normal posterior.
  */
 const likelyDraws = (
-  { population, bound }: BoundedSum,
+  { population, bound, isBorrowed }: BoundedSum,
   scaledDown: Estimate | undefined,
   { related, unrelated }: ClippedByOthers,
 ): DrawnSum[] | undefined => {
+  const drift = isBorrowed ? BORROWING.drift : LOSS.drift;
+  const normal = seededNormal(1);
   const outcomes = [...population.smooth, ...population.withOutliers, ...population.withMinority]
     .map((histogram) => {
       const drawn = { population, bound, histogram };
@@ -150,8 +164,12 @@ const likelyDraws = (
       const most = unrelated + Math.max(people, related) + LOSS.otherPeople * Math.min(people, related);
       const nearest = Math.min(Math.max(counted, people), most);
       // The two counts may be of other days, and of somewhat other people.
-      const variance = (scaledDown?.deviation ?? 0) ** 2 + (LOSS.drift * nearest) ** 2 + 1;
-      return { drawn, lost, zScore: (counted - nearest) / Math.sqrt(variance) };
+      const variance = (scaledDown?.deviation ?? 0) ** 2 + (drift * nearest) ** 2 + 1;
+      const zScore = (counted - nearest) / Math.sqrt(variance);
+      if (!isBorrowed) return { drawn, lost, zScore };
+      const correlation = scaledDown ? (drift * nearest) / Math.sqrt(variance) : 0;
+      const factor = Math.max(0, 1 + drift * (correlation * zScore + Math.sqrt(1 - correlation ** 2) * normal()));
+      return { drawn: withTailTimes(drawn, factor), lost: factor * lost, zScore };
     })
     .toSorted((a, b) => a.lost - b.lost);
   if (outcomes.every(({ zScore }) => zScore > LOSS.unexplained)) return undefined;
@@ -162,6 +180,19 @@ const likelyDraws = (
 const meanClippedPeople = (sum: BoundedSum): number => {
   const losses = roughLosses(sum);
   return total(losses.map(({ people }) => people)) / losses.length;
+};
+
+/**
+ * By how many deviations the noised count of clipped people lies above or below what the histograms
+ * of these sums expect. The sums may clip the same people or different ones.
+ */
+export const clippedCountGap = (sums: readonly BoundedSum[], { values, deviation }: Estimate): number => {
+  const counted = values[0] ?? 0;
+  const bySum = sums.map((sum) => roughLosses(sum).map(({ people }) => people));
+  const means = bySum.map((draws) => total(draws) / draws.length);
+  const variances = bySum.map((draws, i) => total(draws.map((people) => (people - means[i]!) ** 2)) / draws.length);
+  const nearest = Math.min(Math.max(counted, ...means), total(means));
+  return Math.abs(counted - nearest) / Math.sqrt(deviation ** 2 + total(variances) + (LOSS.drift * nearest) ** 2 + 1);
 };
 
 /**

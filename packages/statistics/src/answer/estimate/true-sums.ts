@@ -66,7 +66,7 @@ const boundedSum = ({ aggregate, answer, plain }: ClippedTable, index: number): 
   const histogram = answer.histograms?.[valuesIndex];
   if (!histogram) return undefined;
   const population = populationOf(histogram, plain[valuesIndex]!.sum);
-  if (valuesIndex === index) return { population, bound };
+  if (valuesIndex === index) return { population, bound, isBorrowed: histogram.borrowed !== undefined };
   // A sample's squares share their factor with its mean, and only widen that interval.
   const odds = aggregate.factors[index] === undefined && !population.isFaint ? RANGE_CHOICE.outliersInSquares : 1;
   return { population: squaredPopulation(population, odds), bound };

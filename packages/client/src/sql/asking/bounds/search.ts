@@ -74,18 +74,17 @@ const newestHistograms = async (
   return found;
 };
 
-/** By the key of a sum, the newest stored histogram that is clear enough. */
-export const usableHistograms = async (
-  tasks: readonly StoredTask[],
+/** Tests whether a histogram is clear enough for a sum of these budgets. */
+export const histogramTest = (
   budgets: readonly AggregateBudget[],
   { draws, needsApproval }: Setting,
-): Promise<Map<string, NormHistogram>> => {
+): HistogramTest => {
   const newNoises = noiseOfNewSearch(budgets, draws);
   const sums = new Map(
     budgets.flatMap(({ aggregate }) => aggregate.sums.map((sum, i) => [aggregate.sumKeys[i], sizedAs(sum)])),
   );
   const weighable = needsApproval ? new Set<string>() : weighableSums(budgets);
-  const isUsable: HistogramTest = (key, histogram) => {
+  return (key, histogram) => {
     const newNoise = newNoises.get(key);
     // Any histogram will do for a count that only suppresses.
     if (newNoise === undefined) return true;
@@ -96,8 +95,20 @@ export const usableHistograms = async (
     const hasSameBins = histogram.edges.length === histogramEdges(sum.scale, sum.maxNorm).length;
     return hasSameBins && !populationOf(histogram, sum).isFaint;
   };
+};
+
+/** By the key of a sum, the newest stored histogram that is clear enough. */
+export const usableHistograms = (
+  tasks: readonly StoredTask[],
+  budgets: readonly AggregateBudget[],
+  setting: Setting,
+): Promise<Map<string, NormHistogram>> => {
   const peopleCountKeys = budgets.filter(wantsPeopleNorms).map(({ aggregate }) => aggregate.sumKeys[0]!);
-  return newestHistograms(tasks, [...newNoises.keys(), ...peopleCountKeys], isUsable);
+  return newestHistograms(
+    tasks,
+    [...budgets.flatMap(unknownSums), ...peopleCountKeys],
+    histogramTest(budgets, setting),
+  );
 };
 
 type Sizing = Pick<Pricing, 'toSize' | 'isRequired' | 'pacing'>;

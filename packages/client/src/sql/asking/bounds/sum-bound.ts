@@ -59,6 +59,8 @@ export interface KnownBounds {
   readonly given: ReadonlyMap<string, number>;
   /** The most rho of each sum, unless the user wants an accuracy for as little as possible. */
   readonly spendable?: ReadonlyMap<string, number>;
+  /** An earlier period's bounds of the counts that only suppress. */
+  readonly peopleBounds?: ReadonlyMap<string, number>;
 }
 
 export interface Setting {
@@ -282,10 +284,10 @@ const ownBound = (bounding: Bounding, index: number): SumBound => {
  * Bounds a count of people that is not shown, and only decides which cells are suppressed. The
  * bound is raised as long as its noise is unlikely to lift an empty cell above the threshold.
  */
-const suppressionBound = ({ sum, histogram, noise }: SumFacts, { threshold }: Setting): SumBound => {
+const suppressionBound = ({ sum, histogram, noise }: SumFacts, { threshold }: Setting, borrowed = 1): SumBound => {
   const harmless = threshold / (BOUND_CHOICE.suppressionMargin * noise);
   const byHistogram = histogram && peopleBound(histogram);
-  const bound = Math.max(byHistogram ?? 1, harmless);
+  const bound = Math.max(byHistogram ?? borrowed, harmless);
   return { bound: Math.min(sum.maxNorm, limitUnder(sum), bound), source: 'statement' };
 };
 
@@ -307,13 +309,14 @@ const perRowBound = (bounding: Bounding, index: number, own: SumBound, { sum, on
 
 /** Returns the bound of the aggregate's sum at `index`, and where it comes from. */
 export const boundOf = (bounding: Bounding, index: number): SumBound => {
-  const { aggregate, setting } = bounding;
+  const { aggregate, known, setting } = bounding;
   const facts = factsOf(bounding, index);
   const { sum } = facts;
   const moments = momentsAt(aggregate.block.measures, index);
   if (moments) return centredBound(bounding, index, moments);
   if (hasKnownBound(sum)) return { bound: sum.maxNorm, source: 'statement' };
-  if (!isMeasured(aggregate, index)) return suppressionBound(facts, setting);
+  if (!isMeasured(aggregate, index))
+    return suppressionBound(facts, setting, known.peopleBounds?.get(aggregate.sumKeys[index]!));
   const own = ownBound(bounding, index);
   if (!sum.perRow || own.source === 'given') return own;
   return perRowBound(bounding, index, own, facts);

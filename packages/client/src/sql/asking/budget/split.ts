@@ -17,7 +17,7 @@ import {
   type PrivateAggregate,
   type PrivateSum,
 } from '@scs/planner';
-import { BUDGET_SPLIT } from '@scs/statistics/tuning';
+import { BORROWING, BUDGET_SPLIT } from '@scs/statistics/tuning';
 import { boundOf, possibleCellsIn, type KnownBounds, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
 import { sumsWithLosses } from './cell-losses.ts';
 import { centredBudgets } from './centred-parts.ts';
@@ -103,11 +103,13 @@ const suppressionShare = (aggregate: PrivateAggregate): number =>
     : BUDGET_SPLIT.suppression;
 
 /** With squares, the count of clipped people is the best sign of outliers, so it gets more. */
-const scaledDownShare = ({ sums }: PrivateAggregate): number => {
+const scaledDownShare = ({ sums, sumKeys }: PrivateAggregate, { histograms }: KnownBounds): number => {
   const hasOwnSquares = sums.some(
     ({ scale, squaresOf, perRow }) => scale === 'square' && squaresOf === undefined && perRow === undefined,
   );
-  return hasOwnSquares ? BUDGET_SPLIT.clippedPeopleWithSquares : BUDGET_SPLIT.clippedPeople;
+  if (hasOwnSquares) return BUDGET_SPLIT.clippedPeopleWithSquares;
+  const borrows = sumKeys.some((key) => histograms.get(key)?.borrowed);
+  return borrows ? BORROWING.clippedPeople : BUDGET_SPLIT.clippedPeople;
 };
 
 /**
@@ -131,7 +133,7 @@ const rhosOfSums = (aggregate: PrivateAggregate, wanted: readonly number[]): { r
 const aggregateBudget = (aggregate: PrivateAggregate, wanted: readonly number[], basis: Basis): AggregateBudget => {
   const { rhos, shownRho } = rhosOfSums(aggregate, wanted);
   const sums = aggregate.sums.map((sum, i) => ({ sum, rho: rhos[i]!, ...boundOf({ ...basis, aggregate, rhos }, i) }));
-  const scaledDown = scaledSums({ sums }).length > 0 ? shownRho * scaledDownShare(aggregate) : 0;
+  const scaledDown = scaledSums({ sums }).length > 0 ? shownRho * scaledDownShare(aggregate, basis.known) : 0;
   // A statement that shows no sum has only the count of people, which comes first.
   const mainRho = shownRho || rhos[0]!;
   const clipped = aggregate.clipped ? mainRho * BUDGET_SPLIT.clippedPeople : 0;

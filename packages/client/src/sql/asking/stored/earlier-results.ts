@@ -2,13 +2,14 @@
  * Finds what earlier Tasks tell about the size of a sum (ADR 0097). An earlier result asked the
  * same sum with the same conditions and cells, perhaps for another period of the same length.
  */
-import { encodeSqlPlan, isJoin, parseDay, type ReportPlan } from '@scs/protocol/sql';
+import { encodeSqlPlan, isJoin, type ReportPlan } from '@scs/protocol/sql';
 import { releasedSum, type AggregateAnswer, type NormHistogram } from '@scs/statistics/answer';
 import { total } from '@scs/statistics/numbers';
 import { noiseKept, uncentredPart, weightAt } from '@scs/planner/formats';
 import { assemble, isMeasured, overOf, sizedAs, sumPlan, sumsStatement, type PrivateAggregate } from '@scs/planner';
 import { ScsError } from '../../../errors.ts';
 import type { AggregateBudget } from '../budget/split.ts';
+import { shapeOf } from './periods.ts';
 import { answersByIndex, histogramsByIndex, readOnce, type History } from './reuse.ts';
 import type { ReleasedTask, StoredTask } from '../runner.ts';
 
@@ -30,18 +31,6 @@ export const typicalCell = (answer: AggregateAnswer, index: number): number => {
   const meanSquare = total(shown.map((value) => value ** 2)) / Math.max(1, shown.length);
   // An answer that is all noise shows only that its cells are no larger than the noise.
   return Math.sqrt(Math.max(meanSquare - deviation ** 2, deviation ** 2));
-};
-
-const DAY = /"(\d{4}-\d\d-\d\d)"/g;
-
-/**
- * Returns a plan's shape: its text with each date replaced by the rounded number of weeks since
- * its earliest date. So the same question has the same shape for January and for February.
- */
-const shapeOf = (text: string): string => {
-  const dayOf = (day = ''): number => parseDay(day) ?? 0;
-  const first = Math.min(...text.matchAll(DAY).map(([, day]) => dayOf(day)));
-  return text.replaceAll(DAY, (_, day: string) => `"week ${Math.round((dayOf(day) - first) / 7)}"`);
 };
 
 /** For each sum and histogram of the plan, the text of a plan with that sum alone. */
@@ -73,7 +62,7 @@ const resultsOf = readOnce((release: ReleasedTask): EarlierResult[] => {
  * Opens a Task, unless it is running or can't be read. The result of another question only helps to
  * save budget, so this question neither waits for it nor fails because of it.
  */
-const openIfAtHand = async ({ isRunning, open }: StoredTask): Promise<ReleasedTask | undefined> => {
+export const openIfAtHand = async ({ isRunning, open }: StoredTask): Promise<ReleasedTask | undefined> => {
   try {
     return isRunning ? undefined : await open();
   } catch (error) {
