@@ -256,11 +256,19 @@ export const BENCHMARKS: readonly Benchmark[] = [
   }),
   benchmark({
     name: 'sql-year',
-    summary: "the useful answers that a year's budget gives, beside a tenth for each question",
+    summary: "the useful answers that a year's budget gives, in two populations",
     needs: 'nothing',
-    full: { weeks: 52 },
-    quick: { weeks: 1 },
-    run: async ({ weeks }) => (await import('./sql/year/benchmark.ts')).sqlYear(weeks),
+    full: { weeks: 52, cases: ALL },
+    quick: { weeks: 1, cases: 1 },
+    run: async ({ weeks, cases }) => (await import('./sql/year/benchmark.ts')).sqlYear(weeks, cases),
+  }),
+  benchmark({
+    name: 'sql-drift',
+    summary: 'a weekly total with borrowed histograms while the data change, beside a new histogram each week',
+    needs: 'nothing',
+    full: { runs: 20, cases: ALL },
+    quick: { runs: 1, cases: 1 },
+    run: async ({ runs, cases }) => (await import('./sql/drift.ts')).sqlDrift(runs, cases),
   }),
   benchmark({
     name: 'sql-speed',
