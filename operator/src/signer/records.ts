@@ -104,6 +104,8 @@ const Step = Spending.extend({
   firstUid: z.string().optional(),
   /** The first step's `current_date`, if the Task has a time zone. */
   today: z.string().optional(),
+  /** The last run's answering Task, if all steps of this run are planned with its histograms and sizes. */
+  lender: z.object({ name: z.string(), signature: z.string() }).optional(),
   /** A past run's answering Task stays readable until then. */
   keptUntilMs: z.number().optional(),
   answer: RecordedAnswer.optional(),

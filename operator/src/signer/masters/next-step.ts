@@ -17,6 +17,7 @@ import { warningsAmong } from './answer.ts';
 import { ASK_AGAIN, Delay, type AppliedTask } from '../applied-task.ts';
 import { verifiedProof, type GroupClient } from './group.ts';
 import { budgetOfQuote, readBudget, withAwaited } from './budget.ts';
+import { lenderOf, type Lender } from './lender.ts';
 import { addedMicroRho, epsilonOf, lostIn, onlyOf, partsBefore } from './parts.ts';
 import { feeOf, microRhoAt } from '../spending/ledger.ts';
 import { fitsWithin } from '../spending/limits.ts';
@@ -123,6 +124,7 @@ interface Planning {
   readonly question: QuestionRecord;
   /** The verified results of the question's recorded steps. */
   readonly proofs: readonly TaskProof[];
+  readonly lender?: Lender | undefined;
   readonly signedAtMs: number;
   /** The quote's notes are added here. */
   readonly notes: Note[];
@@ -140,6 +142,7 @@ const planOptionsOf = (planning: Planning): PlanOptions => {
     isResuming: proofs.length > 0,
     validSeconds: VALID_SECONDS,
     nameOf: (index) => `${signedName(question)}-${index + 1}`,
+    lender: planning.lender?.proof,
     run: (wanted, index) => replay(proofs[index], wanted),
   };
   const today = dayOfRun(question, signedAtMs);
@@ -161,7 +164,7 @@ const stepOf = (
   task: Task,
   { answers, ...charge }: Charge & Pick<Step, 'answers' | 'quote'>,
 ): Step => {
-  const { question, proofs, signedAtMs, notes, quote } = planning;
+  const { question, proofs, lender, signedAtMs, notes, quote } = planning;
   const only = quote && onlyOf(task, quote);
   const cost = { maxFee: task.spec.maxFee, epsilon: task.spec.privacy.epsilon, ...(only && { only }) };
   const all = [...question.steps, cost];
@@ -183,6 +186,7 @@ const stepOf = (
     planner: plannerOf(task),
     signedAtMs,
     ...(question.timeZone !== undefined && { today: dayOfRun(question, signedAtMs) }),
+    ...(lender && { lender: { name: lender.name, signature: lender.signature } }),
     chargedBefore: formatSym(proofs.reduce((sum, proof) => sum + chargeOf(proof), 0n)),
     warnings: answers ? warningsAmong(notesIn('signer', notes)) : [],
     unsent: JSON.stringify({ ...task, metadata }),
@@ -236,9 +240,12 @@ export const quoteOf = async (
   };
 };
 
+const outsideNote = ({ quote }: Planning): Note | undefined =>
+  quote?.warnings.find(({ code }) => code === 'outside-period');
+
 /** Days without records look like too few people, for which more budget is no remedy. */
-const withWindowNamed = (error: ScsError, { quote }: Planning): ScsError => {
-  const outside = quote?.warnings.find(({ code }) => code === 'outside-period');
+const withWindowNamed = (error: ScsError, planning: Planning): ScsError => {
+  const outside = outsideNote(planning);
   if (!outside || (error.code !== 'AccuracyUnreachable' && error.code !== 'TooFewPeople')) return error;
   return error.reword(
     `${outside.text} So too few people add to it. Ask for days that the Vaults cover, or wait for their next import.`,
@@ -275,9 +282,14 @@ export const nextStep = async (group: GroupClient, applied: AppliedTask, questio
     );
   const signedAtMs = group.settings.now().getTime();
   const proofs = await Promise.all(question.steps.map((step) => verifiedProof(group, step)));
-  const stepBy = remembered((choice: PlanChoice) =>
-    plannedStep(group, applied, { question, proofs, signedAtMs, notes: [] }, choice),
-  );
+  const lender = await lenderOf(group, question);
+  const stepBy = remembered(async (choice: PlanChoice) => {
+    const planning: Planning = { question, proofs, lender, signedAtMs, notes: [] };
+    const step = await plannedStep(group, applied, planning, choice);
+    // Only a run's own histogram can show that its days have no records yet.
+    if (!lender || proofs.length > 0 || !outsideNote(planning)) return step;
+    return plannedStep(group, applied, { question, proofs, signedAtMs, notes: [] }, choice);
+  });
   // A run goes on with plans that give the steps which it has paid for, if possible those that the approvals call for.
   // If none does, the newest says so.
   const [first] = question.steps;

@@ -153,5 +153,5 @@ export const setUp = async (spec: object = QUERY) => {
     steps: [],
   };
   const sign = (change: Partial<QuestionRecord> = {}) => masters.sign(task, { ...record, ...change });
-  return { served, masters, record, sign };
+  return { served, masters, task, record, sign };
 };

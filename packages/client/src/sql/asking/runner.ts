@@ -47,6 +47,8 @@ export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'his
 
 export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
   readonly isRunning?: boolean;
+  /** Set if it only lends its histograms and sizes, and must not answer. */
+  readonly onlyLends?: boolean;
   /**
    * Waits if the Task is still running. Undefined if its result is invalid, of other Vaults, or of
    * fewer than the quorum. Throws ScsError if it is out of reach.

@@ -189,7 +189,7 @@ export const storedAnswer = async (
 ): Promise<ReleasedAnswer | undefined> => {
   const { aggregate } = wanted;
   const accuracy = { budget: wanted, draws, within };
-  for (const { plan, epsilon, open } of tasks) {
+  for (const { plan, epsilon, open } of tasks.filter(({ onlyLends }) => !onlyLends)) {
     const place = aggregateKeys(plan).lastIndexOf(aggregate.key);
     const stored = plan.statements[place];
     if (stored?.kind !== 'sums' || !hasFittingBounds(stored, wanted)) continue;
