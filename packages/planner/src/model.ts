@@ -73,8 +73,8 @@ export interface Grouping {
     | {
         /** Has a row for each person who may exceed a limit. */
         readonly relation: RelationTree;
-        /** Each limit, with the table to which it applies. */
-        readonly partials: readonly { readonly domain: string; readonly limit: number }[];
+        /** Each limit, with the table to which it applies, and the `most` events that it declares beyond that. */
+        readonly partials: readonly { readonly domain: string; readonly limit: number; readonly most?: number }[];
         readonly effect?: CutEffect | undefined;
       }
     | undefined;

@@ -72,6 +72,8 @@ export const ROW_LIMIT = {
   far: 4,
   /** People clearly exceed the row limit if their noised count is above so many deviations. */
   exceeded: 4,
+  /** An estimate allows for so many times the limit where subjects may share an identifier: two on each of two sides. */
+  timesIfShared: 4,
 };
 
 /** Clipping within a declared range. Evidence: sql-studies, without its held-out half. */
@@ -357,6 +359,8 @@ export const NOTABLE = {
   minority: 0.02,
   /** Clipping matters if it clearly happened, or may have happened to this share of the people. */
   clipped: 0.05,
+  /** A person whom a join cuts counts as a further person for each so many declared events that don't fit. */
+  eventsOfPerson: 4,
   /** A table shows the clipped values too if the estimates' intervals are this much wider. */
   wider: 2,
   /** With this share of the draws on one side of the answer, chance is no explanation. */

@@ -9,6 +9,7 @@ export interface Companies {
   readonly files: Readonly<Record<string, string>>;
   /** Whether subjects have numbers of their own, so that several can share an address. */
   readonly hasIds: boolean;
+  readonly sharesAddresses: boolean;
   /** Whether some people order on more days than a join carries. */
   readonly hasRegulars: boolean;
 }
@@ -17,7 +18,7 @@ const PEOPLE = 14_000;
 const DAYS = 80;
 
 const COLUMNS = {
-  'media/viewers.csv': 'tier',
+  'media/viewers.csv': 'tier,region',
   'media/ads.csv': 'campaign,arm,seen',
   'shop/orders.csv': 'channel,sold,items,amount',
   'bank/accounts.csv': 'segment,verified',
@@ -57,7 +58,7 @@ export const companiesOf = (seed: number): Companies => {
   const hasIds = seed % 3 !== 2;
   const byPhone = { share: pick([0.06, 0.08, 0.12]), size: pick([4.4, 4.6, 5]) };
   const habits = { byPhone, regulars: seed % 4 === 3 ? pick([0.005, 0.015, 0.04]) : 0 };
-  const sharing = hasIds ? pick([0.01, 0.04, 0.1]) : 0;
+  const sharing = seed % 3 === 0 ? pick([0.01, 0.04, 0.1]) : 0;
   const known = { media: pick([0.7, 0.9]), shop: pick([0.8, 0.95]), bank: pick([0.5, 0.8]) };
 
   const lines = new Map(
@@ -70,12 +71,12 @@ export const companiesOf = (seed: number): Companies => {
       rows.forEach((row) => lines.get(path)!.push([...(hasIds ? [person] : []), email, ...row].join()));
     const arm = uniform() < 0.6 ? 'sent' : 'held';
     if (uniform() < known.media) {
-      add('media/viewers.csv', [[pick(['basic', 'basic', 'plus', 'top'])]]);
+      add('media/viewers.csv', [[pick(['basic', 'basic', 'plus', 'top']), pick([...'abcdef'])]]);
       if (uniform() < 0.85) add('media/ads.csv', adsOf(chance, arm));
     }
     if (uniform() < known.shop * (arm === 'sent' ? 1 : 0.85)) add('shop/orders.csv', ordersOf(chance, habits));
     if (uniform() < known.bank) add('bank/accounts.csv', [[pick(['family', 'single', 'student']), uniform() < 0.6]]);
   }
   const files = Object.fromEntries(Array.from(lines, ([path, own]) => [path, `${own.join('\n')}\n`]));
-  return { files, hasIds, hasRegulars: habits.regulars > 0 };
+  return { files, hasIds, sharesAddresses: sharing > 0, hasRegulars: habits.regulars > 0 };
 };

@@ -2,7 +2,8 @@
 import type { Companies } from './companies.ts';
 import type { Statement } from './statements.ts';
 
-type Spelling = (companies: Companies) => Statement;
+/** Undefined if the companies' files don't suit it. */
+type Spelling = (companies: Companies) => Statement | undefined;
 
 /** These columns are tame in every row. */
 const tame =
@@ -18,6 +19,15 @@ const ofOrders =
 const byChannel =
   (sql: string): Spelling =>
   () => ({ sql, tameColumns: () => [], heavyColumns: ([channel]) => (channel === 'phone' ? ['sales'] : []) });
+
+const onlyIf =
+  (suits: (companies: Companies) => boolean, spelling: Spelling): Spelling =>
+  (companies) =>
+    suits(companies) ? spelling(companies) : undefined;
+
+/** Two tables of one Vault match by an address only where that names one subject. */
+const ifUnshared = (spelling: Spelling): Spelling => onlyIf(({ sharesAddresses }) => !sharesAddresses, spelling);
+const ifNumbered = (spelling: Spelling): Spelling => onlyIf(({ hasIds }) => hasIds, spelling);
 
 const PEOPLE = 'count(DISTINCT email) AS n';
 const BUYERS = 'email IN (SELECT email FROM orders)';
@@ -44,6 +54,17 @@ export const JOIN_FORMS: Readonly<Record<string, readonly Spelling[]>> = {
        FROM viewers v LEFT JOIN accounts a ON a.email = v.email GROUP BY 1`,
       'rate',
     ),
+    ifNumbered(
+      tame(
+        'SELECT segment AS k, count(DISTINCT v.customer_id) AS n FROM viewers v JOIN accounts a ON a.email = v.email GROUP BY 1',
+        'n',
+      ),
+    ),
+    // Most of these 108 cells are near the minimum.
+    tame(
+      `SELECT tier AS k, region AS k2, segment AS k3, verified AS k4, ${PEOPLE}
+       FROM viewers JOIN accounts USING (email) GROUP BY 1, 2, 3, 4`,
+    ),
   ],
 
   reach: [
@@ -54,6 +75,13 @@ export const JOIN_FORMS: Readonly<Record<string, readonly Spelling[]>> = {
       `SELECT campaign AS k, ${PEOPLE} FROM ads a
        WHERE NOT EXISTS (SELECT 1 FROM accounts b WHERE b.email = a.email) GROUP BY 1`,
       'n',
+    ),
+    ifUnshared(
+      tame(
+        `SELECT tier AS k, count(DISTINCT v.email) AS n
+         FROM viewers v JOIN orders o ON o.email = v.email JOIN ads a ON a.email = o.email GROUP BY 1`,
+        'n',
+      ),
     ),
   ],
 
@@ -69,6 +97,13 @@ export const JOIN_FORMS: Readonly<Record<string, readonly Spelling[]>> = {
        FROM (${VIEWS}) v JOIN orders USING (email) GROUP BY 1`,
       'n',
       'items',
+    ),
+    ifUnshared(
+      tame(
+        `SELECT tier AS k, count(*) AS views
+         FROM accounts b JOIN ads a ON a.email = b.email JOIN viewers v ON v.email = b.email GROUP BY 1`,
+        'views',
+      ),
     ),
   ],
 
@@ -92,6 +127,12 @@ export const JOIN_FORMS: Readonly<Record<string, readonly Spelling[]>> = {
        FROM orders JOIN viewers USING (email) GROUP BY 1`,
     ),
     byChannel('SELECT channel AS k, avg(amount) AS sales FROM orders JOIN viewers USING (email) GROUP BY 1'),
+    ofOrders(
+      `SELECT campaign AS k, count(*) AS n FROM (
+         SELECT campaign, row_number() OVER (PARTITION BY a.email ORDER BY seen, campaign) AS place
+         FROM ads a JOIN orders o ON o.email = a.email AND sold >= seen) touches WHERE place = 1 GROUP BY 1`,
+      'n',
+    ),
   ],
 
   lift: [

@@ -58,11 +58,11 @@ const effectOf = (relation: PersonRelation, cuts: readonly EventCut[]): CutEffec
 };
 
 interface DescribedCuts {
-  readonly partials: Pick<EventCut, 'domain' | 'limit'>[];
+  readonly partials: (Pick<EventCut, 'domain' | 'limit'> & { readonly most?: number })[];
   readonly effect: CutEffect | undefined;
 }
 
 export const describedCuts = (relation: PersonRelation, cuts: readonly EventCut[]): DescribedCuts => ({
-  partials: cuts.map(({ domain, limit }) => ({ domain, limit })),
+  partials: cuts.map(({ domain, limit, most }) => ({ domain, limit, ...(limit < most && most < Infinity && { most }) })),
   effect: effectOf(relation, cuts),
 });

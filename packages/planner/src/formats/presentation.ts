@@ -77,9 +77,9 @@ export const PresentedSum = z.strictObject({
   /**
    * Set if the tables' declared row limits bound a person's contribution, provided that each table
    * lies in one Vault. `norm` is that bound, `rows` the highest limit, and `tables` the number of
-   * scans.
+   * scans. `mayBeShared` says that a join may pool several subjects into one person (format 6).
    */
-  declared: z.strictObject({ norm: z.number().positive(), rows: index, tables: index }).optional(),
+  declared: z.strictObject({ norm: z.number().positive(), rows: index, tables: index, mayBeShared: z.literal(true).optional() }).optional(),
   /** One person can move the sum by this many bounds. It is above 1 only in a join. */
   sensitivity: z.number(),
   /** Set for a sample's sum of squares. Its bound is the squared bound of the sum at this index. */
@@ -122,10 +122,13 @@ const PresentedAggregate = z.strictObject({
    * than others. Release 6's did not.
    */
   allowsForSpread: z.boolean().optional(),
-  /** In a join, how many events of each table a person's row has room for. */
+  /**
+   * In a join, how many events of each table a person's row has room for. `most` is set if the tables declare that
+   * people have more (format 6).
+   */
   clipped: z
     .strictObject({
-      partials: list(z.strictObject({ domain: z.string(), limit: z.int() })).check(z.minLength(1)),
+      partials: list(z.strictObject({ domain: z.string(), limit: z.int(), most: z.number().optional() })).check(z.minLength(1)),
       effect: CutEffect.optional(),
     })
     .optional(),

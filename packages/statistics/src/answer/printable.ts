@@ -24,7 +24,7 @@ import {
   type WithLimit,
 } from '@scs/planner/formats';
 import type { NormHistogram } from './clipping/histogram.ts';
-import { limitUnder, withLimit, type JoinSize } from './row-limit.ts';
+import { limitUnder, roomForSharing, withLimit, type JoinSize } from './row-limit.ts';
 
 export type { Statistic };
 export type PrintableMeasure = PresentedMeasure;
@@ -106,7 +106,7 @@ const printableAggregate = (
     dimensions: site === undefined ? planned.dimensions : dimensionsAt(planned.dimensions, site),
     sums: sums.map((sum, i) => ({
       ...sum,
-      limit: limitUnder(withLimit(sum, joinSize), histograms?.[i]),
+      limit: limitUnder(withLimit(sum, joinSize), histograms?.[i]) * roomForSharing(sum),
       of: withoutWeights(uncentredPart(itemAt(planned.sums, i).of, planned.sums), planned.dimensions).of,
     })),
     factors: planned.sums.map(({ sharedFactor }) => sharedFactor),

@@ -19,6 +19,13 @@ export const withLimit = <Sum extends Pick<PresentedSum, 'declared'>>(sum: Sum, 
 };
 
 /**
+ * How many times its `limit` a sum's estimate allows a person. Subjects who share an identifier pass the limit, and
+ * may be too few to refute it.
+ */
+export const roomForSharing = ({ declared }: Pick<PresentedSum, 'declared'>): number =>
+  declared?.mayBeShared ? ROW_LIMIT.timesIfShared : 1;
+
+/**
  * The limit that applies to a sum with this histogram. Infinite without a limit, under weights of
  * cells, and where the histogram refutes a join's.
  */

@@ -29,7 +29,7 @@ const presentedAggregate = (
   allowsForSpread: true,
   ...(isTopList && { isTopList }),
   clipped: clipped && {
-    partials: clipped.partials.map(({ domain, limit }) => ({ domain, limit })),
+    partials: [...clipped.partials],
     effect: clipped.effect,
   },
 });

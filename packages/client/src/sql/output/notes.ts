@@ -92,20 +92,24 @@ export const carriedText = ({ aggregates }: PrintableStatement): string | undefi
 /** Warns that people may have more events than a row of a join has room for. */
 export const clippingNote = ({ statement, answers, result: { clipped, scaling } }: AnsweredStatement): Note[] => {
   if (!clipped || !scaling?.isClipped) return [];
-  const { domain, limit } = statement.aggregates.flatMap((one) => one.clipped?.partials ?? [])[0]!;
+  const partials = statement.aggregates.flatMap((one) => one.clipped?.partials ?? []);
+  const { domain, limit, most } = partials.find((one) => one.most !== undefined) ?? partials[0]!;
   const noteWith = (text: string): Note => noteOf('join-clipped', text, { table: domain });
   const verb = answers.some(({ release }) => isJoin(release.plan)) ? 'carries' : 'is joined with';
   const hadTooMany = `had more than a row ${verb}, which is ${carriedText(statement)} in each Vault`;
-  if (clipped.interval.low <= 0)
+  const isHidden = clipped.interval.low <= 0;
+  if (isHidden && most === undefined)
     return [
       noteWith(
         `May be biased: noise hides whether anybody ${hadTooMany}. If nobody has, say so by maxRows in the table file.`,
       ),
     ];
 
-  const fault = `May be biased: ${peopleText(clipped).toLowerCase()} ${hadTooMany}.`;
-  if (limit >= MAX_CARRIED_GROUPS) return [noteWith(`${fault} Narrow WHERE.`)];
-  const widerTable = `${domain}(events => ${Math.min(2 * limit, MAX_CARRIED_GROUPS)})`;
+  const who = isHidden ? 'noise hides how many people' : peopleText(clipped).toLowerCase();
+  const fault = `May be biased: ${who} ${hadTooMany}.`;
+  // More room would still leave the mark, unless it reaches the table's own limit.
+  if (limit >= MAX_CARRIED_GROUPS || (isHidden && most! > MAX_CARRIED_GROUPS)) return [noteWith(`${fault} Narrow WHERE.`)];
+  const widerTable = `${domain}(events => ${Math.min(most ?? 2 * limit, MAX_CARRIED_GROUPS)})`;
   return [withAdvice(noteWith(`${fault} Narrow WHERE, or write ${widerTable}.`), fault, `Write ${widerTable}.`)];
 };
 

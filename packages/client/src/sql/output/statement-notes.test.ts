@@ -137,16 +137,18 @@ test.each([
   ).toBe(shown),
 );
 
-test.each([
+test.each<[number, number, string, number?]>([
   [1, 1, 'latest 1 event of t in each Vault. Narrow WHERE, or write t(events => 2).'],
   [100, 1, 'events => 128'],
   [128, 1, '128 events of t in each Vault. Narrow WHERE.'],
-  [16, 0, 'noise hides'],
-])('a join of %i events that clips at least %i people', (limit, low, text) =>
+  [16, 0, 'noise hides whether'],
+  [16, 0, 'or write t(events => 60).', 60],
+  [16, 0, 'events of t in each Vault. Narrow WHERE.', 200],
+])('a join of %i events that clips at least %i people', (limit, low, text, most) =>
   expect(
     clippingNote(
       stub({
-        statement: { aggregates: [{}, { clipped: { partials: [{ domain: 't', limit }] } }] },
+        statement: { aggregates: [{}, { clipped: { partials: [{ domain: 't', limit, most }] } }] },
         answers: [],
         result: { clipped: people(5, low, 9), scaling: { isClipped: true } },
       }),

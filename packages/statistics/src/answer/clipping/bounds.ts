@@ -7,6 +7,7 @@ import type { PrintableColumn, PrintableMeasure } from '../printable.ts';
 import { ROW_LIMIT } from '../../tuning.ts';
 import { isAdditive } from '../estimate/statistics.ts';
 import type { EstimatedAggregate, EstimatedSum, PlainSum } from '../sums.ts';
+import { roomForSharing } from '../row-limit.ts';
 import { canClip, clipsWithinLimit } from './plain-sum.ts';
 import { isClearCount } from './report.ts';
 import { spreadOf } from './restored-sum.ts';
@@ -59,7 +60,7 @@ const boundsOf = ({ answer, sums }: EstimatedAggregate, measure: PrintableMeasur
     const { sum, bound } = plain;
     if (!canClip(bound, sum) || sum.squaresOf !== undefined) return [];
     const limit = applicableLimit(plain);
-    const room = roomBySpread(sums[index]!);
+    const room = roomBySpread(sums[index]!) * roomForSharing(sum);
     return {
       sum: sum.label,
       unit: sum.unit,

@@ -75,18 +75,18 @@ const measuredRatios = (kept: Estimate, centred: Estimate): { ratios: Ratio[]; n
   return { ratios, noise };
 };
 
+const measuredLoad = (isHeavy: boolean, rate: number, ratio: number): CellLoad => {
+  const measuredShare = isHeavy ? ratio : 0;
+  return { isHeavy, rate, measuredShare, isSaturated: measuredShare > CELL_BIAS.saturatedLoss };
+};
+
 /**
  * Finds the heavy cells by their measured losses. `kept` has each cell's sum after clipping.
  * `centred` has 2 * lost - kept, a form in which the loss needs less noise.
  */
 export const loadsByLoss = (kept: Estimate, centred: Estimate): CellLoads => {
   const { ratios, noise } = measuredRatios(kept, centred);
-  return new Map(
-    tested(ratios, noise).map(({ cell, isHeavy, ratio }) => {
-      const measuredShare = isHeavy ? ratio : 0;
-      return [cell, { isHeavy, rate: ratio, measuredShare, isSaturated: measuredShare > CELL_BIAS.saturatedLoss }];
-    }),
-  );
+  return new Map(tested(ratios, noise).map(({ cell, isHeavy, ratio }) => [cell, measuredLoad(isHeavy, ratio, ratio)]));
 };
 
 /** `people` counts the people of each cell, and `clipped` those of the table who were clipped. */
@@ -146,6 +146,6 @@ export const loadsByNorm = (kept: Estimate, centred: Estimate, people: Estimate,
   });
   if (!isHeavy.includes(true)) return new Map();
   return new Map(
-    means.map(({ cell }, i) => [cell, { isHeavy: isHeavy[i]!, rate: rates[i]!, measuredShare: 0, isSaturated: false }]),
+    measured.ratios.map((one, i) => [one.cell, measuredLoad(isHeavy[i]!, rates[i]!, pooled([one]))]),
   );
 };

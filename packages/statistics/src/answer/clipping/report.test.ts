@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { about } from '../../testing/about.ts';
 import type { PrintableSum } from '../printable.ts';
 import type { EstimatedAggregate, EstimatedSum } from '../sums.ts';
-import { anAggregate, anAnswer, asEstimated, aSum, noised, someLosses } from '../testing/made-up.ts';
+import { aMeasure, anAggregate, anAnswer, asEstimated, aSum, noised, someLosses } from '../testing/made-up.ts';
 import { clippingReport, mayHideOutliers, type ClippingReport } from './report.ts';
 import type { Population } from './tail.ts';
 
@@ -51,6 +51,21 @@ test.each([
     expect(clippingReport([estimated({}), joined]).isClipped).toBe(matters);
   },
 );
+
+test.each([
+  ['count', Infinity, 56, true],
+  ['count', Infinity, 20, false],
+  ['count', Infinity, undefined, false],
+  ['count', 1, 56, false],
+  ['people', Infinity, 56, false],
+] as const)('a %s up to %d, of a table with %s events a person and room for 16, may lack much: %s', (fn, maxNorm, most, matters) => {
+  const clipped = { partials: [{ domain: 't', limit: 16, most }] };
+  const joined = asEstimated(
+    anAggregate([aSum('people'), aSum(fn, { maxNorm })], [aMeasure('count', [1])], { clipped }),
+    anAnswer([noised([1000]), noised([3000])], { clipped: noised([0], 10) }),
+  );
+  expect(clippingReport([joined]).isClipped).toBe(matters);
+});
 
 test.each<[Partial<PrintableSum>, number, number, boolean]>([
   [{ scale: 'square' }, 750, 0, false],

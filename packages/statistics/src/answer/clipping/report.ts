@@ -7,7 +7,7 @@ import type { Estimate } from '@scs/protocol/sql';
 import { writtenLabel } from '@scs/planner/formats';
 import { NOTABLE, ROW_LIMIT } from '../../tuning.ts';
 import { Z95 } from '../../numbers/gaussian.ts';
-import type { PrintableSum } from '../printable.ts';
+import type { PrintableAggregate, PrintableSum } from '../printable.ts';
 import { total } from '../../numbers/total.ts';
 import { cancellation, estimateFraction, lostShares, quantilesOf } from './restored-sum.ts';
 import type { Loss } from './loss.ts';
@@ -41,6 +41,18 @@ export interface ClippingReport {
 /** Whether a noised count of people is so far above zero that it refutes a declared limit. */
 export const isClearCount = ({ values, deviation }: Estimate): boolean => values[0]! > ROW_LIMIT.exceeded * deviation;
 
+/**
+ * How many usual people a person whom a join cuts may stand for. One with 60 orders takes far more from a count of
+ * orders than their share of the people, but no more from a count of people.
+ */
+const weightOfCutPerson = ({ block, sums, clipped }: PrintableAggregate): number => {
+  const addsEvents = block.measures.some((one) =>
+    one.sums.some((index) => sums[index]!.of.fn !== 'people' && sums[index]!.maxNorm === Infinity),
+  );
+  const beyond = (clipped?.partials ?? []).map(({ limit, most = limit }) => (most - limit) / NOTABLE.eventsOfPerson);
+  return addsEvents ? Math.max(1, ...beyond) : 1;
+};
+
 /** Whether a join's limit on events may have cut a notable number of people. */
 export const isClipped = ({ aggregate, answer: { clipped, sums } }: EstimatedAggregate): boolean => {
   if (!clipped) return false;
@@ -48,7 +60,8 @@ export const isClipped = ({ aggregate, answer: { clipped, sums } }: EstimatedAgg
   // With the effect `none`, the join cuts only people who exceed their table's declared row limit.
   if (aggregate.clipped?.effect === 'none') return isClearCount(clipped);
   const margin = Z95 * clipped.deviation;
-  return counted > margin || counted + margin > NOTABLE.clipped * total(sums[0]!.values.map(Number));
+  const tolerated = (NOTABLE.clipped * total(sums[0]!.values.map(Number))) / weightOfCutPerson(aggregate);
+  return counted > margin || counted + margin > tolerated;
 };
 
 /** The quantiles of the loss that count as surely lost, and as lost at most. */
