@@ -6,6 +6,8 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
+import { plannedForApproval } from '@scs/client/internal/permissions/whole-plan.ts';
+import { loadPostgres } from '@scs/client/postgres';
 import { plannedParts, PRESENTATION, unverifiedPresentation } from '@scs/client/internal/task/annotation.ts';
 import { sealRuleNote } from '@scs/proto';
 import { encodeCanonical } from '@scs/protocol/core';
@@ -13,8 +15,8 @@ import type { Task } from '@scs/protocol/resources';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import type { RuleNote } from '@scs/protocol/rules';
-import { aManifest, aSlot, SettlingGroup, TWO_SIDES, type Published } from './settling-group.ts';
+import { partsOf, type RuleNote } from '@scs/protocol/rules';
+import { aManifest, aSlot, CATALOGUE, SettlingGroup, TWO_SIDES, type Published } from './settling-group.ts';
 import { signerSteps } from './signer-steps.ts';
 
 const PINNED = JSON.parse(readFileSync(new URL('signed-plans.json', import.meta.url), 'utf8')) as Record<
@@ -43,17 +45,21 @@ const BUYERS = "SELECT subject FROM sale WHERE kind = 'tea'";
 const OLDEST = 'SELECT subject FROM person ORDER BY age DESC';
 
 const { address, publicKey } = actorKey('roastery');
-const underRule = async (rule: RuleNote['rule']): Promise<Published> => {
+const underRule = async (rule: RuleNote['rule'], statements: RuleNote['statements'] = []): Promise<Published> => {
   const slots = await Promise.all(
     vaultNames.map(async (vault) => {
-      const sealed = await sealRuleNote(publicKey, vault, { rule, statements: [] });
+      const sealed = await sealRuleNote(publicKey, vault, { rule, statements });
       return aSlot(vault, { rules: [{ actor: address, sealed: sealed! }] });
     }),
   );
   const unspent = { limit: '500000', actorShare: '500000', reserved: '0', spent: '0', actors: [] };
   return { slots: () => slots, odometers: vaultNames.map((vault) => ({ vault, usage: 'analytics', ...unspent })) };
 };
-const UNDER_APPROVAL = await underRule({ statements: 'approved' });
+const { sqlPlan } = plannedForApproval({ text: SUM, name: 'it', planner: 6 }, {}, CATALOGUE, await loadPostgres())!;
+const approval = { sqlPlan, usage: 'analytics' as const, partners: [], parameters: [] };
+const UNDER_APPROVAL = await underRule({ statements: 'approved' }, [
+  { ...approval, state: 'approved', parts: partsOf(approval) },
+]);
 const aFit = (fit: object, usage = 'analytics') => ({ class: 'train', usage, sql: ROWS, fit });
 const anAudience = (sql: string, more: object = {}) => ({
   class: 'compute',

@@ -31,7 +31,9 @@ const numbersIn = async (seed: number): Promise<(Scored & { readonly form: strin
   for (const file of files) await duckDb.run(`CREATE TABLE ${parse(file).name} AS FROM read_csv('${file}')`);
 
   const statements = Object.entries(JOIN_FORMS).flatMap(([form, spellings]) =>
-    (LONG_RUN ? spellings : spellings.slice(0, 1)).flatMap((spelling) => spelling(companies) ?? []).map((statement) => ({ form, ...statement })),
+    (LONG_RUN ? spellings : spellings.slice(0, 1))
+      .flatMap((spelling) => spelling(companies) ?? [])
+      .map((statement) => ({ form, ...statement })),
   );
   const vaults = [...new Set(files.map(dirname))];
   const texts = statements.map(({ sql }) => sql);

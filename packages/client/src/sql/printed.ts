@@ -6,10 +6,11 @@
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { isNoteCode, noteOf, textsOf, type Note } from '@scs/protocol/core';
+import { distinctNotes, isNoteCode, noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { extendedNumber, presentationJson, storedNote } from '@scs/planner/formats';
 import { ScsError } from '../errors.ts';
 import { NoteKind } from '../task/carried-notes.ts';
+import { unmeasuredNotes } from './output/clipping-notes.ts';
 import type { PrintableAnswer } from './output/printable-answer.ts';
 
 /** JSON writes NaN as null, which prints as an open end. */
@@ -99,7 +100,10 @@ export const asPrinted = <Answer extends PrintableAnswer>(answer: Answer, printe
   const tables = answer.tables.map((table, i) => {
     const saved = printed[i] ?? current[i]!;
     const { rows, suppressed } = saved;
-    return { ...table, notes: notesIn(saved), result: { ...table.result, rows, suppressed } };
+    // A column's mark is not saved, so one that the saving release lacked needs its reason.
+    const notes = notesIn(saved);
+    const reasons = distinctNotes(unmeasuredNotes(table.result), notes);
+    return { ...table, notes: [...reasons, ...notes], result: { ...table.result, rows, suppressed } };
   });
   return { ...answer, tables, warnings: [...answer.warnings, KEPT] };
 };

@@ -63,6 +63,10 @@ interface DescribedCuts {
 }
 
 export const describedCuts = (relation: PersonRelation, cuts: readonly EventCut[]): DescribedCuts => ({
-  partials: cuts.map(({ domain, limit, most }) => ({ domain, limit, ...(limit < most && most < Infinity && { most }) })),
+  partials: cuts.map(({ domain, limit, most }) => ({
+    domain,
+    limit,
+    ...(limit < most && most < Infinity && { most }),
+  })),
   effect: effectOf(relation, cuts),
 });

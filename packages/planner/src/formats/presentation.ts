@@ -79,7 +79,9 @@ export const PresentedSum = z.strictObject({
    * lies in one Vault. `norm` is that bound, `rows` the highest limit, and `tables` the number of
    * scans. `mayBeShared` says that a join may pool several subjects into one person (format 6).
    */
-  declared: z.strictObject({ norm: z.number().positive(), rows: index, tables: index, mayBeShared: z.literal(true).optional() }).optional(),
+  declared: z
+    .strictObject({ norm: z.number().positive(), rows: index, tables: index, mayBeShared: z.literal(true).optional() })
+    .optional(),
   /** One person can move the sum by this many bounds. It is above 1 only in a join. */
   sensitivity: z.number(),
   /** Set for a sample's sum of squares. Its bound is the squared bound of the sum at this index. */
@@ -128,7 +130,9 @@ const PresentedAggregate = z.strictObject({
    */
   clipped: z
     .strictObject({
-      partials: list(z.strictObject({ domain: z.string(), limit: z.int(), most: z.number().optional() })).check(z.minLength(1)),
+      partials: list(z.strictObject({ domain: z.string(), limit: z.int(), most: z.number().optional() })).check(
+        z.minLength(1),
+      ),
       effect: CutEffect.optional(),
     })
     .optional(),

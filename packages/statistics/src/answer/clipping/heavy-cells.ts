@@ -145,7 +145,5 @@ export const loadsByNorm = (kept: Estimate, centred: Estimate, people: Estimate,
     return isLarge && shortfall < Z95 * measured.noise;
   });
   if (!isHeavy.includes(true)) return new Map();
-  return new Map(
-    measured.ratios.map((one, i) => [one.cell, measuredLoad(isHeavy[i]!, rates[i]!, pooled([one]))]),
-  );
+  return new Map(measured.ratios.map((one, i) => [one.cell, measuredLoad(isHeavy[i]!, rates[i]!, pooled([one]))]));
 };

@@ -58,14 +58,17 @@ test.each([
   ['count', Infinity, undefined, false],
   ['count', 1, 56, false],
   ['people', Infinity, 56, false],
-] as const)('a %s up to %d, of a table with %s events a person and room for 16, may lack much: %s', (fn, maxNorm, most, matters) => {
-  const clipped = { partials: [{ domain: 't', limit: 16, most }] };
-  const joined = asEstimated(
-    anAggregate([aSum('people'), aSum(fn, { maxNorm })], [aMeasure('count', [1])], { clipped }),
-    anAnswer([noised([1000]), noised([3000])], { clipped: noised([0], 10) }),
-  );
-  expect(clippingReport([joined]).isClipped).toBe(matters);
-});
+] as const)(
+  'a %s up to %d, of a table with %s events a person and room for 16, may lack much: %s',
+  (fn, maxNorm, most, matters) => {
+    const clipped = { partials: [{ domain: 't', limit: 16, most }] };
+    const joined = asEstimated(
+      anAggregate([aSum('people'), aSum(fn, { maxNorm })], [aMeasure('count', [1])], { clipped }),
+      anAnswer([noised([1000]), noised([3000])], { clipped: noised([0], 10) }),
+    );
+    expect(clippingReport([joined]).isClipped).toBe(matters);
+  },
+);
 
 test.each<[Partial<PrintableSum>, number, number, boolean]>([
   [{ scale: 'square' }, 750, 0, false],
