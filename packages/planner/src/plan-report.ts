@@ -29,6 +29,7 @@ import { planStatement } from './plan-statement.ts';
 import { Refusal, SqlError, type SqlSource } from './refusal.ts';
 import type { Matching, TableRead } from './bind/scope.ts';
 import { signedText } from './parse/signed-text.ts';
+import { withNearestJoin } from './nearest-join.ts';
 import { commonChoice, type TableChoices } from './parse/vault-choice.ts';
 import { withCentredIndicators } from './assemble/indicators.ts';
 import { plansBy } from './choose-plan.ts';
@@ -50,6 +51,7 @@ const planPart = (
   parsed: ParsedStatement,
   { lookalike, planner }: SqlSource,
   tables: readonly Table[],
+  catalogue: Catalogue,
   postgres: Postgres,
 ): ReportPart => {
   const rewritten = withDeclaredMeaning(parsed.select, tables, postgres);
@@ -58,7 +60,7 @@ const planPart = (
     reads = [],
     matching,
     sites,
-  } = planStatement({ ...parsed, ...rewritten }, { postgres, tables, planner });
+  } = planStatement({ ...parsed, ...rewritten }, { postgres, tables, planner, catalogue });
   const statement = plansWith({ planner }, 'centredIndicators') ? withCentredIndicators(plain) : plain;
   return {
     statement: lookalike ? { ...statement, lookalike } : statement,
@@ -101,7 +103,13 @@ const combineParts = (
   return { table: tables[0], tables: withColumnsLinkedIn(trees, tables, knownTables), join, vaults, statements };
 };
 
-const planOnce = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, today?: string): Report => {
+const planOnce = (
+  given: SqlSource,
+  catalogue: Catalogue,
+  postgres: Postgres,
+  today?: string,
+  advises = false,
+): Report => {
   const knownTables = tablesOf(catalogue);
   const signed = signedText(given, catalogue, postgres, today);
   const { lookalike, planner } = given;
@@ -109,11 +117,13 @@ const planOnce = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, to
   // A refusal without a place of its own points at the start of the latest statement.
   let start = 0;
   const planAlone = (text: string): Report => planOnce({ text, name: given.name, planner }, catalogue, postgres);
+  let latest: ParsedStatement | undefined;
   try {
     const parts: ReportPart[] = [];
     for (const parsed of parseStatements(source.text, postgres)) {
       start = parsed.tokens[0]!.start;
-      const part = planPart(parsed, given, knownTables, postgres);
+      latest = parsed;
+      const part = planPart(parsed, given, knownTables, catalogue, postgres);
       parts.push({ ...part, statement: withSideSearches(part.statement, planAlone) });
     }
     const combined = combineParts(parts, source.text, catalogue, knownTables);
@@ -124,7 +134,19 @@ const planOnce = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, to
     const report = { ...planned, ...combined, measuresLosses };
     return preliminariesOf(report).length > 0 ? { ...report, catalogue } : report;
   } catch (error) {
-    throw error instanceof Refusal ? signed.locate(error, start) : error;
+    if (!(error instanceof Refusal)) throw error;
+    const runs = (text: string): boolean => isPlannedAsJoin(text, catalogue, postgres);
+    const advised = advises && latest ? withNearestJoin(error, latest, { tables: knownTables, postgres }, runs) : error;
+    throw signed.locate(advised, start);
+  }
+};
+
+const isPlannedAsJoin = (text: string, catalogue: Catalogue, postgres: Postgres): boolean => {
+  try {
+    return planOnce({ text, name: '' }, catalogue, postgres).join !== undefined;
+  } catch (error) {
+    if (error instanceof SqlError) return false;
+    throw error;
   }
 };
 
@@ -137,8 +159,9 @@ export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Pos
   const refusals = new Map<number, SqlError>();
   const planOf = remembered((planner: number): Report | undefined => {
     if (refusals.has(planner)) return undefined;
+    const isNewest = planner === planners[0];
     try {
-      const report = planOnce(planner === planners[0] ? given : { ...given, planner }, catalogue, postgres, today);
+      const report = planOnce(isNewest ? given : { ...given, planner }, catalogue, postgres, today, isNewest);
       return { ...report, older: plansBy(plannersFrom(planner).slice(1), planOf) };
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;

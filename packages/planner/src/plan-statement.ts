@@ -4,7 +4,7 @@
  * way to join the tables that have one row for each person.
  */
 import type { SelectStmt } from 'libpg-query';
-import type { Identifier } from '@scs/protocol/catalogue';
+import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import { distinctNotes } from '@scs/protocol/core';
 import type { Table } from '@scs/protocol/sql';
 import { relationsIn } from './algebra/tables-read.ts';
@@ -28,7 +28,7 @@ import { Refusal } from './refusal.ts';
 import type { Context } from './bind/scope.ts';
 import { PreliminaryQuestions } from './assemble/preliminary.ts';
 
-type BaseContext = Pick<Context, 'postgres' | 'tables' | 'planner'>;
+type BaseContext = Pick<Context, 'postgres' | 'tables' | 'planner'> & { readonly catalogue?: Catalogue };
 
 /** A planned statement, and the tables that it has read. */
 type StatementWithReads = Context['report'] & { readonly statement: PlannedStatement };
@@ -212,7 +212,7 @@ const planAcrossVaults = (parsed: ParsedStatement, base: BaseContext, identifier
  * prove that it joins across Vaults, since the name could be an alias. Throws Refusal.
  */
 export const planStatement = (parsed: ParsedStatement, base: BaseContext, hasSites = false): StatementWithReads => {
-  const between = identifierBetween(parsed, base.tables);
+  const between = identifierBetween(parsed, base.tables, base.catalogue);
   if (between) return planAcrossVaults(parsed, base, between);
   const newReport = (): Context['report'] => (hasSites ? { sites: siteUseIn(parsed.select) } : {});
   const report = newReport();

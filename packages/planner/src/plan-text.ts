@@ -145,6 +145,8 @@ export const operatorText = (operator: Operator): string => {
       return productText(operator);
     case 'pair':
       return pairText(operator);
+    case 'union':
+      return `union of (${namesText(operator.columns)})`;
     case 'anybody':
       return 'one row for each person';
     case 'carried':

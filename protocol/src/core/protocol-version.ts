@@ -222,6 +222,8 @@ export const INTRODUCED_IN = {
   joinedLosses: 10,
   /** A statement of SQL can group by more than four expressions. */
   manyDimensions: 10,
+  /** The joiner can put the rows of two relations together, for UNION ALL and FULL JOIN. */
+  joinedUnions: 10,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

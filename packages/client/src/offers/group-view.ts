@@ -2,7 +2,7 @@
 import { INTRODUCED_IN, noteOf, type Note, type ProtocolFeature } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
 import { FEW_DIMENSIONS } from '@scs/protocol/sql';
-import type { Report } from '@scs/planner';
+import { distinctAggregates, relationsIn, type Report } from '@scs/planner';
 import { ScsError } from '../errors.ts';
 import { isOffline, tryCluster } from '../genesis/optional-cluster.ts';
 import { groupHas } from '../governance/policy.ts';
@@ -69,6 +69,15 @@ const checkDimensions = async ({ statements }: Report, { kube, has }: GroupView)
   throw new ScsError('SqlTooManyCells', message);
 };
 
+/** Refuses a join that puts rows together before anything is paid, if the group's masters would reject it. */
+const checkUnions = async ({ join, statements }: Report, { kube, has }: GroupView): Promise<void> => {
+  const trees = join ? distinctAggregates(statements).map(({ relation }) => relation) : [];
+  const hasUnion = relationsIn(trees).some(({ operator }) => operator.op === 'union');
+  if (!hasUnion || !kube || (await has('joinedUnions'))) return;
+  const message = `Across Vaults, UNION ALL and FULL JOIN of single rows come with protocol version ${INTRODUCED_IN.joinedUnions}. Until then, give each side one row a person by GROUP BY ${join!.identifier.name}, and write FULL JOIN.`;
+  throw new ScsError('SqlUnsupported', message);
+};
+
 /** Reads the Vaults' offers for a report, and their rules for this submitter. Throws ScsError. */
 export const readReportContext = async (
   report: Report,
@@ -78,6 +87,7 @@ export const readReportContext = async (
   const offers = await readOffers(report, termsOf(request, undefined, report), view);
   const form = await approvedForm(report, offers, view);
   await checkDimensions(form, view);
+  await checkUnions(form, view);
   const ruled = await withOwnRules(offers, form, view);
   const setting = { ...ruled.setting, approvesLosses: await approvesLosses(form, offers, view) };
   const context = { ...ruled, setting, planner: form.planner };

@@ -27,6 +27,8 @@ const onlyLosesRows = (
     }
     case 'project':
       return onlyLosesRows(left, isUncut);
+    case 'union':
+      return inputs.every((input) => onlyLosesRows(input, isUncut));
     case 'aggregate':
       return operator.aggregates.length === 0 && onlyLosesRows(left, isUncut);
     case 'product':

@@ -24,7 +24,7 @@ interface PerPerson {
 const cache = new WeakMap<PersonRelation, PerPerson>();
 
 const fixedColumns = ({ operator, inputs: [input, right], columns }: PersonRelation): readonly string[] => {
-  if (!input) return [];
+  if (!input || operator.op === 'union') return [];
   const isFixed = (name: string): boolean => perPerson(input).fixed.includes(name);
   if (operator.op === 'aggregate') return operator.keys.filter(isFixed);
   if (operator.op === 'project')
@@ -105,7 +105,7 @@ const declaredKey = (relation: PersonRelation): readonly string[] | undefined =>
     const key = declaredKey(right!);
     return key?.length ? key : undefined;
   }
-  const repeatsRows = operator.op === 'pairing' || (operator.op === 'product' && operator.limit !== 1);
+  const repeatsRows = ['pairing', 'union'].includes(operator.op) || (operator.op === 'product' && operator.limit !== 1);
   if (repeatsRows) return undefined;
   const names = declaredKey(input)?.map((name) => outputNameOf(relation, name));
   return names?.every((name) => name !== undefined) ? names : undefined;

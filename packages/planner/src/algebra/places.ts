@@ -37,6 +37,7 @@ const definitionOf = (name: string, { operator }: PersonRelation): Expression | 
 const columnPlaces = (name: string, relation: PersonRelation, cache: Cache): number => {
   const { operator, inputs, places } = relation;
   if (operator.op === 'scan') return places?.get(name) ?? Infinity;
+  if (operator.op === 'union') return Math.max(...inputs.map((input) => expressionPlaces(column(name), input, cache)));
   const definition = definitionOf(name, relation);
   if (definition) return expressionPlaces(definition, inputs[0]!, cache);
   const input = inputs.find(({ columns }) => columns.includes(name));

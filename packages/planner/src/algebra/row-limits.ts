@@ -9,7 +9,7 @@ import type { Aggregate, Contribution } from '@scs/protocol/sql';
 import { isDoubled } from './copies.ts';
 import { assuming, valuesOf, type Facts } from './facts.ts';
 import { isPerPerson, type PersonRelation } from './relation.ts';
-import { within, type ValueSet } from './value-set.ts';
+import { union, within, type ValueSet } from './value-set.ts';
 import { column, keyOf, TRUE } from './value.ts';
 
 /** A person's most rows in a relation, and the facts that hold within the row limits. */
@@ -34,6 +34,7 @@ const rowsOf = (relation: PersonRelation, [left, right]: readonly Limits[]): num
   if (isPerPerson(relation)) return 1;
   if (!left) return relation.maxRows ?? Infinity;
   if (operator.op === 'pairing' && operator.kind !== 'first') return left.rows * right!.rows;
+  if (operator.op === 'union') return left.rows + right!.rows;
   if (operator.op !== 'product') return left.rows;
   if (isDoubled(relation)) return 2 * left.rows;
   if (operator.limit !== undefined) return left.rows * Math.min(operator.limit, right!.rows);
@@ -50,6 +51,7 @@ const columnEnds = ({ operator }: PersonRelation, name: string, inputs: readonly
     if (aggregate) return aggregateEnds(aggregate, inputs[0]!);
   }
   const key = keyOf(column(name));
+  if (operator.op === 'union') return union(inputs[0]!.facts.get(key)!, inputs[1]!.facts.get(key)!);
   return inputs.find(({ facts }) => facts.has(key))?.facts.get(key);
 };
 

@@ -65,6 +65,10 @@ const narrowed = (relation: Listed, wanted: ReadonlySet<string>): { relation: Li
     case 'carried':
     case 'anybody':
       return { relation, reads: [] };
+    case 'union': {
+      const columns = relation.columns.filter((name) => wanted.has(name));
+      return { relation: { ...relation, columns }, reads: columns };
+    }
     case 'filter':
       return { relation, reads: [...wanted, ...columnsIn(relation.where)] };
     case 'project': {

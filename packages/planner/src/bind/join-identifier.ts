@@ -58,8 +58,19 @@ export const identifierIn = (select: SelectStmt, tables: readonly Table[]): Iden
 export const identifierBetween = (
   { select, text }: Pick<ParsedStatement, 'select' | 'text'>,
   tables: readonly Table[],
+  catalogue: Catalogue | undefined,
 ): Identifier | undefined => {
   const named = tablesNamedIn(select, tables);
+  // Where the identifier names the subject, the statement also reads as one within each Vault, if governance lets it.
+  const shared = sharedIdentifier(named);
+  const ofPeople = named.filter(({ withoutPeople }) => !withoutPeople).map(({ name }) => name);
+  if (
+    shared &&
+    named.some(({ subject }) => subject === shared.name) &&
+    catalogue &&
+    unapprovedTables(catalogue, ofPeople)
+  )
+    return shared;
   const sides = placementIn(text)?.sides.filter((side) => named.some(({ name }) => side.includes(name))) ?? [];
   if (sides.length < 2) return undefined;
   return identifierIn(select, tables) ?? sharedIdentifier(named) ?? named.flatMap((one) => one.identifiers ?? [])[0];
@@ -161,7 +172,11 @@ const checkNotApart = (
   const side = placement?.sides.find((names) => names.includes(first!.name));
   const apart = side && others.find(({ name }) => !side.includes(name) && placement!.sides.flat().includes(name));
   if (!apart) return;
-  const message = `${first!.name} and ${apart.name} lie in different Vaults, so only ${identifier.name} can match their rows. A key or a subject means nothing outside of its Vault, and could tie one person's rows to another's.`;
+  const lacking = [first!, apart].find(({ identifiers }) => !identifiers?.some(({ name }) => name === identifier.name));
+  const advice = lacking
+    ? ` Join ${lacking.name} to a table of its own Vault that has ${identifier.name}, and match on that.`
+    : '';
+  const message = `${first!.name} and ${apart.name} lie in different Vaults, so only ${identifier.name} can match their rows. A key or a subject means nothing outside of its Vault, and could tie one person's rows to another's.${advice}`;
   throw new Refusal('SqlMixesPeople', message, reads.find(({ table }) => table === apart)?.location);
 };
 

@@ -17,7 +17,7 @@ const notTogether = (first: Table, { table: second, location }: TableRead): Refu
     ...(shared ? [`If they lie in different Vaults, join them on ${shared.name}, as in USING (${shared.name}).`] : []),
     `Or ask about ${second.name} in a report of its own.`,
   ];
-  return new Refusal('SqlUnsupported', advice.join(' '), location);
+  return new Refusal('SqlUnsupported', advice.join(' '), location, { kind: 'notMatchable' });
 };
 
 /** The different tables of these reads, in their order. Throws Refusal. */

@@ -4,6 +4,7 @@ export { minusText, WIDE_RANGE } from '../algebra/declared-ranges.ts';
 export { assuming, valuesOf, type Facts } from '../algebra/facts.ts';
 export { conjunctsOf } from '../algebra/product.ts';
 export { hasOneRowPerSubject, scan, type PersonRelation, type RelationTree } from '../algebra/relation.ts';
+export { relationsIn } from '../algebra/tables-read.ts';
 export { endOfPeriod, pointsOf, startOfPeriod, toConstant, toPoint, type Point } from '../algebra/value-set.ts';
 export { column, columnsIn, decimalText, isNumber, keyOf, operandsOf } from '../algebra/value.ts';
 export {

@@ -61,14 +61,14 @@ export const pairRows = (
   pairs: readonly { readonly left: Value; readonly right: Value }[],
   conditions: readonly Node[],
   at: object,
-): Pick<Scope, 'relation' | 'bindings'> => {
+): Pick<Scope, 'relation' | 'bindings'> & { readonly matched: Expression } => {
   refuseSubqueries(conditions);
   const { all, where, bindingsWhere, pairedKeys } = pairedScopes(left, right, sideOf('right', pairs));
   const both: Scope = { ...left, relation: all, bindings: [...left.bindings, ...bindingsWhere(TRUE)] };
   const equalities = pairs.map((pair, i) => compare('=', pair.left, pairedKeys[i]!, both, at));
   const on = withOrigin(and(...equalities, ...conditions.map((node) => condition(node, both))), locationOf(at));
   const { relation, matched } = where(kind, on, []);
-  return { relation, bindings: bindingsWhere(matched) };
+  return { relation, bindings: bindingsWhere(matched), matched };
 };
 
 export const takesOneRow = ({ limitCount, limitOffset, limitOption }: SelectStmt): boolean =>

@@ -23,7 +23,7 @@ import { withoutPeople } from '../bind/links.ts';
 import { type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { withoutSiteEqualities } from '../bind/site-column.ts';
 import { isLateral, planSource, readsPrivateRows } from '../bind/sources.ts';
-import { and, isNumber, onlyIf, or, TRUE, widerType } from '../algebra/value.ts';
+import { and, call, isNumber, onlyIf, or, TRUE, widerType } from '../algebra/value.ts';
 import { applyConditions, joinPrivate, type JoinRequest, type JoinResult } from './subject-joins.ts';
 
 /**
@@ -122,6 +122,8 @@ const usingColumn = (name: string, joined: JoinedSides, { kind, at }: JoinReques
   const left = usedColumn(name, joined.left, at).value;
   const right = usedColumn(name, joined.right, at).value;
   if (kind === 'full') {
+    if (left.type !== 'subject')
+      return { name, value: { ...left, expression: call('coalesce', left.expression, right.expression) } };
     // Across Vaults neither side's identifier is NULL, so every row has one.
     const expression = context.report.matching ? TRUE : or(left.expression, right.expression);
     return { name, value: { ...left, expression } };

@@ -14,6 +14,7 @@ import { pairRows } from './federated-joins.ts';
 import { locationOf } from '../postgres/syntax-tree.ts';
 import { compare, condition } from './operators.ts';
 import { multiplyRows } from './products.ts';
+import { allRowsOf } from './unions.ts';
 import { checkSamePerson, type Pair } from './same-person.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import {
@@ -34,7 +35,7 @@ import { isAlwaysTrue } from '../algebra/facts.ts';
 import { keyAmong } from '../algebra/one-row.ts';
 import { asUnique } from '../algebra/window.ts';
 import { tablesUnder } from '../algebra/tables-read.ts';
-import { and, columnsIn, expressionsOf, onlyIf, or, TRUE, withOrigin, type Value } from '../algebra/value.ts';
+import { and, columnsIn, expressionsOf, not, onlyIf, or, TRUE, withOrigin, type Value } from '../algebra/value.ts';
 
 export const applyConditions = (scope: Scope, conditions: readonly Node[]): Scope => {
   const where = withOrigin(and(...conditions.map((node) => condition(node, scope))), locationOf(conditions));
@@ -205,15 +206,51 @@ const fullJoinByProducts = ({ left, right, at }: EquiJoin): JoinResult => {
   return { relation: either, left: first.bindings, right: second.bindings, others: [] };
 };
 
+/** The rows of a LEFT JOIN, and then the right side's rows without a match. */
+const fullJoinInJoiner = ({ left, right, pairs, conditions, at }: EquiJoin): JoinResult => {
+  checkNeverNull(
+    pairs.find((pair) => pair.left.type === 'subject')!,
+    left,
+    right,
+    at,
+  );
+  const ofLeft = pairRows('left', left, right, pairs, conditions, at);
+  const ofRight = pairRows('left', right, left, mirrored(pairs), conditions, at);
+  const rowsOf = (relation: PersonRelation, ...sides: Pick<Scope, 'bindings'>[]) => ({
+    relation,
+    values: sides.flatMap(({ bindings }) => bindings.map(({ value }) => value)),
+  });
+  const unmatched = filter(ofRight.relation, not(ofRight.matched));
+  const { relation, values } = allRowsOf(
+    rowsOf(ofLeft.relation, left, ofLeft),
+    rowsOf(unmatched, ofRight, right),
+    left.context,
+    at,
+  );
+  const [leftValues, rightValues] = [values.slice(0, left.bindings.length), values.slice(left.bindings.length)];
+  // This filter drops nothing. It tells later steps that coalesce of both identifiers is never NULL.
+  const [first, second] = [leftValues, rightValues].map(
+    (side) => side.find(({ type }) => type === 'subject')!.expression,
+  );
+  const isNeverNull = [left, right].every(
+    (side) => valuesIn(side).find(({ type }) => type === 'subject')!.expression === TRUE,
+  );
+  return {
+    relation: isNeverNull ? filter(relation, or(first!, second!)) : relation,
+    left: withValues(left.bindings, leftValues),
+    right: withValues(right.bindings, rightValues),
+    others: [],
+  };
+};
+
 /** FULL JOIN on the subject: everybody, with the rows that they have on each side. */
 const fullJoin = (equiJoin: EquiJoin): JoinResult => {
   const { left, right, pairs, conditions, at } = equiJoin;
   const areSingle = hasOneRowPerSubject(left.relation) && hasOneRowPerSubject(right.relation);
   const isOnSubjectAlone = pairs.length + conditions.length <= 1 && pairs[0]!.left.type !== 'key';
-  if (!isOnSubjectAlone || (isAcrossVaults(equiJoin) && !areSingle)) {
-    const takes = isAcrossVaults(equiJoin) ? msg`takes two queries with GROUP BY ${SUBJECT}, joined` : 'joins';
-    throw new Refusal('SqlUnsupported', msg`FULL JOIN ${takes} on ${SUBJECT} alone. Use FILTER in one query.`, at);
-  }
+  if (isAcrossVaults(equiJoin) && !(isOnSubjectAlone && areSingle)) return fullJoinInJoiner(equiJoin);
+  if (!isOnSubjectAlone)
+    throw new Refusal('SqlUnsupported', msg`FULL JOIN joins on ${SUBJECT} alone. Use FILTER in one query.`, at);
   checkNeverNull(pairs[0]!, left, right, at);
   return areSingle ? fullJoinOfSingleRows(equiJoin) : fullJoinByProducts(equiJoin);
 };

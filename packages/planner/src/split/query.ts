@@ -20,13 +20,14 @@
 import type { Node, SelectStmt } from 'libpg-query';
 import { msg } from '@scs/protocol/core';
 import { MAX_STATEMENTS } from '@scs/protocol/sql';
-import { as, conjuncts, findOwn, nameNodes, walk } from '../postgres/syntax-tree.ts';
+import { as, conjuncts, findOwn, locationOf, nameNodes, walk } from '../postgres/syntax-tree.ts';
 import { planBlock } from './block.ts';
 import type { Aggregation } from './key-cells.ts';
 import { fromScope } from '../lower/from-clause.ts';
 import { applyConditions, joinEither } from '../lower/subject-joins.ts';
 import { aggregateCalls, groupPerPerson, isAggregateCall, separatesPeople } from '../lower/per-person-aggregates.ts';
 import { tieSubjects } from '../lower/same-person.ts';
+import { allRowsOf, distinctRowsOf } from '../lower/unions.ts';
 import { firstRows, windowsAcrossPeople, withWindows } from '../lower/windows.ts';
 import { finishPublic, mergedColumn, planPublic, requirePublic } from './post-processing.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
@@ -276,6 +277,18 @@ const planSelectList = (select: SelectStmt, scope: Scope): Query => {
   }
 };
 
+/** Across Vaults, the joiner can put any rows of a person together. */
+const unionOfRows = (keepsAll: boolean, sides: readonly PrivateQuery[], context: Context, at: object): PrivateQuery => {
+  const [left, right] = sides.map(({ relation, columns }) => ({ relation, values: columns.map(({ value }) => value) }));
+  const all = allRowsOf(left!, right!, context, at);
+  if (!keepsAll && !all.values.some(({ type, expression }) => type === 'subject' && isTrue(expression))) {
+    const message = msg`UNION would merge equal rows of different people. Select ${SUBJECT} too, or write UNION ALL.`;
+    throw new Refusal('SqlMixesPeople', message, at);
+  }
+  const { relation, values } = keepsAll ? all : distinctRowsOf(all, locationOf(at));
+  return { kind: 'private', relation, columns: sides[0]!.columns.map(({ name }, i) => ({ name, value: values[i]! })) };
+};
+
 /** UNION, INTERSECT and EXCEPT of two sets of people. */
 const combinePeople = (
   { op, all, rarg }: SelectStmt,
@@ -285,6 +298,7 @@ const combinePeople = (
   const isSetOfPeople = ({ columns }: PrivateQuery): boolean =>
     columns.length === 1 && columns[0]!.value.type === 'subject' && isTrue(columns[0]!.value.expression);
   if (all || !sides.every(isSetOfPeople)) {
+    if (op === 'SETOP_UNION' && context.report.matching) return unionOfRows(all === true, sides, context, rarg!);
     const message = msg`Before they are aggregated, only queries that select ${SUBJECT} alone can be combined, and without ALL. For a key, write WHERE key IN (SELECT key ...) or NOT EXISTS. For rows, write one query with OR, CASE or FILTER, or aggregate each side first.`;
     throw new Refusal('SqlUnsupported', message, rarg);
   }

@@ -185,6 +185,10 @@ export const relationSql = (
   }
   if (operator.op === 'carried')
     return `SELECT *, 'a/main' AS ${quoteIdentifier(operator.vault!)} FROM (${relationSql(partial!.relation, stored)})`;
+  if (operator.op === 'union')
+    return [left, right]
+      .map((input) => `SELECT ${withSubject(operator.columns.map(quoteIdentifier))} FROM ${input}`)
+      .join(' UNION ALL ');
   if (operator.op === 'pairing') throw new Error('a pairing must be split first');
   if (operator.op === 'pair') {
     const order = withSubject(operator.order.map((key) => orderSql(quoteIdentifier(key.column), key)));

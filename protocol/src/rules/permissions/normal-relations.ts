@@ -69,6 +69,16 @@ const anybodyRows = (relation: RelationOf<'anybody'>, carriesBySide: readonly Ro
   return rowsOf(termOf(relation, carries).with({ selecting: [] }), []);
 };
 
+/** Each column of a union stands for one value of each input. */
+const unionRows = ({ op, columns }: RelationOf<'union'>, left: Rows, right: Rows): Rows => {
+  const source = sourceOf({ op, left: termOfRows(left), right: termOfRows(right) });
+  const valueOf = (name: string): Term => termOf(source, columnOf(left, name), columnOf(right, name));
+  return rowsOf(
+    source,
+    columns.map((name) => [name, valueOf(name)]),
+  );
+};
+
 export class RelationReducer {
   /** The tables and columns that the relations so far have read. Each needs an approval. */
   readonly reads: Term[] = [];
@@ -128,6 +138,7 @@ export class RelationReducer {
     if ('left' in relation) {
       const left = rowsAt(earlier, relation.left);
       const right = rowsAt(earlier, relation.right);
+      if (relation.op === 'union') return unionRows(relation, left, right);
       return relation.op === 'pair' ? this.#pair(relation, left, right) : this.#join(relation, left, right);
     }
     const rows = rowsAt(earlier, relation.input);

@@ -16,6 +16,8 @@ export const checkFunctionVersions = (plan: SignedPlan, version = NEWEST_PROTOCO
   const checked = Math.max(version, INTRODUCED_IN.widerPlans);
   for (const [{ op }] of nodesIn(plan))
     if (isFunction(op) && !versionHas(checked, FUNCTIONS[op].since)) throw malformed(NO_PLAN);
+  const hasUnion = plan.relations.some(({ op }) => op === 'union');
+  if (hasUnion && !versionHas(version, 'joinedUnions')) throw malformed(NO_PLAN);
   const hasLosses = 'statements' in plan && plan.statements.some((statement) => 'losses' in statement);
   if (hasLosses && !versionHas(version, 'cellLosses')) throw malformed(NO_PLAN);
   const isWide = 'statements' in plan && plan.statements.some(({ dimensions }) => dimensions.length > FEW_DIMENSIONS);

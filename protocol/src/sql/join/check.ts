@@ -32,6 +32,7 @@ import {
 } from '../check/relation.ts';
 import { checkRelations, checkSize, checkStatement } from '../check/plan.ts';
 import { checkCuts } from '../granularity.ts';
+import { selectionTraces } from '../lineage.ts';
 import type { Expression } from '../plan-expressions.ts';
 import { tablesIn, type Columns } from '../plan-tables.ts';
 import { isRealFunction, isTextFunction } from '../functions.ts';
@@ -149,6 +150,32 @@ const checkPair = (
   return { ...left, conditions, columns: named([...left.columns, ...joined, [matched, match]], path) };
 };
 
+/**
+ * Checks a union. A column may come from either input, as with CASE. Both inputs may hold the same records, so their
+ * cuts count together, and the range of one input bounds no row of the other.
+ */
+const checkUnion = (
+  { columns }: Extract<JoinerRelation, { op: 'union' }>,
+  inputs: readonly [CheckedRelation, CheckedRelation],
+  path: PlanPath,
+): CheckedRelation => {
+  const merged = columns.map((name, i): NamedColumn => {
+    const values = inputs.map((input) => columnIn(input, name, [...path, 'columns', i]));
+    const [{ type }, other] = values as [Checked, Checked];
+    if (type !== other.type) throw malformed(`${name} is ${type} in one input, and ${other.type} in the other`, path);
+    const shows = union(values.map((value) => value.shows));
+    const column = { ...derived(type, values), perSubject: false, shows, traces: selectionTraces(values) };
+    countSteps(inputs[0], column, path);
+    return [name, column];
+  });
+  const conditions = inputs.map((input): Checked => ({
+    ...derived('boolean', input.conditions),
+    cuts: new Set(copiedCuts(cutsWhere(input.conditions), originCopier({}), true)),
+  }));
+  for (const condition of conditions) countSteps(inputs[0], condition, path);
+  return { columns: named(merged, path), size: inputs[0].size, conditions, hasFixedWork: true };
+};
+
 /** Returns a side's aggregate as the joiner sees it. */
 const checkCarried = (
   { vault, clipped }: Extract<JoinerRelation, { op: 'carried' }>,
@@ -172,6 +199,7 @@ const checkJoinerRelations = (
   const check = (relation: JoinerRelation, path: PlanPath): CheckedRelation => {
     if (relation.op === 'anybody') return { columns: new Map(), size, conditions: [], hasFixedWork: true };
     if (relation.op === 'pair') return checkPair(relation, checked[relation.left]!, checked[relation.right]!, path);
+    if (relation.op === 'union') return checkUnion(relation, [checked[relation.left]!, checked[relation.right]!], path);
     if (relation.op === 'carried') {
       const carry = sides[relation.side]?.carries[relation.carry];
       if (!carry) throw malformed('there is no such carry', path);

@@ -110,6 +110,11 @@ const lowerRelation = (
       .filter(({ side }) => side === relation.side)
       .flatMap((sender) => carriedSlots(inputs, relation, sender));
   if (relation.op === 'pair') return lowerPair(inputs, relation, earlier[relation.left]!, earlier[relation.right]!);
+  if (relation.op === 'union')
+    return [...earlier[relation.left]!, ...earlier[relation.right]!].map(({ present, columns }) => ({
+      present,
+      columns: new Map(relation.columns.map((name) => [name, columns.get(name)!])),
+    }));
   if (relation.op === 'anybody') return [anybodySlot(inputs)];
   const slots = earlier[relation.input]!;
   if (relation.op === 'aggregate') return lowerAggregate(inputs, relation, slots);

@@ -86,6 +86,8 @@ export const JoinerRelation = z.discriminatedUnion('op', [
     order: z.array(z.strictObject({ column: name, descending: z.boolean(), nullsFirst: z.boolean() })).max(MAX_COLUMNS),
     matched: name,
   }),
+  /** The rows of both inputs, as by UNION ALL. Each input has these columns, with the same types. */
+  z.strictObject({ op: z.literal('union'), left: index, right: index, columns: z.array(name).max(MAX_COLUMNS) }),
 ]);
 export type JoinerRelation = z.infer<typeof JoinerRelation>;
 

@@ -161,6 +161,27 @@ const splitAggregate = (
   };
 };
 
+/** Each input answers the whole request, and the joiner takes the rows of both. */
+const splitUnion = (splitter: Splitter, inputs: readonly PersonRelation[], pushdown: Pushdown): Parts => {
+  // Both inputs may have the same value of a key.
+  const counted = pushdown.terms.find(({ fn }) => fn === 'countDistinct');
+  if (counted) throw distinctKeyRefusal(counted);
+  const parts = inputs.map((input) => splitter.split(input, pushdown));
+  const columns = [...pushdown.keys, ...pushdown.terms].map(() => splitter.name());
+  const trees = parts.map(({ tree, keys, terms }): RelationTree => {
+    const values = [...keys, ...terms].map((value, i) => ({ name: columns[i]!, value }));
+    return { operator: { op: 'project', columns: values }, inputs: [tree] };
+  });
+  const termOf = (name: string, i: number): Expression =>
+    parts.every(({ terms }) => isOne(terms[i]!)) ? integer(1) : column(name);
+  return {
+    tree: { operator: { op: 'union', columns }, inputs: trees },
+    keys: columns.slice(0, pushdown.keys.length).map(column),
+    terms: columns.slice(pushdown.keys.length).map(termOf),
+    required: [],
+  };
+};
+
 /** The joiner can only pick a window's first rows. Throws Refusal unless the request needs no more. */
 const withoutWindow = (
   { inputs: [input], facts, reach }: PersonRelation,
@@ -205,6 +226,7 @@ const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: P
   if (use) return pushIntoSlice(splitter, relation, use, pushdown);
   if (operator.op === 'aggregate') return splitAggregate(splitter, relation, operator, pushdown);
   if (operator.op === 'window') return splitter.split(withoutWindow(relation, operator, pushdown), pushdown);
+  if (operator.op === 'union') return splitUnion(splitter, inputs, pushdown);
   if (operator.op === 'product') throw subjectLeavesVault(origins.get(operator));
   if (operator.op === 'pairing') return splitPair(splitter, relation, operator, pushdown);
   if (operator.op !== 'join')

@@ -147,6 +147,28 @@ const scaledOperator = (
   return { operator: { ...operator, aggregates }, columns };
 };
 
+interface ScaledTree {
+  readonly tree: RelationTree;
+  readonly columns: Places;
+}
+
+/** The inputs of a union must count each column in the same unit. */
+const withEqualPlaces = (inputs: readonly ScaledTree[], names: readonly string[]): ScaledTree[] => {
+  const decimals = names.filter((name) => inputs.some(({ columns }) => columns.get(name) !== undefined));
+  const most = new Map(
+    decimals.map((name) => [name, Math.max(...inputs.map(({ columns }) => columns.get(name) ?? 0))]),
+  );
+  return inputs.map(({ tree, columns }) => {
+    const valueOf = (name: string): Expression =>
+      shifted(column(name), (most.get(name) ?? 0) - (columns.get(name) ?? 0));
+    const values = names.map((name) => ({ name, value: valueOf(name) }));
+    return {
+      tree: decimals.length > 0 ? { operator: { op: 'project', columns: values }, inputs: [tree] } : tree,
+      columns: most,
+    };
+  });
+};
+
 const scaledContribution = (of: Contribution, columns: Places): Contribution => {
   const filter = of.filter && { filter: requireUnscaled(scaled(of.filter, columns)) };
   if (!('value' in of)) return { ...of, ...filter };
@@ -162,12 +184,13 @@ const scaledContribution = (of: Contribution, columns: Places): Contribution => 
  */
 export const inWholeNumbers = (grouping: Grouping): Grouping => {
   const partialOf = remembered(scaledPartial);
-  const treeOf = remembered((tree: RelationTree): { tree: RelationTree; columns: Places } => {
+  const treeOf = remembered((tree: RelationTree): ScaledTree => {
     if (tree.partial) {
       const { partial, columns } = partialOf(tree.partial);
       return { tree: { ...tree, partial }, columns };
     }
-    const inputs = tree.inputs.map((input) => treeOf(input));
+    const own = tree.inputs.map((input) => treeOf(input));
+    const inputs = tree.operator.op === 'union' ? withEqualPlaces(own, tree.operator.columns) : own;
     const { operator, columns } = scaledOperator(tree.operator, new Map(inputs.flatMap((input) => [...input.columns])));
     return {
       tree: { operator: withOrigin(operator, origins.get(tree.operator)), inputs: inputs.map((input) => input.tree) },
