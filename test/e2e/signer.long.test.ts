@@ -4,9 +4,11 @@ import { signerScript } from './installation/script.ts';
 import { useSystem } from './installation/system.ts';
 import { appliedExamples } from './scenarios/examples.ts';
 import { restartedApiServer } from './scenarios/failures/api-server.ts';
+import { publisher } from './scenarios/publisher.ts';
 import { chartWithTask, ownQuestionScenario, repeatedApply } from './scenarios/signer.ts';
 
 useSystem(signerScript);
 
 together('unsigned Tasks', appliedExamples, ownQuestionScenario, chartWithTask, repeatedApply);
+inTurn('with new tables', publisher);
 inTurn('faults', restartedApiServer);

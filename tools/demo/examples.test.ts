@@ -15,8 +15,12 @@ const files = globSync('**', { cwd: folder, withFileTypes: true })
   .filter((file) => !file.startsWith('gitops/'));
 const isTask = (file: string): boolean => /^\W*kind"?: *"?Task\b/m.test(readFileSync(join(folder, file), 'utf8'));
 
+/** A scenario of its own holds each of these against its truth. */
+const WITH_SCENARIO = ['publisher/task.yaml'];
+
 test('every Task manifest has a truth, against which a scenario holds its result', () => {
-  expect(files.filter(isTask).toSorted()).toEqual(Object.keys({ ...purchaseExamples, ...receiptExamples }).toSorted());
+  const known = [...Object.keys({ ...purchaseExamples, ...receiptExamples }), ...WITH_SCENARIO];
+  expect(files.filter(isTask).toSorted()).toEqual(known.toSorted());
 });
 
 /** Tests compute the paths of these files. */

@@ -21,9 +21,10 @@ export const joinedVaults = vaultNames.map((vault, i) => ({ vault, domain: i ===
 export const joining = (plan: JoinPlan, task: TaskBuilder, world: World): TaskBuilder => {
   for (const { vault, domain } of joinedVaults) {
     const partners = vaultNames.filter((other) => other !== vault);
+    const further = plan.sides.find((side) => side.domain === domain)?.tables ?? [];
     const offer = anOffer(vault, {
       revision: 1,
-      domains: [{ name: domain, usages: ['marketing'], classes: ['query'] }],
+      domains: [domain, ...further].map((name) => ({ name, usages: ['marketing'], classes: ['query'] })),
       matching: { identifiers: [EMAIL], partners, hosts: [...enterprises] },
     });
     world.block(registerCommand(world, offer));

@@ -4,6 +4,8 @@
  * observer knows the noise of every Vault that Ann has not left, as if it were their own.
  */
 import { isDeepStrictEqual } from 'node:util';
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { AccessTrace } from '@scs/enclave-sidecar/testing/access-trace.ts';
 import { planOfVault, type Plan } from '@scs/protocol/plan';
 import type { JoinPlan } from '@scs/protocol/sql';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
@@ -40,13 +42,25 @@ const once = <Key, Value>(made: Map<Key, Value>, key: Key, make: () => Value): V
 export class JoinAudit implements AsyncDisposable {
   readonly #snapshots = new Map<string, Promise<TestSnapshot>>();
   readonly #rows = new Map<Plan, Map<string, Promise<Uint8Array>>>();
+  readonly #catalogue: Catalogue;
+
+  constructor(catalogue = joinCatalogue()) {
+    this.#catalogue = catalogue;
+  }
+
+  /** A digest of every address that the joiner touches, and of every branch that it takes. */
+  async trace(plan: Plan, records: JoinedRecords): Promise<string> {
+    const trace = new AccessTrace();
+    await this.#joined(plan, records, { instantiate: trace.instantiate });
+    return trace.digest();
+  }
 
   /** The exact numbers, and the size of each message that the joiner reads. */
-  async #joined(plan: Plan, records: JoinedRecords) {
+  async #joined(plan: Plan, records: JoinedRecords, options: Parameters<typeof joinRows>[2] = {}) {
     const vaults: TestRows[] = [];
     for (const [i, member] of joinedVaults.entries()) {
       const key = JSON.stringify(records[i]);
-      const snapshot = await once(this.#snapshots, key, () => snapshotOfRows(joinCatalogue(), records[i]!));
+      const snapshot = await once(this.#snapshots, key, () => snapshotOfRows(this.#catalogue, records[i]!));
       const made = once(this.#rows, plan, () => new Map<string, Promise<Uint8Array>>());
       vaults.push({
         ...member,
@@ -54,7 +68,10 @@ export class JoinAudit implements AsyncDisposable {
       });
     }
     const messages: unknown[] = [];
-    const numbers = await joinRows(joinPlanOf(plan), vaults, { onRead: (...message) => messages.push(message) });
+    const numbers = await joinRows(joinPlanOf(plan), vaults, {
+      ...options,
+      onRead: (...message) => messages.push(message),
+    });
     // Nobody here is above the record cap.
     return { numbers: [...numbers, 0n], messages };
   }

@@ -224,5 +224,8 @@ export const declaredMatchRates = async (
   const people = tables
     .filter(({ owner, withoutPeople }) => !owner && !withoutPeople)
     .map(({ name }) => end(name, { columns: ['subject'], fields: ['subject'] }));
-  return ratesOf(sql, [...(await personLinks(sql, people, () => true)), ...links]);
+  // Two companies' subjects are never compared, and may be stored in different types.
+  const isInOneVault = ({ from, to }: RatedLink): boolean =>
+    files.get(from.table)!.some(({ vault }) => files.get(to.table)!.some((other) => other.vault === vault));
+  return ratesOf(sql, [...(await personLinks(sql, people, () => true)).filter(isInOneVault), ...links]);
 };

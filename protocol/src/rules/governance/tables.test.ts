@@ -139,6 +139,25 @@ test('X4, G5: a row limit needs version 7, and voters read it', () => {
   );
 });
 
+test('X4, G5: unshared needs version 10 and an identifier, and voters read it', () => {
+  const change = (unshared: string): CatalogueChange => ({
+    kind: 'setTable',
+    table: {
+      name: 'visit',
+      unshared: [unshared],
+      columns: [decimal('dose')],
+      identifiers: [{ name: 'email', form: { kind: 'email' } }],
+    },
+  });
+  const world = new World();
+  expect(world.faultOf(aCatalogueChange(world, [change('dose')]))).toBe('ChangeInvalid');
+  expect(enacted(world, change('email')).difference).toContain('visit has no two subjects with the same email');
+  const old = new World(aGenesis({ protocolVersion: 9 }));
+  expect(old.faultOf(aCatalogueChange(old, [change('email')]))).toBe('ProtocolVersionOld');
+  const genesis = Genesis.safeParse({ ...old.genesis, catalogue: catalogueInForce(world.state) });
+  expect(genesis.error?.message).toContain('unshared');
+});
+
 test.each<[Partial<ColumnDefinition>, ColumnDefinition['derivation'], string]>([
   [{ common: ['tea'] }, { kind: 'text', from: 'x' }, 'also lists tea'],
   [{ key: true }, { kind: 'text', from: 'x' }, 'becomes a key'],

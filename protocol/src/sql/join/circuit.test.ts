@@ -14,8 +14,9 @@ import {
   type Group,
 } from '../../testing/sql/sql-join.ts';
 import { call, column, constant, date, DOMAIN, scan, sum } from '../../testing/sql/sql.ts';
+import { checkFunctionVersions } from '../check/version.ts';
 import { MAX_DAY, MIN_DAY } from '../constants.ts';
-import { decodeReportPlan, decodeSqlPlan, encodeSqlPlan } from '../encoding.ts';
+import { decodeReportPlan, decodeSqlPlan, encodeSqlPlan, NO_PLAN } from '../encoding.ts';
 import { noisedVectors } from '../mechanism.ts';
 import type { Expression } from '../plan-expressions.ts';
 import { PlanError } from '../problem.ts';
@@ -142,6 +143,34 @@ describe('the checker', () => {
     const onOneDay = call('eq', column('day'), date('2017-03-01'));
     expect(where(onOneDay)).not.toThrow();
     expect(where(onOneDay, 7)).toThrow(/day is asked in ranges of at least 7 days/);
+  });
+
+  /** The purchases from `from` on and those before `until`, as one relation with the column `day`. */
+  const united = (from: string, until: string, columns = ['day']): JoinPlan => {
+    const plan = liftPlan();
+    plan.relations.push(
+      { op: 'filter', input: 2, where: call('ge', column('day'), date(from)) },
+      { op: 'filter', input: 2, where: call('lt', column('day'), date(until)) },
+      { op: 'union', left: 3, right: 4, columns },
+    );
+    plan.statements = [{ kind: 'sums', input: 5, dimensions: [], sums: [sum({ fn: 'people' })], scaledDown: [] }];
+    return plan;
+  };
+
+  test("S2: judges the cuts of a union's inputs together, and follows a day through it", () => {
+    const check = (plan: JoinPlan) => () => resolvedJoin(plan, joinCatalogue(7));
+    expect(check(united('2017-03-08', '2017-03-01'))).not.toThrow();
+    expect(check(united('2017-03-02', '2017-03-01'))).toThrow(/at least 7 days/);
+    const narrowed = united('2017-03-08', '2017-03-01');
+    narrowed.relations.push({ op: 'filter', input: 5, where: call('lt', column('day'), date('2017-03-09')) });
+    narrowed.statements[0]!.input = 6;
+    expect(check(narrowed)).toThrow(/at least 7 days/);
+    expect(check(united('2017-03-08', '2017-03-01', ['absent']))).toThrow(/no column absent/);
+  });
+
+  test('X4: version 9 refuses a union as a master of that release does', () => {
+    expect(() => checkFunctionVersions(united('2017-03-08', '2017-03-01'), 9)).toThrow(NO_PLAN);
+    expect(() => checkFunctionVersions(united('2017-03-08', '2017-03-01'), 10)).not.toThrow();
   });
 
   test('refuses fractions, and a key that would leave its Vault', () => {

@@ -55,6 +55,10 @@ test.each(
   sum(i), sum(wave) FROM (SELECT i, wave, row_number() OVER (PARTITION BY email ORDER BY wave + size DESC NULLS LAST, i) r FROM contact JOIN sale USING (email)) p WHERE r < 2
   sum(i * cost) FROM contact JOIN (SELECT DISTINCT ON (email) email, i FROM sale ORDER BY email, day) s USING (email)
   sum(t / wave), count(*) FILTER (WHERE t / 200 > 0.01) FROM (SELECT email, max(wave) wave FROM contact WHERE wave < 3 GROUP BY 1) c JOIN (SELECT email, sum(x) t FROM sale GROUP BY 1) s USING (email)
+  count(*), sum(cost), sum(i), count(DISTINCT email) FROM contact FULL JOIN sale USING (email)
+  count(*), count(c.email), count(s.email), sum(x) FROM contact c FULL JOIN sale s ON c.email = s.email AND wave = size
+  count(*), sum(v), k FROM (SELECT email, x v, size k FROM sale UNION ALL SELECT email, cost, wave + 1 FROM contact) u GROUP BY k
+  count(*) FROM (SELECT email, size FROM sale UNION SELECT email, wave FROM contact) u
   sum(r) FROM contact JOIN (SELECT a.email, count(*) r FROM sale a JOIN sale b USING (bill) GROUP BY 1) s USING (email)
 `),
 )('slices and joiner together answer as PostgreSQL: %s', (text) => {

@@ -1,0 +1,110 @@
+/**
+ * Each kind of plan that the planner chooses for a join reveals no more of a person than their Vaults charge, and
+ * leaves the joiner's accesses and messages alone (J3, J5). The records belie the catalogue's claims on purpose.
+ */
+import { afterAll, expect, test } from 'vitest';
+import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
+import { withTableFile } from '@scs/client/tables';
+import { loadPostgres } from '@scs/client/postgres';
+import type { TestRecord } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import { ANN } from '@scs/executor/testing/people.ts';
+import { planReport, textWithPlacement } from '@scs/planner';
+import { JoinPlan, TABLE_COLUMN } from '@scs/protocol/sql';
+import { BRAND, CAMPAIGNS, EMAIL, joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
+import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
+import { exactLoss, leaksIn, type Observation } from '../exact/exact-loss.ts';
+import { certifiedPlan, JoinAudit, type JoinedRecords } from './joins.ts';
+
+const MEMBER = 'brand.member';
+const catalogue = withTableFile(
+  `table: ${MEMBER}
+parent: global
+rows: one-per-subject
+subject: member_id
+unshared: [email]
+joins: [${BRAND}]
+columns: { tier: [a, b, c], email: { identifier: email, joins: [${DOMAIN}] } }`,
+  'tables.yaml',
+  'CatalogueInvalid',
+  joinCatalogue(),
+);
+const audit = new JoinAudit(catalogue);
+afterAll(() => audit[Symbol.asyncDispose]());
+
+const DAYS = ['2017-03-01', '2017-06-01', '2017-09-01'];
+/** Three rows in each table, also in the one that claims a single row. */
+const recordsOf = (vault: number, subject: string, identifier: string): TestRecord[] =>
+  DAYS.flatMap((day, i): TestRecord[] => {
+    const who = { subject, [EMAIL]: identifier };
+    if (vault > 0)
+      return [{ ...who, 'purchase.day': day, 'purchase.cents': (-1) ** i * 900_000, 'purchase.basket': subject + day }];
+    return [
+      { ...who, [TABLE_COLUMN]: BRAND, 'contact.campaign': CAMPAIGNS[i], 'contact.day': day },
+      { ...who, [TABLE_COLUMN]: MEMBER, [`${MEMBER}.tier`]: subject === ANN ? 'c' : ['a', 'b'][i % 2] },
+    ];
+  });
+/** Bob is in every Vault, and Cyd in all but the last. */
+const withAnn = (...identifiers: readonly string[]): JoinedRecords =>
+  identifiers.map((identifier, vault) => [
+    ...recordsOf(vault, ANN, identifier),
+    ...['bob', 'cyd'].slice(0, vault < 2 ? 2 : 1).flatMap((who) => recordsOf(vault, who, who)),
+  ]);
+/** Where Ann shares an address, her event takes the one place of its row, and so moves another person. */
+const PEOPLE = [withAnn(ANN, ANN, ANN), withAnn('bob', 'bob', 'cyd'), withAnn('cyd', ANN, 'bob')];
+
+const OWN = 'member m JOIN contact c ON c.email = m.email';
+const ALL = `${OWN} JOIN purchase p ON p.email = m.email`;
+
+/** The plan of the first Task, or with `sums` that of the last under bounds of 1. */
+const planOf = async (statement: string): Promise<JoinPlan> => {
+  const text = textWithPlacement(statement, {
+    sides: [[BRAND, MEMBER], [DOMAIN]],
+    pooled: statement.includes('pooled') ? [MEMBER] : [],
+  });
+  const report = planReport({ text, name: 'statement' }, catalogue, await loadPostgres());
+  const budget = { rho: 0.1, maxRho: 0.1, fresh: true };
+  const preparation = await prepare(report, budget, { draws: 3, threshold: 10 }, { stored: async () => [] });
+  const { plan } = plannedRequests(preparation).at(statement.includes('search') ? 0 : -1)!;
+  // Ann must exceed every bound, or missing clipping would not show.
+  const statements = plan.statements.map((one) =>
+    one.kind === 'sums' ? { ...one, sums: one.sums.map((sum) => ({ ...sum, length: '1' })) } : one,
+  );
+  return JoinPlan.parse({ ...plan, statements });
+};
+
+test.each([
+  ['two tables on one side, with one event for a row', `SELECT tier, count(*), sum(spend) FROM ${ALL} GROUP BY 1`],
+  [
+    'subjects and keys, counted once',
+    `SELECT tier, count(DISTINCT member_id), count(DISTINCT basket) AS pooled FROM ${ALL} GROUP BY 1`,
+  ],
+  [
+    'the first row of a join',
+    `SELECT campaign, count(*), sum(spend) FROM (SELECT DISTINCT ON (m.email, day) campaign, spend FROM ${ALL.replace('contact', 'contact(events => 2)').replace('purchase', 'purchase(events => 2)')} ORDER BY m.email, day, contact_day) t GROUP BY 1`,
+  ],
+  [
+    'a full join',
+    `SELECT tier, count(*), sum(spend) FROM (${OWN}) FULL JOIN purchase p ON p.email = m.email GROUP BY 1`,
+  ],
+  [
+    'a union',
+    `SELECT n, count(*) FROM (SELECT m.email, 1 AS n FROM ${OWN} UNION ALL SELECT email, 2 FROM purchase) u GROUP BY 1`,
+  ],
+  ['a quotient', `SELECT sum(mean) FROM (SELECT avg(spend) AS mean FROM ${ALL} GROUP BY m.email) t`],
+  [
+    'a search for cells',
+    `SELECT n AS search, count(*) FROM (SELECT count(*) AS n FROM ${ALL} GROUP BY m.email) t GROUP BY 1`,
+  ],
+])('J3, J5: %s', async (_, statement) => {
+  const plan = certifiedPlan(await planOf(statement), catalogue);
+  const observations: Observation[] = [];
+  for (const records of PEOPLE) observations.push(...(await audit.observe(plan, records, [[0], [1], [0, 1, 2]])));
+  const losses = observations.map(exactLoss);
+  expect(leaksIn(losses)).toEqual([]);
+  expect(Math.max(...losses.map(Number))).toBeGreaterThan(0.1);
+
+  const traces = [];
+  for (const records of [PEOPLE[0]!, withAnn('ann 1', 'ann 2', 'ann 3')]) traces.push(await audit.trace(plan, records));
+  expect(traces[1]).toBe(traces[0]);
+});

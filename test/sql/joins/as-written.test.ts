@@ -1,0 +1,140 @@
+/**
+ * Statements across companies run as other clean rooms write them. Without noise, each gives what DuckDB gives on the
+ * files. One that is refused suggests another, which runs.
+ */
+import { globSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { DuckDBInstance } from '@duckdb/node-api';
+import { afterAll, describe, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { relationsIn } from '@scs/planner';
+import { fileRecords, Trial } from '@scs/trial';
+import { written } from '@scs/trial/internal/testing/exports.ts';
+import { companyFiles } from './companies.ts';
+
+const lines = (text: string): string[] => text.trim().split(/\n\s*/);
+const BOTH = 'users u JOIN customers c ON c.email = u.email';
+const TOUCHES = 'sales s JOIN ads a ON a.email = s.email AND a.shown_at <= s.sold_at';
+
+/** These are exact whether or not subjects share addresses. */
+const EXACT = lines(`
+  SELECT count(DISTINCT u.email) FROM users u JOIN ads a ON a.email = u.email JOIN sales s ON s.email = u.email
+  SELECT segment, count(*) FROM ads a, customers c, users u WHERE a.email = c.email AND u.email = c.email AND tier <> 'a' GROUP BY 1
+  SELECT pet, count(DISTINCT p.email) FROM panelists p JOIN users u USING (email) JOIN customers c ON c.email = u.email LEFT JOIN optouts x ON x.email = p.email WHERE x.email IS NULL GROUP BY 1
+  SELECT segment, count(DISTINCT u.user_id), count(DISTINCT c.customer_id), count(*) FROM ${BOTH} GROUP BY 1
+  SELECT count(u.user_id), count(c.customer_id) FROM users u LEFT JOIN customers c ON c.email = u.email
+  SELECT title, count(DISTINCT a.ad_id), count(DISTINCT a.user_id), sum(cost) FROM ads a JOIN customers c ON c.email = a.email JOIN campaigns k ON k.campaign_id = a.campaign_id GROUP BY 1
+  SELECT count(DISTINCT o.order_id), sum(amount) FROM ads a JOIN customers c ON c.email = a.email JOIN orders o ON o.customer_id = c.customer_id AND o.ordered > a.shown
+  SELECT tier, sku, sum(quantity) FROM orders o, users u, items t, customers c WHERE o.customer_id = c.customer_id AND c.email = u.email AND t.order_id = o.order_id GROUP BY 1, 2
+  SELECT channel, count(*), count(k.click_id) FROM customers c JOIN ads a ON a.email = c.email LEFT JOIN clicks k ON k.ad_id = a.ad_id GROUP BY 1
+  SELECT e.email IS NULL, count(DISTINCT o.customer_id), sum(amount) FROM customers c LEFT JOIN (SELECT DISTINCT email FROM ads) e ON e.email = c.email LEFT JOIN orders o ON o.customer_id = c.customer_id GROUP BY 1
+  SELECT count(DISTINCT lower(u.email)) FROM users u JOIN (SELECT md5(lower(trim(email))) AS hem FROM customers WHERE email <> '') c ON md5(lower(u.email)) = c.hem
+  SELECT channel, count(*), sum(revenue) FROM (SELECT revenue, channel, row_number() OVER (PARTITION BY sale_id ORDER BY shown_at DESC) n FROM ${TOUCHES}) t WHERE n = 1 GROUP BY 1
+  SELECT channel, sum(revenue) FROM (SELECT DISTINCT ON (s.email, sold_at) revenue, channel FROM ${TOUCHES} ORDER BY s.email, sold_at, shown_at) t GROUP BY 1
+  SELECT channel, sum(revenue) FROM (SELECT *, row_number() OVER (PARTITION BY email ORDER BY shown_at) n FROM ads) a JOIN sales s ON s.email = a.email AND sold >= shown WHERE n = 1 GROUP BY 1
+  SELECT tier, segment, count(*), count(DISTINCT coalesce(u.email, c.email)) FROM users u FULL JOIN customers c ON u.email = c.email GROUP BY 1, 2
+  SELECT count(*), sum(cost), sum(revenue) FROM ads a FULL JOIN sales s ON s.email = a.email AND sold = shown
+  SELECT kind, count(DISTINCT email), sum(v) FROM (SELECT email, 'ad' AS kind, cost AS v FROM ads UNION ALL SELECT email, 'sale', revenue * 1.5 FROM sales UNION ALL SELECT email, 'panel', 1 FROM panelists) e GROUP BY 1
+  SELECT n, count(*) FROM (SELECT email, count(*) n FROM (SELECT email, shown FROM ads UNION SELECT email, sold FROM sales) e GROUP BY 1) p GROUP BY 1
+  SELECT date_trunc('month', shown), count(DISTINCT a.email) FROM ads a JOIN customers USING (email) GROUP BY 1
+  SELECT tier, avg(mean) FROM (SELECT email, tier, avg(revenue) mean FROM users JOIN sales USING (email) GROUP BY 1, 2) p GROUP BY 1
+  SELECT count(*) FROM users JOIN sales USING (email) WHERE revenue > (SELECT avg(revenue) FROM sales)
+`);
+/** These need each subject to be a person. */
+const OF_SUBJECTS = lines(`
+  SELECT least(n, 4), count(*) FROM (SELECT a.user_id, count(*) n FROM ads a JOIN customers c ON c.email = a.email GROUP BY 1) p GROUP BY 1
+  WITH seen AS (SELECT c.customer_id, min(shown) AS since FROM ads a JOIN customers c ON c.email = a.email GROUP BY 1) SELECT count(DISTINCT seen.customer_id), sum(amount) FROM seen LEFT JOIN orders o ON o.customer_id = seen.customer_id AND ordered >= since
+  SELECT sum(amount) FROM orders WHERE customer_id IN (SELECT c.customer_id FROM customers c JOIN ads a ON a.email = c.email)
+`);
+/** Each has a part of the reason, and of the statement that is suggested. */
+const NOT_PRIVATE = [
+  [
+    'SELECT channel, sum(revenue) FROM ads a JOIN sales s ON sale_id = ad_id GROUP BY 1',
+    'lie in different Vaults',
+    'ON s.email = a.email GROUP BY 1',
+  ],
+  [
+    'SELECT count(*) FROM users u JOIN customers c ON u.user_id = c.customer_id',
+    'lie in different Vaults',
+    'ON u.email = c.email',
+  ],
+  [`SELECT count(*) FROM ${BOTH} OR u.user_id = c.customer_id`, 'two ways to match', 'ON c.email = u.email'],
+  [
+    'SELECT count(*) FROM users, customers WHERE score = grade',
+    'only email is known',
+    'WHERE users.email = customers.email',
+  ],
+  ['SELECT email FROM customers EXCEPT SELECT email FROM optouts', 'rows of single people', 'SELECT count(*) FROM ('],
+  [`SELECT count(*) FROM ${BOTH} WHERE u.email = 'p70@example.org'`, 'pick out', 'JOIN customers USING (email)'],
+] as const;
+const CROWDED = `SELECT tier, region, score, grade, count(*) FROM ${BOTH} GROUP BY 1, 2, 3, 4`;
+const BUSY = `SELECT channel, count(DISTINCT sale_id) FROM ${TOUCHES} GROUP BY 1`;
+
+const ending = new AsyncDisposableStack();
+afterAll(() => ending.disposeAsync());
+
+const opened = async (shared: number) => {
+  const folder = ending.use(written(companyFiles(shared)));
+  const trial = new Trial(ending.use(await fileRecords({ data: folder.data, identifier: 'email' })));
+  const instance = ending.adopt(await DuckDBInstance.create(':memory:', { threads: '1' }), (one) => one.closeSync());
+  const duckDb = ending.adopt(await instance.connect(), (one) => one.closeSync());
+  for (const file of globSync(join(folder.path, '*/*.csv')))
+    await duckDb.run(`CREATE TABLE ${basename(file, '.csv')} AS FROM '${file}'`);
+
+  const plan = (text: string) => trial.plan({ text, name: 'It' });
+  const expectAnswer = async (text: string): Promise<void> => {
+    const { tables } = await trial.ask({ text, name: 'It' }, { budget: 90, noise: false });
+    const { result, notes } = tables[0]!;
+    // The trial compares SCS's own result with its truth, and says so if they differ.
+    expect(notes.filter(({ code }) => /^(differs|truth)-/.test(code))).toEqual([]);
+    const rows = (await duckDb.runAndReadAll(text)).getRowsJson();
+    const truths = rows.map((row) => expect.closeTo(Number(row.at(-1)), 3) as unknown);
+    expect(result.rows).not.toEqual([]);
+    for (const row of result.rows) expect([Number(row.at(-1)!.trial?.truth)]).toEqual([expect.toBeOneOf(truths)]);
+  };
+  const suggestionFor = async (text: string, reason: string): Promise<string> => {
+    const refusal = await plan(text).then(() => '', String);
+    expect(refusal).toContain(reason);
+    const suggested = /(?:runs is|this runs):\n {2}(.*)$/.exec(refusal)?.[1] ?? expect.unreachable(refusal);
+    await expectAnswer(suggested);
+    return suggested;
+  };
+  return { plan, expectAnswer, suggestionFor };
+};
+const [unshared, shared] = [await opened(0), await opened(0.15)];
+
+const limitsIn = ({ statements }: Awaited<ReturnType<typeof shared.plan>>): number[] =>
+  relationsIn([statements[0]!.aggregates[0]!.relation]).flatMap(({ partial }) => partial?.limit ?? []);
+
+describe('where each subject has an address of their own', () => {
+  test.each([...OF_SUBJECTS, ...(LONG_RUN ? EXACT : [])])('%s', unshared.expectAnswer);
+
+  test('a table of one row a person carries one event, so 1,200 cells fit', async () => {
+    const report = await unshared.plan(CROWDED);
+    expect([limitsIn(report), report.statements[0]!.warnings]).toEqual([[1, 1], []]);
+  });
+
+  test.each(NOT_PRIVATE)('%s is refused', async (text, reason, suggested) =>
+    expect(await unshared.suggestionFor(text, reason)).toContain(suggested),
+  );
+});
+
+describe('where subjects share addresses', () => {
+  test.each(EXACT)('%s', shared.expectAnswer);
+
+  test.each(OF_SUBJECTS)('%s is refused with its rewrite', async (text) =>
+    expect(await shared.suggestionFor(text, 'several subjects may share one email')).not.toMatch(/SELECT \w\.\w+_id/),
+  );
+
+  test.each([
+    [CROWDED, [2, 2], 'only 2 of the subjects who share one email'],
+    [BUSY, [8, 8], 'only the latest 8 events'],
+  ])('%s carries the events that fit, and counts who had more', async (text, limits, warning) => {
+    const report = await shared.plan(text);
+    expect(limitsIn(report)).toEqual(limits);
+    expect(report.statements[0]).toMatchObject({
+      warnings: [{ text: expect.stringContaining(warning) }],
+      aggregates: [{ clipped: { effect: 'fewerRows' } }],
+    });
+  });
+});
