@@ -13,9 +13,9 @@ import { encodeGenesis, type Amendment } from '@scs/protocol/governance';
 import { API_VERSION, registrationName, type RegistrationSpec } from '@scs/protocol/resources';
 import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
 import { masterKey } from '@scs/protocol/testing/keys.ts';
-import { run } from '../../tools/scripts/host/run.ts';
-import { ensureHelm, ensureKubectl } from '../../tools/cluster/cluster.ts';
+import { ensureKubectl } from '../../tools/cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../../tools/cluster/kubectl.ts';
+import { chartObjects } from './masters/chart-objects.ts';
 import { InProcessGroup, until } from './masters/group.ts';
 
 let group: InProcessGroup;
@@ -59,19 +59,8 @@ beforeAll(async () => {
     const identity = { kind: 'master', name: `master-${seat}`, publicKey, address: addressOf(publicKey) } as const;
     await writeKeyFolder(at(`keys/master-${seat}`), { public: identity, secrets: { 'durable.key': seed } });
   }
-  const chart = await run(await ensureHelm(), [
-    'template',
-    join(import.meta.dirname, '../../charts/scs'),
-    '--namespace=scs-system',
-    '--kube-version=1.34.0',
-    `--set-file=genesis=${at('genesis.bin')}`,
-    '--set=simulation=true,devnet.enabled=true,submitterNamespaces={roastery}',
-    '--show-only=templates/rbac.yaml',
-    '--show-only=templates/genesis.yaml',
-    '--show-only=templates/admission.yaml',
-  ]);
   await kubectl('config', 'set-context', '--current', '--namespace=scs-system');
-  await kubectl.applyText(chart);
+  await kubectl.applyText(await chartObjects(at('genesis.bin')));
   await Promise.all([0, 1, 2].map((seat) => group.startMaster(seat)));
   await until('the actors are shown', async () => (await kubectl('get', 'actors')).includes('roastery'));
 });

@@ -2,12 +2,13 @@
  * G3, H4: a falsified slice costs its maker stake in the contracts. Masters, Vaults, enclaves, the
  * plugin and the Move VM are real, and the stakes are those of the manual's group.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import type { AccountOutput } from '@scs/cli/internal/money/account-view.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
+import { Ledger } from '@scs/client/cluster';
 import { writeKeyFolder } from '@scs/client/internal/keys/key-folder.ts';
 import { readConfig } from '@scs/operator/internal/master/startup/config.ts';
 import { orderingOnAptos } from '@scs/operator/internal/master/startup/ordering.ts';
@@ -18,15 +19,18 @@ import { encodeGenesis } from '@scs/protocol/governance';
 import { API_VERSION } from '@scs/protocol/resources';
 import { bondedBy } from '@scs/protocol/rules';
 import { aGenesis, aPolicy, enterprises } from '@scs/protocol/testing/genesis.ts';
-import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
+import { actorKey, masterKey, testKey } from '@scs/protocol/testing/keys.ts';
 import { FOR_TRAINING } from '@scs/protocol/testing/rounds.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
 import { startDevnet } from '../../../contracts/devnet/testing/devnet.ts';
 import { setUp } from '../../../contracts/set-up.ts';
+import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
+import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
 import { repository } from '../../../tools/demo/folders.ts';
 import { runSlice as lyingSlice } from '../../e2e/challenges/liar-slice.ts';
 import { serveEnterprise } from '../../group/enterprise.ts';
+import { chartObjects } from '../masters/chart-objects.ts';
 import { InProcessGroup, until } from '../masters/group.ts';
 
 const HOUSEHOLDS = Array.from({ length: 200 }, (_, i) => `h${i}`);
@@ -79,6 +83,8 @@ const aGroup = async () => {
   return {
     group,
     at,
+    devnet,
+    chainUrl,
     failed: fault.reject,
     asRoastery: (...args: string[]) => run({ SCS_KEYS: at('keys') }, [...args, '-n', 'roastery']),
     account: (name: string, ...args: string[]) => run({ SCS_WALLET_KEY: actorKey(name).seed }, ['account', ...args]),
@@ -140,4 +146,46 @@ test('a slice that counts one too many costs what group policy has said', { time
     return printed.includes('alder/shoppers') ? printed : undefined;
   });
   expect(asked).not.toContain('birch/shoppers');
+});
+
+test('an invited enterprise bonds its stake as the manual says', { timeout: 900_000 }, async () => {
+  const { group, at, devnet, chainUrl } = await aGroup();
+  const kubectl = await kubectlOf(group.plane.kubeconfig);
+  await kubectl('config', 'set-context', '--current', '--namespace=scs-system');
+  await kubectl.applyText(await chartObjects(at('genesis.bin')));
+  await until('the actors are shown', async () => (await kubectl('get', 'actors')).includes('roastery') || undefined);
+  const path = dirname(await ensureKubectl());
+  const as = (party: string, ...args: string[]) =>
+    symphony(args, { environment: { HOME: at(party), PATH: path }, now: new Date() });
+  const { seed, publicKey, address: masterAddress } = masterKey(0);
+  await writeKeyFolder(at('keys/master-0'), {
+    public: { kind: 'master', name: 'master-0', publicKey, address: masterAddress },
+    secrets: { 'durable.key': seed },
+  });
+  await as('operator', 'keygen', 'simulated-root', `--out=${at('keys')}`);
+  const invited = await as(
+    'operator',
+    ...['group', 'invite', 'elm', `--genesis=${at('genesis.bin')}`, `--kubeconfig=${group.plane.kubeconfig}`],
+    ...['--system-namespace=scs-system', `--masters=${group.addresses.join()}`, `--chain-url=${chainUrl}`],
+    `--out=${at('elm.invitation')}`,
+  );
+  expect(invited).toMatchObject({ code: 0 });
+
+  const joinGroup = () =>
+    as('elm', 'join', '--invitation', at('elm.invitation'), '--out', at('elm/group'), '--stake', '800');
+  const first = await joinGroup();
+  const address = /has applied, with the address (0x\w{64})/.exec(first.out)![1]!;
+  expect(first).toMatchObject({ code: 1, err: expect.stringContaining(`${address} cannot pay`) });
+  expect(existsSync(at('elm/group/genesis.bin'))).toBe(true);
+
+  await devnet.aptos.fundAccount({ accountAddress: address, amount: 1e8, options: { waitForIndexer: false } });
+  const ledger = new Ledger(chainUrl, group.genesis);
+  const [asset] = await ledger.view('sym::metadata_address', []);
+  await ledger.call(actorKey('roastery').seed, {
+    address: '0x1',
+    name: 'primary_fungible_store::transfer',
+    typeArguments: ['0x1::fungible_asset::Metadata'],
+    args: [String(asset), address, parseSym('800')],
+  });
+  expect(await joinGroup()).toMatchObject({ code: 0, out: expect.stringContaining('bonded 800 SYM') });
 });
