@@ -1906,6 +1906,9 @@ topics:
       AccountNotProved:
         cause: A warning. The `account` of a receipt was taken, and belongs to none of the person's keys.
         fix: Prove the account with `PUT /v1/account`.
+      AccountMissing:
+        cause: A warning. The receipt was kept, but its person has no wallet, so her earnings may never be paid.
+        fix: Set her wallet with `PUT /v1/account` before the next payout.
       KeyTaken:
         cause: The key belongs to somebody already.
         fix: Make another.

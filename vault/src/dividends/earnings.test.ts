@@ -87,7 +87,9 @@ test('K6: a key is not taken for an account in silence', async () => {
   await store.addKey({ subject: 'ann', publicKey: ANN.publicKey, by: 'subject' });
   for (const key of [ANN.publicKey, ANN.seed]) await expect(keep('ann', `0x${key}`)).rejects.toThrow('AccountIsKey');
   expect((await dividends.ofPerson('ann')).account).toBeUndefined();
+  expect((await keep('ann')).warning?.code).toBe('AccountMissing');
   expect((await keep('ann', ANN.address)).warning).toBeUndefined();
+  expect((await keep('ann')).warning).toBeUndefined();
   expect((await keep('ann', `0x${OTHER.publicKey}`)).warning?.code).toBe('AccountNotProved');
   await prove('ann', OTHER.address, ANN.address);
   await expect(keep('ann', `0x${OTHER.seed}`)).rejects.toThrow('AccountIsKey');

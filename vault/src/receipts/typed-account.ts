@@ -22,6 +22,16 @@ const WAITING = {
     'This account replaces your present one after a week, and nothing shows that it is yours. Prove it with PUT /v1/account, or cancel with DELETE /v1/account/change.',
 } as const;
 
+const NO_WALLET = {
+  code: 'AccountMissing',
+  message:
+    'You have no wallet, so what you earn may never be paid. Set one with PUT /v1/account before the next payout.',
+} as const;
+
+/** A page makes a wallet before the first receipt, but an app may not. */
+export const missingWalletWarning = async (sql: Sql, subject: bigint): Promise<Receipt['warning']> =>
+  (await payoutAccountOf(sql, subject)) ? undefined : NO_WALLET;
+
 /** Warns unless the address is that of one of the subject's keys. Throws RequestRefused. */
 export const takeTypedAccount = async (
   sql: Sql,

@@ -52,7 +52,7 @@ export const Receipt = z
       score: z.int().optional(),
       amount: BaseUnits.optional(),
     }),
-    warning: z.strictObject({ code: z.literal('AccountNotProved'), message: z.string() }).optional(),
+    warning: z.strictObject({ code: z.enum(['AccountNotProved', 'AccountMissing']), message: z.string() }).optional(),
     task: z
       .strictObject({ id: z.string(), height: z.string().optional() })
       .meta({ description: 'The parse task, and the block in which the masters verified its evidence.' }),

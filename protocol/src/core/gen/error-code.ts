@@ -5,6 +5,7 @@ export type ErrorCode =
   | 'AccountBusy'
   | 'AccountDiffers'
   | 'AccountIsKey'
+  | 'AccountMissing'
   | 'AccountNotProved'
   | 'AccuracyUnreachable'
   | 'ActivationKeyMissing'
