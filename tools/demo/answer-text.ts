@@ -45,7 +45,7 @@ const numberCells = (number: ComparedNumber, isMoney: boolean): NumberCells => {
     if (figure === undefined || !Number.isFinite(figure)) return 'none';
     return isMoney ? formatDollars(figure, decimals > 0) : formatNumber(figure, decimals);
   };
-  const caveat = number.noiseOnly ? ' unless biased' : '';
+  const caveat = `${number.noiseOnly ? ' unless biased' : ''}${number.faint ? ', faint' : ''}`;
   return {
     value: format(value),
     interval: `${format(low)} to ${format(high)}${caveat}`,

@@ -11,6 +11,8 @@ export interface NoisedNumber {
   readonly high: number | null;
   /** Present if the number may be biased. */
   readonly noiseOnly?: true;
+  /** Present if its group may be empty. */
+  readonly faint?: true;
   readonly unbiased?: { readonly low: number | null; readonly high: number | null };
 }
 /** A statement's answer, as `-o json` prints it. */

@@ -23,10 +23,10 @@ class Charge:
 
 
 def charge_of(result: Mapping[str, Any]) -> Charge | None:
-    """Reads the JSON of an answer or a fit. Only a trial's has a charge."""
-    trial = result.get("trial")
-    if not trial:
+    """Reads the JSON of an answer or a fit. Only a trial's has a charge, and a study states its own."""
+    text = next((note["text"] for note in result.get("allNotes", ()) if note["code"] == "trial-cost"), None)
+    if text is None:
         return None
-    text = next(note["text"] for note in result["allNotes"] if note["code"] == "trial-cost")
+    trial = result["trial"]
     percent = float(trial["budget"].removesuffix("%"))
     return Charge(percent, trial["budgetPeriod"], trial["usage"], trial.get("policy"), text)

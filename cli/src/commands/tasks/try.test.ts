@@ -68,7 +68,12 @@ describe('files', () => {
       const paths = options.match(/examples\S+/g)?.map((path) => join(root, path)) ?? [];
       const [, policy = ''] = /--policy (\w+)/.exec(options) ?? [];
       const command = ['try', '--policy', policy, ...data(...paths), sql];
-      expect(readme).toContain(`\n${(await symphony(command)).out.split('\n').at(-1)}\n`);
+      // The cost follows a noised count of people, so its digits vary.
+      const [stated = [], printed = []] = [readme, (await symphony(command)).out].map(
+        (text) => /^(Trial, .* )([\d.]+)(% .*)$/m.exec(text)?.slice(1) ?? [],
+      );
+      expect(printed.toSpliced(1, 1)).toEqual(stated.toSpliced(1, 1));
+      expect(Math.abs(Math.log2(Number(printed[1]) / Number(stated[1])))).toBeLessThan(1);
       const { out } = await symphony([...command, '--runs', '20', '-o', 'csv']);
       const [head = [], ...rows] = out.split('\n').map((line) => line.split(','));
       expect(rows).toHaveLength(2);
