@@ -91,7 +91,7 @@ const answeredAtMs = (record: QuestionRecord): number =>
   allSteps(record).findLast(({ answer, failure }) => answer && !failure)?.signedAtMs ?? 0;
 
 /** Release 9 may have left several records with one meaning. The Task keeps its own, or takes the latest answer. */
-const recordAmong = (task: AppliedTask, records: readonly QuestionRecord[]): QuestionRecord | undefined => {
+export const recordAmong = (task: AppliedTask, records: readonly QuestionRecord[]): QuestionRecord | undefined => {
   const alike = records.filter(recognizerOf(task));
   return (
     alike.find((record) => isRecordOf(task, record)) ?? alike.toSorted((a, b) => answeredAtMs(b) - answeredAtMs(a))[0]

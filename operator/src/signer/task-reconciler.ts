@@ -6,10 +6,10 @@ import { identityOf, refOf } from '../kube/kinds.ts';
 import { sameJson } from '../kube/same-json.ts';
 import type { Requeue } from '../kube/work-queue.ts';
 import { act } from './act.ts';
-import { recognizerOf, type AppliedTask } from './applied-task.ts';
+import type { AppliedTask } from './applied-task.ts';
 import type { SignerContext } from './context.ts';
 import { decideDeleted, decideRecord, decideRun, decideSecret, type SecretAction } from './decide.ts';
-import { gather, gatherDeleted, type Observed } from './gather.ts';
+import { gather, gatherDeleted, recordAmong, type Observed } from './gather.ts';
 import { PLANNING, progressOfError, type Progress } from './progress.ts';
 import { prune } from './pruning.ts';
 import type { QuestionRecord } from './records.ts';
@@ -20,11 +20,12 @@ import { allSteps } from './steps.ts';
 
 /** Cleans up after the deleted Tasks of this name. A question that `task` asks again goes on. */
 const reconcileDeleted = async (context: SignerContext, name: string, task?: AppliedTask): Promise<void> => {
-  const deleted = (await context.records.all())
-    .filter((record) => record.name === name && record.namespace === context.config.taskNamespace)
-    .filter(({ taskUid }) => taskUid !== undefined && taskUid !== task?.metadata.uid)
-    .filter((record) => !task || !recognizerOf(task)(record));
-  for (const record of deleted) {
+  const named = (await context.records.all()).filter(
+    (record) => record.name === name && record.namespace === context.config.taskNamespace,
+  );
+  const deleted = named.filter(({ taskUid }) => taskUid !== undefined && taskUid !== task?.metadata.uid);
+  const askedAgain = task && deleted.length > 0 ? recordAmong(task, named) : undefined;
+  for (const record of deleted.filter((one) => one !== askedAgain)) {
     const dependents = await gatherDeleted(context, record);
     for (const action of decideDeleted(record, dependents)) await act(context, action);
     if (dependents.last?.mastersError) throw dependents.last.mastersError;
@@ -86,7 +87,8 @@ const reconcileQuestion = async (context: SignerContext, task: AppliedTask): Pro
   if (!observed) return { progress };
   const account = accountOf(observed, context.clock.now());
   if (account.nextRunMs === undefined) return { progress, account };
-  return { progress, account: { ...account, share: await shareStatus(context, task, observed.record!) } };
+  const share = await shareStatus(context, task, observed.record!, progress.reason === 'ScheduleLimitReached');
+  return { progress, account: { ...account, share } };
 };
 
 const updateStatus = async (

@@ -1,7 +1,7 @@
 /** Says why a run must wait for the schedules' shares, and warns of a share that is at risk. */
 import { ScsError } from '@scs/client/core';
 import { rfc3339 } from '../../kube/conditions.ts';
-import { Delay, type AppliedTask } from '../applied-task.ts';
+import { costOf, Delay, type AppliedTask } from '../applied-task.ts';
 import { epsilonAt } from '../spending/ledger.ts';
 import { shareOfBudget, shareText } from '../spending/limits.ts';
 import { heldBefore, heldNow } from './claims.ts';
@@ -13,13 +13,13 @@ const MAX_NAMED = 5;
 
 const nextBudgetMs = ({ budget, pool }: Allocation): number => budget.instalments?.[0]?.atMs ?? pool.untilMs;
 
-const budgetField = ({ spec }: AppliedTask): string =>
-  `spec.privacy.${spec['sql'] === undefined ? 'epsilon' : 'budget'}`;
+const namesEpsilon = (task: AppliedTask): boolean => costOf(task).epsilon !== undefined;
+const budgetField = (task: AppliedTask): string => `spec.privacy.${namesEpsilon(task) ? 'epsilon' : 'budget'}`;
 
 const makeRoom = (task: AppliedTask, { demand }: Share): string =>
-  demand.isNamed ? `Lower ${budgetField(task)}, or ${RAISE}.` : `Ask less often, delete another schedule, or ${RAISE}.`;
+  `${demand.isNamed ? `Lower ${budgetField(task)}` : 'Ask less often'}, or ${RAISE}.`;
 
-const spentBy = ({ isAhead }: Share): string =>
+const spentBy = ({ isAhead }: Pick<Share, 'isAhead'>): string =>
   isAhead
     ? 'Its share counts on budget that comes later in the year.'
     : "Questions that this signer did not ask, such as the plugin's, have spent a part of the schedules' shares.";
@@ -58,12 +58,16 @@ export const scheduleRefusal = (
   }
   const others = holdings.filter((one) => one.share !== share);
   const free = Math.max(0, Math.min(allowance, budget.left) - heldBefore(others, pool.untilMs));
-  // A larger part for schedules helps only if the budget itself has room.
-  const hasRoom = budget.left - heldNow(others, budget, pool.untilMs) >= microRho;
-  const advice = hasRoom && pool.percent < 100 ? makeRoom(task, share) : 'Deleting another schedule makes room.';
+  const remedies = [
+    share.demand.isNamed && Math.min(allowance, budget.left) > 2 * budget.leastCharge && `lower ${budgetField(task)}`,
+    heldBefore(others, pool.untilMs) >= microRho && 'remove spec.schedule from another Task',
+    // A larger part for schedules helps only if the budget itself has room.
+    pool.percent < 100 && budget.left - heldNow(others, budget, pool.untilMs) >= microRho && RAISE,
+  ].filter(Boolean);
+  const advice = remedies.length > 0 ? `, unless you ${remedies.join(', or ')}` : '';
   return new Delay(
     'ScheduleLimitReached',
-    `${takes}, and schedules have ${shareText(free, budget.whole)} left for it. It waits until ${rfc3339(pool.untilMs)}. ${advice}`,
+    `${takes}, and schedules have ${shareText(free, budget.whole)} left for it. It waits until ${rfc3339(pool.untilMs)}${advice}.`,
   );
 };
 
@@ -77,7 +81,7 @@ export const heldBackRefusal = (task: AppliedTask, microRho: number, allocation:
   const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
   // This rounds down to a tenth of a percent, so that the advised budget is really free.
   const percent = Math.floor((1000 * (free - budget.leastCharge)) / budget.whole) / 10;
-  const amount = task.spec['sql'] === undefined ? epsilonAt((percent * budget.whole) / 100) : `${percent}%`;
+  const amount = namesEpsilon(task) ? epsilonAt((percent * budget.whole) / 100) : `${percent}%`;
   const advice = percent > 0 ? `, unless you set ${budgetField(task)} to ${amount} or less` : '';
   return new Delay(
     'BudgetHeldBack',
@@ -85,8 +89,17 @@ export const heldBackRefusal = (task: AppliedTask, microRho: number, allocation:
   );
 };
 
-/** `shortfallMs` is the time from which the budget will not cover the shares. */
-export const shareWarning = (task: AppliedTask, pool: Pool, share: Share, shortfallMs?: number): string | undefined => {
+/** The budget will not cover the shares from this time on. */
+export interface Shortfall extends Pick<Share, 'isAhead'> {
+  readonly atMs: number;
+}
+
+export const shareWarning = (
+  task: AppliedTask,
+  pool: Pool,
+  share: Share,
+  shortfall?: Shortfall,
+): string | undefined => {
   const { lowered, endsAtMs, perRun, demand } = share;
   const percent = (microRho: number): string => shareText(microRho, demand.whole);
   const sentences = [
@@ -94,7 +107,7 @@ export const shareWarning = (task: AppliedTask, pool: Pool, share: Share, shortf
       `Its share was lowered from ${percent(lowered.from)} to ${percent(perRun)}, to make room for task/${lowered.forTask}.`,
     endsAtMs !== undefined &&
       `Its share does not last until the renewal: no run is paid from ${rfc3339(endsAtMs)} until ${rfc3339(pool.untilMs)}. ${makeRoom(task, share)}`,
-    shortfallMs !== undefined && `${spentBy(share)} Runs from ${rfc3339(shortfallMs)} on may wait for more budget.`,
+    shortfall && `${spentBy(shortfall)} Runs from ${rfc3339(shortfall.atMs)} on may wait for more budget.`,
   ];
   return sentences.filter(Boolean).join(' ') || undefined;
 };

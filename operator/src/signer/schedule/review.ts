@@ -10,7 +10,7 @@ import { checkClock } from '../policy.ts';
 import type { QuestionRecord } from '../records.ts';
 import { shareText } from '../spending/limits.ts';
 import { rivalsOf, shortfallMs } from './claims.ts';
-import { shareWarning } from './refusals.ts';
+import { shareWarning, type Shortfall } from './refusals.ts';
 import { allocate, type Allocation } from './shares.ts';
 
 /** The outcome of a schedule's last review. */
@@ -19,7 +19,7 @@ export interface Outlook {
   readonly generation: number | undefined;
   /** The time of the next review. */
   readonly untilMs: number;
-  readonly shortfallMs?: number | undefined;
+  readonly shortfall?: Shortfall | undefined;
 }
 
 /** A review plans the question, to learn what the plugin has spent. */
@@ -47,12 +47,16 @@ export const storeAllocation = async (context: SignerContext, { pool, budget }: 
   await context.pools.save(budget.usage, pool);
 };
 
-export const outlookOf = ({ pool, holdings, budget }: Allocation, record: QuestionRecord, nowMs: number): Outlook => ({
-  atMs: nowMs,
-  generation: record.generation,
-  untilMs: Math.min(nowMs + REVIEW_MS, pool.untilMs),
-  shortfallMs: shortfallMs(rivalsOf(holdings, pool.shares[record.id]!), budget, pool.untilMs, nowMs),
-});
+export const outlookOf = ({ pool, holdings, budget }: Allocation, record: QuestionRecord, nowMs: number): Outlook => {
+  const share = pool.shares[record.id]!;
+  const atMs = shortfallMs(rivalsOf(holdings, share), budget, pool.untilMs, nowMs) ?? Infinity;
+  return {
+    atMs: nowMs,
+    generation: record.generation,
+    untilMs: Math.min(nowMs + REVIEW_MS, pool.untilMs),
+    shortfall: atMs < (share.endsAtMs ?? Infinity) ? { atMs, isAhead: share.isAhead } : undefined,
+  };
+};
 
 const review = async (context: SignerContext, task: AppliedTask, record: QuestionRecord): Promise<void> => {
   const { masters, outlooks, clock } = context;
@@ -73,6 +77,7 @@ export const shareStatus = async (
   context: SignerContext,
   task: AppliedTask,
   record: QuestionRecord,
+  isRefused: boolean,
 ): Promise<TaskStatus['share']> => {
   const { outlooks, pools, signing, clock, logger } = context;
   if (record.steps.length === 0) return undefined;
@@ -90,13 +95,12 @@ export const shareStatus = async (
   );
   if (!pool) return undefined;
   const share = pool.shares[record.id]!;
-  // A share that has ended is the reason of a waiting run, which says more.
-  const hasEnded = (share.endsAtMs ?? Infinity) <= clock.now();
-  const shown = hasEnded ? { ...share, endsAtMs: undefined } : share;
+  // The reason of a run that waits for its share says more than a forecast.
+  const shown = isRefused ? { ...share, endsAtMs: undefined } : share;
   return {
     perRun: shareText(share.perRun, share.demand.whole),
     renewsAt: rfc3339(pool.untilMs),
     endsAt: share.endsAtMs === undefined ? undefined : rfc3339(share.endsAtMs),
-    warning: shareWarning(task, pool, shown, hasEnded ? undefined : outlooks.get(record.id)?.shortfallMs),
+    warning: shareWarning(task, pool, shown, isRefused ? undefined : outlooks.get(record.id)?.shortfall),
   };
 };

@@ -5,7 +5,7 @@ import { costOf, namesBudget, type AppliedTask } from '../applied-task.ts';
 import type { SignerContext } from '../context.ts';
 import type { RunQuote } from '../masters/masters.ts';
 import { checkClock, probePolicy } from '../policy.ts';
-import type { QuestionRecord, Spending } from '../records.ts';
+import type { QuestionRecord } from '../records.ts';
 import { claimsOf } from '../schedule/claims.ts';
 import { availableTo, heldBackRefusal, scheduleRefusal } from '../schedule/refusals.ts';
 import { allocationFor, outlookOf, storeAllocation } from '../schedule/review.ts';
@@ -21,7 +21,7 @@ const LOWERINGS = 4;
 interface Terms {
   readonly maxMicroRho: number | undefined;
   /** Is set if the signer has a schedule. */
-  readonly allocation?: Allocation;
+  readonly allocation?: Allocation | undefined;
 }
 
 /** Returns a default budget whose quote is within `most`. Each step may be rounded up to the least charge. */
@@ -51,10 +51,25 @@ const lastingCause = ({ obstacle, budget }: RunQuote, microRho: number): ScsErro
   );
 };
 
+/** The least that the rest of a run takes. `most` limits a default budget. */
+const leastOfRest = (
+  task: AppliedTask,
+  record: QuestionRecord,
+  { microRho, budget }: RunQuote,
+  most: number,
+): number => {
+  const begun = spendingOfRun(record);
+  if (begun) return Math.max(budget.leastCharge, begun.microRho! - microRhoOf(record.steps));
+  if (namesBudget(task)) return microRho;
+  const lowered = Math.max(budget.leastCharge, Math.min(microRho, most));
+  if (record.schedule === undefined) return lowered;
+  return Math.max(LEAST_OF_SHARE * lowered, Math.min(lowered, 2 * budget.leastCharge));
+};
+
 /** Lowers a default budget to the limit for a Task, and to a schedule's share. Throws ScsError if the run must wait. */
 const termsOf = async (context: SignerContext, task: AppliedTask, record: QuestionRecord): Promise<Terms> => {
   const { masters, records, outlooks, config, clock } = context;
-  const { id, steps, schedule, failingSinceMs } = record;
+  const { id, steps, failingSinceMs } = record;
   const hasSchedules = claimsOf(await records.all(), clock.now()).length > 0;
   const mayLower = steps.length === 0 && !namesBudget(task);
   const begunWith = steps.length > 0 ? record.maxMicroRho : undefined;
@@ -63,29 +78,24 @@ const termsOf = async (context: SignerContext, task: AppliedTask, record: Questi
   const quoteAt = (maxMicroRho: number | undefined): Promise<RunQuote> =>
     masters.quote(task, { ...record, steps: [], maxMicroRho });
   const quote = await quoteAt(undefined);
-  if (failingSinceMs !== undefined && quote.obstacle) throw quote.obstacle;
   const allocation = hasSchedules ? await allocationFor(context, task, record, quote) : undefined;
   const share = allocation?.pool.shares[id];
-  const most = share
-    ? Math.min(share.perRun, availableTo(share, allocation))
-    : Number(rhoOfEpsilon(config.limits.epsilonPerTask));
-  const ofRun =
-    spendingOfRun(record)?.microRho ?? (mayLower ? Math.min(quote.microRho, share?.perRun ?? most) : quote.microRho);
-  const rest = Math.max(ofRun - microRhoOf(steps), quote.budget.leastCharge);
-  const least =
-    share && mayLower ? Math.max(LEAST_OF_SHARE * rest, Math.min(rest, 2 * quote.budget.leastCharge)) : rest;
-
-  if (allocation && schedule !== undefined) outlooks.set(id, outlookOf(allocation, record, clock.now()));
+  const limit = share?.perRun ?? Number(rhoOfEpsilon(config.limits.epsilonPerTask));
+  const least = leastOfRest(task, record, quote, limit);
+  if (share) outlooks.set(id, outlookOf(allocation, record, clock.now()));
   const refusal =
-    (allocation && (share ? scheduleRefusal(task, id, least, allocation) : heldBackRefusal(task, rest, allocation))) ??
-    (failingSinceMs === undefined ? undefined : lastingCause(quote, least));
+    allocation && (share ? scheduleRefusal(task, id, least, allocation) : heldBackRefusal(task, least, allocation));
   // A refused schedule that has never run takes no room from others.
-  if (refusal && allocation && share && record.attempt !== undefined) await storeAllocation(context, allocation);
+  if (refusal && share && record.attempt !== undefined) await storeAllocation(context, allocation);
   if (refusal) throw refusal;
-  return {
-    maxMicroRho: mayLower ? await loweredTo(most, quote, quoteAt) : begunWith,
-    ...(allocation && { allocation }),
-  };
+
+  const most = share ? Math.min(limit, availableTo(share, allocation)) : limit;
+  const maxMicroRho = mayLower ? await loweredTo(most, quote, quoteAt) : begunWith;
+  // A lowered budget has a lower price, which `maxFee` may cover.
+  const cause =
+    failingSinceMs !== undefined && lastingCause(maxMicroRho === undefined ? quote : await quoteAt(maxMicroRho), least);
+  if (cause) throw cause;
+  return { maxMicroRho, allocation };
 };
 
 /** `asked` has the steps that the new one follows. Throws ScsError, and then nothing is signed. */
@@ -121,7 +131,7 @@ const signInTurn = async (
   const budget = signed.budget && { ...signed.budget, ...ofPool };
   const step = { ...signed, budget, isScheduled };
   const next = { ...record, maxMicroRho, steps: [...steps, step] };
-  const run: Spending = spendingOfRun(next)!;
+  const run = spendingOfRun(next)!;
   const refusal = dailyRefusal(run);
   if (refusal?.code === 'DailyLimitReached') waiting.set(version, run);
   if (refusal) throw refusal;
