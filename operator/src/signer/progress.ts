@@ -9,7 +9,7 @@ import { isApiError, REFUSALS } from '../kube/errors.ts';
 import { ASK_AGAIN, Delay, HARMLESS_EDIT, type AppliedTask } from './applied-task.ts';
 import type { Sighting } from './gather.ts';
 import { hasFailed } from './masters/group.ts';
-import type { Failure, Step } from './records.ts';
+import type { Failure, Step, Warning } from './records.ts';
 import { answerName } from './secret.ts';
 
 export const PHASES = ['Ready', 'Reconciling', 'Stalled'] as const;
@@ -36,6 +36,12 @@ export const PLANNING: Progress = {
   message: 'The signer checks and plans the Task.',
 };
 
+/** Finds the planner's note on days that the Vaults don't cover. It quotes no answer. */
+export const outsideWindow = (notes: readonly Warning[]): { text: string; isWhole: boolean } | undefined => {
+  const text = notes.find(({ code }) => code === 'outside-period')?.text;
+  return text === undefined ? undefined : { text, isWhole: text.endsWith('none of those days.') };
+};
+
 /** Names only the codes of warnings, because their texts may quote the answer. */
 export const answered = ({ metadata }: AppliedTask, { step, signed }: Sighting): Progress => {
   const { status, critical } = step.answer!;
@@ -43,11 +49,13 @@ export const answered = ({ metadata }: AppliedTask, { step, signed }: Sighting):
   const warned =
     critical.length > 0 && `Critical warnings: ${critical.join(', ')}. Read signer.warnings in result.json first.`;
   const place = `The verified answer is in Secret ${answerName(metadata.name)}. It was asked at ${rfc3339(step.signedAtMs)}.`;
+  const outside = outsideWindow(step.warnings);
+  const cause = outside && (outside.isWhole || warned) && outside.text;
   const reasonIfComplete = warned ? 'AnsweredWithWarnings' : 'Answered';
   return {
     phase: 'Ready',
     reason: incomplete ? 'AnsweredInPart' : reasonIfComplete,
-    message: [incomplete, warned, place].filter(Boolean).join(' '),
+    message: [incomplete, cause, warned, place].filter(Boolean).join(' '),
     fields: signed?.status?.state === 'challenged' ? { ...status, state: 'challenged' } : status,
   };
 };

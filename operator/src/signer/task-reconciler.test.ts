@@ -267,6 +267,17 @@ test.each([
 });
 
 describe('Ready', () => {
+  test.each([
+    ['none of those days', true],
+    ['days up to 2030-01-01', false],
+  ])("names a window of %s outside the Vaults' period: %s", async (days, isNamed) => {
+    const signer = new TestSigner();
+    const text = `The Vaults say that they cover 2017-01-01 to 2029-12-31, and this reads ${days}.`;
+    signer.masters.planWarnings = [{ code: 'outside-period', severity: 'warning', text }];
+    await reach(COMPLETED)(signer);
+    expect(signer.task()?.status?.message?.startsWith(text)).toBe(isNamed);
+  });
+
   test('is false for a planted Secret, which the true answer replaces', async () => {
     const other = await signerAt('final', ['edited answer']);
     const signer = await signerAt('running', []);

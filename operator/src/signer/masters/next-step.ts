@@ -14,6 +14,7 @@ import type { Policy } from '@scs/protocol/governance';
 import { API_VERSION, QUESTION_LABEL, RUN_OF_LABEL, vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { messageIn, notesIn, rethrowIn, type Quote } from '@scs/client/sql';
 import { warningsAmong } from './answer.ts';
+import { outsideWindow } from '../progress.ts';
 import { ASK_AGAIN, Delay, type AppliedTask } from '../applied-task.ts';
 import { verifiedProof, type GroupClient } from './group.ts';
 import { budgetOfQuote, readBudget, withAwaited } from './budget.ts';
@@ -240,16 +241,12 @@ export const quoteOf = async (
   };
 };
 
-const outsideNote = ({ quote }: Planning): Note | undefined =>
-  quote?.warnings.find(({ code }) => code === 'outside-period');
-
-/** Days without records look like too few people, for which more budget is no remedy. */
-const withWindowNamed = (error: ScsError, planning: Planning): ScsError => {
-  const outside = outsideNote(planning);
+/** Days without records look like too few people. If all are such days, no larger budget helps. */
+const withWindowNamed = (error: ScsError, { quote }: Planning): ScsError => {
+  const outside = quote && outsideWindow(quote.warnings);
   if (!outside || (error.code !== 'AccuracyUnreachable' && error.code !== 'TooFewPeople')) return error;
-  return error.reword(
-    `${outside.text} So too few people add to it. Ask for days that the Vaults cover, or wait for their next import.`,
-  );
+  const advice = 'Ask for days that they cover.';
+  return error.reword(`${outside.text} ${outside.isWhole ? advice : error.message}`);
 };
 
 type PlanChoice = Pick<PlanOptions, 'planner' | 'keepsPlanner'>;
@@ -287,7 +284,7 @@ export const nextStep = async (group: GroupClient, applied: AppliedTask, questio
     const planning: Planning = { question, proofs, lender, signedAtMs, notes: [] };
     const step = await plannedStep(group, applied, planning, choice);
     // Only a run's own histogram can show that its days have no records yet.
-    if (!lender || proofs.length > 0 || !outsideNote(planning)) return step;
+    if (!lender || proofs.length > 0 || !outsideWindow(planning.quote?.warnings ?? [])) return step;
     return plannedStep(group, applied, { question, proofs, signedAtMs, notes: [] }, choice);
   });
   // A run goes on with plans that give the steps which it has paid for, if possible those that the approvals call for.

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { loadPostgres } from '@scs/client/postgres';
 import { failureOf } from '@scs/client/testing/stubs.ts';
 import { DAY_MS } from '@scs/protocol/core';
-import { NAME, setUp, TERMS } from '../testing/served-masters.ts';
+import { NAME, QUERY, setUp, taskOf, TERMS } from '../testing/served-masters.ts';
 import { anAppliedTask, SHORT, SUM } from '../testing/test-signer.ts';
 
 // Its start blocks this process, in which the fake server would then close idle connections.
@@ -81,4 +81,24 @@ test('a default budget is quoted even if less is left, so that a schedule can lo
   served.spent = '4000000';
   const { microRho, budget } = await masters.quote(anAppliedTask({ ...SHORT, ...SUM }), record);
   expect([budget.left, Math.round((100 * microRho) / budget.whole)]).toEqual([0, 10]);
+});
+
+test("current_date is the day in the Task's time zone", async () => {
+  const { served, sign } = await setUp({ sql: `${SUM.sql} WHERE purchase_day < current_date`, timeZone: 'Asia/Tokyo' });
+  served.nowMs += DAY_MS - (served.nowMs % DAY_MS) - 3_600_000;
+  const [inTokyo, inUtc] = [await sign({ timeZone: 'Asia/Tokyo' }), await sign()];
+  served.nowMs += 2 * 3_600_000;
+  const [tokyo, before, after] = [inTokyo, inUtc, await sign()].map((step) => taskOf(step).spec.sqlPlan);
+  expect([tokyo === before, tokyo === after]).toEqual([false, true]);
+});
+
+test.each([
+  ['SQL', SUM],
+  ['query', QUERY],
+])('the quote of a %s shows that its Vaults are away', async (_, spec) => {
+  const { served, masters, record } = await setUp(spec);
+  const quote = () => masters.quote(anAppliedTask({ ...TERMS, ...spec }), record);
+  expect(await quote()).toMatchObject({ microRho: expect.closeTo(125_000, -2), obstacle: undefined });
+  served.slot = { state: 'Away' };
+  expect((await quote()).obstacle?.message).toContain(`back: ${served.vaults.join(', ')}.`);
 });

@@ -53,6 +53,7 @@ export class FakeMasters implements Masters {
   obstacle: ScsError | undefined;
   /** The micro-rho that the plugin has spent. */
   spentOutside = 0;
+  planWarnings: Warning[] = [];
   warnings: Warning[] = [];
   coverage = coverageFrom(3, []);
   /** The failures that have a certificate, by their Task's name. */
@@ -121,7 +122,7 @@ export class FakeMasters implements Masters {
       signature,
       signedAtMs: this.#clock.now(),
       chargedBefore: '0',
-      warnings: [],
+      warnings: this.planWarnings,
       unsent: signature,
     };
   }

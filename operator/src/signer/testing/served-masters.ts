@@ -58,6 +58,8 @@ export class ServedMasters {
   vaults: readonly string[] = vaultNames;
   /** Each Vault has a budget of 4,000,000 micro-rho. */
   spent = '0';
+  /** Further fields of each Vault's slot. */
+  slot: object = {};
   readonly config: GroupConfig;
 
   private constructor(folder: string) {
@@ -112,7 +114,7 @@ export class ServedMasters {
     const budget = { limit: '4000000', actorShare: '4000000', reserved: '0', spent: this.spent, actors: [] };
     const offer = { state: 'Serving', active: true, sizeBand: 1, classes: ['query'], usages };
     return {
-      places: this.vaults.map((vault) => ({ vault, ...offer })),
+      places: this.vaults.map((vault) => ({ vault, ...offer, ...this.slot })),
       odometers: this.vaults.flatMap((vault) => usages.map((usage) => ({ vault, usage, ...budget }))),
     };
   }
