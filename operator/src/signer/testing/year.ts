@@ -305,7 +305,7 @@ export class Year {
     const untilMs = Date.parse(/waits until (\S+Z)/.exec(message)?.[1] ?? '');
     const isStale = (isOver && /birch|escrow/.test(message)) || untilMs < this.#nowMs - HOUR_MS;
     this.#promise('no status names a cause that ended over an hour ago', !isStale, name);
-    this.#promise('no advice deletes an answer', !/delete (it|the Task)/.test(message), name);
+    this.#promise('no advice deletes an answer', !/delet/i.test(message), name);
     if (this.#answered.has(name)) this.#open.delete(name);
 
     if (reason !== 'BudgetHeldBack' || !isOver || this.#random() < 0.7) return;

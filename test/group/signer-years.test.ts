@@ -1,0 +1,33 @@
+/** Seeded years of a signer's schedules under each shipped policy. `year.ts` has the promises. */
+import { expect, test } from 'vitest';
+import { policyOption } from '@scs/cli/internal/try/policy.ts';
+import { Year } from '@scs/operator/internal/signer/testing/year.ts';
+import { periodLimits, type Policy } from '@scs/protocol/governance';
+import { soak } from '@scs/protocol/testing/long-run.ts';
+
+const WEEKLY = [[1], [4]];
+/** The weekdays on which a report may run. */
+const RHYTHMS = soak({ short: WEEKLY, long: [...WEEKLY, [1, 3, 5], [0, 1, 2, 3, 4, 5, 6]] });
+const SEEDS = soak({ short: 1, long: 6 });
+
+const shipped = async (name: string): Promise<Policy> => (await policyOption({ text: () => name }))!;
+
+const carryingOver = ({ privacy, ...policy }: Policy): Policy => {
+  const yearlyLimit = { ...privacy.yearlyLimit!, schedule: 'carryOver' } as const;
+  const subjectLimitMicroRho = periodLimits(yearlyLimit, privacy.deltaExponent);
+  return { ...policy, privacy: { ...privacy, yearlyLimit, subjectLimitMicroRho } };
+};
+
+test.for(['production', 'carryOver', 'study', 'consumer'].map((name, index) => ({ name, index })))(
+  'years under $name keep every promise',
+  async ({ name, index }) => {
+    const policy = name === 'carryOver' ? carryingOver(await shipped('production')) : await shipped(name);
+    const seen = new Set<string>();
+    for (let seed = index * SEEDS; seed < (index + 1) * SEEDS; seed++) {
+      const year = await new Year(seed, policy, RHYTHMS).run();
+      expect.soft(Object.fromEntries(year.broken), `seed ${seed}`).toEqual({});
+      for (const situation of year.seen.keys()) seen.add(situation);
+    }
+    expect([...seen]).toEqual(expect.arrayContaining(['run', 'retry', 'lowered', 'advice']));
+  },
+);
