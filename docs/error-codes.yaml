@@ -113,6 +113,13 @@ topics:
           An event of a schedule. Its share was lowered for a new schedule, does not last until the renewal, or was
           spent outside the signer.
         fix: Read `status.share.warning`, which has the date or the Task, and [the rules](guides/signer.md#a-schedules-share).
+      ReportLate:
+        cause: |-
+          An alert. A Task with a schedule is stalled, or its answer is over an hour late. Without the label `task`,
+          Prometheus can't read the signer.
+        fix: |-
+          Read the message of `kubectl describe task NAME`, whose reason has its heading on this page. If the signer
+          runs and can't be read, `networkPolicy.metricsFrom` does not name your Prometheus.
       BudgetHeldBack:
         cause: The Task would take budget that is held back for the signer's schedules.
         fix: Wait for the renewal, or ask with the budget that the message names.
@@ -1063,8 +1070,8 @@ topics:
         fix: Follow the message, and see [Sources](guides/sources.md).
       ScheduleInvalid:
         cause: |-
-          A source's `schedule.cron` or its `timeZone`, or a Task's `spec.schedule`, names no time.
-        fix: Correct that field.
+          The `schedule` of a source or a Task names no time, or its `timeZone` is unknown.
+        fix: Correct that field, as in `"0 6 * * 1"` and `Europe/Berlin`.
       Missing:
         cause: A row lacks a required value.
         fix: Fill it in. The import's report names the column and the first row.

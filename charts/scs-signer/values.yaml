@@ -24,10 +24,10 @@ limits:
   # The largest `spec.privacy.epsilon` of a Task. A default budget is lowered to it.
   # @schema {type: [string, number], pattern: "^[0-9]{1,6}([.][0-9]{1,6})?$", minimum: 0, maximum: 999999}
   epsilonPerTask: 0.5
-  # The largest epsilon of all Tasks in any 24 hours. Epsilons add in squares, so 1 allows four Tasks of 0.5. Without it, further Tasks wait once a quarter of the submitter's budget is taken.
+  # The largest epsilon of all Tasks in any 24 hours. Epsilons add in squares, so 1 allows four Tasks of 0.5. Without it, further Tasks without a schedule wait once a quarter of the submitter's budget is taken.
   # @schema {type: [string, number], pattern: "^([0-9]{1,6}([.][0-9]{1,6})?)?$", minimum: 0, maximum: 999999}
   epsilonPerDay: ""
-  # The most that all schedules together take, in percent of the budget that remains until its renewal.
+  # The most that all schedules together take, in percent of the budget that was left when the period's first schedule got its share.
   # @schema {type: integer, minimum: 0, maximum: 100}
   scheduledPercent: 50
 
@@ -97,8 +97,18 @@ resources:
 # @schema {enum: [debug, info, warn, error]}
 logLevel: info
 
+alerts:
+  # Make a PrometheusRule with an alert on reports that are stalled or late, and the PodMonitor that has the signer's figures read. Needs the Prometheus operator's custom resources, and networkPolicy.metricsFrom.
+  enabled: false
+  # Labels by which your Prometheus chooses rules and monitors, such as `release: NAME` of kube-prometheus-stack.
+  # @schema {type: object, additionalProperties: {type: string}}
+  labels: {}
+  # Where your people read docs/troubleshooting.md. The alert's `runbook_url` is this and the alert's heading.
+  # @schema {pattern: '^[^ "#]+$'}
+  runbookUrl: docs/troubleshooting.md
+
 networkPolicy:
-  # Make a NetworkPolicy that lets nothing in, and lets the signer reach only API servers and DNS. The cluster's CNI has to enforce it.
+  # Make a NetworkPolicy that lets in only `metricsFrom`, and lets the signer reach only API servers and DNS. The cluster's CNI has to enforce it.
   enabled: true
   # Ports of this cluster's API server, behind its Service too, and of the server or proxy in `group.kubeconfigSecret`.
   # @schema {type: array, minItems: 1, maxItems: 8, items: {type: integer, minimum: 1, maximum: 65535}}
@@ -106,3 +116,6 @@ networkPolicy:
   # The DNS servers, as a list of NetworkPolicy peers. Empty: pods labelled `k8s-app: kube-dns` in namespace kube-system.
   # @schema {type: array, maxItems: 16, items: {type: object}}
   dns: []
+  # Who may read the signer's metrics on port 8081: a list of NetworkPolicy peers. Empty: nobody.
+  # @schema {type: array, maxItems: 16, items: {type: object}}
+  metricsFrom: []

@@ -2,10 +2,11 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { DAY_MS } from '@scs/protocol/core';
 import type { LivenessCheck, ReadinessCheck } from '../kube/health.ts';
 import { runSigner } from './signer.ts';
-import { COMPLETED } from './testing/fake-masters.ts';
-import { BINDING, TestSigner } from './testing/test-signer.ts';
+import { COMPLETED, RUNNING } from './testing/fake-masters.ts';
+import { BINDING, SHORT, TestSigner } from './testing/test-signer.ts';
 
 /** Nothing here waits for I/O, so one turn of the event loop finishes all work that is due. */
 const start = async (signer: TestSigner) => {
@@ -136,4 +137,27 @@ test('its probes and metrics name its loops', async () => {
   expect([...checks, ...loops].map(({ name }) => name)).toEqual(['admission policy', 'queue', 'tasks']);
   for (const loop of loops) expect(loop.lastProgressAt()).toBe(signer.clock.now());
   for (const label of ['="signer"', '="Task"']) expect(await registry.metrics()).toContain(label);
+});
+
+test('its metrics say which report is stalled, and how late each is', async () => {
+  const signer = new TestSigner({ SCS_MAX_FEE_PER_DAY: '999' });
+  const schedule = '@daily';
+  signer.masters.firstStatus = COMPLETED;
+  await signer.ask({ ...SHORT, schedule }, 'hanging');
+  signer.clock.advance(DAY_MS);
+  await signer.ask({ ...SHORT, schedule }, 'punctual');
+  signer.masters.firstStatus = RUNNING;
+  await signer.reconcile('hanging');
+  await signer.ask({ schedule: '61 * * * *' }, 'wrong');
+  await signer.ask({}, 'single');
+  signer.clock.advance(7_200_000);
+  const { registry } = await start(signer);
+  expect((await registry.metrics()).match(/^scs_signer_report.*/gm)).toEqual([
+    'scs_signer_report_stalled{task="hanging"} 0',
+    'scs_signer_report_stalled{task="punctual"} 0',
+    'scs_signer_report_stalled{task="wrong"} 1',
+    'scs_signer_report_late_seconds{task="hanging"} 7200',
+    'scs_signer_report_late_seconds{task="punctual"} 0',
+    'scs_signer_report_late_seconds{task="wrong"} 7200',
+  ]);
 });

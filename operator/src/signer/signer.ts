@@ -14,6 +14,7 @@ import type { SignerContext } from './context.ts';
 import { checkInTurns } from './finished-tasks.ts';
 import { generationsAt, inForceSinceMs, probePolicy } from './policy.ts';
 import { Records } from './records.ts';
+import { reportMetrics } from './schedule/metrics.ts';
 import { Pools } from './schedule/pools.ts';
 import { taskNameOf } from './secret.ts';
 import { reconcileTask } from './task-reconciler.ts';
@@ -129,6 +130,7 @@ export const runSigner = async (
       if (isUnsigned(object.spec)) queue.add(object.metadata.name);
     },
   });
+  reportMetrics(health.registry, () => tasks.list(), context);
   health.watchLoop({ name: 'queue', lastProgressAt: () => queue.lastProgressAt(), maxAgeMs: STUCK_MS });
   health.watchLoop({ name: 'tasks', lastProgressAt: () => tasks.lastProgressAt(), maxAgeMs: STUCK_MS });
   const answers = watchAnswers(context, (name) => {

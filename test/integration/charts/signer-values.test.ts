@@ -1,7 +1,13 @@
 /** The values of chart scs-signer, as Helm renders them and the signer reads them. */
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { stringify } from 'yaml';
 import type { Pod } from '@scs/operator/internal/kube/objects.ts';
 import { readConfig } from '@scs/operator/internal/signer/config.ts';
+import { ensurePromtool } from '../../../tools/cluster/tools/tools.ts';
+import { tryRun } from '../../../tools/scripts/host/run.ts';
 import { openHelm, theOne, type Rendered } from './helm.ts';
 
 const helm = await openHelm();
@@ -24,6 +30,7 @@ test.each([
   [{ set: ['users={system:serviceaccount:keys:scs-signer}'] }, 'names the signer itself'],
   [{ set: ['groups={system:authenticated}'] }, 'includes the signer itself'],
   [{ set: ['groups={system:serviceaccounts:keys}'] }, 'includes the signer itself'],
+  [{ set: ['users={ann}', 'alerts.enabled=true'] }, 'needs networkPolicy.metricsFrom'],
   [{ set: ['users={ann}', 'limits.feePerDay=10 SYM'] }, '/limits/feePerDay'],
 ])('%j is refused: %s', async (options, message) => {
   expect(await helm.refusal('scs-signer', { namespace: 'keys', ...options })).toContain(message);
@@ -59,4 +66,48 @@ test.each([
   [['limits.epsilonPerDay=0', 'limits.scheduledPercent=0'], { epsilonPerDay: 0n, scheduledPercent: 0 }],
 ])('the limits %j reach the signer', async (set, limits) => {
   expect(configOf(await render(...set)).limits).toMatchObject(limits);
+});
+
+test('Prometheus may read the signer, and alerts on a report that is stalled or late', async () => {
+  const objects = await render('alerts.enabled=true', 'networkPolicy.metricsFrom[0].ipBlock.cidr=10.0.0.0/24');
+  expect(theOne(objects, 'NetworkPolicy', 'scs-signer-metrics').spec).toMatchObject({
+    ingress: [{ from: [{ ipBlock: {} }], ports: [{ port: 8081 }] }],
+  });
+  const up = { series: 'up{namespace="keys",container="signer"}', values: '1x20' };
+  const report = (task: string, stalled: string, lateSeconds: string) => [
+    { series: `scs_signer_report_stalled{namespace="keys",task="${task}"}`, values: stalled },
+    { series: `scs_signer_report_late_seconds{namespace="keys",task="${task}"}`, values: lateSeconds },
+  ];
+  const firing = (series: readonly object[], labels: readonly string[]) => ({
+    interval: '1m',
+    input_series: series,
+    promql_expr_test: [
+      {
+        expr: 'count by (task) (ALERTS{alertname="ReportLate",alertstate="firing",namespace="keys"})',
+        eval_time: '20m',
+        exp_samples: labels.map((one) => ({ labels: one, value: 1 })),
+      },
+    ],
+  });
+  const reports = [
+    ...report('punctual', '0x20', '0x20'),
+    ...report('running', '0x20', '0+60x20'),
+    ...report('late', '0x20', '3600+60x20'),
+    ...report('stalled', '1x20', '0+60x20'),
+    // It leaves Stalled for each try.
+    ...report('retried', '1x17 0 1 1', '7200+60x20'),
+  ];
+  const tests = [
+    firing([up, ...reports], ['{task="late"}', '{task="stalled"}', '{task="retried"}']),
+    firing([{ ...up, values: '0x20' }], ['{}']),
+  ];
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-alerts-'));
+  writeFileSync(join(folder.path, 'rules.yaml'), stringify(theOne(objects, 'PrometheusRule', 'scs-signer').spec));
+  writeFileSync(join(folder.path, 'test.yaml'), stringify({ rule_files: ['rules.yaml'], tests }));
+  const { code, stdout, stderr } = await tryRun(await ensurePromtool(), [
+    'test',
+    'rules',
+    join(folder.path, 'test.yaml'),
+  ]);
+  expect(code, stdout + stderr).toBe(0);
 });

@@ -489,6 +489,7 @@ export type ErrorCode =
   | 'ReplayMatches'
   | 'ReplayUnstable'
   | 'Replaying'
+  | 'ReportLate'
   | 'ReportNotVerified'
   | 'ReportTooSlow'
   | 'RequestInvalid'

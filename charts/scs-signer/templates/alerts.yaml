@@ -1,0 +1,49 @@
+{{- if (.Values.alerts).enabled }}
+{{- if and .Values.networkPolicy.enabled (not .Values.networkPolicy.metricsFrom) }}
+{{- fail "alerts.enabled needs networkPolicy.metricsFrom: name your Prometheus as a NetworkPolicy peer, or it can't read the signer" }}
+{{- end }}
+{{- $runbook := .Values.alerts.runbookUrl | default "docs/troubleshooting.md" }}
+{{- $here := printf "namespace=%q" .Release.Namespace }}
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: scs-signer
+  {{- include "scs.metadata" (dict "root" . "labels" .Values.alerts.labels) | nindent 2 }}
+spec:
+  selector: { matchLabels: { app.kubernetes.io/name: scs-signer } }
+  podMetricsEndpoints: [{ port: health, path: /metrics }]
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: scs-signer
+  {{- include "scs.metadata" (dict "root" . "labels" .Values.alerts.labels) | nindent 2 }}
+spec:
+  groups:
+    - name: scs-signer
+      rules:
+        # A signer that is down shows no report as late.
+        - alert: ReportLate
+          expr: >-
+            scs_signer_report_late_seconds{ {{- $here }}} > 3600 or scs_signer_report_stalled{ {{- $here }}} == 1
+            or absent(up{ {{- $here }},container="signer"} == 1)
+          for: 5m
+          labels: { severity: warning, namespace: {{ .Release.Namespace | quote }} }
+          annotations:
+            summary: A scheduled report is stalled or over an hour late, or the signer is down. The label task names the report.
+            runbook_url: "{{ $runbook }}#reportlate"
+{{- end }}
+{{- if and .Values.networkPolicy.enabled .Values.networkPolicy.metricsFrom }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: scs-signer-metrics
+  {{- include "scs.metadata" . | nindent 2 }}
+spec:
+  podSelector: { matchLabels: { app.kubernetes.io/name: scs-signer } }
+  policyTypes: [Ingress]
+  ingress:
+    - from: {{ toJson .Values.networkPolicy.metricsFrom }}
+      ports: [{ port: 8081, protocol: TCP }]
+{{- end }}
