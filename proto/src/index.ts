@@ -102,6 +102,9 @@ export {
   revocationListIn,
   type RawHardwareEvidence,
 } from './hardware/assemble.ts';
+export { expiriesIn, type Expiry } from './hardware/collateral-expiry.ts';
+export { CollateralFetcher, type FetchedCollateral } from './hardware/collateral-fetcher.ts';
+export { renewalsOf, sourcesFor, urlOf, type CollateralSource } from './hardware/collateral-sources.ts';
 export { parseGuestEvidence } from './hardware/guest-evidence.ts';
 export { partialShapes, rowPooling, type CarriedColumn, type PartialShape, type PoolRows } from './join-rows.ts';
 export {

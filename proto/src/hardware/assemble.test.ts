@@ -1,4 +1,7 @@
 import { X509Certificate } from 'node:crypto';
+import { mkdtempDisposableSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Attestation } from '@scs/protocol/attestation';
@@ -7,7 +10,7 @@ import { MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
 import { A_SLICE, AN_HOUR } from '@scs/protocol/testing/enclaves/hardware.ts';
 import { attestSnp, testChip } from '@scs/protocol/testing/enclaves/snp-certificates.ts';
 import { attestTdx, tdxFiles } from '@scs/protocol/testing/enclaves/tdx.ts';
-import { assembleAttestation } from './assemble.ts';
+import { assembleAttestation, filesIn } from './assemble.ts';
 import { parseGuestEvidence } from './guest-evidence.ts';
 
 const from = ({ report }: Attestation, files: readonly Uint8Array[]) =>
@@ -41,4 +44,11 @@ test('other files are neither evidence nor collateral', () => {
     }),
     { seed: 26, numRuns: 50 },
   );
+});
+
+test('a file that has left the ConfigMap, and stays in the guest as a dangling link, loses only itself', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-collateral-'));
+  tdxFiles(quoted).forEach((content, i) => writeFileSync(join(folder.path, `file-${i}`), content));
+  symlinkSync('..data/a-retired-machine.der', join(folder.path, 'a-retired-machine.der'));
+  expect(from(quoted, await filesIn(folder.path))).toEqual(quoted);
 });

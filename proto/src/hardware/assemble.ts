@@ -39,18 +39,23 @@ export interface RawHardwareEvidence {
 
 /** This is the size limit of a ConfigMap. */
 export const MAX_FILE_BYTES = 1024 * 1024;
-/** Reads a folder's files, skipping those too large for collateral. Throws file system errors. */
+const readSmallFile = async (path: string): Promise<Files> => {
+  const found = await stat(path);
+  return found.isFile() && found.size <= MAX_FILE_BYTES ? [await readFile(path)] : [];
+};
+/**
+ * Reads a folder's files, skipping those too large for collateral. A file that can't be read loses
+ * only itself: Kata deletes nothing in a guest, so a key that left a ConfigMap stays as a dangling
+ * link. Throws the file system's error if the folder can't be listed.
+ */
 export const filesIn = async (folder: string): Promise<Files> => {
   const files: Uint8Array[] = [];
-  for (const name of (await readdir(folder)).toSorted()) {
-    if (name.startsWith('.')) continue;
-    const found = await stat(join(folder, name));
-    if (found.isFile() && found.size <= MAX_FILE_BYTES) files.push(await readFile(join(folder, name)));
-  }
+  for (const name of (await readdir(folder)).toSorted())
+    if (!name.startsWith('.')) files.push(...(await readSmallFile(join(folder, name)).catch(() => [])));
   return files;
 };
 
-const textOf = (file: Uint8Array): string => new TextDecoder().decode(file).trim();
+export const textOf = (file: Uint8Array): string => new TextDecoder().decode(file).trim();
 /** Parses DER, PEM, or the percent-encoded PEM that Intel sends in HTTP headers. */
 export const certificatesIn = (file: Uint8Array): readonly ParsedCertificate[] => {
   const pems = pemsIn(

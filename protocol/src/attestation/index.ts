@@ -4,6 +4,7 @@ export { asChip, cloudAsChip, listedHostData, type Guest } from './guest.ts';
 export { attest, attestData, chipStatement, SimulatedChip } from './simulated-enclave.ts';
 export {
   canonicalSnpReport,
+  cloudOf,
   endorsementProblem,
   isByVlek,
   isTurin,
@@ -19,6 +20,7 @@ export { attestationFault, guestOf, paravisorProblem } from './verify-attestatio
 export {
   anyCertificate,
   issuedBy,
+  listHeading,
   pemsIn,
   revocationList,
   validityOf,

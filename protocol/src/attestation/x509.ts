@@ -166,3 +166,18 @@ export const revocationList = (der: Uint8Array, issuer: ParsedCertificate): Revo
     revokes: (certificate) => serials.includes(serialOf(certificate)),
   };
 };
+
+/** The object identifier of a name's CN, in DER. */
+const COMMON_NAME = fromHex('0603550403');
+
+/** Reads a CRL's issuer and dates without checking its signature, so nothing may trust them. */
+export const listHeading = (der: Uint8Array): { readonly issuer: string; readonly until: number } | undefined => {
+  const [version, _algorithm, issuerName, _thisUpdate, nextUpdate] = sequenceItems(parseSignedList(der)?.body);
+  if (version?.tag !== INTEGER || !nextUpdate) return undefined;
+  const [, name] =
+    sequenceItems(issuerName)
+      .map(({ value }) => sequenceItems(derNodes(value)?.[0]))
+      .find(([type]) => type && equalBytes(type.whole, COMMON_NAME)) ?? [];
+  const until = timeOf(nextUpdate);
+  return name && !Number.isNaN(until) ? { issuer: Buffer.from(name.value).toString(), until } : undefined;
+};

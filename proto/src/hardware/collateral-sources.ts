@@ -1,0 +1,125 @@
+/**
+ * Names the files that verify a machine's reports, and their places at AMD's Key Distribution
+ * Service and Intel's Provisioning Certification Service. Milan, Genoa and Turin are generations of
+ * AMD's processors.
+ */
+import {
+  isByVlek,
+  isTurin,
+  isVenice,
+  parseSnpReport,
+  parseTdxQuote,
+  platformOf,
+  type Attestation,
+  type SnpReport,
+} from '@scs/protocol/attestation';
+import { fromHex } from '@scs/protocol/core';
+import { documentIn, LIST_OF, QE_IDENTITY, TCB_INFO } from './collateral-expiry.ts';
+
+const ORIGINS = {
+  amd: 'https://kdsintf.amd.com',
+  intel: 'https://api.trustedservices.intel.com',
+  intelRoot: 'https://certificates.trustedservices.intel.com',
+};
+
+export interface CollateralSource {
+  readonly file: string;
+  readonly service: keyof typeof ORIGINS;
+  readonly path: string;
+  /** A document expires, and is fetched again. A certificate is fetched once. */
+  readonly kind: 'document' | 'certificate' | 'vcek';
+  /** The reply's header that has the signer's certificates, and the file for them. */
+  readonly signer?: { readonly header: string; readonly file: string };
+}
+
+/** A mirror serves the paths of all three services, which don't collide. */
+export const urlOf = ({ service, path }: CollateralSource, mirror?: string): string =>
+  (mirror?.replace(/\/+$/, '') || ORIGINS[service]) + path;
+
+/** Family 0x19 with a model from 0x00 to 0x0f. */
+const MILAN_CPUID_PREFIX = '190';
+const TURIN_CHIP_DIGITS = 16;
+
+/** Each component's security patch level (SPL) is one byte of the TCB version, at these offsets. */
+const SPL_OFFSETS = { bl: 0n, tee: 1n, snp: 6n, ucode: 7n };
+const TURIN_SPL_OFFSETS = { fmc: 0n, bl: 1n, tee: 2n, snp: 3n, ucode: 7n };
+
+/**
+ * Returns AMD's product names that may fit a report. A report of version 2 does not distinguish
+ * Milan from Genoa. Bergamo and Siena count as Genoa.
+ */
+const productsOf = (report: SnpReport): readonly string[] => {
+  if (isVenice(report)) return [];
+  if (isTurin(report)) return ['Turin'];
+  if (report.version === 2) return ['Milan', 'Genoa'];
+  return [report.cpuid.startsWith(MILAN_CPUID_PREFIX) ? 'Milan' : 'Genoa'];
+};
+
+/** Returns a query such as `blSPL=3&teeSPL=0&snpSPL=8&ucodeSPL=115`. */
+const patchLevelQuery = (report: SnpReport): string =>
+  Object.entries(isTurin(report) ? TURIN_SPL_OFFSETS : SPL_OFFSETS)
+    .map(([component, offset]) => `${component}SPL=${(report.reportedTcb >> (8n * offset)) & 0xffn}`)
+    .join('&');
+
+/** A report is signed by a cloud provider's key (VLEK), or by the chip's own key (VCEK). */
+const fromAmd = (report: SnpReport, product: string): readonly CollateralSource[] => {
+  const [name, folder] = isByVlek(report)
+    ? [`${product}-vlek`, `/vlek/v1/${product}`]
+    : [product, `/vcek/v1/${product}`];
+  const shared: CollateralSource[] = [
+    { file: `${name}.pem`, service: 'amd', path: `${folder}/cert_chain`, kind: 'certificate' },
+    { file: `${name}.crl`, service: 'amd', path: `${folder}/crl`, kind: 'document' },
+  ];
+  // AMD gives a VLEK only to its provider, whose hosts hand it to their guests.
+  if (isByVlek(report)) return shared;
+  const id = isTurin(report) ? report.chipId.slice(0, TURIN_CHIP_DIGITS) : report.chipId;
+  const file = `${product}-${id.slice(0, 16)}-${report.reportedTcb.toString(16)}.der`;
+  return [...shared, { file, service: 'amd', path: `${folder}/${id}?${patchLevelQuery(report)}`, kind: 'vcek' }];
+};
+
+/** The FMSPC is Intel's code for a processor's model and platform. */
+const tcbInfoOf = (fmspc: string): CollateralSource => ({
+  file: `tcb-${fmspc}.json`,
+  service: 'intel',
+  path: `/tdx/certification/v4/tcb?fmspc=${fmspc}`,
+  kind: 'document',
+  signer: { header: 'TCB-Info-Issuer-Chain', file: 'intel-signer.pem' },
+});
+const pckListOf = (authority: string): CollateralSource => {
+  const ca = authority.includes('Processor') ? 'processor' : 'platform';
+  const path = `/sgx/certification/v4/pckcrl?ca=${ca}&encoding=der`;
+  return { file: `${ca}.crl`, service: 'intel', path, kind: 'document' };
+};
+const FOR_ALL_OF_INTEL: readonly CollateralSource[] = [
+  { file: 'qe.json', service: 'intel', path: '/tdx/certification/v4/qe/identity', kind: 'document' },
+  { file: 'root.crl', service: 'intelRoot', path: '/IntelSGXRootCA.der', kind: 'document' },
+];
+const INTEL_ROOT: CollateralSource = {
+  file: 'intel.pem',
+  service: 'intelRoot',
+  path: '/Intel_SGX_Provisioning_Certification_RootCA.pem',
+  kind: 'certificate',
+};
+
+/** Returns the files that the attesting machine needs, with its maker's root. */
+export const sourcesFor = (attestation: Pick<Attestation, 'report'>): readonly CollateralSource[] => {
+  const raw = fromHex(attestation.report);
+  const report = parseSnpReport(raw);
+  if (report) return productsOf(report).flatMap((product) => fromAmd(report, product));
+  const quote = parseTdxQuote(raw);
+  const platform = quote && platformOf(quote);
+  if (!platform) return [];
+  return [tcbInfoOf(platform.fmspc), pckListOf(platform.authority.subject), ...FOR_ALL_OF_INTEL, INTEL_ROOT];
+};
+
+const renewalOf = (document: string): readonly CollateralSource[] => {
+  if (document.startsWith(TCB_INFO)) return [tcbInfoOf(document.slice(TCB_INFO.length)), ...FOR_ALL_OF_INTEL];
+  if (document.startsWith(`${LIST_OF}Intel SGX PCK`)) return [pckListOf(document)];
+  return document === QE_IDENTITY ? FOR_ALL_OF_INTEL : [];
+};
+
+/** Returns the sources of the next issues of Intel's documents among `files`. */
+export const renewalsOf = (files: readonly Uint8Array[]): readonly CollateralSource[] => {
+  const sources = files.flatMap((file) => renewalOf(documentIn(file)?.document ?? ''));
+  return [...new Map(sources.map((source) => [source.file, source])).values()];
+};
