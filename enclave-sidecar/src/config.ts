@@ -73,13 +73,22 @@ const Environment = z
   );
 export type Environment = z.infer<typeof Environment>;
 
-/** Throws EnclaveFault ConfigurationInvalid, naming the variables. */
-export const readEnvironment = (environment: Readonly<Record<string, string | undefined>>): Environment => {
-  const parsed = Environment.safeParse(environment);
-  if (parsed.success) return parsed.data;
-  const problems = parsed.error.issues.map(({ path: at, message }) => `${at.join('.')} ${message}`.trim()).join('; ');
-  throw new EnclaveFault('ConfigurationInvalid', problems.slice(0, 900));
-};
+/** The pod of `group attest check` may start before there is a group, so it needs less. */
+const { SCS_VAULT_ADDRESS, SCS_GENESIS, SCS_TLS, SCS_COLLATERAL, SCS_HEALTH_LISTEN } = Environment.shape;
+const CheckEnvironment = z.object({ SCS_VAULT_ADDRESS, SCS_GENESIS, SCS_TLS, SCS_COLLATERAL, SCS_HEALTH_LISTEN });
+export type CheckEnvironment = z.infer<typeof CheckEnvironment>;
+
+/** Returns a reader that throws EnclaveFault ConfigurationInvalid, naming the variables. */
+const readerOf =
+  <T>(schema: z.ZodType<T>) =>
+  (environment: Readonly<Record<string, string | undefined>>): T => {
+    const parsed = schema.safeParse(environment);
+    if (parsed.success) return parsed.data;
+    const problems = parsed.error.issues.map(({ path: at, message }) => `${at.join('.')} ${message}`.trim()).join('; ');
+    throw new EnclaveFault('ConfigurationInvalid', problems.slice(0, 900));
+  };
+export const readEnvironment = readerOf(Environment);
+export const readCheckEnvironment = readerOf(CheckEnvironment);
 
 const read = (file: string): Buffer => {
   try {

@@ -8,7 +8,7 @@ import { pino } from 'pino';
 import { allowHeapToDouble, isFreshProcess, writeTerminationMessage } from '@scs/runtime';
 import { serveEvidence } from './attestation/evidence-server.ts';
 import { THIS_GUEST } from './attestation/hardware.ts';
-import { readEnvironment } from './config.ts';
+import { readCheckEnvironment, readEnvironment } from './config.ts';
 import { runEnclave } from './enclave-process.ts';
 import { EnclaveFault, faultOf } from './fault.ts';
 import { runReaderSlice } from './slice/reader-slice.ts';
@@ -24,7 +24,8 @@ for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => 
 process.once('disconnect', () => stop.abort());
 try {
   if (process.env['SCS_ROLE'] === 'check') {
-    await serveEvidence(THIS_GUEST, 8080);
+    const environment = readCheckEnvironment(process.env);
+    await serveEvidence({ ...THIS_GUEST, collateral: environment.SCS_COLLATERAL }, environment);
     if (!stop.signal.aborted) await once(stop.signal, 'abort');
     process.exit(0);
   }

@@ -1,16 +1,33 @@
 /**
- * Serves the guest's evidence to an administrator who checks a machine (docs/operate/hardware.md).
- * Kata's policy hides logs, so the evidence leaves by HTTP.
+ * Serves the pod of `group attest check` (docs/operate/hardware.md). Kata's policy hides logs, so
+ * the evidence leaves by HTTP. Anybody may ask, so no caller chooses the report's data.
  */
-import { close, listen } from '@scs/runtime';
-import { rawEvidence, type GuestMachine } from './hardware.ts';
+import { START_NONCE } from '@scs/protocol/attestation';
+import { close, listen, parseHostPort } from '@scs/runtime';
+import type { CheckEnvironment } from '../config.ts';
+import { faultOf } from '../fault.ts';
+import { hardwareReport, rawEvidence, type GuestMachine } from './hardware.ts';
+import { makeStartReport } from './start-report.ts';
 
 /** No enclave's identity has this digest, so the evidence admits nobody to a task. */
 const REPORT_DATA = Buffer.from('ff01'.padEnd(128, '0'), 'hex');
 
-/** Throws EnclaveFault if the guest gives no evidence. The termination message then says why. */
-export const serveEvidence = async (machine: Pick<GuestMachine, 'openEntry' | 'agent'>, port: number) => {
-  const evidence = await rawEvidence(machine, REPORT_DATA);
-  const server = process.getBuiltinModule('node:http').createServer((_, response) => response.end(evidence));
-  return { port: await listen(server, { port }), close: () => close(server) };
+type Reply = readonly [status: number, body: Uint8Array | string];
+
+/** `/report-NONCE` gives a start report. `/evidence` gives the guest's own answer, also one that SCS can't read. */
+export const serveEvidence = async (machine: GuestMachine, environment: CheckEnvironment) => {
+  const tee = { report: (data: string) => hardwareReport(data, machine) };
+  const answer = async (path: string): Promise<Reply> => {
+    const [, page, nonce = ''] = path.split(/[/-]/);
+    if (page === 'livez' || page === 'readyz') return [200, 'ok\n'];
+    if (page === 'evidence') return [200, await rawEvidence(machine, REPORT_DATA)];
+    if (page !== 'report' || !START_NONCE.test(nonce)) return [404, 'not found\n'];
+    return [200, JSON.stringify(await makeStartReport(tee, environment, nonce))];
+  };
+  const server = process.getBuiltinModule('node:http').createServer(({ url = '/' }, response) => {
+    void answer(url)
+      .catch((error: unknown): Reply => [503, faultOf(error).message])
+      .then(([status, body]) => response.writeHead(status, { 'content-type': 'text/plain' }).end(body));
+  });
+  return { port: await listen(server, parseHostPort(environment.SCS_HEALTH_LISTEN)), close: () => close(server) };
 };

@@ -18,7 +18,6 @@ import { attestTdx, tdxFiles } from '@scs/protocol/testing/enclaves/tdx.ts';
 import { attestationAgentReply } from '@scs/proto/testing/guest-evidence.ts';
 import { simulatedMeasurement, simulatedTee } from './tee.ts';
 import { certificateTable } from './certificate-table.ts';
-import { serveEvidence } from './evidence-server.ts';
 import { hardwareReport, type GuestMachine, type TsmEntry } from './hardware.ts';
 
 const identity = {
@@ -247,16 +246,6 @@ describe('the attestation agent of Confidential Containers', () => {
     const expected = attestOnAzure(reportData(identity).slice(0, 64), report);
     const fake = await answering(200, attestationAgentReply(expected));
     expect(await attestOn({ ...fake, collateral: mounted([Buffer.from(chip.collateral[1])]) })).toEqual(expected);
-  });
-
-  test("a machine's check serves the agent's answer for fixed data, or says why there is none", async () => {
-    const openEntry = () => Promise.resolve(undefined);
-    const fake = await answering(200, attestationAgentReply(quoted));
-    const server = await serveEvidence({ ...fake, openEntry }, 0);
-    expect(await (await fetch(`http://127.0.0.1:${server.port}/evidence`)).text()).toBe(attestationAgentReply(quoted));
-    await server.close();
-    expect(fake.asked).toEqual([expect.stringMatching(/=_wEA{40}&/)]);
-    await expect(serveEvidence({ ...(await answering(404, '')), openEntry }, 0)).rejects.toThrow('kernel_params');
   });
 
   test('A5: a quote comes in base64', async () => {

@@ -8,6 +8,8 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 import { FreshProcesses, parseHostPort, startFreshProcess } from '@scs/runtime';
 import { authoritiesFor } from '@scs/proto';
+import { makeStartReport } from '../attestation/start-report.ts';
+import { hardwareTee } from '../attestation/tee.ts';
 import { readGenesis, readTls, type Environment } from '../config.ts';
 import { openEnclaves } from '../enclave-process.ts';
 import { faultOf } from '../fault.ts';
@@ -74,7 +76,13 @@ export const keepWarm = async (
     ? inFreshProcesses(environment)
     : await inThisProcess(environment, log, { ...health, enter: () => undefined });
   const tls = readTls(environment.SCS_TLS);
-  const server = await serveWorker(places, { listen, tls, authorities: authoritiesFor(genesis, tls) });
+  const tee = hardwareTee({ kind: environment.SCS_TEE, collateral: environment.SCS_COLLATERAL });
+  const server = await serveWorker(places, {
+    listen,
+    tls,
+    authorities: authoritiesFor(genesis, tls),
+    ...(genesis.enclave.kind === 'hardware' && { startReport: (nonce) => makeStartReport(tee, environment, nonce) }),
+  });
   health.ready();
   health.enter('waiting');
   log.info({ role, subject, port: server.port }, 'the pod is warm');

@@ -12,12 +12,12 @@ import {
 } from '@scs/proto';
 import { EnclaveFault } from '../fault.ts';
 import { SharedPlaces } from './places.ts';
-import { serveWorker } from './worker-server.ts';
+import { serveWorker, type WorkerOptions } from './worker-server.ts';
 
 const [ours, other] = ['a', 'b'].map((letter) => enterpriseIdentity(`0x${letter.repeat(64)}`)) as [string, string];
 
 /** A warm pod of `ours`, and calls to it by either enterprise. */
-const setUp = async () => {
+const setUp = async (startReport?: WorkerOptions['startReport']) => {
   const now = new Date();
   const authorities = new Map<string, string>();
   const tls = new Map<string, Awaited<ReturnType<typeof issueCertificate>>>();
@@ -34,7 +34,7 @@ const setUp = async () => {
     await once(signal, 'abort');
     left.push(task);
   });
-  const server = await serveWorker(places, { listen: '127.0.0.1:0', tls: tls.get(ours)!, authorities });
+  const server = await serveWorker(places, { listen: '127.0.0.1:0', tls: tls.get(ours)!, authorities, startReport });
   const callerOf = (identity: string) => {
     const client = grpcClient(
       Worker,
@@ -76,4 +76,14 @@ test('N10: nobody else does, and a task has a uid', async () => {
   const { callerOf } = await setUp();
   await expect(callerOf(other).serve({ task: 'aa-1' })).rejects.toMatchObject({ code: status.PERMISSION_DENIED });
   await expect(callerOf(ours).serve({ task: '../x' })).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
+});
+
+test('A2: only its agent gets a start report, only for a nonce, and only on hardware', async () => {
+  const nonce = 'ab'.repeat(32);
+  const { callerOf } = await setUp((given) => Promise.resolve({ fault: { code: 'Asked', message: given } }));
+  expect((await callerOf(ours).attest({ nonce })).report).toContain(nonce);
+  await expect(callerOf(other).attest({ nonce })).rejects.toMatchObject({ code: status.PERMISSION_DENIED });
+  await expect(callerOf(ours).attest({ nonce: '' })).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
+  const simulated = (await setUp()).callerOf(ours);
+  await expect(simulated.attest({ nonce })).rejects.toMatchObject({ code: status.UNIMPLEMENTED });
 });

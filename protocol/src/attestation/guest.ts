@@ -45,6 +45,12 @@ export type FirmwarePolicy = Pick<
 /** Pads an ID with zeros, as Turin's reports do. Turin's IDs have 8 bytes, and Intel's 16. */
 export const asChip = (id: string): string => id.padEnd(128, '0');
 
+/** The zeros that `asChip` adds. */
+const CHIP_PADDING = /(0{16})+$/;
+/** Returns the chip's ID as an enterprise writes it. */
+export const chipLabel = ({ chip }: Pick<Guest, 'chip'>): string =>
+  chip?.replace(CHIP_PADDING, '') ?? 'masked by the host';
+
 /** An enterprise that runs in a cloud registers this value as one of its chips. */
 export const cloudAsChip = (provider: string): string => asChip(digest('cloud-provider', utf8(provider)));
 

@@ -1,6 +1,6 @@
 /** Verification of attestation reports: AMD SEV-SNP, Intel TDX and simulated enclaves. */
 export { Attestation, reportData, type EnclaveIdentity, type VirtualTpm } from './attestation.ts';
-export { asChip, cloudAsChip, listedHostData, type Guest } from './guest.ts';
+export { asChip, chipLabel, cloudAsChip, listedHostData, type Guest } from './guest.ts';
 export { attest, attestData, chipStatement, SimulatedChip } from './simulated-enclave.ts';
 export {
   canonicalSnpReport,
@@ -12,11 +12,19 @@ export {
   verifyReportSignature,
 } from './snp-certificates.ts';
 export { encodeSnpReport, parseSnpReport, type SnpReport } from './snp-report.ts';
+export { START_NONCE, StartReport, startReportData } from './start-report.ts';
 export { isTcbSigner } from './tdx-collateral.ts';
 export { readQeIdentity, readTcbInfo } from './tdx-documents.ts';
 export { platformOf, type TdxPlatform } from './tdx-platform.ts';
 export { encodeTdxQuote, parseTdxQuote } from './tdx-quote.ts';
-export { attestationFault, guestOf, paravisorProblem } from './verify-attestation.ts';
+export {
+  attestationFault,
+  guestOf,
+  paravisorProblem,
+  rehearse,
+  type CheckName,
+  type Rehearsal,
+} from './verify-attestation.ts';
 export {
   anyCertificate,
   issuedBy,

@@ -26,10 +26,10 @@ interface Claim {
   /** The expected report_data in hex. */
   readonly expected: string;
   /** If present, the chip must be registered to the enterprise of its subject. */
-  readonly identity?: EnclaveIdentity;
+  readonly identity?: Pick<EnclaveIdentity, 'genesis' | 'subject' | 'signedChips'>;
   readonly member?: Actor | undefined;
-  readonly genesis: Genesis;
-  readonly policy: Policy;
+  readonly genesis: Pick<Genesis, 'enclave' | 'actors'>;
+  readonly policy: Pick<Policy, 'enclave'>;
   /** When the vendor's certificates must be valid. Undefined before protocol version 3. */
   readonly period: ValidityPeriod | undefined;
   /** Whether a TDX quote may have a body of type 4. */
@@ -39,7 +39,7 @@ interface Claim {
 type Check = (claim: Claim) => string | undefined;
 
 /** The genesis fixes the kind of enclave, and no policy or command can change it (A4). */
-const enclaveKindProblem = ({ kind }: Attestation, genesis: Genesis): string | undefined => {
+const enclaveKindProblem = ({ kind }: Attestation, genesis: Claim['genesis']): string | undefined => {
   const simulated = genesis.enclave.kind === 'simulated';
   if (kind === 'simulated' && !simulated) return 'a simulated enclave, but genesis asks for hardware';
   return kind !== 'simulated' && simulated ? `${kind} hardware, but genesis names simulated enclaves only` : undefined;
@@ -100,7 +100,7 @@ const hostDataPinned: Check = ({ guest, policy, attestation }) => {
 };
 
 /** `subject` is the enterprise's address, or the `namespace/name` of one of its Vaults. */
-const enterpriseInGenesis = ({ actors }: Genesis, subject: string): Actor | undefined => {
+const enterpriseInGenesis = ({ actors }: Claim['genesis'], subject: string): Actor | undefined => {
   const [namespace] = subject.split('/');
   return actors.find(
     ({ address, enterprise }) => enterprise && (address === subject || enterprise.namespace === namespace),
@@ -128,16 +128,17 @@ const chipRegistered: Check = ({ guest: { chip, cloud }, identity, member, genes
 };
 
 /** The most helpful message comes first. The signature is checked last, because it costs most. */
-const checks: readonly Check[] = [
-  ({ guest, policy }) => paravisorProblem(guest, policy.enclave),
-  ({ guest, policy }) => guest.isolated(policy.enclave),
-  reportDataMatches,
-  measurementAllowed,
-  hostDataPinned,
-  ({ guest, policy }) => guest.upToDate(policy.enclave),
-  chipRegistered,
-  ({ guest, genesis }) => guest.genuine(genesis.enclave),
-];
+const checks = {
+  paravisor: ({ guest, policy }) => paravisorProblem(guest, policy.enclave),
+  isolated: ({ guest, policy }) => guest.isolated(policy.enclave),
+  fresh: reportDataMatches,
+  measured: measurementAllowed,
+  initdata: hostDataPinned,
+  'up to date': ({ guest, policy }) => guest.upToDate(policy.enclave),
+  registered: chipRegistered,
+  genuine: ({ guest, genesis }) => guest.genuine(genesis.enclave),
+} satisfies Record<string, Check>;
+export type CheckName = keyof typeof checks;
 
 /**
  * Returns undefined if the attestation proves `identity`. `policy` is the version at the task's
@@ -187,18 +188,52 @@ const checkInputsOf = (claim: RawClaim): readonly unknown[] => {
   ];
 };
 
-const firstProblem = (raw: RawClaim): string | undefined => {
+/** Parses the report. Returns a sentence if it is of the wrong kind or can't be read. */
+const parseClaim = (raw: RawClaim): Claim | string => {
   const { attestation, period, genesis, extendedQuotes = false } = raw;
   const wrongKind = enclaveKindProblem(attestation, genesis);
   if (wrongKind) return wrongKind;
   const guest = guestOf(attestation, period, extendedQuotes);
-  if (typeof guest === 'string') return guest;
-  const claim: Claim = { ...raw, guest };
-  for (const check of checks) {
+  return typeof guest === 'string' ? guest : { ...raw, guest };
+};
+
+const firstProblem = (raw: RawClaim): string | undefined => {
+  const claim = parseClaim(raw);
+  if (typeof claim === 'string') return claim;
+  for (const check of Object.values<Check>(checks)) {
     const problem = check(claim);
     if (problem) return problem;
   }
   return undefined;
+};
+
+/** A report that serves no task, with the rules by which the masters would judge a task's. */
+export interface Rehearsal extends Pick<Claim, 'attestation' | 'expected' | 'member' | 'genesis' | 'policy'> {
+  /** In milliseconds. */
+  readonly time: number;
+  readonly protocolVersion: number;
+}
+export interface RehearsalResult {
+  readonly guest: Guest;
+  /** Each check's problem, in the masters' order. It is undefined if the check passed. */
+  readonly problems: ReadonlyMap<CheckName, string | undefined>;
+}
+
+/**
+ * Runs all of the masters' checks, and goes on after a failure. Without `member`, any chip passes
+ * that is not masked. Returns a sentence if the report can't be read. Never throws.
+ */
+export const rehearse = ({ time, protocolVersion, ...given }: Rehearsal): RehearsalResult | string => {
+  const claim = parseClaim({
+    ...given,
+    // The identity only selects the check for an enterprise's chips, which `member` lists.
+    identity: { genesis: '', subject: '' },
+    period: { from: time, until: time },
+    extendedQuotes: versionHas(protocolVersion, 'extendedQuotes'),
+  });
+  if (typeof claim === 'string') return claim;
+  const names = Object.keys(checks) as CheckName[];
+  return { guest: claim.guest, problems: new Map(names.map((name) => [name, checks[name](claim)])) };
 };
 
 /** Runs every check against the expected report_data, unless the same inputs passed recently. */

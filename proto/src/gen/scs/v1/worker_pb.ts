@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file scs/v1/worker.proto.
  */
 export const file_scs_v1_worker: GenFile = /*@__PURE__*/
-  fileDesc("ChNzY3MvdjEvd29ya2VyLnByb3RvEgZzY3MudjEiHAoMU2VydmVSZXF1ZXN0EgwKBHRhc2sYASABKAkiTQoKU2VydmVSZXBseRIMCgR0YXNrGAEgASgJEiEKBXRhc2tzGAIgAygLMhIuc2NzLnYxLlNlcnZlZFRhc2sSDgoGcGxhY2VzGAMgASgNIjkKClNlcnZlZFRhc2sSDAoEdGFzaxgBIAEoCRIMCgRjb2RlGAIgASgJEg8KB21lc3NhZ2UYAyABKAkiHAoMTGVhdmVSZXF1ZXN0EgwKBHRhc2sYASABKAkiDAoKTGVhdmVSZXBseTJuCgZXb3JrZXISMQoFU2VydmUSFC5zY3MudjEuU2VydmVSZXF1ZXN0GhIuc2NzLnYxLlNlcnZlUmVwbHkSMQoFTGVhdmUSFC5zY3MudjEuTGVhdmVSZXF1ZXN0GhIuc2NzLnYxLkxlYXZlUmVwbHliBnByb3RvMw");
+  fileDesc("ChNzY3MvdjEvd29ya2VyLnByb3RvEgZzY3MudjEiHAoMU2VydmVSZXF1ZXN0EgwKBHRhc2sYASABKAkiTQoKU2VydmVSZXBseRIMCgR0YXNrGAEgASgJEiEKBXRhc2tzGAIgAygLMhIuc2NzLnYxLlNlcnZlZFRhc2sSDgoGcGxhY2VzGAMgASgNIjkKClNlcnZlZFRhc2sSDAoEdGFzaxgBIAEoCRIMCgRjb2RlGAIgASgJEg8KB21lc3NhZ2UYAyABKAkiHAoMTGVhdmVSZXF1ZXN0EgwKBHRhc2sYASABKAkiDAoKTGVhdmVSZXBseSIeCg1BdHRlc3RSZXF1ZXN0Eg0KBW5vbmNlGAEgASgJIh0KC0F0dGVzdFJlcGx5Eg4KBnJlcG9ydBgBIAEoCTKkAQoGV29ya2VyEjEKBVNlcnZlEhQuc2NzLnYxLlNlcnZlUmVxdWVzdBoSLnNjcy52MS5TZXJ2ZVJlcGx5EjEKBUxlYXZlEhQuc2NzLnYxLkxlYXZlUmVxdWVzdBoSLnNjcy52MS5MZWF2ZVJlcGx5EjQKBkF0dGVzdBIVLnNjcy52MS5BdHRlc3RSZXF1ZXN0GhMuc2NzLnYxLkF0dGVzdFJlcGx5YgZwcm90bzM");
 
 /**
  * @generated from message scs.v1.ServeRequest
@@ -120,6 +120,44 @@ export const LeaveReplySchema: GenMessage<LeaveReply> = /*@__PURE__*/
   messageDesc(file_scs_v1_worker, 4);
 
 /**
+ * 32 fresh bytes in hex.
+ *
+ * @generated from message scs.v1.AttestRequest
+ */
+export type AttestRequest = Message<"scs.v1.AttestRequest"> & {
+  /**
+   * @generated from field: string nonce = 1;
+   */
+  nonce: string;
+};
+
+/**
+ * Describes the message scs.v1.AttestRequest.
+ * Use `create(AttestRequestSchema)` to create a new message.
+ */
+export const AttestRequestSchema: GenMessage<AttestRequest> = /*@__PURE__*/
+  messageDesc(file_scs_v1_worker, 5);
+
+/**
+ * JSON of StartReport.
+ *
+ * @generated from message scs.v1.AttestReply
+ */
+export type AttestReply = Message<"scs.v1.AttestReply"> & {
+  /**
+   * @generated from field: string report = 1;
+   */
+  report: string;
+};
+
+/**
+ * Describes the message scs.v1.AttestReply.
+ * Use `create(AttestReplySchema)` to create a new message.
+ */
+export const AttestReplySchema: GenMessage<AttestReply> = /*@__PURE__*/
+  messageDesc(file_scs_v1_worker, 6);
+
+/**
  * An enterprise's agent gives its warm pods their tasks, over mutual TLS with the enterprise's own identity. What it says is not
  * trusted: the sidecar does what the masters' certified record of the task asks of its Vault or its enterprise.
  *
@@ -145,6 +183,16 @@ export const Worker: GenService<{
     methodKind: "unary";
     input: typeof LeaveRequestSchema;
     output: typeof LeaveReplySchema;
+  },
+  /**
+   * Makes a start report, which serves no task. Unimplemented in simulation, and up to release 9.
+   *
+   * @generated from rpc scs.v1.Worker.Attest
+   */
+  attest: {
+    methodKind: "unary";
+    input: typeof AttestRequestSchema;
+    output: typeof AttestReplySchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_scs_v1_worker, 0);
