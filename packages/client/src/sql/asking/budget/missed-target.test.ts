@@ -78,6 +78,15 @@ test.each([
   ).toEqual(note);
 });
 
+test('a few marked numbers leave the note to the others', async () => {
+  const { preparation } = await knowing(100);
+  const plain = [{ text: '100', interval: { low: 90, high: 110 } }];
+  const marked = [{ text: '100', interval: { low: 50, high: 900 }, mayBeBiased: true }];
+  const result = { rows: [plain, plain, marked], suppressed: [], cells: 3 };
+  const note = missedTarget(preparation, preparation.report.statements[0]!, stub({ answers: [], result }), 0);
+  expect(note?.text).toContain('is about 10%. The target of 5% takes about --budget 40%');
+});
+
 test('half the error takes four times all that was spent, the searches included', async () => {
   const { preparation } = await knowing(100);
   const result = { rows: [[{ text: '100', interval: { low: 90, high: 110 } }]], suppressed: [], cells: 1 };

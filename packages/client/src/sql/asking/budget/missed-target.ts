@@ -127,8 +127,9 @@ interface PrintedCell {
 }
 
 /** An open side does not count. The half width is at most `mostSkew` times the shorter side. */
-const printedCell = ({ text, interval, isFaint }: ResultValue, mostSkew: number): PrintedCell | undefined => {
-  if (text === null || !interval || isFaint) return undefined;
+const printedCell = (shown: ResultValue, mostSkew: number): PrintedCell | undefined => {
+  const { text, interval, isFaint, mayBeBiased } = shown;
+  if (text === null || !interval || isFaint || mayBeBiased) return undefined;
   const value = Number(text);
   const { low, high } = interval.unbiased ?? interval;
   const sides = [value - low, high - value].filter(Number.isFinite);
@@ -192,6 +193,13 @@ const lowLimitNote = ({ limit, budgetRequest, pricing, reused }: Preparation, { 
   return withAdvice(noteOf('target-missed', msg`${fault} ${remedy}`), fault, remedy);
 };
 
+/** No figure describes a number that is marked as biased, so the other rows must be the majority. */
+const isMostlyMarked = ({ rows }: StatementResult): boolean => {
+  const numbered = rows.filter((row) => row.some(({ interval }) => interval));
+  const marked = numbered.filter((row) => row.some(({ mayBeBiased }) => mayBeBiased));
+  return marked.length > 0 && 2 * marked.length >= numbered.length;
+};
+
 /** The note for a statement that was paid for. */
 export const missedTarget = (
   preparation: Preparation,
@@ -199,8 +207,7 @@ export const missedTarget = (
   answered: AnsweredStatement,
   spentRho: number,
 ): Note | undefined => {
-  // No figure describes a number that is marked as biased.
-  if (answered.result.rows.flat().some(({ mayBeBiased }) => mayBeBiased)) return undefined;
+  if (isMostlyMarked(answered.result)) return undefined;
   const shownShare = 1 - answered.result.suppressed.length / answered.result.cells;
   if (shownShare === 0) return lowLimitNote(preparation, statement);
   const errorOf = (budget: AggregateBudget) => ({ ...answeredError(budget, statement, answered), shownShare });
