@@ -14,8 +14,10 @@ import { decodeGenesis } from '@scs/protocol/governance';
 import { isCovered, partsOf, type Parameter, type Question } from '@scs/protocol/rules';
 import { encodeSqlPlan, type ReportPlan, type SqlPlan } from '@scs/protocol/sql';
 import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
+import { productionPolicy } from '@scs/trial';
 import { groupOf, snapshotOf, somePurchases } from '../purchases.ts';
 import { recipes } from '../recipes.ts';
+import { multiplied, Submitter } from '../spending.ts';
 import * as diagnoses from '../text/diagnoses.ts';
 import { diagnosesOf } from '../text/people.ts';
 
@@ -50,6 +52,27 @@ test('it covers the Tasks that find bounds and the one that answers', async () =
       text,
     ).not.toContain(false);
   }
+});
+
+const salesOf = (first: string, last: string): string =>
+  `SELECT sum(spend) FROM purchase WHERE purchase_day BETWEEN '${first}' AND '${last}'`;
+
+test.each<[string, texts: string[], tasks: number]>([
+  ['the Task that sizes a plain count', ['SELECT count(DISTINCT subject) FROM purchase'], 2],
+  ['a borrowed histogram', [salesOf('2017-01-02', '2017-03-26'), salesOf('2017-03-27', '2017-06-18')], 3],
+])('it covers %s', async (_, texts, tasks) => {
+  const retail = aSqlCatalogue();
+  using snapshot = await snapshotOf(retail, somePurchases(200));
+  const vaults = groupOf(retail, multiplied(snapshot, 5000)).runner({ seed: 1, noise: false });
+  const submitter = new Submitter(productionPolicy(), 2);
+  for (const text of texts) {
+    const report = planReport({ text, name: 'it' }, retail, postgres);
+    const { preparation, runner } = await submitter.quote(report, {}, vaults);
+    const setting = { ...preparation.setting, needsApproval: true };
+    await ask(await prepare(report, preparation.budgetRequest, setting, runner), runner, postgres);
+  }
+  const approved = [approval(questionOf(planOf(texts[0]!, retail)), [{ column: 'purchase_day' }])];
+  expect(vaults.requests.map(({ plan }) => isCovered(questionOf(plan), approved))).toEqual(Array(tasks).fill(true));
 });
 
 test('it covers the search for keys, which needs a GROUP BY of that text', async () => {
