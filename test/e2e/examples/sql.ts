@@ -1,7 +1,7 @@
 /** Holds answers to SQL against their truth. */
 import { expect } from 'vitest';
 import type { DemoData } from '../../../tools/demo/data.ts';
-import { compareWithTruth, type SqlAnswer, type TruthTables } from '../../../tools/demo/truth.ts';
+import { compareWithTruth, type ComparedNumber, type SqlAnswer, type TruthTables } from '../../../tools/demo/truth.ts';
 
 /**
  * Gaussian noise exceeds three half widths once in 10^8 times. The doubt about the heaviest people
@@ -10,6 +10,10 @@ import { compareWithTruth, type SqlAnswer, type TruthTables } from '../../../too
 const HALF_WIDTHS = 4;
 /** No interval allows for a few people far above all others. They may hold this much of a cell. */
 const UNSEEN_SHARE = 0.05;
+
+/** Noise now and then lifts an empty cell into view, and it is then marked as faint. */
+export const withoutFaint = (numbers: readonly ComparedNumber[]): ComparedNumber[] =>
+  numbers.filter(({ faint }) => !faint);
 
 /** `bias` is the share of the truth that is allowed for a number that may be biased. */
 export const expectNearTruth = async (data: DemoData, answers: readonly SqlAnswer[], bias: number, tables?: TruthTables): Promise<void> => {

@@ -9,6 +9,7 @@ import { followToEnd } from '../../../tools/demo/scenario.ts';
 import { readAnswer, signedNameOf } from '../../../tools/demo/signer.ts';
 import { compareOnTables, type SqlAnswer } from '../../../tools/demo/truth.ts';
 import { runBlock, shellBlocksOf, type Shell } from '../../group/shell-blocks.ts';
+import { withoutFaint } from '../examples/sql.ts';
 import { aReadersShell, closeVaults } from '../installation/reader.ts';
 import { scenario } from '../installation/scenario.ts';
 import { PATIENCE_MS, system } from '../installation/system.ts';
@@ -39,7 +40,8 @@ export const publisher = scenario('J1, J2: three tables of two companies', () =>
       (table) => `CREATE TABLE ${table} AS FROM '${join(shell.cwd, table.split('.')[0]!, `${table}.csv`)}'`,
     );
     const creation = ['CREATE SCHEMA publisher', 'CREATE SCHEMA brand', ...tables].join(';');
-    const [numbers = []] = await compareOnTables(creation, statements);
+    const [shown = []] = await compareOnTables(creation, statements);
+    const numbers = withoutFaint(shown);
     expect(numbers.map(({ cell }) => cell)).toEqual(['free', 'paid']);
     // Three half widths are six standard deviations.
     for (const { value, low, high, truth = 0 } of numbers) {

@@ -7,6 +7,7 @@ import { sqlAnswersOf } from '../../../tools/demo/report.ts';
 import { followToEnd } from '../../../tools/demo/scenario.ts';
 import { compareOnTables } from '../../../tools/demo/truth.ts';
 import { runBlock, shellBlocksOf, type Shell } from '../../group/shell-blocks.ts';
+import { withoutFaint } from '../examples/sql.ts';
 import { aReadersShell, closeVaults } from '../installation/reader.ts';
 import { scenario } from '../installation/scenario.ts';
 import { PATIENCE_MS, system } from '../installation/system.ts';
@@ -56,7 +57,8 @@ export const shop = scenario('a shop with linked tables', () => {
     await run('ask');
     const tables = TABLES.map((table) => `CREATE TABLE shop.${table} AS FROM '${fileOf(table)}'`);
     const creation = ['CREATE SCHEMA shop', ...tables, "DELETE FROM shop.customer WHERE customer_id = 'c1'"].join(';');
-    const [numbers = []] = await compareOnTables(creation, await sqlAnswersOf(system, 'revenue'));
+    const [shown = []] = await compareOnTables(creation, await sqlAnswersOf(system, 'revenue'));
+    const numbers = withoutFaint(shown);
     expect(numbers.map(({ cell }) => cell)).toEqual(['Brazil', 'India', 'Kenya']);
     // Three half widths are six standard deviations.
     for (const { value, low, high, truth = 0 } of numbers) {
