@@ -100,6 +100,7 @@ export {
   filesIn,
   MAX_FILE_BYTES,
   revocationListIn,
+  unreadableEvidence,
   type RawHardwareEvidence,
 } from './hardware/assemble.ts';
 export { expiriesIn, type Expiry } from './hardware/collateral-expiry.ts';

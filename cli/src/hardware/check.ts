@@ -24,6 +24,7 @@ import {
   filesIn,
   MAX_FILE_BYTES,
   parseGuestEvidence,
+  unreadableEvidence,
   type RawHardwareEvidence,
 } from '@scs/proto';
 import { fileReadError, ScsError, UsageError } from '@scs/client/core';
@@ -109,11 +110,7 @@ const readMachine = async (path: string, invocation: Invocation<'collateral' | '
     throw new ScsError('AttestationInvalid', `${genesisFile} names simulated enclaves only.`);
 
   const attestation = assembleAttestation(evidence, files);
-  if (!attestation)
-    throw new ScsError(
-      'AttestationInvalid',
-      `${path} is neither an SEV-SNP report (versions 2 to 5) nor a TDX quote (4 or 5).`,
-    );
+  if (!attestation) throw new ScsError('AttestationInvalid', `${path} is ${unreadableEvidence(evidence.raw)}.`);
   const guest = guestOf(attestation, { from: time, until: time });
   if (typeof guest === 'string') throw new ScsError('AttestationInvalid', `${path}: ${guest}.`);
   const roots = genesis?.enclave.roots ?? selfSignedIn(files);
@@ -173,7 +170,9 @@ const printReport = ({ text, out }: Invocation, { guest, folder }: Machine, find
 const printGroupAdvice = ({ out }: Invocation, { attestation, time, genesis, revocationLists }: Machine): void => {
   if (!genesis) return;
   // A quote is extended if it is refused once support for extended quotes is turned off.
-  const isExtended = typeof guestOf(attestation, { from: time, until: time }, false) === 'string';
+  const isExtended =
+    attestation.kind === 'tdx' &&
+    typeof guestOf(attestation, { from: time, until: time }, INTRODUCED_IN.extendedQuotes - 1) === 'string';
   if (isExtended && !versionHas(genesis.protocolVersion, 'extendedQuotes'))
     out(
       `\nThe masters accept this quote only once they have activated protocol version ${INTRODUCED_IN.extendedQuotes}.`,

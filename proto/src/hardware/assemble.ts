@@ -19,6 +19,7 @@ import {
   readQeIdentity,
   readTcbInfo,
   revocationList,
+  unsupportedSnpReport,
   validityOf,
   verifyReportSignature,
   type Attestation,
@@ -110,6 +111,14 @@ const tdxCollateral = ({ root, authority, fmspc }: TdxPlatform, files: Files): s
   const listOf = (issuer: ParsedCertificate) =>
     longestValid(lists, (der) => revocationList(der, issuer)?.valid.until)?.toString('base64');
   return [signer.toString(), tcb, qe, listOf(root), listOf(authority)].map((part) => part ?? '');
+};
+
+/** Describes bytes from which `assembleAttestation` makes nothing, with the cause if it is known. */
+export const unreadableEvidence = (raw: Uint8Array): string => {
+  if (raw.length === 0)
+    return "an empty TDX quote. Usually the host's quote generation service (qgsd) is not running, can't reach Intel's certificate cache (PCCS, see /etc/sgx_default_qcnl.conf), or the machine is not registered with Intel";
+  const reason = unsupportedSnpReport(raw);
+  return reason ? `a report ${reason}` : 'neither an SEV-SNP report (versions 2 to 6) nor a TDX quote (4 or 5)';
 };
 
 /** Returns undefined unless given a report or a quote. Verification reports missing collateral. */

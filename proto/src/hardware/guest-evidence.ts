@@ -10,15 +10,19 @@ import { Attestation, encodeSnpReport } from '@scs/protocol/attestation';
 import type { RawHardwareEvidence } from './assemble.ts';
 
 const byte = z.int().min(0).max(255);
+const byteOrNull = byte.nullable().transform((value) => value ?? 0);
 const hexOf = (values: readonly number[]): string => hex(Uint8Array.from(values));
 const bytes = (length: number) => z.array(byte).length(length).transform(hexOf);
 const u64 = z.int().min(0).transform(BigInt);
 const version = z
   .object({ major: byte, minor: byte, build: byte })
   .transform(({ major, minor, build }) => hexOf([build, minor, major]));
-/** Packs the firmware versions (TCB) into 64 bits. Only AMD's Turin layout has `fmc`. */
+/**
+ * Packs the firmware versions (TCB) into 64 bits. Only AMD's Turin layout has `fmc`.
+ * Venice's lacks two components, and is read only so that its refusal can name it.
+ */
 const tcb = z
-  .object({ fmc: byte.nullish(), bootloader: byte, tee: byte, snp: byte, microcode: byte })
+  .object({ fmc: byte.nullish(), bootloader: byteOrNull, tee: byte, snp: byte, microcode: byteOrNull })
   .transform(({ fmc, bootloader, tee, snp, microcode }) =>
     Buffer.from(
       typeof fmc === 'number'

@@ -8,10 +8,9 @@ export {
   endorsementProblem,
   isByVlek,
   isTurin,
-  isVenice,
   verifyReportSignature,
 } from './snp-certificates.ts';
-export { encodeSnpReport, parseSnpReport, type SnpReport } from './snp-report.ts';
+export { encodeSnpReport, isVenice, parseSnpReport, unsupportedSnpReport, type SnpReport } from './snp-report.ts';
 export { START_NONCE, StartReport, startReportData } from './start-report.ts';
 export { isTcbSigner } from './tdx-collateral.ts';
 export { readQeIdentity, readTcbInfo } from './tdx-documents.ts';

@@ -53,11 +53,9 @@ const TURIN: Layout = { idBytes: 8, components: { [FMC]: 0, [BOOT_LOADER]: 1, [T
 /** An ID of 8 bytes that are not all zero, padded with zeros. */
 const SHORT_CHIP_ID = /^(?!0{16}).{16}0+$/;
 
-/** Models 50h to 57h, 90h to AFh and C0h to C7h of family 1Ah, as the library virtee/sev has it. */
-export const isVenice = ({ cpuid }: SnpReport): boolean => /^1a([5c][0-7]|[9a])/.test(cpuid);
 /**
- * Family 1Ah has Turin's layout, so this includes Venice. A report of version 2 has no family, but
- * its short chip ID shows it.
+ * Family 1Ah counts as Turin. Up to protocol version 9, that includes Venice. A report of version 2
+ * has no family, but its short chip ID shows it.
  */
 export const isTurin = ({ version, cpuid, chipId }: SnpReport): boolean =>
   version > 2 ? cpuid.startsWith('1a') : SHORT_CHIP_ID.test(chipId);

@@ -3,7 +3,8 @@ import { attestationFault, guestOf } from './verify-attestation.ts';
 import { counterAttestationFault } from './legacy/counter.ts';
 import { type Attestation } from './attestation.ts';
 import { counterReportData } from './legacy/counter.ts';
-import type { SnpReport } from './snp-report.ts';
+import { encodeSnpReport, snpReport, type SnpReport } from './snp-report.ts';
+import { hex } from '../core/encoding/bytes.ts';
 import { MEASUREMENT } from '../testing/genesis.ts';
 import { A_SLICE, AN_HOUR, onHardware } from '../testing/enclaves/hardware.ts';
 import { attestSnp, testChip, withOtherS, type TestChip } from '../testing/enclaves/snp-certificates.ts';
@@ -106,4 +107,39 @@ test('a machine is shown with the lowest of each component and the fixes that it
     technology: 'SEV-SNP, Venice',
     processor: '00b50f00:0x4700000003030201:0xb:0x20',
   });
+});
+
+const under = (version: number, attestation: Attestation, genesis = group) =>
+  attestationFault(attestation, A_SLICE, genesis, genesis.policy, AN_HOUR, undefined, version)?.problem;
+
+test.each([
+  ['Milan', milan, '190101'],
+  ['Genoa', milan, '191101'],
+  ['Bergamo', milan, '19a002'],
+  ['Turin', turin, '1a0201'],
+  ['Turin Dense', turin, '1a1100'],
+])('X4: a report of version 6 from %s holds from protocol version 10 on', (_, chip, cpuid) => {
+  const report = by(chip, { version: 6, cpuid, currentMitigations: 3n });
+  expect(under(10, report)).toBeUndefined();
+  expect(under(9, report)).toContain('once the masters have activated protocol version 10');
+});
+
+test('X4: a Venice is refused by name from version 10 on, also where the policy lists it', () => {
+  const amdProcessors = [{ cpuid: '00b50f00', minimumTcb: 0n, mitigations: 0n, platformInfo: 0n }];
+  const naming = onHardware(roots, chips, { amdProcessors });
+  const report = by(turin, { version: 5, cpuid: '1a5000' });
+  expect(under(9, report, naming)).toBeUndefined();
+  expect(under(10, report, naming)).toContain('EPYC Venice, which is not supported');
+});
+
+test.each([
+  [6, '1a5f00', 0x220, 'EPYC Venice'],
+  [6, '1ac800', 0x220, 'EPYC Venice'],
+  [6, '1a2000', undefined, 'family 1ah, model 20h, whose layout is not published'],
+  [6, '1a0201', 0x220, 'reserved bytes zero'],
+  [7, '1a0201', undefined, 'of version 7'],
+])('A5: a report of version %i from %s is refused, with the reason', (version, cpuid, extendedTcbAt, reason) => {
+  const raw = encodeSnpReport(snpReport({ version, cpuid }));
+  if (extendedTcbAt) raw[extendedTcbAt] = 1;
+  expect(under(10, { ...lower, report: hex(raw) })).toContain(reason);
 });

@@ -50,6 +50,7 @@ const layout = [
   // The mitigation vectors at launch and at present. They are zero before version 5.
   u64('launchMitigations'),
   u64('currentMitigations'),
+  // Venice has its extended TCBs here. On earlier processors, version 6 adds no field.
   zero(152),
   bytes('signature', 512),
 ];
@@ -67,7 +68,7 @@ const readField = (field: Field, at: Uint8Array): string | number | bigint => {
   return field.kind === 'u64' ? readInteger(at) : Number(readInteger(at));
 };
 
-/** Returns undefined unless the bytes are one canonical report of version 2 to 5. Never throws. */
+/** Returns undefined unless the bytes are one canonical report of version 2 to 6. Never throws. */
 export const parseSnpReport = (raw: Uint8Array): SnpReport | undefined => {
   if (raw.length !== SNP_REPORT_BYTES) return undefined;
   const fields: [string, string | number | bigint][] = [];
@@ -85,9 +86,31 @@ export const parseSnpReport = (raw: Uint8Array): SnpReport | undefined => {
 const isReport = (value: unknown): value is SnpReport =>
   typeof value === 'object' && value !== null && layout.every((f) => f.kind === 'zero' || f.name in value);
 
+/** Family and model of Milan, Genoa, Bergamo, Siena and Turin, as the crate `sev` 9.0.0 has them. */
+const PUBLISHED_IN_VERSION_6 = /^(19[01a]|1a[01])/;
+/** Models 50h to 5Fh, 90h to AFh and C0h to CFh of family 1Ah. Releases of that crate differ in them. */
+export const isVenice = ({ cpuid }: Pick<SnpReport, 'cpuid'>): boolean => /^1a[59ac]/.test(cpuid);
+
+export const VENICE_REFUSED =
+  'from an EPYC Venice, which is not supported: its TCB has another layout, and no sample has been checked';
+const CPUID_OFFSET = 0x188;
+
+/** Says why `parseSnpReport` refuses these bytes, if their version or processor is the reason. */
+export const unsupportedSnpReport = (raw: Uint8Array): string | undefined => {
+  const version = readInteger(raw.subarray(0, 4));
+  if (raw.length !== SNP_REPORT_BYTES || version < 3n || version > 0xffn) return undefined;
+  const cpuid = hex(raw.subarray(CPUID_OFFSET, CPUID_OFFSET + 3));
+  if (isVenice({ cpuid })) return VENICE_REFUSED;
+  if (version > 6n) return `of version ${version}, and SCS reads SEV-SNP's versions 2 to 6`;
+  return version === 6n && !PUBLISHED_IN_VERSION_6.test(cpuid)
+    ? `of version 6 from family ${cpuid.slice(0, 2)}h, model ${cpuid.slice(2, 4)}h, whose layout is not published`
+    : undefined;
+};
+
 /** Fields that a version does not define must be zero. */
 const matchesVersion = (report: SnpReport): boolean => {
-  if (report.version < 2 || report.version > 5) return false;
+  if (report.version < 2 || report.version > 6) return false;
+  if (report.version === 6 && !PUBLISHED_IN_VERSION_6.test(report.cpuid)) return false;
   if (report.version < 3 && report.cpuid !== '000000') return false;
   return report.version >= 5 || (report.launchMitigations === 0n && report.currentMitigations === 0n);
 };

@@ -11,7 +11,7 @@ import { listedHostData, type Guest, type ValidityPeriod } from './guest.ts';
 import { snpGuest } from './snp-guest.ts';
 import { tdxGuest } from './tdx-guest.ts';
 import type { Policy } from '../governance/policy.ts';
-import { NEWEST_PROTOCOL, versionHas } from '../core/protocol-version.ts';
+import { FIRST_PROTOCOL, NEWEST_PROTOCOL, versionHas } from '../core/protocol-version.ts';
 import { RecentCache } from '../core/recent-cache.ts';
 
 export interface AttestationFault {
@@ -32,8 +32,8 @@ interface Claim {
   readonly policy: Pick<Policy, 'enclave'>;
   /** When the vendor's certificates must be valid. Undefined before protocol version 3. */
   readonly period: ValidityPeriod | undefined;
-  /** Whether a TDX quote may have a body of type 4. */
-  readonly extendedQuotes?: boolean;
+  /** It decides which layouts of reports count. Without it, only the first ones do. */
+  readonly protocolVersion?: number;
   readonly guest: Guest;
 }
 type Check = (claim: Claim) => string | undefined;
@@ -49,21 +49,24 @@ const enclaveKindProblem = ({ kind }: Attestation, genesis: Claim['genesis']): s
 const machineOf = (
   attestation: Attestation,
   period: ValidityPeriod | undefined,
-  extendedQuotes: boolean,
+  protocolVersion: number | undefined,
 ): Guest | string => {
-  if (attestation.kind !== 'tdx') return snpGuest(attestation, period);
+  if (attestation.kind !== 'tdx') return snpGuest(attestation, period, protocolVersion);
   return period
-    ? tdxGuest(attestation, period, extendedQuotes)
+    ? tdxGuest(attestation, period, versionHas(protocolVersion ?? NEWEST_PROTOCOL, 'extendedQuotes'))
     : 'TDX quotes are not verified by this protocol version; use SEV-SNP';
 };
 
-/** Returns the guest, or a sentence if the report can't be read. */
+/**
+ * Returns the guest, or a sentence if the report can't be read. Without `protocolVersion`, it reads
+ * every report that any version has accepted.
+ */
 export const guestOf = (
   attestation: Attestation,
   period: ValidityPeriod | undefined,
-  extendedQuotes = true,
+  protocolVersion?: number,
 ): Guest | string => {
-  const machine = machineOf(attestation, period, extendedQuotes);
+  const machine = machineOf(attestation, period, protocolVersion);
   return attestation.tpm && typeof machine !== 'string'
     ? azureGuest(machine, attestation.kind, attestation.tpm)
     : machine;
@@ -156,8 +159,7 @@ export const attestationFault = (
   protocolVersion = NEWEST_PROTOCOL,
 ): AttestationFault | undefined => {
   const expected = reportData(identity);
-  const extendedQuotes = versionHas(protocolVersion, 'extendedQuotes');
-  const claim = { attestation, expected, identity, member, period, genesis, policy, extendedQuotes };
+  const claim = { attestation, expected, identity, member, period, genesis, policy, protocolVersion };
   return claimFault(claim, identity.subject);
 };
 
@@ -172,13 +174,13 @@ type RawClaim = Omit<Claim, 'guest'>;
 
 /** Lists the inputs of the checks as values that `===` can compare. */
 const checkInputsOf = (claim: RawClaim): readonly unknown[] => {
-  const { attestation, identity, member, period, genesis, policy, extendedQuotes = false } = claim;
+  const { attestation, identity, member, period, genesis, policy, protocolVersion } = claim;
   return [
     genesis,
     policy,
     JSON.stringify(identity?.signedChips),
     member,
-    extendedQuotes,
+    protocolVersion,
     period?.from,
     period?.until,
     attestation.kind,
@@ -190,10 +192,10 @@ const checkInputsOf = (claim: RawClaim): readonly unknown[] => {
 
 /** Parses the report. Returns a sentence if it is of the wrong kind or can't be read. */
 const parseClaim = (raw: RawClaim): Claim | string => {
-  const { attestation, period, genesis, extendedQuotes = false } = raw;
+  const { attestation, period, genesis, protocolVersion = FIRST_PROTOCOL } = raw;
   const wrongKind = enclaveKindProblem(attestation, genesis);
   if (wrongKind) return wrongKind;
-  const guest = guestOf(attestation, period, extendedQuotes);
+  const guest = guestOf(attestation, period, protocolVersion);
   return typeof guest === 'string' ? guest : { ...raw, guest };
 };
 
@@ -223,13 +225,12 @@ export interface RehearsalResult {
  * Runs all of the masters' checks, and goes on after a failure. Without `member`, any chip passes
  * that is not masked. Returns a sentence if the report can't be read. Never throws.
  */
-export const rehearse = ({ time, protocolVersion, ...given }: Rehearsal): RehearsalResult | string => {
+export const rehearse = ({ time, ...given }: Rehearsal): RehearsalResult | string => {
   const claim = parseClaim({
     ...given,
     // The identity only selects the check for an enterprise's chips, which `member` lists.
     identity: { genesis: '', subject: '' },
     period: { from: time, until: time },
-    extendedQuotes: versionHas(protocolVersion, 'extendedQuotes'),
   });
   if (typeof claim === 'string') return claim;
   const names = Object.keys(checks) as CheckName[];

@@ -224,6 +224,8 @@ export const INTRODUCED_IN = {
   manyDimensions: 10,
   /** The joiner can put the rows of two relations together, for UNION ALL and FULL JOIN. */
   joinedUnions: 10,
+  /** A SEV-SNP report can have version 6, and none counts that comes from a Venice. */
+  reportsOfVersion6: 10,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 
