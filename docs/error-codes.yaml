@@ -1817,6 +1817,11 @@ topics:
       TeeUnknown:
         cause: The guest offers no SEV-SNP or TDX reports, or not the expected kind.
         fix: Check the chart's `runtimeClassName`, and [the machine](operate/hardware.md#check-a-machine).
+      ReportUnavailable:
+        cause: The guest's device made no report in ten attempts. An empty TDX quote means that the host could not sign it.
+        fix: |-
+          For an empty quote, [set up the host's quoting service](operate/hardware.md#an-empty-tdx-quote). Otherwise read the
+          node's journal, and [check the machine](operate/hardware.md#check-a-machine).
       SimulationRefused:
         cause: The enclave was to simulate, and the genesis asks for hardware.
         fix: Install the enterprise's chart [for hardware](operate/hardware.md).

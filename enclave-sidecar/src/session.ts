@@ -12,7 +12,7 @@ import { MastersUnavailable, type MastersPort, type SubmitResult } from '@scs/pr
 import { AGAIN, errorCode, retry, type Clock, type Logger } from '@scs/runtime';
 import type { Tee } from './attestation/tee.ts';
 import { backOff, withBackoff } from './back-off.ts';
-import { EnclaveFault } from './fault.ts';
+import { EnclaveFault, PassingFault } from './fault.ts';
 import type { EnclaveKeys } from './keys.ts';
 import type { TaskView } from './task-view.ts';
 
@@ -184,14 +184,18 @@ export const submitUntilDecided = async (
   }
 };
 
-const MAX_ATTESTATION_RETRIES = 5;
+/** Their pauses add up to about 20 seconds, in which a host's quoting service can restart. */
+const MAX_ATTESTATION_RETRIES = 9;
 
-export const attestWithRetry = (session: EnclaveSession): Promise<Attestation> =>
+/** Retries the faults that may pass. Returns undefined if stopped. */
+export const attestWithRetry = (session: EnclaveSession): Promise<Attestation | undefined> =>
   retry(withBackoff(session), async (attempt) => {
     try {
-      return await session.tee.attest(identityOf(session));
+      return await session.tee.attest(identityOf(session), session.signal);
     } catch (error) {
-      if (error instanceof EnclaveFault || attempt > MAX_ATTESTATION_RETRIES) throw error;
+      if (session.signal.aborted) return undefined;
+      const mayPass = error instanceof PassingFault || !(error instanceof EnclaveFault);
+      if (!mayPass || attempt > MAX_ATTESTATION_RETRIES) throw error;
       session.log.warn({ code: errorCode(error) }, 'the report could not be had; trying again');
       return AGAIN;
     }
@@ -207,14 +211,19 @@ const listsThisEnclave =
     return current?.sealKey === sealKey || formerKeys?.includes(sealKey) === true || hasEnded(record);
   };
 
+type Readiness =
+  | { readonly decided: SubmitOutcome; readonly attestation: Attestation }
+  | { readonly decided: 'Stopped'; readonly attestation?: undefined };
+
 /** Attests this enclave and has the masters decide its keys. */
 export const becomeReady = async (
   session: EnclaveSession,
   isConfirmed = listsThisEnclave(session),
-): Promise<{ readonly decided: SubmitOutcome; readonly attestation: Attestation }> => {
+): Promise<Readiness> => {
   session.enter('attesting');
   const { task, role, subject, keys } = session;
   const attestation = await attestWithRetry(session);
+  if (!attestation) return { decided: 'Stopped' };
   const statement: EnclaveReady = { task, role, subject, signKey: keys.signKey, sealKey: keys.sealKey, attestation };
   const signature = keys.sign('enclave.ready', session.genesisDigest, statement);
   const decided = await submitUntilDecided(session, { type: 'enclave.ready', statement, signature }, isConfirmed);

@@ -45,9 +45,9 @@ const guid = (text: string): Buffer => Buffer.from(text.replaceAll('-', ''), 'he
 const uefi = (text: string): Buffer => {
   const bytes = guid(text);
   return Buffer.concat([
-    bytes.subarray(0, 4).reverse(),
-    bytes.subarray(4, 6).reverse(),
-    bytes.subarray(6, 8).reverse(),
+    bytes.subarray(0, 4).toReversed(),
+    bytes.subarray(4, 6).toReversed(),
+    bytes.subarray(6, 8).toReversed(),
     bytes.subarray(8),
   ]);
 };
@@ -175,7 +175,7 @@ describe('configfs-tsm', () => {
   test.each([
     ['an unknown provider', kernel({ provider: 'other' }), /neither/],
     ['another provider', kernel({ provider: 'tdx_guest', outblob: () => fromHex(quoted.report) }), /reports tdx/],
-    ['an unknown layout', kernel({ outblob: () => Uint8Array.of(4, 0, 2) }), /layout/],
+    ['an unknown layout', kernel({ outblob: () => Uint8Array.of(4, 0, 2) }), /neither an SEV-SNP report/],
     [
       'a report for other data',
       kernel({ outblob: () => fromHex(attestSnp(snp, identity, MEASUREMENT, { reportData: '00'.repeat(64) }).report) }),

@@ -17,14 +17,14 @@ import { hardwareReport, THIS_GUEST, type GuestMachine } from './hardware.ts';
 export interface Tee {
   readonly kind: Genesis['enclave']['kind'];
   /** Attests arbitrary report_data, given as 64 bytes in hex. */
-  report(data: string): Promise<Attestation>;
-  attest(identity: EnclaveIdentity): Promise<Attestation>;
+  report(data: string, signal?: AbortSignal): Promise<Attestation>;
+  attest(identity: EnclaveIdentity, signal?: AbortSignal): Promise<Attestation>;
 }
 
 const teeOf = (kind: Tee['kind'], report: Tee['report']): Tee => ({
   kind,
   report,
-  attest: (identity) => report(reportData(identity)),
+  attest: (identity, signal) => report(reportData(identity), signal),
 });
 
 /** Returns the simulated launch measurement: the SHA-384 of the sidecar's bundle, in hex. */
@@ -39,4 +39,4 @@ export const simulatedTee = (genesis: Genesis, chip: SimulatedChip, measurement:
 
 /** Returns a `Tee` that is backed by hardware. */
 export const hardwareTee = (settings: Pick<GuestMachine, 'collateral' | 'kind'>): Tee =>
-  teeOf('hardware', (data) => hardwareReport(data, { ...THIS_GUEST, ...settings }));
+  teeOf('hardware', (data, signal) => hardwareReport(data, { ...THIS_GUEST, ...settings }, signal));

@@ -81,7 +81,9 @@ const help = async (vault: VaultLink, thisEnclave: HelperEnclave, lead: string, 
 const helpEachLead = async (session: SliceSession): Promise<void> => {
   const { subject, keys, view, signal } = session;
   session.enter('attesting');
-  const thisEnclave = { signKey: keys.signKey, sealKey: keys.sealKey, attestation: await attestWithRetry(session) };
+  const own = await attestWithRetry(session);
+  if (!own) return;
+  const thisEnclave = { signKey: keys.signKey, sealKey: keys.sealKey, attestation: own };
   const kept: KeptSums = new Map();
   const leadKeyOf = (record: TaskRecord): string | undefined => workOf(record, subject)?.enclave?.sealKey;
   let servedLead: string | undefined;

@@ -492,6 +492,7 @@ export type ErrorCode =
   | 'ReportLate'
   | 'ReportNotVerified'
   | 'ReportTooSlow'
+  | 'ReportUnavailable'
   | 'RequestInvalid'
   | 'RequestReplayed'
   | 'RequestUnknown'
