@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { V1ContainerStatus } from '@kubernetes/client-node';
 import { findImage, type LoadedImage } from './images.ts';
-import { launcherOf, terminationLog, type Launcher } from './launch.ts';
+import { launcherOf, terminationLog, variablesOf, type Launcher } from './launch.ts';
 import type { ContainerSpec, PodSpec } from './pod-spec.ts';
 import { runProbes } from './probes.ts';
 import type { Sandbox } from './sandbox.ts';
@@ -15,6 +15,8 @@ export const RETRY_MS = 250;
 const MAX_BACKOFF_MS = 10_000;
 /** A kubelet keeps as much of a termination message. */
 const MESSAGE_BYTES = 4_096;
+/** containerd gives this exit code to a container whose process never started. */
+const START_ERROR = 128;
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
@@ -52,6 +54,10 @@ export class Container {
     };
   }
 
+  get isLogHidden(): boolean {
+    return this.#sandbox.guest?.allows('ReadStreamRequest') === false;
+  }
+
   /** Each start has its own log. */
   logFile(restartCount: number): string {
     return join(this.#sandbox.folder, `${this.spec.name}.${restartCount}.log`);
@@ -62,12 +68,12 @@ export class Container {
     const { signal } = this.#stopping;
     const pause = (ms: number): Promise<void> => delay(ms, undefined, { signal }).catch(() => undefined);
     while (!signal.aborted) {
-      const child = this.#tryToStart();
-      if (!child) {
+      const exitCode = await this.#runOnce();
+      if (exitCode === undefined) {
         await pause(RETRY_MS);
         continue;
       }
-      const hasSucceeded = (await this.#supervise(child)) === 0;
+      const hasSucceeded = exitCode === 0;
       if (signal.aborted || policy === 'Never' || (policy === 'OnFailure' && hasSucceeded)) return hasSucceeded;
       this.#update({ lastState: this.status.state!, state: { waiting: { reason: 'CrashLoopBackOff' } } });
       await pause(Math.min(MAX_BACKOFF_MS, RETRY_MS * 2 ** this.#starts));
@@ -87,11 +93,13 @@ export class Container {
   /** Starts a further process, which ends with the container at the latest. */
   exec(command: readonly string[], stdio: StdioOptions): ChildProcess {
     if (!this.#running) throw new Error(`The container ${this.spec.name} is not running.`);
+    if (this.#sandbox.guest?.allows('ExecProcessRequest') === false)
+      throw new Error('ExecProcessRequest is blocked by policy');
     const { child, launch } = this.#running;
-    const guest = launch(command, stdio);
-    const killGuest = (): void => void guest.kill('SIGKILL');
-    child.setMaxListeners(0).once('exit', killGuest);
-    return guest.once('exit', () => child.off('exit', killGuest));
+    const further = launch(command, stdio);
+    const killFurther = (): void => void further.kill('SIGKILL');
+    child.setMaxListeners(0).once('exit', killFurther);
+    return further.once('exit', () => child.off('exit', killFurther));
   }
 
   #update(change: Partial<V1ContainerStatus>): void {
@@ -104,16 +112,27 @@ export class Container {
     if (child?.kill('SIGTERM')) setTimeout(() => child.kill('SIGKILL'), graceSeconds * 1_000).unref();
   }
 
-  /** If the container can't start yet, its status says why. */
-  #tryToStart(): ChildProcess | undefined {
+  /** Returns the exit code. If the container can't start yet, its status says why. */
+  async #runOnce(): Promise<number | undefined> {
     try {
+      const refusal = await this.#sandbox.guest?.refusalOf(this.spec.name, variablesOf(this.#sandbox, this.spec));
+      if (this.#stopping.signal.aborted) return undefined;
+      if (refusal !== undefined) return this.#failToStart(refusal);
       const image = findImage(this.#sandbox.node.folder, this.spec.image);
-      if (image) return this.#start(image);
+      if (image) return this.#supervise(this.#start(image));
       this.showWaiting('ErrImageNeverPull', `The image ${this.spec.image} is not loaded.`);
     } catch (error) {
       this.showWaiting('CreateContainerConfigError', messageOf(error));
     }
     return undefined;
+  }
+
+  #failToStart(message: string): number {
+    const containerID = 'unstarted://';
+    const terminated = { containerID, exitCode: START_ERROR, reason: 'StartError', message, finishedAt: new Date() };
+    this.#sandbox.warn('Failed', `Error: ${message}`);
+    this.#update({ containerID, restartCount: this.#starts++, state: { terminated } });
+    return START_ERROR;
   }
 
   #start(image: LoadedImage): ChildProcess {
@@ -157,8 +176,11 @@ export class Container {
   }
 
   #terminationMessage(exitCode: number): string {
-    const written = endOf(terminationLog(this.#sandbox, this.spec));
+    const { guest } = this.#sandbox;
+    const isSent =
+      !guest || (guest.allows('GetDiagnosticDataRequest') && this.spec.terminationMessagePolicy === 'File');
+    const written = isSent ? endOf(terminationLog(this.#sandbox, this.spec)) : '';
     const fallsBack = exitCode !== 0 && this.spec.terminationMessagePolicy === 'FallbackToLogsOnError';
-    return written === '' && fallsBack ? endOf(this.logFile(this.status.restartCount)) : written;
+    return written === '' && fallsBack && !this.isLogHidden ? endOf(this.logFile(this.status.restartCount)) : written;
   }
 }

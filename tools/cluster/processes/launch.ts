@@ -47,7 +47,7 @@ export const terminationLog = (sandbox: Sandbox, { name }: ContainerSpec): strin
   join(sandbox.folder, `${name}.termination`);
 
 /** Throws if a variable needs a Secret's entry that is missing. */
-const variablesOf = ({ node, pod }: Sandbox, { env }: ContainerSpec): [name: string, value: string][] =>
+export const variablesOf = ({ node, pod }: Sandbox, { env }: ContainerSpec): [name: string, value: string][] =>
   env.flatMap(({ name, value, valueFrom }): [string, string][] => {
     const reference = valueFrom?.secretKeyRef;
     if (!reference) return [[name, value]];

@@ -38,6 +38,7 @@ export const serveLog = async (
     if (query.has(parameter))
       throw new Error(`This node does not support ${flag}. It has --tail, --follow and --previous.`);
   const run = chosenRun(container, query.has('previous'));
+  if (container.isLogHidden) return void response.end();
   const { status } = container;
   const isFollowing = (): boolean =>
     query.has('follow') && !response.destroyed && status.restartCount === run && status.state?.running !== undefined;

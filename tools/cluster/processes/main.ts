@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setInterval } from 'node:timers/promises';
 import type { V1EndpointSlice, V1Pod, V1Service } from '@kubernetes/client-node';
 import { apiOf } from '../api.ts';
+import { hasKata, SERVER_CAPACITY } from '../kata/host.ts';
 import { firstNode } from '../node-config.ts';
 import { issue } from '../pki/certificates.ts';
 import { readAccess } from '../pki/kubeconfig.ts';
@@ -63,7 +64,8 @@ const findPod = (namespace: string, name: string): Pod | undefined =>
   workersByUid.get(pods.get(namespace, name)?.metadata?.uid)?.pod;
 
 const reportNode = async (): Promise<void> => {
-  const capacity = { cpu: String(availableParallelism()), memory: String(totalmem()), pods: '200' };
+  const machine = { cpu: String(availableParallelism()), memory: String(totalmem()) };
+  const capacity = { ...(hasKata(node) ? SERVER_CAPACITY : machine), pods: '200' };
   const message = 'Pods run as processes, and nothing isolates them.';
   const status = {
     capacity,

@@ -19,7 +19,6 @@ const PROBE = { periodSeconds: 1, timeoutSeconds: 1, failureThreshold: 1, succes
 const container = (fields: object) => ({ containers: [{ ...CONTAINER, ...fields }] });
 
 test.each([
-  ['runtimeClassName', { runtimeClassName: 'kata' }],
   ['hostNetwork', { hostNetwork: true }],
   ['aFutureField', { aFutureField: 1 }],
   ['activeDeadlineSeconds', { activeDeadlineSeconds: 3_000_000 }],

@@ -6,7 +6,7 @@ import * as z from 'zod';
 
 /** These have no effect on a process. The scheduler still counts the requests in `resources`. */
 export const IGNORED_FIELDS = {
-  pod: ['securityContext', 'subdomain', 'enableServiceLinks', 'imagePullSecrets', 'ephemeralContainers'],
+  pod: ['securityContext', 'resources', 'subdomain', 'enableServiceLinks', 'imagePullSecrets', 'ephemeralContainers'],
   container: ['securityContext', 'resources', 'imagePullPolicy'],
   volumeMount: ['readOnly'],
   emptyDir: ['sizeLimit'],
@@ -19,6 +19,7 @@ const CONTROL_PLANE_FIELDS = [
   'automountServiceAccountToken',
   'nodeName',
   'nodeSelector',
+  'overhead',
   'preemptionPolicy',
   'priority',
   'priorityClassName',
@@ -110,6 +111,7 @@ const PodSpec = z.strictObject({
   activeDeadlineSeconds: Seconds.optional(),
   serviceAccountName: z.string(),
   hostname: z.string().optional(),
+  runtimeClassName: z.string().optional(),
   dnsPolicy: z.literal('ClusterFirst'),
 });
 export type PodSpec = z.infer<typeof PodSpec>;

@@ -23,7 +23,8 @@ export class PodWorker {
   #writtenStatus = '';
   #isDeleted = false;
 
-  constructor(node: NodeContext, { metadata, spec }: V1Pod, address: string) {
+  constructor(node: NodeContext, object: V1Pod, address: string) {
+    const { metadata, spec } = object;
     this.#node = node;
     this.identity = { namespace: metadata!.namespace!, name: metadata!.name!, uid: metadata!.uid! };
     const read = readPodSpec(spec);
@@ -38,7 +39,7 @@ export class PodWorker {
       this.#report();
       return;
     }
-    const pod = new Pod(new Sandbox(node, this.identity, read.spec, address), () => this.#report());
+    const pod = new Pod(new Sandbox(node, this.identity, read.spec, address, object), () => this.#report());
     this.pod = pod;
     this.#status = () => pod.status();
     this.#ended = pod.run().catch(console.error);

@@ -6,6 +6,9 @@ import { Container, messageOf, RETRY_MS } from './container.ts';
 import { NODE_ADDRESS } from './layout.ts';
 import type { Sandbox } from './sandbox.ts';
 
+/** A kubelet waits about 12 seconds before it tries a sandbox again. */
+const BOOT_RETRY_MS = 3_000;
+
 /** A sidecar is an init container that runs until the pod's other containers have ended. */
 const isSidecar = ({ spec }: Container): boolean => spec.restartPolicy === 'Always';
 
@@ -17,6 +20,7 @@ export class Pod {
   readonly #startTime = new Date();
   readonly #conditions = new Map<string, V1PodCondition>();
   readonly #sidecarRuns: Promise<unknown>[] = [];
+  #hasSandbox = false;
   #isInitialized = false;
   #isOverdue = false;
   /** It is set once the pod is stopping. */
@@ -38,6 +42,7 @@ export class Pod {
     const { restartPolicy, terminationGracePeriodSeconds } = this.sandbox.spec;
     const deadline = this.#stopAtDeadline();
     await this.#prepareSandbox();
+    await this.#bootSandbox();
     this.#isInitialized = await this.#initialize();
     const runs = this.#isInitialized ? this.#containers.map((container) => container.run(restartPolicy)) : [];
     const hasSucceeded = (await Promise.all(runs)).every(Boolean) && this.#isInitialized;
@@ -74,6 +79,7 @@ export class Pod {
       podIP: this.sandbox.address,
       startTime: this.#startTime,
       conditions: [
+        this.#condition('PodReadyToStartContainers', this.#hasSandbox),
         this.#condition('Initialized', this.#isInitialized),
         this.#condition('ContainersReady', isReady),
         this.#condition('Ready', isReady),
@@ -114,6 +120,21 @@ export class Pod {
       } catch (error) {
         for (const container of this.#all()) container.showWaiting('ContainerCreating', messageOf(error));
         await delay(RETRY_MS);
+      }
+    }
+  }
+
+  /** As on a kubelet, only an event says why a sandbox does not start. */
+  async #bootSandbox(): Promise<void> {
+    if (this.sandbox.spec.runtimeClassName) this.#onChange();
+    while (!this.#isStopping() && !this.#hasSandbox) {
+      try {
+        await this.sandbox.boot();
+        this.#hasSandbox = true;
+      } catch (error) {
+        const cause = `rpc error: code = Unknown desc = ${messageOf(error)}`;
+        this.sandbox.warn('FailedCreatePodSandBox', `Failed to create pod sandbox: ${cause}`);
+        await delay(BOOT_RETRY_MS);
       }
     }
   }

@@ -1,8 +1,16 @@
-/** The things that a pod's containers share: an address, volumes and a service account. */
-import { chmodSync, globSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+/** The things that a pod's containers share: an address, volumes, a service account, and perhaps a guest. */
+import { randomUUID } from 'node:crypto';
+import { chmodSync, globSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { V1ConfigMap, V1PersistentVolume, V1PersistentVolumeClaim, V1Secret } from '@kubernetes/client-node';
+import type {
+  V1ConfigMap,
+  V1PersistentVolume,
+  V1PersistentVolumeClaim,
+  V1Pod,
+  V1Secret,
+} from '@kubernetes/client-node';
 import type { Api } from '../api.ts';
+import { AGENT_PORT, Guest } from '../kata/guest.ts';
 import { kubeconfigText, type Access } from '../pki/kubeconfig.ts';
 import type { NodeLayout } from './layout.ts';
 import { isAccountVolume, type PodSpec, type Volume } from './pod-spec.ts';
@@ -34,12 +42,16 @@ export class Sandbox {
   readonly address: string;
   readonly folder: string;
   readonly kubeconfig: string;
+  /** A pod with a runtime class has one, once it is prepared. */
+  guest: Guest | undefined;
+  readonly #object: V1Pod;
   readonly #memory: string;
   readonly #volumeFolders = new Map<string, string>();
   /** The version of the Secret or ConfigMap that each volume shows. */
   readonly #versions = new Map<string, string | undefined>();
 
-  constructor(node: NodeContext, pod: PodIdentity, spec: PodSpec, address: string) {
+  constructor(node: NodeContext, pod: PodIdentity, spec: PodSpec, address: string, object: V1Pod) {
+    this.#object = object;
     this.node = node;
     this.pod = pod;
     this.spec = spec;
@@ -67,6 +79,28 @@ export class Sandbox {
     if (this.spec.volumes.some(isAccountVolume)) await this.#writeKubeconfig();
   }
 
+  /** Starts the guest of a pod with a runtime class. Throws if that fails. */
+  async boot(): Promise<void> {
+    if (this.spec.runtimeClassName) this.guest = await Guest.boot(this.node, this.#object, this.socketOf(AGENT_PORT));
+  }
+
+  /** Records a warning, which `kubectl describe` shows with the pod. */
+  warn(reason: string, message: string): void {
+    const now = new Date();
+    const event = {
+      metadata: { name: `${this.pod.name}.${randomUUID()}` },
+      involvedObject: { apiVersion: 'v1', kind: 'Pod', ...this.pod },
+      source: { component: 'kubelet' },
+      type: 'Warning',
+      reason,
+      message,
+      count: 1,
+      firstTimestamp: now,
+      lastTimestamp: now,
+    };
+    this.node.api.send('POST', `/api/v1/namespaces/${this.pod.namespace}/events`, event).catch(console.error);
+  }
+
   /** Shows the pod the changes of its Secrets and ConfigMaps. */
   refreshVolumes(): void {
     for (const volume of this.spec.volumes) if (this.#volumeFolders.has(volume.name)) this.#refresh(volume);
@@ -74,6 +108,7 @@ export class Sandbox {
 
   /** Frees what the pod holds in memory. Its logs stay. */
   close(): void {
+    this.guest?.stop();
     this.#volumeFolders.clear();
     for (const path of [this.#memory, ...globSync(this.socketOf('*'))]) rmSync(path, { recursive: true, force: true });
   }
@@ -119,7 +154,11 @@ export class Sandbox {
       chmodSync(partial, mode);
       renameSync(partial, join(folder, name));
     }
-    for (const name of readdirSync(folder)) if (!files.has(name)) rmSync(join(folder, name), { recursive: true });
+    for (const name of readdirSync(folder).filter((one) => !files.has(one))) {
+      rmSync(join(folder, name), { recursive: true });
+      // Kata can't delete a file in a guest, so the link of a removed key stays, and leads nowhere.
+      if (this.guest) symlinkSync(join('..data', name), join(folder, name));
+    }
   }
 
   /** Clients look for a token at a fixed path under /var/run, so the pod gets a kubeconfig. */
