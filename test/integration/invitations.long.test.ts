@@ -111,13 +111,14 @@ test('a refused invitation makes no account', async () => {
   );
 });
 
-test('an enterprise that reaches only two masters makes nothing, and can try again', async () => {
+test('an enterprise that reaches only one master makes nothing, and two are enough', async () => {
   await invite('elm', `--server=${group.plane.server.replace('127.0.0.1', 'localhost')}`);
-  await group.stopMaster(2);
-  await expect(accept('elm')).rejects.toThrow(`No master answers at ${group.addresses[2]}.`);
+  for (const master of [1, 2]) await group.stopMaster(master);
+  await expect(accept('elm')).rejects.toThrow(`No master answers at ${group.addresses.slice(1).join(', ')},`);
   expect(existsSync(at('elm'))).toBe(false);
-  await group.startMaster(2);
+  await group.startMaster(1);
   expect(await accept('elm')).toContain('elm has applied');
+  await group.startMaster(2);
   expect(parse(read('elm/group/values.yaml'))).toEqual({ masters: group.addresses, genesis: read('genesis.bin') });
   expect(await may('elm', 'create', 'tasks', '-n', 'roastery')).toBe(false);
 });

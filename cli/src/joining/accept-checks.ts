@@ -1,5 +1,6 @@
-/** The checks that `join --invitation` makes before it writes a file. Each throws if it fails. */
+/** The checks that `join --invitation` makes before it writes a file. They throw or warn. */
 import { existsSync } from 'node:fs';
+import { MASTERS, QUORUM, waysToAHome } from '@scs/protocol/core';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { proxyFor, reachMaster } from '@scs/runtime';
 import { Ledger } from '@scs/client/cluster';
@@ -51,18 +52,37 @@ export const compareGenesis = async (
 const canProbe = (address: string): boolean =>
   !/\.svc[.:]/.test(address) && !proxyFor(new URL(`https://${address}`), process.env);
 
-export const checkMasters = async ({ masters }: Invitation, genesis: Genesis): Promise<void> => {
+/** Needs two masters, as every decision does, and warns of the third. */
+export const checkMasters = async (
+  { err }: Pick<Invocation, 'err'>,
+  { masters }: Pick<Invitation, 'masters'>,
+  genesis: Genesis,
+): Promise<void> => {
   const outcomes = await Promise.allSettled(
     masters.map(async (address, i) => {
       if (canProbe(address)) await reachMaster(address, genesis.masters[i]!.tlsAuthority);
     }),
   );
   const unreachable = masters.filter((_, i) => outcomes[i]?.status === 'rejected');
-  if (unreachable.length > 0)
+  if (unreachable.length > MASTERS - QUORUM)
     throw new ScsError(
       'MastersUnavailable',
-      `No master answers at ${unreachable.join(', ')}. Have that way opened, and run this again. If only your cluster has it, add --no-probe.`,
+      `No master answers at ${unreachable.join(', ')}, and you need two of the three. Ask the group's operator whether they run, have the way to them opened, and run this again. If only your cluster has that way, add --no-probe.`,
     );
+  for (const address of unreachable)
+    err(
+      `Warning: no master answers at ${address}. The other two are enough, but then neither may fail. Tell the operator who invited you.`,
+    );
+};
+
+/** An invitation does not change a member's homes, so its Tasks may be rejected in this cluster. */
+export const warnOfOtherHome = (
+  { err }: Pick<Invocation, 'err'>,
+  { name, home }: Pick<Invitation, 'name' | 'home'>,
+  chosen: readonly number[] | undefined,
+): void => {
+  if (home === undefined || !chosen || chosen.includes(home)) return;
+  err(`Warning: this cluster is no home of ${name} yet, so it rejects your Tasks. ${waysToAHome(home, chosen)}`);
 };
 
 /** Refuses unsafe contracts. It goes on without a node, because each payment checks them again. */

@@ -21,7 +21,15 @@ import { VERSION } from '../shell/version.ts';
 import { GENESIS_FILE, GroupFolder, namespaceObject, writePrivate } from '../founding/group-folder.ts';
 import { agentKeys, enterpriseKeys, submitterKeys } from '../keys/generate.ts';
 import type { Invocation } from '../shell/command.ts';
-import { checkContracts, checkFolder, checkMasters, checkName, checkNewKey, compareGenesis } from './accept-checks.ts';
+import {
+  checkContracts,
+  checkFolder,
+  checkMasters,
+  checkName,
+  checkNewKey,
+  compareGenesis,
+  warnOfOtherHome,
+} from './accept-checks.ts';
 import { MEMBERS_NAMESPACE, secretNames } from './access.ts';
 import { checkInviters, installedGenesis, kubeconfigOf, readInvitation, type Invitation } from './invitation.ts';
 import { actorCalled, waitFor } from './objects.ts';
@@ -115,9 +123,10 @@ const checkAgainstGroup = async (
   if (asksNewKey) checkNewKey(invitation.name, holder, ownAddress);
   else checkName(invitation.name, holder, ownAddress);
 
-  if (!member.flag('no-probe')) await checkMasters(invitation, genesis);
+  if (!member.flag('no-probe')) await checkMasters(member, invitation, genesis);
   const isEnrolled = !asksNewKey && holder?.status?.state === 'active';
-  if (!isEnrolled) await checkContracts(member, genesis);
+  if (isEnrolled) warnOfOtherHome(member, invitation, holder?.status?.homes);
+  else await checkContracts(member, genesis);
   return { genesisText, isEnrolled };
 };
 

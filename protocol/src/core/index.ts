@@ -103,6 +103,7 @@ export {
 } from './protocol-version.ts';
 export { RecentCache } from './recent-cache.ts';
 export { explain, rejectionCodes, type Rejection } from './rejection.ts';
+export { waysToAHome } from './ways-to-a-home.ts';
 export { once, remembered } from './remembered.ts';
 export { Address, Hex32, KubeName } from './schemas.ts';
 export { encodePadded, paddedCount, paddedDurationMs, paddedFileSize, stripPadding, WIDEST_SUM } from './size-class.ts';

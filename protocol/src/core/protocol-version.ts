@@ -226,6 +226,8 @@ export const INTRODUCED_IN = {
   joinedUnions: 10,
   /** A SEV-SNP report can have version 6, and none counts that comes from a Venice. */
   reportsOfVersion6: 10,
+  /** A vote on an actor's homes applies with its second yes, and not at the epoch's end (G5). */
+  immediateActorHomes: 10,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

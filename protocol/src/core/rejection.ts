@@ -3,6 +3,7 @@
  * that says what to change. All codes are defined here.
  */
 import { formatEpsilon, formatSym, percentText } from './amounts.ts';
+import { waysToAHome } from './ways-to-a-home.ts';
 
 export type Rejection =
   | { readonly code: 'SignatureInvalid'; readonly submitter: string }
@@ -123,7 +124,7 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
   PresenterNotAllowed: (r) =>
     `Kubernetes user ${r.user || '(none)'} may not present tasks of actor ${r.submitter}. Use one of the users registered for that actor, or add this one with kubectl symphony amend.`,
   HomeNotChosen: (r) =>
-    `The submitter has not chosen the cluster of master ${r.master} as a home. Ask in that of master ${r.chosen.join(' or ')}, or add this home there with kubectl symphony group amend --add-home ${r.master}.`,
+    `The submitter has not chosen the cluster of master ${r.master} as a home. ${waysToAHome(r.master, r.chosen)}`,
   ClassNotSupported: (r) =>
     r.class === 'parse'
       ? 'Class parse takes no Task: a Vault with spec.receipts reads the pictures that it is given.'

@@ -170,7 +170,9 @@ test('N11: a Task keeps its ID while two masters move out, and the next has that
 test('a key works in a second home once its owner has added that in the first', async () => {
   await submit(1, 'unchosen');
   await untilShown(1, 'unchosen', 'HomeNotChosen');
-  await expect(plugin(1, 'group', 'amend', '--add-home', '1')).rejects.toThrow('use the cluster of master 0');
+  await expect(plugin(1, 'group', 'amend', '--add-home', '1')).rejects.toThrow(
+    'if the cluster of master 0 still works',
+  );
   await expect(plugin(0, 'group', 'amend', '--remove-home', '0')).rejects.toThrow('your last home');
   expect(await plugin(0, 'group', 'amend', '--add-home', '1')).toContain('cluster of master 0 or 1.');
   await submit(1, 'tea', aTrainTask({ rounds: 2 }).epsilon('0.5'));

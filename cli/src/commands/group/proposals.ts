@@ -72,7 +72,7 @@ const withFaultsOfFile = async (error: unknown, checkFile: (() => Promise<unknow
 export const propose = defineCommand({
   usage: 'kubectl symphony group propose NAME --reason TEXT CHANGE [--keys FOLDER]',
   about: `Makes a Proposal and prints what it would change, or why the masters refuse it. Once two masters
-have voted yes, it applies at the end of the epoch. For example:
+have voted yes, it applies at the end of the epoch. A change of one member's homes applies at once. For example:
 
   kubectl symphony group propose cheaper --reason "Small shops ask too little" --set fees.query.base=0.5`,
   options: {
@@ -103,8 +103,8 @@ have voted yes, it applies at the end of the epoch. For example:
 
 export const vote = defineCommand({
   usage: 'kubectl symphony group vote NAME yes|no --keys FOLDER [--digest HEX]',
-  about: `Signs the vote, adds it to the Proposal and waits until the masters have counted it. Until the epoch
-ends, a yes can become a no. A no stands.`,
+  about: `Signs the vote, adds it to the Proposal and waits until the masters have counted it. Until the proposal
+is enacted, a yes can become a no. A no stands.`,
   options: {
     keys: { value: 'FOLDER', help: "the master's key folder" },
     digest: { value: 'HEX', help: 'sign only the text with this digest, as proposals NAME printed it' },

@@ -6,9 +6,11 @@ import type { Draft, ReadableState } from '../common/draft.ts';
 export interface ProposalKindRules<C> {
   /** Names the things that it decides. Two proposals in one epoch may not decide the same thing. */
   about(change: C): readonly string[];
+  /** Whether the second yes makes the change. By default it is made just before the epoch closes. */
+  appliesAtOnce?(state: ReadableState, change: C): boolean;
   /**
-   * Makes the change just before the epoch closes, or says why it can't be made. It is tried on a
-   * copy of the state first, so it need not undo what it wrote.
+   * Makes the change, or says why it can't be made. It is tried on a copy of the state first, so it
+   * need not undo what it wrote.
    */
   enact(draft: Draft, change: C, ctx: RuleContext, record: ProposalRecord): string | undefined;
   /** Describes its changes to this state, one per line. It is called only if `enact` succeeds. */

@@ -125,6 +125,8 @@ const closingKind = {
  */
 const withClosing = <C extends { readonly closeEpoch?: true }>(kind: ProposalKindRules<C>): ProposalKindRules<C> => ({
   about: (change) => [...kind.about(change), ...(change.closeEpoch ? closingKind.about() : [])],
+  // Only a proposal that stays accepted closes the epoch, which then enacts it.
+  appliesAtOnce: (state, change) => !change.closeEpoch && kind.appliesAtOnce?.(state, change) === true,
   enact: (draft, change, ctx, record) =>
     change.closeEpoch && !has(draft, 'closingProposals')
       ? `until version ${INTRODUCED_IN.closingProposals} of the protocol is in force, closing the epoch takes a proposal of its own: propose this without --close-epoch, and then --close-epoch alone`

@@ -5,7 +5,8 @@
  *      |           '-----> refused     by then it can no longer be made
  *      '-> rejected, lapsed            two masters say no, or two weeks pass
  *
- * Proposals of one epoch apply in the order in which they were accepted.
+ * Proposals of one epoch apply in the order in which they were accepted. A kind that
+ * `appliesAtOnce` does not wait for the epoch's end.
  */
 import { encodeCanonical, isCanonicallyEqual } from '../../core/encoding/canonical.ts';
 import { verifyStatement } from '../../core/statements.ts';
@@ -154,7 +155,19 @@ const withVote = (votes: readonly ProposalVote[], vote: ProposalVote): ProposalV
 };
 
 /**
- * Applies `proposal.vote`. A yes can be changed to a no until the epoch ends. A no is final, so an
+ * Enacts an accepted proposal whose kind does not wait. One that builds on another accepted proposal,
+ * such as the first list of homes, can't be made yet, and follows that at the epoch's end.
+ */
+const enactedIfUrgent = (draft: Draft, record: ProposalRecord, ctx: Context): ProposalRecord => {
+  const { change } = record.proposal;
+  if (record.state !== 'accepted' || !kindOf(change).appliesAtOnce?.(draft, change)) return record;
+  const outcome = enact(draft, record, ctx);
+  if (typeof outcome === 'string') return record;
+  return { ...record, state: 'enacted', difference: outcome, epoch: draft.must('meta').epoch };
+};
+
+/**
+ * Applies `proposal.vote`. A yes can be changed to a no until it is enacted. A no is final, so an
  * old ballot can't undo a newer one.
  */
 export const castVote: Rule<'proposal.vote'> = (draft, { statement, signature }, ctx) => {
@@ -174,7 +187,8 @@ export const castVote: Rule<'proposal.vote'> = (draft, { statement, signature },
 
   const difference = approve ? simulateProposal(draft.state, proposal, ctx) : record.difference;
   if (typeof difference === 'string') return fault('ChangeInvalid', difference);
-  save(draft, tallied({ ...record, votes: withVote(record.votes, vote), difference }, ctx));
+  const counted = tallied({ ...record, votes: withVote(record.votes, vote), difference }, ctx);
+  save(draft, enactedIfUrgent(draft, counted, ctx));
   return undefined;
 };
 

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { NEWEST_PROTOCOL } from '../../core/protocol-version.ts';
 import { signStatement } from '../../core/statements.ts';
 import { Genesis } from '../../governance/genesis.ts';
+import type { ChangeOf } from '../../governance/proposal.ts';
 import type { Command, VaultOffer } from '../../log/commands.ts';
 import { challengeCommand } from '../../testing/challenges.ts';
 import { aGenesis, submitters, vaultNames } from '../../testing/genesis.ts';
@@ -14,7 +15,7 @@ import {
   withHomes,
 } from '../../testing/governance/homes.ts';
 import { anAmendment, anApplication, aRegistration } from '../../testing/governance/joining.ts';
-import { aProposal, aVote, closeEpoch, enact } from '../../testing/governance/proposals.ts';
+import { accept, aProposal, aVote, closeEpoch, enact } from '../../testing/governance/proposals.ts';
 import { masterKey } from '../../testing/keys.ts';
 import { aChainlessGenesis } from '../../testing/pilot.ts';
 import { aJoin } from '../../testing/joins.ts';
@@ -97,10 +98,63 @@ describe("N11: a submitter's homes", () => {
     expect(locked()).toBe(3n * forOne);
   });
 
-  test('a vote moves it away from its only one', () => {
+  const AT_FIRST = [undefined, 'HomeNotChosen', 'HomeNotChosen'];
+  const MOVED = ['HomeNotChosen', undefined, 'HomeNotChosen'];
+  const aMove = (world: World, homes = [1]): ChangeOf<'actorHomes'> => ({
+    kind: 'actorHomes',
+    actor: world.address('roastery'),
+    homes,
+  });
+
+  test('G5: the second yes moves it away from its only one, and the epoch goes on', () => {
     const world = anOpenWorld(genesis);
-    enact(world, { kind: 'actorHomes', actor: world.address('roastery'), homes: [1] });
-    expect(outcomes(world)).toEqual(['HomeNotChosen', undefined, 'HomeNotChosen']);
+    const { epoch } = world.state.must('meta');
+    const proposal = aProposal(aMove(world), 'move');
+    world.block(aVote(world, proposal, 1));
+    expect(outcomes(world)).toEqual(AT_FIRST);
+    world.block(aVote(world, proposal, 2));
+    expect(outcomes(world)).toEqual(MOVED);
+    world.followUp();
+    expect(world.state.must('proposal', 'move')).toMatchObject({
+      state: 'enacted',
+      epoch,
+      difference: [expect.stringMatching(/master 0 -> master 1$/)],
+    });
+    expect(world.state.must('meta').epoch).toBe(epoch);
+  });
+
+  test("G5: the epoch's end does not repeat a move, and so undoes no later amendment", () => {
+    const world = anOpenWorld(genesis);
+    accept(world, aMove(world, [2]));
+    accept(world, aMove(world));
+    world.block(vouchedBy(world, 1, anAmendment(world, ['roastery'], { homes: [0] })));
+    closeEpoch(world);
+    expect(outcomes(world)).toEqual(AT_FIRST);
+  });
+
+  test('G5: a move that also closes the epoch still closes it', () => {
+    const world = anOpenWorld(genesis);
+    const { epoch } = world.state.must('meta');
+    accept(world, { ...aMove(world), closeEpoch: true });
+    world.followUp();
+    expect([world.state.must('meta').epoch, outcomes(world)]).toEqual([epoch + 1, MOVED]);
+  });
+
+  test("X4: under version 9 a move waits for the epoch's end", () => {
+    const world = anOpenWorld(withHomes(aGenesis({ protocolVersion: 9 }), {}));
+    accept(world, aMove(world));
+    expect(outcomes(world)).toEqual(AT_FIRST);
+    closeEpoch(world);
+    expect(outcomes(world)).toEqual(MOVED);
+  });
+
+  test("G5: a list of homes waits for the epoch's end, and so does a move that needs it", () => {
+    const world = World.ready(oneCluster);
+    const names = [accept(world, { kind: 'homes', homes: genesis.homes! }), accept(world, aMove(world))];
+    const states = (): string[] => names.map((name) => world.state.must('proposal', name).state);
+    expect([states(), world.state.get('homes')]).toEqual([['accepted', 'accepted'], undefined]);
+    closeEpoch(world);
+    expect(states()).toEqual(['enacted', 'enacted']);
   });
 });
 

@@ -53,7 +53,12 @@ describe('a voucher', () => {
   });
 
   test.each<[string, number, Command, RegExp]>([
-    ['a challenger of another home', 0, challengeCommand(world, uid, {}, AWAY), /^HomeNotChosen .* master 1 or 2$/],
+    [
+      'a challenger of another home',
+      0,
+      challengeCommand(world, uid, {}, AWAY),
+      /^HomeNotChosen .* by a vote.* if the cluster of master 1 or 2 still works.* --add-home 0$/,
+    ],
     ["the challenger's home alone", 1, challengeCommand(world, uid, {}, AWAY), /^NamespaceNotAtHome/],
     ['a registration without homes', 2, aRegistration(world, 'mill'), /^HomeNotChosen .* --home 2$/],
     ['an amendment that names this home', 0, anAmendment(world, [], { homes: [0] }, AWAY), /^HomeNotChosen/],

@@ -4,6 +4,7 @@
  * Nothing follows from a master's silence.
  */
 import { signStatement, verifyStatement } from '../../core/statements.ts';
+import { waysToAHome } from '../../core/ways-to-a-home.ts';
 import { homeOfMaster, mastersChosenBy, type Homes } from '../../governance/homes.ts';
 import { MAX_TASK_BYTES, type Command, type CommandOf } from '../../log/commands.ts';
 import { objectUidOf, taggedTaskId } from '../../task/task-id.ts';
@@ -57,10 +58,9 @@ const actorFault = (state: ReadableState, homes: Homes, master: number, address 
   if (!actor) return undefined; // The command's own rule says so.
   const chosen = mastersChosenBy(homes, actor);
   if (chosen.includes(master)) return undefined;
-  return fault(
-    'HomeNotChosen',
-    `${actor.name} has not chosen this home: use the cluster of master ${chosen.join(' or ')}`,
-  );
+  // All masters of a home write this message into one status.
+  const [first] = homeOfMaster(homes, master).masters;
+  return fault('HomeNotChosen', `${actor.name} has not chosen this cluster as a home. ${waysToAHome(first!, chosen)}`);
 };
 
 /** Refuses a command about a namespace or an actor of another home. */

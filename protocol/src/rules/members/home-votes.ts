@@ -50,6 +50,8 @@ export const homesKind: ProposalKindRules<ChangeOf<'homes'>> = {
 /** An actor needs this vote if its only home is lost, or withholds its amendment. */
 export const actorHomesKind: ProposalKindRules<ChangeOf<'actorHomes'>> = {
   about: ({ actor }) => [`the homes of ${actor}`],
+  // The actor can ask nothing meanwhile, and its own amendment would apply at once too.
+  appliesAtOnce: (state) => has(state, 'immediateActorHomes'),
   enact: (draft, { actor: address, homes }) => {
     if (!draft.get('homes')) return ONE_CLUSTER;
     const actor = draft.get('actor', address);
