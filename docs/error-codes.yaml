@@ -306,7 +306,9 @@ topics:
         fix: Name another `spec.submitter`.
       HomeNotChosen:
         cause: A Task, a Challenge or a Registration was applied in a cluster that its actor has not chosen.
-        fix: Use one of your homes, or [add this one](guides/homes.md#add-a-second-home).
+        fix: |-
+          If one of your homes works, use it, or [add this one there](guides/homes.md#add-a-second-home). Otherwise two
+          operators [vote you into this one](guides/homes.md#if-your-only-home-is-lost).
       PresenterNotAllowed:
         cause: The Kubernetes user who sent the Task is not registered for its submitter.
         fix: |-
@@ -2700,8 +2702,23 @@ topics:
       RemoteSeatDown:
         cause: For five minutes, the master of another cluster has not answered yours, or has said that it takes no part.
         fix: |-
-          `kubectl symphony masters` shows its condition. Tell its operator, and don't restart your master meanwhile. If
+          `kubectl symphony masters` shows its condition, or why yours does not hear it.
+          Tell its operator, and don't restart your master meanwhile. If
           that operator finds it healthy, check the chart's `masters.addresses` and the firewalls between you.
+      MasterLinkDown:
+        cause: |-
+          One master does not hear another. The group may still decide, but it stops if the third master is lost. So
+          upgrades and drains leave the third running. The alert fires after five minutes.
+        fix: |-
+          `kubectl symphony masters` names each such link and its cause. The calling master's log has the whole error.
+          - If the name does not resolve, or the server has another certificate, check `masters.addresses` in the
+            caller's chart, and that no proxy ends TLS on the way.
+          - If the connection is refused or closed, the other master is down or
+            [not exposed](operate/clusters.md#exposing-the-masters).
+          - If no answer comes or no route leads there, check the firewalls and network policies between the two. Masters
+            in one cluster use port 7443.
+          - If the server does not accept the caller's certificate, compare the two masters' genesis files. Such a server
+            may also just close the connection.
       ConditionUnknown:
         cause: The master of another cluster reports a condition that your master does not know. It may run a later release.
         fix: Ask its operator what `kubectl symphony masters` shows there.

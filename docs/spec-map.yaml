@@ -21,6 +21,7 @@ N1:
     - operator/src/master/log/anchored-log.test.ts
     - test/integration/agreement.long.test.ts
     - operator/src/master/lying-proposer.test.ts
+    - test/group/master-links.test.ts
     - test/e2e/runbooks.long.test.ts
     - protocol/src/rules/lying-proposer.test.ts
 N2:
@@ -1371,7 +1372,7 @@ G4:
 G5:
   says: >-
     Two of three masters approve a change with their durable keys, and the change takes effect at
-    the end of the epoch.
+    the end of the epoch. A change of one actor's homes takes effect at once.
   code:
     - protocol/src/rules/governance/proposals.ts#castVote
     - protocol/src/rules/common/approvals.ts#approvalFault

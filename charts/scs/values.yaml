@@ -146,7 +146,7 @@ masters:
   # Decided blocks that each master keeps in its live log, at least. Older ones go into files of the archive.
   # @schema {type: integer, minimum: 1024, maximum: 1000000}
   liveBlocks: 8192
-  # After an upgrade the Deployment scs-rollout restarts the masters that have changed, one at a time. With false, you delete their pods yourself, and Helm's --wait does not wait for them.
+  # After an upgrade the Deployment scs-rollout restarts the masters that have changed, one at a time. With false, you delete their pods yourself, Helm's --wait does not wait for them, and a drain does not check the links between the masters.
   restartOnUpgrade: true
   loadBalancers:
     # Expose each master's port 7444 to other clusters, by a Service scs-master-N-public of type LoadBalancer. It must pass TCP through.

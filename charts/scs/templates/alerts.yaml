@@ -59,6 +59,14 @@ spec:
             summary: The master of another cluster does not answer, or takes no part. Tell its operator, and don't restart yours.
             runbook_url: "{{ $runbook }}#remoteseatdown"
         {{- end }}
+        # A master that is down has an alert of its own, so this one needs a sign of life: somebody hears it, or it reports links.
+        - alert: MasterLinkDown
+          expr: max by (namespace, from, to) (scs_master_link{state!="heard"}) and on (namespace, to) (scs_master_link{state="heard"} or label_replace(max by (namespace, from) (scs_master_link), "to", "$1", "from", "(.*)"))
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: One master does not hear another that runs. If the third is lost or restarted, nothing is decided.
+            runbook_url: "{{ $runbook }}#masterlinkdown"
         - alert: MasterHalted
           expr: scs_log_halted == 1
           labels: { severity: critical }

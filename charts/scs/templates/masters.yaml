@@ -174,13 +174,9 @@ metadata:
   name: scs-masters
   {{- include "scs.metadata" . | nindent 2 }}
 spec:
-  {{- if include "scs.remoteSeats" . }}
   {{- $seats := include "scs.seats" . | splitList "," | len }}
-  # The pod of scs-rollout counts for the seats in other clusters. It is ready only while they take part.
+  # The pod of scs-rollout counts for the links, and for the seats in other clusters. It is ready only while the group
+  # would go on without any one master of this cluster.
   minAvailable: {{ eq (toString .Values.masters.restartOnUpgrade) "false" | ternary (sub $seats 1) $seats }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector: { matchExpressions: [{ key: app.kubernetes.io/name, operator: In, values: [scs-master, scs-rollout] }] }
-  {{- else }}
-  minAvailable: 2
-  selector: { matchLabels: { app.kubernetes.io/name: scs-master } }
-  {{- end }}

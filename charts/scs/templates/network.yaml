@@ -19,9 +19,7 @@ spec:
         {{- else }}
         - podSelector: {}
         {{- end }}
-        {{- if include "scs.remoteSeats" . }}
         - podSelector: { matchLabels: { app.kubernetes.io/name: scs-rollout } }
-        {{- end }}
         {{- range list "k8s-app" "app" }}
         - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: kube-system } }
           podSelector: { matchLabels: { {{ . }}: konnectivity-agent } }

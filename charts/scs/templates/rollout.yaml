@@ -52,7 +52,17 @@ spec:
       serviceAccountName: scs-rollout
       enableServiceLinks: false
       terminationGracePeriodSeconds: 1
-      {{- with include "scs.placement" . | fromJson }}{{ toYaml . | nindent 6 }}{{ end }}
+      {{- $placement := include "scs.placement" . | fromJson }}
+      {{- if eq (include "scs.seats" . | splitList "," | len) 1 }}
+      {{- /* A drain may evict this pod first. On a cluster's only node its successor would stay Pending, and block the master's eviction. */}}
+      {{- $cordon := dict "key" "node.kubernetes.io/unschedulable" "operator" "Exists" "effect" "NoSchedule" }}
+      {{- $_ := set $placement "tolerations" (append ($placement.tolerations | default list) $cordon) }}
+      {{- /* It follows its master, or it would return to a drained node for ever, which is the emptiest. */}}
+      {{- $master := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" "scs-master")) }}
+      {{- $beside := dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $master)) }}
+      {{- $_ := set $placement "affinity" (set ($placement.affinity | default dict) "podAffinity" $beside) }}
+      {{- end }}
+      {{- with $placement }}{{ toYaml . | nindent 6 }}{{ end }}
       securityContext: {{- include "scs.podSecurity" . | nindent 8 }}
       containers:
         - name: rollout
@@ -77,10 +87,8 @@ spec:
   podSelector: { matchLabels: { app.kubernetes.io/name: scs-rollout } }
   policyTypes: [Ingress, Egress]
   egress:
-    {{- if include "scs.remoteSeats" . }}
     - to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: scs-master } } }]
       ports: [{ port: 8080, protocol: TCP }]
-    {{- end }}
     - ports:
         {{- range .Values.networkPolicy.apiServerPorts }}
         - { port: {{ . }}, protocol: TCP }

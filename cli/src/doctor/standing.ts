@@ -5,7 +5,7 @@
 import type { HealthStatus, ShownVault } from '@scs/console/api';
 import { admissionProblems } from '../masters/admission.ts';
 import { clockDifferences } from '../masters/peers.ts';
-import { summarizeGroup, type MasterSummary } from '../masters/status-table.ts';
+import { LINK_DOWN, linkNotes, summarizeGroup, type MasterSummary } from '../masters/status-table.ts';
 import type { MasterMetricValues } from '../masters/metrics.ts';
 import { currentVaultStatus } from '../vault/current-status.ts';
 
@@ -65,19 +65,26 @@ const progressOf = ({ remote, height, chainHeight }: MasterSummary, register: st
 };
 
 export const groupStanding = (metrics: readonly MasterMetricValues[]): HealthStatus[] => {
-  const { masters, notes, chainless } = summarizeGroup(metrics);
+  const { masters, links, notes, chainless } = summarizeGroup(metrics);
   const register = chainless ? 'the register' : 'its chain node';
   const perMaster = masters.map((summary): HealthStatus => ({
     name: `Master ${summary.master}`,
     message: progressOf(summary, register),
     ...(summary.condition === 'fine' ? { mood: 'good' } : { mood: 'bad', reason: summary.condition }),
   }));
-  const mood = perMaster.every((master) => master.mood === 'good') ? 'good' : 'bad';
+  const perLink = linkNotes({ masters, links }).map((message): HealthStatus => ({
+    name: 'links',
+    mood: 'bad',
+    reason: LINK_DOWN,
+    message,
+  }));
+  const mood = [...perMaster, ...perLink].every((finding) => finding.mood === 'good') ? 'good' : 'bad';
   const admission = admissionProblems(metrics).map((problem): HealthStatus => ({ ...problem, mood: 'bad' }));
   return [
     // The first note says whether enough masters take part to decide.
     { name: 'The group', mood, message: notes[0] ?? '' },
     ...perMaster,
+    ...perLink,
     ...clockDifferences(metrics).map((message): HealthStatus => ({
       name: 'clocks',
       mood: 'bad',

@@ -43,7 +43,9 @@ const podFindings = (workloads: Workloads): readonly HealthStatus[] =>
     const name = `pod/${pod.metadata?.name}`;
     const trouble = troubleOf(pod, workloads);
     if (programOf(pod) === 'scs-rollout' && pod.status?.containerStatuses?.every(({ state }) => state?.running))
-      return [{ name, mood: 'waiting', message: 'It waits until all masters are up to date and ready.' }];
+      return [
+        { name, mood: 'waiting', message: 'It waits until all masters are up to date and ready, and hear each other.' },
+      ];
     // Slices come and go with their tasks, which report what became of them.
     if (programOf(pod) === 'scs-slice') return trouble ? [{ name, mood: 'waiting', message: trouble }] : [];
     return [{ name, mood: 'bad', message: trouble ?? `It is not ready. See kubectl describe ${name}, and its log.` }];

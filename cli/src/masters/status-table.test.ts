@@ -4,6 +4,15 @@ import { type MasterMetricValues, parseMetrics } from './metrics.ts';
 
 const mastersLines = (figures: readonly MasterMetricValues[]): readonly string[] => groupLines(summarizeGroup(figures));
 
+/** The series of all six links. Those in `broken`, such as `0>2`, are refused. */
+const links = (...broken: string[]): string =>
+  ['0>1', '0>2', '1>0', '1>2', '2>0', '2>1']
+    .map(
+      (link) =>
+        `scs_master_link{from="${link[0]}",to="${link[2]}",state="${broken.includes(link) ? 'refused' : 'heard'}"} 1`,
+    )
+    .join('\n');
+
 const text = (primary: number, condition?: string): string =>
   [
     '# HELP scs_log_height Height of the last decided block.',
@@ -18,7 +27,7 @@ const text = (primary: number, condition?: string): string =>
   ].join('\n');
 
 test('N7: how far each is, who proposes next and who writes, what hinders any', () => {
-  const figures = [parseMetrics(text(1)), parseMetrics(text(0, 'PeersAway')), parseMetrics(text(0))];
+  const figures = [parseMetrics(`${text(1)}\n${links()}`), parseMetrics(text(0, 'PeersAway')), parseMetrics(text(0))];
   expect(mastersLines(figures)).toEqual([
     'master  height  chain  live from  archive  role      condition',
     '0       12      12     5          1.5 MiB  writes    fine',
@@ -45,10 +54,12 @@ test('for scripts: the same as figures, and what a master does not tell is not t
     { master: 1, condition: 'fine', primary: false, height: 4 },
     { master: 2, condition: 'MasterAway', primary: false },
   ]);
-  expect(notes[0]).toBe('Two of three take part: one more lost, and nothing is decided.');
+  expect(notes[0]).toBe(
+    'Two of three take part: one more lost, and nothing is decided. This is judged as in release 9, because masters 0 and 1 report no links.',
+  );
 });
 test('G4: a proof of two votes is told', () => {
-  const figures = parseMetrics(text(1));
+  const figures = parseMetrics(`${text(1)}\n${links()}`);
   const holder = parseMetrics(`${text(0)}\nscs_offences 1`);
   expect(mastersLines([figures, figures, figures]).at(-1)).toBe('One of three may fail.');
   expect(mastersLines([figures, holder, figures]).at(-1)).toContain('MasterVotedTwice');
@@ -81,7 +92,7 @@ test.each([
   ['its own chain node', [12, 12, 12], 212],
 ])('a master that is 200 blocks behind %s is not fine', (_, heights, chain) => {
   const figures = heights.map((height, i) =>
-    parseMetrics(`scs_log_height ${height}\nscs_register_height ${i === 1 ? chain : height}`),
+    parseMetrics(`scs_log_height ${height}\nscs_register_height ${i === 1 ? chain : height}\n${links()}`),
   );
   const { masters, notes } = summarizeGroup(figures);
   expect(masters.map(({ condition }) => condition)).toEqual(['fine', 'MasterBehind', 'fine']);
@@ -102,7 +113,7 @@ scs_peer_height{peer="${peer}"} 11
 scs_peer_clock_skew_seconds{peer="${peer}"} ${skew}`;
 
 test('a master in another cluster shows only what is known of it', () =>
-  expect(seatOne(undefined, heard(0), heard(2)).slice(1)).toEqual([
+  expect(seatOne(undefined, heard(0), heard(2), links()).slice(1)).toEqual([
     '0       11      -      -          -        remote    fine',
     '1       12      12     5          1.5 MiB  proposes  fine',
     '2       11      -      -          -        remote    fine',
@@ -118,3 +129,25 @@ test.each([
   [undefined, [heard(0), heard(2, 'ClockWrong', -0.9)], "master 1 is at least 0.9 s ahead of master 2's"],
   [undefined, [heard(0, 'ClockWrong', 3), heard(2, 'ClockWrong', -3)], "The masters' clocks differ"],
 ])('one seat judges the group (%#)', (own, peers, note) => expect(seatOne(own, ...peers).join('\n')).toContain(note));
+
+test.each([
+  [['0>2'], 'Not all masters hear each other: without master 1, nothing is decided.'],
+  [['0>1', '2>1'], 'Not all masters hear each other: without master 0 or 2, nothing is decided.'],
+  [['0>1', '1>2', '2>0'], 'No two masters that take part hear each other, so the group may decide nothing.'],
+])('N1: three fine masters with the broken links %j', (broken, verdict) =>
+  expect(seatOne(undefined, heard(0), heard(2), links(...broken)).slice(5)).toEqual([
+    verdict,
+    ...broken.map((link) => `Master ${link[0]} does not hear master ${link[2]}: the connection is refused.`),
+    'MasterLinkDown: see docs/troubleshooting.md#masterlinkdown',
+  ]),
+);
+
+test("a master's own word on its links goes before a peer's older copy", () => {
+  const [stale, fresh] = [links('1>2'), links()].map((series) => parseMetrics(`${text(0)}\n${series}`));
+  expect(mastersLines([stale, fresh, stale]).at(-1)).toBe('One of three may fail.');
+});
+
+test('a local master that is down gets no further notes for the links to it', () => {
+  const figures = parseMetrics(`${text(0)}\n${links('0>2', '1>2')}`);
+  expect(mastersLines([figures, figures, undefined]).join()).not.toMatch(/does not hear|MasterLinkDown/);
+});

@@ -5,12 +5,13 @@
  * A height is the number of a block in the masters' log. The register holds the last decided block.
  * It is a contract on the chain, or a ConfigMap in a `chainless` group.
  */
-import { alignColumns } from '@scs/runtime';
+import { alignColumns, brokenLinks, describeLink, linkTableOf, type MasterLink } from '@scs/runtime';
 import { admissionProblems } from './admission.ts';
 import { contractProblems, contractsOf, rotationNotes } from './contracts.ts';
 import { counterSummaryOf, type CounterSummary } from './legacy/counter-metrics.ts';
 import { type MasterMetricValues, labelOf, figure } from './metrics.ts';
 import { clockDifferences, isRemote, reportOf } from './peers.ts';
+import { AWAY, verdictOn } from './verdict.ts';
 
 /** One master's status. A field is absent if the master doesn't report it. */
 export interface MasterSummary extends CounterSummary {
@@ -35,12 +36,12 @@ export interface MasterSummary extends CounterSummary {
 /** The output of `-o json`. */
 export interface GroupSummary {
   readonly masters: readonly MasterSummary[];
+  /** Whether each master hears each other one. A link is absent if nobody here knows of it. */
+  readonly links: readonly MasterLink[];
   /** Notes on the whole group's state, and on problems to investigate. */
   readonly notes: readonly string[];
   readonly chainless?: true;
 }
-
-const AWAY = 'MasterAway';
 
 const conditionOf = (metrics: NonNullable<MasterMetricValues>): string => {
   const reported = labelOf(metrics, 'scs_agreement_condition', 'code');
@@ -101,41 +102,36 @@ const missingBlocksNotes = (metrics: MasterMetricValues, index: number): readonl
   return notes;
 };
 
-/**
- * Says whether the group can decide. Masters that don't answer here may still work together, unless
- * one in their own cluster says that it is alone.
- */
-const verdictOn = (masters: readonly MasterSummary[]): string => {
-  const count = (wanted: string): number => masters.filter(({ condition }) => condition === wanted).length;
-  const fine = count('fine');
-  if (fine === 3) return 'One of three may fail.';
-  if (fine === 2) return 'Two of three take part: one more lost, and nothing is decided.';
-  const unheard = masters.filter(({ remote, condition }) => remote && condition === AWAY).length;
-  if (unheard > 0 && unheard + fine >= 2)
-    return 'Fewer than two take part as seen from this cluster. The other operators can tell whether the group decides.';
-  const clocksWrong = count('ClockWrong');
-  if (clocksWrong > 0 && clocksWrong + fine >= 2) return "The masters' clocks differ, so the group may decide nothing.";
-  if (count(AWAY) > 1 && count('PeersAway') === 0)
-    return 'Fewer than two answer, so it is not known whether the group decides.';
-  return 'Fewer than two take part: the group is read-only.';
-};
 const VOTED_TWICE_NOTE =
   'There is proof that a master voted for two blocks at one height. See MasterVotedTwice in docs/troubleshooting.md.';
+
+export const LINK_DOWN = 'MasterLinkDown';
+
+/** Describes the broken links. A local master that is down explains those that lead to it. */
+export const linkNotes = ({ masters, links }: Pick<GroupSummary, 'masters' | 'links'>): string[] =>
+  brokenLinks(links)
+    .filter(({ to }) => masters[to]?.remote || masters[to]?.condition !== AWAY)
+    .map(describeLink);
 
 /** Takes the metrics of masters 0, 1 and 2. */
 export const summarizeGroup = (metrics: readonly MasterMetricValues[]): GroupSummary => {
   const summaries = metrics.map(summarizeMaster);
   const masters = summaries.map((summary) => withLag(summary, summaries));
+  const links = linkTableOf(metrics.map((masterMetrics) => masterMetrics?.keys() ?? []));
+  const unheard = linkNotes({ masters, links });
   const conditions = new Set(masters.map(({ condition }) => condition));
   conditions.delete('fine');
+  if (unheard.length > 0) conditions.add(LINK_DOWN);
   const runbooks = [...conditions].map((code) => `${code}: see docs/troubleshooting.md#${code.toLowerCase()}`);
   const hasOffence = metrics.some((masterMetrics) => (masterMetrics?.get('scs_offences') ?? 0) > 0);
   const isChainless = metrics.some((masterMetrics) => masterMetrics?.get('scs_log_chainless') === 1);
   return {
     masters,
+    links,
     ...(isChainless && { chainless: true }),
     notes: [
-      verdictOn(masters),
+      verdictOn(masters, links),
+      ...unheard,
       ...runbooks,
       ...clockDifferences(metrics),
       ...[...contractProblems(contractsOf(metrics)), ...admissionProblems(metrics)].map(

@@ -26,8 +26,8 @@ import { printLog, printState, serveLog } from './log/log-socket.ts';
 import { startMaster, type Master } from './master.ts';
 import { MASTER_MANAGER } from './projection/results/result-files.ts';
 import { seatMetrics } from './metrics.ts';
-import { readMetricsOf, RemoteSeats } from './rollout/remote-seats.ts';
-import { rollOut, watchRemoteSeats } from './rollout/rollout.ts';
+import { readMetricsOf, SeatReports } from './rollout/seat-reports.ts';
+import { rollOut, watchSeats } from './rollout/rollout.ts';
 import { apiKeyOf, AptosNode } from './settlement/aptos-node.ts';
 import type { MasterOptions } from './startup/master-options.ts';
 import { describeStartupFailure } from './startup/startup-failure.ts';
@@ -169,13 +169,13 @@ const runRollout = async ([namespace = '', mark = '']: readonly string[]): Promi
   const log = pino({ name: 'rollout', base: {} });
   const health = await startHealth({ ...parseHostPort(HEALTH_LISTEN), registry: new Registry(), logger: log });
   const markDone = health.require({ name: 'masters', ready: () => false });
-  const remote = new RemoteSeats(LocalSeats.parse(process.env['SCS_SEATS']), readMetricsOf, realClock);
-  const context = { cluster: createCluster(kubeConfig), namespace, mark, remote, clock: realClock, log };
+  const reports = new SeatReports(LocalSeats.parse(process.env['SCS_SEATS']), readMetricsOf, realClock);
+  const context = { cluster: createCluster(kubeConfig), namespace, mark, reports, clock: realClock, log };
   await rollOut(context);
-  // The PodDisruptionBudget counts this pod in place of the seats in other clusters.
-  health.require({ name: 'remote-seats', ready: () => remote.allTakePart() });
+  // The PodDisruptionBudget counts this pod in place of the links and the seats in other clusters.
+  health.require({ name: 'links-and-remote-seats', ready: () => reports.allowEviction() });
   markDone();
-  if (remote.seats.length > 0) await watchRemoteSeats(context);
+  await watchSeats(context);
 };
 
 const runProbe = ([mode, chainId]: readonly string[]): Promise<void> => {

@@ -164,6 +164,10 @@ const peerMetrics = (registry: Registry, { log, peers }: Pick<MetricSources, 'lo
     series.reset();
     for (const { index } of peers) series.set({ peer: index, code: peerCodeOf(log.reportOf(index)) }, 1);
   });
+  gauge('scs_master_link', '1 for whether one master hears another, or why not.', ['from', 'to', 'state'], (series) => {
+    series.reset();
+    for (const { from, to, state } of log.links()) series.set({ from, to, state }, 1);
+  });
   const ofAnsweringPeers = (name: string, help: string, value: (report: PeerReport) => number): void => {
     gauge(name, help, ['peer'], (series) => {
       series.reset();

@@ -14,6 +14,17 @@ export { allowHeapToDouble } from './heap-growth.ts';
 export { httpRequest } from './http-request.ts';
 export { GUEST_ANNOTATIONS, guestAnnotations, guestResources, isPeerPod, PEER_POD_ANNOTATIONS } from './kata-guest.ts';
 export { errorCode, errorFields, type Logger } from './logger.ts';
+export {
+  areOthersLinked,
+  brokenLinks,
+  describeLink,
+  HEARD,
+  linkStateOf,
+  linkTableOf,
+  type LinkFault,
+  type LinkState,
+  type MasterLink,
+} from './master-links.ts';
 export { agentProxy, grpcProxyFor, grpcProxyVariables, proxyFor } from './proxy.ts';
 export { reachMaster } from './reach-master.ts';
 export { readAtMost } from './read-at-most.ts';

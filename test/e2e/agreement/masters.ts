@@ -35,7 +35,7 @@ const rowOf = ({ master, condition, primary = false, height = 0 }: MasterSummary
   primary,
   condition,
 });
-const NOBODY: GroupSummary = { masters: [], notes: [] };
+const NOBODY: GroupSummary = { masters: [], links: [], notes: [] };
 
 export class MastersUnderTest {
   readonly #scenario: DemoScenario;

@@ -351,8 +351,12 @@ test('N1: no StatefulSet restarts its master by itself, as that would take two a
       updateStrategy: { type: 'OnDelete' },
     });
   expect(theOne(objects, 'PodDisruptionBudget', 'scs-masters').spec).toEqual({
-    minAvailable: 2,
-    selector: { matchLabels: { 'app.kubernetes.io/name': 'scs-master' } },
+    // Three of four: the rollout's pod stands for the links.
+    minAvailable: 3,
+    unhealthyPodEvictionPolicy: 'AlwaysAllow',
+    selector: {
+      matchExpressions: [{ key: 'app.kubernetes.io/name', operator: 'In', values: ['scs-master', 'scs-rollout'] }],
+    },
   });
 });
 test("N7: with the alerts on, Prometheus is told where the masters' figures are", async () => {

@@ -1,6 +1,12 @@
 /** N1: the masters' chart with one seat, whose peers run in other clusters. */
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { stringify } from 'yaml';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { ensurePromtool } from '../../../tools/cluster/tools/tools.ts';
+import { tryRun } from '../../../tools/scripts/host/run.ts';
 import { openHelm, theOne, type Helm, type Rendered } from './helm.ts';
 import { mayConnect, networkPeerOf, networkPolicy, outside } from './network-model.ts';
 
@@ -9,6 +15,7 @@ const CHAIN = 'chain.url=https://node.example/v1';
 const ADDRESSES = 'masters.addresses={a.example:7001,b.example:7002,c.example:7003}';
 const OPTIONAL = [
   'alerts.enabled=true',
+  'tolerations[0].key=scs',
   'publicDomain=b.example,gateways[0].name=edge,gateways[0].namespace=edge',
   'networkPolicy.metricsFrom[0].ipBlock.cidr=192.0.2.0/24',
 ];
@@ -42,6 +49,47 @@ test('the alerts expect one master here, and watch the two others', () => {
   expect(rules).toContain('(scs_log_height) < 1 ');
   expect(rules).toMatch(/RemoteSeatDown.*"0\|2/);
 });
+
+test('the alert on links names those to a running master, and leaves one that is down to its own alert', async () => {
+  /** `known` has the links that master 1 exports, with a `!` for a broken one. */
+  const firing = (known: string, alerts: readonly string[]) => ({
+    interval: '1m',
+    input_series: known.split(' ').map(([from, sign, to]) => ({
+      series: `scs_master_link{namespace="scs",from="${from}",to="${to}",state="${sign === '!' ? 'refused' : 'heard'}"}`,
+      values: '1x10',
+    })),
+    promql_expr_test: [
+      {
+        expr: 'count by (from, to) (ALERTS{alertname="MasterLinkDown",alertstate="firing"})',
+        eval_time: '10m',
+        exp_samples: alerts.map(([from, , to]) => ({ labels: `{from="${from}",to="${to}"}`, value: 1 })),
+      },
+    ],
+  });
+  const tests = [
+    firing('1>0 1>2 0>1 0>2 2>0 2>1', []),
+    firing('1>0 1>2 0>1 0!2 2!0 2>1', ['0!2', '2!0']),
+    firing('1>0 1>2 0!1 0>2 2>0 2!1', ['0!1', '2!1']),
+    firing('1>0 1>2 0>1 0!2', ['0!2']),
+    firing('1>0 1!2 0>1 0!2', []),
+  ];
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-alerts-'));
+  const file = join(folder.path, 'test.yaml');
+  writeFileSync(join(folder.path, 'rules.yaml'), stringify(theOne(objects, 'PrometheusRule', 'scs-masters').spec));
+  writeFileSync(file, stringify({ rule_files: ['rules.yaml'], tests }));
+  const { code, stdout, stderr } = await tryRun(await ensurePromtool(), ['test', 'rules', file]);
+  expect(code, stdout + stderr).toBe(0);
+});
+
+test("the rollout runs on its master's cordoned node, and keeps the operator's tolerations", () =>
+  expect(theOne(objects, 'Deployment', 'scs-rollout').spec).toMatchObject({
+    template: {
+      spec: {
+        tolerations: [{ key: 'scs' }, { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }],
+        affinity: { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100 }] } },
+      },
+    },
+  }));
 
 test('a lone seat needs the addresses, and a chain', async () => {
   expect(await helm.refusal('scs', { set: [...SEAT, CHAIN] })).toContain('masters.addresses has 0 entries');

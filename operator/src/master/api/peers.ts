@@ -165,11 +165,12 @@ export const peersService = (
       return { block };
     },
     last: () => {
-      const { certificate, time = 0, condition = '' } = log.last();
+      const { certificate, time = 0, condition = '', links = [] } = log.last();
       return {
         ...(certificate && { certificate: certificateToWire(certificate) }),
         time: BigInt(Math.floor(time)),
         condition,
+        links: links.map(({ to, state }) => ({ to, state })),
       };
     },
     snapshot: (_request, from) => {
@@ -251,11 +252,12 @@ export const connectPeer = (
     },
     body: async (digest) => (await orNone(client.body({ digest: fromHex(digest) }, { timeoutMs: BLOB_MS })))?.block,
     last: async () => {
-      const { certificate, time, condition } = await client.last({}, { timeoutMs: QUICK_MS });
+      const { certificate, time, condition, links } = await client.last({}, { timeoutMs: QUICK_MS });
       return {
         certificate: certificate && certificateFromWire(certificate),
         time: time > 0n ? Number(time) : undefined,
         condition,
+        links,
       };
     },
     snapshot: async () => {

@@ -14,7 +14,7 @@
 import type { CertificateVote, Committee, Head, MerklePart } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import { committeeOf, type Command, type State } from '@scs/protocol/log';
-import { errorFields, monotonic, WOKEN, type Clock, type Logger } from '@scs/runtime';
+import { errorFields, monotonic, WOKEN, type Clock, type Logger, type MasterLink } from '@scs/runtime';
 import { catchUp } from './sync/catch-up.ts';
 import { type MasterCondition, conditionOf, generationEndCondition } from './condition.ts';
 import { DiskError, type Disk, type StoredBlock } from './storage/disk.ts';
@@ -381,7 +381,12 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     return this.#options.disk.signed(block);
   }
   last(): PeerTip {
-    return { certificate: this.certificate(), time: this.#options.clock.now(), condition: this.#health.ownCode() };
+    return {
+      certificate: this.certificate(),
+      time: this.#options.clock.now(),
+      condition: this.#health.ownCode(),
+      links: this.#peerMonitor.ownLinks(),
+    };
   }
   snapshot(from: number): StoredBlock | undefined {
     const last = this.#options.disk.block(this.height());
@@ -430,6 +435,10 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   }
   reportOf(peer: number): PeerReport | undefined {
     return this.#peerMonitor.reportOf(peer);
+  }
+  /** Returns the links between the masters, as far as this one knows them. */
+  links(): readonly MasterLink[] {
+    return this.#peerMonitor.links();
   }
   /** Returns how many blocks a peer is behind, by its last report. */
   lagOf(peer: number): number {

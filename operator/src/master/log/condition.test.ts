@@ -76,6 +76,21 @@ test('T5: two masters that are alone and differ in time both say so', async () =
   expect(group.log(0)!.reportOf(2)).toBeUndefined();
 });
 
+test("a peer's report adds only its own two links, and only known states", async () => {
+  const links = [0, 1, 1, 2, 7].map((to, i) => ({ to, state: i === 1 ? '"} 1\nforged' : 'heard' }));
+  group.tipOf = (_master, tip) => ({ ...tip, links });
+  await pass(3_000);
+  expect(
+    group
+      .log(1)!
+      .links()
+      .filter(({ from }) => from === 0),
+  ).toEqual([
+    { from: 0, to: 1, state: 'failed' },
+    { from: 0, to: 2, state: 'heard' },
+  ]);
+});
+
 test('T5: a late answer is no wrong clock', async () => {
   for (let i = 0; i < 100; i += 1) {
     group.clock.advance(1_000);

@@ -1,14 +1,27 @@
-/** Tracks the other two masters' heights and reachability, and forwards commands to them. */
-import type { Certificate } from '@scs/protocol/core';
+/** Tracks the other two masters' heights and links, and forwards commands to them. */
+import { MASTERS, type Certificate } from '@scs/protocol/core';
 import type { Command } from '@scs/protocol/log';
-import { monotonic, type Clock } from '@scs/runtime';
+import {
+  describeLink,
+  errorFields,
+  HEARD,
+  linkStateOf,
+  monotonic,
+  type Clock,
+  type LinkState,
+  type Logger,
+  type MasterLink,
+} from '@scs/runtime';
 import { bytesOfCommand } from './blocks/command-bytes.ts';
 import { type MasterCondition, conditionOf } from './condition.ts';
-import type { Peer } from './peers.ts';
+import { linkFaultOf } from './link-fault.ts';
+import type { Peer, PeerTip } from './peers.ts';
 
 export interface PeerMonitorOptions {
+  readonly index: number;
   readonly peers: readonly Peer[];
   readonly clock: Clock;
+  readonly logger: Logger;
   /** The allowed clock skew (T5). */
   readonly clockBoundMs: () => number;
   /** Returns whether a certificate is valid. */
@@ -39,12 +52,22 @@ const MAX_MESSAGE = { commands: 1_000, bytes: 8 * 1024 * 1024 } as const;
 const provenLeadMs = (askedAt: number, peerTime: number, answeredAt: number): number =>
   Math.max(0, askedAt - peerTime) + Math.min(0, answeredAt - peerTime);
 
+/** A peer may send any list, so only its first word on each other seat counts. */
+const linksReportedBy = (from: number, reported: PeerTip['links'] = []): MasterLink[] =>
+  Array.from({ length: MASTERS }, (_, to) => to).flatMap((to) => {
+    const link = reported.find((one) => one.to === to);
+    return link && to !== from ? { from, to, state: linkStateOf(link.state) } : [];
+  });
+
 export class PeerMonitor {
   readonly #options: PeerMonitorOptions;
   readonly #heights = new Map<number, bigint>();
   /** The minimum lead of this master's clock over each peer's. It is negative if it lags. */
   readonly #leadsMs = new Map<number, number>();
   readonly #conditions = new Map<number, string>();
+  /** The outcome of the last poll of each peer. */
+  readonly #linkStates = new Map<number, LinkState>();
+  readonly #peersLinks = new Map<number, readonly MasterLink[]>();
   readonly #outbox: Command[] = [];
   readonly #startedAt: number;
   #heardAt: number | undefined;
@@ -84,6 +107,14 @@ export class PeerMonitor {
     const clockSkewMs = Math.abs(ownLeadMs) > this.#options.clockBoundMs() ? -ownLeadMs : 0;
     return { height: this.heightOf(index), condition, clockSkewMs };
   }
+  ownLinks(): MasterLink[] {
+    const { index: from, peers } = this.#options;
+    return peers.map(({ index: to }) => ({ from, to, state: this.#linkStates.get(to) ?? 'not_asked' }));
+  }
+  /** Returns this master's links, and those of each peer that answered its last poll. */
+  links(): MasterLink[] {
+    return [...this.ownLinks(), ...[...this.#peersLinks.values()].flat()];
+  }
   /** Warns if this master's clock is off in the same direction from every reachable peer's (T5). */
   clockWarning(): MasterCondition | undefined {
     const leads = [...this.#leadsMs.values()];
@@ -102,21 +133,38 @@ export class PeerMonitor {
     while (!signal.aborted) {
       try {
         const askedAt = clock.now();
-        const { certificate, time = askedAt, condition = '' } = await peer.last();
+        const { certificate, time = askedAt, condition = '', links } = await peer.last();
         this.#leadsMs.set(peer.index, provenLeadMs(askedAt, time, clock.now()));
         this.#heardAt = monotonic(clock);
         this.#conditions.set(peer.index, condition);
+        this.#peersLinks.set(peer.index, linksReportedBy(peer.index, links));
+        this.#markHeard(peer.index);
         const height = certificate && holds(certificate) ? certificate.head.height : 0n;
         const before = this.heightOf(peer.index);
         this.#heights.set(peer.index, height);
         if (height > before) onAhead();
-      } catch {
+      } catch (error) {
         this.#heights.delete(peer.index); // The peer is unreachable until the next poll succeeds.
         this.#leadsMs.delete(peer.index);
         this.#conditions.delete(peer.index);
+        this.#peersLinks.delete(peer.index);
+        if (!signal.aborted) this.#markUnheard(peer.index, error);
       }
       await clock.sleep(POLL_MS, signal);
     }
+  }
+  #markHeard(peer: number): void {
+    if (this.#linkStates.get(peer) !== HEARD) this.#options.logger.info({ peer }, 'a peer answers');
+    this.#linkStates.set(peer, HEARD);
+  }
+  /** Logs the whole error when its cause changes, because only the cause's name leaves this master. */
+  #markUnheard(to: number, error: unknown): void {
+    const { index: from, logger } = this.#options;
+    const { message } = errorFields(error);
+    const state = linkFaultOf(message);
+    if (this.#linkStates.get(to) !== state)
+      logger.warn({ peer: to, error: message }, describeLink({ from, to, state }));
+    this.#linkStates.set(to, state);
   }
 
   /** Batches commands briefly, because under load one call per command would cost too much. */

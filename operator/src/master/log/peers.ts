@@ -31,6 +31,8 @@ export interface PeerTip {
   readonly time: number | undefined;
   /** The code of what hinders the master. It is empty if nothing does, and in older releases. */
   readonly condition?: string;
+  /** Whether it hears each of the other two. Releases up to 9 send none. */
+  readonly links?: readonly { readonly to: number; readonly state: string }[];
 }
 
 export interface Peer {

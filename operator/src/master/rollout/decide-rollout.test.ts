@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { MasterLink } from '@scs/runtime';
 import { decideRollout, SETTLE_MS, type MasterPod } from './decide-rollout.ts';
 
 const pod = (isOutdated: boolean, readyForMs?: number, isLeaving = false): MasterPod => ({
@@ -15,10 +16,11 @@ const PODS = {
   leaving: pod(true, undefined, true),
   none: undefined,
 };
-const decide = (names: string, hasRestarted = true, hadMajority = true) =>
+const decide = (names: string, hasRestarted = true, hadMajority = true, links: readonly MasterLink[] = []) =>
   decideRollout(
     names.split(' ').map((name) => PODS[name as keyof typeof PODS]),
     { hasRestarted, hadMajority },
+    links,
   );
 
 test.each([
@@ -48,6 +50,15 @@ test.each([
   ['old newDown newDown', { kind: 'wait', masters: [1, 2] }],
 ])('an upgrade repairs a group without a majority: %s', (names, step) =>
   expect(decide(names, true, false)).toEqual(step),
+);
+
+test.each([
+  ['old old old', true, { kind: 'restart', master: 1 }],
+  ['old new new', true, { kind: 'wait', masters: [] }],
+  ['oldDown new new', true, { kind: 'restart', master: 0 }],
+  ['oldDown oldDown oldDown', false, { kind: 'restart', master: 0 }],
+])('N1: while master 1 does not hear master 2: %s', (names, hadMajority, step) =>
+  expect(decide(names, true, hadMajority, [{ from: 1, to: 2, state: 'timeout' }])).toEqual(step),
 );
 
 test.each([true, false])('N1: a ready master is restarted only while the two others are ready', (hadMajority) => {

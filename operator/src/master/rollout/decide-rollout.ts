@@ -1,5 +1,6 @@
 /** Chooses the master to restart after an upgrade, so that two always run (rule N1). */
 import { QUORUM } from '@scs/protocol/core';
+import { areOthersLinked, type MasterLink } from '@scs/runtime';
 
 export interface MasterPod {
   /** The pod was made from an earlier template than its StatefulSet has now. */
@@ -42,7 +43,11 @@ const mayUpgradeRepair = (pods: Pods, hadMajority: boolean): boolean => {
   return pods.some((pod) => !needsRestart(pod) && !isUnsettled(pod));
 };
 
-export const decideRollout = (pods: Pods, { hasRestarted, hadMajority }: RolloutHistory): RolloutStep => {
+export const decideRollout = (
+  pods: Pods,
+  { hasRestarted, hadMajority }: RolloutHistory,
+  links: readonly MasterLink[],
+): RolloutStep => {
   const masters = [...pods.keys()];
   const outdated = masters.filter((master) => needsRestart(pods[master]));
   const unready = masters.filter((master) => !isReady(pods[master]));
@@ -54,7 +59,9 @@ export const decideRollout = (pods: Pods, { hasRestarted, hadMajority }: Rollout
   // A master may restart if all others have settled, even if it has not settled itself. A rollback
   // can thus replace the master that a bad upgrade broke.
   const haveOthersSettled = (master: number): boolean => unsettled.every((other) => other === master);
-  const restartable = mayUpgradeRepair(pods, hadMajority) ? unready : masters.filter(haveOthersSettled);
+  // Two masters are both ready while each hears only the third, and would stop without it.
+  const isSpare = (master: number): boolean => !isReady(pods[master]) || areOthersLinked(links, master);
+  const restartable = mayUpgradeRepair(pods, hadMajority) ? unready : masters.filter(haveOthersSettled).filter(isSpare);
   const next = outdated.find((master) => restartable.includes(master));
   return next === undefined ? { kind: 'wait', masters: unsettled } : { kind: 'restart', master: next };
 };

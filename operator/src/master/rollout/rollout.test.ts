@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../kube/objects.ts';
-import { RemoteSeats } from './remote-seats.ts';
+import { SeatReports } from './seat-reports.ts';
 import { rollOut, type RolloutContext } from './rollout.ts';
 
 const SEATS = [0, 1, 2];
@@ -72,7 +72,7 @@ class Clusters {
       cluster,
       namespace: 'scs',
       mark: 'mark',
-      remote: new RemoteSeats([seat], readMetrics, clock),
+      reports: new SeatReports([seat], readMetrics, clock),
       clock,
       log,
     });

@@ -2,25 +2,27 @@
  * The program of the Deployment scs-rollout, which restarts the masters after `helm upgrade` and
  * waits until they are ready (ADR 0091). It never gives up, and says whom it waits for.
  */
-import { errorFields, type Clock, type Logger } from '@scs/runtime';
+import { brokenLinks, describeLink, errorFields, type Clock, type Logger } from '@scs/runtime';
 import type { Cluster } from '../../kube/client.ts';
 import * as kinds from '../../kube/kinds.ts';
 import type { Pod, StatefulSet } from '../../kube/objects.ts';
 import { decideRollout, hasMajority, isTurnOf, type MasterPod } from './decide-rollout.ts';
-import type { RemoteSeats } from './remote-seats.ts';
+import type { SeatReports } from './seat-reports.ts';
 
 export interface RolloutContext {
   readonly cluster: Pick<Cluster, 'get' | 'delete'>;
   readonly namespace: string;
   /** The mark that this upgrade leaves on the StatefulSets. */
   readonly mark: string;
-  readonly remote: RemoteSeats;
+  readonly reports: SeatReports;
   readonly clock: Pick<Clock, 'now' | 'sleep'>;
   readonly log: Pick<Logger, 'info' | 'warn'>;
 }
 const MARK = 'scp.symphony.foundation/rollout';
 const SEATS = [0, 1, 2];
 const LOOK_EVERY_MS = 2_000;
+/** The kubelet probes this pod's readiness no more often. */
+const WATCH_EVERY_MS = 5_000;
 const COMPLAIN_EVERY_MS = 60_000;
 
 /** Returns undefined until this upgrade has reached the set, and its controller has seen that. */
@@ -32,9 +34,9 @@ const revisionOf = (set: StatefulSet | undefined, mark: string): string | undefi
 
 /** Returns the revision that each local master should run, or undefined until all are known. */
 const revisionsOf = async (context: RolloutContext): Promise<ReadonlyMap<number, string> | undefined> => {
-  const { cluster, namespace, mark, remote } = context;
+  const { cluster, namespace, mark, reports } = context;
   const revisions = new Map<number, string>();
-  for (const seat of SEATS.filter((one) => !remote.seats.includes(one))) {
+  for (const seat of SEATS.filter((one) => !reports.remoteSeats.includes(one))) {
     const set = await cluster.get<StatefulSet>({ kind: kinds.StatefulSet, namespace, name: `scs-master-${seat}` });
     const revision = revisionOf(set, mark);
     if (revision === undefined) return undefined;
@@ -50,9 +52,11 @@ const podRef = (namespace: string, seat: number): kinds.ObjectRef => ({
 });
 
 /** Returns each seat's pod, if this cluster has one. */
-const podsOf = ({ cluster, namespace, remote }: RolloutContext): Promise<(Pod | undefined)[]> =>
+const podsOf = ({ cluster, namespace, reports }: RolloutContext): Promise<(Pod | undefined)[]> =>
   Promise.all(
-    SEATS.map(async (seat) => (remote.seats.includes(seat) ? undefined : cluster.get<Pod>(podRef(namespace, seat)))),
+    SEATS.map(async (seat) =>
+      reports.remoteSeats.includes(seat) ? undefined : cluster.get<Pod>(podRef(namespace, seat)),
+    ),
   );
 
 const stateOf = ({ metadata, status }: Pod, revision: string, now: number): MasterPod => {
@@ -67,17 +71,26 @@ const stateOf = ({ metadata, status }: Pod, revision: string, now: number): Mast
 
 /** A master that is not ready takes nothing from the group, and so needs no turn. */
 const mayRestartNow = (
-  { remote, clock }: RolloutContext,
+  { reports, clock }: RolloutContext,
   seat: number,
   states: readonly (MasterPod | undefined)[],
-): boolean => remote.seats.length === 0 || states[seat]?.readyForMs === undefined || isTurnOf(seat, clock.now());
+): boolean => reports.remoteSeats.length === 0 || states[seat]?.readyForMs === undefined || isTurnOf(seat, clock.now());
+
+const NO_LINKS = 'no master reports its links, so only readiness counts: they run release 9, or port 8080 is blocked';
+
+const logWait = ({ reports, log }: RolloutContext, unsettled: readonly number[]): void => {
+  const links = brokenLinks(reports.links()).map(describeLink);
+  const cause =
+    unsettled.length > 0 ? 'not ready, so no other is restarted' : 'a link is down, so a restart would stop the group';
+  log.warn({ masters: unsettled, links }, `${cause}; kubectl symphony masters says why`);
+};
 
 /**
  * Restarts the masters until all are up to date and ready. Throws ApiError, after which the kubelet
  * starts the program again, and it continues from the pods' state.
  */
 export const rollOut = async (context: RolloutContext): Promise<void> => {
-  const { cluster, namespace, remote, clock, log } = context;
+  const { cluster, namespace, reports, clock, log } = context;
   const history = { hasRestarted: false, hadMajority: false };
   let loggedAt = clock.now();
   for (;;) {
@@ -87,35 +100,38 @@ export const rollOut = async (context: RolloutContext): Promise<void> => {
       continue;
     }
     const pods = await podsOf(context);
-    await remote.observe(pods);
+    await reports.observe(pods);
     const states = pods.map((pod, seat) =>
-      remote.seats.includes(seat) ? remote.stateOf(seat) : pod && stateOf(pod, revisions.get(seat)!, clock.now()),
+      reports.remoteSeats.includes(seat)
+        ? reports.stateOf(seat)
+        : pod && stateOf(pod, revisions.get(seat)!, clock.now()),
     );
     history.hadMajority ||= hasMajority(states);
-    const step = decideRollout(states, history);
+    const step = decideRollout(states, history, reports.links());
     if (step.kind === 'done') return log.info({}, "this cluster's masters are up to date, and all are ready");
     if (step.kind === 'restart' && mayRestartNow(context, step.master, states)) {
+      if (reports.links().length === 0 && states[step.master]?.readyForMs !== undefined) log.warn({}, NO_LINKS);
       log.info({ master: step.master }, 'restarting');
       await cluster.delete(podRef(namespace, step.master), { uid: pods[step.master]!.metadata.uid! });
       history.hasRestarted = true;
       loggedAt = clock.now();
     } else if (step.kind === 'wait' && clock.now() - loggedAt >= COMPLAIN_EVERY_MS) {
       loggedAt = clock.now();
-      log.warn({ masters: step.masters }, 'not ready, so no other is restarted; kubectl symphony masters says why');
+      logWait(context, step.masters);
     }
     await clock.sleep(LOOK_EVERY_MS);
   }
 };
 
-/** Keeps observing the seats in other clusters after the rollout. */
-export const watchRemoteSeats = async (context: RolloutContext): Promise<never> => {
-  const { remote, clock, log } = context;
+/** Keeps the reports current after the rollout, because the PodDisruptionBudget goes by them. */
+export const watchSeats = async (context: RolloutContext): Promise<never> => {
+  const { reports, clock, log } = context;
   for (;;) {
     const pods = await podsOf(context).catch((error: unknown) => {
-      log.warn(errorFields(error), 'the pods are not known, so the other seats count as down');
+      log.warn(errorFields(error), 'the pods are not known, so seats in other clusters count as down');
       return [];
     });
-    await remote.observe(pods);
-    await clock.sleep(LOOK_EVERY_MS);
+    await reports.observe(pods);
+    await clock.sleep(WATCH_EVERY_MS);
   }
 };

@@ -325,6 +325,7 @@ export type ErrorCode =
   | 'MasterCutOff'
   | 'MasterHalted'
   | 'MasterKeysMissing'
+  | 'MasterLinkDown'
   | 'MasterReplaced'
   | 'MasterTaken'
   | 'MasterVolumeFilling'

@@ -12,6 +12,7 @@ import { fakeClock, type FakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { AnchoredLog, type AnchoredLogOptions } from '../anchored-log.ts';
 import { ClusterRegister } from '../cluster-register/cluster-register.ts';
+import type { PeerTip } from '../peers.ts';
 import type { OrderRegister } from '../register.ts';
 import type { Disk, StoredBlock } from '../storage/disk.ts';
 import type { Candidates, WitnessResult } from '../log.ts';
@@ -69,6 +70,8 @@ export class SimulatedMasters {
   readonly aheadMs = [0, 0, 0];
   /** Whether a master leaves a caller's requests unanswered. It still reports its height. */
   isSilent: (master: number, caller: number) => boolean = () => false;
+  /** Alters a master's answers to polls, as another release or a liar would. */
+  tipOf: (master: number, tip: PeerTip) => PeerTip = (_master, tip) => tip;
   readonly conflicts: string[] = [];
   readonly #installed: SimulatedInstallation;
   readonly #digest: string;
@@ -156,7 +159,11 @@ export class SimulatedMasters {
       this.decided.set(block.height, certificate.head.block);
       this.heights[index] = block.height;
     });
-    this.network.attach(index, Object.assign(bound(log), { history: (from: bigint) => history(index, from) }));
+    this.network.attach(index, {
+      ...bound(log),
+      last: () => this.tipOf(index, log.last()),
+      history: (from) => history(index, from),
+    });
     this.#running[index] = { log, kill: dies };
     log.start();
   }
@@ -242,7 +249,6 @@ const bound = (log: AnchoredLog) => ({
   sign: log.sign.bind(log),
   vote: log.vote.bind(log),
   body: log.body.bind(log),
-  last: log.last.bind(log),
   snapshot: log.snapshot.bind(log),
   part: log.part.bind(log),
 });

@@ -17,6 +17,7 @@ export class SimulatedNetwork {
   readonly #answers = new Map<number, SimulatedPeerHandlers>();
   readonly #waiting: Message[] = [];
   readonly #cut = new Set<string>();
+  readonly #blocked = new Set<string>();
   readonly #random: () => number;
   constructor(random: () => number) {
     this.#random = random;
@@ -31,8 +32,13 @@ export class SimulatedNetwork {
   cut(a: number, b: number): void {
     this.#cut.add(`${a}-${b}`).add(`${b}-${a}`);
   }
+  /** Fails one master's calls to another, as a firewall does. Calls the other way get replies. */
+  block(from: number, to: number): void {
+    this.#blocked.add(`${from}-${to}`);
+  }
   heal(): void {
     this.#cut.clear();
+    this.#blocked.clear();
   }
 
   /** Delivers a random message, or loses it at `lossRate`. Returns false if none was waiting. */
@@ -62,7 +68,7 @@ export class SimulatedNetwork {
         };
         const arrive = async (): Promise<void> => {
           const answers = this.#answers.get(to);
-          if (!answers) return lost();
+          if (!answers || this.#blocked.has(`${from}-${to}`)) return lost();
           try {
             const value = await work(answers);
             answer(() => resolve(value));

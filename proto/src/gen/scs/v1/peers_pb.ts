@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file scs/v1/peers.proto.
  */
 export const file_scs_v1_peers: GenFile = /*@__PURE__*/
-  fileDesc("ChJzY3MvdjEvcGVlcnMucHJvdG8SBnNjcy52MSIgCgxCcmluZ1JlcXVlc3QSEAoIY29tbWFuZHMYASADKAwiDAoKQnJpbmdSZXBseSKEAQoLU2lnblJlcXVlc3QSEgoKZ2VuZXJhdGlvbhgBIAEoBBIOCgZoZWlnaHQYAiABKAQSDgoGcGFyZW50GAMgASgMEg4KBmRpZ2VzdBgEIAEoDBIPCgdleHBpcmVzGAUgASgEEhEKCXNpZ25hdHVyZRgGIAEoDBINCgVibG9jaxgHIAEoDCJfCglTaWduUmVwbHkSEQoJc2lnbmF0dXJlGAEgASgMEgwKBGNvZGUYAiABKAkSDwoHbWVzc2FnZRgDIAEoCRIUCgdjb21tYW5kGAQgASgNSACIAQFCCgoIX2NvbW1hbmQiRQoLVGVsbFJlcXVlc3QSGgoEaGVhZBgBIAEoCzIMLnNjcy52MS5IZWFkEhoKBHZvdGUYAiABKAsyDC5zY3MudjEuVm90ZSJRCglUZWxsUmVwbHkSGgoEdm90ZRgBIAEoCzIMLnNjcy52MS5Wb3RlEigKC2NlcnRpZmljYXRlGAIgASgLMhMuc2NzLnYxLkNlcnRpZmljYXRlIh0KC0JvZHlSZXF1ZXN0Eg4KBmRpZ2VzdBgBIAEoDCIaCglCb2R5UmVwbHkSDQoFYmxvY2sYASABKAwiDQoLTGFzdFJlcXVlc3QiVgoJTGFzdFJlcGx5EigKC2NlcnRpZmljYXRlGAEgASgLMhMuc2NzLnYxLkNlcnRpZmljYXRlEgwKBHRpbWUYAiABKAQSEQoJY29uZGl0aW9uGAMgASgJIhEKD1NuYXBzaG90UmVxdWVzdCItCgtQYXJ0UmVxdWVzdBIOCgZoZWlnaHQYASABKAQSDgoGcHJlZml4GAIgASgJIjkKCVBhcnRSZXBseRIMCgRsZWZ0GAEgASgMEg0KBXJpZ2h0GAIgASgMEg8KB2VudHJpZXMYAyABKAwiLQoLRm9sZFJlcXVlc3QSDgoGbnVtYmVyGAEgASgNEg4KBm9mZnNldBgCIAEoDSInCglGb2xkUmVwbHkSDAoEcGFydBgBIAEoDBIMCgRzaXplGAIgASgNIiUKDkhpc3RvcnlSZXF1ZXN0EhMKC2Zyb21faGVpZ2h0GAEgASgEIkcKDEhpc3RvcnlCbG9jaxINCgVibG9jaxgBIAEoDBIoCgtjZXJ0aWZpY2F0ZRgCIAEoCzITLnNjcy52MS5DZXJ0aWZpY2F0ZSI4CghUYXNrTmFtZRILCgN1aWQYASABKAkSEQoJbmFtZXNwYWNlGAIgASgJEgwKBG5hbWUYAyABKAkiNgoTRGVsZXRlZFRhc2tzUmVxdWVzdBIfCgV0YXNrcxgBIAMoCzIQLnNjcy52MS5UYXNrTmFtZSIhChFEZWxldGVkVGFza3NSZXBseRIMCgR1aWRzGAEgAygJMo4FCgVQZWVycxIxCgVCcmluZxIULnNjcy52MS5CcmluZ1JlcXVlc3QaEi5zY3MudjEuQnJpbmdSZXBseRIuCgRTaWduEhMuc2NzLnYxLlNpZ25SZXF1ZXN0GhEuc2NzLnYxLlNpZ25SZXBseRIuCgRUZWxsEhMuc2NzLnYxLlRlbGxSZXF1ZXN0GhEuc2NzLnYxLlRlbGxSZXBseRIuCgRCb2R5EhMuc2NzLnYxLkJvZHlSZXF1ZXN0GhEuc2NzLnYxLkJvZHlSZXBseRIuCgRMYXN0EhMuc2NzLnYxLkxhc3RSZXF1ZXN0GhEuc2NzLnYxLkxhc3RSZXBseRI5CghTbmFwc2hvdBIXLnNjcy52MS5TbmFwc2hvdFJlcXVlc3QaFC5zY3MudjEuSGlzdG9yeUJsb2NrEi4KBFBhcnQSEy5zY3MudjEuUGFydFJlcXVlc3QaES5zY3MudjEuUGFydFJlcGx5EjkKB0hpc3RvcnkSFi5zY3MudjEuSGlzdG9yeVJlcXVlc3QaFC5zY3MudjEuSGlzdG9yeUJsb2NrMAESLgoERm9sZBITLnNjcy52MS5Gb2xkUmVxdWVzdBoRLnNjcy52MS5Gb2xkUmVwbHkSOQoJU3RvcmVCbG9iEhYuc2NzLnYxLlB1dEJsb2JSZXF1ZXN0GhQuc2NzLnYxLlB1dEJsb2JSZXBseRI5CglGZXRjaEJsb2ISFi5zY3MudjEuR2V0QmxvYlJlcXVlc3QaFC5zY3MudjEuR2V0QmxvYlJlcGx5EkYKDERlbGV0ZWRUYXNrcxIbLnNjcy52MS5EZWxldGVkVGFza3NSZXF1ZXN0Ghkuc2NzLnYxLkRlbGV0ZWRUYXNrc1JlcGx5YgZwcm90bzM", [file_scs_v1_masters]);
+  fileDesc("ChJzY3MvdjEvcGVlcnMucHJvdG8SBnNjcy52MSIgCgxCcmluZ1JlcXVlc3QSEAoIY29tbWFuZHMYASADKAwiDAoKQnJpbmdSZXBseSKEAQoLU2lnblJlcXVlc3QSEgoKZ2VuZXJhdGlvbhgBIAEoBBIOCgZoZWlnaHQYAiABKAQSDgoGcGFyZW50GAMgASgMEg4KBmRpZ2VzdBgEIAEoDBIPCgdleHBpcmVzGAUgASgEEhEKCXNpZ25hdHVyZRgGIAEoDBINCgVibG9jaxgHIAEoDCJfCglTaWduUmVwbHkSEQoJc2lnbmF0dXJlGAEgASgMEgwKBGNvZGUYAiABKAkSDwoHbWVzc2FnZRgDIAEoCRIUCgdjb21tYW5kGAQgASgNSACIAQFCCgoIX2NvbW1hbmQiRQoLVGVsbFJlcXVlc3QSGgoEaGVhZBgBIAEoCzIMLnNjcy52MS5IZWFkEhoKBHZvdGUYAiABKAsyDC5zY3MudjEuVm90ZSJRCglUZWxsUmVwbHkSGgoEdm90ZRgBIAEoCzIMLnNjcy52MS5Wb3RlEigKC2NlcnRpZmljYXRlGAIgASgLMhMuc2NzLnYxLkNlcnRpZmljYXRlIh0KC0JvZHlSZXF1ZXN0Eg4KBmRpZ2VzdBgBIAEoDCIaCglCb2R5UmVwbHkSDQoFYmxvY2sYASABKAwiDQoLTGFzdFJlcXVlc3QidwoJTGFzdFJlcGx5EigKC2NlcnRpZmljYXRlGAEgASgLMhMuc2NzLnYxLkNlcnRpZmljYXRlEgwKBHRpbWUYAiABKAQSEQoJY29uZGl0aW9uGAMgASgJEh8KBWxpbmtzGAQgAygLMhAuc2NzLnYxLlBlZXJMaW5rIiUKCFBlZXJMaW5rEgoKAnRvGAEgASgNEg0KBXN0YXRlGAIgASgJIhEKD1NuYXBzaG90UmVxdWVzdCItCgtQYXJ0UmVxdWVzdBIOCgZoZWlnaHQYASABKAQSDgoGcHJlZml4GAIgASgJIjkKCVBhcnRSZXBseRIMCgRsZWZ0GAEgASgMEg0KBXJpZ2h0GAIgASgMEg8KB2VudHJpZXMYAyABKAwiLQoLRm9sZFJlcXVlc3QSDgoGbnVtYmVyGAEgASgNEg4KBm9mZnNldBgCIAEoDSInCglGb2xkUmVwbHkSDAoEcGFydBgBIAEoDBIMCgRzaXplGAIgASgNIiUKDkhpc3RvcnlSZXF1ZXN0EhMKC2Zyb21faGVpZ2h0GAEgASgEIkcKDEhpc3RvcnlCbG9jaxINCgVibG9jaxgBIAEoDBIoCgtjZXJ0aWZpY2F0ZRgCIAEoCzITLnNjcy52MS5DZXJ0aWZpY2F0ZSI4CghUYXNrTmFtZRILCgN1aWQYASABKAkSEQoJbmFtZXNwYWNlGAIgASgJEgwKBG5hbWUYAyABKAkiNgoTRGVsZXRlZFRhc2tzUmVxdWVzdBIfCgV0YXNrcxgBIAMoCzIQLnNjcy52MS5UYXNrTmFtZSIhChFEZWxldGVkVGFza3NSZXBseRIMCgR1aWRzGAEgAygJMo4FCgVQZWVycxIxCgVCcmluZxIULnNjcy52MS5CcmluZ1JlcXVlc3QaEi5zY3MudjEuQnJpbmdSZXBseRIuCgRTaWduEhMuc2NzLnYxLlNpZ25SZXF1ZXN0GhEuc2NzLnYxLlNpZ25SZXBseRIuCgRUZWxsEhMuc2NzLnYxLlRlbGxSZXF1ZXN0GhEuc2NzLnYxLlRlbGxSZXBseRIuCgRCb2R5EhMuc2NzLnYxLkJvZHlSZXF1ZXN0GhEuc2NzLnYxLkJvZHlSZXBseRIuCgRMYXN0EhMuc2NzLnYxLkxhc3RSZXF1ZXN0GhEuc2NzLnYxLkxhc3RSZXBseRI5CghTbmFwc2hvdBIXLnNjcy52MS5TbmFwc2hvdFJlcXVlc3QaFC5zY3MudjEuSGlzdG9yeUJsb2NrEi4KBFBhcnQSEy5zY3MudjEuUGFydFJlcXVlc3QaES5zY3MudjEuUGFydFJlcGx5EjkKB0hpc3RvcnkSFi5zY3MudjEuSGlzdG9yeVJlcXVlc3QaFC5zY3MudjEuSGlzdG9yeUJsb2NrMAESLgoERm9sZBITLnNjcy52MS5Gb2xkUmVxdWVzdBoRLnNjcy52MS5Gb2xkUmVwbHkSOQoJU3RvcmVCbG9iEhYuc2NzLnYxLlB1dEJsb2JSZXF1ZXN0GhQuc2NzLnYxLlB1dEJsb2JSZXBseRI5CglGZXRjaEJsb2ISFi5zY3MudjEuR2V0QmxvYlJlcXVlc3QaFC5zY3MudjEuR2V0QmxvYlJlcGx5EkYKDERlbGV0ZWRUYXNrcxIbLnNjcy52MS5EZWxldGVkVGFza3NSZXF1ZXN0Ghkuc2NzLnYxLkRlbGV0ZWRUYXNrc1JlcGx5YgZwcm90bzM", [file_scs_v1_masters]);
 
 /**
  * @generated from message scs.v1.BringRequest
@@ -242,6 +242,13 @@ export type LastReply = Message<"scs.v1.LastReply"> & {
    * @generated from field: string condition = 3;
    */
   condition: string;
+
+  /**
+   * Whether this master hears each of the other two. Releases up to 9 leave it out.
+   *
+   * @generated from field: repeated scs.v1.PeerLink links = 4;
+   */
+  links: PeerLink[];
 };
 
 /**
@@ -250,6 +257,30 @@ export type LastReply = Message<"scs.v1.LastReply"> & {
  */
 export const LastReplySchema: GenMessage<LastReply> = /*@__PURE__*/
   messageDesc(file_scs_v1_peers, 9);
+
+/**
+ * @generated from message scs.v1.PeerLink
+ */
+export type PeerLink = Message<"scs.v1.PeerLink"> & {
+  /**
+   * @generated from field: uint32 to = 1;
+   */
+  to: number;
+
+  /**
+   * "heard", or the cause of the last poll's failure, such as "refused".
+   *
+   * @generated from field: string state = 2;
+   */
+  state: string;
+};
+
+/**
+ * Describes the message scs.v1.PeerLink.
+ * Use `create(PeerLinkSchema)` to create a new message.
+ */
+export const PeerLinkSchema: GenMessage<PeerLink> = /*@__PURE__*/
+  messageDesc(file_scs_v1_peers, 10);
 
 /**
  * @generated from message scs.v1.SnapshotRequest
@@ -262,7 +293,7 @@ export type SnapshotRequest = Message<"scs.v1.SnapshotRequest"> & {
  * Use `create(SnapshotRequestSchema)` to create a new message.
  */
 export const SnapshotRequestSchema: GenMessage<SnapshotRequest> = /*@__PURE__*/
-  messageDesc(file_scs_v1_peers, 10);
+  messageDesc(file_scs_v1_peers, 11);
 
 /**
  * @generated from message scs.v1.PartRequest
@@ -286,7 +317,7 @@ export type PartRequest = Message<"scs.v1.PartRequest"> & {
  * Use `create(PartRequestSchema)` to create a new message.
  */
 export const PartRequestSchema: GenMessage<PartRequest> = /*@__PURE__*/
-  messageDesc(file_scs_v1_peers, 11);
+  messageDesc(file_scs_v1_peers, 12);
 
 /**
  * Either the digests of both halves, or the entries.
@@ -315,7 +346,7 @@ export type PartReply = Message<"scs.v1.PartReply"> & {
  * Use `create(PartReplySchema)` to create a new message.
  */
 export const PartReplySchema: GenMessage<PartReply> = /*@__PURE__*/
-  messageDesc(file_scs_v1_peers, 12);
+  messageDesc(file_scs_v1_peers, 13);
 
 /**
  * @generated from message scs.v1.FoldRequest
@@ -337,7 +368,7 @@ export type FoldRequest = Message<"scs.v1.FoldRequest"> & {
  * Use `create(FoldRequestSchema)` to create a new message.
  */
 export const FoldRequestSchema: GenMessage<FoldRequest> = /*@__PURE__*/
-  messageDesc(file_scs_v1_peers, 13);
+  messageDesc(file_scs_v1_peers, 14);
 
 /**
  * `size` is that of the whole file.
@@ -361,7 +392,7 @@ export type FoldReply = Message<"scs.v1.FoldReply"> & {
  * Use `create(FoldReplySchema)` to create a new message.
  */
 export const FoldReplySchema: GenMessage<FoldReply> = /*@__PURE__*/
-  messageDesc(file_scs_v1_peers, 14);
+  messageDesc(file_scs_v1_peers, 15);
 
 /**
  * @generated from message scs.v1.HistoryRequest
@@ -378,7 +409,7 @@ export type HistoryRequest = Message<"scs.v1.HistoryRequest"> & {
  * Use `create(HistoryRequestSchema)` to create a new message.
  */
 export const HistoryRequestSchema: GenMessage<HistoryRequest> = /*@__PURE__*/
-  messageDesc(file_scs_v1_peers, 15);
+  messageDesc(file_scs_v1_peers, 16);
 
 /**
  * @generated from message scs.v1.HistoryBlock
@@ -400,7 +431,7 @@ export type HistoryBlock = Message<"scs.v1.HistoryBlock"> & {
  * Use `create(HistoryBlockSchema)` to create a new message.
  */
 export const HistoryBlockSchema: GenMessage<HistoryBlock> = /*@__PURE__*/
-  messageDesc(file_scs_v1_peers, 16);
+  messageDesc(file_scs_v1_peers, 17);
 
 /**
  * @generated from message scs.v1.TaskName
@@ -427,7 +458,7 @@ export type TaskName = Message<"scs.v1.TaskName"> & {
  * Use `create(TaskNameSchema)` to create a new message.
  */
 export const TaskNameSchema: GenMessage<TaskName> = /*@__PURE__*/
-  messageDesc(file_scs_v1_peers, 17);
+  messageDesc(file_scs_v1_peers, 18);
 
 /**
  * @generated from message scs.v1.DeletedTasksRequest
@@ -444,7 +475,7 @@ export type DeletedTasksRequest = Message<"scs.v1.DeletedTasksRequest"> & {
  * Use `create(DeletedTasksRequestSchema)` to create a new message.
  */
 export const DeletedTasksRequestSchema: GenMessage<DeletedTasksRequest> = /*@__PURE__*/
-  messageDesc(file_scs_v1_peers, 18);
+  messageDesc(file_scs_v1_peers, 19);
 
 /**
  * @generated from message scs.v1.DeletedTasksReply
@@ -461,7 +492,7 @@ export type DeletedTasksReply = Message<"scs.v1.DeletedTasksReply"> & {
  * Use `create(DeletedTasksReplySchema)` to create a new message.
  */
 export const DeletedTasksReplySchema: GenMessage<DeletedTasksReply> = /*@__PURE__*/
-  messageDesc(file_scs_v1_peers, 19);
+  messageDesc(file_scs_v1_peers, 20);
 
 /**
  * Between masters only (mutual TLS with registered keys). Blocks and commands are canonical bytes (protocol/src/log/block.ts, commands.ts).

@@ -1,0 +1,57 @@
+/** Says whether the group can decide, and whether it can lose a master (rules N1, N7). */
+import { areOthersLinked, type MasterLink } from '@scs/runtime';
+
+export const AWAY = 'MasterAway';
+
+interface JudgedMaster {
+  readonly master: number;
+  readonly condition: string;
+  readonly remote?: true;
+}
+type Masters = readonly JudgedMaster[];
+
+const isFine = ({ condition }: JudgedMaster): boolean => condition === 'fine';
+const numbersOf = (masters: Masters): number[] => masters.map(({ master }) => master);
+
+/** Names the masters that take part, but whose links the verdict had to take on trust. */
+const uncheckedNote = (masters: Masters, links: readonly MasterLink[]): string => {
+  const linksFrom = (master: number): number => links.filter(({ from }) => from === master).length;
+  const silent = numbersOf(masters.filter(isFine)).filter((master) => linksFrom(master) < masters.length - 1);
+  if (silent.length === 0) return '';
+  const named = new Intl.ListFormat('en-GB').format(silent.map(String));
+  const subject = silent.length > 1 ? `masters ${named} report` : `master ${named} reports`;
+  return ` This is judged as in release 9, because ${subject} no links.`;
+};
+
+/** Judges a group in which some two masters take part and hear each other. */
+const whileDeciding = (masters: Masters, needed: Masters): string => {
+  if (!masters.every(isFine)) return 'Two of three take part: one more lost, and nothing is decided.';
+  if (needed.length === 0) return 'One of three may fail.';
+  return `Not all masters hear each other: without master ${numbersOf(needed).join(' or ')}, nothing is decided.`;
+};
+
+/**
+ * Judges a group without two such masters. Masters that don't answer here may still work together,
+ * unless one in their own cluster says that it is alone.
+ */
+const withoutPair = (masters: Masters): string => {
+  const count = (wanted: string): number => masters.filter(({ condition }) => condition === wanted).length;
+  const fine = count('fine');
+  const unheard = masters.filter(({ remote, condition }) => remote && condition === AWAY).length;
+  if (unheard > 0 && unheard + fine >= 2)
+    return 'Fewer than two take part as seen from this cluster. The other operators can tell whether the group decides.';
+  if (fine >= 2) return 'No two masters that take part hear each other, so the group may decide nothing.';
+  const clocksWrong = count('ClockWrong');
+  if (clocksWrong > 0 && clocksWrong + fine >= 2) return "The masters' clocks differ, so the group may decide nothing.";
+  if (count(AWAY) > 1 && count('PeersAway') === 0)
+    return 'Fewer than two answer, so it is not known whether the group decides.';
+  return 'Fewer than two take part: the group is read-only.';
+};
+
+export const verdictOn = (masters: Masters, links: readonly MasterLink[]): string => {
+  const doOthersGoOn = ({ master }: JudgedMaster): boolean =>
+    masters.every((other) => other.master === master || isFine(other)) && areOthersLinked(links, master);
+  const needed = masters.filter((master) => !doOthersGoOn(master));
+  if (needed.length === masters.length) return withoutPair(masters);
+  return `${whileDeciding(masters, needed)}${uncheckedNote(masters, links)}`;
+};
