@@ -52,7 +52,8 @@ const platform = (svn: number, pceSvn: number) => {
     false,
     sequence(
       pair('1', octets(PPID)),
-      pair('2', sequence(...tcb)),
+      // The last pair is the CPUSVN, which has the same 16 components as bytes.
+      pair('2', sequence(...tcb, pair('2.18', der(0x04, new Uint8Array(16).fill(svn))))),
       pair('3', octets('0000')),
       pair('4', octets('90c06f000000')),
     ),
