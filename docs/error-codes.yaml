@@ -1595,6 +1595,13 @@ topics:
       VaultRequestWaiting:
         cause: A submitter's statement waits for approval.
         fix: See [ApprovalRequested](#approvalrequested).
+      CollateralExpiring:
+        cause: |-
+          One of Intel's files or a VLEK in the ConfigMap `scs-collateral` expires within a week, or has expired. The label
+          `document` names it.
+        fix: |-
+          With `hardware.collateral.renew`, the agent's log says why the download fails. Otherwise
+          [renew the files](operate/hardware.md#collateral). Remove a file that only a retired machine needed.
       VaultTableChangeWaiting:
         cause: A vote has changed the group's tables, and the Vault's owner has not accepted that.
         fix: See [CatalogueNotAccepted](#cataloguenotaccepted).

@@ -20,6 +20,12 @@ hardware:
   # During an upgrade: the initdata that ran before. Its enclaves go on until the group's policy allows the new file.
   # @schema {type: string, maxLength: 300000}
   previousInitdata: ""
+  collateral:
+    # Let the agent keep ConfigMap scs-collateral: it fetches each machine's certificates from AMD or Intel, and renews Intel's files daily. Otherwise you supply the files.
+    renew: false
+    # A server to ask in place of AMD's and Intel's, with their paths. Its port is opened in the agent's NetworkPolicy.
+    # @schema {pattern: "^(https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?(/[A-Za-z0-9._/-]*)?)?$"}
+    mirror: ""
 
 # Secrets of this namespace with which images are pulled, as in a pod: a list of `name`.
 # @schema {type: array, maxItems: 16, items: {type: object, required: [name], properties: {name: {type: string}}}}

@@ -22,6 +22,7 @@ import { aCatalogueOfNumbers, chipOf, MEASUREMENT, vaultNames } from '@scs/proto
 import { MAX_SQL_OUTPUT_VALUES, readAnswers, unitsOf } from '@scs/protocol/sql';
 import { column, planOf, scan, sum as sumOf } from '@scs/protocol/testing/sql/sql.ts';
 import { open, packSealed, seal, unpackSealed } from '@scs/proto';
+import { attestTdx } from '@scs/protocol/testing/enclaves/tdx.ts';
 import { simulatedTee } from './attestation/tee.ts';
 import { TestGroup } from './testing/group.ts';
 import { alder, birch, cedar, cellsOf, released, startSlices, withoutMasks } from './testing/three-slices.ts';
@@ -425,6 +426,13 @@ describe('refusals', () => {
     await expect(slice.ended).rejects.toMatchObject({ code: 'AttestationInvalid' });
     expect(await slice.executor).toBe('refused: AttestationInvalid');
     await expect((await group.aggregator({ tee })).ended).rejects.toMatchObject({ code: 'AttestationInvalid' });
+  });
+
+  test('A5: an enclave that is refused without its collateral names its machine, for the agent', async () => {
+    await using group = await TestGroup.start();
+    const bare = () => Promise.resolve({ ...attestTdx('00'), collateral: [] });
+    const slice = await group.slice(alder, { tee: { kind: 'hardware', attest: bare, report: bare } });
+    await expect(slice.ended).rejects.toThrow('scs-collateral lacks files for TDX/90c06f000000/platform');
   });
 
   test('M2, B3: a blob that does not open its released commitment names its Vault', async () => {

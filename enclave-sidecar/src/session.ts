@@ -8,7 +8,7 @@ import type { Attestation, EnclaveIdentity } from '@scs/protocol/attestation';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import type { Command } from '@scs/protocol/log';
 import { mailboxOf, type EnclaveReady, type ReplayReport, type TaskRecord } from '@scs/protocol/task';
-import { MastersUnavailable, type MastersPort, type SubmitResult } from '@scs/proto';
+import { machinesLacking, MastersUnavailable, type MastersPort, type SubmitResult } from '@scs/proto';
 import { AGAIN, errorCode, retry, type Clock, type Logger } from '@scs/runtime';
 import type { Tee } from './attestation/tee.ts';
 import { backOff, withBackoff } from './back-off.ts';
@@ -211,6 +211,14 @@ const listsThisEnclave =
     return current?.sealKey === sealKey || formerKeys?.includes(sealKey) === true || hasEnded(record);
   };
 
+/** The agent reads the machine's name in the Slice's status, and fetches its collateral. */
+const namingMachine = (error: unknown, attestation: Attestation): unknown => {
+  const machines = machinesLacking(attestation).join(' or ');
+  return error instanceof EnclaveFault && machines !== ''
+    ? new EnclaveFault(error.code, `${error.message} (ConfigMap scs-collateral lacks files for ${machines})`)
+    : error;
+};
+
 type Readiness =
   | { readonly decided: SubmitOutcome; readonly attestation: Attestation }
   | { readonly decided: 'Stopped'; readonly attestation?: undefined };
@@ -226,7 +234,9 @@ export const becomeReady = async (
   if (!attestation) return { decided: 'Stopped' };
   const statement: EnclaveReady = { task, role, subject, signKey: keys.signKey, sealKey: keys.sealKey, attestation };
   const signature = keys.sign('enclave.ready', session.genesisDigest, statement);
-  const decided = await submitUntilDecided(session, { type: 'enclave.ready', statement, signature }, isConfirmed);
+  const decided = await submitUntilDecided(session, { type: 'enclave.ready', statement, signature }, isConfirmed).catch(
+    (error: unknown) => Promise.reject(namingMachine(error, attestation)),
+  );
   session.log.info({ decided, kind: attestation.kind }, 'enclave keys submitted');
   return { decided, attestation };
 };

@@ -103,9 +103,17 @@ export {
   unreadableEvidence,
   type RawHardwareEvidence,
 } from './hardware/assemble.ts';
-export { expiriesIn, type Expiry } from './hardware/collateral-expiry.ts';
+export { documentIn, expiriesIn, type Expiry } from './hardware/collateral-expiry.ts';
 export { CollateralFetcher, type FetchedCollateral } from './hardware/collateral-fetcher.ts';
-export { renewalsOf, sourcesFor, urlOf, type CollateralSource } from './hardware/collateral-sources.ts';
+export {
+  machinesLacking,
+  machinesNamedIn,
+  renewalsOf,
+  sourcesFor,
+  sourcesOfMachine,
+  urlOf,
+  type CollateralSource,
+} from './hardware/collateral-sources.ts';
 export { parseGuestEvidence } from './hardware/guest-evidence.ts';
 export { partialShapes, rowPooling, type CarriedColumn, type PartialShape, type PoolRows } from './join-rows.ts';
 export {

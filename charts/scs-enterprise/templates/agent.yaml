@@ -52,6 +52,12 @@ rules:
   - apiGroups: [""]
     resources: [configmaps, services]
     verbs: [get, create, patch]
+  {{- if ((.Values.hardware).collateral).renew }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [scs-collateral]
+    verbs: [update]
+  {{- end }}
   # A Service for subjects, when its Vault no longer serves them.
   - apiGroups: [""]
     resources: [services]
@@ -147,6 +153,12 @@ spec:
             - { name: SCS_INITDATA, value: /etc/scs/initdata/initdata.toml }
             {{- if $.Values.hardware.previousInitdata }}
             - { name: SCS_PREVIOUS_INITDATA, value: /etc/scs/initdata/previous.toml }
+            {{- end }}
+            {{- end }}
+            {{- if ((.Values.hardware).collateral).renew }}
+            - { name: SCS_RENEW_COLLATERAL, value: "true" }
+            {{- with .Values.hardware.collateral.mirror }}
+            - { name: SCS_COLLATERAL_MIRROR, value: {{ . | quote }} }
             {{- end }}
             {{- end }}
             - { name: SCS_PLACEMENT, value: {{ include "scs.placementValues" . | quote }} }

@@ -42,6 +42,13 @@ spec:
           annotations:
             summary: A part of a Vault's manifest has no effect, or its enclaves don't start. The label reason says why.
             runbook_url: "{{ $runbook }}#vaultblocked"
+        - alert: CollateralExpiring
+          expr: scs_collateral_expiry_timestamp_seconds{ {{- $here }}} - time() < 7 * 86400
+          for: 15m
+          labels: { severity: warning }
+          annotations:
+            summary: A file of ConfigMap scs-collateral expires within a week. After that, the masters refuse the enclaves that need it.
+            runbook_url: "{{ $runbook }}#collateralexpiring"
         {{- $failed := printf "scs_vault_tasks_total{%s,what=~\"backup failed|keys failed\"}" $here }}
         # The counter begins with the first failure, which increase() does not see.
         - alert: VaultUpkeepFails

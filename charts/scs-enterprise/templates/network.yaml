@@ -65,6 +65,11 @@ spec:
         {{- range .Values.networkPolicy.apiServerPorts }}
         - { port: {{ . }}, protocol: TCP }
         {{- end }}
+    {{- if ((.Values.hardware).collateral).renew }}
+    {{- $url := .Values.hardware.collateral.mirror | default "https://" | urlParse }}
+    # AMD's and Intel's services, or their mirror.
+    - ports: [{ port: {{ regexFind ":[0-9]+$" $url.host | trimPrefix ":" | default (eq $url.scheme "http" | ternary 80 443) }}, protocol: TCP }]
+    {{- end }}
     - to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: scs-vault } } }]
       ports: [{ port: 7445, protocol: TCP }]
     {{- if (.Values.slices.warm).least }}

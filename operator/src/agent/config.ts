@@ -41,6 +41,8 @@ const Environment = z.object({
     .transform((name) => name || undefined),
   SCS_INITDATA: z.string().min(1).optional(),
   SCS_PREVIOUS_INITDATA: z.string().min(1).optional(),
+  SCS_RENEW_COLLATERAL: z.stringbool().default(false),
+  SCS_COLLATERAL_MIRROR: z.url({ protocol: /^https?$/ }).optional(),
   SCS_MEASUREMENT: z.string().min(1).optional(),
   SCS_PLACEMENT: JsonText.pipe(Placement).default({}),
   SCS_RESOURCES: JsonText.pipe(Resources).default({}),
@@ -108,6 +110,8 @@ export interface AgentConfig {
   readonly runtimeClass: string | undefined;
   readonly initdataFile: string | undefined;
   readonly previousInitdataFile?: string | undefined;
+  /** Set if the agent fetches collateral: from the mirror, or else from AMD and Intel. */
+  readonly renewal?: { readonly mirror: string | undefined };
   /** The sidecar's measurement in simulation, if the chart knows it. */
   readonly measurement?: string | undefined;
   /** Annotations for Kata, once the initdata has been read. */
@@ -175,6 +179,7 @@ export const readConfig = (environment: Readonly<Record<string, string | undefin
     runtimeClass: env.SCS_RUNTIME_CLASS,
     initdataFile: env.SCS_INITDATA,
     previousInitdataFile: env.SCS_PREVIOUS_INITDATA,
+    ...(env.SCS_RENEW_COLLATERAL && { renewal: { mirror: env.SCS_COLLATERAL_MIRROR } }),
     measurement: env.SCS_MEASUREMENT,
     placement: env.SCS_PLACEMENT,
     resources: env.SCS_RESOURCES,

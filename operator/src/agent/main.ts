@@ -4,6 +4,7 @@
  */
 import { hostname } from 'node:os';
 import type { Slice, Vault } from '@scs/protocol/resources';
+import { CollateralFetcher, machinesNamedIn } from '@scs/proto';
 import { reachMaster, realClock } from '@scs/runtime';
 import { createEventRecorder } from '../kube/events.ts';
 import { startHealth, type Health } from '../kube/health.ts';
@@ -15,6 +16,7 @@ import { probe, type Check } from '../kube/probe.ts';
 import { createWorkQueue, type WorkQueue } from '../kube/work-queue.ts';
 import { markVaultsUnknown } from './vaults/agent-stopped.ts';
 import { ENTERPRISE_KEY_WARNING } from './agent-key.ts';
+import { CollateralKeeper } from './collateral.ts';
 import { readConfig } from './config.ts';
 import { waitForMembership } from './membership.ts';
 import { crashReporter } from './slices/crash-reports.ts';
@@ -39,7 +41,7 @@ const STUCK_MS = 120_000;
 
 /** Watches the agent's namespace, and queues the work that each change calls for. */
 const startInformers = (
-  { cluster, config, identity }: Agent,
+  { cluster, config, identity, collateral }: Agent & { readonly collateral: CollateralKeeper },
   queue: WorkQueue<string>,
   registry: Health['registry'],
   tasksOfWarmPod: (pod: string) => readonly string[],
@@ -62,6 +64,7 @@ const startInformers = (
     ...watched(kinds.scpKind('Slice')),
     onChange: (change) => {
       sliceIndex.update(change);
+      collateral.learn(machinesNamedIn(change.object.status?.message ?? ''));
       queue.add(`slice:${change.object.metadata.name}`);
     },
   });
@@ -90,12 +93,19 @@ const startInformers = (
   return { vaults, slices, pods, sliceIndex };
 };
 
+const keeperOf = ({ cluster, config }: Agent, registry: Health['registry']): CollateralKeeper => {
+  const fetcher = config.renewal && new CollateralFetcher(config.renewal);
+  return new CollateralKeeper({ cluster, namespace: config.namespace, fetcher, registry, clock: realClock, log });
+};
+
 const run = async (signal: AbortSignal): Promise<void> => {
   const agent = await connectAgent();
   const { config, identity, cluster, masters } = agent;
   const health = await startHealth({ port: config.healthPort, logger: log });
   let synced = false;
   health.require({ name: 'informers', ready: () => synced });
+  const collateral = keeperOf(agent, health.registry);
+  if (!isSimulated(identity)) void collateral.run(signal);
   const terms = await waitForMembership(
     { ...identity, namespace: config.namespace, masters, clock: realClock, log },
     signal,
@@ -115,7 +125,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
     reconcile: (key, stop) => reconcilers.reconcile(key, stop),
   });
   const tasksOfWarmPod = (pod: string): readonly string[] => reconcilers.warm.tasksOf(pod);
-  const informers = startInformers(agent, queue, health.registry, tasksOfWarmPod, signal);
+  const informers = startInformers({ ...agent, collateral }, queue, health.registry, tasksOfWarmPod, signal);
   const { vaults, slices, pods } = informers;
   const aggregates = terms.contributesCompute;
   const reconcilers: Reconcilers = new Reconcilers({ ...agent, ...informers, queue, events, tasks, aggregates });

@@ -56,25 +56,22 @@ const productsOf = (report: SnpReport): readonly string[] => {
 };
 
 /** Returns a query such as `blSPL=3&teeSPL=0&snpSPL=8&ucodeSPL=115`. */
-const patchLevelQuery = (report: SnpReport): string =>
-  Object.entries(isTurin(report) ? TURIN_SPL_OFFSETS : SPL_OFFSETS)
-    .map(([component, offset]) => `${component}SPL=${(report.reportedTcb >> (8n * offset)) & 0xffn}`)
+const patchLevelQuery = (product: string, tcb: bigint): string =>
+  Object.entries(product === 'Turin' ? TURIN_SPL_OFFSETS : SPL_OFFSETS)
+    .map(([component, offset]) => `${component}SPL=${(tcb >> (8n * offset)) & 0xffn}`)
     .join('&');
 
 /** A report is signed by a cloud provider's key (VLEK), or by the chip's own key (VCEK). */
-const fromAmd = (report: SnpReport, product: string): readonly CollateralSource[] => {
-  const [name, folder] = isByVlek(report)
-    ? [`${product}-vlek`, `/vlek/v1/${product}`]
-    : [product, `/vcek/v1/${product}`];
+const fromAmd = (product: string, id: string, tcb: string): readonly CollateralSource[] => {
+  const [name, folder] = id === 'vlek' ? [`${product}-vlek`, `/vlek/v1/${product}`] : [product, `/vcek/v1/${product}`];
   const shared: CollateralSource[] = [
     { file: `${name}.pem`, service: 'amd', path: `${folder}/cert_chain`, kind: 'certificate' },
     { file: `${name}.crl`, service: 'amd', path: `${folder}/crl`, kind: 'document' },
   ];
   // AMD gives a VLEK only to its provider, whose hosts hand it to their guests.
-  if (isByVlek(report)) return shared;
-  const id = isTurin(report) ? report.chipId.slice(0, TURIN_CHIP_DIGITS) : report.chipId;
-  const file = `${product}-${id.slice(0, 16)}-${report.reportedTcb.toString(16)}.der`;
-  return [...shared, { file, service: 'amd', path: `${folder}/${id}?${patchLevelQuery(report)}`, kind: 'vcek' }];
+  if (id === 'vlek') return shared;
+  const path = `${folder}/${id}?${patchLevelQuery(product, BigInt(`0x${tcb}`))}`;
+  return [...shared, { file: `${product}-${id.slice(0, 16)}-${tcb}.der`, service: 'amd', path, kind: 'vcek' }];
 };
 
 /** The FMSPC is Intel's code for a processor's model and platform. */
@@ -85,8 +82,8 @@ const tcbInfoOf = (fmspc: string): CollateralSource => ({
   kind: 'document',
   signer: { header: 'TCB-Info-Issuer-Chain', file: 'intel-signer.pem' },
 });
-const pckListOf = (authority: string): CollateralSource => {
-  const ca = authority.includes('Processor') ? 'processor' : 'platform';
+const caOf = (authority: string): string => (authority.includes('Processor') ? 'processor' : 'platform');
+const pckListOf = (ca: string): CollateralSource => {
   const path = `/sgx/certification/v4/pckcrl?ca=${ca}&encoding=der`;
   return { file: `${ca}.crl`, service: 'intel', path, kind: 'document' };
 };
@@ -101,20 +98,46 @@ const INTEL_ROOT: CollateralSource = {
   kind: 'certificate',
 };
 
-/** Returns the files that the attesting machine needs, with its maker's root. */
-export const sourcesFor = (attestation: Pick<Attestation, 'report'>): readonly CollateralSource[] => {
+/**
+ * A machine's name has all that its collateral depends on, and fits into an error's message:
+ * `Turin/CHIP/TCB`, `Genoa/vlek/TCB` or `TDX/FMSPC/platform`.
+ */
+const MACHINE =
+  /\b(?:(?:Milan|Genoa|Turin)\/(?:vlek|[0-9a-f]{16}|[0-9a-f]{128})\/[0-9a-f]{1,16}|TDX\/[0-9a-f]{12}\/(?:platform|processor))\b/g;
+export const machinesNamedIn = (message: string): readonly string[] => message.match(MACHINE) ?? [];
+
+const machinesOf = (attestation: Pick<Attestation, 'report'>): readonly string[] => {
   const raw = fromHex(attestation.report);
   const report = parseSnpReport(raw);
-  if (report) return productsOf(report).flatMap((product) => fromAmd(report, product));
+  if (report) {
+    const chip = isTurin(report) ? report.chipId.slice(0, TURIN_CHIP_DIGITS) : report.chipId;
+    const key = `${isByVlek(report) ? 'vlek' : chip}/${report.reportedTcb.toString(16)}`;
+    return productsOf(report).map((product) => `${product}/${key}`);
+  }
   const quote = parseTdxQuote(raw);
   const platform = quote && platformOf(quote);
-  if (!platform) return [];
-  return [tcbInfoOf(platform.fmspc), pckListOf(platform.authority.subject), ...FOR_ALL_OF_INTEL, INTEL_ROOT];
+  return platform ? [`TDX/${platform.fmspc}/${caOf(platform.authority.subject)}`] : [];
 };
+
+/** Names the attesting machine if a part of its collateral is missing. */
+export const machinesLacking = (attestation: Attestation): readonly string[] => {
+  const { kind, collateral } = attestation;
+  return kind !== 'simulated' && (collateral.length < 2 || collateral.includes('')) ? machinesOf(attestation) : [];
+};
+
+/** Returns the files that a machine of this name needs, with its maker's root. */
+export const sourcesOfMachine = (machine: string): readonly CollateralSource[] => {
+  const [product = '', id = '', detail = ''] = machine.split('/');
+  if (product !== 'TDX') return fromAmd(product, id, detail);
+  return [tcbInfoOf(id), pckListOf(detail), ...FOR_ALL_OF_INTEL, INTEL_ROOT];
+};
+
+export const sourcesFor = (attestation: Pick<Attestation, 'report'>): readonly CollateralSource[] =>
+  machinesOf(attestation).flatMap(sourcesOfMachine);
 
 const renewalOf = (document: string): readonly CollateralSource[] => {
   if (document.startsWith(TCB_INFO)) return [tcbInfoOf(document.slice(TCB_INFO.length)), ...FOR_ALL_OF_INTEL];
-  if (document.startsWith(`${LIST_OF}Intel SGX PCK`)) return [pckListOf(document)];
+  if (document.startsWith(`${LIST_OF}Intel SGX PCK`)) return [pckListOf(caOf(document))];
   return document === QE_IDENTITY ? FOR_ALL_OF_INTEL : [];
 };
 

@@ -512,3 +512,28 @@ test('the sponsor gets its limits, and the agent its address', async () => {
     egress: [{ ports: [{ port: 443 }] }, {}],
   });
 });
+
+test.each([
+  ['', 443],
+  ['http://mirror.example', 80],
+  ['https://mirror.example:8443/vendors', 8443],
+])('renewing collateral from "%s" opens port %i, and lets the agent update one ConfigMap', async (mirror, port) => {
+  const set = ['runtimeClassName=kata', 'networkPolicy.apiServerPorts={6443}', `hardware.collateral.mirror=${mirror}`];
+  const off = await helm.template('scs-enterprise', { genesis: hardware, set });
+  const on = await helm.template('scs-enterprise', {
+    genesis: hardware,
+    set: [...set, 'hardware.collateral.renew=true'],
+  });
+  expect([configOf(off).renewal, configOf(on).renewal]).toEqual([undefined, { mirror: mirror || undefined }]);
+  const egress = { ports: [{ port, protocol: 'TCP' }] };
+  const update = { apiGroups: [''], resources: ['configmaps'], resourceNames: ['scs-collateral'], verbs: ['update'] };
+  const grants = (objects: typeof on) => [
+    JSON.stringify(theOne(objects, 'NetworkPolicy', 'scs-agent')).includes(JSON.stringify(egress)),
+    JSON.stringify(theOne(objects, 'Role', 'scs-agent')).includes(JSON.stringify(update.resourceNames)),
+  ];
+  expect(theOne(on, 'Role', 'scs-agent')).toMatchObject({ rules: expect.arrayContaining([update]) });
+  expect([grants(off), grants(on)]).toEqual([
+    [false, false],
+    [true, true],
+  ]);
+});

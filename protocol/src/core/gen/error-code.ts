@@ -136,6 +136,7 @@ export type ErrorCode =
   | 'CloudRefused'
   | 'CloudUnavailable'
   | 'ClusterUnreachable'
+  | 'CollateralExpiring'
   | 'ColumnMissing'
   | 'ColumnNotSupplied'
   | 'ColumnTwice'

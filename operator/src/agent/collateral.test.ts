@@ -1,0 +1,136 @@
+import { Registry } from 'prom-client';
+import { expect, onTestFinished, test } from 'vitest';
+import { guestOf, type Attestation } from '@scs/protocol/attestation';
+import { fromHex } from '@scs/protocol/core';
+import { A_SLICE } from '@scs/protocol/testing/enclaves/hardware.ts';
+import { attestSnp, testChip } from '@scs/protocol/testing/enclaves/snp-certificates.ts';
+import { attestTdx, TDX_ROOT, tdxFiles } from '@scs/protocol/testing/enclaves/tdx.ts';
+import { assembleAttestation, CollateralFetcher, machinesLacking, machinesNamedIn } from '@scs/proto';
+import { startVendorServices } from '@scs/proto/testing/vendor-services.ts';
+import { fakeClock, skippingClock } from '@scs/runtime/testing/fake-clock.ts';
+import * as kinds from '../kube/kinds.ts';
+import type { ConfigMap } from '../kube/objects.ts';
+import { MemoryCluster } from '../kube/testing/memory-cluster.ts';
+import { CollateralKeeper } from './collateral.ts';
+
+const DAY = 86_400_000;
+const START = Date.UTC(2027, 0);
+const chip = testChip('0123456789abcdef', 0x5100_0000_0403_0201n, { bits: 1536 });
+const ofTurin = attestSnp(chip, A_SLICE, '00'.repeat(48), { version: 5, cpuid: '1a0201' });
+
+/** A quote with the collateral that Intel issues on that day. */
+const issuedOn = (day: number): Attestation => {
+  const month = { from: START + day * DAY, until: START + (day + 30) * DAY };
+  return attestTdx('00'.repeat(64), { valid: { tcb: month, qe: month, pckList: month } });
+};
+const first = issuedOn(0);
+
+const anAgent = async ({ renews = true, supplied = [] as readonly Uint8Array[] } = {}) => {
+  const clock = fakeClock(START);
+  const services = await startVendorServices({ chips: [chip], quotes: [first] }, clock);
+  const cluster = new MemoryCluster();
+  const ref = { kind: kinds.ConfigMap, namespace: 'alder', name: 'scs-collateral' };
+  const binaryData = Object.fromEntries(supplied.map((file, i) => [`mine-${i}`, Buffer.from(file).toString('base64')]));
+  const metadata = { name: ref.name, namespace: ref.namespace };
+  if (supplied.length > 0) await cluster.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, binaryData });
+
+  const warnings: object[] = [];
+  const log = { info: () => undefined, error: () => undefined, warn: (fields: object) => warnings.push(fields) };
+  const fetcher = renews ? new CollateralFetcher({ mirror: services.url, clock: skippingClock() }) : undefined;
+  const registry = new Registry();
+  const keeper = new CollateralKeeper({ cluster, namespace: 'alder', fetcher, registry, clock, log });
+  const stop = new AbortController();
+  const running = keeper.run(stop.signal);
+  onTestFinished(async () => {
+    stop.abort();
+    await Promise.all([running, services[Symbol.asyncDispose]()]);
+  });
+  await clock.untilSleeping();
+
+  const pass = async (ms: number): Promise<void> => {
+    clock.advance(ms);
+    await clock.untilSleeping();
+  };
+  const files = async () => {
+    const map = await cluster.get<ConfigMap>(ref);
+    const text = Object.entries(map?.data ?? {}).map(([name, one]) => [name, Buffer.from(one)] as const);
+    const binary = Object.entries(map?.binaryData ?? {}).map(
+      ([name, one]) => [name, Buffer.from(one, 'base64')] as const,
+    );
+    return new Map([...text, ...binary]);
+  };
+  /** An enclave attests with the ConfigMap's files, and the agent hears what it lacks. Returns the masters' objection. */
+  const attest = async ({ report }: Attestation): Promise<string | undefined> => {
+    const attestation = assembleAttestation({ raw: fromHex(report), certificates: [] }, [...(await files()).values()])!;
+    const guest = guestOf(attestation, { from: clock.now(), until: clock.now() });
+    keeper.learn(machinesNamedIn(`It lacks files for ${machinesLacking(attestation).join(' or ')}.`));
+    await clock.untilSleeping();
+    if (typeof guest === 'string') return guest;
+    return guest.upToDate({ minimumTcb: 0n }) ?? guest.genuine({ kind: 'hardware', roots: [chip.root, TDX_ROOT] });
+  };
+  const daysLeft = async (): Promise<number> => {
+    const { values } = await registry.getSingleMetric('scs_collateral_expiry_timestamp_seconds')!.get();
+    return (Math.min(...values.map(({ value }) => value * 1000)) - clock.now()) / DAY;
+  };
+  return { services, pass, files, attest, daysLeft, warnings };
+};
+
+test.each([
+  ['SEV-SNP', ofTurin, 2],
+  ['TDX', first, 5],
+])('A5: a machine with %s gets its collateral after its first report, once', async (_, machine, requests) => {
+  const { attest, services, pass } = await anAgent();
+  expect(await attest(machine)).toContain('collateral');
+  expect(await attest(machine)).toBeUndefined();
+  await pass(DAY / 2);
+  expect(services.requests).toHaveLength(requests);
+});
+
+test("Intel's files stay valid for forty days, beside the administrator's own, with four requests a day", async () => {
+  const { attest, services, pass, daysLeft, files } = await anAgent({ supplied: tdxFiles(first) });
+  for (let day = 1; day <= 40; day++) {
+    services.quotes = [issuedOn(day)];
+    for (let quarter = 0; quarter < 4; quarter++) await pass(DAY / 4);
+  }
+  expect(await attest(first)).toBeUndefined();
+  expect(await daysLeft()).toBeGreaterThan(29);
+  expect(services.requests.length).toBeLessThanOrEqual(4 * 40);
+  expect((await files()).get('mine-1')).toEqual(Buffer.from(tdxFiles(first)[1]!));
+});
+
+test('through an outage the files stay and their expiry nears, and then they are renewed', async () => {
+  const { attest, services, pass, daysLeft, warnings } = await anAgent();
+  await attest(first);
+  services.trouble = () => ({ status: 503 });
+  await pass(24 * DAY);
+  expect([await attest(first), await daysLeft()]).toEqual([undefined, 6]);
+  expect(JSON.stringify(warnings)).toContain('answers 503');
+  Object.assign(services, { trouble: () => undefined, quotes: [issuedOn(24)] });
+  await pass(DAY / 4);
+  expect(await daysLeft()).toBe(29.75);
+});
+
+test('a mirror that lags takes no newer file away', async () => {
+  const { attest, services, pass, daysLeft } = await anAgent();
+  await attest(first);
+  services.quotes = [issuedOn(-20)];
+  await pass(2 * DAY);
+  expect(await daysLeft()).toBe(28);
+});
+
+test('a chip that AMD does not know is asked for every ten minutes, however often it attests', async () => {
+  const { attest, services, pass } = await anAgent();
+  services.trouble = (path) => (path.includes('SPL') ? { status: 404 } : undefined);
+  for (let i = 0; i < 5; i++) await attest(ofTurin);
+  expect(services.requests.map(({ status }) => status)).toEqual([200, 404]);
+  services.trouble = () => undefined;
+  await pass(600_000);
+  expect(await attest(ofTurin)).toBeUndefined();
+});
+
+test('without renewal the agent asks nobody, and still says when the supplied files expire', async () => {
+  const { attest, services, pass, daysLeft } = await anAgent({ renews: false, supplied: tdxFiles(first) });
+  await attest(ofTurin);
+  await pass(25 * DAY);
+  expect([await attest(first), await daysLeft(), services.requests]).toEqual([undefined, 5, []]);
+});
