@@ -82,7 +82,7 @@ proxy:
   except: []
 
 trustedCa:
-  # ConfigMap with further certificate authorities in PEM, which Vaults trust for buckets, the KMS, webhooks and the issuer of tokens.
+  # ConfigMap with further certificate authorities in PEM, which Vaults trust for buckets, the KMS, webhooks and the issuer of tokens. The agent trusts them for collateral.
   # @schema {pattern: "^[a-z0-9.-]{0,253}$"}
   configMap: ""
   # Its key.

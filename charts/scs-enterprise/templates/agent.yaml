@@ -200,6 +200,10 @@ spec:
             {{- with (.Values.trustedCa).configMap }}
             - { name: SCS_TRUSTED_CA, value: {{ printf "%s/%s" . ($.Values.trustedCa.key | default "ca.crt") | quote }} }
             {{- end }}
+            {{- $hasCa := and ((.Values.hardware).collateral).renew (.Values.trustedCa).configMap }}
+            {{- if $hasCa }}
+            - { name: NODE_EXTRA_CA_CERTS, value: /etc/scs/ca/{{ .Values.trustedCa.key | default "ca.crt" }} }
+            {{- end }}
             - { name: SCS_LOG_LEVEL, value: {{ .Values.agent.logLevel | quote }} }
           ports: [{ name: health, containerPort: 8080 }]
           startupProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300 }
@@ -217,6 +221,9 @@ spec:
             {{- with (.Values.hardware).initdata }}
             - { name: initdata, mountPath: /etc/scs/initdata, readOnly: true }
             {{- end }}
+            {{- if $hasCa }}
+            - { name: ca, mountPath: /etc/scs/ca, readOnly: true }
+            {{- end }}
             - { name: tmp, mountPath: /tmp }
       volumes:
         - name: genesis
@@ -228,6 +235,10 @@ spec:
         {{- with (.Values.hardware).initdata }}
         - name: initdata
           configMap: { name: scs-initdata }
+        {{- end }}
+        {{- if $hasCa }}
+        - name: ca
+          configMap: { name: {{ .Values.trustedCa.configMap | quote }} }
         {{- end }}
         - name: tmp
           emptyDir: { medium: Memory, sizeLimit: 64Mi }

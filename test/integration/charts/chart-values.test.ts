@@ -537,3 +537,10 @@ test.each([
     [true, true],
   ]);
 });
+
+test("an agent that renews collateral trusts the company's authority, for a mirror or a proxy", async () => {
+  const set = ['runtimeClassName=kata', 'hardware.collateral.renew=true', 'trustedCa.configMap=company'];
+  const agent = theOne(await helm.template('scs-enterprise', { genesis: hardware, set }), 'Deployment', 'scs-agent');
+  for (const part of ['"value":"/etc/scs/ca/ca.crt"', '"mountPath":"/etc/scs/ca"', '"configMap":{"name":"company"}'])
+    expect(JSON.stringify(agent)).toContain(part);
+});
