@@ -1,6 +1,6 @@
 /** Edits, retries and a schedule, through kubectl and a real API server, masters and Vaults. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { API_VERSION, RUN_OF_LABEL } from '@scs/protocol/resources';
+import { API_VERSION, QUESTION_LABEL, RUN_OF_LABEL } from '@scs/protocol/resources';
 import { kubectlOf, type Kubectl } from '../../../tools/cluster/kubectl.ts';
 import { until } from '../masters/group.ts';
 import { numberIn, POLICY, SIGNER, startRig, startSigner, type Rig } from './rig.ts';
@@ -96,18 +96,41 @@ test("a Task outlasts a Vault's outage, and pays once", async () => {
   expect(rig.admitted('patient').map(({ charge }) => charge! > 0n)).toEqual([false, true]);
 }, 300_000);
 
-test('a schedule replaces its answer, and prunes the run before', async () => {
+test('a schedule replaces its answer, reads like a CronJob, and keeps its past runs', async () => {
   await using _signer = await startSigner(rig);
   const spec = { ...buyersOf('tea'), privacy: { budget: '5%' } };
-  await apply('often', { ...spec, schedule: '* * * * *' });
-  const { signer: first } = await rig.reaches('often', 'Ready');
+  await apply('often', { ...spec, schedule: '* * * * *', timeZone: 'Asia/Tokyo' });
+  const { signer: first, share } = await rig.reaches('often', 'Ready');
+  expect(share).toMatchObject({ perRun: '5%', warning: expect.stringContaining(`from ${share?.endsAt} until`) });
   await until(
     'the next run has answered',
     async () => (await rig.task('often'))!.status!.signer!.askedAt! > first!.askedAt!,
   );
-  await apply('often', spec);
+  await apply('often', { ...spec, sql: `${spec.sql}\n`, maxFee: '40', schedule: '0 6 29 2 *' });
   await expectAnswer('often', 'tea');
-  await rig.group.untilSettled('one run is left', async () => (await rig.signedFor('often')).length === 1);
-  const { task } = JSON.parse((await rig.answer('often', 'result.json'))!).signer;
-  expect((await rig.signedFor('often')).map(({ metadata }) => metadata.name)).toEqual([task]);
+  expect(await analyst('get', 'task', 'often', '-n', 'roastery')).toMatch(
+    / 0 6 29 2 \* +\d+\w+ +\d{4}-02-29T06:00:00Z /,
+  );
+
+  const questions = (await rig.signedFor('often')).map(({ metadata }) => metadata.labels?.[QUESTION_LABEL]);
+  expect([questions.length > 1, new Set(questions).size]).toEqual([true, 1]);
+  const past = await rig.command(['result', `task/${first!.task}`, '-o', 'csv']);
+  expect(Math.abs(numberIn(past, 'n') - BUYERS.tea)).toBeLessThan(140);
+  await rig.command(['verify', `task/${first!.task}`]);
+}, 300_000);
+
+test("a report on days outside the Vaults' period names them, and shows its fee, budget and next run", async () => {
+  await using _signer = await startSigner(rig);
+  const sql = `SELECT age_group, count(DISTINCT subject) AS buyers FROM retail.purchase
+    WHERE purchase_day >= current_date - 7 AND purchase_day < current_date GROUP BY 1`;
+  await apply('last-week', { sql, usage: 'marketing', schedule: '0 6 * * 1' });
+  const status = await until('the window is named', async () => {
+    const shown = (await rig.task('last-week'))!.status;
+    return shown?.message?.includes('this reads none of those days') ? shown : undefined;
+  });
+  expect(status).toMatchObject({
+    fee: { charged: expect.stringMatching(/^[1-9]/) },
+    budget: { used: expect.stringMatching(/[1-9].*%$/) },
+    signer: { nextRunAt: expect.stringMatching(/T06:00:00Z$/) },
+  });
 }, 300_000);
