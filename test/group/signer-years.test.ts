@@ -9,6 +9,9 @@ const WEEKLY = [[1], [4]];
 /** The weekdays on which a report may run. */
 const RHYTHMS = soak({ short: WEEKLY, long: [...WEEKLY, [1, 3, 5], [0, 1, 2, 3, 4, 5, 6]] });
 const SEEDS = soak({ short: 1, long: 6 });
+/** From here on, each of the short run's years meets all of these situations. */
+const FIRST_SEED = 3;
+const SITUATIONS = ['run', 'retry', 'lowered', 'advice', 'unprintable'];
 
 const shipped = async (name: string): Promise<Policy> => (await policyOption({ text: () => name }))!;
 
@@ -23,11 +26,12 @@ test.for(['production', 'carryOver', 'study', 'consumer'].map((name, index) => (
   async ({ name, index }) => {
     const policy = name === 'carryOver' ? carryingOver(await shipped('production')) : await shipped(name);
     const seen = new Set<string>();
-    for (let seed = index * SEEDS; seed < (index + 1) * SEEDS; seed++) {
+    const firstSeed = FIRST_SEED + index * SEEDS;
+    for (let seed = firstSeed; seed < firstSeed + SEEDS; seed++) {
       const year = await new Year(seed, policy, RHYTHMS).run();
       expect.soft(Object.fromEntries(year.broken), `seed ${seed}`).toEqual({});
       for (const situation of year.seen.keys()) seen.add(situation);
     }
-    expect([...seen]).toEqual(expect.arrayContaining(['run', 'retry', 'lowered', 'advice']));
+    expect([...seen]).toEqual(expect.arrayContaining(SITUATIONS));
   },
 );

@@ -166,6 +166,23 @@ test('a share that the plugin has spent says so before a run is lost, and its ru
   expect(statusOf(signer).message?.match(/the plugin's|raise/g)).toEqual(["the plugin's"]);
 });
 
+test('a moved hour keeps every share, and the run with which one ends', async () => {
+  const signer = aSigner();
+  const shares = () => ['buyers', 'large'].map((name) => statusOf(signer, name).share);
+  await signer.ask(WEEKLY);
+  await signer.ask({ ...WEEKLY, privacy: { budget: '10%' } }, 'large');
+  await signer.after(WEEK_MS, 'large');
+  await signer.after();
+  signer.masters.spentOutside = 0.7 * WHOLE;
+  const [weekly, large] = shares();
+  expect(large?.endsAt).toBe('2030-01-14T06:00:00Z');
+  for (const hour of [5, 7]) {
+    for (const name of ['large', 'buyers']) signer.edit({ schedule: `0 ${hour} * * 1` }, name);
+    for (const name of ['large', 'buyers']) await signer.after(0, name);
+    expect(shares()).toMatchObject([{ perRun: weekly?.perRun }, { endsAt: `2030-01-14T0${hour}:00:00Z` }]);
+  }
+});
+
 test('a retry goes by the price of its lowered budget', async () => {
   const signer = aSigner();
   const { masters } = signer;

@@ -12,6 +12,7 @@ import type { Limits } from '../spending/limits.ts';
 import { claimsOf, firstExcessMs, heldBefore, runsBefore, stretchesOf, sumOf } from './claims.ts';
 import type { Claim, Holding } from './claims.ts';
 import type { Demand, Pool, Share } from './pools.ts';
+import { nearestTo } from './timetable.ts';
 
 export interface Situation {
   readonly records: readonly QuestionRecord[];
@@ -49,11 +50,15 @@ const demandOfRun = (record: QuestionRecord, usage: string): Demand | undefined 
   return { microRho: record.maxMicroRho === undefined ? microRho : budget.whole, whole: budget.whole };
 };
 
-const stillFits = ({ demand: old, times }: Share, { timetable }: Claim, demand: Demand): boolean =>
-  times === timetable.key &&
+const stillFits = ({ demand: old, pace }: Share, { timetable }: Claim, demand: Demand): boolean =>
+  pace === timetable.pace &&
   old.whole === demand.whole &&
   old.isNamed === demand.isNamed &&
   (!demand.isNamed || old.microRho === demand.microRho);
+
+/** A share ends with the same run, wherever that run's hour is moved. */
+const withEndMoved = (share: Share, { timetable }: Claim, nowMs: number): Share =>
+  (share.endsAtMs ?? 0) > nowMs ? { ...share, endsAtMs: nearestTo(timetable, share.endsAtMs!) } : share;
 
 const bidsOf = ({ records, stored, quoted, limits, nowMs }: Situation, pool: Pool, mostPerRun: number): Bid[] => {
   const claims = claimsOf(records, nowMs);
@@ -65,7 +70,8 @@ const bidsOf = ({ records, stored, quoted, limits, nowMs }: Situation, pool: Poo
       id === quoted.id ? quoted.demand : (stored?.shares[id]?.demand ?? demandOfRun(claim.record, quoted.budget.usage));
     if (!demand) return [];
     const share = pool.shares[id];
-    const fixed = share && !areLimitsLower && stillFits(share, claim, demand) ? share : undefined;
+    const fixed =
+      share && !areLimitsLower && stillFits(share, claim, demand) ? withEndMoved(share, claim, nowMs) : undefined;
     const runs = runsBefore(claim, pool.untilMs);
     const most = demand.isNamed ? demand.microRho : Math.min(demand.microRho, mostPerRun);
     if (!fixed) return [{ claim, demand, fixed, runs, held: 0, wanted: runs * most }];
@@ -125,7 +131,7 @@ const spread = ({ claim, demand, runs }: Bid, amount: number, { budget, pool }: 
   const most = demand.isNamed ? demand.microRho : Math.min(demand.microRho, pool.mostPerRun);
   const least = demand.isNamed ? most : Math.min(most, Math.max(1, 2 * budget.leastCharge));
   const perRun = runs === 0 ? most : Math.max(least, Math.min(most, Math.floor(amount / runs)));
-  const share = { demand, times: claim.timetable.key, perRun };
+  const share = { demand, pace: claim.timetable.pace, perRun };
   const isTooMuch = (timeMs: number): boolean => perRun * runsBefore(claim, timeMs) > amount;
   if (!isTooMuch(pool.untilMs)) return share;
   const isOwedUnpaid = claim.owedSinceMs !== undefined && perRun > amount;

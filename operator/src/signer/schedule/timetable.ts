@@ -1,7 +1,7 @@
 /** The times of `spec.schedule` in `spec.timeZone`, and when a question's next run is due. */
 import { Cron } from 'croner';
 import { ScsError } from '@scs/client/core';
-import { DAY_MS, once, remembered } from '@scs/protocol/core';
+import { DAY_MS, remembered } from '@scs/protocol/core';
 import type { QuestionRecord } from '../records.ts';
 
 export type Timing = Pick<QuestionRecord, 'schedule' | 'timeZone'>;
@@ -9,6 +9,8 @@ export type Timing = Pick<QuestionRecord, 'schedule' | 'timeZone'>;
 export interface Timetable {
   /** Differs if the times may differ. */
   readonly key: string;
+  /** Names the days, and the number of times on each. A moved hour keeps it. */
+  readonly pace: string;
   /** The first time after `afterMs`, or Infinity. */
   readonly next: (afterMs: number) => number;
   /** The number of times between these two, without either. */
@@ -41,19 +43,20 @@ const wallClockMs = (timeMs: number, timeZone: string | undefined): number =>
 export const dayIn = (timeMs: number, timeZone: string | undefined): string =>
   new Date(wallClockMs(timeMs, timeZone)).toISOString().slice(0, 'YYYY-MM-DD'.length);
 
+/** The milliseconds since midnight that a schedule's first two fields name. */
+const timesOfDay = (minuteAndHour: string): number[] => {
+  const next = nextOf(`${minuteAndHour} * * *`);
+  const times: number[] = [];
+  for (let timeMs = next(DAY_MS - MINUTE_MS); timeMs < 2 * DAY_MS; timeMs = next(timeMs)) times.push(timeMs - DAY_MS);
+  return times;
+};
+
 /** Counts by whole days, because stepping through the times of `* * * * *` would take minutes. */
-const counterOf = (fields: readonly string[], timeZone: string | undefined): Timetable['count'] => {
-  const timesOfDay = once(() => {
-    const next = nextOf(`${fields.slice(0, 2).join(' ')} * * *`);
-    const times: number[] = [];
-    for (let timeMs = next(DAY_MS - MINUTE_MS); timeMs < 2 * DAY_MS; timeMs = next(timeMs)) times.push(timeMs - DAY_MS);
-    return times;
-  });
-  const nextDay = nextOf(`0 0 ${fields.slice(2).join(' ')}`);
+const counterOf = (times: readonly number[], days: string, timeZone: string | undefined): Timetable['count'] => {
+  const nextDay = nextOf(`0 0 ${days}`);
   const isRunDay = remembered((dayMs: number) => nextDay(dayMs - MINUTE_MS) === dayMs);
   return (afterMs, beforeMs) => {
     const [fromMs, untilMs] = [wallClockMs(afterMs, timeZone), wallClockMs(beforeMs, timeZone)];
-    const times = timesOfDay();
     let runs = 0;
     for (let dayMs = fromMs - (fromMs % DAY_MS); dayMs < untilMs; dayMs += DAY_MS) {
       if (!isRunDay(dayMs)) continue;
@@ -77,7 +80,9 @@ const parsed = remembered((key: string): Timetable | undefined => {
       if (afterMs < known.afterMs || afterMs >= known.nextMs) known = { afterMs, nextMs: find(afterMs) };
       return known.nextMs;
     };
-    return known.nextMs === Infinity ? undefined : { key, next, count: counterOf(fields, timeZone) };
+    if (known.nextMs === Infinity) return undefined;
+    const [times, days] = [timesOfDay(fields.slice(0, 2).join(' ')), fields.slice(2).join(' ')];
+    return { key, pace: `${times.length} on ${days}`, next, count: counterOf(times, days, timeZone) };
   } catch {
     return undefined;
   }
@@ -88,6 +93,12 @@ export const timetableOf = ({ schedule, timeZone }: Timing): Timetable | undefin
   schedule === undefined
     ? undefined
     : parsed(JSON.stringify(timeZone === undefined ? [schedule] : [schedule, timeZone]));
+
+/** The timetable's time that is nearest to this one. */
+export const nearestTo = ({ next }: Timetable, timeMs: number): number => {
+  const aheadMs = next(timeMs - 1) - timeMs;
+  return next(timeMs - aheadMs - 1);
+};
 
 export const timingProblem = (timing: Timing): ScsError | undefined => {
   const { schedule, timeZone } = timing;

@@ -1,10 +1,11 @@
 /** Fake masters that keep a policy's odometer, end each Task at once, and have outages. */
+import { ScsError } from '@scs/client/core';
 import { DAY_MS } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import type { Clock } from '@scs/runtime';
 import { Delay, type AppliedTask } from '../applied-task.ts';
 import { budgetUnder, withAwaited } from '../masters/budget.ts';
-import type { RunQuote } from '../masters/masters.ts';
+import type { RunQuote, VerifiedAnswer } from '../masters/masters.ts';
 import type { Budget, QuestionRecord, Step } from '../records.ts';
 import { COMPLETED, FakeMasters, OUTAGE } from './fake-masters.ts';
 
@@ -20,7 +21,10 @@ const FAILURES = {
 export class CalendarMasters extends FakeMasters {
   /** A Vault's absence shows once it has missed a Task. An empty escrow never shows. */
   outage: 'vault' | 'escrow' | undefined;
+  /** The next result for each of these questions' names can never be printed. */
+  readonly unprintable = new Set<string>();
   readonly whole: number;
+  readonly #spoilt = new Set<string>();
   readonly #spent = new Map<number, number>();
   readonly #policy: Policy;
   readonly #clock: Clock;
@@ -71,6 +75,13 @@ export class CalendarMasters extends FakeMasters {
     if (cause) this.fail(FAILURES[cause], step.name);
     else this.spend(step.microRho!);
     if (cause === 'vault') this.obstacle = new Delay('Retrying', 'birch is away.');
+    if (!cause && step.answers && this.unprintable.delete(this.admitted.at(-1)!.task.metadata.name))
+      this.#spoilt.add(step.name);
     return uid;
+  }
+
+  override async answer(step: Step): Promise<VerifiedAnswer> {
+    if (this.#spoilt.has(step.name)) throw new ScsError('AnswerUnprintable', 'Only this run.');
+    return super.answer(step);
   }
 }

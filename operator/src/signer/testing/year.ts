@@ -18,6 +18,7 @@ const OFFSET_HOURS: Readonly<Record<string, (timeMs: number) => number>> = {
   'Europe/Berlin': (timeMs) => (timeMs >= SUMMER[0] && timeMs < SUMMER[1] ? 2 : 1),
 };
 const MOST_REPORTS = 3;
+const BUDGET_ADVICE = /unless you set spec.privacy.budget to (\S+%)|lower spec.privacy.budget/i;
 
 interface Report {
   readonly name: string;
@@ -181,12 +182,11 @@ export class Year {
   #move(report: Report): void {
     report.hour = this.#pick([5, 6, 7, 8, 9]);
     this.#signer.edit({ schedule: scheduleOf(report) }, report.name);
-    this.#changed(report);
     if (this.#strikes(report)) this.#beginPeriod(report, this.#localDay(report));
   }
 
-  #rewrite(report: Report): void {
-    this.#signer.edit({ sql: `count(x) -- ${++this.#names}` }, report.name);
+  #rewrite(report: Report, fields: object): void {
+    this.#signer.edit(fields, report.name);
     this.#changed(report);
     this.#beginPeriod(report, report.period.day);
   }
@@ -211,7 +211,8 @@ export class Year {
     [2, ({ name }) => this.#reports.size > 1 && this.#delete(name)],
     [8, ({ name }) => this.#respell(this.#pick([name, [...this.#answered].at(-1) ?? name]))],
     [8, (report) => this.#move(report)],
-    [2, (report) => this.#rewrite(report)],
+    [2, (report) => this.#rewrite(report, { sql: `count(x) -- ${++this.#names}` })],
+    [3, ({ name }) => this.#masters.unprintable.add(name)],
     [14, () => this.#trouble(this.#pick(['vault', 'escrow', 'signer'] as const))],
     [12, () => this.#signer.restart()],
     [0.5, () => this.#spendByPlugin()],
@@ -308,16 +309,23 @@ export class Year {
     this.#promise('no advice deletes an answer', !/delet/i.test(message), name);
     if (this.#answered.has(name)) this.#open.delete(name);
 
-    if (reason !== 'BudgetHeldBack' || !isOver || this.#random() < 0.7) return;
+    if (reason === 'AnswerUnprintable') this.#note('unprintable');
+    if (isOver && BUDGET_ADVICE.test(message) && this.#random() < 0.3) await this.#followAdvice(name);
+  }
+
+  /** A report lowers its budget by leaving it to the signer. */
+  async #followAdvice(name: string): Promise<void> {
     // Later Tasks of this hour may have spent what the advice counted on.
     await this.#signer.reconcile(name);
-    const [, budget] =
-      /unless you set spec.privacy.budget to (\S+%)/.exec(this.#signer.task(name)!.status!.message!) ?? [];
-    if (budget === undefined) return;
-    this.#note('advice');
-    this.#signer.edit({ privacy: { budget } }, name);
+    const [advice, budget] = BUDGET_ADVICE.exec(this.#signer.task(name)!.status!.message!) ?? [];
+    if (advice === undefined) return;
+    const report = this.#reports.get(name);
+    this.#note(report ? 'advice to a report' : 'advice');
+    if (report) this.#rewrite(report, { sql: `count(x) -- ${++this.#names}`, privacy: undefined });
+    else this.#signer.edit({ privacy: { budget } }, name);
     const shown = await this.#signer.after(0, name);
-    this.#promise('advice works', /Answered|DailyLimitReached/.test(shown), name);
+    this.#promise('advice works', /Answer|DailyLimitReached/.test(shown), name);
     this.#judgePayments();
+    if (report) await this.#look();
   }
 }
