@@ -3,7 +3,7 @@ import { ServerFailure } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
 import type { TaskStatus } from '@scs/protocol/resources';
 import { ApiError } from '../kube/errors.ts';
-import { ASK_AGAIN, Delay, type AppliedTask } from './applied-task.ts';
+import { ASK_AGAIN, Delay, idOf, type AppliedTask } from './applied-task.ts';
 import type { QuestionRecord, Step } from './records.ts';
 import { PLANNING, progressOfError, progressOfSigned, type Progress } from './progress.ts';
 import { accountOf, statusOf } from './status.ts';
@@ -109,6 +109,20 @@ test.each([
   const { conditions = [], observedGeneration } = statusOf(task, READY, undefined, 9_000);
   const shown = conditions.map((one) => `${one.type} ${one.status} ${Date.parse(one.lastTransitionTime) / 1000}`);
   expect([observedGeneration, shown]).toEqual([generation, expected]);
+});
+
+test('an edit that keeps the question keeps its fee, budget, share and times while it is planned', () => {
+  const facts = {
+    fee: { maximum: '2', locked: '0' },
+    budget: { used: '1%' },
+    share: { perRun: '1%', renewsAt: '1971-01-01T00:00:00Z' },
+  };
+  const status = statusOf(TASK, READY, { ...facts, question: idOf(TASK), askedAtMs: 0, nextRunMs: 60_000 }, 0);
+  const planned = (edit: object) =>
+    statusOf({ ...TASK, spec: { ...TASK.spec, ...edit }, status }, PLANNING, undefined, 0);
+  const signer = { askedAt: '1970-01-01T00:00:00Z', nextRunAt: '1970-01-01T00:01:00Z' };
+  expect(planned({ maxFee: '3' })).toMatchObject({ ...facts, signer });
+  expect(planned({ usage: 'marketing' })).toMatchObject({ fee: undefined, budget: undefined, share: undefined });
 });
 
 test('a long message is cut', () => {

@@ -96,6 +96,16 @@ export const accountOf = ({ task, record, refusal, last, good, secret }: Observe
   nextRunMs: record && isRecordOf(task, record) && !refusal ? nextRunOf(record, nowMs) : undefined,
 });
 
+const timeOf = (text: string | undefined): number | undefined => (text === undefined ? undefined : Date.parse(text));
+
+/** A Task goes on showing its facts until its records are read, unless its question has changed. */
+const shownAccount = (task: AppliedTask): Account => {
+  const question = idOf(task);
+  const { fee, budget, share, signer } = task.status ?? {};
+  if (signer?.question !== question) return { question };
+  return { question, fee, budget, share, askedAtMs: timeOf(signer.askedAt), nextRunMs: timeOf(signer.nextRunAt) };
+};
+
 /** A schedule needs no edit to go on, and an edit would pay for its period again. */
 const messageOf = ({ message }: Progress, { nextRunMs, share }: Account): string => {
   const again = nextRunMs === undefined ? ASK_AGAIN : `The schedule asks again at ${rfc3339(nextRunMs)}.`;
@@ -126,11 +136,10 @@ export const statusOf = (
 ): TaskStatus => {
   const { generation: observedGeneration, name } = task.metadata;
   const { phase, reason, latest, retryAtMs } = progress;
-  const known = account ?? { question: idOf(task) };
-  const { question, askedAtMs, share } = known;
+  const known = account ?? shownAccount(task);
+  const { question, askedAtMs, fee, budget, share } = known;
   const message = cutUtf8(messageOf(progress, known), MAX_MESSAGE_BYTES);
   const shown = task.status?.signer?.question === question ? task.status : {};
-  const { fee, budget } = account ?? shown;
   const fields = progress.fields ?? {
     ...(latest ? relayedFields(latest.signed) : { signer: shown.signer }),
     fee,

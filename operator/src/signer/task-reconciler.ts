@@ -101,8 +101,10 @@ const updateStatus = async (
   await cluster.replaceStatus({ ...task, status });
   const record = (isWarning: boolean, reason: string, note: string): void =>
     events.record({ regarding: identityOf(task), type: isWarning ? 'Warning' : 'Normal', reason, action: 'Ask', note });
-  if (progress.reason !== task.status?.reason) record(progress.phase === 'Stalled', progress.reason, status.message!);
   const warning = status.share?.warning;
+  // The warning has its own event, which repeats of it would bury.
+  const note = status.message!.replace(warning ?? '', '').trimEnd();
+  if (progress.reason !== task.status?.reason) record(progress.phase === 'Stalled', progress.reason, note);
   if (warning !== undefined && warning !== task.status?.share?.warning) record(true, 'ShareAtRisk', warning);
   return status;
 };

@@ -110,6 +110,7 @@ test.each<[string, (signer: TestSigner) => unknown]>([
   expect(await signer.ask({ ...WEEKLY, privacy: { budget: '1.5%' } })).toBe(READY);
   // Half of the budget pays 33 runs, the last on the 32nd Monday.
   expect(statusOf(signer).share?.endsAt).toBe('2030-08-19T06:00:00Z');
+  expect(signer.events.filter(({ note }) => note.includes('does not last'))).toMatchObject([{ reason: 'ShareAtRisk' }]);
   expect(statusOf(signer).message).toMatch(
     /no run is paid from 2030-08-19T06:00:00Z .* Lower spec.privacy.budget, or raise/,
   );
