@@ -40,11 +40,17 @@ const bomLibrary = ({ licence, digest, ...identity }: Component): object => {
   return licence ? { ...library, licenses: [bomLicence(licence)] } : library;
 };
 
+/** Kata's firmware and kernel decide the measurement, so all members and voters need the same version. */
+const KATA = { name: 'scs:kata-containers', value: '4.2.0' };
+
 const billOfMaterials = (artefacts: readonly Artefact[]): object => ({
   bomFormat: 'CycloneDX',
   specVersion: '1.6',
   version: 1,
-  metadata: { component: { type: 'application', 'bom-ref': 'scs', name: 'symphony-core-system', version } },
+  metadata: {
+    component: { type: 'application', 'bom-ref': 'scs', name: 'symphony-core-system', version },
+    properties: [KATA],
+  },
   components: [...artefacts.map(bomArtefact), ...componentsOf(artefacts).map(bomLibrary)],
   dependencies: [
     { ref: 'scs', dependsOn: artefacts.map(({ path }) => path) },
