@@ -3,7 +3,7 @@
  * test-long` also builds the package, the kit and an image, and `make release-test` installs them.
  */
 import { generateKeyPairSync, hash, verify } from 'node:crypto';
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chainOf, encodeGenesis } from '@scs/protocol/governance';
@@ -11,9 +11,10 @@ import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { simulatedSidecar } from '../../cli/src/source/images.ts';
 import { startDevnet } from '../../contracts/devnet/testing/devnet.ts';
 import { setUp } from '../../contracts/set-up.ts';
-import { imageNames } from '../../tools/images/specs.ts';
+import { imageNames, imageSpec } from '../../tools/images/specs.ts';
 import { repository, version } from '../../tools/release/artefact.ts';
 import { chartNames, releaseChart } from '../../tools/release/charts.ts';
 import { releaseImage } from '../../tools/release/images.ts';
@@ -21,7 +22,7 @@ import { releaseKit } from '../../tools/release/kit.ts';
 import { signAdHoc } from '../../tools/release/mach-o.ts';
 import { releasePackage } from '../../tools/release/plugin.ts';
 import { writeRecords } from '../../tools/release/records.ts';
-import { packImage } from '../../tools/images/oci/build-image.ts';
+import { bundleProgram, packImage } from '../../tools/images/oci/build-image.ts';
 import { NODE_IMAGE } from '../../tools/cluster/system-images.ts';
 import { run } from '../../tools/scripts/host/run.ts';
 import { ensureHelm } from '../../tools/cluster/tools/tools.ts';
@@ -133,6 +134,13 @@ if (LONG_RUN)
     expect(index).toMatchObject({
       manifests: [{ digest: archive.image?.digest, annotations: { 'org.opencontainers.image.revision': commit } }],
     });
+
+    // The plugin measures the program without a decompressor.
+    const { image, measurement } = await simulatedSidecar(out);
+    expect(image.digest).toBe(archive.image?.digest);
+    expect(measurement).toBe(hash('sha384', await bundleProgram(await imageSpec('scs-enclave-sidecar'))));
+    const uncompressed = (await packImage(NODE_IMAGE)).blobs[0]!.size;
+    expect(statSync(join(out, archive.path)).size).toBeLessThan(uncompressed / 2);
 
     const statement = read('provenance.intoto.json');
     expect(JSON.parse(statement)).toMatchObject({

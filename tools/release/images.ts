@@ -7,7 +7,7 @@ import { imageSpec } from '../images/specs.ts';
 import { runtimeComponents } from '../images/system.ts';
 import { buildImage, type ImageSpec } from '../images/oci/build-image.ts';
 import { DUCKDB_LOADER } from '../images/oci/native-parts.ts';
-import { archiveEntries, storeIndex, type Image } from '../images/oci/oci.ts';
+import { archiveEntries, compressImage, storeIndex, type Image } from '../images/oci/oci.ts';
 import {
   DUCKDB_VERSION,
   duckdbExtension,
@@ -22,6 +22,12 @@ import { fetchedAsLocked } from './executables.ts';
 
 /** These images are built for ARM too: their only native code is Node, and the plugin's DuckDB. */
 const ALSO_ON_ARM = ['scs-master', 'scs-agent', 'scs-signer', 'scs-plugin'];
+
+/**
+ * `group measure` and `verify --rebuild` read this image's program from its last layer. That small layer stays
+ * uncompressed, because neither Node 20 nor the plugin of release 9 can read Zstandard.
+ */
+const MEASURED = 'scs-enclave-sidecar';
 
 const ARM_DUCKDB = `${DUCKDB_LOADER}-linux-arm64`;
 
@@ -38,7 +44,7 @@ const withArmDuckDb = (spec: ImageSpec): ImageSpec => {
 /** Builds the image for ARM too, and joins both under one digest. */
 const withArmVariant = async (spec: ImageSpec, amd64Image: Image): Promise<Image> => {
   const armSpec = spec.name === 'scs-plugin' ? withArmDuckDb(spec) : spec;
-  const armImage = await buildImage(armSpec, 'arm64');
+  const armImage = await compressImage(await buildImage(armSpec, 'arm64'));
   return storeIndex([
     { architecture: 'amd64', image: amd64Image },
     { architecture: 'arm64', image: armImage },
@@ -83,13 +89,14 @@ const componentsOfExtraFiles = async (name: string): Promise<Component[]> => {
  */
 export const releaseImage = async (out: string, name: string, commit: string | undefined): Promise<Artefact> => {
   const spec = { ...(await imageSpec(name)), ref: `scs.local/${name}:${version}` };
-  const amd64Image = await buildImage(spec);
+  const built = await buildImage(spec);
+  const amd64Image = await compressImage(built, { keepsLastLayer: name === MEASURED });
   const hasArm = ALSO_ON_ARM.includes(name);
   const image = hasArm ? await withArmVariant(spec, amd64Image) : amd64Image;
 
   const components = runtimeComponents('amd64');
   if (hasArm) components.push(...runtimeComponents('arm64'));
-  components.push(...amd64Image.packages.map(npmComponent));
+  components.push(...built.packages.map(npmComponent));
   components.push(...(await componentsOfExtraFiles(name)));
 
   const annotations = commit === undefined ? {} : { 'org.opencontainers.image.revision': commit };

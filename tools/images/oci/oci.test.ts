@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { zstdDecompressSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { archiveEntries, storeImage, storeLayer } from './oci.ts';
+import { archiveEntries, blobFile, compressImage, storeImage, storeLayer } from './oci.ts';
 import { withParentFolders, type TarEntry, tarOf } from './tar.ts';
 
 let folder = '';
@@ -103,6 +104,25 @@ test('an archive leaves out blobs that are there already, and keeps the index', 
   expect(paths(new Set())).toContain(`blobs/${base.digest.replace(':', '/')}`);
   expect(paths(new Set([base.digest]))).not.toContain(`blobs/${base.digest.replace(':', '/')}`);
   expect(paths(new Set([base.digest]))).toContain('index.json');
+});
+
+/** Text of 7 MB, which is longer than the compressor's window. */
+const squares = (): Buffer => Buffer.from(Array.from({ length: 600_000 }, (_, i) => i * i).join(' '));
+
+test('a compressed image has the same digest on every machine, and the same content', async () => {
+  const layer = await storeLayer([{ path: 'squares', mode: 0o644, bytes: squares() }]);
+  const plain = storeImage('example/tool:1', { architecture: 'amd64', entrypoint: ['/x'] }, [layer]);
+  const image = await compressImage(plain);
+  const [compressed, config] = image.blobs;
+  expect(image.digest).toMatchInlineSnapshot(
+    `"sha256:ff8797654d744244450273b784da537e77fbd33fe74344f4ad99ed5a864fcfd7"`,
+  );
+  expect(compressed?.mediaType).toBe('application/vnd.oci.image.layer.v1.tar+zstd');
+  const unpacked = zstdDecompressSync(readFileSync(blobFile(compressed!.digest)));
+  expect(unpacked.equals(readFileSync(blobFile(layer.digest)))).toBe(true);
+  // The config names the layers by their uncompressed digests.
+  expect(config).toEqual(plain.blobs[1]);
+  expect(await compressImage(plain)).toEqual(image);
 });
 
 test('two entries for one path are refused', async () => {

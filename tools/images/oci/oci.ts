@@ -5,11 +5,12 @@
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import tarStream from 'tar-stream/package' with { type: 'json' };
 import { cacheFolder } from '../../scripts/host/paths.ts';
 import { withParentFolders, type TarEntry, tarOf } from './tar.ts';
+import { compress, COMPRESSOR } from './zstd.ts';
 
 /** A reference to a blob. */
 export type Descriptor = { mediaType: string; digest: string; size: number };
@@ -25,6 +26,7 @@ export type Image = {
 };
 
 const layerType = 'application/vnd.oci.image.layer.v1.tar';
+const compressedLayerType = `${layerType}+zstd`;
 const configType = 'application/vnd.oci.image.config.v1+json';
 const indexType = 'application/vnd.oci.image.index.v1+json';
 const manifestType = 'application/vnd.oci.image.manifest.v1+json';
@@ -40,13 +42,15 @@ const writeAtomically = (file: string, content: Buffer | string): void => {
   renameSync(partial, file);
 };
 
-const storeJson = (mediaType: string, value: object): Descriptor => {
-  const bytes = Buffer.from(JSON.stringify(value));
+const storeBytes = (mediaType: string, bytes: Buffer): Descriptor => {
   mkdirSync(join(storeFolder(), 'blobs'), { recursive: true });
   const digest = sha256(bytes);
   writeAtomically(blobFile(digest), bytes);
   return { mediaType, digest, size: bytes.length };
 };
+
+const storeJson = (mediaType: string, value: object): Descriptor =>
+  storeBytes(mediaType, Buffer.from(JSON.stringify(value)));
 
 /** Returns values that change when an entry's content does, without reading any file. */
 const contentFingerprint = (entry: TarEntry): (string | number)[] => {
@@ -67,17 +71,34 @@ const layerKey = (entries: readonly TarEntry[]): string => {
   return sha256(JSON.stringify([tarStream.version, facts])).slice('sha256:'.length);
 };
 
-const readDescriptor = (file: string): Descriptor | undefined => {
+const readDescriptor = (file: string, mediaType: string): Descriptor | undefined => {
   if (!existsSync(file)) return undefined;
   const value: unknown = JSON.parse(readFileSync(file, 'utf8'));
   if (typeof value !== 'object' || value === null || !('digest' in value) || !('size' in value)) return undefined;
   const { digest, size } = value;
-  return typeof digest === 'string' && typeof size === 'number' ? { mediaType: layerType, digest, size } : undefined;
+  return typeof digest === 'string' && typeof size === 'number' ? { mediaType, digest, size } : undefined;
 };
 
-const packLayer = async (entries: readonly TarEntry[], descriptorFile: string): Promise<Descriptor> => {
-  mkdirSync(join(storeFolder(), 'layers'), { recursive: true });
-  mkdirSync(join(storeFolder(), 'blobs'), { recursive: true });
+/** Layers that are being made, by descriptor file. Images built together share their base. */
+const making = new Map<string, Promise<Descriptor>>();
+
+/** Finds the layer that was made before under this key, or else makes it. */
+const cachedLayer = async (key: string, mediaType: string, make: () => Promise<Descriptor>): Promise<Descriptor> => {
+  const descriptorFile = join(storeFolder(), 'layers', `${key}.json`);
+  const cached = readDescriptor(descriptorFile, mediaType);
+  if (cached !== undefined && existsSync(blobFile(cached.digest))) return cached;
+  const makeAndRecord = async (): Promise<Descriptor> => {
+    for (const part of ['layers', 'blobs']) mkdirSync(join(storeFolder(), part), { recursive: true });
+    const layer = await make();
+    writeAtomically(descriptorFile, JSON.stringify(layer));
+    return layer;
+  };
+  const layer = making.get(descriptorFile) ?? makeAndRecord().finally(() => making.delete(descriptorFile));
+  making.set(descriptorFile, layer);
+  return layer;
+};
+
+const packLayer = async (entries: readonly TarEntry[]): Promise<Descriptor> => {
   const partial = join(storeFolder(), 'blobs', `layer.${randomUUID()}.partial`);
   const hash = createHash('sha256');
   const hashed = async function* (): AsyncGenerator<Uint8Array> {
@@ -90,25 +111,19 @@ const packLayer = async (entries: readonly TarEntry[], descriptorFile: string): 
   const { size } = statSync(partial);
   const layer = { mediaType: layerType, digest: `sha256:${hash.digest('hex')}`, size };
   renameSync(partial, blobFile(layer.digest));
-  writeAtomically(descriptorFile, JSON.stringify(layer));
   return layer;
 };
-
-/** Layers that are being packed, by descriptor file. Images built together share their base. */
-const packing = new Map<string, Promise<Descriptor>>();
 
 /** Packs entries as one uncompressed layer, or finds the one packed before from the same files. */
 export const storeLayer = async (given: readonly TarEntry[]): Promise<Descriptor> => {
   const entries = withParentFolders(given);
-  const descriptorFile = join(storeFolder(), 'layers', `${layerKey(entries)}.json`);
-  const cached = readDescriptor(descriptorFile);
-  if (cached !== undefined && existsSync(blobFile(cached.digest))) return cached;
-  const inProgress = packing.get(descriptorFile);
-  if (inProgress !== undefined) return inProgress;
-  const layer = packLayer(entries, descriptorFile).finally(() => packing.delete(descriptorFile));
-  packing.set(descriptorFile, layer);
-  return layer;
+  return cachedLayer(layerKey(entries), layerType, () => packLayer(entries));
 };
+
+const compressLayer = ({ digest }: Descriptor): Promise<Descriptor> =>
+  cachedLayer(`${digest.replace(':', '-')}.${COMPRESSOR}`, compressedLayerType, async () =>
+    storeBytes(compressedLayerType, await compress(await readFile(blobFile(digest)))),
+  );
 
 export type Architecture = 'amd64' | 'arm64';
 export type ImageConfig = {
@@ -117,6 +132,12 @@ export type ImageConfig = {
   args?: readonly string[];
   user?: string;
   environment?: Readonly<Record<string, string>>;
+  labels?: Readonly<Record<string, string>>;
+};
+
+const storeManifest = (ref: string, config: Descriptor, layers: readonly Descriptor[]): Image => {
+  const manifest = storeJson(manifestType, { schemaVersion: 2, mediaType: manifestType, config, layers });
+  return { ref, digest: manifest.digest, manifest, blobs: [...layers, config, manifest] };
 };
 
 /** Writes config and manifest over layers. The same layers and config give the same digest. */
@@ -132,11 +153,22 @@ export const storeImage = (ref: string, config: ImageConfig, layers: readonly De
       User: config.user ?? '65532:65532',
       Env: Object.entries(environment).map(([name, value]) => `${name}=${value}`),
       WorkingDir: '/',
+      ...(config.labels && { Labels: config.labels }),
     },
     rootfs: { type: 'layers', diff_ids: layers.map(({ digest }) => digest) },
   });
-  const manifest = storeJson(manifestType, { schemaVersion: 2, mediaType: manifestType, config: configBlob, layers });
-  return { ref, digest: manifest.digest, manifest, blobs: [...layers, configBlob, manifest] };
+  return storeManifest(ref, configBlob, layers);
+};
+
+/**
+ * Compresses the layers of an image that `storeImage` gave, for an archive or a registry. A local
+ * cluster takes them uncompressed, which is faster.
+ */
+export const compressImage = async ({ ref, blobs }: Image, { keepsLastLayer = false } = {}): Promise<Image> => {
+  const config = blobs.find(({ mediaType }) => mediaType === configType)!;
+  const layers = blobs.filter(({ mediaType }) => mediaType === layerType);
+  const kept = keepsLastLayer ? layers.splice(-1) : [];
+  return storeManifest(ref, config, [...(await Promise.all(layers.map(compressLayer))), ...kept]);
 };
 
 /** Joins the images of one program under one digest, from which each node picks its own. */
