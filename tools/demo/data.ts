@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
+import { withLock } from '../scripts/host/lock.ts';
 import { run } from '../scripts/host/run.ts';
 import { addAddresses, drawSql, writeClub, type ClubFiles } from './club-data.ts';
 import { dataFolder } from './folders.ts';
@@ -28,9 +29,14 @@ export interface DemoData {
 }
 
 /** Downloads and prepares the data once. Throws with pip's message if the download fails. */
-export const prepareData = async (): Promise<DemoData> => {
-  const raw = await fetchRawData();
+export const prepareData = (): Promise<DemoData> => {
   const prepared = join(dataFolder(), 'prepared-8');
+  // The demo and the tests share the cache, and may start at the same time.
+  return existsSync(prepared) ? prepareIn(prepared) : withLock(`${prepared}.lock`, () => prepareIn(prepared));
+};
+
+const prepareIn = async (prepared: string): Promise<DemoData> => {
+  const raw = await fetchRawData();
   const data = filesIn(raw, prepared);
   if (existsSync(prepared)) return data;
   const partial = await mkdtemp(`${prepared}.`);
