@@ -281,12 +281,12 @@ module.exports = {
     {
       name: 'programs-share-libraries-only',
       comment:
-        'A Vault also asks the executor what a plan needs, so that the two can never differ. The plugin publishes the contracts.',
+        'A Vault also asks the executor what a plan needs, so that the two can never differ. The plugin publishes the contracts, and checks a node with the agent’s own pod.',
       severity: 'error',
       from: { path: `^(${programs})/` },
       to: {
         path: `^(${programs}|contracts|charts|test|tools/(bench|cluster|demo))/`,
-        pathNot: '^$1/|^(executor/src/demands|contracts/(initialize|packages))\\.ts$',
+        pathNot: '^$1/|^(executor/src/demands|operator/src/agent/check-pod|contracts/(initialize|packages))\\.ts$',
       },
     },
     {

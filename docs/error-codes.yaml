@@ -1130,8 +1130,8 @@ topics:
   - topic: An owner's commands
     codes:
       VaultUnreachable:
-        cause: The Vault's pod did not answer the plugin.
-        fix: Run `kubectl describe vault NAME`.
+        cause: The Vault's pod did not answer the plugin. In condition `EnclavesAccepted`, it did not answer a confidential guest.
+        fix: Run `kubectl describe vault NAME`. For a guest under Cilium, set `socketLB.hostNamespaceOnly=true`.
       VaultStopped:
         cause: The Vault stopped before the command was done.
         fix: Run the command again. An import is stored whole or not at all, and never twice.
@@ -1451,6 +1451,31 @@ topics:
       ImageUnavailable:
         cause: A node can't pull an enclave's image. The message has its name, after any mirror has changed it.
         fix: Copy the image there, or correct `image` or `imagePullSecrets` in the chart's values.
+      Accepted:
+        cause: |-
+          Condition `EnclavesAccepted` is True: a pod of the Vault has attested, and
+          [the policy in force accepts it](operate/hardware.md#the-vaults-condition).
+        fix: Nothing.
+      Checking:
+        cause: Condition `EnclavesAccepted` is Unknown, because no pod of the Vault has attested yet.
+        fix: Wait five minutes. If it stays, see the conditions `Ready` and `EnclavesStart`.
+      NoStartReport:
+        cause: Condition `EnclavesAccepted` is Unknown, because the enclaves of release 0.9 or earlier still run.
+        fix: Have the masters [allow this release's enclaves](operate/upgrading.md).
+      SandboxFailed:
+        cause: The node does not start an enclave's confidential guest. The message has the kubelet's words.
+        fix: Give the node [all that it needs](operate/hardware.md#where-enclaves-run). Kata's own log is in the node's journal.
+      GuestPullFailed:
+        cause: A confidential guest can't pull an image, or has timed out while it tried.
+        fix: Set the chart's `networkPolicy.registry`, and [let guests pull](operate/hardware.md#initdata) without a password.
+      StartTimedOut:
+        cause: A confidential guest runs, and its containers are not ready after five minutes. It may still be pulling.
+        fix: Check the chart's `networkPolicy.registry`, and read `kubectl describe pod`.
+      BlockedByPolicy:
+        cause: The policy in the initdata denies a container of an enclave.
+        fix: |-
+          Compare the node's `ociVersion` and the chart's images with [the initdata](operate/hardware.md#initdata). If they
+          differ, make it again, and have it voted in.
       SecretMissing:
         cause: |-
           The Secret that `spec.cloudSecret` names is not in the Vault's namespace. The Vault's pod waits until it is
@@ -1569,7 +1594,7 @@ topics:
         fix: |-
           `kubectl -n NAMESPACE describe vault NAME` shows a reason, which has its heading on this page.
       VaultBlocked:
-        cause: A Vault's condition `ManifestApplied` or `EnclavesStart` has been False for five minutes.
+        cause: A Vault's condition `ManifestApplied`, `EnclavesStart` or `EnclavesAccepted` has been False for five minutes.
         fix: |-
           The alert's label `reason` has its heading on this page. `kubectl symphony doctor -n NAMESPACE` prints the
           whole message.
@@ -1827,7 +1852,7 @@ topics:
         cause: The guest offers no SEV-SNP or TDX reports, or not the expected kind.
         fix: Check the chart's `runtimeClassName`, and [the machine](operate/hardware.md#check-a-machine).
       ReportUnavailable:
-        cause: The guest's device made no report in ten attempts. An empty TDX quote means that the host could not sign it.
+        cause: The guest's device made no report in several attempts. An empty TDX quote means that the host could not sign it.
         fix: |-
           For an empty quote, [set up the host's quoting service](operate/hardware.md#an-empty-tdx-quote). Otherwise read the
           node's journal, and [check the machine](operate/hardware.md#check-a-machine).
@@ -2904,6 +2929,11 @@ notCodes:
   - LabelEncoder
   - LoadBalancer
   - EnclavesStart
+  - EnclavesAccepted
+  - FailedCreatePodSandBox
+  - FailedMount
+  - PodReadyToStartContainers
+  - PodScheduled
   - ManifestApplied
   - ReduceSum
   - RulesEnforced

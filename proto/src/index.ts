@@ -114,6 +114,7 @@ export {
   urlOf,
   type CollateralSource,
 } from './hardware/collateral-sources.ts';
+export { isOfCollateral, remedyFor } from './hardware/remedies.ts';
 export { parseGuestEvidence } from './hardware/guest-evidence.ts';
 export { partialShapes, rowPooling, type CarriedColumn, type PartialShape, type PoolRows } from './join-rows.ts';
 export {

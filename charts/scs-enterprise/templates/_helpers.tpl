@@ -9,6 +9,11 @@
 {{- if ne (len .Values.masters) 3 }}{{ fail "masters needs three host:port entries" }}{{ end -}}
 {{- end -}}
 
+{{/* Not empty if the genesis asks for enclaves on hardware. */}}
+{{- define "enterprise.onHardware" -}}
+{{- if splitList "\n" .Values.genesis | first | fromJson | dig "enclave" "kind" "" | eq "hardware" }}true{{ end -}}
+{{- end -}}
+
 {{/* The masters' ports, each once, as NetworkPolicy ports. */}}
 {{- define "enterprise.masterPorts" -}}
 {{- $ports := list -}}

@@ -88,6 +88,12 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch, update]
+  {{- if include "enterprise.onHardware" . }}
+  # Only a pod's events say why its confidential guest does not start.
+  - apiGroups: [events.k8s.io]
+    resources: [events]
+    verbs: [list]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -36,11 +36,11 @@ spec:
             summary: A Vault serves no tasks.
             runbook_url: "{{ $runbook }}#vaultdown"
         - alert: VaultBlocked
-          expr: scs_vault_condition{ {{- $here }},condition=~"ManifestApplied|EnclavesStart",status="False"} == 1
+          expr: scs_vault_condition{ {{- $here }},condition=~"ManifestApplied|EnclavesStart|EnclavesAccepted",status="False"} == 1
           for: 5m
           labels: { severity: warning }
           annotations:
-            summary: A part of a Vault's manifest has no effect, or its enclaves don't start. The label reason says why.
+            summary: A part of a Vault's manifest has no effect, or its enclaves don't start or would be refused. The label reason says why.
             runbook_url: "{{ $runbook }}#vaultblocked"
         - alert: CollateralExpiring
           expr: scs_collateral_expiry_timestamp_seconds{ {{- $here }}} - time() < 7 * 86400

@@ -1,4 +1,6 @@
 {{- if .Values.networkPolicy.enabled }}
+{{- /* On hardware, a warm pod makes the start report even if none waits for tasks. */}}
+{{- $hasWarmPods := or (.Values.slices.warm).least (include "enterprise.onHardware" .) }}
 # Slices and aggregators: nothing comes in, but tasks for warm pods (below); out to the masters, the Vaults of this namespace and DNS only (A2).
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -35,7 +37,7 @@ spec:
   egress: {{ toJson . }}
 ---
 {{- end }}
-{{- if (.Values.slices.warm).least }}
+{{- if $hasWarmPods }}
 # Warm pods: the agent of this namespace tells them their tasks.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -72,7 +74,7 @@ spec:
     {{- end }}
     - to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: scs-vault } } }]
       ports: [{ port: 7445, protocol: TCP }]
-    {{- if (.Values.slices.warm).least }}
+    {{- if $hasWarmPods }}
     - to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: scs-slice, scp.symphony.foundation/warm: "true" } } }]
       ports: [{ port: 7446, protocol: TCP }]
     {{- end }}

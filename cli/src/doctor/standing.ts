@@ -105,7 +105,9 @@ const OWNER_CONDITIONS = ['TablesAccepted', 'ColumnsSupplied', 'VolumesSized'];
 export const vaultStanding = ({ metadata, status }: ShownVault, now: number): HealthStatus => {
   const { state, conditions = [] } = currentVaultStatus(status, now);
   const healthConditions = conditions.filter(({ type }) => HEALTH_CONDITIONS.includes(type));
-  const failing = healthConditions.find((condition) => condition.status !== 'True');
+  // EnclavesAccepted is Unknown while a guest boots, which is no fault.
+  const refused = conditions.find((condition) => condition.type === 'EnclavesAccepted' && condition.status === 'False');
+  const failing = healthConditions.find((condition) => condition.status !== 'True') ?? refused;
   const ownerAction = conditions.find(({ type }) => OWNER_CONDITIONS.includes(type));
 
   const name = `${metadata.namespace}/${metadata.name}`;

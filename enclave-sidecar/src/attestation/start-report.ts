@@ -1,5 +1,5 @@
 /** Makes a pod's start report: an attestation of the caller's nonce, and one call to the pod's Vault. */
-import { startReportData, type StartReport } from '@scs/protocol/attestation';
+import { startReportData, type Attestation, type StartReport } from '@scs/protocol/attestation';
 import {
   authoritiesFor,
   clientCredentials,
@@ -8,8 +8,9 @@ import {
   ownEnterprise,
   VaultNode,
 } from '@scs/proto';
+import { AGAIN, realClock, retry } from '@scs/runtime';
 import { readGenesis, readTls, type Environment } from '../config.ts';
-import { EnclaveFault, faultOf } from '../fault.ts';
+import { EnclaveFault, faultOf, PassingFault } from '../fault.ts';
 import type { Tee } from './tee.ts';
 
 type VaultAccess = Pick<Environment, 'SCS_VAULT_ADDRESS' | 'SCS_GENESIS' | 'SCS_TLS'>;
@@ -36,6 +37,18 @@ const reachVault = async (address: string, { SCS_GENESIS, SCS_TLS }: VaultAccess
   }
 };
 
+/** A task's enclave tries again after a passing fault, so one such fault is no verdict. */
+const MAX_ATTEMPTS = 3;
+const PAUSE_MS = 500;
+
+const attestNonce = (tee: Pick<Tee, 'report'>, nonce: string): Promise<Attestation> =>
+  retry({ clock: realClock, delayMs: () => PAUSE_MS }, (attempt) =>
+    tee.report(startReportData(nonce)).catch((error: unknown) => {
+      if (error instanceof PassingFault && attempt < MAX_ATTEMPTS) return AGAIN;
+      throw error;
+    }),
+  );
+
 /** Never throws. */
 export const makeStartReport = async (
   tee: Pick<Tee, 'report'>,
@@ -44,7 +57,7 @@ export const makeStartReport = async (
 ): Promise<StartReport> => {
   const report: StartReport = {};
   try {
-    report.attestation = await tee.report(startReportData(nonce));
+    report.attestation = await attestNonce(tee, nonce);
     if (access.SCS_VAULT_ADDRESS !== undefined) await reachVault(access.SCS_VAULT_ADDRESS, access);
   } catch (error) {
     report.fault = faultOf(error);

@@ -15,6 +15,7 @@ import {
   ownEnterprise,
   PolicyCache,
   Worker,
+  type GrpcClient,
   type TlsFiles,
 } from '@scs/proto';
 import { guestAnnotations } from '@scs/runtime';
@@ -26,7 +27,6 @@ import { readConfig, type AgentConfig } from './config.ts';
 import { readReleases, type Releases } from './releases.ts';
 import { recoveriesOf } from './slices/recoveries.ts';
 import { WORKER_PORT } from './slices/slice-objects.ts';
-import type { WorkerPort } from './slices/warm-workers.ts';
 
 export const log = pino({ name: 'agent', level: process.env['SCS_LOG_LEVEL'] ?? 'info' });
 const DEPLOYMENT = { group: 'apps', version: 'v1', plural: 'deployments', kind: 'Deployment', namespaced: true };
@@ -67,7 +67,7 @@ const loadIdentity = async (config: AgentConfig): Promise<AgentIdentity> => {
 /** Connects to this enterprise's warm pods by IP address, because they have no DNS names. */
 export const workerAt =
   ({ genesis, address, tls }: AgentIdentity) =>
-  (podIp: string): WorkerPort => {
+  (podIp: string): GrpcClient<typeof Worker> => {
     const host = podIp.includes(':') ? `[${podIp}]` : podIp;
     const credentials = clientCredentials(tls, authoritiesFor(genesis, tls), enterpriseIdentity(address));
     return grpcClient(Worker, `${host}:${WORKER_PORT}`, credentials, {

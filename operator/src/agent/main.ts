@@ -128,7 +128,15 @@ const run = async (signal: AbortSignal): Promise<void> => {
   const informers = startInformers({ ...agent, collateral }, queue, health.registry, tasksOfWarmPod, signal);
   const { vaults, slices, pods } = informers;
   const aggregates = terms.contributesCompute;
-  const reconcilers: Reconcilers = new Reconcilers({ ...agent, ...informers, queue, events, tasks, aggregates });
+  const reconcilers: Reconcilers = new Reconcilers({
+    ...agent,
+    ...informers,
+    queue,
+    events,
+    tasks,
+    aggregates,
+    collateral,
+  });
 
   health.watchLoop({ name: 'queue', lastProgressAt: () => queue.lastProgressAt(), maxAgeMs: STUCK_MS });
   for (const [name, informer] of Object.entries({ vaults, slices, pods }))

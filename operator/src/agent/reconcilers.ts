@@ -7,12 +7,15 @@ import type { Pod } from '../kube/objects.ts';
 import type { Requeue, WorkQueue } from '../kube/work-queue.ts';
 import { AdmissionGuard } from './admission-guard.ts';
 import { checkAgentKey } from './agent-key.ts';
+import type { CollateralKeeper } from './collateral.ts';
 import type { AgentConfig } from './config.ts';
 import { deregisterDeletedVaults } from './vaults/deleted-vaults.ts';
 import { configUnder } from './releases.ts';
 import type { SliceIndex } from './slices/slice-index.ts';
 import { PodCounts } from './slices/pod-counts.ts';
 import { reconcileTask, SliceReconciler, type SliceContext } from './slices/slice-reconciler.ts';
+import type { StartChecks } from './slices/start-checks.ts';
+import { createStartChecks } from './start-check-ports.ts';
 import type { CertifiedTasks } from './tasks.ts';
 import { vaultAddress } from './vaults/objects/vault-objects.ts';
 import { vaultClients, vaultHealth } from './vaults/vault-health.ts';
@@ -44,6 +47,7 @@ interface RunningAgent extends Agent, Informers {
   readonly queue: WorkQueue<string>;
   readonly events: EventRecorder;
   readonly tasks: CertifiedTasks;
+  readonly collateral: CollateralKeeper;
   /** Whether the enterprise contributes compute. */
   readonly aggregates: boolean;
 }
@@ -78,7 +82,7 @@ const enclaveContextOf = ({ identity, owner, pods, cluster }: RunningAgent, guar
   cluster: { ...cluster, create: guard.create, apply: guard.apply },
 });
 
-const createWarmPods = (agent: RunningAgent, guard: AdmissionGuard): WarmPods => {
+const createWarmPods = (agent: RunningAgent, guard: AdmissionGuard, startChecks?: StartChecks): WarmPods => {
   const { identity, policies, vaults, tasks, queue } = agent;
   const { namespace } = agent.config;
   return new WarmPods({
@@ -105,6 +109,7 @@ const createWarmPods = (agent: RunningAgent, guard: AdmissionGuard): WarmPods =>
     },
     onNews: (task) => void queue.add(`task:${task}`),
     connect: workerAt(identity),
+    startChecks,
     onChange: (vault) => void queue.add(warmKey(vault)),
     log,
   });
@@ -136,10 +141,11 @@ const sliceContextOf = (
   slices: agent.sliceIndex,
 });
 
-const vaultContextOf = (agent: RunningAgent, guard: AdmissionGuard): VaultContext => {
+const vaultContextOf = (agent: RunningAgent, guard: AdmissionGuard, startChecks?: StartChecks): VaultContext => {
   const { cluster, masters, events, identity } = agent;
   return {
     guard,
+    startChecks,
     cluster,
     masters,
     get config() {
@@ -161,6 +167,7 @@ export class Reconcilers {
   readonly warm: WarmPods;
   readonly #agent: RunningAgent;
   readonly #podCounts: PodCounts;
+  readonly #startChecks: StartChecks | undefined;
   readonly #sliceContext: SliceContext;
   readonly #sliceReconciler: SliceReconciler;
   readonly #vaultContext: VaultContext;
@@ -171,11 +178,14 @@ export class Reconcilers {
   constructor(agent: RunningAgent) {
     const guard = createGuard(agent);
     this.#agent = agent;
-    this.warm = createWarmPods(agent, guard);
+    this.#startChecks = isSimulated(agent.identity)
+      ? undefined
+      : createStartChecks(agent, agent.collateral, (vault) => void agent.queue.add(`vault:${vault}`));
+    this.warm = createWarmPods(agent, guard, this.#startChecks);
     this.#podCounts = createPodCounts(agent);
     this.#sliceContext = sliceContextOf(agent, guard, this.warm, this.#podCounts);
     this.#sliceReconciler = new SliceReconciler(this.#sliceContext);
-    this.#vaultContext = vaultContextOf(agent, guard);
+    this.#vaultContext = vaultContextOf(agent, guard, this.#startChecks);
   }
 
   /** Does the work of a queue key, which has the form `<kind>:<name>`. */
@@ -197,6 +207,7 @@ export class Reconcilers {
     const { vaults, config, queue } = this.#agent;
     const vault = vaults.get(config.namespace, name);
     if (!vault || vault.metadata.deletionTimestamp) queue.add(DELETED_VAULTS_KEY);
+    if (!vault) this.#startChecks?.forget(name);
     return vault && reconcileVault(this.#vaultContext, vault, this.#refusals, stop);
   }
 

@@ -41,7 +41,7 @@ const merged = <M extends Metadata>(own: M, { labels, annotations }: Metadata): 
 export const commonMetadata = <M extends Metadata>(own: M, inherited: Inherited = {}): M =>
   merged(own, { labels: inherited.commonLabels, annotations: inherited.commonAnnotations });
 
-const podMetadata = <M extends Metadata>(own: M, inherited: Inherited): M =>
+export const podMetadata = <M extends Metadata>(own: M, inherited: Inherited): M =>
   commonMetadata(merged(own, { labels: inherited.podLabels, annotations: inherited.podAnnotations }), inherited);
 
 const withInherited = <T extends KubeObject>(object: T, inherited: Inherited): T => {

@@ -31,6 +31,8 @@ export interface PoolInput {
   readonly notBefore: number;
   /** Whether the pool's Vault or aggregator role exists and can get tasks. */
   readonly open: boolean;
+  /** Whether a pod must make a start report, even if no task needs one. */
+  readonly needsReport?: boolean;
 }
 export interface PoolDecision {
   readonly create: number;
@@ -97,7 +99,8 @@ const isIdle = ({ task }: WarmPodState): boolean => task === '';
 const isRemovable = (pod: WarmPodState): boolean => isUnready(pod) || isIdle(pod);
 
 export const decidePool = (input: PoolInput, { least, idleMs }: PoolLimits, now: number): PoolDecision => {
-  const wanted = !input.open || least === 0 || now - input.lastTaskAt >= idleMs ? 0 : Math.max(least, input.size);
+  const forTasks = least === 0 || now - input.lastTaskAt >= idleMs ? 0 : Math.max(least, input.size);
+  const wanted = input.open ? Math.max(forTasks, input.needsReport ? 1 : 0) : 0;
   // A pod that failed during a task stays until the task's Slice has reported the failure.
   const over = input.pods.filter((pod) => pod.over && isRemovable(pod));
   const living = input.pods.filter((pod) => !pod.over);

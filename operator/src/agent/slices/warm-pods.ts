@@ -16,6 +16,7 @@ import type { AgentConfig } from '../config.ts';
 import { isReady, startFailure, type Diagnosis } from '../pod-diagnosis.ts';
 import { decidePool, poolSize, type PoolBacklog, type WarmPodState } from './decide-pool.ts';
 import { isPodFinished } from './decide-slice.ts';
+import type { StartChecks } from './start-checks.ts';
 import type { QueuedTask } from './warm-queue.ts';
 import { isWarmFor, templateOf, warmPod, type WarmPodOptions } from './warm-objects.ts';
 import { assignPlaces, isBehindShort, type PodPlaces, type TaskLoad } from './warm-places.ts';
@@ -42,6 +43,8 @@ export interface WarmContext extends Omit<WarmPodOptions, 'vault' | 'subjects' |
   readonly connect: (podIp: string) => WorkerPort;
   /** Called when a pool may need resizing. `vault` is undefined for the aggregators. */
   readonly onChange: (vault: string | undefined) => void;
+  /** Absent in simulation. */
+  readonly startChecks?: Pick<StartChecks, 'observe' | 'needsPod'> | undefined;
   readonly log: Logger;
 }
 
@@ -50,6 +53,7 @@ const AFTER_FAILURE_MS = 30_000;
 /** How long a pod that can't start is kept. It shows the cause, which would stop a new pod too. */
 const KEEP_UNSTARTED_MS = 5 * 60_000;
 const WHILE_BUSY_MS = 2_000;
+const WHILE_CHECKING_MS = 10_000;
 /** If no warm pod is ready by then, the task gets a dedicated pod, whose Slice shows the cause. */
 const STARTS_WITHIN_MS = 60_000;
 /** How long a pool that has grown keeps its size. */
@@ -171,12 +175,15 @@ export class WarmPods {
   async reconcile(vault: string | undefined, signal: AbortSignal): Promise<Requeue> {
     const { config, now, cluster } = this.#context;
     const pods = this.#podsOf(vault);
+    // A failed pod shows its cause only until it is removed below.
+    const { isChecking, needsReport } = this.#checkStart(vault, pods);
     for (const pod of pods) await this.#discoverTasks(pod, signal);
     this.#callNext(vault);
     const demand = this.#demandOf(vault);
     this.#resize(vault);
     const states = pods.map((pod) => this.#stateOf(pod, vault));
-    const decision = decidePool({ ...demand, pods: states, open: this.#isOpen(vault) }, config.warm, now());
+    const pool = { ...demand, pods: states, open: this.#isOpen(vault), needsReport };
+    const decision = decidePool(pool, config.warm, now());
     // Keep a pod that received a task in the meantime.
     for (const pod of pods)
       if (decision.remove.includes(pod.metadata.name) && this.tasksOf(pod.metadata.name).length === 0)
@@ -194,7 +201,15 @@ export class WarmPods {
     this.#forgetGonePods();
     this.#checkFaultsIfDue(pods, demand);
     const isBusy = this.#unserved(vault).length > 0 || states.some(({ task }) => task);
-    return { requeueAfterMs: isBusy ? WHILE_BUSY_MS : RECHECK_MS };
+    if (isBusy) return { requeueAfterMs: WHILE_BUSY_MS };
+    return { requeueAfterMs: isChecking ? WHILE_CHECKING_MS : RECHECK_MS };
+  }
+
+  #checkStart(vault: string | undefined, pods: readonly Pod[]): { isChecking: boolean; needsReport: boolean } {
+    const { startChecks } = this.#context;
+    if (!startChecks || vault === undefined || !this.#isOpen(vault)) return { isChecking: false, needsReport: false };
+    const current = pods.filter((pod) => this.#isCurrent(pod, vault));
+    return { isChecking: startChecks.observe(vault, current), needsReport: startChecks.needsPod(vault) };
   }
 
   /** Returns the tasks that a pod is known to serve. */
@@ -231,6 +246,8 @@ export class WarmPods {
 
   /** Returns the pods that can take a task, at once or after their current ones. */
   #usablePods(vault: string | undefined): Pod[] {
+    // If each task is to get pods of its own, a warm pod exists only for its start report.
+    if (this.#context.config.warm.least === 0) return [];
     return this.#podsOf(vault).filter((pod) => !isPodFinished(pod) && isReady(pod) && this.#isCurrent(pod, vault));
   }
 

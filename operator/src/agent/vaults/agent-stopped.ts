@@ -8,7 +8,7 @@ import { RULES_ENFORCED } from './enforcement.ts';
 /** This is well within the pod's termination grace period. */
 const WRITE_MS = 5_000;
 
-const UNKNOWABLE = [RULES_ENFORCED, 'Reconciling', 'Stalled'];
+const UNKNOWABLE = [RULES_ENFORCED, 'EnclavesAccepted', 'Reconciling', 'Stalled'];
 
 const unknown = ({ metadata: { namespace, generation = 0 }, status }: Vault, now: number): VaultStatus => {
   const message = `The agent has stopped, so nobody knows how the Vault is and no slice starts. See: kubectl -n ${namespace} get deployment scs-agent`;

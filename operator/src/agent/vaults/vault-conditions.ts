@@ -2,6 +2,7 @@
 import { tableNotices, type Vault, type VaultStatus } from '@scs/protocol/resources';
 import { openRecoveryText } from '@scs/proto';
 import type { NewCondition } from '../../kube/conditions.ts';
+import { checking } from '../slices/start-verdict.ts';
 import { rulesEnforced } from './enforcement.ts';
 import { approvalsInForce } from './approval-status.ts';
 import { rightsObjectName } from './objects/rights-objects.ts';
@@ -21,6 +22,7 @@ export const optionalConditions = (input: JudgedInput): NewCondition[] => [
   ...joinsPrivate(input),
   ...manifestApplied(input),
   ...enclavesStart(input),
+  ...enclavesAccepted(input),
   ...volumesSized(input),
   ...sourcesMatch(sourcesOf(input)),
   ...approvalsInForce(input.health?.rules?.approvals ?? []),
@@ -69,6 +71,15 @@ const manifestApplied = ({ unapplied }: VaultInput): NewCondition[] =>
 /** This condition exists only while the cluster keeps new enclaves from starting. */
 const enclavesStart = ({ enclaves }: VaultInput): NewCondition[] =>
   enclaves ? unmet('EnclavesStart', enclaves.reason, enclaves.message) : [];
+
+/** This condition exists only on hardware. It leaves Ready alone, because it gates no Task (A2). */
+const enclavesAccepted = ({ vault, health, startVerdict }: VaultInput): NewCondition[] => {
+  if (!startVerdict || vault.spec.retired) return [];
+  // No guest reaches a Vault that is down, and Ready already says why.
+  const isVaultDown = !health && startVerdict.reason === 'VaultUnreachable';
+  const verdict = isVaultDown ? checking('The Vault must answer before a guest can try to reach it.') : startVerdict;
+  return [{ type: 'EnclavesAccepted', ...verdict, message: verdict.message.slice(0, 1024) }];
+};
 
 /** This condition exists only while a volume is smaller than the manifest says. */
 const volumesSized = ({ undersized }: VaultInput): NewCondition[] =>

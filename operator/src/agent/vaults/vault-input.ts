@@ -11,6 +11,7 @@ import type {
 import type { Pod } from '../../kube/objects.ts';
 import type { EnclaveTrouble } from '../admission-guard.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
+import type { Verdict } from '../slices/start-verdict.ts';
 import type { EnforcementReport } from './enforcement.ts';
 
 /** The health report of the Vault process. */
@@ -61,6 +62,8 @@ export interface VaultInput {
   readonly pendingNames?: readonly string[];
   /** Why new enclaves don't start. */
   readonly enclaves?: EnclaveTrouble | undefined;
+  /** Whether the masters would accept the Vault's enclaves. Undefined in simulation. */
+  readonly startVerdict?: Verdict | undefined;
   /** Why a volume is smaller than the manifest says. */
   readonly undersized?: Diagnosis | undefined;
   /** Whether the pod has the agent's own claim for the journal's copy. */

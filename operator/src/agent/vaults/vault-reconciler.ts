@@ -22,6 +22,7 @@ import { deregister } from './deleted-vaults.ts';
 import type { VaultHealth, VaultInput } from './vault-input.ts';
 import { signedDeclaration, type SignedDeclaration } from './enforcement.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
+import type { StartChecks } from '../slices/start-checks.ts';
 import { ensureObjects, type ObjectsContext } from './objects/ensure-objects.ts';
 import { withAllowedRights } from './objects/rights-objects.ts';
 import { unknownRuleName } from './rule-names.ts';
@@ -35,6 +36,8 @@ export interface VaultContext extends ObjectsContext {
   /** The number of size bands that the policy prices. */
   readonly sizeBands: number;
   readonly now: () => number;
+  /** Absent in simulation. */
+  readonly startChecks?: Pick<StartChecks, 'verdictOf'> | undefined;
   /** Sends the Vault its signed spec, and returns its health, or undefined without an answer. */
   readonly healthOf: (
     address: string,
@@ -134,6 +137,7 @@ const applyAndObserve = async (
     pendingNames: pendingNames(written, actors),
     unapplied,
     enclaves: await context.guard?.troubleOf(vault.metadata.name, signal),
+    startVerdict: isOurs ? await context.startChecks?.verdictOf(vault.metadata.name, signal) : undefined,
     undersized: isOurs ? await growClaims(cluster, vault, signal) : undefined,
     hasJournalClaim: hasJournalClaim(vault, pod, getsDefaultClaim),
     subjectRights: config.subjectRights,
@@ -215,6 +219,7 @@ const register = async (
 const WARNED_CONDITIONS = [
   'ManifestApplied',
   'EnclavesStart',
+  'EnclavesAccepted',
   'MastersUncontested',
   'SubmittersServed',
   'TablesAccepted',
@@ -246,5 +251,8 @@ const conditionIn = (status: Vault['status'], type: string): Diagnosis | undefin
 
 const newWarnings = (before: Vault['status'], { conditions = [] }: VaultStatus): Diagnosis[] => {
   const knownMessages = new Set(before?.conditions?.map(({ message }) => message));
-  return conditions.filter(({ type, message }) => WARNED_CONDITIONS.includes(type) && !knownMessages.has(message));
+  return conditions.filter(
+    ({ type, status, message }) =>
+      WARNED_CONDITIONS.includes(type) && status === 'False' && !knownMessages.has(message),
+  );
 };

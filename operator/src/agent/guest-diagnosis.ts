@@ -1,0 +1,101 @@
+/**
+ * Explains why the pod of a confidential guest does not get ready. The agent and `group attest
+ * check` both use it. Kata's policy hides the guest's logs, so Kubernetes' words are all there is.
+ */
+import type { Pod } from '../kube/objects.ts';
+import { anyTermination, diagnosePod, isReady, ownStatuses, startFailure, type Diagnosis } from './pod-diagnosis.ts';
+
+export interface PodEvent {
+  readonly reason?: string | undefined;
+  readonly message?: string | undefined;
+}
+
+/** A peer pod's VM takes minutes to boot. */
+const STARTS_WITHIN_MS = 5 * 60_000;
+const BLOCKED = /blocked by policy/;
+/** The guest's puller is called CDH. If a NetworkPolicy drops its packets, Kata reports only a timeout. */
+const GUEST_PULL =
+  /\bCDH\b|pull(ing)? image|image pull|CreateContainerRequest timed out|create container timeout|deadline exceeded/i;
+
+const ADVICE = {
+  BlockedByPolicy: "Compare the node's ociVersion and the chart's images with the initdata, and make that again.",
+  GuestPullFailed:
+    "A guest pulls its images itself. Allow the registry in the chart's networkPolicy.registry. The registry must need no password, and the initdata must list the image.",
+  SandboxFailed:
+    "Check that the node's firmware and kernel enable SEV-SNP or TDX, and that Kata is installed for the runtime class.",
+  StartTimedOut: "Check that the chart's networkPolicy.registry lets the guest reach the registry.",
+};
+const NO_LABEL_ADVICE = "Node Feature Discovery sets these labels, and Kata's chart does not install it by default.";
+const NO_ROOM_ADVICE =
+  "A guest needs all its memory at once, and its runtime class's overhead. Free that much on a node.";
+
+/** Each attempt has other IDs, which would cause a new status and event. */
+const withoutIds = (text: string): string => text.replaceAll(/(?<!sha256:)\b[0-9a-f]{64}\b/g, 'ID');
+
+const explained = (reason: keyof typeof ADVICE, cause: string): Diagnosis => ({
+  reason,
+  message: `${withoutIds(cause)
+    .replaceAll(/\s+/g, ' ')
+    .slice(0, 450)
+    .replace(/[. ]+$/, '')}. ${ADVICE[reason]}`,
+});
+
+const conditionOf = ({ status }: Pod, type: string) => status?.conditions?.find((one) => one.type === type);
+
+const unschedulable = (pod: Pod): Diagnosis | undefined => {
+  const diagnosis = conditionOf(pod, 'PodScheduled')?.status === 'False' ? diagnosePod(pod) : undefined;
+  if (!diagnosis) return undefined;
+  const advice = diagnosis.message.includes('Insufficient') ? NO_ROOM_ADVICE : NO_LABEL_ADVICE;
+  return { ...diagnosis, message: `${diagnosis.message} ${advice}` };
+};
+
+/** The runtime reports a container that the guest did not create as waiting, or as ended with StartError. */
+const refusedByGuest = (pod: Pod): Diagnosis | undefined => {
+  for (const { name, state, lastState } of ownStatuses(pod)) {
+    if (state?.running) continue;
+    const ended = state?.terminated ?? lastState?.terminated;
+    const cause = (ended?.reason === 'StartError' ? ended.message : state?.waiting?.message) ?? '';
+    if (BLOCKED.test(cause)) return explained('BlockedByPolicy', `Container ${name}: ${cause}`);
+    if (GUEST_PULL.test(cause)) return explained('GuestPullFailed', `Container ${name}: ${cause}`);
+  }
+  return undefined;
+};
+
+/** Whether the pod has a node and no guest yet, so that only its events can say more. */
+export const awaitsSandbox = (pod: Pod): boolean =>
+  pod.spec?.nodeName !== undefined &&
+  conditionOf(pod, 'PodReadyToStartContainers')?.status !== 'True' &&
+  !ownStatuses(pod).some(({ state }) => state?.running);
+
+const lastMessage = (events: readonly PodEvent[], wanted: string): string | undefined =>
+  events.findLast(({ reason }) => reason === wanted)?.message;
+
+const sandboxFailure = (pod: Pod, events: readonly PodEvent[]): Diagnosis | undefined => {
+  const cause = awaitsSandbox(pod) ? lastMessage(events, 'FailedCreatePodSandBox') : undefined;
+  if (cause === undefined) return undefined;
+  return explained(BLOCKED.test(cause) ? 'BlockedByPolicy' : 'SandboxFailed', cause);
+};
+
+const overdue = (pod: Pod, events: readonly PodEvent[], now: number): Diagnosis | undefined => {
+  const since = conditionOf(pod, 'PodScheduled')?.lastTransitionTime ?? pod.metadata.creationTimestamp;
+  if (since === undefined || now - Date.parse(since) < STARTS_WITHIN_MS) return undefined;
+  if (!awaitsSandbox(pod)) return explained('StartTimedOut', 'The pod is not ready after five minutes');
+  // A mount often fails once while the kubelet fills its cache, so this cause counts only now.
+  const unmounted = lastMessage(events, 'FailedMount');
+  if (unmounted !== undefined) return { reason: 'SandboxFailed', message: unmounted.slice(0, 450) };
+  return explained('SandboxFailed', 'The guest has not started in five minutes');
+};
+
+/** Returns undefined if the pod is ready, or may still get so. `events` are the pod's, oldest first. */
+export const diagnoseGuest = (pod: Pod, events: readonly PodEvent[], now: number): Diagnosis | undefined => {
+  if (isReady(pod)) return undefined;
+  return (
+    unschedulable(pod) ??
+    startFailure(pod) ??
+    refusedByGuest(pod) ??
+    anyTermination(pod) ??
+    diagnosePod(pod) ??
+    sandboxFailure(pod, events) ??
+    overdue(pod, events, now)
+  );
+};

@@ -1,0 +1,46 @@
+/** Turns the start reports of a Vault's pods into its condition EnclavesAccepted (rule A2). */
+import { chipLabel, rehearse, startReportData, type Rehearsal, type StartReport } from '@scs/protocol/attestation';
+import { remedyFor } from '@scs/proto';
+import type { Diagnosis } from '../pod-diagnosis.ts';
+
+export interface Verdict extends Diagnosis {
+  readonly status: 'True' | 'False' | 'Unknown';
+}
+/** The rules by which the masters would judge a task of this enterprise. */
+export type MastersRules = Pick<Rehearsal, 'genesis' | 'policy' | 'member' | 'protocolVersion'>;
+
+export const checking = (message: string): Verdict => ({ status: 'Unknown', reason: 'Checking', message });
+
+export const onNode = (node: string | undefined, verdict: Verdict): Verdict =>
+  node === undefined ? verdict : { ...verdict, message: `Node ${node}: ${verdict.message}` };
+
+export const judgeStartReport = (
+  { attestation, fault }: StartReport,
+  nonce: string,
+  rules: MastersRules,
+  time: number,
+): Verdict => {
+  const refused = (message: string, reason = 'AttestationInvalid'): Verdict => ({ status: 'False', reason, message });
+  if (!attestation) return refused(fault?.message ?? 'The guest gave no report.', fault?.code);
+  const result = rehearse({ ...rules, attestation, expected: startReportData(nonce), time });
+  if (typeof result === 'string') return refused(`The masters would refuse its enclave: ${result}.`);
+
+  const { guest, problems } = result;
+  const machine = guest.cloud ? `Cloud ${guest.cloud}` : `Chip ${chipLabel(guest)}`;
+  const facts = `${machine}, measurement ${guest.measurement}.`;
+  for (const [check, problem] of problems)
+    if (problem !== undefined)
+      return refused(`The masters would refuse its enclave: ${problem}. ${remedyFor(check, problem, guest)} ${facts}`);
+  if (fault) return refused(`${fault.message} ${facts}`, fault.code);
+  return { status: 'True', reason: 'Accepted', message: `The policy in force accepts its enclave. ${facts}` };
+};
+
+/** One refused node makes Tasks fail at random, so it outweighs all accepted ones. */
+export const overallVerdict = (verdicts: readonly Verdict[]): Verdict => {
+  const accepted = verdicts.find(({ status }) => status === 'True');
+  // A pool that can't grow during a burst still serves.
+  const refused = verdicts.find(
+    ({ status, reason }) => status === 'False' && !(accepted && reason === 'Unschedulable'),
+  );
+  return refused ?? accepted ?? verdicts[0] ?? checking('No pod of this Vault has attested yet.');
+};
