@@ -128,7 +128,8 @@ test('A2: a peer pod has aa.toml and no kernel_params', async () => {
     'kata-remote',
   ]);
   const hypervisor = (name: string): string => `io.katacontainers.config.hypervisor.${name}`;
-  expect(Object.keys((parse(out) as typeof pod).metadata.annotations)).toEqual([hypervisor('cc_init_data')]);
+  const annotations = Object.keys((parse(out) as typeof pod).metadata.annotations);
+  expect(annotations.filter((key) => key.startsWith(hypervisor('')))).toEqual([hypervisor('cc_init_data')]);
 
   const [before, after] = readFileSync(at('initdata.toml'), 'utf8').split(`"aa.toml" = '''\n'''\n`);
   expect(after).toBe('');
@@ -182,6 +183,15 @@ test.each<[string | RegExp, string, string]>([
 test("a policy under which an enclave can't say why it failed gets a warning", async () => {
   const made = await initdata(generated().replace('DataRequest":true', 'DataRequest":false'));
   expect(made).toMatchObject({ code: 0, err: expect.stringContaining("can't say why") });
+});
+
+test.each([
+  ['"GetDiag', '"ReadStreamRequest":true,"GetDiag', "ReadStreamRequest, which shows the host the enclaves' logs"],
+  ['"GetDiag', '"LaterRequest":true,"GetDiag', 'LaterRequest, which no enclave needs'],
+  ['allow if', 'ReadStreamRequest if {\n  true\n}\nallow if', 'ReadStreamRequest, which'],
+  ['allow if', 'default WaitProcessRequest := true\nallow if', /^$/],
+])('A2: a policy with %s changed to %j warns of %s', async (from, to, words) => {
+  expect(await initdata(generated().replace(from, to))).toMatchObject({ code: 0, err: expect.stringMatching(words) });
 });
 
 test('the rules of an earlier Kata are refused before genpolicy runs', async () => {

@@ -162,15 +162,41 @@ const hostAccessProblems = (data: PolicyData): readonly string[] => {
 
 const joinProblems = (problems: readonly string[]): string => [...new Set(problems)].join(';\n  ');
 
+/** The requests that the rules of Kata 4.1.0 allow without a condition, and the one that `prepare` adds. */
+const EXPECTED_REQUESTS: ReadonlySet<string> = new Set(
+  'DestroySandbox GetOOMEvent GuestDetails OnlineCPUMem RemoveContainer RemoveStaleVirtiofsShareMounts SignalProcess StartContainer StatsContainer TtyWinResize WaitProcess GetDiagnosticData'
+    .split(' ')
+    .map((name) => `${name}Request`),
+);
+/** Matches a rule that always holds, such as `default X := true` or `X if { true }`. */
+const OPEN_RULE = /^\s*(?:default\s+)?([A-Z]\w+)\s*(?::?=\s*true|(?:if\s*)?\{\s*true\s*\}|if\s+true)\s*(?:#.*)?$/gm;
+/** Matches a switch of `request_defaults`. */
+const OPEN_SWITCH = /"(\w+Request)"\s*:\s*true/g;
+
+/**
+ * Warns of each request that the policy allows beyond the expected ones. A list of forbidden
+ * requests would miss those that Kata adds later. `text` is a policy, or initdata that has one.
+ */
+export const openRequestWarnings = (text: string, path: string): readonly string[] => {
+  const allowed = [...text.matchAll(OPEN_RULE), ...text.matchAll(OPEN_SWITCH)].map((match) => match[1]!);
+  return [...new Set(allowed)]
+    .filter((request) => !EXPECTED_REQUESTS.has(request))
+    .map((request) => {
+      const effect = request === 'ReadStreamRequest' ? "shows the host the enclaves' logs" : 'no enclave needs';
+      return `${path} allows ${request}, which ${effect}. The masters can't see that. Set it to false, and make the initdata again.`;
+    });
+};
+
 /** Judges a policy for new initdata, and returns warnings. Throws ScsError. */
 export const judgePolicy = (text: string, path: string, images: readonly string[]): readonly string[] => {
   checkAnyPolicy(text, path);
   const syntax = syntaxProblem(text);
   if (syntax) throw refusal(`No guest can parse ${path}: ${syntax}.`);
 
+  const open = openRequestWarnings(text, path);
   const [rules = '', json] = text.split(/^policy_data := /m);
   if (json === undefined && !rules.includes('policy_data.'))
-    return [`${path} is not from genpolicy, so the plugin can't tell whether it admits the enclaves' pods.`];
+    return [...open, `${path} is not from genpolicy, so the plugin can't tell whether it admits the enclaves' pods.`];
   checkKataVersion(rules, path);
   const data = parseJsonAs(PolicyData, json ?? '');
   if (!data) throw refusal(`${path} does not end with the policy_data of genpolicy. ${ADVICE}`);
@@ -180,6 +206,6 @@ export const judgePolicy = (text: string, path: string, images: readonly string[
   const denied = joinProblems(denialProblems(data, images));
   if (denied) throw refusal(`${path} would deny the enclaves' pods:\n  ${denied}.\n${ADVICE}`);
   return data.request_defaults.GetDiagnosticDataRequest
-    ? []
-    : [`${path} denies GetDiagnosticDataRequest, so an enclave that fails can't say why.`];
+    ? open
+    : [...open, `${path} denies GetDiagnosticDataRequest, so an enclave that fails can't say why.`];
 };

@@ -1,13 +1,20 @@
-/** Builds the pod with which an administrator tries a machine, the policy and the images. */
+/** Finds the settings of a check's pod: those of the installed agent, or else the chart's defaults. */
 import { readFile } from 'node:fs/promises';
 import { stringify } from 'yaml';
-import { guestAnnotations, guestResources, isPeerPod, PEER_POD_ANNOTATIONS } from '@scs/runtime';
+import { checkPod, readConfig, type AgentConfig } from '@scs/operator/check-pod';
+import { guestAnnotations, isPeerPod, PEER_POD_ANNOTATIONS } from '@scs/runtime';
 import { refusal } from './agent-policy.ts';
-import { guestContainer, guestPod, imagesByContainer } from './guest-pod.ts';
+import { imagesByContainer } from './guest-pod.ts';
 import { readInitdata } from './initdata.ts';
 
-const VARIABLES = { 'enclave-sidecar': { SCS_ROLE: 'check' }, executor: { SCS_WARM: 'true' } };
-const HAS_EVIDENCE = { readinessProbe: { httpGet: { path: '/evidence', port: 8080 }, periodSeconds: 3 } };
+/** The environment of an agent's container. */
+export type AgentVariables = Readonly<Record<string, string>>;
+
+/** An agent demands these, and a check's pod uses none of them. */
+const WITHOUT_GROUP: AgentVariables = {
+  ...Object.fromEntries(['NAMESPACE', 'GENESIS', 'KEYS', 'TLS', 'IMAGE_VAULT'].map((name) => [`SCS_${name}`, 'none'])),
+  SCS_MASTERS: 'none.invalid:1,none.invalid:1,none.invalid:1',
+};
 
 /** Refuses initdata with which a peer pod would only time out, or be blocked by its policy. */
 const checkForPeerPods = (text: string, path: string): void => {
@@ -19,15 +26,39 @@ const checkForPeerPods = (text: string, path: string): void => {
     );
 };
 
-/** Returns YAML. Throws ScsError. */
-export const checkPod = async (initdata: string, runtimeClassName: string, memoryGib: number): Promise<string> => {
-  const containers = imagesByContainer((await readInitdata(initdata)).images).flatMap(([name, image]) =>
-    name === 'reader'
-      ? []
-      : [{ ...guestContainer(name, image, VARIABLES[name]), ...(name === 'enclave-sidecar' && HAS_EVIDENCE) }],
-  );
-  const bytes = await readFile(initdata);
-  if (isPeerPod(runtimeClassName)) checkForPeerPods(bytes.toString(), initdata);
-  const more = { runtimeClassName, restartPolicy: 'Never', resources: guestResources(memoryGib) };
-  return stringify(guestPod('scs-check', containers, guestAnnotations(bytes, runtimeClassName), more)).trimEnd();
+export interface GuestSettings {
+  readonly config: AgentConfig;
+  readonly initdata: Buffer | undefined;
+}
+
+export const settingsOf = (variables: AgentVariables, initdata: Buffer | undefined): GuestSettings => {
+  const config = readConfig(variables);
+  return {
+    config: { ...config, ...(initdata && { guest: guestAnnotations(initdata, config.runtimeClass) }) },
+    initdata,
+  };
+};
+
+/** Takes the images that the file allows. Throws ScsError. */
+export const settingsFromFile = async (
+  path: string,
+  runtimeClass: string,
+  variables = WITHOUT_GROUP,
+): Promise<GuestSettings> => {
+  const images = Object.fromEntries(imagesByContainer((await readInitdata(path)).images));
+  const initdata = await readFile(path);
+  if (isPeerPod(runtimeClass)) checkForPeerPods(initdata.toString(), path);
+  const chosen = {
+    SCS_IMAGE_SIDECAR: images['enclave-sidecar']!,
+    SCS_IMAGE_EXECUTOR: images['executor']!,
+    SCS_RUNTIME_CLASS: runtimeClass,
+  };
+  return settingsOf({ ...variables, ...chosen }, initdata);
+};
+
+/** Returns the YAML that `attest pod` prints. Throws ScsError. */
+export const checkPodYaml = async (initdata: string, runtimeClass: string, memoryGib: number): Promise<string> => {
+  const { config } = await settingsFromFile(initdata, runtimeClass);
+  const pod = checkPod({ name: 'scs-check', config, node: undefined, vault: undefined, memoryGib });
+  return stringify(pod, { aliasDuplicateObjects: false }).trimEnd();
 };

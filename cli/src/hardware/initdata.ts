@@ -131,10 +131,7 @@ const ALGORITHM_SETTING = /^\s*algorithm\s*=\s*["'](sha256|sha384|sha512)["']/m;
 const HOST_DATA_DIGITS = 64;
 
 /** Returns the 32-byte digest of the file's exact bytes, in hex. Throws ScsError. */
-export const hostDataOf = async (path: string): Promise<string> => {
-  const bytes = await readFile(path).catch((cause: unknown) =>
-    Promise.reject(fileReadError(cause, path, 'initdata in TOML')),
-  );
+export const hostDataIn = (bytes: Buffer, path: string): string => {
   const text = bytes.toString();
   const topLevel = text.split(TOML_TABLE_START)[0]!;
   const algorithm = ALGORITHM_SETTING.exec(topLevel)?.[1];
@@ -144,4 +141,12 @@ export const hostDataOf = async (path: string): Promise<string> => {
     );
   checkAnyPolicy(text, path);
   return hash(algorithm, bytes, 'hex').slice(0, HOST_DATA_DIGITS);
+};
+
+/** The same for a file on disk. */
+export const hostDataOf = async (path: string): Promise<string> => {
+  const bytes = await readFile(path).catch((cause: unknown) =>
+    Promise.reject(fileReadError(cause, path, 'initdata in TOML')),
+  );
+  return hostDataIn(bytes, path);
 };

@@ -5,6 +5,8 @@
  */
 import { AuthenticationV1Api } from '@kubernetes/client-node';
 import * as z from 'zod';
+import type { Genesis } from '@scs/protocol/governance';
+import { decodeRecord, type Records } from '@scs/protocol/log';
 import {
   ActorSpec,
   ActorStatus,
@@ -17,7 +19,7 @@ import {
 } from '@scs/protocol/resources';
 import { sleep } from '@scs/runtime';
 import { ignoring, relayedError, ScsError } from '@scs/client/core';
-import { kubeConfig, requestClusterObject } from '@scs/client/cluster';
+import { checkCertified, kubeConfig, requestClusterObject } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
 import { LOOK_MS, POLL_LIMITS } from '../shell/polling.ts';
 
@@ -59,6 +61,15 @@ const listActors = (invocation: Invocation, filter: { fieldSelector?: string } =
   requestClusterObject(invocation, 'the actors', z.object({ items: z.array(Actor) }), (api) =>
     api.listClusterCustomObject({ group: GROUP, version: VERSION, plural: 'actors', ...filter }),
   );
+
+/** Returns the records of the actors that the cluster shows, after checking their certificates. */
+export const certifiedActors = async (invocation: Invocation, genesis: Genesis): Promise<Records['actor'][]> => {
+  const proofs = (await listActors(invocation)).items
+    .flatMap(({ status }) => (status?.successor ? [] : (status?.proof ?? [])))
+    .filter(({ key }) => key.startsWith('actor/'));
+  await checkCertified(invocation, genesis, proofs, 'the actors');
+  return proofs.map(({ value }) => decodeRecord('actor', value));
+};
 
 /** Finds the actor of this name. A key that was replaced is left out. */
 export const actorCalled = async (invocation: Invocation, name: string): Promise<Actor | undefined> =>

@@ -73,7 +73,7 @@ export const guestOf = (
 };
 
 /** A policy before protocol version 4 can name no paravisor, so its rules are unchanged (X4). */
-export const paravisorProblem = ({ paravisor }: Guest, { azure }: Policy['enclave']): string | undefined => {
+const paravisorProblem = ({ paravisor }: Guest, { azure }: Policy['enclave']): string | undefined => {
   if (!paravisor) return undefined;
   if (!azure?.paravisors?.includes(paravisor.measurement))
     return `Azure's paravisor ${paravisor.measurement} is not in the policy's azure.paravisors`;

@@ -20,7 +20,7 @@ export const logOf = (world: World): LoggedBlock[] => {
   });
 };
 
-const certificateOf = (head: Head): Certificate => ({
+export const certificateOf = (head: Head): Certificate => ({
   head,
   votes: [0, 2].map((master) => ({ master, signature: sign(masterKey(master).seed, decideMessage(head)) })),
 });

@@ -39,10 +39,11 @@ const GENESIS = join(folder, 'hardware.bin');
 const initdata = (policy = POLICY, image = IMAGE) =>
   symphony(['attest', 'initdata', '--policy', file('policy.rego', policy), '--image', image, '--out', INITDATA]);
 const check = (...args: string[]) => symphony(['attest', 'check', ...args]);
-const turin = testChip('c2'.repeat(8), 0x4700_0000_0403_0201n);
-const cloud = testChip('', 0xd318_0000_0000_0204n, { cloud: 'CN=cloud.example' });
+const turin = testChip('c2'.repeat(8), 0x5100_0000_0403_0201n);
+const PATCHED = { version: 5, platformInfo: 0x25n, launchMitigations: 3n, currentMitigations: 3n };
+const cloud = testChip('', 0xd31b_0000_0000_0204n, { cloud: 'CN=cloud.example' });
 const ofTurin = (hostData = 'aa'.repeat(32)) =>
-  attestSnp(turin, A_SLICE, MEASUREMENT, { version: 3, cpuid: '1a0201', hostData });
+  attestSnp(turin, A_SLICE, MEASUREMENT, { ...PATCHED, cpuid: '1a0201', hostData });
 
 const buildGenesis = (root: string, where: string, enclave: string, measurement: string) => {
   const config = demo
@@ -66,7 +67,7 @@ test.each<[string, string, (hostData: string) => Attestation]>([
   [
     'a cloud',
     cloud.root,
-    (hostData) => attestSnp(cloud, A_SLICE, MEASUREMENT, { version: 3, cpuid: '191101', keyFlags: 4, hostData }),
+    (hostData) => attestSnp(cloud, A_SLICE, MEASUREMENT, { ...PATCHED, cpuid: '191101', keyFlags: 4, hostData }),
   ],
   ['TDX', TDX_ROOT, (hostData) => attestTdx('00', { body: { 184: hostData } })],
   ['TDX on Azure', TDX_ROOT, (hostData) => attestOnAzure('ff01', attestTdx, { hostData })],
@@ -111,6 +112,13 @@ test("A5: a new group demands AMD's mitigations unasked", async () => {
   expect(await checked(0x9n)).toMatch(/^up to date +NO: LAUNCH_MIT_VECTOR/m);
 });
 
+test('A5: without a group, a Milan is refused as a new genesis would refuse it', async () => {
+  const milan = testChip('c5'.repeat(64), 0xde1b_0000_0000_0004n, { root: 'ARK-Milan' });
+  const report = attestSnp(milan, A_SLICE, MEASUREMENT, { ...PATCHED, cpuid: '190101' });
+  const { code, out } = await check(machine(attestationAgentReply(report), [milan.root]));
+  expect([code, out]).toEqual([1, expect.stringMatching(/^genuine +NO: .*Milan.*allowMilan/ms)]);
+});
+
 test("A5: AMD's revocation list is read, and a genesis with it refuses the revoked key", async () => {
   const evidence = machine(attestationAgentReply(ofTurin()), [turin.root, turin.revocation]);
   expect((await check(evidence)).out).toMatch(/^not revoked +NO: AMD has revoked its signing key 1;/m);
@@ -133,7 +141,7 @@ test("A5: AMD's revocation list is read, and a genesis with it refuses the revok
 
 test('collateral that is missing or old comes with the commands that fetch it', async () => {
   expect((await check(machine(fromHex(ofTurin().report)))).out).toContain(
-    '/vcek/v1/Turin/c2c2c2c2c2c2c2c2?fmcSPL=1&blSPL=2&teeSPL=3&snpSPL=4&ucodeSPL=71',
+    '/vcek/v1/Turin/c2c2c2c2c2c2c2c2?fmcSPL=1&blSPL=2&teeSPL=3&snpSPL=4&ucodeSPL=81',
   );
   const quoted = attestTdx('00');
   const { code, out } = await check(machine(fromHex(quoted.report), tdxFiles(quoted)), '--at', '2050-01-01');

@@ -1,6 +1,7 @@
 /** The commands of `attest` help to add confidential machines to a group (rules A2, A5). */
 import { UsageError } from '@scs/client/core';
 import { defineCommand, type Options } from '../../shell/command.ts';
+import { KUBE_OPTIONS } from '../../shell/options.ts';
 
 export const REGISTRY_OPTIONS = {
   'registry-ca': { value: 'FILE', help: 'the authorities of a private registry, in PEM' },
@@ -40,11 +41,16 @@ for slices, aggregators, joiners and readers, and prints the command to run. It 
   },
 });
 
+const gibOf = (memory: string): number => {
+  if (!/^[1-9]\d{0,2}$/.test(memory)) throw new UsageError('--memory is a whole number of GiB, such as 6.');
+  return Number(memory);
+};
+
 export const attestPod = defineCommand({
   usage:
     'kubectl symphony group attest pod --initdata initdata.toml --runtime-class kata-qemu-snp | kubectl create -f -',
-  about: `The pod scs-check has the containers, the size and the initdata of a slice. It needs no group, and serves its guest's
-evidence on port 8080, for kubectl symphony group attest check.`,
+  about: `The pod scs-check is the one that group attest check --node starts, and it stays until you delete it. It needs no
+group, and serves its guest's evidence on port 8080 under /evidence.`,
   options: {
     initdata: { value: 'FILE', help: 'from measure or attest initdata' },
     'runtime-class': { value: 'NAME', help: "Kata's class for your confidential nodes" },
@@ -55,10 +61,9 @@ evidence on port 8080, for kubectl symphony group attest check.`,
     },
   },
   run: async ({ required, out }) => {
-    if (!/^[1-9]\d{0,2}$/.test(required('memory')))
-      throw new UsageError('--memory is a whole number of GiB, such as 6.');
-    const { checkPod } = await import('../../hardware/check-pod.ts');
-    out(await checkPod(required('initdata'), required('runtime-class'), Number(required('memory'))));
+    const memoryGib = gibOf(required('memory'));
+    const { checkPodYaml } = await import('../../hardware/check-pod.ts');
+    out(await checkPodYaml(required('initdata'), required('runtime-class'), memoryGib));
   },
 });
 
@@ -84,26 +89,54 @@ chart (hardware.initdata) take the same file.`,
 });
 
 export const attestCheck = defineCommand({
-  usage: 'kubectl symphony group attest check FILE [--collateral FOLDER] [--genesis FILE] [--at TIME]',
-  about: `FILE is a report or a quote, as bytes or as the JSON of a Kata guest's attestation agent, also on Azure. Prints the
-values that a genesis needs, the result of each check, and how to fetch missing collateral. It uses no network.`,
+  usage: `kubectl symphony group attest check --node NAME -n NAMESPACE
+kubectl symphony group attest check --node NAME --initdata initdata.toml --runtime-class kata-qemu-snp
+kubectl symphony group attest check FILE [--collateral FOLDER] [--genesis FILE] [--at TIME]`,
+  about: `With --node, starts a slice's pod there, fetches the collateral for its report, and deletes the pod. In an enterprise's
+namespace, the pod has the installed settings. The command writes one file for a bug report, and says what it reveals.
+
+FILE is such a file, or a report or a quote: as bytes, or as the JSON of a Kata guest's attestation agent. For a FILE
+the command fetches no collateral, and prints how to.
+
+Both forms print the values that a genesis needs, and the result of each of the masters' checks. They judge by the
+group's policy in force, or else by the default policy of a new group.`,
   options: {
+    node: { value: 'NAME', help: 'the node to check' },
+    initdata: { value: 'FILE', help: 'from measure or attest initdata (default: the installed one)' },
+    'runtime-class': { value: 'NAME', help: "Kata's class for your confidential nodes (default: the installed one)" },
+    vault: { value: 'NAME', help: 'the Vault that the guest must reach (default: the first that is ready)' },
+    memory: { value: 'GIB', help: "the guest's memory, a multiple of 3 (default: that of the Vault's slices, or 3)" },
     collateral: {
       value: 'FOLDER',
-      help: 'certificates, TCB info and revocation lists, under any names (default: the folder of FILE)',
+      help: 'certificates, TCB info and revocation lists, under any names\n(default: the folder of FILE, or ./collateral)',
     },
+    'collateral-mirror': { value: 'URL', help: "a server to fetch from, in place of AMD's and Intel's" },
+    'no-fetch': { help: 'use only the collateral that the folder has' },
+    out: { value: 'FILE', help: 'where to write the file for a bug report (default: scs-check-NAME.json)' },
     genesis: {
       value: 'FILE',
-      help: "check against its roots, first policy and chips. Without it you must trust the folder's roots.",
+      help: "the group to check against (default: the installed or remembered one). Without a group\nyou must trust the folder's roots.",
     },
     at: { value: 'TIME', help: 'judge dates as of this time (default: now)' },
+    ...KUBE_OPTIONS,
+    namespace: { ...KUBE_OPTIONS.namespace, help: "namespace of the pod (default: the context's)" },
   },
   arguments: 1,
   run: async (invocation) => {
     const [file] = invocation.positionals;
-    if (file === undefined)
-      throw new UsageError('Which report? Give its FILE. See kubectl symphony group attest check --help.');
-    const { checkMachine } = await import('../../hardware/check.ts');
-    await checkMachine(file, invocation);
+    const node = invocation.text('node');
+    if ((file === undefined) === (node === undefined))
+      throw new UsageError(
+        "Give either --node NAME or a report's FILE. See kubectl symphony group attest check --help.",
+      );
+    if (file !== undefined) return (await import('../../hardware/check.ts')).checkFile(file, invocation);
+
+    const mirror = invocation.text('collateral-mirror');
+    if (mirror !== undefined && !(URL.canParse(mirror) && /^https?:\/\//.test(mirror)))
+      throw new UsageError('--collateral-mirror is written as https://HOST.');
+    const memory = invocation.text('memory');
+    const memoryGib = memory === undefined ? undefined : gibOf(memory);
+    const { checkNode } = await import('../../hardware/check-node.ts');
+    await checkNode(invocation, invocation.required('node'), memoryGib);
   },
 });

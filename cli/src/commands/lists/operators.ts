@@ -43,7 +43,7 @@ export const forOperators: readonly ListedCommand[] = [
     listed('attest prepare', attest, "write all that Kata's genpolicy needs"),
     listed('attest initdata', attest, 'write what a confidential guest may run'),
     listed('attest pod', attest, "print a pod that serves a machine's evidence, under your policy"),
-    listed('attest check', attest, "check a machine's SEV-SNP report or TDX quote as the masters do"),
+    listed('attest check', attest, "start a slice's pod on a node, and judge its report as the masters do"),
     listed('settlement', settlement, 'show a settlement batch: root, transaction, tasks and their states'),
     listed('supply', supply, 'show where all SYM is, and check that it adds up'),
   ]),

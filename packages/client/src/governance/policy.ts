@@ -51,6 +51,18 @@ export const groupHas = async (
   return shown.some(({ status }) => versionHas(status?.protocolVersion ?? 0, feature));
 };
 
+/** Returns the numbers of the policy and the protocol in force, on one master's word. Throws ScsError. */
+export const versionsInForce = async (
+  settings: Settings,
+  genesis: Genesis,
+): Promise<{ readonly policyVersion: number; readonly protocolVersion: number }> => {
+  const active = (await shownVersions(settings)).items.filter(({ status }) => status && status.state !== 'Approved');
+  return {
+    policyVersion: Math.max(genesis.policy.version, ...active.map(({ spec }) => spec.version)),
+    protocolVersion: Math.max(genesis.protocolVersion, ...active.map(({ status }) => status?.protocolVersion ?? 0)),
+  };
+};
+
 /** Catches a failure of `groupHas`, for a caller that can do without the feature. */
 export const withoutFeature = (error: unknown): false => {
   if (error instanceof ScsError) return false;

@@ -31,6 +31,8 @@ export interface TestChip {
   readonly key: KeyObject;
   /** AMD's revocation list, which names the chip's signing key. */
   readonly revocation: Uint8Array;
+  /** A list that names no key. */
+  readonly emptyRevocation: Uint8Array;
 }
 
 /**
@@ -57,6 +59,7 @@ export const testChip = (
     tcb,
     key: vcek.privateKey,
     revocation: revocations(ark, [ask], FOR_YEARS),
+    emptyRevocation: revocations(ark, [], FOR_YEARS),
   };
 };
 
