@@ -32,6 +32,9 @@ const EXACT = lines(`
   SELECT channel, count(*), sum(revenue) FROM (SELECT revenue, channel, row_number() OVER (PARTITION BY sale_id ORDER BY shown_at DESC) n FROM ${TOUCHES}) t WHERE n = 1 GROUP BY 1
   SELECT channel, sum(revenue) FROM (SELECT DISTINCT ON (s.email, sold_at) revenue, channel FROM ${TOUCHES} ORDER BY s.email, sold_at, shown_at) t GROUP BY 1
   SELECT channel, sum(revenue) FROM (SELECT *, row_number() OVER (PARTITION BY email ORDER BY shown_at) n FROM ads) a JOIN sales s ON s.email = a.email AND sold >= shown WHERE n = 1 GROUP BY 1
+  SELECT channel, sum(revenue) FROM (SELECT revenue, channel, rank() OVER (PARTITION BY sale_id ORDER BY shown DESC) n FROM sales s JOIN ads a ON a.email = s.email AND shown <= sold) t WHERE n = 1 GROUP BY 1
+  SELECT channel, sum(1.0 / n), sum(revenue * (1.0 / n)), sum(revenue / n) FROM (SELECT revenue, channel, count(*) OVER (PARTITION BY sale_id) n FROM ads a JOIN sales s ON a.email = s.email AND shown <= sold) t GROUP BY 1
+  SELECT channel, count(*) FROM (SELECT channel, count(*) OVER (PARTITION BY sale_id) touches, row_number() OVER (PARTITION BY sale_id ORDER BY shown_at, ad_id) n FROM ${TOUCHES}) t WHERE n = 1 GROUP BY 1
   SELECT tier, segment, count(*), count(DISTINCT coalesce(u.email, c.email)) FROM users u FULL JOIN customers c ON u.email = c.email GROUP BY 1, 2
   SELECT count(*), sum(cost), sum(revenue) FROM ads a FULL JOIN sales s ON s.email = a.email AND sold = shown
   SELECT kind, count(DISTINCT email), sum(v) FROM (SELECT email, 'ad' AS kind, cost AS v FROM ads UNION ALL SELECT email, 'sale', revenue * 1.5 FROM sales UNION ALL SELECT email, 'panel', 1 FROM panelists) e GROUP BY 1

@@ -30,10 +30,10 @@ interface Reduced {
   readonly isDone: boolean;
 }
 
-const readsAll = (values: readonly Expression[], { columns }: PersonRelation): boolean =>
+export const readsAll = (values: readonly Expression[], { columns }: PersonRelation): boolean =>
   values.every((value) => readsOnly(value, (name) => columns.includes(name)));
 
-const hasOneRowFor = (rows: PersonRelation, keys: readonly Expression[]): boolean => {
+export const hasOneRowFor = (rows: PersonRelation, keys: readonly Expression[]): boolean => {
   const declared = keyAmong(rows, keys) ?? [];
   // Another declared key may be unique only together with the subject, and several subjects can be one person.
   return isPerPerson(rows, keys) || declared.some((name) => valuesOf(column(name), rows.facts).type === 'key');
@@ -62,24 +62,43 @@ const firstMatches = (
   return undefined;
 };
 
-/** Looks for the join below filters and projections. */
-const reducedJoin = (
-  relation: PersonRelation,
+/** Gives a relation in place of a join, with the `conditions` applied. `below` rewrites a value over the join's columns. */
+type JoinChange<Result> = (
+  join: PersonRelation,
   conditions: readonly Expression[],
-  sorting: Sorting,
-): Reduced | undefined => {
+  below: (value: Expression) => Expression,
+) => Result | undefined;
+
+/** Changes the relation below filters and projections, which then pass the `added` columns on. */
+export const belowProjections = <Result extends Pick<Reduced, 'relation'>>(
+  relation: PersonRelation,
+  added: readonly string[],
+  change: JoinChange<Result>,
+): Result | undefined => {
   const { operator, inputs } = relation;
-  if (operator.op === 'filter')
-    return reducedJoin(inputs[0]!, [...conjunctsOf(operator.where), ...conditions], sorting);
-  if (operator.op !== 'project') return firstMatches(relation, conditions, sorting);
-  const below = replacing(
+  if (operator.op === 'filter') {
+    const own = conjunctsOf(operator.where);
+    return belowProjections(inputs[0]!, added, (join, conditions, below) =>
+      change(join, [...conditions, ...own.map(below)], below),
+    );
+  }
+  if (operator.op !== 'project') return change(relation, [], (value) => value);
+  const inInput = replacing(
     operator.columns.map(({ name }) => column(name)),
     operator.columns.map(({ value }) => value),
   );
-  const order = sorting.order.map((key) => ({ ...key, value: below(key.value) }));
-  const reduced = reducedJoin(inputs[0]!, conditions.map(below), { partition: sorting.partition.map(below), order });
-  return reduced && { ...reduced, relation: { ...relation, inputs: [reduced.relation] } };
+  const result = belowProjections(inputs[0]!, added, (join, conditions, below) =>
+    change(join, conditions, (value) => below(inInput(value))),
+  );
+  const columns = [...operator.columns, ...added.map((name) => ({ name, value: column(name) }))];
+  return result && { ...result, relation: project(result.relation, columns) };
 };
+
+const reducedJoin = (relation: PersonRelation, { partition: keys, order }: Sorting): Reduced | undefined =>
+  belowProjections(relation, [], (join, conditions, below) => {
+    const sorting = { partition: keys.map(below), order: order.map((key) => ({ ...key, value: below(key.value) })) };
+    return firstMatches(join, conditions, sorting);
+  });
 
 /** A slice keeps the first rows of each subject, so that no limit on events can lose them. */
 const firstOfSubjects = (rows: PersonRelation, sorting: Sorting): Reduced => {
@@ -105,7 +124,7 @@ const withoutDecimalKey = (
 
 /** The first row of each partition of a person's rows, with the `wanted` columns at least. */
 export const firstRowsOf = (input: PersonRelation, sorting: Sorting, wanted: readonly string[]): PersonRelation => {
-  const reduced = localUse(input) ? firstOfSubjects(input, sorting) : reducedJoin(input, [], sorting);
+  const reduced = localUse(input) ? firstOfSubjects(input, sorting) : reducedJoin(input, sorting);
   if (reduced?.isDone) return reduced.relation;
 
   const { partition: keys, order } = sorting;

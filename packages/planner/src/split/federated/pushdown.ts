@@ -75,6 +75,8 @@ export interface SplitOptions {
   readonly countsOnce?: boolean;
   /** Takes a group for one row, if the catalogue says that a person has only one in a Vault. */
   readonly trustsSingleRows?: boolean;
+  /** Adds up one side's decimals before they are multiplied or divided by values of the other. */
+  readonly sumsBeforeScaling?: boolean;
 }
 
 export interface Splitter extends SplitOptions {

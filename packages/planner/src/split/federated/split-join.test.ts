@@ -59,6 +59,8 @@ test.each(
   count(*), count(c.email), count(s.email), sum(x) FROM contact c FULL JOIN sale s ON c.email = s.email AND wave = size
   count(*), sum(v), k FROM (SELECT email, x v, size k FROM sale UNION ALL SELECT email, cost, wave + 1 FROM contact) u GROUP BY k
   count(*) FROM (SELECT email, size FROM sale UNION SELECT email, wave FROM contact) u
+  count(*), sum(cost), sum(i) FROM (SELECT cost, i, rank() OVER (PARTITION BY email, size ORDER BY wave) r FROM contact JOIN sale USING (email)) p WHERE r = 1
+  sum(k), sum(m) FROM (SELECT count(*) OVER w k, max(cost) OVER w m FROM sale LEFT JOIN contact USING (email) WINDOW w AS (PARTITION BY email, size)) p
   sum(r) FROM contact JOIN (SELECT a.email, count(*) r FROM sale a JOIN sale b USING (bill) GROUP BY 1) s USING (email)
 `),
 )('slices and joiner together answer as PostgreSQL: %s', (text) => {

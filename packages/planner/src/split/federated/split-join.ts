@@ -46,7 +46,7 @@ import { describedCuts } from '../../algebra/cuts.ts';
 import { overflowsIn } from '../../algebra/product.ts';
 import { inWholeNumbers } from './whole-numbers.ts';
 import { clippingOf, pushIntoSlice, localUse, subjectLeavesVault } from './partial-aggregate.ts';
-import { firstRowsOf } from './first-rows.ts';
+import { withoutWindow } from './windows.ts';
 import { mergedGroups, mergingFunction, withCountsOnce, type Merge } from './merged-groups.ts';
 import { splitPair } from './split-pair.ts';
 import {
@@ -180,29 +180,6 @@ const splitUnion = (splitter: Splitter, inputs: readonly PersonRelation[], pushd
     terms: columns.slice(pushdown.keys.length).map(termOf),
     required: [],
   };
-};
-
-/** The joiner can only pick a window's first rows. Throws Refusal unless the request needs no more. */
-const withoutWindow = (
-  { inputs: [input], facts, reach }: PersonRelation,
-  operator: Extract<RelationTree['operator'], { op: 'window' }>,
-  { conditions, keys, terms }: Pushdown,
-): PersonRelation => {
-  const read = [...conditions, ...keys, ...terms.flatMap(({ value = TRUE, filter }) => [value, filter])].flatMap(
-    columnsIn,
-  );
-  const [used, ...others] = operator.functions.filter(({ name }) => read.includes(name));
-  if (!used) return input!;
-  const isFirst =
-    used.fn === 'rowNumber' && valuesOf(column(used.name), assuming(facts, and(...conditions))).high === 1;
-  if (isFirst && others.length === 0 && reach !== 'vault') {
-    const wanted = input!.columns.filter((name) => read.includes(name));
-    const first = firstRowsOf(input!, { partition: operator.partition, order: operator.order }, wanted);
-    const columns = wanted.map((name) => ({ name, value: column(name) }));
-    return project(first, [...columns, { name: used.name, value: integer(1) }]);
-  }
-  const message = msg`Across Vaults, a window can pick first rows, by DISTINCT ON or by row_number() = 1 in WHERE. Any other window takes one table's own rows, before they are joined or grouped. Put it into a subquery of that table, with PARTITION BY ${SUBJECT}, vault.`;
-  throw new Refusal('SqlUnsupported', message, origins.get(operator));
 };
 
 /** Pushes a request down through one operator, or into a slice if one can run the relation. */
@@ -359,7 +336,11 @@ export const splitFederatedJoin = (
   options: SplitOptions = {},
 ): Grouping => {
   try {
-    return inWholeNumbers(splitGrouping(grouping, relation, options));
+    const split = splitGrouping(grouping, relation, options);
+    const whole = inWholeNumbers(split);
+    // A grouping that needs true fractions comes back as it is.
+    if (whole !== split || options.sumsBeforeScaling) return whole;
+    return splitFederatedJoin(grouping, relation, { ...options, sumsBeforeScaling: true });
   } catch (error) {
     const remedy = error instanceof Refusal ? REMEDIES[error.detail?.kind ?? ''] : undefined;
     if (!remedy || options[remedy]) throw error;

@@ -39,6 +39,7 @@ import {
   ROWS,
   splitTerm,
   withoutOnes,
+  type SplitOptions,
   type Splitter,
   type Pushdown,
   type Parts,
@@ -72,7 +73,7 @@ interface Sides {
   readonly isInner: boolean;
   /** The condition that a left row found a match. It is the constant TRUE if `isInner` is set. */
   readonly matched: Expression;
-  readonly countsOnce: boolean;
+  readonly options: SplitOptions;
 }
 
 /** The term over the row of NULLs that a left join puts in the place of a missing match. */
@@ -108,12 +109,26 @@ const partFromHome = (term: Term, home: Input, sides: Sides): Expression => {
   const { left, right, takesOne, matched } = sides;
   const other = home === left ? right : left;
   const meetsOneRow = (home === left && takesOne) || isPerPerson(other.relation);
-  if (term.fn === 'countDistinct' && !meetsOneRow && !sides.countsOnce) throw distinctKeyRefusal(term);
+  if (term.fn === 'countDistinct' && !meetsOneRow && !sides.options.countsOnce) throw distinctKeyRefusal(term);
   const { own, residual } = splitTerm(term, home.owns);
   const asked = home.asked.ask(own);
   const mayBeMissing = home === right && matched !== TRUE;
   const part = mayBeMissing ? call('case', matched, asked, ofNoMatch(own, right.relation)) : asked;
   return repeated(term, guarded(term, residual, part), () => askRowCount(other, sides));
+};
+
+/** No single decimal can leave its Vault, but sum(revenue / n) is sum(revenue) / n among the rows that agree in n. */
+const scaledSum = (term: Term, sides: Sides): Expression | undefined => {
+  const { value } = term;
+  if (value?.op !== 'multiply' && value?.op !== 'divide') return undefined;
+  const isSummed = (operand: Expression, i: number): boolean => {
+    const home = columnsIn(operand).length > 0 ? homeOf({ ...term, value: operand }, sides) : undefined;
+    if (!home || (i > 0 && value.op === 'divide')) return false;
+    return valuesOf(operand, home.relation.facts).type === 'decimal';
+  };
+  const summed = value.args.findIndex(isSummed);
+  if (summed < 0) return undefined;
+  return call(value.op, ...value.args.with(summed, partOf({ ...term, value: value.args[summed] }, sides)));
 };
 
 /** The term's part for one pair of rows, over columns of both sides and their placeholders. */
@@ -128,6 +143,8 @@ const partOf = (term: Term, sides: Sides): Expression => {
     const ifNot = partOf({ ...term, value: otherwise, filter: and(filter, not(call('same', when, TRUE))) }, sides);
     return call('coalesce', call('add', ifTrue, ifNot), ifTrue, ifNot);
   }
+  const scaled = sides.options.sumsBeforeScaling && fn === 'sum' ? scaledSum(term, sides) : undefined;
+  if (scaled) return scaled;
   const overLeftRows = repeated(term, ofOneRow(term), () => askRowCount(sides.left, sides));
   return repeated(term, overLeftRows, () => askRowCount(sides.right, sides));
 };
@@ -152,7 +169,7 @@ const sidesOf = (
     right: inputOf(inputs[1]!),
     takesOne: pairing.kind === 'first' || pairing.kind === 'unique',
     isInner,
-    countsOnce: splitter.countsOnce ?? false,
+    options: splitter,
     matched: isInner ? TRUE : column(pairing.matched),
   };
 };

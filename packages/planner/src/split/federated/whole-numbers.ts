@@ -44,9 +44,12 @@ const scaledProduct = (a: Scaled, b: Scaled): Scaled => {
   const places = (a.places ?? 0) + (b.places ?? 0);
   // A factor such as 100 only moves the point.
   const zeros = /^1(0+)$/.exec(String(constantIn(b.value)))?.[1]!.length ?? Infinity;
-  return zeros <= places
-    ? { value: a.value, places: places - zeros }
-    : { value: call('multiply', a.value, b.value), places: checkedPlaces(places) };
+  if (zeros <= places) return { value: a.value, places: places - zeros };
+  const product = call('multiply', a.value, b.value);
+  // A quotient has all places already, so its product is cut as it was.
+  if (places > MAX_JOINED_PLACES && [a.places, b.places].includes(MAX_JOINED_PLACES))
+    return { value: call('divide', product, integer(10 ** (places - MAX_JOINED_PLACES))), places: MAX_JOINED_PLACES };
+  return { value: product, places: checkedPlaces(places) };
 };
 
 /** A quotient is cut after the last place that a join has. */

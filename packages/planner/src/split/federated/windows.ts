@@ -1,0 +1,160 @@
+/**
+ * Rewrites a window for the joiner, which has none. First rows are picked by a join (first-rows.ts). An aggregate of a
+ * whole partition is grouped and joined back, as in linear attribution:
+ *
+ *   sum(revenue / count(*) OVER (PARTITION BY sale.id))   over   sale JOIN ad
+ */
+import { msg } from '@scs/protocol/core';
+import type { Expression, WindowFunction } from '@scs/protocol/sql';
+import { assuming, valuesOf } from '../../algebra/facts.ts';
+import { aggregate, filter, pairedWith, project, type PersonRelation } from '../../algebra/relation.ts';
+import { and, call, column, columnsIn, integer, origins, TRUE } from '../../algebra/value.ts';
+import type { Sorting } from '../../algebra/window.ts';
+import { Refusal, SUBJECT } from '../../refusal.ts';
+import { belowProjections, firstRowsOf, hasOneRowFor, readsAll } from './first-rows.ts';
+import { partition, type Pushdown } from './pushdown.ts';
+
+type Window = Extract<PersonRelation['operator'], { op: 'window' }>;
+
+const named = (names: readonly string[]) => names.map((name) => ({ name, value: column(name) }));
+const isRank = ({ fn }: WindowFunction): boolean => fn === 'rank' || fn === 'denseRank';
+const valuesIn = ({ value = TRUE, filter: where = TRUE }: Pick<WindowFunction, 'value'> & { filter?: Expression }) => [
+  value,
+  where,
+];
+
+/** The values that a window needs of each partition. A rank needs the first row's values of ORDER BY. */
+const resultsOf = (rows: PersonRelation, keys: readonly Expression[], { order, functions }: Window) => {
+  if (functions.some(isRank)) {
+    const values = order.map(({ value }) => value);
+    const relation = firstRowsOf(rows, { partition: keys, order }, [
+      ...new Set([...keys, ...values].flatMap(columnsIn)),
+    ]);
+    return { relation, keys, values };
+  }
+  const aggregates = functions.map(({ frame: _, fn, ...rest }) => ({
+    ...rest,
+    fn: fn as 'count' | 'sum' | 'min' | 'max',
+  }));
+  const groups = aggregate(rows, keys, aggregates, undefined);
+  return {
+    relation: groups.relation,
+    keys: groups.keys.map(column),
+    values: functions.map(({ name }) => column(name)),
+  };
+};
+
+/** Gives each row of `target` the results of those `rows` that agree with it in the keys. */
+const withResults = (target: PersonRelation, rows: PersonRelation, keys: readonly Expression[], window: Window) => {
+  const results = resultsOf(rows, keys, window);
+  const { where, carried } = pairedWith(target, results.relation, [...results.keys, ...results.values]);
+  const on = and(...keys.map((key, i) => call('same', key, carried[i]!)));
+  return { relation: where('first', on, []).relation, results: carried.slice(keys.length) };
+};
+
+/** Adds the window's columns. A rank is only told apart from 1, so all others are 2. */
+const withColumns = (
+  rows: PersonRelation,
+  results: readonly Expression[],
+  { order, functions }: Window,
+): PersonRelation => {
+  const rank = () =>
+    call('case', and(...order.map(({ value }, i) => call('same', value, results[i]!))), integer(1), integer(2));
+  const added = functions.map((one, i) => ({ name: one.name, value: isRank(one) ? rank() : results[i]! }));
+  return project(rows, [...named(rows.columns), ...added]);
+};
+
+const mapped = (window: Window, change: (value: Expression) => Expression): Window => ({
+  ...window,
+  partition: window.partition.map(change),
+  order: window.order.map((key) => ({ ...key, value: change(key.value) })),
+  functions: window.functions.map((one) => ({
+    ...one,
+    ...(one.value && { value: change(one.value) }),
+    ...(one.filter && { filter: change(one.filter) }),
+  })),
+});
+
+/**
+ * Takes a partition that is one row of a joined table. Its key stays in the Vault. But rows that agree in all that the
+ * join reads have the same results, so those values stand in for the key.
+ */
+const overRowsOfOneTable = (relation: PersonRelation, conditions: readonly Expression[], window: Window) => {
+  const { operator, inputs } = relation;
+  if (operator.op !== 'pairing' || operator.kind === 'first') return undefined;
+  const place = inputs.findIndex((one) => readsAll(window.partition, one) && hasOneRowFor(one, window.partition));
+  if (place < 0 || (place === 1 && operator.kind !== 'inner')) return undefined;
+  const withInput = (input: PersonRelation, where: readonly Expression[]): PersonRelation => {
+    const both = inputs.with(place, input);
+    const facts = new Map([...input.facts, ...relation.facts]);
+    const columns = [...both.flatMap((one) => one.columns), operator.matched];
+    return filter(
+      { ...relation, inputs: both, columns, facts, depth: Math.max(relation.depth, input.depth + 1) },
+      and(...where),
+    );
+  };
+  const [own, across] = partition(conditions, (one) => readsAll([one], inputs[place]!));
+  const kept = filter({ ...inputs[place]!, depth: relation.depth }, and(...own));
+  const read = [
+    operator.on,
+    ...across,
+    ...window.order.map(({ value }) => value),
+    ...window.functions.flatMap(valuesIn),
+  ];
+  const keys = [...new Set(read.flatMap(columnsIn))].filter((name) => kept.columns.includes(name)).map(column);
+  const extended = withResults(kept, withInput(aggregate(kept, keys, [], undefined).relation, across), keys, window);
+  return { relation: withColumns(withInput(extended.relation, across), extended.results, window) };
+};
+
+const withPartitionResults = (input: PersonRelation, window: Window): PersonRelation => {
+  const names = window.functions.map(({ name }) => name);
+  const inJoin = belowProjections(input, names, (join, conditions, below) =>
+    overRowsOfOneTable(join, conditions, mapped(window, below)),
+  );
+  if (inJoin) return inJoin.relation;
+  const { relation, results } = withResults(input, input, window.partition, window);
+  return withColumns(relation, results, window);
+};
+
+/** A key after the first item of ORDER BY only breaks ties, and has no order of its own. */
+const withoutTieBreakers = ({ partition: keys, order }: Window, { facts }: PersonRelation): Sorting => {
+  const tieBreaker = order.findIndex(({ value }) => valuesOf(value, facts).type === 'key');
+  return { partition: keys, order: tieBreaker > 0 ? order.slice(0, tieBreaker) : order };
+};
+
+const withoutUnread = (relation: PersonRelation, read: readonly string[]): PersonRelation => {
+  const { operator, inputs } = relation;
+  const isUnread = operator.op === 'window' && !operator.functions.some(({ name }) => read.includes(name));
+  return isUnread ? withoutUnread(inputs[0]!, read) : relation;
+};
+
+/** A relation without the window, which answers the request as well. Throws Refusal if there is none. */
+export const withoutWindow = (
+  { inputs, facts, reach }: PersonRelation,
+  operator: Window,
+  { conditions, keys, terms }: Pushdown,
+): PersonRelation => {
+  const read = [...conditions, ...keys, ...terms.flatMap(({ value = TRUE, filter: where }) => [value, where])].flatMap(
+    columnsIn,
+  );
+  const functions = operator.functions.filter(({ name }) => read.includes(name));
+  const [first] = functions;
+  if (!first) return inputs[0]!;
+  const sorted = [...operator.partition, ...operator.order.map(({ value }) => value), ...functions.flatMap(valuesIn)];
+  const input = withoutUnread(inputs[0]!, [...read, ...sorted.flatMap(columnsIn)]);
+  const sorting = withoutTieBreakers(operator, input);
+  const isFirst =
+    functions.length === 1 && valuesOf(column(first.name), assuming(facts, and(...conditions))).high === 1;
+  const hasNoTies = first.fn === 'rowNumber' || (isRank(first) && sorting.order.length < operator.order.length);
+  const isOfAllRows = ({ fn, frame }: WindowFunction): boolean =>
+    ['count', 'sum', 'min', 'max'].includes(fn) && frame.start === null && frame.end === null;
+
+  if (reach !== 'vault' && isFirst && hasNoTies) {
+    const wanted = input.columns.filter((name) => read.includes(name));
+    return project(firstRowsOf(input, sorting, wanted), [...named(wanted), { name: first.name, value: integer(1) }]);
+  }
+  if (reach !== 'vault' && ((isFirst && isRank(first)) || functions.every(isOfAllRows)))
+    return withPartitionResults(input, { ...operator, functions });
+  const message = msg`Across Vaults, a window can aggregate a whole partition, or pick first rows by a row number or rank of 1 in WHERE. Any other window takes one table's own rows, before they are joined or grouped. Put it into a subquery of that table, with PARTITION BY ${SUBJECT}, vault.`;
+  throw new Refusal('SqlUnsupported', message, origins.get(operator));
+};
