@@ -24,10 +24,10 @@ export interface StudyGroup {
   readonly as: RunAs;
 }
 
-export const foundStudyGroup = async (): Promise<StudyGroup> => {
+export const foundStudyGroup = async (withSigner = false): Promise<StudyGroup> => {
   const [cluster, { images, measurement }] = await Promise.all([
     embeddedCluster(true, CLUSTER),
-    buildImages(['scs-reader', 'scs-devnet']),
+    buildImages(['scs-reader', 'scs-devnet'], withSigner),
   ]);
   const kubectl = await kubectlOf(cluster.kubeconfig);
   const group = await makeGroup(CLUSTER, measurement, true, { group: GROUP, catalogue: FILES.tables });

@@ -2,7 +2,7 @@
  * The study of examples/hospitals on a pilot's pods. Two hospitals join by invitation, with 8,000
  * patients each. Alder must approve, and birch goes down half-way.
  */
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -12,11 +12,13 @@ import type { Task } from '@scs/protocol/resources';
 import type { StatementRequest } from '@scs/protocol/rules';
 import { step } from '../../tools/scripts/host/progress.ts';
 import type { Kubectl } from '../../tools/cluster/kubectl.ts';
+import { localRef } from '../../tools/images/oci/build-image.ts';
 import { withDuckDb } from '../../tools/demo/data.ts';
 import { repository } from '../../tools/demo/folders.ts';
 import type { DemoGroup } from '../../tools/demo/group.ts';
 import { until, waitForVault } from '../../tools/demo/system.ts';
 import { admitMembers, HOSPITALS, importPatients, PATIENTS, type RunAs } from '../group/pilot-members.ts';
+import { FILES } from './examples/hospitals.ts';
 import { PATIENCE_MS } from './installation/system.ts';
 import { useOwnCluster } from './own-cluster.ts';
 import { foundStudyGroup, untilExplained } from './study-group.ts';
@@ -84,7 +86,7 @@ const expectNear = (estimate: Estimate | null | undefined, value: number): void 
 };
 
 useOwnCluster(async () => {
-  ({ group, kubectl, as } = await step('a pilot without a chain', foundStudyGroup));
+  ({ group, kubectl, as } = await step('a pilot without a chain', () => foundStudyGroup(true)));
   await step('an analyst and two hospitals join', () => admitMembers(as, repository));
   await step('their Vaults and records', () => Promise.all(HOSPITALS.map(openVault)));
 });
@@ -188,4 +190,64 @@ test('I1: a linear, a logistic and a Poisson model complete, hold the truth, and
     async () => (await tasks()).every(({ spec, status }) => !spec.fit || status?.state === 'completed') || undefined,
   );
   expect(await as('institute', 'kubectl symphony verify -f families')).toMatch(/^ok +step poisson /m);
+});
+
+const installSigner = async (): Promise<void> => {
+  const user = await kubectl('auth', 'whoami', '-o=jsonpath={.status.userInfo.username}');
+  await as('institute', 'kubectl symphony group amend --add-user system:serviceaccount:signer:scs-signer');
+  await as(
+    'operator',
+    `kubectl create namespace signer
+    kubectl -n signer create secret generic scs-signer-keys --from-file=institute/keys/submitter-institute
+    helm install scs-signer ${repository}/charts/scs-signer -n signer --set-file genesis=genesis.bin \\
+      --set 'users={${user}},taskNamespace=analysts,image.signer=${localRef('scs-signer')}'
+    kubectl rollout status -n signer deployment/scs-signer --timeout=400s`,
+  );
+};
+
+test('an applied Task of SQL alone counts by site, and the plugin then finds that answer stored', async () => {
+  const { sql } = parse(await readFile(FILES.bySite, 'utf8')).spec;
+  await writeFile(join(group.folder, 'by-site.sql'), sql);
+  await Promise.all([
+    installSigner(),
+    as('alder', 'kubectl symphony vault approve hospital -n alder -f by-site.sql --for institute'),
+  ]);
+  const explained = () => as('institute', 'kubectl symphony sql -f by-site.sql --budget 3% --explain 2>&1 || true');
+  const isApproved = async () => /birch\/hospital(?![^]*approval)/.test(await explained()) || undefined;
+  await until('both Vaults and the approval', PATIENCE_MS, isApproved, explained, 10_000);
+
+  await kubectl('apply', '-n', 'analysts', '-f', FILES.bySite);
+  const applied = async (): Promise<Task> =>
+    JSON.parse(await kubectl('get', 'task/by-site', '-n', 'analysts', '-o=json'));
+  const ended = async () => {
+    const { status } = await applied();
+    return status?.conditions?.some((one) => one.type !== 'Reconciling' && one.status === 'True') ? status : undefined;
+  };
+  const status = await until(
+    'the answer',
+    PATIENCE_MS,
+    ended,
+    async () => `: ${(await applied()).status?.message}`,
+    3000,
+  );
+  expect(status).toMatchObject({ coverage: { complete: true, answered: 2 }, budget: { used: '3%' } });
+
+  const template = '-o=go-template={{index .data "result.json" | base64decode}}';
+  const { rows } = JSON.parse(await kubectl('get', 'secret/by-site-result', '-n', 'analysts', template)).statements[0];
+  const expected = await withDuckDb(async (db) => {
+    const sites = HOSPITALS.map(
+      (name) => `SELECT *, '${name}/hospital' AS vault FROM '${group.folder}/records/${name}/study.patient.csv'`,
+    );
+    await db.run(`CREATE SCHEMA study; CREATE TABLE study.patient AS ${sites.join(' UNION ALL ')}`);
+    return (await db.runAndReadAll(sql)).getRowsJS();
+  });
+  expect(rows.map(({ vault }: { vault: string | null }) => vault)).toEqual(expected.map(([vault]) => vault));
+  for (const [i, [, count]] of expected.entries()) expectNear(rows[i].count, Number(count));
+
+  const before = (await tasks()).length;
+  const again = JSON.parse(await as('institute', 'kubectl symphony sql -f by-site.sql --budget 3% -o json'));
+  expect(again.statements[0].rows).toEqual(rows);
+  expect(await tasks()).toHaveLength(before);
+  for (const { name } of again.tasks)
+    expect(await as('institute', `kubectl symphony verify task/${name}`)).toMatch(/^ok +sql /m);
 });

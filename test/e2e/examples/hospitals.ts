@@ -13,6 +13,7 @@ export const FILES = {
   policy: inExamples('governance/study.yaml'),
   report: inExamples('hospitals/report.sql'),
   study: inExamples('hospitals/study.yaml'),
+  bySite: inExamples('hospitals/by-site.yaml'),
   cohort: inExamples('hospitals/cohort.sql'),
   conditions: inExamples('hospitals/conditions.csv'),
 };

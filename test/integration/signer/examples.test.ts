@@ -25,10 +25,10 @@ import { realClock } from '@scs/runtime';
 const EXAMPLES = join(import.meta.dirname, '../../../examples');
 const isTask = (file: string): boolean => /^kind: Task$/m.test(readFileSync(join(EXAMPLES, file), 'utf8'));
 const WITH_FILES = ['compute/own-program.yaml', 'predictor/audience.yaml', 'propensity/audience.yaml'];
-/** It needs a pilot, in which `house-rules.long.test.ts` has the signer answer it. */
-const OF_A_PILOT = 'gitops/resources/task.yaml';
+/** These need a pilot, in which `house-rules.long.test.ts` and `study.long.test.ts` have the signer answer them. */
+const OF_A_PILOT = ['gitops/resources/task.yaml', 'hospitals/by-site.yaml'];
 const WITHOUT_FILES = globSync('**/*.yaml', { cwd: EXAMPLES }).filter(
-  (file) => isTask(file) && !WITH_FILES.includes(file) && file !== OF_A_PILOT,
+  (file) => isTask(file) && !WITH_FILES.includes(file) && !OF_A_PILOT.includes(file),
 );
 
 const vaults = enterprises.map((name) => `${name}/shoppers`);
