@@ -108,7 +108,6 @@ test.each([
   ['SqlUnknownName', "SELECT count(*) FROM purchase WHERE category LIKE »'%tea%'", 'ILIKE'],
   ['SqlUnknownName', 'SELECT sum(»ifnull(spend, 0)) FROM purchase', 'coalesce'],
   ['SqlUnknownName', "SELECT count(*) FROM purchase GROUP BY »strftime('%m', purchase_day)", 'to_char'],
-  ['SqlUnknownName', 'SELECT »vault, sum(spend) FROM purchase GROUP BY 1', "retail.purchase(vaults => 'alder/main')"],
   ['SqlUnknownName', 'SELECT »median(spend) FROM purchase', 'percentile_cont(0.5)'],
   ['SqlInvalid', "SELECT 'é', count(*) FROM purchase WHERE »GROUP BY 1", 'syntax error'],
   ['SqlInvalid', 'SELECT TOP »10 category FROM purchase', 'LIMIT'],

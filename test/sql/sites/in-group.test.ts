@@ -5,6 +5,8 @@ import { sqlCheck } from '@scs/client/internal/sql/text-check.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { send } from '@scs/operator/internal/signer/masters/group.ts';
 import { mastersOf } from '@scs/operator/internal/signer/masters/masters.ts';
+import { nextStep } from '@scs/operator/internal/signer/masters/next-step.ts';
+import type { Step } from '@scs/operator/internal/signer/records.ts';
 import { sealRuleNote } from '@scs/proto';
 import { parseEpsilon, rhoOfEpsilon } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
@@ -143,4 +145,23 @@ test.each([BY_SITE, `SELECT count(*) FROM person; ${WITH_TOTAL}`])('the signer a
   expect(sitesIn({ ...printed, statements: printed.statements.slice(-1) })).toEqual(vaultNames);
   expect(coverage).toMatchObject({ complete: true, answered: 3, total: 3 });
   expect(answer.warnings.map(({ text }) => text).join()).not.toContain('only a part');
+});
+
+test('under a lower quorum, the signer does without a Vault whose step has failed', async () => {
+  const [applied, signer] = [aManifest({ sql: BY_SITE, coordination: { quorum: 2 } }), await signerIn(group)];
+  const steps: Step[] = [];
+  const retried: Step[] = [];
+  while (!steps.at(-1)?.answers) {
+    const record = { version: 1 as const, id: 'a'.repeat(20), ...applied.metadata, steps, retried };
+    const step = await nextStep(signer, applied, { ...record, attempt: retried.length + 1 });
+    const failure = { reason: 'QuorumUnreachable', message: '', isFree: true, isPassing: true, atMs: 0 };
+    if (step.only?.[0] === vaultNames[1]) retried.push({ ...step, failure });
+    else steps.push(step);
+    if (steps.at(-1) === step) await send(signer, step, step.unsent!);
+    expect(retried.length).toBeLessThan(2);
+  }
+  const { answer, coverage } = await mastersOf(signer).answer(steps.at(-1)!);
+  expect(sitesIn(JSON.parse(answer.files['result.json']!) as Printed)).toEqual(vaultNames.toSpliced(1, 1));
+  expect(coverage).toMatchObject({ complete: false, missing: [{ vault: vaultNames[1] }] });
+  expect(answer.warnings.map(({ code }) => code)).toContain('incomplete-result');
 });

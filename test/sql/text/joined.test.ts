@@ -2,6 +2,8 @@
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, expect, test } from 'vitest';
+import { reviewRequest } from '@scs/client/internal/permissions/whole-plan.ts';
+import { questionOf, type StatementRequest } from '@scs/protocol/rules';
 import { sqlCheck } from '@scs/client/internal/sql/text-check.ts';
 import { parseEpsilon, rhoOfEpsilon } from '@scs/protocol/core';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
@@ -63,6 +65,11 @@ test("the search is an ordinary Task of its side's Vaults, within the question's
   const spent = group.created.reduce((sum, { spec }) => sum + rhoOfEpsilon(parseEpsilon(spec.privacy.epsilon)), 0n);
   expect(spent).toBeLessThanOrEqual(45_000n);
   for (const task of group.created) expect((await sqlCheck(task, CATALOGUE)).problem).toBeUndefined();
+
+  for (const { spec } of group.created) {
+    const request = { ...questionOf(spec, ''), sql: spec.sql, parameters: [], state: 'waiting' } as Partial<StatementRequest>;
+    expect((await reviewRequest(request as StatementRequest, CATALOGUE)).problem).toBeUndefined();
+  }
 
   group.reset(TWO_SIDES);
   const steps = await signerSteps(group, { sql: BY_CODE });
