@@ -115,6 +115,8 @@ export class SettlingGroup implements AsyncDisposable {
   published: Published = {};
   /** Other Tasks are recorded, and then refused. */
   settles: (task: Task) => boolean = () => true;
+  /** The time at which Tasks are admitted. */
+  now = (): Date => NOW;
   /** These Tasks end as if their Vaults had refused. */
   rejects: (task: Task) => boolean = () => false;
 
@@ -178,7 +180,7 @@ export class SettlingGroup implements AsyncDisposable {
     const settled = await settledTask({
       genesis: this.#genesis,
       resultKey: RESULT_KEY,
-      at: NOW.getTime(),
+      at: this.now().getTime(),
       admit: { type: 'task.admit', uid, name, namespace: NAMESPACE, spec, user: 'roastery' },
       prepare: offerTables,
     });

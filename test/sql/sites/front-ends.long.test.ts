@@ -13,8 +13,10 @@ import { repository } from '../../../tools/demo/folders.ts';
 import { SettlingGroup } from '../front-ends/settling-group.ts';
 
 const group = await SettlingGroup.start();
+group.now = () => new Date();
 afterAll(() => group[Symbol.asyncDispose]());
 
+const CONNECTION = { ...group.files, namespace: 'roastery' };
 const BY_SITE = 'SELECT vault, count(*) FROM person GROUP BY 1 ORDER BY 1';
 const PYTHON = `
 import json, sys, symphony_scs
@@ -23,20 +25,31 @@ with symphony_scs.connect(**json.loads(sys.argv[1])) as client:
 `;
 
 test.each<[string, () => Promise<string>]>([
-  ['the library', async () => JSON.stringify((await (await connect(group.files)).ask(BY_SITE, { budget: 1 })).rows)],
+  ['the library', async () => JSON.stringify((await (await connect(CONNECTION)).ask(BY_SITE, { budget: 1 })).rows)],
   [
     'Python',
     async () => {
       const env = await pythonEnvironment(`${repository}/cli/src/main.ts`);
-      return (await promisify(execFile)('python3', ['-c', PYTHON, JSON.stringify(group.files), BY_SITE], { env })).stdout;
+      return (await promisify(execFile)('python3', ['-c', PYTHON, JSON.stringify(CONNECTION), BY_SITE], { env }))
+        .stdout;
     },
   ],
   [
     'the console',
     async () => {
-      const settings = { ...settingsWith(group.files), out: () => undefined, opensBrowser: false };
+      const settings = {
+        ...settingsWith(group.files),
+        now: () => new Date(),
+        out: () => undefined,
+        opensBrowser: false,
+      };
       const session = new Session(settings);
-      const routes = sqlRoutes({ settings, session, fitter: session, toReply: async (work) => ({ value: await work() }) });
+      const routes = sqlRoutes({
+        settings,
+        session,
+        fitter: session,
+        toReply: async (work) => ({ value: await work() }),
+      });
       const form = { sql: BY_SITE, namespace: 'roastery', usage: 'analytics', budget: '1', within: '', quorum: 'all' };
       expect(await routes.quote({ ...form, fresh: false })).toMatchObject({ estimate: { statements: [{ cells: 3 }] } });
       const id = '00000000-0000-4000-8000-000000000000';
@@ -49,10 +62,14 @@ test.each<[string, () => Promise<string>]>([
     async () => {
       const stop = new AbortController();
       const listening = Promise.withResolvers<string>();
-      const ran = group.run(['serve', '--cap', '99'], { signal: stop.signal, onOut: listening.resolve });
+      const ran = group.run(['serve', '--cap', '99'], {
+        now: new Date(),
+        signal: stop.signal,
+        onOut: listening.resolve,
+      });
       const client = new Client(await listening.promise);
       await client.connect();
-      await client.query("SET scs.budget = '1'");
+      await client.query("SET scs.budget = '1%'");
       const { rows } = await client.query(BY_SITE);
       await client.end();
       stop.abort();

@@ -67,7 +67,12 @@ test("the search is an ordinary Task of its side's Vaults, within the question's
   for (const task of group.created) expect((await sqlCheck(task, CATALOGUE)).problem).toBeUndefined();
 
   for (const { spec } of group.created) {
-    const request = { ...questionOf(spec, ''), sql: spec.sql, parameters: [], state: 'waiting' } as Partial<StatementRequest>;
+    const request = {
+      ...questionOf(spec, ''),
+      sql: spec.sql,
+      parameters: [],
+      state: 'waiting',
+    } as Partial<StatementRequest>;
     expect((await reviewRequest(request as StatementRequest, CATALOGUE)).problem).toBeUndefined();
   }
 
