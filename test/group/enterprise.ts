@@ -43,7 +43,9 @@ export const offerNotes = async (group: Group, context: VaultContext): Promise<s
 };
 
 export interface ServingOptions
-  extends Pick<VaultOffer, 'period' | 'matching' | 'labels' | 'sharedNoise'>, Pick<SliceOptions, 'measurement'> {
+  extends
+    Pick<VaultOffer, 'period' | 'matching' | 'labels' | 'sharedNoise' | 'attributes'>,
+    Pick<SliceOptions, 'measurement'> {
   /** For the second Vault of an enterprise, whose first one starts the aggregators. */
   readonly onlySlices?: boolean;
   /** For a group whose catalogue changes. Otherwise the Vault knows only that of the genesis. */

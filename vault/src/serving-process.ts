@@ -114,6 +114,7 @@ const listenForOperator = async (
   const admin = await startAdmin(
     {
       ...context,
+      attributes: manifest.attributes,
       upkeep: maintenance,
       activation,
       folders,

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { tryChanges, type Catalogue, type CatalogueChange } from '@scs/protocol/catalogue';
 import { MAX_CATALOGUE_CHANGES, Seat } from '@scs/protocol/governance';
-import { tableOf } from '@scs/protocol/sql';
+import { tableOf, tablesOf } from '@scs/protocol/sql';
 import { parseYaml, ScsError, UsageError } from '@scs/client/core';
 import { rulesInForce, tryFindGenesis } from '@scs/client/cluster';
 import { isTableFile, parseTableFile } from '@scs/client/tables';
@@ -88,14 +88,16 @@ const nextCatalogue = async (
 };
 /**
  * Lists the tables (domains) that get a stored field with `directlyQueryable`, but still have no
- * column in SQL. Despite its name, that setting does not make the field a column.
+ * column in SQL. That setting makes no column of a number.
  */
 const addedWithoutColumns = (base: Catalogue, changes: readonly CatalogueChange[]): readonly string[] => {
   const { catalogue } = tryChanges(base, changes);
   const domains = changes.flatMap((change) =>
     change.kind === 'addCanonical' && change.attribute.directlyQueryable ? [change.attribute.domain] : [],
   );
-  return [...new Set(domains)].filter((domain) => tableOf(catalogue, domain)?.columns.length === 0);
+  return [...new Set(domains)].filter(
+    (domain) => tableOf(catalogue, domain) && !tablesOf(catalogue).some(({ name }) => name === domain),
+  );
 };
 
 /**
@@ -117,7 +119,7 @@ const checkCatalogueFile = async (
   if (!next) return;
   for (const domain of addedWithoutColumns(next.catalogue, changes))
     invocation.err(
-      `Warning: SQL will see no table ${domain}, because directlyQueryable makes no column. A table file makes one of each line.`,
+      `Warning: SQL will see no table ${domain}, because directlyQueryable makes no column of a number. A table file makes one of each line.`,
     );
 };
 

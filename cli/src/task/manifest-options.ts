@@ -1,6 +1,6 @@
 /** The options that `resolve`, `sign` and `submit` share, so that they agree. */
 import * as z from 'zod';
-import { OwnAttribute, ownOfManifest, type OwnAttributesOf } from '@scs/protocol/catalogue';
+import { OwnAttribute, ownOfManifest, type CatalogueWithOwn } from '@scs/protocol/catalogue';
 import { parseYamlWithSchema, readText, UsageError } from '@scs/client/core';
 import { accuracyOf, boundsOption } from '@scs/client/sql';
 import type { PlanOptions } from '@scs/client/submit';
@@ -27,18 +27,21 @@ const sizeBandsOf = (invocation: Invocation<'vaults'>): readonly number[] | unde
   return text.split(',').map(Number);
 };
 
-/** Reads a Vault's own attributes from its manifest, whether or not they are in force yet (S3). */
-const ownAttributes = async (invocation: Invocation<'vault-manifest'>): Promise<OwnAttributesOf | undefined> => {
+/** Adds a Vault's own attributes from its manifest, whether or not they are in force yet (S3). */
+const withOwnAttributes = async (
+  invocation: Invocation<'vault-manifest'>,
+  catalogue: CatalogueWithOwn,
+): Promise<CatalogueWithOwn> => {
   const file = invocation.text('vault-manifest');
-  if (file === undefined) return undefined;
+  if (file === undefined) return catalogue;
   const { metadata, spec } = parseYamlWithSchema(
     VaultManifest,
     await readText(file, 'a Vault manifest'),
     file,
     'VaultManifestInvalid',
   );
-  const own = ownOfManifest(spec.attributes);
-  return (vault) => (vault === `${metadata.namespace}/${metadata.name}` ? own : undefined);
+  const vault = `${metadata.namespace}/${metadata.name}`;
+  return { ...catalogue, own: { ...catalogue.own, [vault]: ownOfManifest(spec.attributes) } };
 };
 
 /** Throws UsageError. */
@@ -48,8 +51,10 @@ export const planOptions = (
 ): PlanOptions => ({
   onNotes,
   sizeBands: sizeBandsOf(invocation),
-  rules: (genesis) => rulesWithOverride(invocation, genesis),
-  ownAttributes: () => ownAttributes(invocation),
+  rules: async (genesis) => {
+    const rules = await rulesWithOverride(invocation, genesis);
+    return { ...rules, catalogue: await withOwnAttributes(invocation, rules.catalogue) };
+  },
   onProgress: progressPrinter(invocation),
   today: invocation.text('today'),
   // These are parsed on use, because a manifest without SQL ignores them.

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { OwnAttribute, ownOfManifest } from '@scs/protocol/catalogue';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import type { Invocation } from '../shell/command.ts';
 import { catalogueOfVault } from './own-catalogue.ts';
@@ -10,10 +11,10 @@ const served = { domains: [], canonicalAttributes: [], queryAttributes: [] };
 const TOO_OLD = 'Usage: unknown command\ncommand terminated with exit code 2';
 
 /** A fake kubectl answers one verb, and fails with `failure` for any other. */
-const askVault = (verb: string, failure: string) => {
+const askVault = (verb: string, failure: string, more: object = {}) => {
   const folder = mkdtempSync(join(tmpdir(), 'scs-catalogue-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const script = `#!/bin/sh\ncase "$*" in *${verb}) echo '${JSON.stringify({ served })}';; *) echo '${failure}' >&2; exit 1;; esac`;
+  const script = `#!/bin/sh\ncase "$*" in *${verb}) echo '${JSON.stringify({ served, ...more })}';; *) echo '${failure}' >&2; exit 1;; esac`;
   writeFileSync(join(folder, 'kubectl'), script, { mode: 0o755 });
   const { signal } = new AbortController();
   const invocation: Partial<Invocation> = { signal, text: () => undefined, flag: () => false, variable: () => folder };
@@ -26,3 +27,12 @@ test.each(['catalogue', 'tables'])('C5: an owner plans with what the Vault answe
 
 test("C5: the masters' catalogue does not replace that of a Vault that is away", () =>
   expect(askVault('none', 'unexpected EOF')).rejects.toMatchObject({ code: 'VaultUnreachable' }));
+
+test("S3: an owner plans with the Vault's own attributes too", async () => {
+  const points = { name: 'points', domain: 'sale', local: 'P', type: 'integer', kind: 'aggregate', unit: 'number' };
+  const attributes = [OwnAttribute.parse(points)];
+  expect(await askVault('catalogue', TOO_OLD, { own: { vault: 'alder/main', attributes } })).toEqual({
+    ...served,
+    own: { 'alder/main': ownOfManifest(attributes) },
+  });
+});

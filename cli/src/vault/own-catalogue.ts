@@ -1,6 +1,6 @@
 /** Asks a Vault for its tables. In a pilot they need not be those that the masters show. */
 import * as z from 'zod';
-import { Catalogue } from '@scs/protocol/catalogue';
+import { Catalogue, OwnAttribute, ownOfManifest, type CatalogueWithOwn } from '@scs/protocol/catalogue';
 import type { Genesis } from '@scs/protocol/governance';
 import { besideVault, rulesInForce } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
@@ -8,10 +8,13 @@ import type { Invocation } from '../shell/command.ts';
 import { execInVault } from './exec.ts';
 import { eachLine } from './verb.ts';
 
-const Answer = z.object({ served: Catalogue });
+const Answer = z.object({
+  served: Catalogue,
+  own: z.object({ vault: z.string(), attributes: z.array(OwnAttribute) }).optional(),
+});
 
 /** Undefined if the Vault is too old for the verb. */
-const served = async (invocation: Invocation, vault: string, verb: string): Promise<Catalogue | undefined> => {
+const served = async (invocation: Invocation, vault: string, verb: string): Promise<CatalogueWithOwn | undefined> => {
   let answer: unknown;
   try {
     await execInVault(invocation, { vault, args: [verb], read: eachLine((line) => (answer = JSON.parse(line))) });
@@ -19,7 +22,8 @@ const served = async (invocation: Invocation, vault: string, verb: string): Prom
     if (error instanceof ScsError && error.code === 'VaultTooOld') return undefined;
     throw error;
   }
-  return Answer.parse(answer).served;
+  const { served: catalogue, own } = Answer.parse(answer);
+  return own ? { ...catalogue, own: { [own.vault]: ownOfManifest(own.attributes) } } : catalogue;
 };
 
 /** Returns the Vault's catalogue, or the masters' if the Vault is too old. Throws ScsError. */

@@ -18,6 +18,7 @@ import { withColumnsLinkedIn } from './algebra/tables-read.ts';
 import type { Postgres } from './postgres/postgres.ts';
 import { reportJoin } from './bind/join-identifier.ts';
 import { withDeclaredMeaning } from './bind/declared/statement.ts';
+import { choicesWithOwners, withFurtherColumns } from './bind/further-columns.ts';
 import { choicesWithLists } from './bind/site-column.ts';
 import { tablesTogether } from './bind/several-tables.ts';
 import { distinctAggregates, overOf, withAggregatesOver } from './assemble/sums-statements.ts';
@@ -62,12 +63,14 @@ const planPart = (
     sites,
   } = planStatement({ ...parsed, ...rewritten }, { postgres, tables, planner, catalogue });
   const statement = plansWith({ planner }, 'centredIndicators') ? withCentredIndicators(plain) : plain;
+  const choices = choicesWithLists(parsed.choices, { reads, ...(sites && { sites }) });
+  const read = (matching?.reads ?? reads).map(({ table }) => table);
   return {
     statement: lookalike ? { ...statement, lookalike } : statement,
     blocks: withItsPreliminaries(statement).flatMap(({ blocks }) => blocks),
     reads,
     matching,
-    choices: choicesWithLists(parsed.choices, { reads, ...(sites && { sites }) }),
+    choices: choicesWithOwners(parsed, choices, read, matching !== undefined),
     start: parsed.tokens[0]!.start,
   };
 };
@@ -110,7 +113,7 @@ const planOnce = (
   today?: string,
   advises = false,
 ): Report => {
-  const knownTables = tablesOf(catalogue);
+  const tables = tablesOf(catalogue);
   const signed = signedText(given, catalogue, postgres, today);
   const { lookalike, planner } = given;
   const source = { ...signed.source, ...(lookalike && { lookalike }), ...(planner !== undefined && { planner }) };
@@ -118,9 +121,10 @@ const planOnce = (
   let start = 0;
   const planAlone = (text: string): Report => planOnce({ text, name: given.name, planner }, catalogue, postgres);
   let latest: ParsedStatement | undefined;
-  try {
+  const parse = (): ParsedStatement[] => parseStatements(source.text, postgres);
+  const planOver = (knownTables: readonly Table[]): Report => {
     const parts: ReportPart[] = [];
-    for (const parsed of parseStatements(source.text, postgres)) {
+    for (const parsed of parse()) {
       start = parsed.tokens[0]!.start;
       latest = parsed;
       const part = planPart(parsed, given, knownTables, catalogue, postgres);
@@ -133,10 +137,13 @@ const planOnce = (
     const planned = { source, today: signed.today, planner: plannersFrom(planner)[0]!, older: [] };
     const report = { ...planned, ...combined, measuresLosses };
     return preliminariesOf(report).length > 0 ? { ...report, catalogue } : report;
+  };
+  try {
+    return withFurtherColumns(tables, parse, planOver);
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
     const runs = (text: string): boolean => isPlannedAsJoin(text, catalogue, postgres);
-    const advised = advises && latest ? withNearestJoin(error, latest, { tables: knownTables, postgres }, runs) : error;
+    const advised = advises && latest ? withNearestJoin(error, latest, { tables, postgres }, runs) : error;
     throw signed.locate(advised, start);
   }
 };

@@ -28,6 +28,7 @@ import { checkRows } from './assemble/check-plan.ts';
 import { identifierIn, matchingBy } from './bind/join-identifier.ts';
 import type { Context, Query } from './bind/scope.ts';
 import { withDeclaredMeaning } from './bind/declared/statement.ts';
+import { choicesWithOwners, withFurtherColumns } from './bind/further-columns.ts';
 import { tablesTogether } from './bind/several-tables.ts';
 import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { signedText, type SignedText } from './parse/signed-text.ts';
@@ -124,11 +125,10 @@ const parseOnlyStatement = (text: string, postgres: Postgres): ParsedStatement =
 /** The context for planning. Its `outermost` is the SELECT after all rewriting. */
 const rowsContext = (
   parsed: ParsedStatement,
-  catalogue: Catalogue,
+  tables: readonly Table[],
   postgres: Postgres,
   { matchedBy, rewrite }: RowsOptions,
 ): Context => {
-  const tables = tablesOf(catalogue);
   const declared = withDeclaredMeaning(parsed.select, tables, postgres);
   const select = rewrite ? rewrite(declared.select) : declared.select;
   const report = matchedBy ? { matching: matchingBy(matchedBy, { ...parsed, select }, tables) } : {};
@@ -230,19 +230,21 @@ export const planRows = (
 ): PlannedRows => {
   const { locate, ...signed } = signedText(given, catalogue, postgres, today);
   const errors = new ErrorLocator(locate, options.matchedBy);
-  return errors.run(() => {
-    const parsed = parseOnlyStatement(signed.source.text, postgres);
+  const parse = (): ParsedStatement => parseOnlyStatement(signed.source.text, postgres);
+  const planOver = (known: readonly Table[]): PlannedRows => {
+    const parsed = parse();
     errors.statementStart = parsed.tokens[0]!.start;
-    const context = rowsContext(parsed, catalogue, postgres, options);
+    const context = rowsContext(parsed, known, postgres, options);
     const select = context.outermost;
     const people = planPeople(select, context);
     const { relation, columns } = people;
     checkOneRowEach(relation, select, options);
     const tables = tablesTogether(context.report.reads ?? [], catalogue);
+    const choices = choicesWithOwners(parsed, parsed.choices, tables, false);
     return {
       ...signed,
       tables: withColumnsLinkedIn([relation], tables, context.tables),
-      vaults: options.matchedBy ? undefined : commonChoice([{ choices: parsed.choices, start: errors.statementStart }]),
+      vaults: options.matchedBy ? undefined : commonChoice([{ choices, start: errors.statementStart }]),
       warnings: distinctNotes([...context.warnings, ...keyWarnings(people), ...limitWarnings(relation)]),
       relation,
       subject: columns.find(({ value }) => value.type === 'subject')!.name,
@@ -256,5 +258,6 @@ export const planRows = (
           return plan;
         }),
     };
-  });
+  };
+  return errors.run(() => withFurtherColumns(tablesOf(catalogue), () => [parse()], planOver));
 };

@@ -44,10 +44,12 @@ export { OwnAttribute } from './own-attribute-spec.ts';
 export {
   deriveOwnAttribute,
   localColumn,
+  ownIn,
   ownName,
   ownOfManifest,
   parseOwnName,
   stateIn,
+  type CatalogueWithOwn,
   type OwnAttributesOf,
 } from './own-attributes.ts';
 export { hashGroup, semanticHashKey } from './semantic-hash.ts';

@@ -3,7 +3,13 @@
  * like any other (rules S2, S3, S8). Its name begins with the Vault's name. Its source column is
  * `local/<type>/<name>`, which cannot collide with a canonical attribute.
  */
-import { MeasureBounds, type CanonicalAttribute, type DerivationRule, type QueryAttribute } from './catalogue.ts';
+import {
+  MeasureBounds,
+  type CanonicalAttribute,
+  type Catalogue,
+  type DerivationRule,
+  type QueryAttribute,
+} from './catalogue.ts';
 import { derivationProblem } from './catalogue-problem.ts';
 import type { OwnAttribute } from './own-attribute-spec.ts';
 
@@ -21,6 +27,19 @@ export interface OwnAttributesRecord {
 }
 /** Looks up the own attributes of the Vault `namespace/name`, if it has any. */
 export type OwnAttributesOf = (vault: string) => OwnAttributesRecord | undefined;
+
+/**
+ * A catalogue as a client reads it. `own` has the Vaults' own attributes in their present states, by Vault. They are no
+ * part of the semantic version, and masters and Vaults never read them from here.
+ */
+export interface CatalogueWithOwn extends Catalogue {
+  readonly own?: Readonly<Record<string, OwnAttributesRecord>>;
+}
+
+export const ownIn =
+  ({ own }: CatalogueWithOwn): OwnAttributesOf =>
+  (vault) =>
+    own?.[vault];
 
 /** The longest attribute name that a query can contain. */
 const MAX_NAME = 100;

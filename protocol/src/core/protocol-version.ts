@@ -228,6 +228,8 @@ export const INTRODUCED_IN = {
   reportsOfVersion6: 10,
   /** A vote on an actor's homes applies with its second yes, and not at the epoch's end (G5). */
   immediateActorHomes: 10,
+  /** A plan of SQL can read a canonical attribute that is directly queryable. */
+  directColumns: 10,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

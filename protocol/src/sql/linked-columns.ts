@@ -162,10 +162,13 @@ export const linkedColumn = (tables: readonly Table[], home: string, name: strin
   return { ...column, nullable: column.nullable || attribute.nullable === false, name, attribute, linked, reads };
 };
 
-/** Returns the tables, each with the linked columns that the parts scan in it. */
+/** Returns the tables, each with the linked and the further columns that the parts scan in it. */
 export const withLinkedColumns = (tables: readonly Table[], parts: readonly Scanning[]): Table[] =>
   tables.map((table) => {
     const names = new Set(parts.flatMap((part) => scannedColumns(part, table.name)));
     const linked = [...names].flatMap((name) => linkedColumn(tables, table.name, name) ?? []);
-    return linked.length > 0 ? { ...table, columns: [...table.columns, ...linked] } : table;
+    const isMissing = ({ name }: TableColumn): boolean =>
+      names.has(name) && !table.columns.some((one) => one.name === name);
+    const added = [...linked, ...(table.further ?? []).filter(isMissing)];
+    return added.length > 0 ? { ...table, columns: [...table.columns, ...added] } : table;
   });

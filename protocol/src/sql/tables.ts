@@ -9,11 +9,14 @@ import {
   KeyColumns,
   lineageOf,
   MAX_MATCHES,
+  type CanonicalAttribute,
   type Catalogue,
   type QueryAttribute,
 } from '../catalogue/catalogue.ts';
+import { deriveOwnAttribute, type CatalogueWithOwn } from '../catalogue/own-attributes.ts';
 import { identifiersOf, type Identifier } from '../catalogue/identifiers.ts';
 import { domainNamed, isWithoutPeople, keyOf } from '../catalogue/links.ts';
+import { queryAttributeOf } from '../catalogue/lookup.ts';
 import { isNumber, isTime, type ColumnType } from './types.ts';
 
 export const MAX_LINK_STEPS = 8;
@@ -90,6 +93,11 @@ export interface Table {
   readonly links?: readonly TableLink[];
   /** Without `subject`, which every table of people has. */
   readonly columns: readonly TableColumn[];
+  /**
+   * The directly queryable attributes, and the Vaults' own. They stand apart from `columns`, so that they change no
+   * statement which does not name them, and no approval.
+   */
+  readonly further?: readonly TableColumn[];
   /** Only a join can name these, and only to match people. */
   readonly identifiers?: readonly Identifier[];
 }
@@ -139,8 +147,38 @@ export const columnOf = (attribute: QueryAttribute, crossesDomains: boolean): Ta
   };
 };
 
+/**
+ * A canonical attribute that is asked by its own name (rule S1). As in `spec.query`, a text gives no cells, and a number
+ * can only be asked through a query attribute.
+ */
+export const directColumnOf = (source: CanonicalAttribute): TableColumn | undefined => {
+  const { name, domain, type, state, successor, description } = source;
+  if (!source.directlyQueryable || (type !== 'string' && type !== 'date')) return undefined;
+  const derivation: QueryAttribute['derivation'] =
+    type === 'date' ? { kind: 'aggregate', from: name, unit: 'day' } : { kind: 'text', from: name };
+  const plain = { name, domain, state, description, ...(successor !== undefined && { successor }) };
+  return columnOf({ ...plain, derivation, granularity: {}, groupable: false }, false);
+};
+
+const furtherColumns = (
+  { canonicalAttributes, own = {} }: CatalogueWithOwn,
+  lineage: readonly string[],
+): TableColumn[] => {
+  const direct = canonicalAttributes.flatMap(
+    (source) => (lineage.includes(source.domain) && directColumnOf(source)) || [],
+  );
+  const ofVaults = Object.entries(own).flatMap(([vault, { attributes }]) =>
+    attributes.flatMap(({ definition, life }) => {
+      if (definition.domain !== lineage[0]) return [];
+      const derived = deriveOwnAttribute(vault, definition, life.at(-1)!.state);
+      return (typeof derived !== 'string' && columnOf(derived.attribute, false)) || [];
+    }),
+  );
+  return [...direct, ...ofVaults].filter(({ attribute }) => isServed(attribute));
+};
+
 /** Undefined if the catalogue has no such domain. */
-export const tableOf = (catalogue: Catalogue, name: string): Table | undefined => {
+export const tableOf = (catalogue: CatalogueWithOwn, name: string): Table | undefined => {
   const domain = catalogue.domains.find((candidate) => candidate.name === name);
   if (!domain) return undefined;
   const lineage = lineageOf(catalogue, name);
@@ -154,6 +192,10 @@ export const tableOf = (catalogue: Catalogue, name: string): Table | undefined =
   });
   const { description, overlapBound, subject, unshared, key, links } = domain;
   const identifiers = identifiersOf(catalogue, name);
+  // A query attribute hides a canonical one of its name.
+  const further = furtherColumns(catalogue, isWithoutPeople(domain) ? [] : lineage).filter(
+    (one) => !queryAttributeOf(catalogue, name, one.name),
+  );
   return {
     name,
     description,
@@ -166,10 +208,13 @@ export const tableOf = (catalogue: Catalogue, name: string): Table | undefined =
     ...(key && { key }),
     ...(links && { links: links.map((link) => ({ ...link, key: keyOf(domainNamed(catalogue, link.table)) })) }),
     columns,
+    ...(further.length > 0 && { further }),
     ...(identifiers.length > 0 && { identifiers }),
   };
 };
 
 /** The domains that have columns. */
 export const tablesOf = (catalogue: Catalogue): readonly Table[] =>
-  catalogue.domains.flatMap(({ name }) => tableOf(catalogue, name) ?? []).filter(({ columns }) => columns.length > 0);
+  catalogue.domains
+    .flatMap(({ name }) => tableOf(catalogue, name) ?? [])
+    .filter(({ columns, further }) => columns.length > 0 || further);

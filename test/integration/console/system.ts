@@ -104,6 +104,7 @@ export interface SystemOptions extends ServingOptions {
   /** A person's limit for the usage training, over all Vaults. */
   readonly trainingMicroRho?: bigint;
   readonly challengeMs?: number;
+  readonly epochMs?: number;
   readonly isPilot?: boolean;
   /** Only for a pilot. */
   readonly chain?: 'none';
@@ -120,6 +121,7 @@ export const startSystem = async (
     extend = (demo) => demo,
     trainingMicroRho,
     challengeMs = 10_000,
+    epochMs = policy.epoch.lengthMs,
     isPilot,
     chain,
     bundlesPlugin = true,
@@ -143,7 +145,7 @@ export const startSystem = async (
       actors,
       catalogue,
       chain,
-      policy: { ...policy, privacy, windows },
+      policy: { ...policy, privacy, windows, epoch: { lengthMs: epochMs } },
       ...(isPilot && { profile: 'pilot', policy: asPilotPolicy({ ...policy, windows }) }),
     }),
     bundlesPlugin ? writeCachedPlugin(plugin) : undefined,
@@ -160,8 +162,9 @@ export const startSystem = async (
     stops.set(name, await serveEnterprise(group, store, offerOf(name), console.error, options));
   };
   for (const name of enterprises) {
-    const store = vaults.adopt(await openStore(at(name), { vault: `${name}/shoppers`, catalogue }), (open) =>
-      open.close(),
+    const store = vaults.adopt(
+      await openStore(at(name), { vault: `${name}/shoppers`, catalogue, attributes: serving.attributes ?? [] }),
+      (open) => open.close(),
     );
     stores.push(store);
     await fill(store, purchases);

@@ -35,7 +35,7 @@ import http from 'node:http';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { MastersUnavailable } from '@scs/proto';
-import { consentKinds } from '@scs/protocol/resources';
+import { consentKinds, type VaultSpec } from '@scs/protocol/resources';
 import { consentStates, Decision, NewOffer, UseQuery } from '@scs/protocol/rules';
 import { close, errorCode, listen, readAtMost, type Logger } from '@scs/runtime';
 import { ActivationError, MAX_MESSAGE } from '../activation/activate.ts';
@@ -157,6 +157,8 @@ export interface AdminServices extends ImportServices {
   readonly activation: ActivationCommands;
   readonly sources?: SourceLoader;
   readonly approvals?: Approvals;
+  /** The Vault's own attributes, which an owner's plugin needs to plan a text. */
+  readonly attributes?: VaultSpec['attributes'];
   readonly uses?: UseLog;
   readonly dividends?: Dividends;
   readonly folders?: ReceiptFolders | undefined;
@@ -313,7 +315,7 @@ const permissionRoutes: Routes = async ({ store, catalogues, approvals }, { rout
 };
 
 const reportRoutes: Routes = async (
-  { store, catalogues, tables, sources, uses, dividends },
+  { store, catalogues, tables, sources, uses, dividends, attributes },
   { route, url, request, say },
 ) => {
   switch (route) {
@@ -340,7 +342,7 @@ const reportRoutes: Routes = async (
     }
     case 'POST /catalogue':
       await learnLatestVote(catalogues);
-      say(JSON.stringify({ served: store.catalogue }));
+      say(JSON.stringify({ served: store.catalogue, ...(attributes && { own: { vault: store.vault, attributes } }) }));
       return { ok: true };
     default:
       return undefined;

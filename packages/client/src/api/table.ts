@@ -52,6 +52,8 @@ export interface Table {
     /** A condition on a text names at least this many values. */
     readonly minimumValues?: number;
   }[];
+  /** The directly queryable attributes and the Vaults' own, which a statement may name too. A star leaves them out. */
+  readonly further?: Table['columns'];
   /** The columns by which a join can match people, if it has any. */
   readonly identifiers?: readonly { readonly name: string; readonly kind: string; readonly description: string }[];
   /** Null if the cluster does not show them. */

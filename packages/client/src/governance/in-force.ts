@@ -7,9 +7,10 @@ import {
   CanonicalAttribute,
   Domain,
   fullName,
+  ownName,
   QueryAttribute,
   semanticVersion,
-  type Catalogue,
+  type CatalogueWithOwn,
 } from '@scs/protocol/catalogue';
 import {
   decodeCanonical,
@@ -23,6 +24,7 @@ import {
   perTool,
   type Message,
 } from '@scs/protocol/core';
+import { decodeRecord } from '@scs/protocol/log';
 import { GROUP, Proof, VERSION } from '@scs/protocol/resources';
 import type { Genesis } from '@scs/protocol/governance';
 import { requestClusterObject } from '../kube/client.ts';
@@ -35,9 +37,13 @@ import { messageIn } from '../sql/output/tools.ts';
 
 const Listed = z.object({
   items: z.array(
-    z.object({ status: z.object({ proof: Proof.optional(), semanticVersion: z.string().optional() }).optional() }),
+    z.object({
+      spec: z.object({ name: z.string() }).partial().optional(),
+      status: z.object({ proof: Proof, semanticVersion: z.string(), state: z.string() }).partial().optional(),
+    }),
   ),
 });
+type ListedObject = z.infer<typeof Listed>['items'][number];
 
 /** One kind of the catalogue's definitions, such as its domains. */
 interface Layer<T> {
@@ -48,6 +54,7 @@ interface Layer<T> {
   readonly proofs: readonly z.infer<typeof Proof>[];
   /** The catalogue's version, as each object in the cluster states it. */
   readonly versions: readonly string[];
+  readonly items: readonly ListedObject[];
 }
 
 /** An object's spec abridges its definition. The whole definition is the value of its proof. */
@@ -66,7 +73,7 @@ const readLayer = async <T extends { readonly name: string }>(
   const proofs = items
     .flatMap(({ status }) => status?.proof ?? [])
     .filter(({ key, value }) => key.startsWith(prefix) && !unchanged.has(value));
-  return { schema, original, proofs, versions: items.flatMap(({ status }) => status?.semanticVersion ?? []) };
+  return { schema, original, proofs, items, versions: items.flatMap(({ status }) => status?.semanticVersion ?? []) };
 };
 
 /** A changed definition replaces the original one of the same name. */
@@ -80,6 +87,29 @@ const definitionsOf = <T extends { readonly name: string }>({ schema, original, 
   return [...byName.values()];
 };
 
+const OWN = 'own/';
+
+/**
+ * The Vaults' own attributes, from the leaves that their objects carry. A leaf may hold states of later epochs, so the
+ * objects say which is in force. The masters check that again.
+ */
+const ownAttributesIn = (items: readonly ListedObject[]) => {
+  const shown = items.flatMap(({ spec, status }) =>
+    status?.proof?.key.startsWith(OWN) ? [{ name: spec?.name, state: status.state, proof: status.proof }] : [],
+  );
+  const proofs = [...new Map(shown.map(({ proof }) => [proof.key, proof])).values()];
+  const recordOf = ({ key, value }: (typeof proofs)[number]) => {
+    const vault = key.slice(OWN.length);
+    const attributes = decodeRecord('own', value).attributes.flatMap(({ definition, life }) => {
+      const now = shown.find(({ name }) => name === ownName(vault, definition.name))?.state;
+      const state = life.find((one) => one.state === now)?.state;
+      return state ? [{ definition, life: [{ state, epoch: 0 }] }] : [];
+    });
+    return [vault, { attributes }] as const;
+  };
+  return { proofs, read: () => Object.fromEntries(proofs.map(recordOf)) };
+};
+
 const warn = ({ err, tool = 'command' }: Settings, message: Message): void =>
   err(`Warning: ${messageIn(tool, message)}`);
 
@@ -88,21 +118,22 @@ const PARTIAL_CATALOGUE = joinMessages([
   perTool({ command: msg` If that lasts, give ${mention('catalogue', 'FILE')}.` }, ''),
 ]);
 
-/** Returns the catalogue of the genesis with all certified changes. Throws ScsError. */
-export const certifiedCatalogue = async (settings: Settings, genesis: Genesis): Promise<Catalogue> => {
+/** Returns the catalogue of the genesis with all certified changes, and the Vaults' own attributes. Throws ScsError. */
+export const certifiedCatalogue = async (settings: Settings, genesis: Genesis): Promise<CatalogueWithOwn> => {
   const { catalogue: first } = genesis;
   const layers = await Promise.all([
     readLayer(settings, 'domains', 'domain/', Domain, first.domains),
     readLayer(settings, 'canonicalattributes', 'canonical/', CanonicalAttribute, first.canonicalAttributes),
     readLayer(settings, 'queryattributes', 'attribute/', QueryAttribute, first.queryAttributes),
   ]);
-  const proofs = layers.flatMap((layer) => layer.proofs);
-  await checkCertified(settings, genesis, proofs, 'the catalogue');
   const [domains, canonical, query] = layers;
+  const own = ownAttributesIn(query.items);
+  await checkCertified(settings, genesis, [...layers.flatMap((layer) => layer.proofs), ...own.proofs], 'the catalogue');
   const catalogue = {
     domains: definitionsOf(domains),
     canonicalAttributes: definitionsOf(canonical),
     queryAttributes: definitionsOf(query),
+    ...(own.proofs.length > 0 && { own: own.read() }),
   };
   const version = semanticVersion(catalogue);
   if (layers.some(({ versions }) => versions.some((shown) => shown !== version))) warn(settings, PARTIAL_CATALOGUE);

@@ -1,4 +1,5 @@
 /** Reads from a group what the quotes of reports, fits and audiences all need. */
+import { parseOwnName } from '@scs/protocol/catalogue';
 import { INTRODUCED_IN, noteOf, type Note, type ProtocolFeature } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
 import { FEW_DIMENSIONS } from '@scs/protocol/sql';
@@ -48,12 +49,27 @@ const thresholdNotes = (asked: number, { terms: { minimum }, setting }: QuoteCon
   return asked > 1 && why !== undefined ? [noteOf('threshold-raised', why)] : [];
 };
 
+/** Refuses a directly queryable attribute before anything is paid, if the group's masters would reject it. */
+const checkDirectColumns = async (
+  tables: Report['tables'],
+  { kube, has }: Pick<GroupView, 'kube' | 'has'>,
+): Promise<void> => {
+  const named = tables.flatMap(({ columns, further = [] }) =>
+    further.filter(({ name }) => columns.some((one) => one.name === name)),
+  );
+  const direct = named.find(({ name }) => !parseOwnName(name));
+  if (!direct || !kube || (await has('directColumns'))) return;
+  const message = `SQL can ask ${direct.name} once the group has protocol version ${INTRODUCED_IN.directColumns}. Until then, ask it with spec.query.`;
+  throw new ScsError('SqlUnsupported', message);
+};
+
 /** Reads the Vaults that offer the planned tables, and the budget that they have left. */
 export const readOffers = async (
   planned: Pick<Report, 'tables' | 'join'>,
   terms: Terms,
-  { genesis, catalogue, policy, kube, keys }: GroupView,
+  { genesis, catalogue, policy, kube, keys, has }: GroupView,
 ): Promise<QuoteContext> => {
+  await checkDirectColumns(planned.tables, { kube, has });
   const submitter = terms.submitter ?? (keys && (await readPublicFile(keys)).address);
   const affiliation = affiliationInGenesis(genesis, submitter);
   const offers = await reportQuoteContext(planned, policy, { ...terms, submitter, affiliation }, kube);

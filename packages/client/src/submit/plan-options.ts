@@ -1,5 +1,4 @@
 /** The choices in planning and resolving a manifest that the manifest itself does not hold. */
-import type { OwnAttributesOf } from '@scs/protocol/catalogue';
 import type { Note, Rho } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import type { TaskSpec } from '@scs/protocol/resources';
@@ -31,8 +30,6 @@ export interface PlanOptions extends Pick<AskOptions, 'today' | 'within' | 'ques
   readonly rules?: (genesis: Genesis) => Promise<RulesInForce>;
   /** The public size band of each Vault that would be asked. */
   readonly sizeBands?: readonly number[] | undefined;
-  /** Gives the Vaults' own attributes (S3). */
-  readonly ownAttributes?: () => Promise<OwnAttributesOf | undefined>;
 }
 
 export const rulesFor = (settings: Settings, genesis: Genesis, { rules }: PlanOptions): Promise<RulesInForce> =>
@@ -46,8 +43,7 @@ export const resolveSpec = async (
   options: PlanOptions,
 ): Promise<ResolvedTask> => {
   const rules = await rulesFor(settings, genesis, options);
-  const own = await options.ownAttributes?.();
   return withCatalogueHint(rules, () =>
-    resolveTask(spec, { ...genesis, policy: rules.policy, catalogue: rules.catalogue }, options.sizeBands, own),
+    resolveTask(spec, { ...genesis, policy: rules.policy, catalogue: rules.catalogue }, options.sizeBands),
   );
 };

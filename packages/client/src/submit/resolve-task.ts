@@ -2,7 +2,7 @@
  * Predicts how the masters would resolve a manifest, before it is signed (rules S6, K1, B4). It
  * uses only the genesis and public figures, so it charges nothing and sends nothing.
  */
-import { semanticVersion, type OwnAttributesOf } from '@scs/protocol/catalogue';
+import { ownIn, semanticVersion, type OwnAttributesOf } from '@scs/protocol/catalogue';
 import {
   explain,
   formatEpsilon,
@@ -176,7 +176,7 @@ export const resolveTask = (
   spec: TaskSpec,
   genesis: Genesis,
   sizeBands: readonly number[] | undefined,
-  own: OwnAttributesOf = () => undefined,
+  own: OwnAttributesOf = ownIn(genesis.catalogue),
 ): ResolvedTask => {
   const { policy, catalogue } = genesis;
   const { quorum } = spec.coordination;

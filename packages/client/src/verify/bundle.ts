@@ -23,8 +23,9 @@
  * stored in pieces.
  */
 import * as z from 'zod';
-import { Catalogue, semanticVersion } from '@scs/protocol/catalogue';
+import { Catalogue, ownOfManifest, semanticVersion, type CatalogueWithOwn } from '@scs/protocol/catalogue';
 import { decodeCanonical, type CertifiedLeaf } from '@scs/protocol/core';
+import { decodeRecord } from '@scs/protocol/log';
 import type { Task } from '@scs/protocol/resources';
 import { SignedAggregateEvidence, SignedSliceEvidence } from '@scs/protocol/task';
 import { joinPages, PAGE_INDEX, pageKey, pageName, pagesIn, type Page } from '@scs/proto';
@@ -157,11 +158,23 @@ const decoding = <T>(name: string, decode: () => T): T => {
   }
 };
 
+/** The masters let the Task use these attributes, so their later states don't count. */
+const withOwnAttributes = (catalogue: Catalogue, { own, task }: ProofBundle): CatalogueWithOwn => {
+  const vault = own && tryDecodeTaskRecord(task)?.plan?.vault;
+  if (!own || vault === undefined) return catalogue;
+  const attributes = decodeRecord('own', own.value).attributes.map(({ definition }) => ({
+    ...definition,
+    state: 'active' as const,
+  }));
+  return { ...catalogue, own: { [vault]: ownOfManifest(attributes) } };
+};
+
 /**
  * Returns the catalogue of the Task's semantic version, or of `wanted`. A proof carries the
  * catalogue that its Task was resolved by, unless that is the genesis'.
  */
 export const catalogueOf = (bundle: ProofBundle, genesis: Genesis, wanted?: string): Catalogue | undefined => {
   const version = wanted ?? tryDecodeTaskRecord(bundle.task)?.semanticVersion;
-  return [genesis.catalogue, bundle.catalogue].find((one) => one && semanticVersion(one) === version);
+  const catalogue = [genesis.catalogue, bundle.catalogue].find((one) => one && semanticVersion(one) === version);
+  return catalogue && withOwnAttributes(catalogue, bundle);
 };

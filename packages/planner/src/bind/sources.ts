@@ -27,6 +27,7 @@ import { PostgresError, type Postgres, type Rows } from '../postgres/postgres.ts
 import { as, findAll, fromItems, namesOf, rewrite, tableName } from '../postgres/syntax-tree.ts';
 import { findTable } from '../find-table.ts';
 import { Refusal } from '../refusal.ts';
+import type { NamedColumn } from './further-columns.ts';
 import { withoutPeople } from './links.ts';
 import { identifiersText } from './several-tables.ts';
 import { scan, SUBJECT, VAULT, type TableUse } from '../algebra/relation.ts';
@@ -159,9 +160,9 @@ const expressionOf = ({ name, type, attribute: { period } }: TableColumn): Expre
   period && type === 'date' ? { op: 'dateTrunc', period, value: column(name) } : column(name);
 
 export const columnsOf = ({ columns }: Table): Binding[] =>
-  columns.map((source) => {
-    const type = SQL_TYPES[source.type];
-    return { name: source.name, value: { expression: expressionOf(source), type, unit: source.unit, source } };
+  columns.flatMap((source: NamedColumn) => {
+    const value = { expression: expressionOf(source), type: SQL_TYPES[source.type], unit: source.unit, source };
+    return (source.calledAs ?? [source.name]).map((name) => ({ name, value }));
   });
 
 /** The subject in a join across Vaults. It has no `source`, so it can be joined only to itself. */

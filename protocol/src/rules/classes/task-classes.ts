@@ -5,7 +5,7 @@
  * A section is a top-level field of a Task's spec that belongs to one class, such as `spec.query`.
  */
 import type { Catalogue } from '../../catalogue/catalogue.ts';
-import type { OwnAttributesOf } from '../../catalogue/own-attributes.ts';
+import { ownIn, type OwnAttributesOf } from '../../catalogue/own-attributes.ts';
 import { NEWEST_PROTOCOL, versionHas } from '../../core/protocol-version.ts';
 import type { Policy, TaskClass } from '../../governance/policy.ts';
 import { trainingOf } from '../../plan/compute-plan.ts';
@@ -77,7 +77,7 @@ export const resolveTerms = (
   catalogue: Catalogue,
   policy: Policy,
   epoch: number,
-  own: OwnAttributesOf = () => undefined,
+  own: OwnAttributesOf = ownIn(catalogue),
   version = NEWEST_PROTOCOL,
 ): Resolved<Resolution> => {
   const rules = rulesOfClass(spec.class);

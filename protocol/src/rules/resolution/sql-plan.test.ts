@@ -103,6 +103,26 @@ test("S3: a Vault's own attribute is a column of reports to that Vault", () => {
   expect(Plan.parse(resolution.ok && resolution.value.plan)).toMatchObject({ vault });
 });
 
+test.each([
+  ['string', true, 10, true],
+  ['date', true, 10, true],
+  ['string', true, 9, false],
+  ['integer', true, 10, false],
+  ['string', false, 10, false],
+] as const)(
+  'S1: a canonical %s, directly queryable: %s, is a column under version %i: %s',
+  (type, directlyQueryable, version, isColumn) => {
+    const name = 'purchase.note';
+    const note = { name, domain: DOMAIN, type, state: 'active' as const, directlyQueryable, description: '' };
+    const withNote = { ...catalogue, canonicalAttributes: [...catalogue.canonicalAttributes, note] };
+    const spec = aTask()
+      .sql(planOf([scan(name)]))
+      .spec();
+    const resolution = resolveTerms(spec, withNote, aPolicy(), 0, undefined, version);
+    expect(resolution.ok && resolution.value.reads).toEqual(isColumn && [{ table: DOMAIN, column: name }]);
+  },
+);
+
 test('X4: reports and their attributes enter the log from the fourth version on', () => {
   const world = aWorld(3);
   const attribute = {

@@ -20,10 +20,11 @@ import type { SqlPlan } from '../../sql/plan.ts';
 import { malformed, PlanError, tooLarge } from '../../sql/problem.ts';
 import { givesRows } from '../../sql/rows-plan.ts';
 import { withSources, type ResolvedSql } from '../../sql/sources.ts';
-import { columnOf, tablesOf } from '../../sql/tables.ts';
+import { columnOf, directColumnOf, tablesOf } from '../../sql/tables.ts';
 import { withJoin } from '../joins/join-plan.ts';
 import { all, invalid, resolved, type Derived, type Resolved } from './outcome.ts';
 import { ALL, derive, resolutionOf, resolveWhere, type Resolution, type Semantics } from './semantics.ts';
+import { versionHas } from '../../core/protocol-version.ts';
 import { checkFunctionVersions } from '../../sql/check/version.ts';
 
 /** A result's ConfigMap holds the task's record in hex, and a proof for each suppressed number. */
@@ -81,7 +82,7 @@ interface ScannedTable {
  * Looks up the named columns of one table. A column is the table's own, or is reached by a link to
  * another table. Throws PlanError.
  */
-const resolveTable = (domain: string, names: readonly string[], semantics: Semantics): Resolved<ScannedTable> => {
+const resolveTable = (domain: string, names: readonly string[], semantics: Checking): Resolved<ScannedTable> => {
   // Without conditions, this checks only that the table exists and has people.
   const domainCheck = resolveWhere(semantics, { domain, where: [] });
   if (!domainCheck.ok) return domainCheck;
@@ -99,8 +100,12 @@ const resolveTable = (domain: string, names: readonly string[], semantics: Seman
   const readByLinks = all(linkReads.map(({ table, column }) => derive(semantics, table, column)));
   if (!readByLinks.ok) return readByLinks;
 
+  const hasDirect = versionHas(semantics.version, 'directColumns');
   const directColumns = direct.value
-    .map(({ attribute, crosses }) => attribute && columnOf(attribute, crosses))
+    .map(({ attribute, canonical, crosses }) => {
+      if (attribute) return columnOf(attribute, crosses);
+      return hasDirect ? directColumnOf(canonical) : undefined;
+    })
     .filter((column) => column !== undefined);
   return resolved({
     table: { name: domain, columns: [...directColumns, ...linked] },
@@ -111,7 +116,7 @@ const resolveTable = (domain: string, names: readonly string[], semantics: Seman
 /** Looks up the columns that the parts scan. Each part lies in one Vault. Throws PlanError. */
 const resolveScans = (
   parts: readonly Scanning[],
-  semantics: Semantics,
+  semantics: Checking,
 ): Resolved<{ readonly used: readonly Derived[]; readonly tables: readonly Columns[] }> => {
   const used: Derived[] = [];
   const tables: Columns[] = [];

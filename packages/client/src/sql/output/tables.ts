@@ -221,6 +221,15 @@ const columnLines = ({ table, absent }: ShownTable): string[] => {
   return absent ? [...lines, '', `No Vault says that it has ${absent.join(', ')}.`] : lines;
 };
 
+const FURTHER =
+  "SQL can name these too, in double quotes. A name with slashes is one Vault's own attribute, and asks only that Vault.";
+
+const furtherLines = ({ further }: Table): string[] => {
+  if (!further) return [];
+  const rows = further.map((one) => [`"${one.name}"`, typeText(one), granularityText(one), descriptionText(one)]);
+  return ['', FURTHER, ...rowLines([['column', 'type', 'granularity', 'description'], ...rows])];
+};
+
 export const describeLines = (shown: ShownTable): string[] => {
   const { table, vaults, absent, rules = [] } = shown;
   const absentEverywhere = absent?.map((name) => `${table.name}.${name}`);
@@ -228,16 +237,22 @@ export const describeLines = (shown: ShownTable): string[] => {
     ...introductionLines(shown),
     '',
     ...columnLines(shown),
+    ...furtherLines(table),
     '',
     ...vaultLines(vaults),
     ...(vaults ?? []).flatMap((vault) => unsuppliedLines(vault, absentEverywhere)),
     ...rules.flatMap(({ vault, lines }) => ['', `Your rule in ${vault}:`, ...lines.map((line) => `  ${line}`)]),
-    ...table.columns.flatMap(valueLines),
+    ...[...table.columns, ...(table.further ?? [])].flatMap(valueLines),
   ];
 };
 
+const columnJson = (column: TableColumn): PlainTable['columns'][number] => {
+  const { attribute, ...plain } = column;
+  return { ...plain, type: sqlTypeOf(column), description: attribute.description };
+};
+
 export const tableJson = ({
-  table: { columns, identifiers, ...table },
+  table: { columns, further, identifiers, ...table },
   vaults,
   absent,
   joins,
@@ -253,11 +268,9 @@ export const tableJson = ({
     ...(table.withoutPeople
       ? []
       : [{ name: 'subject', type: 'key', nullable: false, groupable: false, description: SUBJECT } as const]),
-    ...columns.map((column) => {
-      const { attribute, ...plain } = column;
-      return { ...plain, type: sqlTypeOf(column), description: attribute.description };
-    }),
+    ...columns.map(columnJson),
   ],
+  ...(further && { further: further.map(columnJson) }),
   ...(identifiers && {
     identifiers: identifiers.map((one) => ({ name: one.name, kind: one.kind, description: one.description })),
   }),

@@ -12,8 +12,11 @@ import type { AskedVault } from '../../../task/vault-availability.ts';
 export const readsSameColumns = (resolved: ResolvedSql | ResolvedJoin, tables: readonly Table[]): boolean =>
   (isJoin(resolved) ? resolved.sides : [resolved]).every(({ domain, sources }) =>
     sources.every(({ name, table = domain, derivation }) => {
-      const columns = tables.find((one) => one.name === table)?.columns ?? [];
-      return isDeepStrictEqual(columns.find((column) => column.name === name)?.attribute.derivation, derivation);
+      const { columns = [], further = [] } = tables.find((one) => one.name === table) ?? {};
+      return isDeepStrictEqual(
+        [...columns, ...further].find((column) => column.name === name)?.attribute.derivation,
+        derivation,
+      );
     }),
   );
 
