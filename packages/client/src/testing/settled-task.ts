@@ -220,7 +220,8 @@ export const settledTask = async (options: SettleOptions = {}): Promise<SettledT
   const uid = work(world, admit ?? built);
   if (options.dropped)
     world.block(reportCommand(world, world.task(uid), { kind: 'drop', code: 'OutputMisfit', vaults: options.dropped }));
-  const other = work(world, aTask().named(`${name}-other`));
+  const tomorrow = new Date(world.time + 86_400_000).toISOString();
+  const other = work(world, aTask().named(`${name}-other`).expiring(tomorrow));
   const result = proven(world.task(uid), alter(resultOf(world.task(uid))));
   const blob = await sealed(result, resultKey.publicKey);
   const evidence = aggregateCommand(world, world.task(uid), world.aggregator(uid).address, blob);

@@ -148,31 +148,42 @@ const commentOf = ({ attribute, type, unit, range, values, minimumDays }: TableC
     .join(' ');
 };
 
-/** The columns that only a join can use. */
-export const joinColumns = ({ identifiers = [], columns }: Table): { name: string; comment: string }[] => [
-  ...identifiers.map(({ name, description }) => ({ name, comment: `${description} It is ${KEY_USE}.` })),
-  ...(identifiers.length > 0 && columns.every(({ name }) => name !== 'vault')
-    ? [{ name: 'vault', comment: 'In a join, the Vault that holds the row.' }]
-    : []),
-];
+interface SqlColumn {
+  readonly name: string;
+  readonly type: string;
+  readonly comment: string;
+}
+
+const textColumn = (name: string, comment: string): SqlColumn => ({ name, type: 'text', comment });
+
+const sqlColumn = (column: TableColumn): SqlColumn => ({
+  name: column.name,
+  type: TYPES[column.type],
+  comment: commentOf(column),
+});
 
 export const personColumns = ({ withoutPeople, subject }: Table): string[] =>
   withoutPeople ? [] : ['subject', ...(subject ? [subject] : [])];
+
+/** Every column that the planner knows. PostgreSQL types a statement first, and would refuse any other. */
+export const sqlColumns = (table: Table): SqlColumn[] => {
+  const all = [
+    ...personColumns(table).map((name) => textColumn(name, `The person or household. It is ${KEY_USE}.`)),
+    ...table.columns.map(sqlColumn),
+    ...(table.identifiers ?? []).map(({ name, description }) => textColumn(name, `${description} It is ${KEY_USE}.`)),
+    ...(table.withoutPeople ? [] : [textColumn('vault', 'The Vault that holds the row.')]),
+    // A short name could make a dashboard's statement ambiguous, so these have only their full names.
+    ...(table.further ?? []).map(sqlColumn),
+  ];
+  return all.filter(({ name }, i) => all.findIndex((one) => one.name === name) === i);
+};
 
 export const qualifiedName = (table: Table): string => Object.values(placeOf(table)).map(quoteIdentifier).join('.');
 
 const createTableSql = (table: Table): string => {
   const name = qualifiedName(table);
   const schema = quoteIdentifier(placeOf(table).schema);
-  const allColumns = [
-    ...personColumns(table).map((person) => ({
-      name: person,
-      type: 'text',
-      comment: `The person or household. It is ${KEY_USE}.`,
-    })),
-    ...table.columns.map((column) => ({ name: column.name, type: TYPES[column.type], comment: commentOf(column) })),
-    ...joinColumns(table).map((column) => ({ ...column, type: 'text' })),
-  ];
+  const allColumns = sqlColumns(table);
   const columns = allColumns.map((column) => `${quoteIdentifier(column.name)} ${column.type}`);
   const comments = allColumns.map(
     (column) => `COMMENT ON COLUMN ${name}.${quoteIdentifier(column.name)} IS ${quoteLiteral(column.comment)};`,

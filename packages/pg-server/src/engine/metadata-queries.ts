@@ -21,7 +21,7 @@ import { as, conjuncts, findAll, functionName, lastName, outputName, targetsOf, 
 import { type Postgres } from '@scs/client/postgres';
 import { notice, warning, type Notice } from '../wire/errors.ts';
 import type { Period } from './calls.ts';
-import { joinColumns, personColumns, qualifiedName } from './catalogue.ts';
+import { qualifiedName, sqlColumns } from './catalogue.ts';
 import type { Database } from './database.ts';
 import { columnsNamedIn, groups, isAggregate, layersOf, onlySource, parsedSelect, setConditions } from './trees.ts';
 
@@ -170,7 +170,7 @@ const dropRowClauses = ({ column, layers }: Listing): void => {
 
 /** A subquery to stand in for the table. It has a row for each value, and NULL in other columns. */
 const standInSql = (table: Table, column: TableColumn, values: string): string => {
-  const names = [...personColumns(table), ...[...table.columns, ...joinColumns(table)].map(({ name }) => name)];
+  const names = sqlColumns(table).map(({ name }) => name);
   const nulls = names
     .filter((name) => name !== column.name)
     .map((name) => `(NULL::${qualifiedName(table)}).${quoteIdentifier(name)}`);
