@@ -47,6 +47,10 @@ const groupsRareValues = ({ aggregates }: PlannedStatement): boolean =>
   aggregates.some(({ dimensions }) => dimensions.some(({ cells }) => cells.includes(OTHER_KEY)));
 
 /** Sentences on the features of a plan that can make SCS differ from plain SQL. */
+/** A join rounds a quotient to four places or more. A warning about its last digits would blame another cause. */
+const toleranceOfRounding = ({ aggregates }: PlannedStatement): number | undefined =>
+  aggregates.some(({ sums }) => sums.some(({ divisor = 1 }) => divisor >= 10_000)) ? 1e-3 : undefined;
+
 const causesIn = (planned: PlannedStatement): string[] => {
   const causes: string[] = [];
   if (planned.blocks.some(({ measures }) => measures.some(({ statistic }) => statistic.kind === 'quantile')))
@@ -118,8 +122,9 @@ const independentTruth = async (planned: PlannedStatement, own: OwnResults, sour
   const unlimited = shapedLike(ownUnlimited, allRows);
   // An empty result has no row (other) that could stand for the missing ones.
   const findsAll = !groupsRareValues(planned) || ownUnlimited.rows.length === 0;
-  const comparison = answer.database ? { engine: answer.engine, tolerance: answer.database.tolerance } : undefined;
-  const difference = differenceOf(ownUnlimited, unlimited, findsAll, comparison);
+  const comparison = answer.database ? { engine: answer.engine, tolerance: answer.database.tolerance } : {};
+  const tolerance = comparison.tolerance ?? toleranceOfRounding(planned);
+  const difference = differenceOf(ownUnlimited, unlimited, findsAll, { ...comparison, tolerance });
   if (difference) notes.push(await differenceNote(difference, planned, pool, answer));
 
   if (ownLimited.rows.some(isOfOthers))

@@ -241,6 +241,19 @@ const contributionOf = (of: Contribution, merging: Merging, { facts }: PersonRel
 };
 
 /**
+ * Like `contributionOf`, for a sum that the planner has rounded to whole units. Rounding a person's total instead of
+ * each row lets a Vault add up its decimals first.
+ */
+const roundedAfterSum = (of: Contribution, merging: Merging, relation: PersonRelation): AfterSplit<Contribution> => {
+  if (of.fn !== 'sum' || of.value.op !== 'round') return contributionOf(of, merging, relation);
+  const unrounded = contributionOf({ ...of, value: of.value.args[0]! }, merging, relation);
+  return (parts) => {
+    const sum = unrounded(parts);
+    return sum.fn === 'sum' ? { ...sum, value: call('round', sum.value) } : sum;
+  };
+};
+
+/**
  * Builds a relation with a row for each person whom a limit may have cut: a slice left out some of
  * their groups, or they are in one of the `overflows`. A person who lacks a group in one of
  * `required` is not in the answer anyway, and gets no row.
@@ -306,7 +319,9 @@ const splitGrouping = (grouping: Grouping, relation: PersonRelation, options: Sp
   const splitter = newSplitter(grouping.location, options);
   const keys = grouping.dimensions.map(({ value }) => value);
   const merging = new Merging(relation, keys);
-  const contributions = grouping.sums.map(({ of }) => contributionOf(of, merging, relation));
+  const contributions = grouping.sums.map(({ of, divisor }) =>
+    (divisor && options.sumsBeforeScaling ? roundedAfterSum : contributionOf)(of, merging, relation),
+  );
   const parts = merging.split(splitter, []);
 
   const cells = cellCount({ dimensions: [...grouping.dimensions] });

@@ -121,14 +121,16 @@ const partFromHome = (term: Term, home: Input, sides: Sides): Expression => {
 const scaledSum = (term: Term, sides: Sides): Expression | undefined => {
   const { value } = term;
   if (value?.op !== 'multiply' && value?.op !== 'divide') return undefined;
-  const isSummed = (operand: Expression, i: number): boolean => {
-    const home = columnsIn(operand).length > 0 ? homeOf({ ...term, value: operand }, sides) : undefined;
-    if (!home || (i > 0 && value.op === 'divide')) return false;
-    return valuesOf(operand, home.relation.facts).type === 'decimal';
-  };
-  const summed = value.args.findIndex(isSummed);
-  if (summed < 0) return undefined;
-  return call(value.op, ...value.args.with(summed, partOf({ ...term, value: value.args[summed] }, sides)));
+  const summable = value.op === 'divide' ? value.args.slice(0, 1) : value.args;
+  for (const [i, operand] of summable.entries()) {
+    if (columnsIn(operand).length === 0) continue;
+    const inner = { ...term, value: operand };
+    const home = homeOf(inner, sides);
+    if (home && valuesOf(operand, home.relation.facts).type !== 'decimal') continue;
+    const summed = home ? partOf(inner, sides) : scaledSum(inner, sides);
+    if (summed) return call(value.op, ...value.args.with(i, summed));
+  }
+  return undefined;
 };
 
 /** The term's part for one pair of rows, over columns of both sides and their placeholders. */
