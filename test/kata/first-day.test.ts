@@ -199,6 +199,20 @@ describe('the check', () => {
     expect((await site.check()).err).not.toContain('Warning');
   });
 
+  test('it asks a busy device again', async () => {
+    const site = await Site.start();
+    const faults: [number, string][] = [[500, 'Device or resource busy']];
+    site.is.attestationAgent = () => faults.pop();
+    expect((await site.check()).code).toBe(0);
+  });
+
+  test("its file has the guest's own answer if that is no report", async () => {
+    const site = await Site.start();
+    site.is.attestationAgent = () => [200, 'a later format'];
+    expect((await site.check()).out).toMatch(/^attested +NO/m);
+    expect(JSON.parse(readFileSync(site.at('check.json'), 'utf8'))).toMatchObject({ evidence: 'a later format' });
+  });
+
   test('it deletes its pod after an interrupt', async () => {
     const site = await Site.start();
     const interrupt = new AbortController();

@@ -293,3 +293,15 @@ test('a pod that an injected container has stopped is replaced only after five m
   await warm.reconcile('shoppers', never);
   expect([pods().length, pods()[0]!.metadata.name === pod.metadata.name]).toEqual([1, false]);
 });
+
+test.each([
+  [1, 'takes tasks'],
+  [0, 'leaves each task a pod of its own'],
+])('A2: with %i warm pods, a pod without an accepted start report %s', async (least) => {
+  const { context, pods } = setUp(16);
+  const startChecks = { observe: () => true, needsPod: () => true };
+  const warm = new WarmPods({ ...context, startChecks, config: { ...config, warm: { ...config.warm, least } } });
+  await warm.reconcile('shoppers', never);
+  expect(pods()).toHaveLength(1);
+  expect(await warm.take(sliceOf('u1'), never)).toBe(least > 0 ? pods()[0] : undefined);
+});

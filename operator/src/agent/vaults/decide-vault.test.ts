@@ -460,3 +460,14 @@ test('N9: the status shows an open recovery, also if no master serves records', 
   });
   expect(shown({ certified })).toBeUndefined();
 });
+
+test('A2: a start report has a condition of its own, which changes nothing else', () => {
+  const startVerdict = { status: 'False', reason: 'VaultUnreachable', message: 'No way.' } as const;
+  const isAccepted = ({ type }: { type: string }): boolean => type === 'EnclavesAccepted';
+  const { status, register } = decide({ startVerdict });
+  expect(status.conditions?.find(isAccepted)).toMatchObject(startVerdict);
+  const others = status.conditions?.filter((condition) => !isAccepted(condition));
+  expect({ status: { ...status, conditions: others }, register }).toEqual(decide({}));
+  // A Vault that is down is no fault of the guest's network.
+  expect(decide({ startVerdict, health: undefined }).status.conditions?.find(isAccepted)?.status).toBe('Unknown');
+});
