@@ -2,7 +2,7 @@
  * What goes wrong on the first day on confidential nodes. Each situation shows its cause and remedy
  * in the Vault's condition and in `group attest check --node`, and following the remedy works.
  */
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import type { Pod } from '@scs/operator/internal/kube/objects.ts';
@@ -11,6 +11,9 @@ import { NODE, Site, SNP_LABEL, TURIN } from './site.ts';
 
 const CHIP = 'c2'.repeat(8);
 const OTHER = 'cd'.repeat(48);
+const DAY_MS = 86_400_000;
+const BUSY = [500, 'Device or resource busy'] as const;
+const EMPTY_QUOTE = [200, '{"cc_eventlog":null,"quote":""}'] as const;
 const TASK_ERROR = 'failed to create containerd task: failed to create shim task:';
 
 interface Situation {
@@ -101,6 +104,26 @@ const SITUATIONS: readonly Situation[] = [
     says: /collateral is not the VCEK.*scs-collateral/s,
     remedy: (site) => site.mountFetchedCollateral(),
   },
+  {
+    name: "the TDX host can't sign a quote",
+    arrange: (site) => {
+      Object.assign(site.is, { isTdx: true, attestationAgent: () => EMPTY_QUOTE });
+      site.mountIntelsFiles(site.time + 30 * DAY_MS);
+    },
+    reason: 'ReportUnavailable',
+    says: /empty TDX quote.*qgsd.*PCCS.*not registered with Intel/,
+    remedy: ({ is }) => (is.attestationAgent = () => undefined),
+  },
+  {
+    name: "Intel's files have expired",
+    arrange: (site) => {
+      site.is.isTdx = true;
+      site.mountIntelsFiles(site.time - DAY_MS);
+    },
+    reason: 'AttestationInvalid',
+    says: /TCB info expired at 2026-05-31.*scs-collateral/s,
+    remedy: (site) => site.mountFetchedCollateral(),
+  },
 ];
 
 test.each(SITUATIONS)('A2: $name', async ({ arrange, reason, says, remedy }) => {
@@ -112,6 +135,25 @@ test.each(SITUATIONS)('A2: $name', async ({ arrange, reason, says, remedy }) => 
   expect(readFileSync(site.at('check.json'), 'utf8')).toContain('"problem"');
 
   await remedy(site);
+  expect(await site.condition()).toMatchObject({ status: 'True' });
+  expect(await site.check()).toMatchObject({ code: 0, out: expect.not.stringMatching(/NO:|not checked/) });
+});
+
+/** Makes every other request fail, so that each report needs a second attempt. */
+const flaky =
+  (reply: readonly [number, string]) =>
+  ({ is }: Site): void => {
+    let requests = 0;
+    is.attestationAgent = () => (requests++ % 2 === 0 ? reply : undefined);
+  };
+
+test.each<[string, (site: Site) => unknown]>([
+  ['a device that is busy once', flaky(BUSY)],
+  ['one empty quote', flaky(EMPTY_QUOTE)],
+  ['the link of a file that has left the ConfigMap', (site) => symlinkSync('..data/gone', site.at('mounted/-gone'))],
+])('A2: %s needs no remedy', async (_, arrange) => {
+  const site = await Site.start();
+  arrange(site);
   expect(await site.condition()).toMatchObject({ status: 'True' });
   expect(await site.check()).toMatchObject({ code: 0, out: expect.not.stringMatching(/NO:|not checked/) });
 });

@@ -25,12 +25,13 @@ import { authoritiesFor, bindServer, serverCredentials, serviceDefinition, Vault
 import { attestationAgentReply } from '@scs/proto/testing/guest-evidence.ts';
 import { certify, writeEnclaveFiles } from '@scs/proto/testing/parties.ts';
 import { startVendorServices } from '@scs/proto/testing/vendor-services.ts';
-import type { SnpReport } from '@scs/protocol/attestation';
+import { asChip, type SnpReport } from '@scs/protocol/attestation';
 import { encodeCanonical, hex, MerkleMap, NEWEST_PROTOCOL } from '@scs/protocol/core';
 import { encodeGenesis, genesisDigest, type Policy } from '@scs/protocol/governance';
 import type { Vault } from '@scs/protocol/resources';
 import { A_SLICE, AN_HOUR, onHardware } from '@scs/protocol/testing/enclaves/hardware.ts';
 import { attestSnp, testChip } from '@scs/protocol/testing/enclaves/snp-certificates.ts';
+import { attestTdx, PPID, TDX_ROOT, tdxFiles } from '@scs/protocol/testing/enclaves/tdx.ts';
 import { MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
 import { certificateOf } from '@scs/protocol/testing/log.ts';
 import { close, guestAnnotations, listen } from '@scs/runtime';
@@ -44,7 +45,10 @@ const PATCHED = { version: 5, cpuid: '1a0201', launchMitigations: 1n, currentMit
 const IMAGES = ['enclave-sidecar', 'executor'].map((name) => `registry.example/scs-${name}@sha256:${'ab'.repeat(32)}`);
 const RULES = 'package agent_policy\ndefault ReadStreamRequest := false\n';
 
-const certified = await certify({ ...onHardware([TURIN.root], ['c1'.repeat(64)]), protocolVersion: NEWEST_PROTOCOL });
+const certified = await certify({
+  ...onHardware([TURIN.root, TDX_ROOT], ['c1'.repeat(64)]),
+  protocolVersion: NEWEST_PROTOCOL,
+});
 const alder = certified.genesis.actors.find(({ name }) => name === 'alder')!;
 /** No genesis lists an enterprise that was invited. */
 const genesis = { ...certified.genesis, actors: certified.genesis.actors.filter((actor) => actor !== alder) };
@@ -71,6 +75,8 @@ export interface Conditions {
   /** The runtime's error, if the guest does not create a container. */
   containerError?: string | undefined;
   reachesVault: boolean;
+  /** Whether the guest gives TDX quotes, in place of a Turin's reports. */
+  isTdx: boolean;
   /** Fields of the processor's report. */
   report: Partial<SnpReport>;
   /** Answers in the attestation agent's place, unless it returns undefined. */
@@ -111,10 +117,11 @@ export class Site {
   readonly is: Conditions = {
     labels: { [SNP_LABEL]: 'true' },
     reachesVault: true,
+    isTdx: false,
     report: {},
     attestationAgent: () => undefined,
     voted: {},
-    chips: [TURIN.chipId],
+    chips: [TURIN.chipId, asChip(PPID)],
     isInstalled: true,
     warmPods: 1,
   };
@@ -164,6 +171,12 @@ export class Site {
   mountFetchedCollateral(): void {
     for (const name of readdirSync(this.at('collateral')))
       copyFileSync(this.at(`collateral/${name}`), this.at(`mounted/${name}`));
+  }
+
+  /** Adds Intel's files to the ConfigMap, in the issue whose TCB info lasts until then. */
+  mountIntelsFiles(until: number): void {
+    const files = tdxFiles(attestTdx('', { valid: { tcb: { from: 0, until } } }));
+    files.forEach((file, i) => writeFileSync(this.at(`mounted/intel-${until}-${i}`), file));
   }
 
   /** Runs `group attest check --node`, as the manual does before or after the installation. */
@@ -279,6 +292,8 @@ export class Site {
   #evidence(url: string): readonly [number, string] {
     const data = Buffer.from(new URL(url, 'http://guest').searchParams.get('runtime_data')!, 'base64url');
     const fields = { reportData: hex(data).padEnd(128, '0'), hostData: hash('sha256', this.#initdata, 'hex') };
+    if (this.is.isTdx)
+      return [200, attestationAgentReply(attestTdx(fields.reportData, { body: { 184: fields.hostData } }))];
     const attestation = attestSnp(TURIN, A_SLICE, MEASUREMENT, { ...PATCHED, ...fields, ...this.is.report });
     return [200, JSON.stringify({ ...(JSON.parse(attestationAgentReply(attestation)) as object), cert_chain: null })];
   }
@@ -345,7 +360,7 @@ export class Site {
       await Promise.all([close(attestationAgent), close(hangsUp)]);
     });
     const vendors = this.#stack.use(
-      await startVendorServices({ chips: [{ ...TURIN, revocation: TURIN.emptyRevocation }] }),
+      await startVendorServices({ chips: [{ ...TURIN, revocation: TURIN.emptyRevocation }], quotes: [attestTdx('')] }),
     );
     this.#mirror = vendors.url;
     const api = await testApiServer((path, body, { method = '' }) => this.#answer(method, path, body));

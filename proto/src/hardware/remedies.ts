@@ -24,5 +24,5 @@ const REMEDIES: Readonly<Record<CheckName, (guest: Guest) => string>> = {
 
 export const remedyFor = (check: CheckName, problem: string, guest: Guest): string =>
   isOfCollateral(problem)
-    ? `ConfigMap scs-collateral needs this machine's current files. With the chart's hardware.collateral.renew, the agent fetches them within minutes.`
+    ? `ConfigMap scs-collateral needs this machine's current files. With the chart's hardware.collateral.renew, the agent fetches missing ones within minutes and renews Intel's daily. Remove those of a revoked key.`
     : REMEDIES[check](guest);
