@@ -1,5 +1,5 @@
 /**
- * What goes wrong on the first day on confidential nodes. Each situation shows its cause and remedy
+ * The usual faults of a first day on confidential nodes. Each situation shows its cause and remedy
  * in the Vault's condition and in `group attest check --node`, and following the remedy works.
  */
 import { readFileSync, rmSync, symlinkSync } from 'node:fs';

@@ -67,7 +67,7 @@ const statusWithProof = (key: string, record: Parameters<typeof encodeCanonical>
   });
 };
 
-/** What a test can break and repair. */
+/** The parts of the site that a test can break and repair. */
 export interface Conditions {
   labels: Record<string, string>;
   /** The kubelet's event, if the guest does not start. */

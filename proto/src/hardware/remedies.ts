@@ -1,4 +1,4 @@
-/** What an administrator does about each failed check of an attestation. The Vault's status and the plugin both say it. */
+/** The remedy for each failed check of an attestation. The Vault's status and the plugin both give it. */
 import { chipLabel, type CheckName, type Guest } from '@scs/protocol/attestation';
 
 const PROPOSE = 'kubectl symphony group propose NAME --reason TEXT';

@@ -159,6 +159,19 @@ test('each pod of ours is bound in both directions', async () => {
   }
 });
 
+test('A2: only on hardware, the agent reaches a warm pod even if none waits for tasks', async () => {
+  const hardware = aGenesis({ enclave: { kind: 'hardware', roots: ['a root'] } });
+  const warm = { ...parties.slice, labels: { ...parties.slice.labels, 'scp.symphony.foundation/warm': 'true' } };
+  const isReached = async (options: ChartOptions, value: string): Promise<boolean> => {
+    const set = [value, 'slices.warm.least=0'];
+    const rendered = await helm.template('scs-enterprise', { namespace: 'alder', ...options, set });
+    const own = rendered.filter(({ kind }) => kind === 'NetworkPolicy').map(networkPolicy);
+    return mayConnect(own, parties.agent, warm, 7446);
+  };
+  expect(await isReached({ genesis: hardware }, 'runtimeClassName=kata-qemu-snp')).toBe(true);
+  expect(await isReached({}, 'simulation=true')).toBe(false);
+});
+
 test('a real chain, another API server port, masters in another cluster, and who may scrape, follow the values', async () => {
   const hardware = aGenesis({ enclave: { kind: 'hardware', roots: ['a root'] } });
   const set = [

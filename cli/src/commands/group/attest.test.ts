@@ -153,6 +153,7 @@ test.each([
   [() => check(join(folder, 'absent')), 'There is no'],
   [() => check(folder), 'is a folder'],
   [() => check(machine(''), '--at', '7'), '--at is written as'],
+  [() => check(machine(''), '--memory', '6'), '--memory goes only with --node'],
   [() => initdata('hello'), 'holds no policy'],
   [() => initdata(POLICY.replace('false', 'true')), 'the host can read the enclave'],
   [() => initdata(`${POLICY}'''`), 'three apostrophes'],

@@ -88,6 +88,8 @@ chart (hardware.initdata) take the same file.`,
   },
 });
 
+const NODE_OPTIONS = ['runtime-class', 'vault', 'memory', 'collateral-mirror', 'out'] as const;
+
 export const attestCheck = defineCommand({
   usage: `kubectl symphony group attest check --node NAME -n NAMESPACE
 kubectl symphony group attest check --node NAME --initdata initdata.toml --runtime-class kata-qemu-snp
@@ -129,6 +131,8 @@ group's policy in force, or else by the default policy of a new group.`,
       throw new UsageError(
         "Give either --node NAME or a report's FILE. See kubectl symphony group attest check --help.",
       );
+    const misplaced = NODE_OPTIONS.find((name) => invocation.text(name) !== undefined);
+    if (file !== undefined && misplaced) throw new UsageError(`--${misplaced} goes only with --node.`);
     if (file !== undefined) return (await import('../../hardware/check.ts')).checkFile(file, invocation);
 
     const mirror = invocation.text('collateral-mirror');
