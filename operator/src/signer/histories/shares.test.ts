@@ -141,6 +141,14 @@ test.each<[string, (signer: TestSigner) => unknown]>([
   expect([await signer.after(0, 'large'), await signer.after()]).toEqual([READY, READY]);
 });
 
+test('a schedule that has ended beside another is told only its own part of the rest', async () => {
+  const signer = aSigner();
+  for (const name of ['other', 'buyers']) await signer.ask({ ...WEEKLY, privacy: { budget: '12%' } }, name);
+  await signer.after(WEEK_MS, 'other');
+  expect([await signer.after(), signer.masters.paid.size]).toEqual(['Reconciling ScheduleLimitReached', 3]);
+  expect(statusOf(signer).message).toMatch(/takes 12% .* schedules have 7% left for it/);
+});
+
 test('a question that names its epsilon is told one that fits', async () => {
   const signer = aSigner();
   await signer.ask(WEEKLY);
@@ -182,6 +190,20 @@ test('a moved hour keeps every share, and the run with which one ends', async ()
     for (const name of ['large', 'buyers']) await signer.after(0, name);
     expect(shares()).toMatchObject([{ perRun: weekly?.perRun }, { endsAt: `2030-01-14T0${hour}:00:00Z` }]);
   }
+});
+
+test('a run that a move brings before the renewal waits for it, and lowers no share', async () => {
+  const signer = aSigner();
+  // 2031 begins on a Wednesday, at 09:00 in Tokyo.
+  await signer.ask({ ...SHORT, schedule: '0 9 * * 3', timeZone: 'Asia/Tokyo' });
+  signer.masters.spentOutside = WHOLE / 2;
+  const share = statusOf(signer).share;
+  signer.edit({ schedule: '0 8 * * 3' });
+  await signer.after(DAY_MS);
+  const warning = expect.not.stringContaining('plugin');
+  expect(statusOf(signer).share).toEqual({ ...share, endsAt: '2030-12-31T23:00:00Z', warning });
+  signer.edit({ schedule: '0 9 * * 3' });
+  expect([await signer.after(), statusOf(signer).share]).toEqual([READY, share]);
 });
 
 test('a retry goes by the price of its lowered budget', async () => {

@@ -22,8 +22,8 @@ export type Demand = z.infer<typeof Demand>;
 
 const Share = z.object({
   demand: Demand,
-  /** The pace of the timetable whose runs it pays. */
-  pace: z.string(),
+  /** The key of the timetable whose runs it pays. */
+  times: z.string(),
   /** The most that one run takes. */
   perRun: z.number(),
   /** The time of the first run that it can't pay. */

@@ -57,7 +57,9 @@ export const scheduleRefusal = (
     return new Delay('ScheduleLimitReached', [left, !isUnpaid && spentBy(share), until].filter(Boolean).join(' '));
   }
   const others = holdings.filter((one) => one.share !== share);
-  const free = Math.max(0, Math.min(allowance, budget.left) - heldBefore(others, pool.untilMs));
+  // All shares that end early have a part in the rest.
+  const parts = 1 + others.filter((one) => one.share.endsAtMs !== undefined).length;
+  const free = Math.max(0, Math.min(allowance, budget.left) - heldBefore(others, pool.untilMs)) / parts;
   const remedies = [
     share.demand.isNamed && Math.min(allowance, budget.left) > 2 * budget.leastCharge && `lower ${budgetField(task)}`,
     heldBefore(others, pool.untilMs) >= microRho && 'remove spec.schedule from another Task',

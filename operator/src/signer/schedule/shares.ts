@@ -12,7 +12,7 @@ import type { Limits } from '../spending/limits.ts';
 import { claimsOf, firstExcessMs, heldBefore, runsBefore, stretchesOf, sumOf } from './claims.ts';
 import type { Claim, Holding } from './claims.ts';
 import type { Demand, Pool, Share } from './pools.ts';
-import { nearestTo } from './timetable.ts';
+import { nearestTo, timetableByKey } from './timetable.ts';
 
 export interface Situation {
   readonly records: readonly QuestionRecord[];
@@ -50,15 +50,19 @@ const demandOfRun = (record: QuestionRecord, usage: string): Demand | undefined 
   return { microRho: record.maxMicroRho === undefined ? microRho : budget.whole, whole: budget.whole };
 };
 
-const stillFits = ({ demand: old, pace }: Share, { timetable }: Claim, demand: Demand): boolean =>
-  pace === timetable.pace &&
+const stillFits = ({ demand: old, times }: Share, { timetable }: Claim, demand: Demand): boolean =>
+  timetableByKey(times)?.pace === timetable.pace &&
   old.whole === demand.whole &&
   old.isNamed === demand.isNamed &&
   (!demand.isNamed || old.microRho === demand.microRho);
 
-/** A share ends with the same run, wherever that run's hour is moved. */
-const withEndMoved = (share: Share, { timetable }: Claim, nowMs: number): Share =>
-  (share.endsAtMs ?? 0) > nowMs ? { ...share, endsAtMs: nearestTo(timetable, share.endsAtMs!) } : share;
+/** A share pays the same runs after their hour is moved. A run that thus comes before the renewal waits for it. */
+const withHourMoved = (share: Share, { timetable }: Claim, { untilMs }: Pool, nowMs: number): Share => {
+  if (share.times === timetable.key) return share;
+  const unpaidMs = share.endsAtMs ?? timetableByKey(share.times)!.next(untilMs - 1);
+  const movedMs = unpaidMs > nowMs ? nearestTo(timetable, unpaidMs) : unpaidMs;
+  return { ...share, times: timetable.key, endsAtMs: movedMs < untilMs ? movedMs : undefined };
+};
 
 const bidsOf = ({ records, stored, quoted, limits, nowMs }: Situation, pool: Pool, mostPerRun: number): Bid[] => {
   const claims = claimsOf(records, nowMs);
@@ -71,7 +75,9 @@ const bidsOf = ({ records, stored, quoted, limits, nowMs }: Situation, pool: Poo
     if (!demand) return [];
     const share = pool.shares[id];
     const fixed =
-      share && !areLimitsLower && stillFits(share, claim, demand) ? withEndMoved(share, claim, nowMs) : undefined;
+      share && !areLimitsLower && stillFits(share, claim, demand)
+        ? withHourMoved(share, claim, pool, nowMs)
+        : undefined;
     const runs = runsBefore(claim, pool.untilMs);
     const most = demand.isNamed ? demand.microRho : Math.min(demand.microRho, mostPerRun);
     if (!fixed) return [{ claim, demand, fixed, runs, held: 0, wanted: runs * most }];
@@ -126,12 +132,17 @@ const amountsOf = (room: number, bids: readonly Bid[]): Division => {
   return { amounts: new Map(bids.map((bid) => [bid, ofFree.get(bid) ?? bid.held + (more.get(bid) ?? 0)])) };
 };
 
-/** A run of two Tasks can't take less than two least charges. A share that small ends early instead. */
-const spread = ({ claim, demand, runs }: Bid, amount: number, { budget, pool }: Allocation, nowMs: number): Share => {
+/**
+ * A run of two Tasks can't take less than two least charges, and a share that grows takes no less than before. It ends
+ * early instead.
+ */
+const spread = (bid: Bid, amount: number, { budget, pool }: Allocation, nowMs: number): Share => {
+  const { claim, demand, fixed, runs, held } = bid;
   const most = demand.isNamed ? demand.microRho : Math.min(demand.microRho, pool.mostPerRun);
-  const least = demand.isNamed ? most : Math.min(most, Math.max(1, 2 * budget.leastCharge));
+  const kept = fixed && amount > held + Math.min(fixed.perRun, claim.paid) ? fixed.perRun : 0;
+  const least = demand.isNamed ? most : Math.min(most, Math.max(1, 2 * budget.leastCharge, kept));
   const perRun = runs === 0 ? most : Math.max(least, Math.min(most, Math.floor(amount / runs)));
-  const share = { demand, pace: claim.timetable.pace, perRun };
+  const share = { demand, times: claim.timetable.key, perRun };
   const isTooMuch = (timeMs: number): boolean => perRun * runsBefore(claim, timeMs) > amount;
   if (!isTooMuch(pool.untilMs)) return share;
   const isOwedUnpaid = claim.owedSinceMs !== undefined && perRun > amount;

@@ -69,7 +69,7 @@ const counterOf = (times: readonly number[], days: string, timeZone: string | un
   };
 };
 
-const parsed = remembered((key: string): Timetable | undefined => {
+export const timetableByKey = remembered((key: string): Timetable | undefined => {
   const [schedule, timeZone] = JSON.parse(key) as [string, string?];
   const fields = (NICKNAMES[schedule] ?? schedule).split(/ +/);
   try {
@@ -92,7 +92,7 @@ const parsed = remembered((key: string): Timetable | undefined => {
 export const timetableOf = ({ schedule, timeZone }: Timing): Timetable | undefined =>
   schedule === undefined
     ? undefined
-    : parsed(JSON.stringify(timeZone === undefined ? [schedule] : [schedule, timeZone]));
+    : timetableByKey(JSON.stringify(timeZone === undefined ? [schedule] : [schedule, timeZone]));
 
 /** The timetable's time that is nearest to this one. */
 export const nearestTo = ({ next }: Timetable, timeMs: number): number => {
