@@ -1,7 +1,10 @@
 /** Seeded years of a signer's schedules under each shipped policy. `year.ts` has the promises. */
 import { expect, test } from 'vitest';
 import { policyOption } from '@scs/cli/internal/try/policy.ts';
+import { CalendarMasters } from '@scs/operator/internal/signer/testing/calendar-masters.ts';
+import { SHORT, TestSigner } from '@scs/operator/internal/signer/testing/test-signer.ts';
 import { Year } from '@scs/operator/internal/signer/testing/year.ts';
+import { DAY_MS } from '@scs/protocol/core';
 import { periodLimits, type Policy } from '@scs/protocol/governance';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 
@@ -35,3 +38,15 @@ test.for(['production', 'carryOver', 'study', 'consumer'].map((name, index) => (
     expect([...seen]).toEqual(expect.arrayContaining(SITUATIONS));
   },
 );
+
+test("under carryOver, a lone weekly report takes half of the year's budget in equal runs", async () => {
+  const policy = carryingOver(await shipped('production'));
+  const signer = new TestSigner({ SCS_MAX_EPSILON_PER_DAY: undefined }, (clock) => new CalendarMasters(clock, policy));
+  signer.clock.advance(DAY_MS);
+  await signer.ask({ ...SHORT, schedule: '0 6 * * 1' });
+  for (let week = 0; week < 51; week++) await signer.after(7 * DAY_MS);
+  const { admitted, whole } = signer.masters as CalendarMasters;
+  const charges = admitted.map(({ step }) => step.microRho);
+  // The year's last Monday is still to come.
+  expect(charges).toEqual(Array.from({ length: 52 }, () => Math.floor(whole / 2 / 53)));
+});
