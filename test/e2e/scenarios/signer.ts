@@ -88,3 +88,25 @@ export const repeatedApply = scenario('a GitOps tool', () => {
     expect((await inRoastery('get', 'tasks', '-o=name')).match(/synced-.*/g)).toEqual([signed]);
   });
 });
+
+export const scheduledReport = scenario('a report on a schedule', () => {
+  test('it shows its share and its next run, and a harmless edit pays nothing', async () => {
+    const kubectl = await kubectlOf(system.as.roastery);
+    const report = campaign();
+    const apply = (more: object) =>
+      kubectl.apply({
+        ...report,
+        metadata: { name: 'yearly', namespace: 'roastery' },
+        spec: { ...report.spec, ...more },
+      });
+    await apply({ schedule: '0 6 29 2 *', timeZone: 'Asia/Tokyo' });
+    const { status } = await untilAnswered(system, 'yearly');
+    expect(status?.share?.perRun).toBe(status?.budget?.used);
+    expect(await inRoastery('get', 'task', 'yearly')).toMatch(/ 0 6 29 2 \* +\d+\w+ +\d{4}-02-28T21:00:00Z /);
+
+    await apply({ schedule: '0 7 29 2 *', timeZone: 'Asia/Tokyo', maxFee: '99' });
+    const moved = status!.signer!.nextRunAt!.replace('T21', 'T22');
+    await inRoastery('wait', 'task/yearly', `--for=jsonpath={.status.signer.nextRunAt}=${moved}`, '--timeout=5m');
+    expect((await inRoastery('get', 'tasks', '-o=name')).match(/yearly-.*/g)).toEqual([status!.signer!.task]);
+  });
+});
