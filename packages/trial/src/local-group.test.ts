@@ -145,7 +145,7 @@ describe('noise', () => {
       { privacy: { vaultsPerPerson: 1, colludingEnterprises: 1 }, setting: { draws: 1.25, threshold: 10 } },
     ])('has the variance of $setting.draws Vaults under $privacy', async ({ privacy, setting }) => {
       const group = groupOf(sharing(), privacy);
-      expect(group.settingOf(reportOf(PEOPLE))).toEqual(setting);
+      expect(group.settingOf(reportOf(PEOPLE))).toMatchObject(setting);
       const rho = 0.02;
       const seeds = 400;
       const runner = group.runner();

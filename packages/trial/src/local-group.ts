@@ -121,7 +121,8 @@ export class LocalGroup {
     const task = taskFor(report, aggregates, this.#terms);
     const facts = noiseFactsOf(task);
     const sites = { asked: task.vaults.map(({ vault }) => ({ vault })), quorum: facts.vaults, missing: [] };
-    return { draws: noiseDraws(facts), threshold: facts.threshold, ...(asksEachSite(report) && { sites }) };
+    const setting = { draws: noiseDraws(facts), threshold: facts.threshold, hasCellLosses: true };
+    return { ...setting, ...(asksEachSite(report) && { sites }) };
   }
 
   /**

@@ -10,11 +10,13 @@ import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { catalogueOf } from '@scs/client/internal/verify/bundle.ts';
 import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
+import type { Setting } from '@scs/client/sql';
+import type { Report } from '@scs/planner';
 import { decodeGenesis } from '@scs/protocol/governance';
 import { isCovered, partsOf, type Parameter, type Question } from '@scs/protocol/rules';
 import { encodeSqlPlan, type ReportPlan, type SqlPlan } from '@scs/protocol/sql';
 import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
-import { productionPolicy } from '@scs/trial';
+import { productionPolicy, type LocalGroup } from '@scs/trial';
 import { groupOf, snapshotOf, somePurchases } from '../purchases.ts';
 import { recipes } from '../recipes.ts';
 import { multiplied, Submitter } from '../spending.ts';
@@ -33,6 +35,9 @@ const approval = (question: Question, parameters: Parameter[] = []) => ({
 const covers = (approved: string, asked: string, parameters: Parameter[] = []): boolean =>
   isCovered(questionOf(planOf(asked)), [approval(questionOf(planOf(approved)), parameters)]);
 
+/** These approvals hold no losses, so the Tasks buy none. */
+const settingOf = (group: LocalGroup, report: Report): Setting => ({ ...group.settingOf(report), needsApproval: true });
+
 test('it covers the Tasks that find bounds and the one that answers', async () => {
   const retail = aSqlCatalogue();
   using snapshot = await snapshotOf(retail, somePurchases(40));
@@ -45,7 +50,7 @@ test('it covers the Tasks that find bounds and the one that answers', async () =
     const report = planReport({ text, name: 'it' }, retail, postgres);
     const runner = group.runner({ seed: 1, noise: false });
     const budget = { rho: 0.4, maxRho: 0.4, fresh: true };
-    await ask(await prepare(report, budget, group.settingOf(report), runner), runner, postgres);
+    await ask(await prepare(report, budget, settingOf(group, report), runner), runner, postgres);
     const approved = [approval(questionOf(wholePlan(report)!))];
     expect(
       runner.requests.map(({ plan }) => isCovered(questionOf(plan), approved)),
@@ -82,7 +87,7 @@ test('it covers the search for keys, which needs a GROUP BY of that text', async
   const report = planReport({ text, name: 'it' }, diagnoses.catalogue, postgres);
   const runner = group.runner({ seed: 1, noise: false });
   await ask(
-    await prepare(report, { rho: 0.5, maxRho: 0.5, fresh: true }, group.settingOf(report), runner),
+    await prepare(report, { rho: 0.5, maxRho: 0.5, fresh: true }, settingOf(group, report), runner),
     runner,
     postgres,
   );

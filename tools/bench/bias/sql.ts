@@ -112,8 +112,14 @@ const drawsOf = (answers: readonly ReportAnswer[], cell: number): Drawn[] =>
   });
 
 /** The rule that marks biased numbers leaves these intervals as they are. */
-const unmarkedWidths = (draws: readonly Drawn[]): number[] =>
-  draws.filter(({ isMarked }) => !isMarked).map(({ low, high }) => high - low);
+const unmarkedWidths = (answers: readonly ReportAnswer[], cell: number): number[] =>
+  answers.flatMap(({ statements }) => {
+    const shown = statements[0]!.result.rows.find(([key]) => key!.text === cellName(cell))?.[1];
+    if (!shown?.interval || shown.mayBeBiased) return [];
+    // A column without measured losses is marked as a whole, and keeps this interval beside its open one.
+    const { low, high } = shown.interval.unbiased ?? shown.interval;
+    return high - low;
+  });
 
 /** With `hasCellLosses`, a question may pay to measure what clipping takes from each cell. */
 export const sqlFamily =
@@ -124,11 +130,11 @@ export const sqlFamily =
     const isTame = scenario.group === 'tame';
     const paysForLosses = hasCellLosses && !scenario.hasOneRow;
     // In a tame scenario, answers without that expense show how much it widens the intervals.
-    const plain = isTame && paysForLosses ? await answersTo(scenario, seed, draws) : answers;
+    const plain = isTame && paysForLosses ? await answersTo(scenario, seed, draws, { hasCellLosses: false }) : answers;
     const numbers = truthsOf(scenario).map((truth, cell) => ({
       truth,
       draws: drawsOf(answers, cell),
-      plainWidths: unmarkedWidths(drawsOf(plain, cell)),
+      plainWidths: unmarkedWidths(plain, cell),
     }));
     return { kind: scenario.kind, group: scenario.group, numbers };
   };
