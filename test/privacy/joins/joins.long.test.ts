@@ -163,7 +163,7 @@ const BY_TEXT = [
    WHERE email IN (SELECT email FROM purchase) GROUP BY 1`,
 ];
 
-test.each(BY_TEXT)("J5: one side's free text tells no more than Ann pays: %s", async (text) => {
+test.each(BY_TEXT)("J3, J5: one side's free text tells no more than Ann pays: %s", async (text) => {
   const listed = joinCatalogue();
   const campaign = listed.queryAttributes.find(({ name }) => name === 'campaign')!;
   const title = { ...campaign, name: 'title', derivation: { kind: 'text', from: 'contact.campaign' } } as const;
@@ -171,11 +171,13 @@ test.each(BY_TEXT)("J5: one side's free text tells no more than Ann pays: %s", a
   const open = planReport({ text, name: 'statement' }, catalogue, await loadPostgres());
   const report = await withFinding(open, preliminariesOf(open)[0]!.id, { rows: [FOUND] });
   const budget = { rho: 0.1, maxRho: 0.1, fresh: true };
-  const preparation = await prepare(report, budget, { draws: 3, threshold: 10 }, { stored: async () => [] });
+  const setting = { draws: 3, threshold: 10, hasCellLosses: true };
+  const preparation = await prepare(report, budget, setting, { stored: async () => [] });
   const observations: Observation[] = [];
   for (const request of plannedRequests(preparation)) {
     const plan = certifiedPlan(JoinPlan.parse(request.plan), catalogue);
     for (const records of Object.values(PEOPLE)) observations.push(...(await audit.observe(plan, records, REMOVALS)));
+    expect(await audit.distinctTraces(plan, [ONE])).toHaveLength(1);
   }
   const losses = observations.map(exactLoss);
   expect(leaksIn(losses)).toEqual([]);

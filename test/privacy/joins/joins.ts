@@ -35,6 +35,8 @@ const rowsOf = async (snapshot: TestSnapshot, plan: Plan): Promise<Uint8Array> =
   return outcome.value.features!;
 };
 
+const withoutAnn = (records: readonly TestRecord[]): TestRecord[] => records.filter(({ subject }) => subject !== ANN);
+
 const once = <Key, Value>(made: Map<Key, Value>, key: Key, make: () => Value): Value =>
   made.get(key) ?? made.set(key, make()).get(key)!;
 
@@ -48,11 +50,18 @@ export class JoinAudit implements AsyncDisposable {
     this.#catalogue = catalogue;
   }
 
-  /** A digest of every address that the joiner touches, and of every branch that it takes. */
-  async trace(plan: Plan, records: JoinedRecords): Promise<string> {
-    const trace = new AccessTrace();
-    await this.#joined(plan, records, { instantiate: trace.instantiate });
-    return trace.digest();
+  /**
+   * Digests every address that the joiner touches and every branch that it takes, for each of these data sets and
+   * for the first without Ann. An oblivious joiner has one digest for all.
+   */
+  async distinctTraces(plan: Plan, dataSets: readonly JoinedRecords[]): Promise<string[]> {
+    const digests = new Set<string>();
+    for (const records of [...dataSets, dataSets[0]!.map(withoutAnn)]) {
+      const trace = new AccessTrace();
+      await this.#joined(plan, records, { instantiate: trace.instantiate });
+      digests.add(trace.digest());
+    }
+    return [...digests];
   }
 
   /** The exact numbers, and the size of each message that the joiner reads. */
@@ -86,7 +95,7 @@ export class JoinAudit implements AsyncDisposable {
     for (const left of removals) {
       const rest = await this.#joined(
         plan,
-        records.map((own, i) => (left.includes(i) ? own.filter(({ subject }) => subject !== ANN) : own)),
+        records.map((own, i) => (left.includes(i) ? withoutAnn(own) : own)),
       );
       if (!isDeepStrictEqual(whole.messages, rest.messages)) throw new Error(`the joiner's messages tell of ${ANN}`);
       observations.push({

@@ -56,7 +56,7 @@ const PEOPLE = [withAnn(ANN, ANN, ANN), withAnn('bob', 'bob', 'cyd'), withAnn('c
 const OWN = 'member m JOIN contact c ON c.email = m.email';
 const ALL = `${OWN} JOIN purchase p ON p.email = m.email`;
 
-/** The plan of the first Task, or with `sums` that of the last under bounds of 1. */
+/** The plan of the last Task under bounds of 1, or that of the first for a statement with `search`. */
 const planOf = async (statement: string): Promise<JoinPlan> => {
   const text = textWithPlacement(statement, {
     sides: [[BRAND, MEMBER], [DOMAIN]],
@@ -64,7 +64,8 @@ const planOf = async (statement: string): Promise<JoinPlan> => {
   });
   const report = planReport({ text, name: 'statement' }, catalogue, await loadPostgres());
   const budget = { rho: 0.1, maxRho: 0.1, fresh: true };
-  const preparation = await prepare(report, budget, { draws: 3, threshold: 10 }, { stored: async () => [] });
+  const setting = { draws: 3, threshold: 10, hasCellLosses: true };
+  const preparation = await prepare(report, budget, setting, { stored: async () => [] });
   const { plan } = plannedRequests(preparation).at(statement.includes('search') ? 0 : -1)!;
   // Ann must exceed every bound, or missing clipping would not show.
   const statements = plan.statements.map((one) =>
@@ -73,38 +74,77 @@ const planOf = async (statement: string): Promise<JoinPlan> => {
   return JoinPlan.parse({ ...plan, statements });
 };
 
-test.each([
-  ['two tables on one side, with one event for a row', `SELECT tier, count(*), sum(spend) FROM ${ALL} GROUP BY 1`],
+/** With two events a table, a window's plan stays small, and Ann has one event too many. */
+const TOUCHES = `member m JOIN contact(events => 2) c ON c.email = m.email JOIN purchase(events => 2) p ON p.email = m.email`;
+
+const hasOneEvent = ({ sides }: JoinPlan): boolean =>
+  sides.length === 2 && sides[0]!.carries.some(({ limit }) => limit === 1);
+const hasLosses = ({ statements }: JoinPlan): boolean => statements.some((one) => 'losses' in one);
+const hasOperator =
+  (name: string) =>
+  ({ relations }: JoinPlan): boolean =>
+    relations.some((one) => (one.op === 'pair' ? one.kind : one.op) === name);
+const hasText =
+  (text: string) =>
+  (plan: JoinPlan): boolean =>
+    JSON.stringify(plan).includes(`"${text}"`);
+
+/** The last column says how a plan of that kind is known, so that a changed planner can't leave the kind untested. */
+test.each<[string, string, (plan: JoinPlan) => boolean]>([
+  [
+    'two tables on one side, with one event for a row',
+    `SELECT tier, count(*), sum(spend) FROM ${ALL} GROUP BY 1`,
+    hasOneEvent,
+  ],
   [
     'subjects and keys, counted once',
     `SELECT tier, count(DISTINCT member_id), count(DISTINCT basket) AS pooled FROM ${ALL} GROUP BY 1`,
+    hasText('countDistinct'),
   ],
+  ['the loss of each cell', `SELECT campaign, sum(spend), avg(spend) FROM ${ALL} GROUP BY 1`, hasLosses],
   [
-    'the first row of a join',
-    `SELECT campaign, count(*), sum(spend) FROM (SELECT DISTINCT ON (m.email, day) campaign, spend FROM ${ALL.replace('contact', 'contact(events => 2)').replace('purchase', 'purchase(events => 2)')} ORDER BY m.email, day, contact_day) t GROUP BY 1`,
+    'the first row by DISTINCT ON',
+    `SELECT campaign, count(*), sum(spend) FROM (
+       SELECT DISTINCT ON (m.email, day) campaign, spend FROM ${TOUCHES} ORDER BY m.email, day, contact_day) t GROUP BY 1`,
+    hasOperator('first'),
+  ],
+  ...['row_number', 'rank'].map((fn): [string, string, (plan: JoinPlan) => boolean] => [
+    `the first rows by ${fn}`,
+    `SELECT campaign, count(*) FROM (
+       SELECT campaign, ${fn}() OVER (PARTITION BY m.email ORDER BY day - contact_day) AS place FROM ${TOUCHES}) t
+     WHERE place = 1 GROUP BY 1`,
+    hasOperator('first'),
+  ]),
+  [
+    'an aggregate of a partition',
+    `SELECT campaign, sum(1.0 / n) FROM (
+       SELECT campaign, count(*) OVER (PARTITION BY m.email, day) AS n FROM ${TOUCHES}) t GROUP BY 1`,
+    hasOperator('first'),
   ],
   [
     'a full join',
     `SELECT tier, count(*), sum(spend) FROM (${OWN}) FULL JOIN purchase p ON p.email = m.email GROUP BY 1`,
+    hasOperator('union'),
   ],
   [
     'a union',
     `SELECT n, count(*) FROM (SELECT m.email, 1 AS n FROM ${OWN} UNION ALL SELECT email, 2 FROM purchase) u GROUP BY 1`,
+    hasOperator('union'),
   ],
-  ['a quotient', `SELECT sum(mean) FROM (SELECT avg(spend) AS mean FROM ${ALL} GROUP BY m.email) t`],
+  ['a quotient', `SELECT sum(mean) FROM (SELECT avg(spend) AS mean FROM ${ALL} GROUP BY m.email) t`, hasText('divide')],
   [
     'a search for cells',
     `SELECT n AS search, count(*) FROM (SELECT count(*) AS n FROM ${ALL} GROUP BY m.email) t GROUP BY 1`,
+    hasText('greatest'),
   ],
-])('J3, J5: %s', async (_, statement) => {
-  const plan = certifiedPlan(await planOf(statement), catalogue);
+])('J3, J5: %s', async (_, statement, isOfKind) => {
+  const asked = await planOf(statement);
+  expect(isOfKind(asked)).toBe(true);
+  const plan = certifiedPlan(asked, catalogue);
   const observations: Observation[] = [];
   for (const records of PEOPLE) observations.push(...(await audit.observe(plan, records, [[0], [1], [0, 1, 2]])));
   const losses = observations.map(exactLoss);
   expect(leaksIn(losses)).toEqual([]);
   expect(Math.max(...losses.map(Number))).toBeGreaterThan(0.1);
-
-  const traces = [];
-  for (const records of [PEOPLE[0]!, withAnn('ann 1', 'ann 2', 'ann 3')]) traces.push(await audit.trace(plan, records));
-  expect(traces[1]).toBe(traces[0]);
+  expect(await audit.distinctTraces(plan, [PEOPLE[0]!, withAnn('ann 1', 'bob', 'ann 3')])).toHaveLength(1);
 });
