@@ -18,7 +18,7 @@ const PEOPLE = 14_000;
 const DAYS = 80;
 
 const COLUMNS = {
-  'media/viewers.csv': 'tier,region',
+  'media/viewers.csv': 'tier,region,postcode',
   'media/ads.csv': 'campaign,arm,seen',
   'shop/orders.csv': 'channel,sold,items,amount',
   'bank/accounts.csv': 'segment,verified',
@@ -26,6 +26,8 @@ const COLUMNS = {
 type Rows = readonly (readonly (string | number | boolean)[])[];
 
 const dayOf = (day: number): string => new Date(Date.UTC(2026, 0, 1 + day)).toISOString().slice(0, 10);
+/** Every fifth person has a postcode of their own, which makes the column free text. */
+const postcodeOf = (person: number): string => (person % 5 === 0 ? `R${person}` : `N${person % 4}`);
 const times = <Row>(count: number, row: () => Row): Row[] => Array.from({ length: count }, row);
 
 const adsOf = ({ pick, between }: Chance, arm: string): Rows =>
@@ -71,7 +73,7 @@ export const companiesOf = (seed: number): Companies => {
       rows.forEach((row) => lines.get(path)!.push([...(hasIds ? [person] : []), email, ...row].join()));
     const arm = uniform() < 0.6 ? 'sent' : 'held';
     if (uniform() < known.media) {
-      add('media/viewers.csv', [[pick(['basic', 'basic', 'plus', 'top']), pick([...'abcdef'])]]);
+      add('media/viewers.csv', [[pick(['basic', 'basic', 'plus', 'top']), pick([...'abcdef']), postcodeOf(person)]]);
       if (uniform() < 0.85) add('media/ads.csv', adsOf(chance, arm));
     }
     if (uniform() < known.shop * (arm === 'sent' ? 1 : 0.85)) add('shop/orders.csv', ordersOf(chance, habits));

@@ -60,6 +60,15 @@ export const JOIN_FORMS: Readonly<Record<string, readonly Spelling[]>> = {
         'n',
       ),
     ),
+    tame(
+      `SELECT v.email IS NOT NULL AS k, a.email IS NOT NULL AS k2, count(DISTINCT coalesce(v.email, a.email)) AS n
+       FROM viewers v FULL JOIN accounts a ON a.email = v.email GROUP BY 1, 2`,
+      'n',
+    ),
+    tame(
+      `SELECT postcode AS k, ${PEOPLE} FROM viewers JOIN accounts USING (email) WHERE postcode LIKE 'N%' GROUP BY 1`,
+      'n',
+    ),
     // Most of these 108 cells are near the minimum.
     tame(
       `SELECT tier AS k, region AS k2, segment AS k3, verified AS k4, ${PEOPLE}
@@ -74,6 +83,17 @@ export const JOIN_FORMS: Readonly<Record<string, readonly Spelling[]>> = {
     tame(
       `SELECT campaign AS k, ${PEOPLE} FROM ads a
        WHERE NOT EXISTS (SELECT 1 FROM accounts b WHERE b.email = a.email) GROUP BY 1`,
+      'n',
+    ),
+    tame(
+      `SELECT source AS k, ${PEOPLE} FROM (
+         SELECT email, campaign AS source FROM ads UNION ALL SELECT email, 'bank' FROM accounts) touches GROUP BY 1`,
+      'n',
+    ),
+    // A reach curve: the buyers who saw at least k ads.
+    tame(
+      `SELECT k, sum(count(*)) OVER (ORDER BY k DESC) AS n
+       FROM (SELECT least(views, 3) AS k FROM (${VIEWS}) v WHERE ${BUYERS}) buyers GROUP BY 1`,
       'n',
     ),
     ifUnshared(
@@ -133,6 +153,17 @@ export const JOIN_FORMS: Readonly<Record<string, readonly Spelling[]>> = {
          FROM ads a JOIN orders o ON o.email = a.email AND sold >= seen) touches WHERE place = 1 GROUP BY 1`,
       'n',
     ),
+    // Each buyer is shared evenly among the ads that they saw.
+    tame(
+      `SELECT campaign AS k, sum(1.0 / touches) AS n FROM (
+         SELECT campaign, count(*) OVER (PARTITION BY a.email) AS touches
+         FROM ads a JOIN (SELECT DISTINCT email FROM orders) o ON o.email = a.email) shares GROUP BY 1`,
+      'n',
+    ),
+    byChannel(
+      `SELECT channel AS k, sum(amount) AS sales FROM orders o JOIN accounts b ON b.email = o.email
+       WHERE o.email IN (SELECT email FROM viewers) GROUP BY 1`,
+    ),
   ],
 
   lift: [
@@ -150,6 +181,14 @@ export const JOIN_FORMS: Readonly<Record<string, readonly Spelling[]>> = {
       `SELECT arm AS k, 100.0 * count(DISTINCT o.email) / count(DISTINCT a.email) AS rate
        FROM ads a LEFT JOIN orders o ON o.email = a.email GROUP BY 1`,
       'rate',
+    ),
+    tame(
+      `SELECT segment AS k,
+         100.0 * count(o.email) FILTER (WHERE arm = 'sent') / count(*) FILTER (WHERE arm = 'sent')
+         - 100.0 * count(o.email) FILTER (WHERE arm = 'held') / count(*) FILTER (WHERE arm = 'held') AS lift
+       FROM (${ARMS}) m JOIN accounts b ON b.email = m.email
+       LEFT JOIN (SELECT DISTINCT email FROM orders) o ON o.email = m.email GROUP BY 1`,
+      'lift',
     ),
   ],
 };

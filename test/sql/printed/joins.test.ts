@@ -16,9 +16,9 @@ import { printedBy } from './printed.ts';
 import { expectPromisesKept, SEED, seedNoise } from './promises.ts';
 import { scored, type Scored } from './score.ts';
 
-const GROUPS = Number(process.env['SCS_TEST_COMPANIES'] ?? soak({ short: 1, long: 8 }));
+const GROUPS = Number(process.env['SCS_TEST_COMPANIES'] ?? soak({ short: 1, long: 6 }));
 
-/** The first test asks for all. A group takes about 30 seconds of CPU time. */
+/** The first test asks for all. A group takes about 35 seconds of CPU time. */
 const MS_OF_A_GROUP = 300_000;
 
 const numbersIn = async (seed: number): Promise<(Scored & { readonly form: string })[]> => {
