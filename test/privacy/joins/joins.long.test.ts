@@ -109,7 +109,8 @@ const findingBounds = ofAnybody({
   dimensions: [],
   histograms: [{ of: { fn: 'sum', value: oneOrThousand }, edges: ['10'], weight: 1 }],
 });
-const atBoundOrFarAbove = call('greatest', call('case', column('member'), integer(1000), integer(10)), integer(0));
+/** Ann has a row at each of two retailers, and so reaches the bound of 10. */
+const atBoundOrFarAbove = call('greatest', call('case', column('member'), integer(1000), integer(5)), integer(0));
 /** A person who leaves the brand falls to the bound, and so turns their loss around, although no entry is negative. */
 const losing = ofAnybody({
   dimensions: [],
