@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import type { Parties } from './page.ts';
 
 const MASTERS = '-n scs -l app.kubernetes.io/name=scs-master';
-const AWAIT_MASTERS = `kubectl wait statefulset ${MASTERS} --for=jsonpath={.status.readyReplicas}=1 --timeout=10m`;
+/** A master is ready once it hears one other, so the last link may come seconds later. */
+const AWAIT_MASTERS = `kubectl wait statefulset ${MASTERS} --for=jsonpath={.status.readyReplicas}=1 --timeout=10m
+until [[ $(kubectl symphony masters) != *MasterLinkDown* ]]; do sleep 2; done`;
 
 /** The embedded cluster's volumes are folders, and `volume N` names that of a master. */
 const VOLUME = `volume() {

@@ -68,7 +68,7 @@ const applicationOf = async (
   if (!actor || !pending)
     throw new ScsError(
       'ActorUnknown',
-      `${name} has no open application, so nobody was admitted. It must run kubectl symphony join first. If it applied in another operator's cluster, that operator votes first.`,
+      `${name} has no open application, so nobody was admitted. It must run kubectl symphony join first. If it applied in another operator's cluster, that operator votes first. If that cluster is lost, invite it here with --renew, and have it join again with the same folder.`,
     );
   return { ...pending, name, address: actor.spec.address };
 };
