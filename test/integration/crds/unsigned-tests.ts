@@ -60,3 +60,21 @@ test.each([{}, { [SUBMITTED_BY]: 'somebody' }])(
     ).rejects.toThrow(`denied request: annotation ${SUBMITTED_BY}`);
   },
 );
+
+const timed = (timing: object) =>
+  clusterOf(asSubmitter()).create(aTask('timed', { ...unsignedSpec, ...timing }), { dryRun: true });
+
+test.each([{ schedule: '0  6 * * MON', timeZone: 'Europe/Berlin' }, { schedule: '@weekly' }])(
+  'the timing %o is accepted',
+  async (timing) => {
+    expect(await timed(timing)).toMatchObject({ spec: timing });
+  },
+);
+
+test.each([
+  [{ schedule: '@every 1h' }, 'as in "0 6 * * 1" for Mondays at 06:00'],
+  [{ schedule: 'CRON_TZ=UTC 0 6 * * 1' }, 'A time zone goes into spec.timeZone'],
+  [{ timeZone: 'Europe/Berlin' }, 'spec.timeZone goes with spec.schedule'],
+])('the timing %o is refused with: %s', async (timing, words) => {
+  await expect(timed(timing)).rejects.toThrow(words);
+});
