@@ -43,7 +43,7 @@ podLabels: {}
 # Further annotations of every pod.
 # @schema {type: object, additionalProperties: {type: string}}
 podAnnotations: {}
-# Let the roles `view`, `edit` and `admin` read Vaults, Slices, Tasks and Challenges.
+# Let the roles `view`, `edit` and `admin` read Vaults, Slices, Tasks, Challenges and the group's members. Let `edit` and `admin` also write Tasks and Challenges.
 aggregateClusterRoles: true
 
 # Set to true on OpenShift. Pods then take the user ids of their namespace, and DNS is reached in namespace openshift-dns on port 5353.

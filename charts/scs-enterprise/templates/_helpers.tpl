@@ -1,5 +1,9 @@
 {{- define "enterprise.genesis" -}}
-{{- if not .Values.genesis }}{{ fail "genesis is required: --set-file genesis=genesis.bin" }}{{ end -}}
+{{- /* `helm lint` goes on after a fail, so the other checks must not run without a genesis. */ -}}
+{{- if .Values.genesis }}{{ include "enterprise.valuesFitGenesis" . }}{{ else }}{{ fail "genesis is required: --set-file genesis=genesis.bin" }}{{ end -}}
+{{- end -}}
+
+{{- define "enterprise.valuesFitGenesis" -}}
 {{- $g := splitList "\n" .Values.genesis | first | fromJson -}}
 {{- if or (hasKey $g "Error") (not (dig "enclave" "kind" "" $g)) }}{{ fail "genesis is not a genesis file" }}{{ end -}}
 {{- if and (eq $g.enclave.kind "simulated") (not $g.profile) (not .Values.simulation) }}{{ fail "the genesis says simulated enclaves, which protect nothing from whoever runs the machines. Set simulation=true to accept that, for development only" }}{{ end -}}

@@ -103,16 +103,24 @@ spec:
 {{- end }}
 {{- end -}}
 
+{{/*
+The label that adds a ClusterRole's rights to a built-in role, or nothing if the values forbid that. Kubernetes adds view to edit, and edit to
+admin. Context: a list of the root and the built-in role.
+*/}}
+{{- define "scs.aggregationLabel" -}}
+{{- if ne (toString (first .).Values.aggregateClusterRoles) "false" }}rbac.authorization.k8s.io/aggregate-to-{{ last . }}: "true"{{ end -}}
+{{- end -}}
+
 {{/* Lets the roles view, edit and admin read resources. Context: a list of the root, the ClusterRole's name and the resources. */}}
 {{- define "scs.viewerRole" -}}
-{{- if ne (toString (first .).Values.aggregateClusterRoles) "false" }}
+{{- $labels := include "scs.aggregationLabel" (list (first .) "view") | fromYaml }}
+{{- if $labels }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ index . 1 }}
-  {{- /* Kubernetes aggregates view into edit, and edit into admin. */}}
-  {{- include "scs.metadata" (dict "root" (first .) "labels" (dict "rbac.authorization.k8s.io/aggregate-to-view" "true")) | nindent 2 }}
+  {{- include "scs.metadata" (dict "root" (first .) "labels" $labels) | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [{{ last . }}]

@@ -1,6 +1,10 @@
 {{/* The genesis, parsed; fails with advice when it is absent or asks for what the values forbid. */}}
 {{- define "scs.genesis" -}}
-{{- if not .Values.genesis }}{{ fail "genesis is required: --set-file genesis=genesis.bin (kubectl symphony group genesis build)" }}{{ end -}}
+{{- /* `helm lint` goes on after a fail, so the other checks must not run without a genesis. */ -}}
+{{- if .Values.genesis }}{{ include "scs.valuesFitGenesis" . }}{{ else }}{{ fail "genesis is required: --set-file genesis=genesis.bin (kubectl symphony group genesis build)" }}{{ end -}}
+{{- end -}}
+
+{{- define "scs.valuesFitGenesis" -}}
 {{- $g := splitList "\n" .Values.genesis | first | fromJson -}}
 {{- if or (hasKey $g "Error") (not (dig "enclave" "kind" "" $g)) }}{{ fail "genesis is not a genesis file: give the bytes that kubectl symphony group genesis build wrote" }}{{ end -}}
 {{- if and (eq $g.enclave.kind "simulated") (not $g.profile) (not .Values.simulation) }}{{ fail "the genesis says simulated enclaves, which protect nothing from whoever runs the machines. Set simulation=true to accept that, for development only" }}{{ end -}}

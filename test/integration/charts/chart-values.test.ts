@@ -200,6 +200,13 @@ test.each<[Chart, ChartOptions]>([
   expect(await helm.lint(chart, options)).toContain('0 chart(s) failed');
 });
 
+test.each(['scs', 'scs-enterprise', 'scs-signer'] as const)(
+  'helm lint passes %s with its default values',
+  async (chart) => {
+    expect(await helm.lint(chart, { genesis: null, set: [] })).toContain('0 chart(s) failed');
+  },
+);
+
 describe.each<[Chart, ChartOptions]>([
   ['scs', { set: scs }],
   ['scs-enterprise', {}],

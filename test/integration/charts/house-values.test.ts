@@ -128,6 +128,19 @@ test("each cluster gets a role that lets view read, also without the masters' ch
     });
 });
 
+test.each([
+  ['scs', 'simulation=true,devnet.enabled=true,submitterNamespaces={retail}', 3],
+  ['scs-enterprise', 'simulation=true,masters={a:1,b:1,c:1}', 1],
+  ['scs-signer', 'users={ann},group.kubeconfigSecret=group', 1],
+] as const)('one switch ends all that %s adds to the built-in roles', async (chart, values, count) => {
+  const aggregated = async (...set: string[]): Promise<Rendered[]> =>
+    (await helm.template(chart, { namespace: 'any', set: [values, ...set] })).filter(({ metadata }) =>
+      Object.keys(metadata.labels ?? {}).some((label) => label.includes('aggregate-to')),
+    );
+  expect(await aggregated()).toHaveLength(count);
+  expect(await aggregated('aggregateClusterRoles=false')).toEqual([]);
+});
+
 test('a default deny changes nothing, because each pod has a policy for both directions', () => {
   const policies = [
     ...objects.filter(({ kind }) => kind === 'NetworkPolicy'),
