@@ -227,7 +227,7 @@ topics:
       UnderReview:
         cause: A [challenge](concepts/challenges.md) is open, and the task settles once its reviews have ended.
         fix: |-
-          `kubectl get challenges` shows them.
+          `kubectl get chl` shows them.
       Ended:
         cause: The task has ended, and its own condition says how.
         fix: Nothing.
@@ -483,7 +483,7 @@ topics:
         cause: A review has found a fault in the task's work.
         fix: |-
           Discard the result: it is invalid and costs nothing. The privacy budget stays spent.
-          `kubectl describe challenges` names who was at fault.
+          `kubectl describe chl` names who was at fault.
       Cancelled:
         cause: Somebody deleted the Task before enough output was released.
         fix: |-
@@ -2238,7 +2238,7 @@ topics:
         fix: Raise `--max-bond`.
       AlreadyChallenged:
         cause: Each slice and each sum is reviewed once.
-        fix: Follow the other challenge in `kubectl get challenges`.
+        fix: Follow the other challenge in `kubectl get chl`.
       OwnWork:
         cause: The challenger did that work, or is affiliated with the enterprise that did.
         fix: Leave the challenge to another actor.

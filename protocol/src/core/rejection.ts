@@ -176,7 +176,7 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
   RoundFailed: (r) =>
     `Round ${r.round} failed. ${explain(r.cause)}${r.kept ? ` The rounds before it stay charged; kubectl symphony result task/${r.kept} opens their model.` : ''}`,
   ChallengeConfirmed: (r) =>
-    `A challenge was confirmed, so the task has no valid result. ${r.problem} See kubectl get challenges.`,
+    `A challenge was confirmed, so the task has no valid result. ${r.problem} See kubectl get chl.`,
   Cancelled: () =>
     'The submitter deleted the task before enough Vaults had released output for a result; it pays only for the Vaults whose budget it had spent.',
   DeadlineExceeded: (r) => `The deadline passed while waiting for ${r.waitingFor}.`,

@@ -140,8 +140,9 @@ const objectBlocks = (schema: Schema, names: readonly string[], headings: Headin
 
 const scopeOf = (definition: Definition): string => (definition.namespaced ? 'namespace' : 'cluster');
 
-const columnsSentence = ({ plural, columns }: Definition): string => {
-  const command = code(`kubectl get ${plural} -o wide`);
+const columnsSentence = ({ plural, shortNames, columns }: Definition): string => {
+  // Other projects use many of the plurals too.
+  const command = code(`kubectl get ${shortNames[0] ?? plural} -o wide`);
   const names = columns.map(({ name }) => name);
   return `${command} shows the columns ${names.join(', ')}.`;
 };

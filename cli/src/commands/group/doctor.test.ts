@@ -3,7 +3,7 @@
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { forbidden, testApiServer } from '@scs/client/testing/api-server.ts';
 import { symphony } from '../../testing/cli.ts';
@@ -30,10 +30,11 @@ const doctor = async (
     persistentvolumeclaims: { items: [{ metadata: { name: 'data-scs-master-0-0' }, status: { phase: 'Bound' } }] },
     services: { items: services },
     events: { items: events },
+    apis: { groups: [] },
     'scs-genesis': { data: { 'genesis.bin': genesis } },
     metrics: `scs_log_height 12\n${metrics}`,
   };
-  await using server = await testApiServer((path) => ({ body: bodies[path.split('/').at(-1)!]! }));
+  await using server = await testApiServer((path) => ({ body: bodies[basename(path)]! }));
   writeFileSync(join(folder, 'kubeconfig'), server.kubeconfig);
   return await symphony(['doctor', '--kubeconfig', join(folder, 'kubeconfig')]);
 };
@@ -148,12 +149,13 @@ test.each<[string, string, object | undefined, RegExp]>([
     pods: { items: [agent, { metadata: { name: 'vault-shop-0' }, spec: { volumes }, status: READY }] },
     persistentvolumeclaims: { items: [{ metadata: { name: 'far' }, spec: { volumeName: 'disk' } }] },
     events: { items: [] },
+    apis: { groups: [] },
     'scs-genesis': { data: { 'genesis.bin': genesis } },
     vaults: { items: [{ metadata: { namespace: 'alder', name: 'shop' }, status }] },
     disk: disk && { spec: disk },
   };
   await using server = await testApiServer((path) => {
-    const body = bodies[path.split('/').at(-1)!];
+    const body = bodies[basename(path)];
     return body ? { body } : forbidden('no');
   });
   writeFileSync(join(folder, 'kubeconfig'), server.kubeconfig);

@@ -4,6 +4,7 @@ import { ScsError } from '@scs/client/core';
 import { attempt } from '../../doctor/attempt.ts';
 import { clusterFindings } from '../../doctor/cluster.ts';
 import { examine } from '../../doctor/examine.ts';
+import { nameCollisionFindings } from '../../doctor/name-collisions.ts';
 import { probeFindings } from '../../doctor/probes.ts';
 import { readRenderedChart } from '../../doctor/rendered-chart.ts';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
@@ -51,7 +52,8 @@ export const doctor = defineCommand({
   usage: 'kubectl symphony doctor [-n NAMESPACE] [-f FILE]',
   about: `Looks at the genesis, pods, volumes, masters and Vaults in a namespace, and ends with 1 if something is wrong. It changes
 nothing, and reads no Secret. It needs the role "view" there, and for the masters "get" on pods/proxy.
-With "get" on persistentvolumes, it also sees whether a journal lies on its Vault's node.
+With "get" on persistentvolumes, it also sees whether a journal lies on its Vault's node. It names other resources that
+share a name with one of SCS's, and says what to type for each.
 
 With -f it checks the cluster before you install: version, storage class and clocks. Short-lived pods in the namespace
 then try the images, DNS, the masters and the chain, under the chart's NetworkPolicies.
@@ -77,7 +79,10 @@ then try the images, DNS, the masters and the chain, under the chart's NetworkPo
         ? await examine(invocation, namespace)
         : await beforeInstalling(invocation, namespace);
     // If no chart is installed or given, only the cluster itself can be checked.
-    const findings = chartFindings ?? (await clusterFindings(invocation));
+    const findings = [
+      ...(chartFindings ?? (await clusterFindings(invocation))),
+      ...(await nameCollisionFindings(invocation)),
+    ];
 
     const rows = findings.map(({ mood, ...finding }): Row => ({ verdict: VERDICTS[mood], ...finding }));
     if (format === 'json') invocation.out(JSON.stringify({ findings: rows }, null, 2));

@@ -112,7 +112,7 @@ export const waitingReason = (record: TaskRecord): ConditionReason => {
     case 'awaiting_settlement':
       return waitingForSettlement(record);
     case 'challenged':
-      return { reason: 'UnderReview', message: 'A challenge is under review. See kubectl get challenges.' };
+      return { reason: 'UnderReview', message: 'A challenge is under review. See kubectl get chl.' };
     case 'completed':
     case 'rejected':
     case 'timed_out':
