@@ -34,18 +34,18 @@ export const handOver = (path: string, from: Reader, to: Reader): void =>
 
 /**
  * Follows the page until each seat is installed. `operators` has one entry for each seat, and the
- * first is the publisher. Only the folder `public` passes between them.
+ * first is the publisher. Only each seat's public file passes between them.
  */
 export const installSeats = async (operators: readonly [Reader, Reader, Reader], group: object): Promise<void> => {
   for (const [seat, operator] of operators.entries())
     await operator.run(`SEAT=${seat}\n${commandsOf('Make the keys', 'each operator')}`);
-  await operators[0].run(commandsOf('Make the keys', 'the publisher'));
 
   const distinct = new Set(operators);
   const time = new Date().toISOString();
   const digests = new Set<string>();
   for (const operator of distinct) {
-    for (const other of distinct) if (other !== operator) handOver('public', other, operator);
+    for (const [seat, other] of operators.entries())
+      if (other !== operator) handOver(`public/seat-${seat}.json`, other, operator);
     writeYaml(operator, 'group.yaml', { ...group, time });
     const printed = await operator.run(commandsOf('Build and check the genesis', 'each operator'));
     digests.add(/this digest: (\w{64})/.exec(printed)![1]!);

@@ -3,13 +3,14 @@
  * The group's file is shorter: it has presets and defaults, and it gives members by name where the
  * config gives key folders. docs/reference/group.md describes its fields.
  */
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import * as z from 'zod';
 import { NEWEST_PROTOCOL } from '@scs/protocol/core';
 import { Homes, Registration } from '@scs/protocol/governance';
 import { HOST_PORT } from '@scs/runtime';
 import { parseWithSchema, parseYaml, readText } from '@scs/client/core';
 import { GenesisConfig, noneOr } from '../genesis/config.ts';
+import { sharedKeyFile } from './shared-keys.ts';
 
 export const SEATS = ['0', '1', '2'];
 export const SYSTEM_NAMESPACE = 'scs';
@@ -244,10 +245,6 @@ const configOf = (group: GroupFile, keys: (identity: string) => string): object 
     },
   };
 };
-
-/** Several operators collect their public keys in a folder beside the group's file. */
-export const sharedKeyFile = (groupFile: string, identity: string): string =>
-  resolve(dirname(groupFile), 'public', `${identity}.json`);
 
 /** The group's folder is `out`, or has the group's name. Throws ScsError with the faults' lines. */
 export const readGroupFile = async (

@@ -1,9 +1,10 @@
 /** G7: three operators found a group, and share nothing but public files. */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, globSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
+import type { PublicFile } from '@scs/client/core';
 import { symphony } from '../testing/cli.ts';
 
 const SEATS = [0, 1, 2];
@@ -21,10 +22,16 @@ const GROUP = {
 let root: string;
 const at = (path: string): string => join(root, path);
 const read = (path: string): string => readFileSync(at(path), 'utf8');
-const share = async (operator: number, ...identity: string[]): Promise<void> => {
-  mkdirSync(at(`${operator}/keys`), { recursive: true });
-  await symphony(['keygen', ...identity, '--out', at(`${operator}/keys`)]);
-  cpSync(at(`${operator}/keys/${identity.join('-')}/public.json`), at(`public/${identity.join('-')}.json`));
+const keygen = (operator: number, seat: number | string = operator) =>
+  symphony(['group', 'keygen', at(`${operator}`), `--seat=${seat}`, `--public=${at('public')}`]);
+const alterKeys = (seat: number, alter: (keys: PublicFile[]) => object[]): void => {
+  const { keys } = JSON.parse(read(`public/seat-${seat}.json`)) as { keys: PublicFile[] };
+  writeFileSync(at(`public/seat-${seat}.json`), JSON.stringify({ keys: alter(keys) }));
+};
+/** Shares each key in a file of its own. */
+const shareSingly = (seat: number): void => {
+  for (const identity of readdirSync(at(`${seat}/keys`)))
+    cpSync(at(`${seat}/keys/${identity}/public.json`), at(`public/${identity}.json`));
 };
 const found = (operator: number, change: object = {}) => {
   writeFileSync(at('group.yaml'), stringify({ ...GROUP, ...change }));
@@ -34,8 +41,7 @@ const found = (operator: number, change: object = {}) => {
 
 beforeEach(async () => {
   root = mkdtempSync(join(tmpdir(), 'scs-homes-'));
-  for (const seat of SEATS) for (const kind of ['master', 'recovery']) await share(seat, kind, `${seat}`);
-  for (const kind of ['publisher', 'simulated-root']) await share(0, kind);
+  for (const seat of SEATS) await keygen(seat);
 });
 afterEach(() => rmSync(root, { recursive: true }));
 
@@ -68,15 +74,65 @@ test('with money, only two masters in one home or two recovery keys in one folde
   expect(await warned(2, { homes })).toEqual([expect.stringContaining('masters 0 and 1 share a home')]);
 });
 
-test.each(['master', 'recovery'])('an operator notices that its %s key was swapped', async (kind) => {
-  await share(3, kind, '1');
-  expect((await found(1)).err).toContain(`public/${kind}-1.json is not your`);
-  expect(existsSync(at('1/genesis.bin'))).toBe(false);
+test('each seat has one public file, without a secret, and a second run changes nothing', async () => {
+  expect(readdirSync(at('public'))).toEqual(['seat-0.json', 'seat-1.json', 'seat-2.json']);
+  const shared = read('public/seat-0.json');
+  const secrets = globSync('0/keys/*/*.key', { cwd: root });
+  expect(secrets).toHaveLength(6);
+  for (const secret of secrets) expect(shared).not.toContain(JSON.stringify(read(secret)).slice(1, -1));
+  rmSync(at('0/keys/recovery-0/recovery.key'));
+  expect((await keygen(0)).code).toBe(0);
+  expect(read('public/seat-0.json')).toBe(shared);
 });
 
+test.each([
+  [1, 'If another operator has seat 1, choose another.'],
+  [3, '--seat takes 0, 1 or 2.'],
+])('a fourth operator is refused seat %i, and keeps no key', async (seat, advice) => {
+  const shared = read('public/seat-1.json');
+  expect((await keygen(3, seat)).err).toContain(advice);
+  expect([existsSync(at('3')), read('public/seat-1.json')]).toEqual([false, shared]);
+});
+
+test("copies of single keys' public.json give the same genesis, but not beside their seat's file", async () => {
+  await found(2);
+  for (const seat of [0, 1]) shareSingly(seat);
+  expect((await found(1)).err).toMatch(/Both .*seat-0.json and .*master-0.json/);
+  for (const seat of [0, 1]) rmSync(at(`public/seat-${seat}.json`));
+  await found(1);
+  expect(read('1/genesis.bin')).toBe(read('2/genesis.bin'));
+});
+
+test('a missing file is named with its seat', async () => {
+  rmSync(at('public/seat-2.json'));
+  expect((await found(1)).err).toMatch(/seat-2.json. Get it from the operator of seat 2/);
+});
+
+test.each<[string, (keys: PublicFile[]) => object[], string]>([
+  ['lacks a key', (keys) => keys.slice(1), 'has 0 keys of kind master'],
+  ['has two keys of a kind', (keys) => [...keys, keys[1]!], 'has 2 keys of kind recovery'],
+  ['has a wrong address', (keys) => keys.map((key) => ({ ...key, address: keys[0]!.address })), 'does not belong'],
+])("another seat's file that %s is refused", async (_, alter, problem) => {
+  alterKeys(2, alter);
+  expect((await found(1)).err).toContain(problem);
+});
+
+test.each(['master', 'recovery', 'publisher', 'simulated-root'])(
+  'an operator notices that its %s key was swapped, and the advice works',
+  async (kind) => {
+    await symphony(['group', 'keygen', at('3'), '--seat=0', `--public=${at('other')}`]);
+    const { keys: others } = JSON.parse(read('other/seat-0.json')) as { keys: PublicFile[] };
+    alterKeys(0, (keys) => keys.map((key, i) => (key.kind === kind ? others[i]! : key)));
+    expect((await found(0)).err).toContain('public/seat-0.json is not your');
+    expect(existsSync(at('0/genesis.bin'))).toBe(false);
+    rmSync(at('public/seat-0.json'));
+    await keygen(0);
+    expect((await found(0)).code).toBe(0);
+  },
+);
+
 test('an operator notices that its rewards would go to another', async () => {
-  const altered = { ...(JSON.parse(read('public/master-1.json')) as object), gasAddress: `0x${'12'.repeat(32)}` };
-  writeFileSync(at('public/master-1.json'), JSON.stringify(altered));
+  alterKeys(1, ([master, recovery]) => [{ ...master, gasAddress: `0x${'12'.repeat(32)}` }, recovery!]);
   expect((await found(1)).err).toContain('is not your');
 });
 

@@ -2,8 +2,10 @@
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { readPublicFile, ScsError } from '@scs/client/core';
-import { DEFAULT_NAMESPACES, SEATS, sharedKeyFile, type GroupFile } from './group-file.ts';
+import { readPublicKey } from '../keys/seat-file.ts';
+import { DEFAULT_NAMESPACES, SEATS, type GroupFile } from './group-file.ts';
 import type { GroupFolder } from './group-folder.ts';
+import { sharedKeyFile } from './shared-keys.ts';
 
 /** The masters of one cluster, and the submitters' namespaces there. */
 export interface OwnHome {
@@ -15,10 +17,11 @@ export interface OwnHome {
 const checkSharedKey = async (folder: GroupFolder, groupFile: string, identity: string): Promise<void> => {
   const own = folder.at('keys', identity, 'public.json');
   const shared = sharedKeyFile(groupFile, identity);
-  if (isDeepStrictEqual(await readPublicFile(own), await readPublicFile(shared))) return;
+  const key = await readPublicFile(own);
+  if (isDeepStrictEqual(key, await readPublicKey(shared, key.kind))) return;
   throw new ScsError(
     'WrongKey',
-    `${shared} is not your ${own}. Copy yours there, and send it to the other operators again.`,
+    `The key in ${shared} is not your ${own}. Delete the former, run kubectl symphony group keygen again, and send the new file to the other operators.`,
   );
 };
 
@@ -32,7 +35,7 @@ export const ownHome = async (folder: GroupFolder, group: GroupFile, groupFile: 
   if (held.length === 0)
     throw new ScsError(
       'KeysMissing',
-      `${keys} has no master's key. Make yours first, as docs/operate/seats.md says, or give --out with your folder.`,
+      `${keys} has no master's key. Make yours with kubectl symphony group keygen (docs/operate/seats.md), or give --out with your folder.`,
     );
   const home = group.homes.find(({ masters }) => isDeepStrictEqual(new Set(masters), new Set(held)));
   if (!home)
@@ -41,7 +44,7 @@ export const ownHome = async (folder: GroupFolder, group: GroupFile, groupFile: 
       `${keys} has keys of master ${held.join(' and ')}, but no home in ${groupFile} has exactly these. Keep the keys of your own home there, and no others.`,
     );
   const ofSeats = held.flatMap((seat) => [`master-${seat}`, `recovery-${seat}`]);
-  for (const identity of [...ofSeats, ...['publisher', 'simulated-root'].filter(isHere)])
-    await checkSharedKey(folder, groupFile, identity);
+  const ofGroup = ['publisher', ...(group.profile === 'hardware' ? [] : ['simulated-root'])];
+  for (const identity of [...ofSeats, ...ofGroup.filter(isHere)]) await checkSharedKey(folder, groupFile, identity);
   return home;
 };

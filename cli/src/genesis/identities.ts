@@ -1,5 +1,6 @@
 /** Reads and checks the public key files that a genesis config names (rule G7). */
-import { kindWithArticle, readPublicFile, type PublicFile } from '@scs/client/core';
+import { kindWithArticle, type PublicFile } from '@scs/client/core';
+import { readPublicKey } from '../keys/seat-file.ts';
 import { checkAuthority, invalidGenesis } from './certificates.ts';
 import type { GenesisConfig } from './config.ts';
 
@@ -25,7 +26,7 @@ interface Identities {
  * Reads a public key file. A key of the wrong kind fails here, rather than when the group starts.
  */
 export const readKeyOfKind = async (path: string, kind: PublicFile['kind'], what: string): Promise<PublicFile> => {
-  const publicFile = await readPublicFile(path);
+  const publicFile = await readPublicKey(path, kind);
   if (publicFile.kind !== kind)
     throw invalidGenesis(
       `${what} names ${path}, the key of ${kindWithArticle(publicFile.kind)}; it must be that of ${kindWithArticle(kind)}.`,

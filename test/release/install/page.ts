@@ -22,6 +22,8 @@ const READERS: Readonly<Record<string, readonly (keyof Parties)[]>> = {
   'the analyst': ['institute'],
   'each hospital': ['alder', 'birch', 'cedar'],
   'each hospital with its own cluster': ['cedar'],
+  "each hospital in the operator's cluster": ['alder', 'birch'],
+  'each hospital whose proxy has a password': ['alder', 'birch', 'cedar'],
 };
 
 /** Finds the count in a printed answer. `error` is six standard deviations of its noise. */

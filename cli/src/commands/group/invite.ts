@@ -22,6 +22,17 @@ const daysOf = ({ required }: Invocation<'days'>): number | 'unlimited' => {
   throw new UsageError('--days takes 1 to 9999, or unlimited.');
 };
 
+const namesOf = ({ positionals, text }: Invocation<'out'>, role: Invitation['role']): string[] => {
+  const names = [...new Set(positionals)];
+  if (names.length === 0 || names.some((name) => !Registration.shape.name.safeParse(name).success))
+    throw new UsageError("Give the member's name: at most 63 lowercase letters, digits and dashes.");
+  if (names.length > 1 && text('out') !== undefined)
+    throw new UsageError('Each member needs its own file. Leave out --out, or invite one at a time.');
+  if (names.length > 1 && role === 'enterprise' && text('namespace') !== undefined)
+    throw new UsageError('Each enterprise needs its own namespace. Leave out -n, or invite one at a time.');
+  return names;
+};
+
 /**
  * Chooses and checks the new member's namespace. The masters serve the namespaces in which the
  * chart has bound their role.
@@ -80,8 +91,8 @@ const newChip = async (folder: GroupFolder): Promise<string> => {
 const InvitationTerms = Invitation.omit({ token: true, expires: true });
 
 export const invite = defineCommand({
-  usage: 'kubectl symphony group invite NAME [--submitter]',
-  about: `Gives a new member an account in the masters' cluster, and writes the file for "join --invitation". The file is a secret,
+  usage: 'kubectl symphony group invite NAME... [--submitter]',
+  about: `Gives each new member an account in the masters' cluster, and writes its file for "join --invitation". The file is a secret,
 and works until the member joins, for at most three days. Another invitation of that name ends it.`,
   options: {
     submitter: { help: 'the member asks questions (default: it is an enterprise, and keeps data)' },
@@ -112,45 +123,45 @@ and works until the member joins, for at most three days. Another invitation of 
     out: { value: 'FILE', help: 'where to write (default: NAME.invitation)' },
     ...OPERATOR_OPTIONS,
   },
-  arguments: 1,
+  arguments: Infinity,
   run: async (invocation) => {
-    const [name = ''] = invocation.positionals;
-    if (!Registration.shape.name.safeParse(name).success)
-      throw new UsageError("Give the member's name: at most 63 lowercase letters, digits and dashes.");
+    const role = invocation.flag('submitter') ? 'submitter' : 'enterprise';
+    const names = namesOf(invocation, role);
     const days = daysOf(invocation);
     const { folder, genesis } = await operatorsGroup(invocation);
     const genesisFile = await installedGenesis(invocation, genesis);
     const [masterFolder] = await folder.masterKeys(decodeGenesisFile(genesisFile));
     const masterSeed = await readSeed(masterFolder!, 'durable.key');
-    const role = invocation.flag('submitter') ? 'submitter' : 'enterprise';
-    await checkNameIsFree(invocation, name, role);
+    for (const name of names) await checkNameIsFree(invocation, name, role);
 
     const chainUrl = invocation.text('chain-url');
     const needsChip = role === 'enterprise' && genesis.enclave.kind === 'simulated';
     const { cluster, isReached } = await apiServerOf(invocation);
     const home = await homeOf(invocation);
-    const fields = {
-      name,
-      role,
-      namespace: await namespaceOf(invocation, name),
-      systemNamespace: invocation.required('system-namespace'),
-      masters: role === 'enterprise' ? await mastersOf(invocation) : [],
-      ...(home !== undefined && { home }),
-      ...(chainUrl && { chainUrl }),
-      cluster,
-      ...(needsChip && { chip: await newChip(folder) }),
-      genesis: Buffer.from(genesisFile).toString(),
-    };
-    const terms = parseWithSchema(InvitationTerms, fields, 'The invitation', 'InvitationInvalid');
+    for (const name of names) {
+      const fields = {
+        name,
+        role,
+        namespace: await namespaceOf(invocation, name),
+        systemNamespace: invocation.required('system-namespace'),
+        masters: role === 'enterprise' ? await mastersOf(invocation) : [],
+        ...(home !== undefined && { home }),
+        ...(chainUrl && { chainUrl }),
+        cluster,
+        ...(needsChip && { chip: await newChip(folder) }),
+        genesis: Buffer.from(genesisFile).toString(),
+      };
+      const terms = parseWithSchema(InvitationTerms, fields, 'The invitation', 'InvitationInvalid');
 
-    const access = await grantAccess(invocation, terms, days);
-    const invitation = { ...terms, ...access };
-    if (isReached) await tryInvitation(invocation, invitation);
-    const file = invocation.text('out') ?? `${name}.invitation`;
-    await writePrivate(file, invitationText(invitation, genesis, masterSeed));
+      const access = await grantAccess(invocation, terms, days);
+      const invitation = { ...terms, ...access };
+      if (isReached) await tryInvitation(invocation, invitation);
+      const file = invocation.text('out') ?? `${name}.invitation`;
+      await writePrivate(file, invitationText(invitation, genesis, masterSeed));
 
-    invocation.out(`${file} invites ${role} ${name} until ${access.expires}. Hand it over privately.
+      invocation.out(`${file} invites ${role} ${name} until ${access.expires}. Hand it over privately.
 Tell ${name} this digest in another way: ${invitationDigest(decodeGenesisFile(genesisFile))}`);
-    if (access.accessEnds !== undefined) reportAccessEnd(invocation, access.accessEnds, days);
+      if (access.accessEnds !== undefined) reportAccessEnd(invocation, access.accessEnds, days);
+    }
   },
 });

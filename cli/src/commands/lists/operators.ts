@@ -12,6 +12,7 @@ const attest = () => import('../group/attest.ts');
 const checkCode = () => import('../money/check-code.ts');
 const doctor = () => import('../group/doctor.ts');
 const genesis = () => import('../group/genesis.ts');
+const groupKeygen = () => import('../group/group-keygen.ts');
 const groupNew = () => import('../group/group-new.ts');
 const groupPublish = () => import('../group/group-publish.ts');
 const invite = () => import('../group/invite.ts');
@@ -27,6 +28,7 @@ const supply = () => import('../money/supply.ts');
 
 export const forOperators: readonly ListedCommand[] = [
   listed('group new', groupNew, 'found a group: write its keys, genesis, Secrets and Helm values'),
+  listed('group keygen', groupKeygen, "make one operator's keys for a group that several found"),
   listed('group publish', groupPublish, "publish a new group's contracts on its chain"),
   listed('group check-code', checkCode, 'compare the published contracts with your own build of them'),
   listed('group use', groupNew, 'choose the group that the plugin remembers'),

@@ -11,7 +11,14 @@ export {
   schemaFaults,
   type ParsedYaml,
 } from '../files/yaml-file.ts';
-export { kindWithArticle, PublicFile, readPublicFile, readSeed, writeKeyFolder } from '../keys/key-folder.ts';
+export {
+  kindWithArticle,
+  PublicFile,
+  publicFileFrom,
+  readPublicFile,
+  readSeed,
+  writeKeyFolder,
+} from '../keys/key-folder.ts';
 export { groupPointer, rememberedFolder, SETTINGS_FILE, type GroupSettings } from '../remembered-group.ts';
 export {
   chainUrlOf,

@@ -76,7 +76,14 @@ export const writeKeyFolder = async (
 export const readPublicFile = async (folder: string): Promise<PublicFile> => {
   const path = folder.endsWith('.json') ? folder : join(folder, 'public.json');
   const text = await readText(path, 'a public key file');
-  const json = unlessMalformed((): unknown => JSON.parse(text));
+  return publicFileFrom(
+    unlessMalformed((): unknown => JSON.parse(text)),
+    path,
+  );
+};
+
+/** Checks a public key that was read from `path`. Throws ScsError. */
+export const publicFileFrom = (json: unknown, path: string): PublicFile => {
   const file = parseAs(PublicFile, json, 'KeyFileInvalid', `${path} is not a public key file`);
   if (addressOf(file.publicKey) !== file.address)
     throw new ScsError('KeyFileInvalid', `${path} is not a public key file: the address does not belong to the key.`);
