@@ -259,7 +259,8 @@ export const BENCHMARKS: readonly Benchmark[] = [
     summary: "the useful answers that a year's budget gives, in two populations",
     needs: 'nothing',
     full: { weeks: 52, cases: ALL },
-    quick: { weeks: 1, cases: 1 },
+    // Only a second week repeats a chart.
+    quick: { weeks: 2, cases: 1 },
     run: async ({ weeks, cases }) => (await import('./sql/year/benchmark.ts')).sqlYear(weeks, cases),
   }),
   benchmark({
@@ -269,6 +270,14 @@ export const BENCHMARKS: readonly Benchmark[] = [
     full: { runs: 20, cases: ALL },
     quick: { runs: 1, cases: 1 },
     run: async ({ runs, cases }) => (await import('./sql/drift.ts')).sqlDrift(runs, cases),
+  }),
+  benchmark({
+    name: 'sql-counts',
+    summary: 'the budget and the error of a plain count, from 500 people to a million',
+    needs: 'nothing',
+    full: { runs: 20, cases: ALL },
+    quick: { runs: 1, cases: 1 },
+    run: async ({ runs, cases }) => (await import('./sql/year/counts.ts')).sqlCounts(runs, cases),
   }),
   benchmark({
     name: 'sql-speed',

@@ -2,11 +2,9 @@
 
 /** A cell of a benchmark's recorded tables. */
 export interface Place {
-  /** The row's first cell. Without it, the figure is the range of the whole column. */
+  /** The row's first cell, unless the headline has `worstBy`. */
   readonly row?: string;
   readonly column: string;
-  /** For cells that leave their unit to the heading. */
-  readonly unit?: string;
 }
 
 export interface Headline {
@@ -16,24 +14,42 @@ export interface Headline {
   readonly benchmark: string;
   /** The table's first heading, where each size of the benchmark has its own table. */
   readonly size?: string;
+  /** Both figures are taken from the row that is highest in this column. */
+  readonly worstBy?: string;
   readonly own: Place;
-  readonly peer: Place & { readonly name: string };
+  /** Absent where no peer has done the same work. */
+  readonly peer?: Place & { readonly name: string };
 }
 
 export const HEADLINES: readonly Headline[] = [
   {
-    title: 'Error of five retail reports',
+    title: 'Error of the retail report, of five, in which SCS is furthest behind',
     section: 'accuracy-of-sql',
     benchmark: 'sql-accuracy',
+    worstBy: 'SCS over the best peer',
     own: { column: 'SCS' },
     peer: { name: 'PipelineDP, given the best bounds', column: 'PipelineDP, vector' },
   },
   {
-    title: '95 % error of a count over three Vaults',
+    title: '95 % error of a count over three Vaults, with each person in one',
     section: 'noise-over-many-vaults',
     benchmark: 'noise',
-    own: { row: 'the same in SQL', column: '3 Vaults' },
-    peer: { name: 'a trusted curator', row: 'a trusted curator', column: '3 Vaults' },
+    own: { row: 'a person in one Vault, in SQL', column: '3 Vaults' },
+    peer: { name: 'a trusted curator', row: 'a trusted curator, who counts a person once', column: '3 Vaults' },
+  },
+  {
+    title: 'The same with people in all three, who count in each',
+    section: 'noise-over-many-vaults',
+    benchmark: 'noise',
+    own: { row: 'a person in at most 3 Vaults, in SQL', column: '3 Vaults' },
+    peer: { name: 'a trusted curator', row: 'a trusted curator, who counts a person 3 times', column: '3 Vaults' },
+  },
+  {
+    title: "Useful answers from a year's budget under `production`, without options",
+    section: 'a-years-budget',
+    benchmark: 'sql-year',
+    size: 'copied households',
+    own: { row: 'the default', column: 'useful' },
   },
   {
     title: 'A hazard ratio, with its confidence interval',
@@ -54,14 +70,13 @@ export const HEADLINES: readonly Headline[] = [
     section: 'latency',
     benchmark: 'latency',
     own: { row: 'task in 4 warm pods, to the opened result', column: 'median' },
-    peer: { name: 'a bare Job, in new pods', row: 'bare Job, 3 pods', column: 'median' },
   },
   {
     title: "Wait for a join of 600,000 rows, TPC-H's Q12",
     section: 'speed-of-tpc-h',
     benchmark: 'tpch-speed',
     own: { row: 'Q12', column: 'wait' },
-    peer: { name: 'DuckDB', row: 'Q12', column: 'DuckDB' },
+    peer: { name: 'DuckDB, without privacy', row: 'Q12', column: 'DuckDB' },
   },
   {
     title: 'Wait for a histogram of 100 million records',
@@ -69,21 +84,21 @@ export const HEADLINES: readonly Headline[] = [
     benchmark: 'question',
     size: '100,000,000 records',
     own: { row: 'elapsed, with the padding', column: 'question' },
-    peer: { name: 'DuckDB', row: 'elapsed, with the padding', column: 'bare DuckDB' },
+    peer: { name: 'DuckDB, without privacy', row: 'elapsed, with the padding', column: 'bare DuckDB' },
   },
   {
-    title: 'CPU time of a report of weekly sales',
+    title: 'CPU time of a report of weekly sales, in the executor',
     section: 'speed-of-sql',
     benchmark: 'sql-speed',
     own: { row: '1. weekly sales', column: 'executor' },
-    peer: { name: 'SmartNoise SQL', row: '1. weekly sales', column: 'SmartNoise SQL on DuckDB' },
+    peer: { name: 'SmartNoise SQL, given its bounds', row: '1. weekly sales', column: 'SmartNoise SQL on DuckDB' },
   },
   {
     title: 'CPU time to join a million people across Vaults',
     section: 'joins',
     benchmark: 'joins',
     own: { row: '1,000,000 people', column: 'together' },
-    peer: { name: 'DuckDB', row: '1,000,000 people', column: 'DuckDB' },
+    peer: { name: 'DuckDB, without privacy', row: '1,000,000 people', column: 'DuckDB' },
   },
   {
     title: 'Records imported',
@@ -91,7 +106,7 @@ export const HEADLINES: readonly Headline[] = [
     benchmark: 'vault',
     size: '10,000,000 records',
     own: { row: 'import records', column: 'Vault' },
-    peer: { name: 'DuckDB', row: 'import records', column: 'bare DuckDB' },
+    peer: { name: 'DuckDB, without privacy', row: 'import records', column: 'bare DuckDB' },
   },
   {
     title: 'Tasks finished, with fake Vaults',

@@ -6,6 +6,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { wrapped } from '../../protocol/scripts/wrapped.ts';
+import { budgetSentence } from './budgets.ts';
 import { HEADLINES, type Headline, type Place } from './headlines.ts';
 import { blockOf, markdownTable, type BenchTable } from './report.ts';
 
@@ -60,27 +61,33 @@ const captionOf = (name: string, block: string): string => {
   const text = block.replaceAll('\n', ' ');
   const [, release = 'unknown', load = ''] = RELEASE_NOTE.exec(text) ?? [];
   const machine = text.includes(UNTIMED) ? 'any machine' : MACHINE_NOTE.exec(text)?.[0];
-  const age = Number(release) === RELEASE ? '' : ` **Last measured with release ${release}.**`;
-  return wrapped(`\`node tools/bench/main.ts ${name}\` on ${machine ?? 'an unknown machine'}${load}.${age}`);
+  const age = Number(release) >= RELEASE ? '' : ` **Last measured with release ${release}.**`;
+  const command = `\`node tools/bench/main.ts ${name}\` on ${machine ?? 'an unknown machine'}${load}.${age}`;
+  return wrapped([command, budgetSentence(name) ?? []].flat().join(' '));
 };
 
 const numberIn = (cell: string): number => Number.parseFloat(cell.replaceAll(',', ''));
 
-const figureAt = (tables: readonly BenchTable[], { row, column, unit }: Place): string => {
-  const cells = tables
-    .flatMap((table) => table.rows.map((line) => ({ name: line[0], cell: line[columnOf(table, column)] })))
-    .flatMap(({ name, cell }) => (cell && (row === undefined || name === row) ? [cell] : []));
-  if (cells.length === 0) return NOT_MEASURED;
-  const sorted = cells.toSorted((a, b) => numberIn(a) - numberIn(b));
-  const figure = row === undefined ? `${sorted[0]} to ${sorted.at(-1)}` : cells[0]!;
-  return unit === undefined ? figure : `${figure} ${unit}`;
-};
+/** The cells of a column in all tables that have it, each with the name of its row. */
+const cellsIn = (tables: readonly BenchTable[], column: string): { name: string | undefined; cell: string }[] =>
+  tables.flatMap((table) =>
+    table.rows.flatMap((line) => {
+      const cell = line[columnOf(table, column)];
+      return cell ? [{ name: line[0], cell }] : [];
+    }),
+  );
 
-export const headlineRow = (results: string, { title, section, benchmark, size, own, peer }: Headline): string[] => {
+const figureAt = (tables: readonly BenchTable[], { row, column }: Place, otherRow?: string): string =>
+  cellsIn(tables, column).find(({ name }) => name === (row ?? otherRow))?.cell ?? NOT_MEASURED;
+
+export const headlineRow = (results: string, headline: Headline): string[] => {
+  const { title, section, benchmark, size, worstBy, own, peer } = headline;
   const block = blockOf(results, benchmark);
   const tables = tablesOf(block).filter((table) => size === undefined || columnOf(table, size) === 0);
+  const [worst] = worstBy ? cellsIn(tables, worstBy).toSorted((a, b) => numberIn(b.cell) - numberIn(a.cell)) : [];
   const [, release = 'unknown', load = ''] = RELEASE_NOTE.exec(block.replaceAll('\n', ' ')) ?? [];
-  return [`[${title}](#${section})`, figureAt(tables, own), figureAt(tables, peer), peer.name, release + load];
+  const ofPeer = peer ? [figureAt(tables, peer, worst?.name), peer.name] : ['', ''];
+  return [`[${title}](#${section})`, figureAt(tables, own, worst?.name), ...ofPeer, release + load];
 };
 
 const withHeadlines = (page: string, results: string): string =>

@@ -2,6 +2,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { budgetSentence } from './budgets.ts';
 import { headlineRow, MANUAL_PAGE, RELEASE, RESULTS_PAGE, withFigures } from './page.ts';
 import { manual, printOnly, record, recordUntimed } from './record.ts';
 import { blockOf, type BenchReport } from './report.ts';
@@ -64,6 +65,17 @@ test('the manual has the recorded figures, each with its machine and release', (
   expect(page).not.toMatch(/\| not measured|unknown\s+machine|release\s+unknown/);
 });
 
+test('every table with figures is generated, and each of accuracy names its policy or its budget', () => {
+  const [page] = pagesIn(manual.folder);
+  const written = page!.replaceAll(/<!-- (table: \S+|headlines) -->[^]*?<!-- end -->/g, '');
+  expect(written.match(/^\|.*\d.*/gm)).toBeNull();
+  const accuracy = page!.slice(page!.indexOf('## Accuracy'), page!.indexOf('## Speed of questions'));
+  const names = Array.from(accuracy.matchAll(/<!-- table: (\S+) -->/g), ([, name]) => name!);
+  // The reader of receipts spends no budget.
+  expect(names.filter((name) => !budgetSentence(name))).toEqual(['receipts']);
+  expect(budgetSentence('sql-accuracy')).toContain("rho 0.125, or 11 times a quarter's");
+});
+
 const shown = (recorded: string): string =>
   withFigures(
     '<!-- table: a -->\n| 100 records | time |\n<!-- end -->',
@@ -83,7 +95,7 @@ test('a table that names a size takes no figures of another size', () => {
 
 test.each([
   [{ row: 'small', column: 'own' }, '90'],
-  [{ column: 'own', unit: 'ms' }, '90 to 1,200 ms'],
+  [{ column: 'own' }, '1,200'],
   [{ row: 'renamed', column: 'own' }, 'not measured'],
   [{ row: 'small', column: 'renamed' }, 'not measured'],
 ])('a headline shows %j as %s', (own, figure) => {
@@ -91,6 +103,14 @@ test.each([
   const otherSize = '| 10 records | own | other |\n| --- | --- | --- |\n| small | 1 | 1 |';
   const results = `<!-- figures: a -->\n**Release 4.**\n\n${otherSize}\n\n${table}\n<!-- end: a -->`;
   const peer = { name: 'DuckDB', row: 'small', column: 'other' };
-  const row = headlineRow(results, { title: 'Time', section: 'time', benchmark: 'a', size: '100 records', own, peer });
+  const row = headlineRow(results, {
+    title: 'Time',
+    section: 'time',
+    benchmark: 'a',
+    size: '100 records',
+    worstBy: 'other',
+    own,
+    peer,
+  });
   expect(row).toEqual(['[Time](#time)', figure, '3', 'DuckDB', '4']);
 });

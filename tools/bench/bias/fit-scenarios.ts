@@ -6,6 +6,7 @@
 import { range, type FitColumn } from '@scs/protocol/plan';
 import { duration, listed, numeric, type PlainRow } from '@scs/statistics/internal/fit/testing/studies.ts';
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
+import { RHOS } from '../budgets.ts';
 import type { Group } from './score.ts';
 
 export type Regression = 'linear' | 'logistic' | 'poisson' | 'cox';
@@ -186,6 +187,6 @@ export const fitScenario = (seed: number): FitScenario => {
     regression: population.regression,
     columns: [listed('treated'), listed('member'), numeric('level', 0, 2), ...population.columns],
     rows: drawRows(population, people, uniform),
-    rho: between(0.03, 0.1),
+    rho: between(...RHOS['fit-bias']),
   };
 };

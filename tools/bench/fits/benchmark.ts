@@ -5,11 +5,12 @@ import type { FitNumbers } from '@scs/client/fit';
 import { fitRows } from '@scs/statistics/internal/fit/testing/studies.ts';
 import { seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { step } from '../../scripts/host/progress.ts';
+import { RHOS } from '../budgets.ts';
 import type { BenchReport } from '../report.ts';
 import { peerFits, PEERS, type PeerFit } from './peers.ts';
 import { populations, type Population } from './populations.ts';
 
-const RHO = 0.1;
+const [RHO] = RHOS.fits;
 
 /** Curves are compared at each fifth of their length. */
 const timesOf = ({ design }: Population): number[] => {

@@ -8,10 +8,11 @@ import {
   pooledCoefficients,
   someShoppers,
 } from '../../../test/sql/joins/shoppers.ts';
+import { RHOS } from '../budgets.ts';
 import { median } from '../figures.ts';
 import type { BenchReport } from '../report.ts';
 
-const RHOS = [0.001, 0.005, 0.025, 0.1];
+const BUDGETS = RHOS.lookalike;
 const LISTED_SHARE = 0.05;
 
 export const lookalike = async (people: number, runs: number): Promise<BenchReport> => {
@@ -34,7 +35,7 @@ export const lookalike = async (people: number, runs: number): Promise<BenchRepo
     return [String(rho), ...figures, `${trusted} of ${runs}`];
   };
   const rows: string[][] = [];
-  for (const rho of RHOS) rows.push(await step(`Fitting at rho ${rho}`, () => measure(rho)));
+  for (const rho of BUDGETS) rows.push(await step(`Fitting at rho ${rho}`, () => measure(rho)));
   return {
     name: 'lookalike',
     work: [

@@ -2,18 +2,21 @@
 import { join } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import * as z from 'zod';
-import { rhoFor } from '@scs/protocol/core';
+import { epsilonFor, formatEpsilon, rhoFor } from '@scs/protocol/core';
 import type { StatementResult } from '@scs/statistics/internal/answer/result.ts';
-import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { lossText, privacyLoss } from '@scs/protocol/privacy';
+import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { LocalSnapshot, type LocalGroup } from '@scs/trial';
 import { step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
 import { withDuckDb } from '../../demo/data.ts';
 import { groupOf } from '../../../test/sql/purchases.ts';
+import { Submitter } from '../../../test/sql/spending.ts';
+import { RHOS } from '../budgets.ts';
 import { LEFT_OUT, digits, median, quantile } from '../figures.ts';
 import { installPythonPackages } from '../python.ts';
 import type { BenchReport, BenchTable } from '../report.ts';
@@ -24,12 +27,10 @@ const PACKAGES = ['smartnoise-sql==1.0.10', 'pipeline-dp==0.3.1'];
 const PEERS = ['SmartNoise SQL', 'PipelineDP, sums', 'PipelineDP, vector'];
 /** The peers are slow, so each runs until it has given this many cells. */
 const PEER_CELLS = 1000;
-const RHO = 0.125;
-/**
- * Three Vaults each add one draw of noise, and a cell with fewer than `threshold` people is
- * suppressed. That is a minimum of one person, times the Vaults that may hold a person (B1).
- */
-const SETTING = { draws: 3, threshold: 3 };
+const [RHO] = RHOS['sql-accuracy'];
+const VAULTS = 3;
+/** The peers suppress nothing, so the minimum is one person. */
+const POLICY = { ...aPolicy(), privacy: { ...aPolicy().privacy, minimumResultCardinality: 1 } };
 const LOSS = privacyLoss({ microRho: BigInt(RHO * 1_000_000), vaults: 1 });
 
 interface Question {
@@ -116,9 +117,10 @@ const askScs = async (
   const normBounds: number[] = [];
   for (let seed = 1; seed <= runs; seed++) {
     const vaults = group.runner({ seed });
-    const preparation = await prepare(report, { rho: RHO, maxRho: RHO, fresh: false }, SETTING, vaults);
-    const statement = (await ask(preparation, vaults, postgres)).statements[0]!;
-    const spent = sum(vaults.requests.map(({ epsilon }) => rhoFor(epsilon)));
+    const epsilon = formatEpsilon(epsilonFor(RHO));
+    const { preparation, runner } = await new Submitter(POLICY, 0).quote(report, { epsilon }, vaults);
+    const statement = (await ask(preparation, runner, postgres)).statements[0]!;
+    const spent = sum(vaults.requests.map((request) => rhoFor(request.epsilon)));
     if (spent > RHO + 1e-9) throw new Error(`SCS spent a rho of ${spent} on: ${text}`);
     answers.push(cellsOfResult(statement.result));
     normBounds.push(statement.answers[0]!.bounds.at(-1)!);
@@ -152,7 +154,7 @@ const askPeers = async (question: Question, truth: Cells, { db }: Scenario): Pro
   const input = JSON.stringify({
     rows,
     cells: keys.length,
-    vaults: SETTING.draws,
+    vaults: VAULTS,
     epsilon: Number(LOSS.epsilon),
     delta: LOSS.delta,
     runs: Math.ceil(PEER_CELLS / keys.length),
@@ -179,11 +181,15 @@ const measure = async (questions: readonly Question[], scenario: Scenario): Prom
     const peers = scenario.hasPeers ? await step(`Peers: ${label}`, () => askPeers(question, truth, scenario)) : [];
     const absent = PEERS.slice(peers.length).map(() => LEFT_OUT);
     const figures = [scs.error, scs.p95Error, ...peers.map(({ error }) => error)];
-    errors.push([label, String(truth.size), ...figures.map(percent), ...absent]);
+    const ratio = peers.length > 0 ? (scs.error / Math.min(...peers.map(({ error }) => error))).toFixed(2) : LEFT_OUT;
+    errors.push([label, String(truth.size), ...figures.map(percent), ...absent, ratio]);
     bounds.push([label, ...[scs, ...peers].map((outcome) => outcome.bounds), ...absent]);
   }
   return [
-    { head: ['error', 'cells', 'SCS', 'SCS, 95th percentile of runs', ...PEERS], rows: errors },
+    {
+      head: ['error', 'cells', 'SCS', 'SCS, 95th percentile of runs', ...PEERS, 'SCS over the best peer'],
+      rows: errors,
+    },
     {
       head: ['bounds for a household', 'found by SCS, median', ...PEERS.map((peer) => `given to ${peer}`)],
       rows: bounds,
@@ -209,7 +215,7 @@ export const sqlAccuracy = async ({ runs, hasPeers, cases }: Size): Promise<Benc
   return {
     name: 'sql-accuracy',
     work: [
-      `All ${data.households.toLocaleString('en')} households of The Complete Journey, each in one of ${SETTING.draws} Vaults. ` +
+      `All ${data.households.toLocaleString('en')} households of The Complete Journey, each in one of ${VAULTS} Vaults. ` +
         `Each table costs rho ${RHO} in each Vault, which is ${lossText(LOSS)}. The minimum is one person, and a suppressed cell counts as zero. ` +
         `The error is the root mean square over cells and runs, bias included, as a share of the mean true cell.`,
       `SCS runs ${runs} times. Each peer runs until it has given ${PEER_CELLS.toLocaleString('en')} cells ` +

@@ -16,11 +16,13 @@ import { prepareData, withDuckDb } from '../../demo/data.ts';
 import { purchaseTable } from '../../demo/truth.ts';
 import { compared, coverageOf, type Compared } from '../../../test/sql/coverage.ts';
 import { groupOf } from '../../../test/sql/purchases.ts';
+import { RHOS } from '../budgets.ts';
 import type { BenchReport } from '../report.ts';
 import { written } from './coverage/tables.ts';
+import { sessionSetting } from './session-setting.ts';
 
 /** The first is a tenth of the demo's budget. */
-const RHOS = [0.05, 0.5];
+const BUDGETS = RHOS['sql-breakdowns'];
 const MANY_HOUSEHOLDS = 100;
 const FEW_HOUSEHOLDS = 3;
 
@@ -124,7 +126,7 @@ export const sqlBreakdowns = async (runs: number): Promise<BenchReport> => {
 
   const measure = async (rho: number): Promise<string[]> => {
     const request = { rho, maxRho: rho, fresh: true };
-    const preparation = await prepare(report, request, group.settingOf(report), group.runner());
+    const preparation = await prepare(report, request, sessionSetting(group, report), group.runner());
     const answered: Run[] = [];
     for (let run = 0; run < runs; run++) {
       const [top, table] = (await ask(preparation, group.runner({ seed: `${rho} ${run}` }), postgres)).statements;
@@ -137,7 +139,7 @@ export const sqlBreakdowns = async (runs: number): Promise<BenchReport> => {
     return [String(rho), ...figuresOf(answered, question)];
   };
   const rows: string[][] = [];
-  for (const rho of RHOS) rows.push(await step(`Asking at rho ${rho}`, () => measure(rho)));
+  for (const rho of BUDGETS) rows.push(await step(`Asking at rho ${rho}`, () => measure(rho)));
   const head = [
     'rho',
     'runs that do not mislead',

@@ -12,10 +12,12 @@ import type { ReportAnswer, StatementResult } from '@scs/client/sql';
 import { step } from '../../scripts/host/progress.ts';
 import { catalogue, groupOf } from '../../../test/sql/text/diagnoses.ts';
 import { diagnosesOf, type Population } from '../../../test/sql/text/people.ts';
+import { RHOS } from '../budgets.ts';
 import { median } from '../figures.ts';
 import type { BenchReport } from '../report.ts';
+import { sessionSetting } from './session-setting.ts';
 
-const RHO = 0.02;
+const [RHO] = RHOS['sql-keys'];
 const CODES = 5000;
 const TOP_TEN = 'SELECT code, count(DISTINCT subject) FROM diagnosis GROUP BY 1 ORDER BY 2 DESC LIMIT 10';
 const TITLES = { codes: 'codes of 5 bytes', names: 'names of 27 to 46 bytes' };
@@ -63,7 +65,7 @@ const measure = async (population: Population, runs: number): Promise<string[]> 
   for (let seed = 1; seed <= runs; seed++) {
     const runner = group.runner({ seed, noise: 'normal' });
     const request = { rho: RHO, maxRho: RHO, fresh: true };
-    const preparation = await prepare(report, request, group.settingOf(report), runner);
+    const preparation = await prepare(report, request, sessionSetting(group, report), runner);
     scored.push(scoreRun(await ask(preparation, runner, postgres), truth!));
   }
   return [TITLES[population.spelling], population.people.toLocaleString('en-US'), ...figuresOf(scored, presentKeys)];

@@ -34,6 +34,8 @@ interface Design {
   readonly privacy: (vaults: number) => Partial<Policy['privacy']>;
   /** The number of Vaults that add noise. By default, all do. */
   readonly adding?: number;
+  /** A curator who counts a person so many times needs that many times the noise. */
+  readonly timesCounted?: number;
   /** The number of counts to simulate for 1,000 Vaults or more, which take most of the time. */
   readonly samples: number;
 }
@@ -47,6 +49,13 @@ const sharedNoisePolicy = (vaults: number): Partial<Policy['privacy']> => ({
   colludingEnterprises: Math.floor((vaults - 1) / 2),
 });
 const SHARED: Design = { title: 'and shared noise, in SQL', isSql: true, privacy: sharedNoisePolicy, samples: 2000 };
+const CURATOR: Design = {
+  title: 'a trusted curator, who counts a person once',
+  isSql: true,
+  privacy: () => ({ vaultsPerPerson: 1 }),
+  adding: 1,
+  samples: 2000,
+};
 const DESIGNS: readonly Design[] = [
   { title: 'every Vault may hold every person, spec.query', isSql: false, privacy: () => ({}), samples: 500 },
   { title: 'the same in SQL', isSql: true, privacy: () => ({}), samples: 500 },
@@ -58,7 +67,13 @@ const DESIGNS: readonly Design[] = [
   },
   SHARED,
   { ...SHARED, title: 'the same with spec.query', isSql: false },
-  { title: 'a trusted curator', isSql: true, privacy: () => ({ vaultsPerPerson: 1 }), adding: 1, samples: 2000 },
+  {
+    ...CURATOR,
+    title: `a trusted curator, who counts a person ${VAULTS_PER_PERSON} times`,
+    timesCounted: VAULTS_PER_PERSON,
+  },
+  { title: 'a person in one Vault, in SQL', isSql: true, privacy: () => ({ vaultsPerPerson: 1 }), samples: 500 },
+  CURATOR,
 ];
 
 const vaultNames = (vaults: number): string[] => Array.from({ length: vaults }, (_, i) => `shop-${i}/shoppers`);
@@ -117,7 +132,7 @@ const measuredError = (design: Design, vaultCount: number, samples: number): num
     const sums = summedNoise(plan, vaults, `${design.title} ${release}`);
     for (const sum of roundedSums(plan, sums)) errors.push(Math.abs(Number(sum)) / fixedPointUnit);
   }
-  return errors.toSorted((a, b) => a - b)[Math.floor(0.95 * errors.length)]!;
+  return (design.timesCounted ?? 1) * errors.toSorted((a, b) => a - b)[Math.floor(0.95 * errors.length)]!;
 };
 
 /** Half of a count's 95 % confidence interval. Each draw of noise has the variance 1 / (2 rho). */
@@ -143,7 +158,7 @@ export const noise = async (vaultCounts: readonly number[]): Promise<BenchReport
     name: 'noise',
     work: [
       `${QUESTIONS} counts share a limit of ${aPolicy().privacy.subjectLimitMicroRho.marketing.toLocaleString('en')} micro-rho. The masters' rules give the plan, each Vault's noise comes from the slices' function, and the sum is rounded as the aggregator does. ` +
-        'Each enterprise has one Vault, all deliver, and fewer than half may collude. The curator holds all records, counts each person once, and adds one Gaussian noise.',
+        'Each enterprise has one Vault, all deliver, and fewer than half may collude. The curator holds all records and adds one Gaussian noise. A sum over Vaults counts a person once in each Vault that holds her.',
       'A figure is the 95th percentile of the absolute error over 2,000 counts, so chance moves it by about 2 %. For 1,000 Vaults without shared noise it is over 500, and moves by about 4 %. Seeds are fixed.',
     ],
     tables: [

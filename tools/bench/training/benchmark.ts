@@ -15,11 +15,12 @@ import { households, propensity } from '../../demo/households.ts';
 import { digits, milliseconds } from '../figures.ts';
 import { processorMs } from '../machine.ts';
 import { installPythonPackages } from '../python.ts';
+import { RHOS } from '../budgets.ts';
 import type { BenchReport, BenchTable } from '../report.ts';
 
 const PEERS = ['opacus==1.6.0', 'flwr==1.42.0', 'torch==2.16.0'];
 /** Undefined stands for training without noise. */
-const EPSILONS = [undefined, '2', '1', '0.2', '0.1'];
+const EPSILONS = [undefined, ...RHOS.training.map((rho) => String(Math.sqrt(2 * rho)))];
 const DELTA = { numerator: 1n, denominator: 1_000_000n };
 const MASKED_NUMBER_BYTES = 16;
 const budgets = EPSILONS.map((epsilon) => (epsilon === undefined ? undefined : rhoOfEpsilon(parseEpsilon(epsilon))));

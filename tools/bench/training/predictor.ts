@@ -16,10 +16,11 @@ import { step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
 import { publicDataSet } from '../public-data.ts';
 import { installPythonPackages } from '../python.ts';
+import { RHOS } from '../budgets.ts';
 import type { BenchReport } from '../report.ts';
 
 const PEERS = ['lightgbm==4.7.0', 'interpret-core==0.7.8', 'scikit-learn==1.9.1', 'pandas==3.1.2'];
-const EPSILON = 0.1;
+const EPSILON = Math.sqrt(2 * RHOS.predictor[0]);
 const VAULTS = [0, 1, 2];
 const PEER_RUNS = 3;
 

@@ -45,7 +45,7 @@ const SUMS_OF_RISK = 2;
  * A mean's sums share its budget in proportion to these weights. The squares get little, because
  * they only set the interval's width. A winsorised mean also releases a sum and squares over the
  * whole range, as a check and a fallback.
- * docs/reference/benchmarks.md has the widths and the coverage under these weights.
+ * docs/reference/evaluations.md has the widths and the coverage under these weights.
  */
 const MEAN_WEIGHTS = { sum: 1, leastCount: 0.2, squares: 0.2, fallbackSum: 0.15, fallbackSquares: 0.03 };
 

@@ -9,13 +9,15 @@ import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { step } from '../../../scripts/host/progress.ts';
 import { withDuckDb } from '../../../demo/data.ts';
 import { compared, coverageOf, type Compared } from '../../../../test/sql/coverage.ts';
+import { RHOS } from '../../budgets.ts';
 import { median } from '../../figures.ts';
 import type { BenchReport } from '../../report.ts';
 import { dominantCell } from './dominant-cell.ts';
 import { demoTables, healthTables, joinedTables, musicTables, type MeasuredTable } from './tables.ts';
+import { sessionSetting } from '../session-setting.ts';
 
 /** The cost of one statement in each Vault. The demo's statements take the last. */
-const RHOS = [0.005, 0.025, 0.1];
+const BUDGETS = RHOS['sql-coverage'];
 
 /** Error and width are shares of the mean true number. */
 interface Score {
@@ -64,10 +66,10 @@ const measure = async ({ name, sql, catalogue, open }: MeasuredTable, { draws, n
   await using ending = new AsyncDisposableStack();
   const group = await open(ending);
   const report = planReport({ text: sql, name }, catalogue, postgres);
-  const setting = group.settingOf(report);
+  const setting = sessionSetting(group, report);
   const truths = await group.truth(report, postgres);
   const rows: Row[] = [];
-  for (const rho of RHOS) {
+  for (const rho of BUDGETS) {
     const budget = rho * truths.length;
     const preparation = await prepare(report, { rho: budget, maxRho: budget, fresh: true }, setting, group.runner());
     const numbers = truths.map((): Compared[] => []);
@@ -115,7 +117,7 @@ const measureAll = async (tables: readonly MeasuredTable[], effort: Effort): Pro
   return rows;
 };
 
-const hasDemoBudget = ({ rho }: Row): boolean => rho === RHOS.at(-1);
+const hasDemoBudget = ({ rho }: Row): boolean => rho === BUDGETS.at(-1);
 
 /** Splits the rows of the demo's report by statement, and those of the first one by budget. */
 const demoSets = (rows: readonly Row[]): Record<string, Row[]> => {
@@ -154,7 +156,7 @@ export const sqlCoverage = async ({ categories, runs: draws, cases }: Size): Pro
   return {
     name: 'sql-coverage',
     work: [
-      `Each statement is asked ${draws} times at each rho of ${RHOS.join(', ')} in each of three Vaults. Those on flchain and on departments are asked ${fewerDraws} times. ` +
+      `Each statement is asked ${draws} times at each rho of ${BUDGETS.join(', ')} in each of three Vaults. Those on flchain and on departments are asked ${fewerDraws} times. ` +
         'Coverage is the mean over tables and budgets. A table has the root mean square of its errors and the median of its widths. A set of tables has the medians of both.',
     ],
     tables: [
@@ -167,10 +169,10 @@ export const sqlCoverage = async ({ categories, runs: draws, cases }: Size): Pro
         rows: sets.map(([set, rows]) => worstRow(set, rows)),
       },
       {
-        head: [`at rho ${RHOS.at(-1)}`, 'coverage', 'error', 'width'],
+        head: [`at rho ${BUDGETS.at(-1)}`, 'coverage', 'error', 'width'],
         rows: [...demoRows, ...musicRows, ...healthRows, ...joinRows].filter(hasDemoBudget).map(detailRow),
       },
-      await step(departments.name, () => dominantCell(departments, RHOS.slice(1), fewerDraws)),
+      await step(departments.name, () => dominantCell(departments, BUDGETS.slice(1), fewerDraws)),
     ],
   };
 };

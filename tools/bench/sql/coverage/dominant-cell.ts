@@ -9,6 +9,7 @@ import { compared, coverageOf, type Compared } from '../../../../test/sql/covera
 import { median } from '../../figures.ts';
 import type { BenchTable } from '../../report.ts';
 import type { MeasuredTable } from './tables.ts';
+import { sessionSetting } from '../session-setting.ts';
 
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 const errorOf = (numbers: readonly Compared[]): string =>
@@ -31,7 +32,7 @@ export const dominantCell = async (
   await using ending = new AsyncDisposableStack();
   const group = await open(ending);
   const report = planReport({ text: sql, name }, catalogue, postgres);
-  const setting = group.settingOf(report);
+  const setting = sessionSetting(group, report);
   const [truth] = await group.truth(report, postgres);
   const sizes = truth!.rows.map((row) => Number(row.at(-1)!.text)).toSorted((a, b) => b - a);
 
