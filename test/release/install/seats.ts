@@ -48,7 +48,7 @@ const addressIn = async (party: Party, role: string): Promise<string> =>
 
 /** An analyst makes its key early, so that the genesis can give it SYM. `join` keeps that key. */
 const newAnalystAddress = async (analyst: Party): Promise<string> => {
-  await analyst.run('unset KUBECONFIG; mkdir -p $NAME/keys; kubectl symphony keygen submitter $NAME --out $NAME/keys');
+  await analyst.run(`unset KUBECONFIG\n${commandsOf('Rehearse without hardware', 'each analyst')}`);
   return addressIn(analyst, 'submitter');
 };
 
