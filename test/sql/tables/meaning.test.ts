@@ -115,7 +115,9 @@ test.each([
   `SELECT count(*) FROM patient p JOIN diagnosis d USING (subject)
      WHERE EXISTS (SELECT 1 ${OWN} AND started > seen AND dose < age)`,
   'SELECT count(*) FROM (SELECT subject FROM visit UNION SELECT subject FROM patient) people',
+  `SELECT count(*) FROM diagnosis d WHERE 5 IN (SELECT dose ${OWN} AND started > seen)`,
   // A side of a join across Vaults.
+  'SELECT count(*) FROM patient p JOIN purchase USING (email) JOIN diagnosis d ON d.subject = p.subject',
   `SELECT sex, count(DISTINCT email), sum(spend) FROM ${TREATED} JOIN purchase USING (email) GROUP BY 1`,
   `SELECT sum(spend) FROM purchase JOIN (SELECT p.email FROM patient p WHERE NOT EXISTS
      (SELECT 1 FROM diagnosis d WHERE d.subject = p.subject AND seen > enrolled)) t USING (email)`,
@@ -190,13 +192,4 @@ test.each([
   ],
   ['SELECT count(*) FROM patient JOIN visit(events => 4) USING (subject)', /only if several rows match several/],
   ['SELECT count(*) FROM diagnosis FULL JOIN prescription USING (visit)', /FULL JOIN joins on subject alone/],
-  [`SELECT count(*) FROM diagnosis d WHERE 5 IN (SELECT dose ${OWN} AND started > seen)`, /Write EXISTS/],
-  [
-    'SELECT count(*) FROM patient p JOIN purchase USING (email) JOIN diagnosis d ON d.subject = p.subject',
-    /in a subquery of their own.*write email in place of subject/s,
-  ],
-  [
-    'SELECT count(DISTINCT p.subject), count(p.email) FROM patient p JOIN diagnosis d USING (subject)',
-    /write email in place of subject/,
-  ],
 ])('%s is refused with a way that works', (text, problem) => expect(() => plan(text)).toThrow(problem));

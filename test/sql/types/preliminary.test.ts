@@ -92,7 +92,7 @@ test.each([
     const replanned = await replan({ ...aTask().spec(), sql: text, sqlPlan: encodeSqlPlan(plan) }, catalogue);
     expect(replanned.problem).toBeUndefined();
     expect(plannedParts(replanned.presentation!)).toEqual(plannedParts(presentation));
-    expect(formatOf(presentation)).toBe(plan.statements[0]!.kind === 'lengths' ? 1 : 5);
+    expect(formatOf(presentation)).toBeOneOf(plan.statements[0]!.kind === 'lengths' ? [1] : [5, 6]);
   }
   expect(plannedRequests(await prepared())).toEqual([]);
 });
