@@ -1,4 +1,4 @@
-/** What a question takes without options, under the policy for production. */
+/** Tests the budget that a question takes without options, under the policy for production. */
 import { afterAll, describe, expect, test } from 'vitest';
 import type { AskOptions } from '@scs/client';
 import { ask } from '@scs/client/internal/sql/asking/ask.ts';

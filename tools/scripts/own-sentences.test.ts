@@ -30,7 +30,9 @@ const FOREIGN: Readonly<Record<string, readonly string[]>> = {
   'engine.ts': ['Out of'],
   'entries.ts': ['to pay'],
   'exec.ts': ['exit code'],
-  'lake.ts': ['not found'],
+  'guest-diagnosis.ts': ['timed out'],
+  'lake.ts': ['not found', 'not supported'],
+  'link-fault.ts': ['unknown ca'],
   'pdf.ts': ['timed out'],
   'postgres-errors.ts': [
     'could not',
@@ -48,9 +50,10 @@ const FOREIGN: Readonly<Record<string, readonly string[]>> = {
   'text-casts.ts': ['invalid input syntax'],
 };
 
-/** These words belong to released formats: signed SQL, the masters' log, and an upload's reply. */
+/** These words belong to released formats: signed SQL, a signer's records, the masters' log, and an upload's reply. */
 const FROZEN: Readonly<Record<string, readonly string[]>> = {
   'findings.ts': ['found first'],
+  'progress.ts': ['none of those days'],
   'rejection.ts': ['use one predicate'],
   'upload.ts': ['resume at'],
 };

@@ -113,7 +113,7 @@ describe('a lookalike', () => {
   const designOf = async (signed: Task) => (await presentationIn(signed)).statements[0]!.lookalike;
 
   test('has its design in its presentation, and not in its text', async () => {
-    expect(annotationOf(task)).toMatchObject({ format: 6, planner: PLANNER_VERSION });
+    expect(annotationOf(task)).toMatchObject({ format: 5, planner: PLANNER_VERSION });
     expect(await designOf(task)).toEqual(design);
     expect(task.spec.sql).not.toContain('{');
     expect(await objectionTo(task)).toBeUndefined();

@@ -67,7 +67,7 @@ test("N10: a client checks the server's identity and its authority, each by itse
     [zero, authorities.get(one)!],
     [one, authorities.get(zero)!],
   ]);
-  await expect(ask(tls, one, swapped)).rejects.toThrow(`server is ${zero}, expected ${one}`);
+  await expect(ask(tls, one, swapped)).rejects.toThrow(`the server's certificate names ${zero}, expected ${one}`);
   await expect(ask(tls, zero, swapped)).rejects.toMatchObject(REFUSED);
   expect(() => clientCredentials(tls, swapped, evil)).toThrow('no authority is registered');
 });

@@ -51,7 +51,7 @@ export const clientCredentials = (tls: TlsFiles, authorities: Authorities, expec
   return credentials.createSsl(Buffer.from(authority), Buffer.from(tls.keyPem), Buffer.from(tls.certificatePem), {
     checkServerIdentity: (_host, certificate) => {
       if (uriOf(certificate) !== expected)
-        return new Error(`server is ${uriOf(certificate) ?? 'nameless'}, expected ${expected}`);
+        return new Error(`the server's certificate names ${uriOf(certificate) ?? 'nobody'}, expected ${expected}`);
       return isOwn && certificate.fingerprint256 !== fingerprintOf(tls)
         ? new Error('server has another certificate than this pod: after a change of Secret scs-tls, restart the agent')
         : undefined;

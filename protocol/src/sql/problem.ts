@@ -25,7 +25,7 @@ type PlanProblemDetail =
   | { readonly kind: 'missingColumn'; readonly column: string }
   /** `period` is the shortest one that the column allows. */
   | { readonly kind: 'oneDay'; readonly column: string; readonly minimumDays: number; readonly period: string }
-  | { readonly kind: 'singleDays' | 'groupedByCondition' };
+  | { readonly kind: 'singleDays' | 'groupedByCondition' | 'tooManyEvents' };
 
 export class PlanError extends Error {
   readonly code: PlanProblemCode;
@@ -42,4 +42,5 @@ export class PlanError extends Error {
 }
 
 export const malformed = (problem: string, path?: PlanPath): PlanError => new PlanError('Malformed', problem, path);
-export const tooLarge = (problem: string, path?: PlanPath): PlanError => new PlanError('TooLarge', problem, path);
+export const tooLarge = (problem: string, path?: PlanPath, detail?: PlanProblemDetail): PlanError =>
+  new PlanError('TooLarge', problem, path, detail);

@@ -10,7 +10,7 @@ const CAUSES: readonly (readonly [RegExp, LinkFault])[] = [
   [/ECONNREFUSED/, 'refused'],
   [/E(HOST|NET)UNREACH/, 'no_route'],
   [/UNAUTHENTICATED|PERMISSION_DENIED|alert (unknown ca|.*certificate)/, 'not_accepted'],
-  [/certificate|server is .*, expected/, 'wrong_certificate'],
+  [/certificate/, 'wrong_certificate'],
   [/DEADLINE_EXCEEDED|ETIMEDOUT/, 'timeout'],
   // gRPC says "Failed to connect" if the server hangs up after TLS, as on an unknown certificate.
   [/ECONNRESET|EPIPE|socket disconnected|Connection dropped|Failed to connect/, 'closed'],

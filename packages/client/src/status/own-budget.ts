@@ -14,7 +14,7 @@ export interface TableOdometers {
 
 interface VaultBudget {
   readonly vault: string;
-  /** Of the submitter's share, rounded down. */
+  /** The percentage of the submitter's share, rounded down. */
   readonly percent: number;
   /** Set to n if the Vault takes part in only every nth renewal. */
   readonly replenishEvery?: number | undefined;

@@ -112,13 +112,10 @@ const dailyKeyMessage = ({ detail, path }: PlanError, plan: SignedPlan): string 
   return `${column} is asked in ranges of at least ${minimumDays} days, and this sets apart single days. Group by date_trunc('${period}', ${column}) instead.`;
 };
 
-/** The advice in the masters' refusals of a join whose rows or circuit are too large. */
-const FEWER_EVENTS = /ask for fewer (cells, Vaults or )?events/;
-
 const asRefusal = (error: unknown, plan: SignedPlan, tables: readonly Table[]): unknown => {
   if (!(error instanceof PlanError)) return error;
   const message = dailyKeyMessage(error, plan) ?? sentencesOf(error, tables) + hintFor(error, plan, tables);
-  if (isJoin(plan) && FEWER_EVENTS.test(error.message)) {
+  if (isJoin(plan) && error.detail?.kind === 'tooManyEvents') {
     const events = Math.max(...plan.sides.flatMap(({ carries }) => carries.map(({ limit }) => limit)));
     return new Refusal('SqlTooLarge', message, originAt(plan, error.path), { kind: 'tooMuchWork', events });
   }

@@ -91,6 +91,7 @@ const checkPartialAggregates = (
     throw tooLarge(
       `a person's row would have ${fields} numbers, above ${MAX_ROW_FIELDS}; ask for fewer events or columns, or split the report`,
       path,
+      { kind: 'tooManyEvents' },
     );
 };
 

@@ -48,7 +48,11 @@ const RANGES: Readonly<Record<Operation, (a: Range, b: Range) => Range>> = {
 const COMMUTATIVE = new Set<Operation>(['add', 'multiply', 'equal', 'min', 'max']);
 
 export const tooMuchWork = (): PlanError =>
-  tooLarge(`the joiner would need more than ${MAX_GATES} steps for each person; ask for fewer cells, Vaults or events`);
+  tooLarge(
+    `the joiner would need more than ${MAX_GATES} steps for each person; ask for fewer cells, Vaults or events`,
+    [],
+    { kind: 'tooManyEvents' },
+  );
 
 const withNewOperands = (gate: Gate, newIndices: Int32Array): Gate => {
   if (!('a' in gate)) return gate;

@@ -1,4 +1,4 @@
-/** What a plain count takes of a quarter's budget without options, as the people grow. */
+/** Measures the part of a quarter's budget that a plain count takes without options, as the people grow. */
 import { ask } from '@scs/client/internal/sql/asking/ask.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';

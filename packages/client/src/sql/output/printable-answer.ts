@@ -54,7 +54,7 @@ export interface PrintableTrial {
   readonly runs: number | undefined;
   /** The share of a submitter's budget that a group would take, such as "10%". */
   readonly budget: string;
-  /** That budget is for one such period and for this usage. */
+  /** The submitter's budget is for one such period and for this usage. */
   readonly budgetPeriod: BudgetPeriod;
   readonly usage: Usage;
   /** Absent if the policy is none of those that ship. */

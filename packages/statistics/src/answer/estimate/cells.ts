@@ -6,34 +6,19 @@
  */
 import { placesOfCell } from '@scs/planner/formats';
 import type { Constant } from '@scs/protocol/sql';
-import type { Interval } from '../../numbers/gaussian.ts';
 import { BOTH_SIDES, openSides } from '../intervals/bias.ts';
 import { knownRange } from '../intervals/known-range.ts';
 import { biasOf } from '../intervals/marks.ts';
 import { keptWithin, notNegativeInTotal } from '../intervals/possible.ts';
 import type { PrintableAggregate, PrintableBlock, PrintableMeasure, PrintableStatement } from '../printable.ts';
 import type { EstimatedAggregate } from '../sums.ts';
+import type { Cell } from './cell.ts';
 import { limitOfOnePerson, rangeOfOnePerson } from './one-person.ts';
 import { pooledCells } from './pooled-cells.ts';
 import { ruledOutCells } from './ruled-out.ts';
 import { isAdditive, noisedValue, rangeOf, type NoisedValue } from './statistics.ts';
 
-export interface Cell {
-  /** One for each key of the block. Undefined where the cell's grouping set leaves the key out. */
-  readonly keys: readonly (Constant | undefined)[];
-  /** One for each measure of the block. Undefined if the cell is suppressed. */
-  readonly values: readonly NoisedValue[] | undefined;
-  /** Set if it is shown, although noise alone may have lifted it over the minimum. */
-  readonly isFaint?: boolean;
-  /** The measures of a suppressed cell, each at one end of what so many people give. */
-  readonly ifSuppressed: (people: 'fewest' | 'most', endOf: (measure: PrintableMeasure) => keyof Interval) => number[];
-  /** Shared by the suppressed cells of one key, of which only one has that key's label. */
-  readonly oneOf?: Cell['keys'] | undefined;
-  /** Set if it holds many values under the key of one. It is hidden, but not listed as suppressed. */
-  readonly isPooled?: boolean;
-  /** The hidden cell to which a part of these values may belong. `ifSuppressed` then gives the rest. */
-  readonly sharesWith?: Cell;
-}
+export type { Cell };
 
 /**
  * Finds a count that the measure `part` can't exceed, as count(*) is for a count with FILTER.

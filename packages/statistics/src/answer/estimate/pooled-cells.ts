@@ -3,7 +3,7 @@
  * Those become hidden cells, so that each shown value either allows for them or is withheld.
  */
 import type { PrintableAggregate } from '../printable.ts';
-import type { Cell } from './cells.ts';
+import type { Cell } from './cell.ts';
 import { isAdditive } from './statistics.ts';
 
 type Pooled = NonNullable<PrintableAggregate['pooled']>[number];
