@@ -21,8 +21,8 @@ const GATEWAY_FAULTS = ['lost request', 'lost reply', 'timeout', 'internal error
 /** The mempool drops or delays what it has accepted, or the gateway sends a submission twice. */
 export const SUBMISSION_FAULTS = [...GATEWAY_FAULTS, 'full mempool', 'dropped', 'delayed', 'repeated'] as const;
 export type Fault = (typeof SUBMISSION_FAULTS)[number];
-/** A lying node passes a transaction on, and reports one of these. It never shows the hash. */
-export const LIES = ['overtaken', 'expired', 'invalid', 'full mempool', 'aborted'] as const;
+/** A lying node passes a transaction on, and reports one of these. It never shows what really ran. */
+export const LIES = ['overtaken', 'expired', 'invalid', 'full mempool', 'aborted', 'garbled'] as const;
 export type Lie = (typeof LIES)[number];
 
 export interface Conditions {
@@ -246,6 +246,7 @@ export class Gateway {
     const { lie } = this.#lied.get(id) ?? {};
     if (lie === 'aborted')
       return { status: 200, json: { type: 'user_transaction', hash: id, success: false, vm_status: 'Out of gas' } };
+    if (lie === 'garbled') return { status: 200, json: { type: 'user_transaction', hash: id, success: true } };
     if (lie) return failure(404, 'transaction_not_found');
     const stored = this.#chain.store.transaction({ hash: Buffer.from(id.slice(2), 'hex') });
     if (stored && stored.version >= node.oldest && stored.version <= node.version) return this.#pass(asked);

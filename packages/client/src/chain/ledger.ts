@@ -224,7 +224,13 @@ export class Ledger {
         throw withHash(this.#errorOf(call.name, cause, address), hash);
       });
     if (!done.success) throw withHash(errorOfVmStatus(call.name, done.vm_status, address), hash);
-    return this.#outcomeOf(call, done.hash, done);
+    try {
+      return this.#outcomeOf(call, done.hash, done);
+    } catch {
+      // An error without the hash would tell the user that nothing was signed.
+      const message = `The node says that ${call.name} took effect, but its reply is malformed.`;
+      throw withHash(new ScsError('TransactionPending', message), hash);
+    }
   }
 
   /**
