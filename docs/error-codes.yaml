@@ -2007,7 +2007,7 @@ topics:
         fix: Read `kubectl logs scs-sponsor-0`, and check `sponsor.chainUrl`.
       TransactionRefused:
         cause: A sponsored transaction does not fit the account's balance or stake, or has a wrong signature.
-        fix: Reload the page, and try again.
+        fix: Reload the page, and try again. If the message has a reference, check the balance first.
       TransactionUnconfirmed:
         cause: The fullnode has not confirmed a sponsored transaction. It may be executed until it expires.
         fix: Look at the balance after two minutes, before you try again.

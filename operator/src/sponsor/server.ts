@@ -6,7 +6,7 @@ import type { TLSSocket } from 'node:tls';
 import { pinnedHttps, type TlsFiles } from '@scs/proto';
 import { sponsorCalls, type SponsorRefusal } from '@scs/protocol/economy';
 import { close, errorCode, listen, readAtMost, type Logger } from '@scs/runtime';
-import { SponsorError, Unconfirmed } from './refusal.ts';
+import { FailedAfterSigning, SponsorError } from './refusal.ts';
 import type { Sponsor } from './sponsor.ts';
 
 /** A year of daily proofs from a Vault of a million people takes 0.5 MiB. */
@@ -23,7 +23,7 @@ const answer = async (sponsor: Sponsor, request: IncomingMessage): Promise<objec
 const refusalOf = (error: unknown, log: Logger): SponsorRefusal => {
   const isOwn = error instanceof SponsorError;
   log.warn({ code: errorCode(error) }, isOwn ? error.message : 'a request failed');
-  return { code: isOwn ? error.code : 'SponsorAway', ...(error instanceof Unconfirmed && { hash: error.hash }) };
+  return { code: isOwn ? error.code : 'SponsorAway', ...(error instanceof FailedAfterSigning && { hash: error.hash }) };
 };
 
 export interface SponsorTls extends TlsFiles {

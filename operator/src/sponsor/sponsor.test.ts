@@ -171,6 +171,20 @@ describe('submitting', () => {
     expect([(await wallet()).transactionsLeft, quotas.spent()]).toEqual([3, 0n]);
   });
 
+  test.each([
+    [{ status: 429, seconds: 1120 }],
+    [{ status: 400 }],
+    [{ status: 504, seconds: 1120 }],
+    [{ outcome: { success: false, gas_used: '7' } }],
+  ])('a failure that is only the word of a node has the hash: %j', async (chain) => {
+    const { sponsor, ledger, prepare } = aSponsor();
+    Object.assign(ledger, chain);
+    await expect(sponsor.submit(signatureOn(await prepare()))).rejects.toHaveProperty(
+      'hash',
+      expect.stringMatching(/^0x\w{64}$/),
+    );
+  });
+
   test('a transaction that ran during an outage is booked afterwards, and the metrics follow', async () => {
     const { sponsor, ledger, prepare } = aSponsor();
     const figures = async () => (await metricsOf(sponsor)).match(/(?<=^scs_sponsor_).*/gm);

@@ -22,7 +22,7 @@ import { parseDividendProofs, stakeRoles, type SponsorReply, type SponsorRequest
 import { BoundedMap, errorCode, realClock, type Clock } from '@scs/runtime';
 import { callFor, payoutOf } from './calls.ts';
 import type { Quotas } from './quotas.ts';
-import { SponsorError, Unconfirmed } from './refusal.ts';
+import { FailedAfterSigning, SponsorError, unconfirmed } from './refusal.ts';
 
 export interface SponsorOptions {
   /** Runs before a stake is prepared. It rejects if the contracts are not safe to pay into. */
@@ -151,15 +151,21 @@ export class Sponsor {
     const { max_gas_amount: gasLimit, gas_unit_price: price } = transaction.rawTransaction;
     this.#options.quotas.reserve({ person, account }, gasLimit * price, ticket);
     const fate = await this.#deliver(signed, ticket);
-    if (fate.kind === 'unknown') throw new Unconfirmed(ticket.hash);
+    const { hash } = ticket;
+    if (fate.kind === 'unknown') throw unconfirmed(hash);
     if (fate.kind === 'refused') {
       const { code } = toChainError('a transaction', fate.cause);
-      throw new SponsorError(OUTAGES.has(code) ? 'SponsorAway' : 'TransactionRefused', `the node said ${code}`);
+      throw new FailedAfterSigning(
+        hash,
+        OUTAGES.has(code) ? 'SponsorAway' : 'TransactionRefused',
+        `the node said ${code}`,
+      );
     }
     if (fate.kind !== 'committed')
-      throw new SponsorError('TransactionRefused', `a transaction never ran: ${fate.kind}`);
-    if (!fate.transaction.success) throw new SponsorError('TransactionRefused', 'a transaction failed on the chain');
-    return { hash: ticket.hash };
+      throw new FailedAfterSigning(hash, 'TransactionRefused', `a transaction never ran: ${fate.kind}`);
+    if (!fate.transaction.success)
+      throw new FailedAfterSigning(hash, 'TransactionRefused', 'a transaction failed on the chain');
+    return { hash };
   }
 
   /** Returns in time for the reply. A slower delivery goes on, and is booked when it ends. */
@@ -172,7 +178,7 @@ export class Sponsor {
         clock.sleep(REPLY_WITHIN_MS, replied.signal).then((): Fate => ({ kind: 'unknown' })),
       ]);
     } catch (cause) {
-      throw new Unconfirmed(ticket.hash, cause);
+      throw unconfirmed(ticket.hash, cause);
     } finally {
       replied.abort();
     }

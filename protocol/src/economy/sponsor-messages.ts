@@ -70,7 +70,7 @@ export const SponsorRefusal = z.strictObject({
     'TransactionRefused',
     'TransactionUnconfirmed',
   ]),
-  /** The transaction whose outcome is unknown. */
+  /** The transaction, if a node has seen it signed. */
   hash: Address.optional(),
 });
 export type SponsorRefusal = z.infer<typeof SponsorRefusal>;

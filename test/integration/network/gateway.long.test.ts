@@ -135,7 +135,10 @@ test('a person collects and sends through her Vault, and only what ran counts ag
   const gift = { action: 'send', to: ben.address, amount: '10' } as const;
 
   gateway.script = (path) => (path === '/v1/transactions' ? 'full mempool' : undefined);
-  expect.soft(await tap({ action: 'collect' })).toMatchObject({ code: 'SponsorAway' });
+  expect.soft(await tap({ action: 'collect' })).toMatchObject({
+    code: 'SponsorAway',
+    detail: expect.stringMatching(/Check your balance.*0x\w{64}/),
+  });
   expect.soft(await wallet()).toMatchObject({ transactionsLeft: 12 });
 
   gateway.conditions = ROUGH;

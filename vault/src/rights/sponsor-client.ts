@@ -25,8 +25,15 @@ export type SponsorClient = <Call extends SponsorCall>(
   request: SponsorRequest<Call>,
 ) => Promise<SponsorReply<Call>>;
 
-const refusalOf = ({ code, hash }: SponsorRefusal): RequestRefused =>
-  new RequestRefused(code, hash && `${problems[code].detail} Its reference is ${hash}.`);
+/** The usual "nothing was moved" would let a lying node talk a person into paying twice. */
+const REPORTED_AS_FAILED =
+  'The blockchain’s node says that this did not work. Check your balance in two minutes, before you try again.';
+
+const refusalOf = ({ code, hash }: SponsorRefusal): RequestRefused => {
+  if (hash === undefined) return new RequestRefused(code);
+  const detail = code === 'TransactionUnconfirmed' ? problems[code].detail : REPORTED_AS_FAILED;
+  return new RequestRefused(code, `${detail} Its reference is ${hash}.`);
+};
 
 /** A missing or broken file must not cut off a sponsor that still shows the Vault's certificate. */
 const certificatesIn = (folder: string): Promise<string[]> =>
