@@ -11,15 +11,15 @@ export interface Reader {
   run(script: string): Promise<string>;
 }
 
-const sectionOf = (heading: string): string => {
-  const sections = readFileSync(join(repository, 'docs/operate/seats.md'), 'utf8').split(/^##+ /m);
+const sectionOf = (heading: string, page = 'docs/operate/seats.md'): string => {
+  const sections = readFileSync(join(repository, page), 'utf8').split(/^##+ /m);
   const section = sections.find((text) => text.startsWith(`${heading}\n`));
   assert.ok(section, `the page has no heading "${heading}"`);
   return section;
 };
 
-export const commandsOf = (heading: string, who: string): string => {
-  const [, block] = sectionOf(heading).split(`\`\`\`sh\n# ${who}\n`);
+export const commandsOf = (heading: string, who: string, page?: string): string => {
+  const [, block] = sectionOf(heading, page).split(`\`\`\`sh\n# ${who}\n`);
   assert.ok(block, `"${heading}" has no commands for ${who}`);
   return block.split('```')[0]!;
 };

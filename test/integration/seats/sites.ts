@@ -46,11 +46,16 @@ const writeRelease = async (folder: string): Promise<void> => {
   await writeCachedPlugin(join(folder, 'kubectl-symphony'), process.execPath);
 };
 
+const socketOf = ({ folder }: Cluster, address: string): string => join(layoutOf(folder).network, address);
+
 export class Sites {
   readonly #stack = new AsyncDisposableStack();
   readonly #folder = this.#stack.use(mkdtempDisposableSync(join(tmpdir(), 'scs-seats-'))).path;
   readonly #release = join(this.#folder, 'release');
   readonly #clusters: Cluster[] = [];
+  /** The open connections at each relay's socket. */
+  readonly #connections = new Map<string, Set<Socket>>();
+  readonly #cut = new Set<string>();
 
   /** Returns an operator for each name. */
   async start(...names: readonly string[]): Promise<Operator[]> {
@@ -93,15 +98,31 @@ export class Sites {
     };
     const port = await freePort();
     const address = `${HOST}:${port}`;
-    const places: ListenOptions[] = this.#clusters.map(({ folder }) => ({
-      path: join(layoutOf(folder).network, address),
-    }));
+    const places: ListenOptions[] = this.#clusters.map((caller) => ({ path: socketOf(caller, address) }));
     for (const place of [...places, { host: HOST, port }]) {
-      const server = createServer((socket) => void relay(socket).catch(() => socket.destroy()));
+      const name = place.path ?? address;
+      const open = new Set<Socket>();
+      this.#connections.set(name, open);
+      const server = createServer((socket) => {
+        if (this.#cut.has(name)) return void socket.destroy();
+        open.add(socket.once('close', () => open.delete(socket)));
+        void relay(socket).catch(() => socket.destroy());
+      });
       await once(server.listen(place), 'listening');
       this.#stack.defer(() => void server.close());
     }
     return address;
+  }
+
+  /** Closes the connections from an operator's pods to an address, and all new ones until `heal`. */
+  cut({ cluster }: Operator, address: string): void {
+    const name = socketOf(cluster, address);
+    this.#cut.add(name);
+    for (const socket of this.#connections.get(name)!) socket.destroy();
+  }
+
+  heal(): void {
+    this.#cut.clear();
   }
 
   stop(): Promise<void> {
