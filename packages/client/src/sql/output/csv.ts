@@ -122,6 +122,10 @@ const typicalWidthSection = ({ name, index }: NamedColumn): Section =>
     return Number.isFinite(width) ? width : '';
   });
 
+/** A script that reads fields by name must still find the user's own column named faint. */
+const faintSection = (names: readonly string[], head = 'faint'): Section =>
+  names.includes(head) ? faintSection(names, `${head}_`) : single(head, ({ values }) => isFaintRow(values));
+
 const sectionsOf = (table: PrintableTable, trial: PrintableTrial | undefined): Section[] => {
   const names = distinctNames(table.result.columns);
   const columns = table.result.columns.map((column, index) => ({ ...column, name: names[index]!, index }));
@@ -141,7 +145,7 @@ const sectionsOf = (table: PrintableTable, trial: PrintableTrial | undefined): S
   sections.push(...noised.filter(({ bounds }) => bounds).flatMap(clippedSections));
   if (trial?.runs !== undefined) sections.push(...noised.map(typicalWidthSection));
   if (isFiltered) sections.push(...uncertaintySections(table));
-  if (table.result.rows.some(isFaintRow)) sections.push(single('faint', ({ values }) => isFaintRow(values)));
+  if (table.result.rows.some(isFaintRow)) sections.push(faintSection(names));
   return sections;
 };
 

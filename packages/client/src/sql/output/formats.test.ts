@@ -107,6 +107,15 @@ test('each format marks a faint row, also after it was saved', () => {
   ]);
 });
 
+test("the CSV's mark does not hide a column of the user's that is named faint", () => {
+  const columns = [
+    { ...result.columns[0]!, name: 'faint' },
+    { name: 'n', type: 20, unit: undefined, noised: true, key: undefined },
+  ];
+  const rows = [[{ text: 'yes' }, { text: '26', interval: { low: 0, high: 46 }, isFaint: true }]];
+  expect(answerCsv(answerWith({ columns, rows })).match(/\bfaint\w*/g)).toEqual(['faint', 'faint_']);
+});
+
 test('each column of the CSV has its own number', () => {
   const [heads = [], fields = []] = answerCsv(answer)
     .split('\n')
