@@ -26,18 +26,30 @@ interface Period extends AskOptions {
   /** Each of 400 people counts so many times, and spends `spend` times as much. */
   readonly copies?: number;
   readonly spend?: number;
+  /** The first of them spends so many cents more. */
+  readonly extra?: number;
 }
 
-const anAnalyst = () => {
+const anAnalyst = (seed = 0) => {
   const submitter = new Submitter(productionPolicy(), 2);
-  return async ({ week, days = 7, select = 'sum(spend)', planner, copies = 500, spend = 1, ...options }: Period) => {
+  return async ({
+    week,
+    days = 7,
+    select = 'sum(spend)',
+    planner,
+    copies = 500,
+    spend = 1,
+    extra = 0,
+    ...options
+  }: Period) => {
     const [first, last] = [dayOf(7 * week), dayOf(7 * week + days - 1)];
     const rows = SPENDING.map((cents, subject) => ({ subject, purchase_day: first, spend: Math.round(spend * cents) }));
+    rows[0]!.spend += extra;
     using snapshot = await snapshotOf(catalogue, rows);
     const group = groupOf(catalogue, multiplied(snapshot, copies), 20);
     const text = `SELECT ${select} FROM purchase WHERE purchase_day BETWEEN '${first}' AND '${last}'`;
     const report = planReport({ text, name: 'it', ...(planner && { planner }) }, catalogue, postgres);
-    const { preparation, runner } = await submitter.quote(report, options, group.runner({ seed: week }));
+    const { preparation, runner } = await submitter.quote(report, options, group.runner({ seed: 100 * seed + week }));
     const { statements, tables, paid } = await ask(preparation, runner, postgres);
     const [number] = compared(statements[0]!.result, (await group.truth(report, postgres))[0]!);
     const borrows = tables[0]!.notes.some(({ code }) => code === 'bound-borrowed');
@@ -64,6 +76,18 @@ test.each<[string, Partial<Period>]>([
   await answer({ week: 0 });
   expect(await answer({ week: 1, ...change })).toEqual({ tasks: 1, borrows: true, isHonest: true });
   expect(await answer({ week: 2, ...change })).toEqual({ tasks: 2, borrows: false, isHonest: true });
+});
+
+test('a borrowed interval allows for a few people who have begun to add 8 % of the total', async () => {
+  const answers = [];
+  for (let seed = 1; seed <= 12; seed++) {
+    const answer = anAnalyst(seed);
+    await answer({ week: 0, copies: 200 });
+    answers.push(await answer({ week: 1, copies: 200, extra: 130_000 }));
+  }
+  const borrowed = answers.filter(({ borrows }) => borrows);
+  expect(borrowed.length).toBeGreaterThan(6);
+  expect(borrowed.filter(({ isHonest }) => !isHonest).length).toBeLessThanOrEqual(1);
 });
 
 test.each<[first: Partial<Period>, second: Partial<Period>, tasks: number]>([

@@ -79,6 +79,11 @@ describe('a plain count', () => {
 
   test('of a small group takes its limit in one Task', async () =>
     expect(await anAnalyst(0, 3000).answer(COUNT)).toMatchObject({ tasks: 1, percent: expect.closeTo(10, 1) }));
+
+  test.each([4500, 10_000])('of %i people in the next size band is as fine as under release 9', async (people) => {
+    const [now, before] = [await anAnalyst(1, people).answer(COUNT), await anAnalyst(1, people).answer(COUNT, {}, 7)];
+    expect(now.halfWidth / before.halfWidth).toBeCloseTo(1, 1);
+  });
 });
 
 describe("a question that release 9's planner answers", () => {

@@ -43,6 +43,8 @@ export const BORROWING = {
   drift: 0.3,
   /** The budget of their count, which alone shows that difference. It replaces `BUDGET_SPLIT.clippedPeople`. */
   clippedPeople: 0.08,
+  /** An interval allows for new people who add so many times the bound, as many as that count leaves room for. */
+  newcomersTimesBound: 3,
 };
 
 /** Evidence: sql-coverage, and sql-breakdowns for the count that suppresses. */
@@ -137,6 +139,8 @@ export const CELL_SIZE = {
 export const DEFAULT_LIMIT = {
   /** Above so many people, by the lower ends of the size bands, the limit falls in proportion. */
   fullUpToPeople: 5000,
+  /** Under the full limit, a count in which the first Task finds at most so many people takes all of it. */
+  smallGroup: 12_500,
 };
 
 /** Evidence: sql-year, with nothing held out. */

@@ -15,8 +15,8 @@ import { onTwoSites } from './trial.ts';
 const GUIDE = 'docs/operate/install-full.md';
 const TUTORIAL = 'docs/start/your-own-data.md';
 const PATIENTS = 'examples/try/north.csv';
-/** The question aims at an error of 5 % of 1,500 people, so this is more than six standard deviations. */
-const MAX_ERROR = 240;
+/** This is more than six standard deviations of a count's noise. */
+const MAX_ERROR = 150;
 
 /** Lets the operator submit Tasks as roastery, which is the first submitter in the group's file. */
 const addOwnUser = async (operator: Party): Promise<void> => {

@@ -21,6 +21,7 @@ import type { BenchReport } from '../report.ts';
 const PEOPLE = 50_000;
 const SIZE_BAND = 2;
 const WEEKS = 13;
+const FIRST_CHANGED_WEEK = 4;
 const FIRST_MONDAY = parseDay('2017-01-02')!;
 
 /** Each is SQL over `week` and `person`, which both count from 0. */
@@ -32,6 +33,7 @@ const CHANGES: Readonly<Record<string, { readonly people?: string; readonly spen
   'spending halves in week 5': { spend: 'if(week >= 4, 0.5, 1)' },
   '2 % spend 10 times as much from week 5': { spend: 'if(week >= 4 AND person % 50 = 0, 10, 1)' },
   'one customer adds a tenth from week 5': { spend: `if(week >= 4 AND person = 0, NULL, 1)` },
+  '0.2 % spend 50 times as much from week 5': { spend: 'if(week >= 4 AND person % 500 = 0, 50, 1)' },
 };
 const WAYS: Readonly<Record<string, AskOptions>> = { 'the default': {}, '--fresh': { fresh: true } };
 
@@ -50,6 +52,8 @@ interface Way {
   /** One for each run. */
   readonly submitters: readonly Submitter[];
   readonly numbers: Compared[];
+  /** Those from week 5 on that took one Task. */
+  readonly borrowed: Compared[];
 }
 
 const askWeek = async (db: DuckDBConnection, change: string, week: number, ways: readonly Way[]): Promise<void> => {
@@ -63,21 +67,25 @@ const askWeek = async (db: DuckDBConnection, change: string, week: number, ways:
   const text = `SELECT sum(spend) FROM purchase WHERE purchase_day BETWEEN '${first}' AND '${last}'`;
   const report = planReport({ text, name: 'question' }, catalogue, postgres);
   const [truth] = await group.truth(report, postgres);
-  for (const { options, submitters, numbers } of ways)
+  for (const { options, submitters, numbers, borrowed } of ways)
     for (const [run, submitter] of submitters.entries()) {
       const vaults = group.runner({ seed: `${change} ${week} ${run} of ${submitters.length}`, noise: 'normal' });
       const { preparation, runner } = await submitter.quote(report, options, vaults);
-      numbers.push(...compared((await ask(preparation, runner, postgres)).statements[0]!.result, truth!));
+      const { statements, paid } = await ask(preparation, runner, postgres);
+      const answered = compared(statements[0]!.result, truth!);
+      numbers.push(...answered);
+      if (week >= FIRST_CHANGED_WEEK && paid.length === 1) borrowed.push(...answered);
     }
 };
 
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 
-const cellsOf = ({ submitters, numbers }: Way): string[] => [
+const cellsOf = ({ submitters, numbers, borrowed }: Way): string[] => [
   (submitters.flatMap(({ tasks }) => tasks).length / numbers.length).toFixed(2),
   percent(median(numbers.map(({ value, truth }) => Math.abs(value / truth - 1)))),
   percent(median(numbers.map(({ low, high, truth }) => (high - low) / 2 / truth))),
   percent(coverageOf(numbers)),
+  borrowed.length > 0 ? `${Math.round(coverageOf(borrowed) * borrowed.length)} of ${borrowed.length}` : 'none',
   percent(numbers.filter(({ noiseOnly }) => noiseOnly).length / numbers.length),
 ];
 
@@ -87,7 +95,7 @@ export const sqlDrift = (runs: number, cases: number): Promise<BenchReport> =>
     for (const change of Object.keys(CHANGES).slice(0, cases)) {
       const ways = Object.values(WAYS).map((options): Way => {
         const submitters = Array.from({ length: runs }, () => new Submitter(productionPolicy(), SIZE_BAND));
-        return { options, submitters, numbers: [] };
+        return { options, submitters, numbers: [], borrowed: [] };
       });
       await step(`Changes: ${change}`, async () => {
         for (let week = 0; week < WEEKS; week++) await askWeek(db, change, week, ways);
@@ -101,6 +109,7 @@ export const sqlDrift = (runs: number, cases: number): Promise<BenchReport> =>
       'median error',
       'median half width',
       'coverage',
+      'borrowed intervals that hold, from week 5',
       'marked',
     ];
     return {

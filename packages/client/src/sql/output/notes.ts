@@ -205,7 +205,7 @@ const noisedTextNote = ({ columns }: StatementResult): Note[] =>
 
 const borrowingNote = ({ answers }: AnsweredStatement): Note[] => {
   const borrows = answers.some(({ histograms }) => histograms?.some((histogram) => histogram?.borrowed));
-  const text = msg`The contribution bounds come from an earlier answer's histogram. If some people have since begun to add far more, the sums are too low${ifSettable(msg`, and ${mention('fresh')} finds new bounds`)}.`;
+  const text = msg`The contribution bounds come from an earlier answer's histogram. The intervals allow for some people who have since begun to add far more${ifSettable(msg`, and ${mention('fresh')} finds new bounds`)}.`;
   return borrows ? [noteOf('bound-borrowed', text)] : [];
 };
 

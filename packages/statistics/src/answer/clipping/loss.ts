@@ -177,7 +177,7 @@ const likelyDraws = (
   return resample(outcomes, logWeights, SIMULATIONS).map(({ drawn }) => drawn);
 };
 
-const meanClippedPeople = (sum: BoundedSum): number => {
+export const meanClippedPeople = (sum: BoundedSum): number => {
   const losses = roughLosses(sum);
   return total(losses.map(({ people }) => people)) / losses.length;
 };

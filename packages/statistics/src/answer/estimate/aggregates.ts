@@ -9,6 +9,7 @@
 import { remembered } from '@scs/protocol/core';
 import { siteOf } from '@scs/planner/formats';
 import { withHiddenPeople } from '../intervals/hidden-people.ts';
+import { lostToNewcomers } from '../intervals/newcomers.ts';
 import type { PrintableAggregate, PrintableStatement } from '../printable.ts';
 import { estimatedSums, type DerivableAnswer } from './roll-up.ts';
 import type { EstimatedAggregate, EstimatedSum } from '../sums.ts';
@@ -175,7 +176,8 @@ const widenedSums = (
 ): EstimatedSum[] => {
   const selected = estimated.sums.map((sum, index) => afterSelection(sum, index, released, levels, shownFaint));
   const sums = widenedAlike(estimated.sums, selected);
-  return sums.map((_, index) => withHiddenPeople({ ...estimated, sums }, index));
+  const widened = { ...estimated, sums };
+  return sums.map((_, index) => withHiddenPeople(widened, index, lostToNewcomers(widened, index)));
 };
 
 /** Estimates the aggregates of the statement `own`. `report` holds it and those asked with it. */

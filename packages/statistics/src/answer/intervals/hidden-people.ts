@@ -239,8 +239,9 @@ const widenedDraws = (
 
 /**
  * Widens a sum's interval and draws for hidden people with larger values, more rows or more cells.
+ * Larger values may have cost at least `leastShare` of the sum.
  */
-export const withHiddenPeople = (estimated: EstimatedAggregate, index: number): EstimatedSum => {
+export const withHiddenPeople = (estimated: EstimatedAggregate, index: number, leastShare = 0): EstimatedSum => {
   const sum = estimated.sums[index]!;
   // Centred squares have no histogram, and lose the people that their values lose.
   const valuesIndex = sum.plain?.range ? (sum.plain.sum.squaresOf ?? index) : index;
@@ -251,7 +252,7 @@ export const withHiddenPeople = (estimated: EstimatedAggregate, index: number): 
   const { share, norm } =
     scale === 'count' ? NO_LOSS : hiddenLoss(estimated, valuesIndex, HIDDEN_PEOPLE.timesMean, rowLimit);
   const byValues = (cell: number): number => {
-    const amount = (share * plain.released.values[cell]!) / weightAt(weights, cell);
+    const amount = (Math.max(share, leastShare) * plain.released.values[cell]!) / weightAt(weights, cell);
     if (valuesIndex === index) return amount;
     // Clipping x to b takes (x - b)(x + b - 2c) from its square around c.
     return Math.abs(amount) * (norm + plain.bound - Math.abs(plain.range!.low + plain.range!.high));

@@ -11,13 +11,14 @@ import type { Rho } from '@scs/protocol/core';
 import type { BudgetPeriod } from '@scs/protocol/governance';
 import { total } from '@scs/statistics/numbers';
 import { isMeasured, isOfPlainSums, plansWith, type PrivateAggregate, type Report } from '@scs/planner';
-import { BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
+import { BOUND_SEARCH, DEFAULT_LIMIT, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
 import { unitNoise } from '../bounds/sum-bound.ts';
 import { earlierResultsIn } from '../stored/earlier-results.ts';
 import { aggregateKeys, storedAnswer, type History, type ReleasedAnswer } from '../stored/reuse.ts';
 import {
   errorAt,
   expectedSizes,
+  histogramsOf,
   leastError,
   rhoForError,
   storedErrors,
@@ -140,12 +141,23 @@ export const leastLimitOf = (budget: AggregateBudget): number =>
   Math.max(leastRhoOf(budget) / (1 - BOUND_SEARCH.share), leastSearchOf(measuredIn(budget.aggregate)));
 
 /**
+ * Whether a first Task that was meant to save budget has found a small group. Size bands are too
+ * wide to tell: two Vaults of 2,000 people publish the same as two of 16,000.
+ */
+const isSmallGroup = ({ sizedToSave, people }: Pricing, aggregate: PrivateAggregate, knowledge: Knowledge): boolean => {
+  if (!sizedToSave.has(aggregate.key) || (people?.fewest ?? 0) > DEFAULT_LIMIT.fullUpToPeople) return false;
+  const found = [...histogramsOf(aggregate, knowledge).values()].map((histogram) => visiblePart(histogram).people);
+  return found.length > 0 && Math.max(...found) <= DEFAULT_LIMIT.smallGroup;
+};
+
+/**
  * The rho that the aggregate needs for its target error. Undefined if the aggregate is not priced,
- * or nothing is known of its size.
+ * is of a small group, or nothing is known of its size.
  */
 const priceOf = (target: Pricing, limit: AggregateBudget, knowledge: Knowledge): number | undefined => {
   const { aggregate, rho: most } = limit;
   if (!target.priced.has(aggregate.key) || errorAt(aggregate, most, knowledge) === undefined) return undefined;
+  if (isSmallGroup(target, aggregate, knowledge)) return undefined;
   const needed = rhoForError(aggregate, target.error, most, knowledge);
   const affordable = PACING.shares.target * evenShareOf(target, most);
   if (target.isRequired || !target.pacing || needed <= affordable) return Math.max(needed, leastRhoOf(limit));
@@ -239,7 +251,9 @@ export const pricingFor = (
     const maySave = plansWith(report, 'sizedCounts') && maySaveBySizing(target, limit, knowledge);
     const keys = isNeeded || maySave ? sumsToSize(limit, knowledge) : [];
     for (const key of keys) toSize.add(key);
-    if (keys.length > 0 && !isNeeded) sizedToSave.add(limit.aggregate.key);
+    // A question that is asked again after its first Task must be priced alike.
+    const hasEarlierAnswer = limit.aggregate.sumKeys.some((key) => knowledge.earlier.get(key)?.cellSize !== undefined);
+    if (maySave && !isNeeded && (keys.length > 0 || !hasEarlierAnswer)) sizedToSave.add(limit.aggregate.key);
   }
   const pricing = { ...target, priced, toSize, sizedToSave };
   const rhos = limits.map((limit) =>
