@@ -3,6 +3,7 @@
  * machine, from the user's files or from dummy data. Dummy data is made up to suit each report,
  * which is a planned text of SQL statements.
  */
+import type { Message } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Report } from '@scs/client/planner';
 import type { LocalSnapshot } from '@scs/executor';
@@ -42,6 +43,8 @@ export interface TrialRecords extends Disposable {
   readonly stored?: readonly StoredTable[];
   /** Sentences on what the files have and the catalogue lacks. */
   readonly beyondCatalogue?: readonly string[];
+  /** Says how to name the identifier in the files that seem to have it under another heading. */
+  readonly otherHeadings?: readonly Message[];
   /** Dummy data has Vaults only for a report. */
   vaults(report?: Report): readonly TrialVault[];
   /** Runs `use` while each Vault's snapshot is open: its records, ready for running plans. */

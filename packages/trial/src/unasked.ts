@@ -62,13 +62,15 @@ export const withoutUnasked = (context: QuoteContext): QuoteContext => {
   return { ...context, availability: { ...availability, unable: [] } };
 };
 
-/** Runs `plan`. If that refuses an unknown name, adds what the files have but was not loaded. */
-export const withUnknownNames = <T>({ beyondCatalogue = [] }: TrialRecords, plan: () => T): T => {
+/** Runs `plan`. If that is refused, adds what the files have under names that the catalogue lacks. */
+export const withUnknownNames = <T>({ beyondCatalogue = [], otherHeadings = [] }: TrialRecords, plan: () => T): T => {
   try {
     return plan();
   } catch (cause) {
-    if (cause instanceof ScsError && cause.code === 'SqlUnknownName')
-      cause.reword(joinMessages([cause.wording, ...beyondCatalogue], '\n'));
+    if (!(cause instanceof ScsError)) throw cause;
+    const unloaded = cause.code === 'SqlUnknownName' ? beyondCatalogue : [];
+    const advice = [...unloaded, ...otherHeadings];
+    if (advice.length > 0) cause.reword(joinMessages([cause.wording, ...advice], '\n'));
     throw cause;
   }
 };

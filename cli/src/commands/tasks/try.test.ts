@@ -135,6 +135,29 @@ describe('files', () => {
     ]);
   });
 
+  const cards = (heading: string): string =>
+    [`${heading},points`, ...Array.from({ length: 300 }, (_, i) => `C${i},${i % 5}`)].join('\n');
+
+  test('in files without a column for the person, the identifier names them', async () => {
+    const files = data(file('earned.csv', cards('card')), file('spent.csv', cards('card')));
+    const sql = 'SELECT count(DISTINCT card) FROM earned JOIN spent USING (card)';
+    expect((await answerOf(...files, '--identifier', 'card', sql)).rows).toMatchObject([{ count: { truth: 300 } }]);
+  });
+
+  test('an identifier under another heading is refused with the mapping that adds it', async () => {
+    file('issuer/orders.csv', cards('email'));
+    file('issuer/holders.csv', cards('h_email'));
+    const files = data(join(folder, 'issuer'), file('used.csv', cards('email')));
+    const ask = (column: string): string[] => [
+      ...files,
+      '--identifier=email',
+      `SELECT count(DISTINCT o.email) FROM used JOIN orders o USING (email) JOIN holders h ON h.${column} = o.email`,
+    ];
+    const { err } = await symphony(['try', ...ask('h_email')]);
+    const mapping = /with --mapping '(.*)', and write email/.exec(err)?.[1] ?? expect.unreachable(err);
+    expect((await answerOf('--mapping', mapping, ...ask('email'))).rows).toMatchObject([{ count: { truth: 300 } }]);
+  });
+
   test('a folder is one Vault, whose tables join by the subject', async () => {
     patients('clinic/patient.csv');
     file(

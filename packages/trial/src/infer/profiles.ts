@@ -117,7 +117,7 @@ export const profilesOf = async (
 ): Promise<Profiles> => {
   await using sample = await takeSample(sql, files, readable, options);
   checkNoFileIsEmpty(sample, files);
-  const people = await peopleOf(sample, files, readable, options.subject, options.isProposal);
+  const people = await peopleOf(sample, files, readable, options);
   const { columns, heaviest } = await profileColumns(sample, readable, people, options);
   const unneeded = readable.filter((column) => !options.isNeeded(column));
   const habits = await habitsByFile(sample, files, columns, unneeded);

@@ -20,6 +20,11 @@ export interface People {
   readonly hasOneRowEach: boolean;
   readonly notes: readonly Note[];
 }
+interface PersonOptions {
+  readonly subject?: string | undefined;
+  readonly identifier?: string | undefined;
+  readonly isProposal?: boolean;
+}
 /** A column with a summary of its sampled values. */
 type SketchedColumn = TableColumn & Parameters<typeof guessSubject>[0][number];
 
@@ -68,9 +73,11 @@ const columnsToExamine = (
 const guessedSubject = (
   columns: readonly SketchedColumn[],
   files: readonly SourceFile[],
-  isProposal: boolean,
+  { identifier, isProposal }: PersonOptions,
 ): SketchedColumn => {
   const guess = guessSubject(columns, pathsOf(files));
+  const matched = identifier === undefined || isProposal ? undefined : columnCalled(columns, identifier);
+  if (matched && 'question' in guess && !guess.isDoubt) return matched;
   if ('question' in guess) throw new ScsError('NoSubjectColumn', msg`${guess.question}${layoutNotes(files)}`);
   const doubt = isProposal ? doubtAbout(guess.column.heading, pathsOf(files)) : undefined;
   if (doubt) throw new ScsError('NoSubjectColumn', doubt);
@@ -87,20 +94,19 @@ const checkInEveryFile = (subject: TableColumn, files: readonly SourceFile[]): v
 };
 
 /**
- * Finds the person's column: by a file's settings, else by `--subject` (`option`), else by a guess.
- * Throws ScsError.
+ * Finds the person's column: by a file's settings, else by `--subject`, else by a guess. In a trial's table without
+ * one, the identifier names the person. Throws ScsError.
  */
 export const peopleOf = async (
   sample: Sample,
   files: readonly SourceFile[],
   readable: readonly TableColumn[],
-  option: string | undefined,
-  isProposal = false,
+  options: PersonOptions,
 ): Promise<People> => {
-  const chosen = chosenSubject(files, readable, option);
+  const chosen = chosenSubject(files, readable, options.subject);
   const examined = columnsToExamine(readable, chosen);
   const columns: SketchedColumn[] = await sample.sketched(examined);
-  const subject = chosen ? columns[examined.indexOf(chosen)]! : guessedSubject(columns, files, isProposal);
+  const subject = chosen ? columns[examined.indexOf(chosen)]! : guessedSubject(columns, files, options);
   checkInEveryFile(subject, files);
 
   const counted = await sample.countPeopleBy(subject);

@@ -23,6 +23,7 @@ import { Scratch } from '../files/scratch.ts';
 import type { ReadOptions } from '../files/settings.ts';
 import { withNotes } from '../files/sites.ts';
 import { importVault, type ImportedVault, type ReadFile } from './import-vault.ts';
+import { otherHeadingsOf } from './other-headings.ts';
 import { withUnshared } from './unshared.ts';
 
 export interface FileOptions extends ReadOptions {
@@ -160,6 +161,7 @@ export const recordsFor = async (mentions: Mentions, options: FileOptions): Prom
   const open = closing.move();
   return {
     ...accountOf(data, loaded, !options.catalogue),
+    ...(options.identifier && { otherHeadings: otherHeadingsOf(data.files, options.identifier, mentions) }),
     catalogue: described,
     rare: loaded.rare,
     isDummy: false,
