@@ -10,6 +10,7 @@ import { namesIn, sharedIdentifier } from './bind/join-identifier.ts';
 import { tablesNamedIn } from './bind/links.ts';
 import type { Context } from './bind/scope.ts';
 import { findTable } from './find-table.ts';
+import { withOtherColumns } from './nearest-columns.ts';
 import type { ParsedStatement } from './parse/parse.ts';
 import { placementIn, textWithPlacement, type Placement } from './parse/placement.ts';
 import { withChoices } from './parse/vault-choice.ts';
@@ -207,7 +208,9 @@ interface Suggestion {
 }
 
 /** The suggestions, the nearest first. Some may equal the given statement. */
-function* suggestions(given: SelectStmt, { code, detail }: Refusal, setting: Setting): Generator<Suggestion> {
+function* suggestions(given: SelectStmt, refusal: Refusal, setting: Setting): Generator<Suggestion> {
+  const { code, detail } = refusal;
+  for (const select of withOtherColumns(given, refusal, setting)) yield { select };
   const single = withOneIdentifier(given, setting);
   const either = 'With two ways to match, one person could change who else matches, and no noise would hide that.';
   yield { select: single, ...(detail?.kind !== 'notMatchable' && { why: either }) };
@@ -223,7 +226,7 @@ function* suggestions(given: SelectStmt, { code, detail }: Refusal, setting: Set
 /** Whether the refusal says that a join can't be private, as opposed to a mistake or a missing form. */
 const forbidsJoin = ({ code, detail }: Refusal): boolean =>
   ['SqlMixesPeople', 'SqlNamesPerson', 'SqlShowsRows'].includes(code) ||
-  ['subjectLeavesVault', 'repeatedKey', 'notMatchable'].includes(detail?.kind ?? '');
+  ['subjectLeavesVault', 'repeatedKey', 'notMatchable', 'singleDecimals'].includes(detail?.kind ?? '');
 
 /** Adds the nearest statement that `runs` as a join, if two of the tables have an identifier in common. */
 export const withNearestJoin = (

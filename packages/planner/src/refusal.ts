@@ -24,7 +24,7 @@ type RefusalDetail =
   | { readonly kind: 'tooMuchWork'; readonly events: number }
   | { readonly kind: 'subjectLeavesVault' | 'tooCorrelated' | 'joinedKey' }
   /** These concern joins across Vaults. */
-  | { readonly kind: 'repeatedKey' | 'repeatedRows' | 'notMatchable' | 'needsAnswer' };
+  | { readonly kind: 'repeatedKey' | 'repeatedRows' | 'notMatchable' | 'needsAnswer' | 'singleDecimals' };
 
 /** Stands for the person's column in advice. A join calls that column by its identifier. */
 export const SUBJECT: Message = { parts: ['subject'] };

@@ -42,6 +42,7 @@ const EXACT = lines(`
   SELECT date_trunc('month', shown), count(DISTINCT a.email) FROM ads a JOIN customers USING (email) GROUP BY 1
   SELECT tier, avg(mean) FROM (SELECT email, tier, avg(revenue) mean FROM users JOIN sales USING (email) GROUP BY 1, 2) p GROUP BY 1
   SELECT count(*) FROM users JOIN sales USING (email) WHERE revenue > (SELECT avg(revenue) FROM sales)
+  SELECT count(DISTINCT email) FILTER (WHERE revenue < 20) FROM sales JOIN users USING (email)
 `);
 /** These need each subject to be a person. */
 const OF_SUBJECTS = lines(`
@@ -69,6 +70,17 @@ const NOT_PRIVATE = [
   ],
   ['SELECT email FROM customers EXCEPT SELECT email FROM optouts', 'rows of single people', 'SELECT count(*) FROM ('],
   [`SELECT count(*) FROM ${BOTH} WHERE u.email = 'p70@example.org'`, 'pick out', 'JOIN customers USING (email)'],
+  [`SELECT segment, max(score), count(*) FROM ${BOTH} GROUP BY 1`, "one person's value", 'percentile_cont(0.99)'],
+  [
+    'SELECT min(revenue), tier, count(*) FROM users JOIN sales USING (email) GROUP BY 2 ORDER BY 3',
+    "one person's value",
+    'SELECT tier, count(*) FROM users JOIN sales USING (email) GROUP BY 1 ORDER BY 2',
+  ],
+  [
+    'SELECT floor(revenue / 20) AS band, tier, sum(revenue) FROM users JOIN sales USING (email) WHERE revenue BETWEEN 0 AND 99 GROUP BY band, 2 ORDER BY 1',
+    'count(DISTINCT email) FILTER',
+    'SELECT tier, sum(revenue) FROM users JOIN sales USING (email) WHERE revenue BETWEEN 0 AND 99 GROUP BY 1',
+  ],
 ] as const;
 const CROWDED = `SELECT tier, region, score, grade, count(*) FROM ${BOTH} GROUP BY 1, 2, 3, 4`;
 const BUSY = `SELECT channel, count(DISTINCT sale_id) FROM ${TOUCHES} GROUP BY 1`;

@@ -1,6 +1,7 @@
 /** Applies the masters' own checks, so that a plan which passes here is not refused there. */
 import type { ZodType } from 'zod';
 import { checkResultSize } from '@scs/protocol/rules';
+import { msg } from '@scs/protocol/core';
 import {
   checkPlan,
   checkRowsPlan,
@@ -30,7 +31,7 @@ import { sumsStatement, withCentredParts } from './sums-statements.ts';
 import { assemble, type DraftStatement, type Over } from './assemble.ts';
 import { hasFewNumbers, lastOfEachFactor, measurableSums, withLossesOf } from './cell-losses.ts';
 import type { PrivateAggregate } from '../model.ts';
-import { Refusal, type RefusalCode } from '../refusal.ts';
+import { Refusal, SUBJECT, type RefusalCode } from '../refusal.ts';
 import { VAULT } from '../algebra/relation.ts';
 import { origins } from '../algebra/value.ts';
 
@@ -112,8 +113,24 @@ const dailyKeyMessage = ({ detail, path }: PlanError, plan: SignedPlan): string 
   return `${column} is asked in ranges of at least ${minimumDays} days, and this sets apart single days. Group by date_trunc('${period}', ${column}) instead.`;
 };
 
+/** The masters' advice on fractions does not help where a Vault would have to send a decimal's single values. */
+const singleDecimalsRefusal = (error: PlanError, plan: SignedPlan, tables: readonly Table[]): Refusal | undefined => {
+  if (!isJoin(plan) || error.code !== 'NotInJoins') return undefined;
+  const keys = plan.sides
+    .flatMap(({ relations, carries }) => carries.map(({ input }) => relations[input]!))
+    .flatMap((relation) => (relation.op === 'aggregate' ? relation.keys : []));
+  const decimal = tables
+    .flatMap(({ columns }) => columns)
+    .find(({ name, type }) => type === 'decimal' && keys.includes(name));
+  if (!decimal) return undefined;
+  const message = msg`Of a decimal such as ${decimal.name}, a Vault sends a join only each person's sums and extremes. Count bands with FILTER, as in count(DISTINCT ${SUBJECT}) FILTER (WHERE ${decimal.name} < 20), or import the column as whole numbers, such as cents.`;
+  return new Refusal('SqlUnsupported', message, originAt(plan, error.path), { kind: 'singleDecimals' });
+};
+
 const asRefusal = (error: unknown, plan: SignedPlan, tables: readonly Table[]): unknown => {
   if (!(error instanceof PlanError)) return error;
+  const ofDecimals = singleDecimalsRefusal(error, plan, tables);
+  if (ofDecimals) return ofDecimals;
   const message = dailyKeyMessage(error, plan) ?? sentencesOf(error, tables) + hintFor(error, plan, tables);
   if (isJoin(plan) && error.detail?.kind === 'tooManyEvents') {
     const events = Math.max(...plan.sides.flatMap(({ carries }) => carries.map(({ limit }) => limit)));
