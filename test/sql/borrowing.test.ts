@@ -96,6 +96,8 @@ test.each<[first: Partial<Period>, second: Partial<Period>, tasks: number]>([
   [{ days: 31 }, { week: 5, days: 28 }, 1],
   [{}, { fresh: true }, 2],
   [{}, { planner: 7 }, 2],
+  [{ within: '2%' }, { within: '2%' }, 2],
+  [{ within: 15e6 }, { within: 15e6 }, 2],
   [{}, { days: 10 }, 2],
   [{}, { week: 14 }, 2],
   [{}, { budget: 20 }, 2],

@@ -204,6 +204,10 @@ const needsHistograms = (limit: AggregateBudget, known: KnownBounds, pricing: Pr
 
 const usesStoredSearches = ({ fresh, keepsBounds = false }: BudgetRequest): boolean => !fresh || keepsBounds;
 
+/** The allowance for newcomers would widen a borrowed interval beyond an accuracy that the user named. */
+const mayBorrow = (request: BudgetRequest): boolean =>
+  usesStoredSearches(request) && !request.ownPeriodOnly && request.within === undefined && !request.target?.isRequired;
+
 /** Weights raise the bound, and so the noise of the largest cell, which `within` is about. */
 const mayWeigh = ({ within }: BudgetRequest, { needsApproval }: Setting): boolean =>
   within === undefined && !needsApproval;
@@ -309,8 +313,7 @@ export const prepareSums = async (
   };
 
   const newest = await earlierResultsIn(history, unanswered);
-  const mayBorrow = usesStoredSearches(budgetRequest) && !budgetRequest.ownPeriodOnly && history.tasks.length > 0;
-  if (mayBorrow && plansWith(report, 'borrowedHistograms')) {
+  if (mayBorrow(budgetRequest) && history.tasks.length > 0 && plansWith(report, 'borrowedHistograms')) {
     const borrowing = await prepareWith(newest, true);
     if (!accuracyRefusal(borrowing)) return borrowing;
   }
