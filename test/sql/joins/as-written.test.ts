@@ -122,7 +122,8 @@ const limitsIn = ({ statements }: Awaited<ReturnType<typeof shared.plan>>): numb
   relationsIn([statements[0]!.aggregates[0]!.relation]).flatMap(({ partial }) => partial?.limit ?? []);
 
 describe('where each subject has an address of their own', () => {
-  test.each([...OF_SUBJECTS, ...(LONG_RUN ? EXACT : [])])('%s', unshared.expectAnswer);
+  const { expectAnswer } = unshared;
+  test.each([...OF_SUBJECTS, ...(LONG_RUN ? EXACT : [])])('%s', (text) => expectAnswer(text));
 
   test('a table of one row a person carries one event, so 1,200 cells fit', async () => {
     const report = await unshared.plan(CROWDED);
@@ -135,7 +136,8 @@ describe('where each subject has an address of their own', () => {
 });
 
 describe('where subjects share addresses', () => {
-  test.each(EXACT)('%s', shared.expectAnswer);
+  const { expectAnswer } = shared;
+  test.each(EXACT)('%s', (text) => expectAnswer(text));
 
   test.each(OF_SUBJECTS)('%s is refused with its rewrite', async (text) =>
     expect(await shared.suggestionFor(text, 'several subjects may share one email')).not.toMatch(/SELECT \w\.\w+_id/),
