@@ -53,7 +53,7 @@ const FOREIGN: Readonly<Record<string, readonly string[]>> = {
 /** These words belong to released formats: signed SQL, a signer's records, the masters' log, and an upload's reply. */
 const FROZEN: Readonly<Record<string, readonly string[]>> = {
   'findings.ts': ['found first'],
-  'progress.ts': ['none of those days'],
+  'outside-window.ts': ['none of those days'],
   'rejection.ts': ['use one predicate'],
   'upload.ts': ['resume at'],
 };

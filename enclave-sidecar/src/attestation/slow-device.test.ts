@@ -24,9 +24,10 @@ const aGuest = async (answer: (request: number) => Promise<Reply | void> | Reply
   const server = createServer((request, response) => {
     const given = new URLSearchParams(request.url!.split('?')[1]).get('runtime_data')!;
     const data = Buffer.from(given, 'base64url').toString('hex').padEnd(128, '0');
-    void Promise.resolve(answer(asked.push(data))).then((reply = [200, reportOf(data)]) =>
-      reply === 'hang up' ? response.destroy() : response.writeHead(reply[0]).end(reply[1]),
-    );
+    void Promise.resolve(answer(asked.push(data))).then((scripted) => {
+      const reply = (scripted as Reply | undefined) ?? [200, reportOf(data)];
+      return reply === 'hang up' ? response.destroy() : response.writeHead(reply[0]).end(reply[1]);
+    });
   });
   const agent = `http://127.0.0.1:${await listen(server, { host: '127.0.0.1', port: 0 })}`;
   onTestFinished(() => close(server));

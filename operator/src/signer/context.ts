@@ -5,7 +5,16 @@ import type { Masters } from './masters/masters.ts';
 import type { Installation } from './policy.ts';
 import type { Records, Spending } from './records.ts';
 import type { Pools } from './schedule/pools.ts';
-import type { Outlook } from './schedule/review.ts';
+import type { Shortfall } from './schedule/refusals.ts';
+
+/** The outcome of a schedule's last review. */
+export interface Outlook {
+  readonly atMs: number;
+  readonly generation: number | undefined;
+  /** The time of the next review. */
+  readonly untilMs: number;
+  readonly shortfall?: Shortfall | undefined;
+}
 
 export interface SignerContext extends Installation {
   readonly masters: Masters;

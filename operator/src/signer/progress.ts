@@ -9,7 +9,8 @@ import { isApiError, REFUSALS } from '../kube/errors.ts';
 import { ASK_AGAIN, Delay, HARMLESS_EDIT, type AppliedTask } from './applied-task.ts';
 import type { Sighting } from './gather.ts';
 import { hasFailed } from './masters/group.ts';
-import type { Failure, Step, Warning } from './records.ts';
+import { outsideWindow } from './outside-window.ts';
+import type { Failure, Step } from './records.ts';
 import { answerName } from './secret.ts';
 
 export const PHASES = ['Ready', 'Reconciling', 'Stalled'] as const;
@@ -34,12 +35,6 @@ export const PLANNING: Progress = {
   phase: 'Reconciling',
   reason: 'Planning',
   message: 'The signer checks and plans the Task.',
-};
-
-/** Finds the planner's note on days that the Vaults don't cover. It quotes no answer. */
-export const outsideWindow = (notes: readonly Warning[]): { text: string; isWhole: boolean } | undefined => {
-  const text = notes.find(({ code }) => code === 'outside-period')?.text;
-  return text === undefined ? undefined : { text, isWhole: text.endsWith('none of those days.') };
 };
 
 /** Names only the codes of warnings, because their texts may quote the answer. */

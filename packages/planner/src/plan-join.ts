@@ -124,7 +124,8 @@ export const planJoin = (
     const direct = plan(false);
     const result = isPhysical && direct instanceof Refusal && needsAnswer(direct) ? plan(true) : direct;
     if (!(result instanceof Refusal)) return result;
-    refusals.push(result);
+    // The first refusal says how to bound the key, which needs no search.
+    refusals.push(direct instanceof Refusal && direct.code === 'SqlCellsUnknown' ? direct : result);
   }
   // The first reading may not know the subject's column, so its refusal could deny a column that exists.
   throw refusalInJoin(refusals[1] ?? refusals[0]!, identifier);

@@ -57,7 +57,7 @@ test.each([
   [
     'SELECT count(*) FROM patient JOIN purchase USING (email)',
     { 'study.patient': ['north/main'], 'shop.purchase': ['north/main'] },
-    /north\/main serves two tables.*USING \(subject\)/,
+    /north\/main serves two tables.*Choose the same Vaults for both tables/,
   ],
 ])('--check refuses %s in these Vaults', async (text, vaults, problem) => {
   await expect(checkVaults(await plan(text), aPolicy(), termsOf({}), clusterWith(vaults))).rejects.toThrow(problem);

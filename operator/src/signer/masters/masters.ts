@@ -10,7 +10,7 @@ import { answerOf, type Answer } from './answer.ts';
 import { readBudget } from './budget.ts';
 import { certifiedCancellation, certifiedFailure, isFinal, recordsOf } from './certified.ts';
 import { findSigned, hasFailed, send, verifiedProof, type GroupClient } from './group.ts';
-import { nextStep, quoteOf } from './next-step.ts';
+import { nextStep, quoteOf, type RunQuote } from './next-step.ts';
 import { holdersOf } from './parts.ts';
 
 export interface VerifiedAnswer {
@@ -23,14 +23,6 @@ export interface VerifiedAnswer {
   readonly microRho: number;
   /** The budget now, if the masters show it. */
   readonly budget: Budget | undefined;
-}
-
-export interface RunQuote {
-  /** The most that all steps of a run take, even if the budget does not cover it. */
-  readonly microRho: number;
-  readonly budget: Budget;
-  /** Says why the run would fail now, apart from its budget. */
-  readonly obstacle?: ScsError | undefined;
 }
 
 /** Each verb throws ScsError. */

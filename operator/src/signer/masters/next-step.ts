@@ -14,7 +14,7 @@ import type { Policy } from '@scs/protocol/governance';
 import { API_VERSION, QUESTION_LABEL, RUN_OF_LABEL, vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { messageIn, notesIn, rethrowIn, type Quote } from '@scs/client/sql';
 import { warningsAmong } from './answer.ts';
-import { outsideWindow } from '../progress.ts';
+import { outsideWindow } from '../outside-window.ts';
 import { ASK_AGAIN, Delay, type AppliedTask } from '../applied-task.ts';
 import { verifiedProof, type GroupClient } from './group.ts';
 import { budgetOfQuote, readBudget, withAwaited } from './budget.ts';
@@ -24,8 +24,15 @@ import { feeOf, microRhoAt } from '../spending/ledger.ts';
 import { fitsWithin } from '../spending/limits.ts';
 import type { Budget, QuestionRecord, Step } from '../records.ts';
 import { dayIn } from '../schedule/timetable.ts';
-import type { RunQuote } from './masters.ts';
 import { choosePlan, plannersFrom } from '@scs/client/planner';
+
+export interface RunQuote {
+  /** The most that all steps of a run take, even if the budget does not cover it. */
+  readonly microRho: number;
+  readonly budget: Budget;
+  /** Says why the run would fail now, apart from its budget. */
+  readonly obstacle?: ScsError | undefined;
+}
 
 /** Release 9 had this planner, and was the last to record none. */
 const LAST_UNRECORDED_PLANNER = 7;

@@ -4,23 +4,14 @@ import { errorCode } from '@scs/runtime';
 import { rfc3339 } from '../../kube/conditions.ts';
 import { sameJson } from '../../kube/same-json.ts';
 import { namesBudget, type AppliedTask } from '../applied-task.ts';
-import type { SignerContext } from '../context.ts';
-import type { RunQuote } from '../masters/masters.ts';
+import type { Outlook, SignerContext } from '../context.ts';
+import type { RunQuote } from '../masters/next-step.ts';
 import { checkClock } from '../policy.ts';
 import type { QuestionRecord } from '../records.ts';
 import { shareText } from '../spending/limits.ts';
 import { rivalsOf, shortfallMs } from './claims.ts';
-import { shareWarning, type Shortfall } from './refusals.ts';
+import { shareWarning } from './refusals.ts';
 import { allocate, type Allocation } from './shares.ts';
-
-/** The outcome of a schedule's last review. */
-export interface Outlook {
-  readonly atMs: number;
-  readonly generation: number | undefined;
-  /** The time of the next review. */
-  readonly untilMs: number;
-  readonly shortfall?: Shortfall | undefined;
-}
 
 /** A review plans the question, to learn what the plugin has spent. */
 const REVIEW_MS = 1_800_000;

@@ -3,7 +3,7 @@ import { ScsError } from '@scs/client/core';
 import { rhoOfEpsilon } from '@scs/protocol/core';
 import { costOf, namesBudget, type AppliedTask } from '../applied-task.ts';
 import type { SignerContext } from '../context.ts';
-import type { RunQuote } from '../masters/masters.ts';
+import type { RunQuote } from '../masters/next-step.ts';
 import { checkClock, probePolicy } from '../policy.ts';
 import type { QuestionRecord } from '../records.ts';
 import { claimsOf } from '../schedule/claims.ts';

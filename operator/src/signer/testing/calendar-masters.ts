@@ -5,7 +5,8 @@ import type { Policy } from '@scs/protocol/governance';
 import type { Clock } from '@scs/runtime';
 import { Delay, type AppliedTask } from '../applied-task.ts';
 import { budgetUnder, withAwaited } from '../masters/budget.ts';
-import type { RunQuote, VerifiedAnswer } from '../masters/masters.ts';
+import type { VerifiedAnswer } from '../masters/masters.ts';
+import type { RunQuote } from '../masters/next-step.ts';
 import type { Budget, QuestionRecord, Step } from '../records.ts';
 import { COMPLETED, FakeMasters, OUTAGE } from './fake-masters.ts';
 

@@ -6,7 +6,8 @@ import { aTask } from '@scs/protocol/testing/task.ts';
 import type { Clock } from '@scs/runtime';
 import { costOf, type AppliedTask } from '../applied-task.ts';
 import { signedTaskGone } from '../masters/group.ts';
-import type { Masters, RunQuote, VerifiedAnswer } from '../masters/masters.ts';
+import type { Masters, VerifiedAnswer } from '../masters/masters.ts';
+import type { RunQuote } from '../masters/next-step.ts';
 import type { Budget, Failure, QuestionRecord, Step, Warning } from '../records.ts';
 import { epsilonAt, microRhoAt } from '../spending/ledger.ts';
 

@@ -59,15 +59,17 @@ test.each([
     'has fractions. Make it whole and bound it, as in CASE WHEN x IS NOT NULL THEN least(greatest(floor(x), LOW), HIGH) END.',
   ],
   ['WHERE x BETWEEN 0 AND 1 GROUP BY ^x', 'SqlCellsUnknown', 'has fractions'],
-  ['WHERE n > 0 GROUP BY ^n', 'SqlCellsUnknown', 'as in least(x, HIGH).'],
-  ['WHERE n < 0 GROUP BY ^n', 'SqlCellsUnknown', 'as in greatest(x, LOW).'],
-  ['GROUP BY ^n', 'SqlCellsUnknown', 'THEN least(greatest(x, LOW), HIGH) END, or'],
   ['WHERE n BETWEEN 1 AND 99999 GROUP BY ^n', 'SqlTooManyCells', 'possible values'],
   ['GROUP BY ^vault', 'SqlCellsUnknown', 'FROM sale(vaults'],
   ['GROUP BY ^at', 'SqlCellsUnknown', 'Timestamps are too many'],
   ['WHERE n BETWEEN 1 AND 257 GROUP BY ^n, i, size', 'SqlTooManyCells', '257 x 8 x 4 = 8224 cells'],
 ])('a join with %s gives %s', (rest, code, reason) =>
   expectRefusal(`SELECT count(DISTINCT email) FROM sale ${rest}`, code, reason),
+);
+
+test.each(['WHERE n > 0 GROUP BY n', 'WHERE n < 0 GROUP BY n', 'GROUP BY n'])(
+  'a join with %s finds its cells first',
+  (rest) => expect(planned(`SELECT count(DISTINCT email) FROM sale ${rest}`).preliminary).toHaveLength(2),
 );
 
 // A Task has 8192 numbers, and a cell takes two. Each other key counts with a cell for NULL.

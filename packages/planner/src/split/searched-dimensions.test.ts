@@ -26,5 +26,5 @@ test.each([
   ).toHaveLength(keys + 2),
 );
 
-test('a join across Vaults searches no text', () =>
-  expectRefusal('SELECT count(DISTINCT email) FROM sale GROUP BY ^code', 'SqlCellsUnknown'));
+test('a join across Vaults searches a text first', () =>
+  expect(planned('SELECT count(DISTINCT email) FROM sale GROUP BY code').preliminary).toHaveLength(1));

@@ -49,7 +49,11 @@ export const anAggregate = (
 });
 
 export const aDimension = (...cells: string[]) =>
-  ({ cells, key: { op: 'column', name: cells.join('') } }) as unknown as PrintableAggregate['dimensions'][number];
+  ({
+    cells,
+    key: { op: 'column', name: cells.join('') },
+    value: { op: 'column', name: cells.join('') },
+  }) as unknown as PrintableAggregate['dimensions'][number];
 
 export const anAnswer = (sums: readonly Estimate[], more: Partial<DerivableAnswer> = {}): DerivableAnswer => ({
   sums,
