@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 
 /**
  * Unpacks a package of the npm registry below `parent`, once, and returns its folder. This is for
@@ -15,9 +15,9 @@ export const fetchPackage = (name, { version, integrity }, parent) => {
   mkdirSync(parent, { recursive: true });
   const cwd = mkdtempSync(`${folder}-`);
   try {
-    execFileSync('npm', ['pack', '--global=false', '--ignore-scripts', '--loglevel=error', `${name}@${version}`], {
-      cwd,
-    });
+    const flags = ['--global=false', '--ignore-scripts', '--loglevel=error', `--pack-destination=${resolve(cwd)}`];
+    // npm reads the project's settings only within the clone.
+    execFileSync('npm', ['pack', ...flags, `${name}@${version}`], { cwd: join(import.meta.dirname, '../../..') });
     const archive = join(cwd, `${stem}.tgz`);
     if (`sha512-${hash('sha512', readFileSync(archive), 'base64')}` !== integrity)
       throw new Error(`The registry's ${name}@${version} lacks the checksum that this repository names.`);

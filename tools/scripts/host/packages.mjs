@@ -30,11 +30,31 @@ const withoutUnused = (dependencies = {}) =>
 
 const STDERR = 2;
 
+/** Returns one of npm's settings as it is in the clone, or nothing if npm doesn't tell. */
+const npmSetting = (name) => spawnSync('npm', ['config', 'get', name], { cwd: clone, encoding: 'utf8' }).stdout?.trim();
+
+/**
+ * npm looks for a project's settings only in the folder that it installs into. Links the clone's
+ * there, and returns the function that removes the link.
+ */
+const lendProjectSettings = (folder) => {
+  const link = join(folder, '.npmrc');
+  if (fs.realpathSync(folder) === clone) return () => {};
+  const remove = () => fs.rmSync(link, { force: true });
+  remove();
+  fs.symlinkSync(join(clone, '.npmrc'), link);
+  return remove;
+};
+
 export const npmInstall = async (folder, ...extraArgs) => {
   // These flags undo those that a global install hands down to its scripts.
   const locationFlags = ['--global=false', '--location=project', `--prefix=${folder}`];
+  // --prefix also moves npm's global settings, which may have a company's proxy, authority or token.
+  const globalSettings = npmSetting('globalconfig');
+  if (globalSettings) locationFlags.push(`--globalconfig=${globalSettings}`);
   const quietFlags = ['--no-save', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
   const args = ['install', ...locationFlags, ...quietFlags, ...extraArgs];
+  const returnSettings = lendProjectSettings(folder);
   const start = Date.now();
   const ticks = setInterval(() => console.error(`    ... ${Math.round((Date.now() - start) / 1000)} s`), 10_000);
   try {
@@ -45,6 +65,7 @@ export const npmInstall = async (folder, ...extraArgs) => {
     if (code !== 0) throw new Error('npm could not install the packages. Its messages above say why.');
   } finally {
     clearInterval(ticks);
+    returnSettings();
   }
 };
 
@@ -82,7 +103,7 @@ const archiveUrl = (registry, name, version) => {
 const lockWithAddresses = () => {
   const lock = readJson('package-lock.json');
   // npm prints no address that holds a password.
-  const registry = spawnSync('npm', ['config', 'get', 'registry'], { cwd: clone, encoding: 'utf8' }).stdout?.trim();
+  const registry = npmSetting('registry');
   for (const [folder, entry] of Object.entries(lock.packages)) {
     if (!entry.integrity) continue;
     const name = entry.name ?? folder.split('node_modules/').at(-1);
