@@ -5,8 +5,9 @@ SHELL := /bin/bash
 export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 # Programs that run from source start in about half the time.
 export NODE_COMPILE_CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/symphony-scs/compiled
-# The context of a kind cluster, to use it instead of the embedded one: make demo CONTEXT=kind-x
+# The demo on your own cluster: make demo CONTEXT=NAME REGISTRY=registry.example/team (docs/start/own-cluster.md)
 CONTEXT ?=
+REGISTRY ?=
 
 .PHONY: help
 help: ## This list
@@ -21,25 +22,27 @@ needs = type node >/dev/null 2>&1 || { echo "There is no node on the PATH. Insta
 # $(call prepare,PART,NEED...) then installs npm's packages: all, or those of the demo.
 prepare = $(call needs,$(2)) && node tools/scripts/host/packages.mjs $(1)
 FOR_TESTS = python-3.11 git
-FOR_DEMO = python linux-x64 $(if $(CONTEXT),"context=$(CONTEXT)",pods)
+FOR_DEMO = python linux-x64 $(if $(CONTEXT),$(if $(REGISTRY),,"context=$(CONTEXT)"),pods)
+ON_CONTEXT = $(if $(CONTEXT),--context="$(CONTEXT)" $(if $(REGISTRY),--registry="$(REGISTRY)") \
+	$(if $(VALUES),--values="$(VALUES)") $(if $(filter 1,$(YES)),--yes) $(if $(filter 1,$(AUTOSCALING)),--autoscaling))
 
 .PHONY: node_modules
 node_modules:
 	@$(call prepare,all)
 
 .PHONY: demo tour
-demo: ## The main job: a report over three Vaults on a real cluster, beside the truth
+demo: ## The main job: a report over three Vaults beside the truth. On your own cluster: CONTEXT=name REGISTRY=host/path
 	@$(call needs,$(FOR_DEMO))
-	@node tools/demo/introduction.mjs demo $(CONTEXT)
+	@node tools/demo/introduction.mjs demo "$(CONTEXT)"
 	@# npm leaves a core idle, so the cluster's programs are fetched meanwhile.
 	@$(if $(CONTEXT),,node tools/demo/prefetch.mjs &) node tools/scripts/host/packages.mjs demo; code=$$?; wait; exit $$code
 	@# esbuild and Helm take less CPU time if they collect their garbage less often.
-	@GOGC=400 node tools/demo/main.ts $(if $(CONTEXT),--context $(CONTEXT))
+	@GOGC=400 node tools/demo/main.ts $(ON_CONTEXT)
 tour: ## After the demo: a receipt, a coupon and a model, then the proof, a join, a new member, refusals
 	@$(call needs,$(FOR_DEMO))
-	@node tools/demo/introduction.mjs tour $(CONTEXT)
+	@node tools/demo/introduction.mjs tour "$(CONTEXT)"
 	@node tools/scripts/host/packages.mjs all
-	@node tools/demo/main.ts --tour $(if $(CONTEXT),--context $(CONTEXT))
+	@node tools/demo/main.ts --tour $(ON_CONTEXT)
 
 .PHONY: quick
 quick: ## The checks, and the unit tests nearest to what is not pushed yet (or changed SINCE=commit)
@@ -142,6 +145,12 @@ cluster-up: ## The embedded cluster alone
 cluster-down: ## Stop it; it keeps its caches
 	@$(call prepare,demo)
 	@node tools/cluster/cluster.ts down
+
+.PHONY: clean-demo
+clean-demo: ## Remove the demo from your own cluster and registry: CONTEXT=name
+	@$(if $(CONTEXT),,echo "Give CONTEXT=NAME. For the embedded cluster, run make clean-cluster." >&2; exit 1)
+	@$(call prepare,demo,python linux-x64)
+	@node tools/demo/clean-user-cluster.ts "$(CONTEXT)"
 
 .PHONY: clean-cluster
 clean-cluster: ## Remove the cluster and the demo's keys (the tool cache stays: rm -r ~/.cache/symphony-scs)

@@ -20,8 +20,15 @@ import { stopCommands } from '../../tools/scripts/host/run.ts';
 import { stateFolder } from '../../tools/scripts/testing/cluster-folders.ts';
 import { down } from '../../tools/cluster/cluster.ts';
 import { currentNetwork, IN_OWN_NETWORK } from '../../tools/cluster/own-network.ts';
+import { ensureRegistry } from '../../tools/cluster/registry.ts';
 import { ensureSystemPrograms } from '../../tools/cluster/tools/debian.ts';
-import { components, ensureComponents, ensureCoredns, ensurePromtool } from '../../tools/cluster/tools/tools.ts';
+import {
+  components,
+  ensureComponents,
+  ensureCoredns,
+  ensureCrane,
+  ensurePromtool,
+} from '../../tools/cluster/tools/tools.ts';
 import { prepareData } from '../../tools/demo/data.ts';
 import { groupFolder, repository } from '../../tools/demo/folders.ts';
 import { CLUSTER, NETWORK_VARIABLE, SECOND_CLUSTER } from './names.ts';
@@ -34,7 +41,7 @@ const fetchAll = (): Promise<unknown> =>
   Promise.all([
     hasContainers && ensureSystemPrograms(),
     ensureComponents(components).then(ensureCoredns),
-    LONG_RUN && ensurePromtool(),
+    LONG_RUN && Promise.all([ensurePromtool(), ensureCrane(), ensureRegistry()]),
     prepareData(),
     hasContainers && nodeLayer(),
     ...chartImageNames.map((name) => imageSpec(name)),

@@ -3,66 +3,181 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { tryRun, type RunResult } from '../../tools/scripts/host/run.ts';
+import { run, tryRun, type RunResult } from '../../tools/scripts/host/run.ts';
 import { startControlPlane, type ControlPlane } from '../../tools/cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../../tools/cluster/kubectl.ts';
+import { REGISTRY_LOGIN, startRegistry, type Registry } from '../../tools/cluster/registry.ts';
+import { ensureCrane } from '../../tools/cluster/tools/tools.ts';
 import { repository } from '../../tools/demo/folders.ts';
-import { kindCluster } from '../../tools/demo/kind-cluster.ts';
 import {
   assertNamesFree,
   assertOnlyDemo,
+  assertOnlyDemoUsesScs,
   assertOnlyDemoVaults,
-  labelDefinitions,
-  removeDemo,
+  BY_DEMO,
+  MADE_BY_DEMO,
 } from '../../tools/demo/ownership.ts';
 import { namespaceObject, NAMESPACES } from '../../tools/demo/system.ts';
+import { impersonating } from '../../tools/demo/user-cluster/access.ts';
+import { registryProblem } from '../../tools/demo/user-cluster/registry.ts';
+import { removeDemo } from '../../tools/demo/user-cluster/removal.ts';
+import { valuesWith } from '../../tools/demo/user-cluster/site-values.ts';
+import { identify, missingRights, survey } from '../../tools/demo/user-cluster/survey.ts';
 
-const CONTEXT = 'kind-mine';
+const CONTEXT = 'mine';
 let plane: ControlPlane;
 let kubectl: Kubectl;
-let state: string;
+let registry: Registry;
+const state = mkdtempSync(join(tmpdir(), 'scs-demo-'));
+/** Hides the logins of whoever runs this test. */
+const OWN_LOGINS = { DOCKER_CONFIG: join(state, 'docker'), XDG_RUNTIME_DIR: state, REGISTRY_AUTH_FILE: '' };
 
 beforeAll(async () => {
-  state = mkdtempSync(join(tmpdir(), 'scs-demo-'));
   plane = await startControlPlane({ name: CONTEXT, controllerManager: true });
   kubectl = await kubectlOf(plane.kubeconfig);
+  registry = await startRegistry();
 });
 afterAll(async () => {
+  await registry?.stop();
   await plane?.stop();
   rmSync(state, { recursive: true, force: true });
 });
 
-const demo = (context: string): Promise<RunResult> =>
-  tryRun(process.execPath, [join(repository, 'tools/demo/main.ts'), '--context', context], {
-    env: { ...process.env, KUBECONFIG: plane.kubeconfig, XDG_STATE_HOME: state },
-  });
+const env = () => ({ ...process.env, ...OWN_LOGINS, KUBECONFIG: plane.kubeconfig, XDG_STATE_HOME: state });
+const demoArguments = (): string[] => [
+  join(repository, 'tools/demo/main.ts'),
+  `--context=${CONTEXT}`,
+  `--registry=${registry.address}`,
+];
+const demo = (...args: readonly string[]): Promise<RunResult> =>
+  tryRun(process.execPath, [...demoArguments(), ...args], { env: env() });
 const namespaces = (): Promise<string> => kubectl('get', 'namespaces', '-o', 'jsonpath={.items[*].metadata}');
 
-test('the demo refuses a cluster in which one of its namespaces is taken, and changes nothing', async () => {
-  await kubectl('create', 'namespace', 'club');
-  await kubectl.apply(namespaceObject('alder'));
+test('the demo names all that a cluster lacks, and asks once its advice is followed', async () => {
+  await kubectl.apply({
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name: 'gp2' },
+    provisioner: 'none',
+  });
   const before = await namespaces();
-  const { code, stdout, stderr } = await demo(CONTEXT);
+  const { code, stderr } = await demo('--yes');
   expect(code).toBe(1);
-  expect(stdout).toContain('The demo takes any cluster of kind');
-  expect(stderr).toMatch(/^The demo needs the names namespace\/club, which .*\n.*kind create cluster/m);
+  expect(stderr).toMatch(
+    /Nothing was changed.\n- No StorageClass is the default.*\n.*\n- No ready node.*\n- .* wants a login/,
+  );
+
+  await kubectl(.../kubectl (--context .*)/.exec(stderr)![1]!.replace('NAME', 'gp2').split(' '));
+  const login = /crane (auth login .*)/.exec(stderr)![1]!.replace('USER', REGISTRY_LOGIN.user).split(' ');
+  await run(await ensureCrane(), login, { env: env(), input: REGISTRY_LOGIN.password });
+  const inScript = await demo('--autoscaling');
+  expect(inScript.stdout).toContain(`The cluster ${CONTEXT} is at ${plane.server}`);
+  expect(inScript.stderr).toContain('Add YES=1');
+  const command = [process.execPath, ...demoArguments(), '--autoscaling'].join(' ');
+  const onTerminal = await tryRun('script', ['-qec', command, '/dev/null'], { env: env(), input: '\n' });
+  expect(onTerminal.stdout).toMatch(/Install the demo in mine\? \[y\/N\] .*Nothing was changed/s);
+  expect(onTerminal.code).toBe(1);
+
   expect(await namespaces()).toBe(before);
-  expect(readdirSync(join(state, 'symphony-scs', `group-demo-${CONTEXT}`))).toEqual(['kubeconfig']);
+  expect(registry.requests()).not.toMatch(/"(PUT|POST|PATCH) /);
+  expect(readdirSync(join(state, 'symphony-scs'))).toEqual([]);
 });
 
-test("on kind, the cluster certifies the demo's users", async ({ onTestFinished }) => {
-  vi.stubEnv('KUBECONFIG', plane.kubeconfig);
+test('a registry that is misspelt or away is refused', async ({ onTestFinished }) => {
+  for (const [name, value] of Object.entries(OWN_LOGINS)) vi.stubEnv(name, value);
   onTestFinished(() => void vi.unstubAllEnvs());
-  const cluster = await kindCluster(CONTEXT, state);
-  const asUser = await kubectlOf(await cluster.userKubeconfig('roastery'));
-  expect(await asUser('auth', 'whoami', '-o=jsonpath={.status.userInfo.username}')).toBe('roastery');
+  expect(await registryProblem('team')).toContain('Give a host and a path');
+  await registry.stop();
+  expect(await registryProblem(registry.address)).toMatch(/can't reach .*connection refused/);
 });
 
-test("removing an earlier demo deletes its namespaces, and not another's of the same name", async () => {
-  await removeDemo(kubectl, NAMESPACES);
+test("the demo's users are impersonated, and their missing rights are named", async () => {
+  const asUser = await kubectlOf(impersonating(plane.kubeconfig, 'roastery', state));
+  expect(await asUser('auth', 'whoami', '-o=jsonpath={.status.userInfo.username}')).toBe('roastery');
+  await kubectl('create', 'clusterrolebinding', 'roastery', '--clusterrole=admin', '--user=roastery');
+  const missing = await missingRights(asUser);
+  expect(missing).toContain('create namespaces');
+  expect(missing).not.toContain('create pods/exec');
+  expect(await missingRights(kubectl)).toEqual([]);
+});
+
+test('room counts only nodes that take the pods, less what their pods request', async ({ onTestFinished }) => {
+  // Controllers would mark nodes without a kubelet as not ready.
+  const bare = await startControlPlane({ name: 'nodes' });
+  onTestFinished(() => bare.stop());
+  const there = await kubectlOf(bare.kubeconfig);
+  const node = (name: string, spec: object, { arch = 'amd64', ready = 'True' } = {}): object => ({
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name, labels: { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': arch } },
+    spec,
+    status: { allocatable: { cpu: '4', memory: '8Gi' }, conditions: [{ type: 'Ready', status: ready }] },
+  });
+  const container = (name: string, more = {}) => ({
+    name,
+    image: name,
+    resources: { requests: { cpu: '500m', memory: '1Gi' } },
+    ...more,
+  });
+  await there.apply(
+    node('busy', { taints: [{ key: 'spot', effect: 'PreferNoSchedule' }] }),
+    node('gpu', { taints: [{ key: 'gpu', effect: 'NoSchedule' }] }),
+    node('cordoned', { unschedulable: true }),
+    node('arm', {}, { arch: 'arm64' }),
+    node('away', {}, { ready: 'False' }),
+    {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'other', namespace: 'default' },
+      spec: {
+        nodeName: 'busy',
+        initContainers: [container('init'), container('sidecar', { restartPolicy: 'Always' })],
+        containers: [container('main'), container('modest', { resources: {} })],
+      },
+    },
+  );
+  await there('taint', 'nodes', '--all', 'node.kubernetes.io/not-ready-');
+  const [identity, values] = [await identify(there), valuesWith(undefined)];
+  expect((await survey(there, identity, values)).nodes).toEqual([{ cores: 3, bytes: 6 * 1024 ** 3 }]);
+  expect((await survey(there, identity, { ...values, tolerations: [{ key: 'gpu' }] })).nodes).toHaveLength(2);
+});
+
+test("the removal takes the demo's namespaces and volumes, and not another's of the same name", async () => {
+  await kubectl('create', 'namespace', 'club');
+  await expect(assertNamesFree(kubectl, NAMESPACES)).rejects.toThrow('The demo needs the names namespace/club, which');
+  const size = { storage: '1Gi' };
+  const volume = (name: string, annotations: object): object => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name, annotations },
+    spec: {
+      capacity: size,
+      accessModes: ['ReadWriteOnce'],
+      csi: { driver: 'none', volumeHandle: name },
+      claimRef: { namespace: 'alder', name },
+    },
+  });
+  const claim = (name: string): object => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name, namespace: 'alder', labels: MADE_BY_DEMO },
+    spec: { volumeName: name, accessModes: ['ReadWriteOnce'], resources: { requests: size } },
+  });
+  const provisioned = { 'pv.kubernetes.io/provisioned-by': 'none' };
+  await kubectl.apply(
+    namespaceObject('alder'),
+    volume('made', provisioned),
+    volume('older', provisioned),
+    volume('static', {}),
+  );
+  await kubectl.apply(claim('made'), claim('static'));
+
+  expect(await removeDemo(kubectl)).toEqual([expect.stringContaining('keep its files: static.')]);
   expect(await kubectl('get', 'namespaces', 'alder', 'club', '--ignore-not-found', '-o', 'name')).toBe(
     'namespace/club\n',
   );
+  const policies = '-o=jsonpath={.items[*].spec.persistentVolumeReclaimPolicy}';
+  expect(await kubectl('get', 'persistentvolumes', 'made', 'older', 'static', policies)).toBe('Delete Retain Retain');
 });
 
 test("the embedded cluster is replaced only if all its namespaces are the demo's", async () => {
@@ -75,9 +190,16 @@ test("the embedded cluster is replaced only if all its namespaces are the demo's
 
 test('the demo refuses a cluster with another installation, and takes one with its own', async () => {
   await kubectl('create', '-f', join(repository, 'crds/vaults.yaml'));
-  await expect(assertNamesFree(kubectl, NAMESPACES)).rejects.toThrow('resource definitions of SCS');
-  await labelDefinitions(kubectl);
+  expect((await demo('--yes')).stderr).toContain('only one group fits into a cluster. Nothing was changed.');
+  await kubectl('label', 'crds', '--all', BY_DEMO);
   await expect(assertNamesFree(kubectl, NAMESPACES)).resolves.toBeUndefined();
+});
+
+test("SCS in a namespace of the user's keeps the demo's resource definitions from being removed", async () => {
+  await kubectl('create', 'deployment', 'scs-agent', '--image=none', '--replicas=0');
+  await expect(assertOnlyDemoUsesScs(kubectl, NAMESPACES)).resolves.toBeUndefined();
+  await kubectl('label', 'deployment', 'scs-agent', 'app.kubernetes.io/part-of=symphony');
+  await expect(assertOnlyDemoUsesScs(kubectl, NAMESPACES)).rejects.toThrow('in the namespaces default, which');
 });
 
 test("a Vault that a reader opened in the demo's namespace is not replaced", async () => {

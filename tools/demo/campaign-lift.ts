@@ -6,12 +6,13 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ensureKubectl } from '../cluster/cluster.ts';
+import { installMember } from './cluster-under-test.ts';
 import { repository } from './folders.ts';
 import { withEnterprises, type GroupFiles } from './group.ts';
 import { decide } from './joining.ts';
 import { asRoastery } from './report.ts';
 import type { DemoScenario } from './scenario.ts';
-import { applySecrets, CLUB, installEnterprise, until, waitForVault } from './system.ts';
+import { applySecrets, CLUB, until, waitForVault } from './system.ts';
 
 const DOMAIN = 'brand.contact';
 const inExamples = (file: string): string => join(repository, 'examples', file);
@@ -33,9 +34,9 @@ export const withClub = ({ group, catalogue }: GroupFiles): GroupFiles => {
   return { catalogue, group: withEnterprises(group, (all) => [...all, club]) };
 };
 
-const installClub = async ({ kubectl, kubeconfig, group, images }: DemoScenario): Promise<void> => {
-  await applySecrets(kubectl, group, CLUB);
-  await installEnterprise(kubeconfig, group, images, CLUB);
+const installClub = async (scenario: DemoScenario): Promise<void> => {
+  await applySecrets(scenario.kubectl, scenario.group, CLUB);
+  await installMember(scenario, CLUB);
 };
 
 /**
@@ -46,7 +47,7 @@ const approveJoins = async (scenario: DemoScenario): Promise<void> => {
   await decide(scenario, 'campaigns', 'Brands measure their campaigns.', '-f', CATALOGUE_CHANGE);
   await decide(scenario, 'campaigns-now', 'The club need not wait.', '--close-epoch');
   await until(`the domain ${DOMAIN}`, 300_000, async () =>
-    (await scenario.kubectl.attempt('get', 'domain', DOMAIN)).code === 0 ? true : undefined,
+    (await scenario.kubectl.attempt('get', 'domains.scp.symphony.foundation', DOMAIN)).code === 0 ? true : undefined,
   );
 };
 

@@ -6,10 +6,12 @@ import { hash } from 'node:crypto';
 import { chartImageNames, imageSpec } from '../images/specs.ts';
 import { defaultName, stateFolder } from '../scripts/testing/cluster-folders.ts';
 import { down, isRunning, loadImages, up, userKubeconfig } from '../cluster/cluster.ts';
+import { kubectlOf } from '../cluster/kubectl.ts';
 import { assembleImage, localRef, type UnpackedImage } from '../images/oci/build-image.ts';
 import { step } from '../scripts/host/progress.ts';
 import { cachedBundles } from './bundles.ts';
-import type { Images } from './system.ts';
+import type { DemoGroup } from './group.ts';
+import { installEnterprise, TEE_LABEL, type Images } from './system.ts';
 
 export interface ClusterUnderTest {
   readonly kubeconfig: string;
@@ -17,6 +19,14 @@ export interface ClusterUnderTest {
   readonly folder: string;
   readonly userKubeconfig: (user: string) => Promise<string>;
   readonly load: (images: readonly UnpackedImage[]) => Promise<void>;
+  /** The names under which the nodes find the images after `load`. */
+  readonly images: Images;
+  /** Helm arguments for the masters' and the signer's chart. */
+  readonly values: readonly string[];
+  /** Helm arguments for an enterprise's chart. */
+  readonly enterpriseValues: readonly string[];
+  /** Provides what pods need to start in these namespaces, which must exist. */
+  readonly admitPods: (namespaces: readonly string[]) => Promise<void>;
 }
 
 /** Starts the embedded cluster. With `fresh`, nothing from an earlier run remains. */
@@ -28,17 +38,41 @@ export const embeddedCluster = async (fresh: boolean, name = defaultName): Promi
     folder: stateFolder(name),
     userKubeconfig: (user) => Promise.resolve(userKubeconfig(user, [], name)),
     load: (images) => loadImages(images, name),
+    images: IMAGES,
+    values: [],
+    enterpriseValues: [],
+    // Enclaves then find their node as they do on hardware.
+    admitPods: async () => {
+      const kubectl = await kubectlOf(kubeconfig);
+      await kubectl('label', 'nodes', '--all', '--overwrite', `${TEE_LABEL}=true`);
+    },
   };
 };
 
-export const IMAGES: Images = {
-  master: localRef('scs-master'),
-  agent: localRef('scs-agent'),
-  vault: localRef('scs-vault'),
-  sidecar: localRef('scs-enclave-sidecar'),
-  executor: localRef('scs-executor'),
-  reader: localRef('scs-reader'),
-  devnet: localRef('scs-devnet'),
+export const imagesBy = (refOf: (name: string) => string): Images => ({
+  master: refOf('scs-master'),
+  agent: refOf('scs-agent'),
+  vault: refOf('scs-vault'),
+  sidecar: refOf('scs-enclave-sidecar'),
+  executor: refOf('scs-executor'),
+  reader: refOf('scs-reader'),
+  devnet: refOf('scs-devnet'),
+  signer: refOf('scs-signer'),
+});
+
+export const IMAGES = imagesBy(localRef);
+
+/** Installs an enterprise beside a running group. Its namespace must exist. */
+export const installMember = async (
+  { cluster, group }: { readonly cluster: ClusterUnderTest; readonly group: DemoGroup },
+  name: string,
+  helmArguments: readonly string[] = [],
+): Promise<void> => {
+  await cluster.admitPods([name]);
+  await installEnterprise(cluster.kubeconfig, group, cluster.images, name, [
+    ...cluster.enterpriseValues,
+    ...helmArguments,
+  ]);
 };
 
 const SIDECAR = 'scs-enclave-sidecar';

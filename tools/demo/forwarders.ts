@@ -26,7 +26,7 @@ export const startForwarder = async (
   return until(`a port-forward to ${service}`, START_MS, printedAddress, async () => `\n${logTail(folder, name)}`);
 };
 
-/** The embedded cluster stops its forwarders itself, but a cluster of kind does not. */
+/** The embedded cluster stops its forwarders itself, but the user's does not. */
 export const stopForwarders = async (folder: string): Promise<void> => {
   const forwarders = recordedProcesses(folder).filter(({ name }) => name.startsWith(PREFIX));
   await Promise.all(forwarders.map((record) => stopProcess(folder, record, STOP_MS)));

@@ -17,4 +17,5 @@ const [target, context] = process.argv.slice(2);
 console.log(target === 'tour' ? TOUR : DEMO);
 if (!context && podRuntime() === 'processes')
   console.log('Pods run as your own processes here, and nothing isolates them from each other or from your files.');
+if (!context && process.env.REGISTRY) console.log('Without CONTEXT, the demo takes its own cluster and no REGISTRY.');
 if (target === 'demo') console.log(`\n${styleText('bold', '[1/5] Download missing packages, and load the code')}`);

@@ -5,12 +5,13 @@ import { Account, Aptos, AptosConfig, Ed25519PrivateKey, Network } from '@aptos-
 import { economyOf } from '@scs/protocol/economy';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { chainOf } from '@scs/protocol/governance';
+import { installMember } from './cluster-under-test.ts';
 import type { DemoData } from './data.ts';
 import { dataFolder } from './folders.ts';
 import { demoFiles, type GroupFiles } from './group.ts';
 import { APPLICANTS_BINDING, MADE_BY_DEMO } from './ownership.ts';
 import { followTo, followToEnd, submit, type DemoScenario, type TaskManifest } from './scenario.ts';
-import { faucet, importFile, installEnterprise, namespaceObject, NEWCOMER, waitForVault } from './system.ts';
+import { faucet, importFile, namespaceObject, NEWCOMER, waitForVault } from './system.ts';
 
 export type JoiningScenario = DemoScenario<Pick<DemoData, 'records' | 'consents'>>;
 type Say = (text: string) => void;
@@ -102,13 +103,10 @@ const requestMembership = async (scenario: JoiningScenario): Promise<string> => 
 };
 
 /** Installs the newcomer's agent, and a Vault that offers the task's domain and usage. */
-const installNewcomer = async (
-  { kubectl, kubeconfig, group, images }: JoiningScenario,
-  { spec }: TaskManifest,
-): Promise<void> => {
+const installNewcomer = async ({ kubectl, cluster, group }: JoiningScenario, { spec }: TaskManifest): Promise<void> => {
   await kubectl.apply(namespaceObject(NEWCOMER));
   await kubectl.applyText(await group.symphony('keygen', 'secrets', group.keys(`agent-${NEWCOMER}`), '-n', NEWCOMER));
-  await installEnterprise(kubeconfig, group, images, NEWCOMER);
+  await installMember({ cluster, group }, NEWCOMER);
   await kubectl.apply({
     apiVersion: API_VERSION,
     kind: 'Vault',
@@ -128,7 +126,14 @@ const loadNewcomerVault = async ({ kubectl, data }: JoiningScenario, domain: str
   await waitForVault(kubectl, NEWCOMER);
   await importFile(kubectl, NEWCOMER, data.records.cedar, ['--domain', domain]);
   await importFile(kubectl, NEWCOMER, data.consents.cedar, ['--consents']);
-  await kubectl('wait', '-n', NEWCOMER, 'vault/shoppers', '--for=condition=Ready', '--timeout=180s');
+  await kubectl(
+    'wait',
+    '-n',
+    NEWCOMER,
+    'vaults.scp.symphony.foundation/shoppers',
+    '--for=condition=Ready',
+    '--timeout=180s',
+  );
 };
 
 const ask = async (scenario: JoiningScenario, name: string, question: TaskManifest): Promise<void> => {

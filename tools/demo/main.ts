@@ -1,17 +1,30 @@
 /**
  * `make demo` installs a group and narrates its first answer. With `--tour`, the other scenarios
- * follow. `--context kind-NAME` uses a cluster of kind.
+ * follow. `--context NAME` uses the user's own cluster.
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { interrupt } from '../scripts/host/interrupt.ts';
 import { foldSteps } from '../scripts/host/progress.ts';
 import { stopCommands, tryRun } from '../scripts/host/run.ts';
+import { leaveDemoShell } from './folders.ts';
 import { markCommands, stopRun } from './stop.ts';
+import type { Target } from './user-cluster/target.ts';
 
-const { context, tour } = parseArgs({
-  options: { context: { type: 'string' }, tour: { type: 'boolean', default: false } },
+const { context, registry, values, yes, autoscaling, tour } = parseArgs({
+  options: {
+    context: { type: 'string' },
+    registry: { type: 'string' },
+    values: { type: 'string' },
+    yes: { type: 'boolean', default: false },
+    autoscaling: { type: 'boolean', default: false },
+    tour: { type: 'boolean', default: false },
+  },
 }).values;
+const target: Target | undefined =
+  context === undefined
+    ? undefined
+    : { context, registry, valuesFile: values, isConfirmed: yes, addsNodes: autoscaling };
 
 const play = async (): Promise<void> => {
   // Loading the modules occupies this process for seconds, so another prepares the records. If it
@@ -19,7 +32,7 @@ const play = async (): Promise<void> => {
   const records = tryRun(process.execPath, [join(import.meta.dirname, 'data.ts')]);
   await foldSteps(tour ? 'the tour' : 'the demo', async () => {
     const { showDemo } = await import('./show.ts');
-    await showDemo(context, tour, records);
+    await showDemo(target, tour, records);
   });
 };
 
@@ -47,6 +60,7 @@ const parent = process.ppid;
 setInterval(() => process.ppid === parent || stop(), 500);
 // The Aptos SDK logs through console.info.
 console.info = () => undefined;
+leaveDemoShell();
 markCommands();
 try {
   await play();

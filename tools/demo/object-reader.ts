@@ -5,7 +5,9 @@ import { startInformer, type Informer } from '@scs/operator/internal/kube/inform
 import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import type { Task } from '@scs/protocol/resources';
+import { proxyFor } from '@scs/runtime';
 import { silent } from '@scs/runtime/testing/loggers.ts';
+import { kubectlEnvironment } from '../cluster/kubectl.ts';
 
 const readers = new WeakMap<object, Cluster>();
 
@@ -15,6 +17,9 @@ export const objectReaderFor = (kubectl: { readonly kubeconfig: string }): Clust
   if (known) return known;
   const config = new KubeConfig();
   config.loadFromFile(kubectl.kubeconfig);
+  // Unlike kubectl, client-node ignores HTTPS_PROXY.
+  for (const cluster of config.clusters)
+    Object.assign(cluster, { proxyUrl: cluster.proxyUrl ?? proxyFor(new URL(cluster.server), kubectlEnvironment()) });
   const reader = createCluster(config, { fieldManager: 'scs-demo' });
   readers.set(kubectl, reader);
   return reader;

@@ -3,6 +3,7 @@ import { copyFileSync, cpSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ensureKubectl } from '../cluster/cluster.ts';
 import { kubectlOf } from '../cluster/kubectl.ts';
+import { shellWord } from './commands.ts';
 import { repository } from './folders.ts';
 import { startForwarder } from './forwarders.ts';
 import type { DemoGroup } from './group.ts';
@@ -10,8 +11,6 @@ import type { DemoScenario } from './scenario.ts';
 import { SYSTEM } from './system.ts';
 
 const EXAMPLE = 'examples/first-question.yaml';
-
-const shellWord = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
 
 export const shellFile = ({ folder }: DemoGroup): string => join(folder, 'env.sh');
 

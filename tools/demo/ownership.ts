@@ -3,6 +3,8 @@ import type { Kubectl } from '../cluster/kubectl.ts';
 
 const LABEL = 'scp.symphony.foundation/demo';
 export const MADE_BY_DEMO = { [LABEL]: 'true' } as const;
+/** Selects by that label. */
+export const BY_DEMO = `${LABEL}=true`;
 export const APPLICANTS_BINDING = 'scs-demo-applicants';
 
 /** Only one group fits into a cluster, and each installation has these definitions. */
@@ -26,16 +28,16 @@ export const assertNamesFree = async (kubectl: Kubectl, namespaces: readonly str
     ...namespaces.map((name) => `namespace/${name}`),
     `clusterrolebinding.rbac.authorization.k8s.io/${APPLICANTS_BINDING}`,
   ].filter((name) => others.includes(name));
-  const elsewhere = 'make a cluster for the demo: kind create cluster --name scs && make demo CONTEXT=kind-scs';
+  const elsewhere = 'take another cluster. make demo without CONTEXT brings its own.';
+  if (definitions.length > 0)
+    throw new Error(
+      `This cluster has resource definitions of SCS without the demo's label ${LABEL}, and only one group fits into ` +
+        `a cluster. Nothing was changed.\nRemove that installation and its definitions if you don't need it, or ${elsewhere}`,
+    );
   if (taken.length > 0)
     throw new Error(
       `The demo needs the names ${taken.join(', ')}, which exist without its label ${LABEL}. Nothing was changed.\n` +
         `Delete them yourself if you don't need them, or ${elsewhere}`,
-    );
-  if (definitions.length > 0)
-    throw new Error(
-      `This cluster has resource definitions of SCS without the demo's label ${LABEL}. Nothing was changed.\n` +
-        `Remove that installation and its definitions if you don't need it, or ${elsewhere}`,
     );
 };
 
@@ -57,20 +59,27 @@ export const assertOnlyDemoVaults = async (kubectl: Kubectl): Promise<void> => {
   const others = stdout.split('\n').filter((name) => name !== '' && !DEMO_VAULT.test(name));
   if (others.length > 0)
     throw new Error(
-      `A new demo would delete the Vaults ${others.join(', ')}, which the demo did not make. Nothing was changed.\n` +
-        `If you don't need them, run kubectl --kubeconfig ${kubectl.kubeconfig} delete vault NAME -n NAMESPACE for each.`,
+      `This would delete the Vaults ${others.join(', ')}, which the demo did not make. Nothing was changed.\n` +
+        `If you don't need them, run kubectl --kubeconfig ${kubectl.kubeconfig} delete vaults.scp.symphony.foundation NAME -n NAMESPACE for each.`,
     );
 };
 
-/** Helm keeps the definitions when their release is gone, so a later demo must know them. */
-export const labelDefinitions = async (kubectl: Kubectl): Promise<void> => {
-  await kubectl('label', 'crds', '-l', DEFINITIONS, '--overwrite', `${LABEL}=true`);
+/**
+ * Removing the demo removes SCS's resource definitions. Throws if that would take a Vault of the user's, or break a
+ * program of SCS that runs outside the demo's namespaces.
+ */
+export const assertOnlyDemoUsesScs = async (kubectl: Kubectl, namespaces: readonly string[]): Promise<void> => {
+  await assertOnlyDemoVaults(kubectl);
+  const programs = ['deployments,statefulsets', '-A', '-l', 'app.kubernetes.io/part-of=symphony'];
+  const printed = await kubectl('get', ...programs, '-o=jsonpath={.items[*].metadata.namespace}');
+  const others = new Set(printed.split(' ').filter((name) => name !== '' && !namespaces.includes(name)));
+  if (others.size > 0)
+    throw new Error(
+      `SCS also runs in the namespaces ${[...others].join(', ')}, which the demo did not make. Nothing was changed.\n` +
+        "If you don't need it there, remove it with helm uninstall.",
+    );
 };
 
-/** Removes what an earlier demo left. Call `assertNamesFree` first. */
-export const removeDemo = async (kubectl: Kubectl, namespaces: readonly string[]): Promise<void> => {
-  for (const name of namespaces)
-    await kubectl('delete', 'namespaces', '-l', `${LABEL}=true,kubernetes.io/metadata.name=${name}`, '--timeout=300s');
-  // A cluster that never had the system does not know these kinds.
-  await kubectl.attempt('delete', 'proposals.scp.symphony.foundation,registrations.scp.symphony.foundation', '--all');
-};
+/** Whether an earlier demo has left anything in the cluster. */
+export const hasDemo = async (kubectl: Kubectl): Promise<boolean> =>
+  (await kubectl('get', 'namespaces,clusterroles,clusterrolebindings,crds', '-l', BY_DEMO, '-o=name')) !== '';

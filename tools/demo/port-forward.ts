@@ -50,7 +50,7 @@ export const forward = async (
 const CHECK_MS = 30_000;
 const MAX_FAILED_CHECKS = 3;
 
-/** Nothing else tells the program that a cluster of kind was deleted. */
+/** Nothing else tells the program that the user's cluster was deleted. */
 const untilGone = async (kubeconfig: string, namespace: string, target: string): Promise<void> => {
   const kubectl = await kubectlOf(kubeconfig);
   let failures = 0;

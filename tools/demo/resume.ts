@@ -3,16 +3,16 @@ import { existsSync, readFileSync } from 'node:fs';
 import { step } from '../scripts/host/progress.ts';
 import { isRunning, kubeconfigPath } from '../cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
-import { embeddedCluster, IMAGES } from './cluster-under-test.ts';
+import { embeddedCluster } from './cluster-under-test.ts';
 import { prepareData } from './data.ts';
 import { existingGroup, type DemoGroup } from './group.ts';
-import { kindCluster } from './kind-cluster.ts';
 import { shellFile } from './own-question.ts';
-import { assertNamesFree } from './ownership.ts';
 import { REPORT_TASK } from './report.ts';
 import { fundAll, submittersOf, type DemoScenario } from './scenario.ts';
 import { PAGE_SECRET, RETAILER } from './stories/page-address.ts';
-import { NAMESPACES, openSystem, SYSTEM } from './system.ts';
+import { openSystem, SYSTEM } from './system.ts';
+import { groupNameOf } from './user-cluster/target.ts';
+import { preparedUserCluster } from './user-cluster/user-cluster.ts';
 
 /** Whether the cluster runs this group. Benchmarks install other groups on the same cluster. */
 const runsGroup = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
@@ -43,24 +43,24 @@ export const assertNoDemo = async (): Promise<void> => {
 const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
   const [isOurGroup, report, tour] = await Promise.all([
     runsGroup(kubectl, group),
-    kubectl.attempt('get', 'task', REPORT_TASK, '-n', 'roastery'),
+    kubectl.attempt('get', 'tasks.scp.symphony.foundation', REPORT_TASK, '-n', 'roastery'),
     kubectl.attempt('get', 'secret', PAGE_SECRET, '-n', RETAILER),
   ]);
   return isOurGroup && existsSync(shellFile(group)) && report.code === 0 && tour.code !== 0;
 };
 
 /** Returns undefined unless the demo ran to its end there, and no tour has followed. */
-export const resumeDemo = async (name: string, context: string | undefined): Promise<DemoScenario | undefined> => {
-  const group = existingGroup(name);
+export const resumeDemo = async (context: string | undefined): Promise<DemoScenario | undefined> => {
+  const group = existingGroup(groupNameOf(context));
   if (!group || (!context && !isRunning('default'))) return undefined;
-  const cluster = await (context ? kindCluster(context, group.folder) : embeddedCluster(false));
+  const cluster = await (context ? preparedUserCluster(context) : embeddedCluster(false));
+  if (!cluster) return undefined;
   const kubectl = await kubectlOf(cluster.kubeconfig);
-  await assertNamesFree(kubectl, NAMESPACES);
   if (!(await awaitsTour(kubectl, group))) return undefined;
   return step("going on with the demo's group", async () => {
     const system = await openSystem(cluster.kubeconfig, group);
     // The reader's own questions may have emptied the escrow.
     await fundAll(system);
-    return { ...system, cluster, data: await prepareData(), images: IMAGES, as: await submittersOf(cluster) };
+    return { ...system, cluster, data: await prepareData(), images: cluster.images, as: await submittersOf(cluster) };
   });
 };

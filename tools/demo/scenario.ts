@@ -18,12 +18,10 @@ import type { RunResult } from '../scripts/host/run.ts';
 import { step } from '../scripts/host/progress.ts';
 import { buildImages, embeddedCluster, IMAGES, type BuiltImages, type ClusterUnderTest } from './cluster-under-test.ts';
 import { enterprises, prepareData, type DemoData, type Enterprise } from './data.ts';
-import { groupFolder, repository } from './folders.ts';
-import { stopForwarders } from './forwarders.ts';
+import { repository } from './folders.ts';
 import { compileContracts, demoFiles, installPlugin, makeGroup, type DemoGroup, type GroupFiles } from './group.ts';
-import { kindCluster } from './kind-cluster.ts';
 import { objectReaderFor } from './object-reader.ts';
-import { assertNamesFree, assertOnlyDemo, assertOnlyDemoVaults, labelDefinitions, removeDemo } from './ownership.ts';
+import { assertOnlyDemo, assertOnlyDemoVaults } from './ownership.ts';
 import { installSigner } from './signer.ts';
 import { bondStakes, stakesRead } from './stakes.ts';
 import {
@@ -32,11 +30,9 @@ import {
   installEnterprise,
   installMasters,
   loadRecords,
-  NAMESPACES,
   openSystem,
   submitterNamespaces,
   SYSTEM,
-  TEE_LABEL,
   until,
   vaultManifest,
   waitForPod,
@@ -107,17 +103,15 @@ interface PreparedCluster {
 }
 
 /**
- * Sets everything up until a submitter can submit. It replaces the demo that ran on the cluster
- * before, and throws before any change if that would remove something else. Without a kubectl
- * `context`, it starts the embedded cluster.
+ * Sets everything up until a submitter can submit. Without a `userCluster`, it starts the embedded
+ * one. That replaces the demo that ran there before, and throws first if it would remove something else.
  */
 export const setUp = async <Data>(
   name: string,
-  context: string | undefined,
+  userCluster: ClusterUnderTest | undefined,
   script: ScenarioScript<Data>,
 ): Promise<DemoScenario<Data>> => {
-  const userCluster = context === undefined ? undefined : await kindCluster(context, groupFolder(name));
-  if (userCluster || script.clusterName === undefined) await assertReplaceable(userCluster);
+  if (!userCluster && script.clusterName === undefined) await assertReplaceable();
 
   // Each step starts as soon as it can, to keep all cores busy.
   const startingCluster = userCluster ?? embeddedCluster(true, script.clusterName);
@@ -127,7 +121,7 @@ export const setUp = async <Data>(
   const preparations = startPreparations(name, script, buildingImages);
   const installWhenReady = async (): Promise<DemoScenario<Data>> => {
     const [cluster, { images }] = await Promise.all([startingCluster, buildingImages]);
-    const prepared = await prepareCluster(cluster, images, preparations.group, userCluster !== undefined);
+    const prepared = await prepareCluster(cluster, images, preparations.group);
     script.beforeInstall?.();
     const [installed] = await Promise.all([install(prepared, script, preparations), prepared.otherImagesLoaded]);
     return installed;
@@ -160,37 +154,27 @@ const prepareCluster = async (
   cluster: ClusterUnderTest,
   images: readonly UnpackedImage[],
   makingGroup: Promise<DemoGroup>,
-  mayHoldOldDemo: boolean,
 ): Promise<PreparedCluster> => {
   await Promise.all([
     step("the masters' images into the cluster", () => cluster.load(images.filter(isForMasters))),
-    makingGroup.then((group) => openNamespaces(cluster, group, mayHoldOldDemo)),
+    makingGroup.then((group) => openNamespaces(cluster, group)),
   ]);
   const otherImages = images.filter((image) => !isForMasters(image));
   const otherImagesLoaded = step('the other images into the cluster', () => cluster.load(otherImages));
   return { cluster, group: await makingGroup, otherImagesLoaded };
 };
 
-const assertReplaceable = async (userCluster: ClusterUnderTest | undefined): Promise<void> => {
-  if (!userCluster && !isRunning(defaultName)) return;
-  const kubectl = await kubectlOf(userCluster?.kubeconfig ?? kubeconfigPath());
-  if (userCluster) await assertNamesFree(kubectl, NAMESPACES);
-  else await assertOnlyDemo(kubectl);
+const assertReplaceable = async (): Promise<void> => {
+  if (!isRunning(defaultName)) return;
+  const kubectl = await kubectlOf(kubeconfigPath());
+  await assertOnlyDemo(kubectl);
   await assertOnlyDemoVaults(kubectl);
 };
 
-const openNamespaces = (
-  { kubeconfig, folder }: ClusterUnderTest,
-  group: DemoGroup,
-  mayHoldOldDemo: boolean,
-): Promise<void> =>
+const openNamespaces = (cluster: ClusterUnderTest, group: DemoGroup): Promise<void> =>
   step('namespaces and Secrets', async () => {
-    const kubectl = await kubectlOf(kubeconfig);
-    if (mayHoldOldDemo) await Promise.all([stopForwarders(folder), removeDemo(kubectl, NAMESPACES)]);
-    await Promise.all([
-      applySecrets(kubectl, group, SYSTEM, ...enterprises),
-      kubectl('label', 'nodes', '--all', '--overwrite', `${TEE_LABEL}=true`),
-    ]);
+    await applySecrets(await kubectlOf(cluster.kubeconfig), group, SYSTEM, ...enterprises);
+    await cluster.admitPods([SYSTEM, ...enterprises, 'roastery']);
   });
 
 /** Installs the masters' chart, and then all else side by side. */
@@ -202,7 +186,7 @@ const install = async <Data>(
   const { cluster, group } = prepared;
   const { kubeconfig } = cluster;
   const kubectl = await kubectlOf(kubeconfig);
-  await installMastersChart(kubectl, group, script.masterValues);
+  await installMastersChart(prepared, script.masterValues);
   const opening = waitForPod(kubectl, SYSTEM, 'scs-devnet-0').then(() => openSystem(kubeconfig, group));
   try {
     const [system] = await Promise.all([
@@ -213,7 +197,7 @@ const install = async <Data>(
     ]);
     await step('Vaults register with the masters', () => vaultsReady(system));
     await step('the masters read the stakes', () => stakesRead(system));
-    return { ...system, cluster, data: await data, images: IMAGES, as: await submittersOf(cluster) };
+    return { ...system, cluster, data: await data, images: cluster.images, as: await submittersOf(cluster) };
   } catch (cause) {
     process.stderr.write(`${await diagnose(kubeconfig)}\n`);
     opening.then(({ stop }) => stop()).catch(() => undefined);
@@ -221,14 +205,10 @@ const install = async <Data>(
   }
 };
 
-const installMastersChart = (kubectl: Kubectl, group: DemoGroup, values?: readonly string[]): Promise<void> =>
-  step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', async () => {
-    try {
-      await installMasters(kubectl.kubeconfig, group, IMAGES, values);
-    } finally {
-      await labelDefinitions(kubectl);
-    }
-  });
+const installMastersChart = ({ cluster, group }: PreparedCluster, values: readonly string[] = []): Promise<void> =>
+  step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', () =>
+    installMasters(cluster.kubeconfig, group, cluster.images, [...cluster.values, ...values]),
+  );
 
 const publishContractsAndFund = (group: DemoGroup, opening: Promise<DemoSystem>): Promise<DemoSystem> =>
   step('publishing the contracts, then stakes and deposits', async () => {
@@ -240,12 +220,13 @@ const publishContractsAndFund = (group: DemoGroup, opening: Promise<DemoSystem>)
 
 const openEnterprises = <Data>(
   kubectl: Kubectl,
-  { group, otherImagesLoaded }: PreparedCluster,
+  { cluster, group, otherImagesLoaded }: PreparedCluster,
   script: ScenarioScript<Data>,
   data: Promise<Data>,
 ): Promise<void> => {
   const openEnterprise = async (enterprise: Enterprise): Promise<void> => {
-    await installEnterprise(kubectl.kubeconfig, group, IMAGES, enterprise, script.enterpriseValues);
+    const values = [...cluster.enterpriseValues, ...script.enterpriseValues];
+    await installEnterprise(kubectl.kubeconfig, group, cluster.images, enterprise, values);
     await kubectl.applyText(script.manifest(group, enterprise));
     await waitForVault(kubectl, enterprise);
     await script.load(kubectl, enterprise, await data);
@@ -259,7 +240,7 @@ const openEnterprises = <Data>(
 const openSigner = (kubectl: Kubectl, prepared: PreparedCluster): Promise<void> =>
   step("helm install scs-signer: the roastery's key, limits and admission policy", async () => {
     await prepared.otherImagesLoaded;
-    await installSigner(kubectl, prepared.group);
+    await installSigner(kubectl, prepared.group, prepared.cluster);
   });
 
 export const submittersOf = async (cluster: ClusterUnderTest): Promise<DemoScenario['as']> => ({
@@ -280,7 +261,9 @@ export const mastersReady = ({ kubectl }: Pick<DemoSystem, 'kubectl'>): Promise<
 
 const vaultsReady = ({ kubectl }: DemoSystem): Promise<unknown> =>
   Promise.all(
-    enterprises.map((name) => kubectl('wait', '-n', name, 'vault/shoppers', '--for=condition=Ready', '--timeout=300s')),
+    enterprises.map((name) =>
+      kubectl('wait', '-n', name, 'vaults.scp.symphony.foundation/shoppers', '--for=condition=Ready', '--timeout=300s'),
+    ),
   );
 
 /** Loads a task from examples/, with optional changes. */

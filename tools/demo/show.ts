@@ -15,34 +15,21 @@ import { resumeDemo } from './resume.ts';
 import { demoScript, setUp, type DemoScenario } from './scenario.ts';
 import { readAnswer, untilAnswered } from './signer.ts';
 import { loadCoffee, loadOtherPurchases } from './staged-records.ts';
-import { NAMESPACES, TEE_LABEL } from './system.ts';
 import { playTour } from './tour.ts';
 import { purchaseView } from './truth.ts';
-
-/**
- * Names the demo's group. Each cluster has its own keys, so a demo on one leaves the demo on
- * another usable.
- */
-const groupNameOf = (context: string | undefined): string => (context ? `demo-${encodeURIComponent(context)}` : 'demo');
-
-const announceChanges = (context: string): void => {
-  say(`The demo takes any cluster of kind that has no other installation of SCS. In ${context} it will:`);
-  say(`- make the namespaces ${NAMESPACES.join(', ')}, replacing only those of an earlier demo;`);
-  say("- add SCS's resource definitions, cluster roles and admission policies;");
-  say(`- load its images onto every node, and label the nodes ${TEE_LABEL}=true.`);
-  say('All of that stays until you delete the cluster.');
-};
+import { groupNameOf, removalCommand, tourCommand, type Target } from './user-cluster/target.ts';
+import { prepareUserCluster } from './user-cluster/user-cluster.ts';
 
 /** introduction.mjs announces the first step, in which npm installs. */
 const announceStep = (number: number, text: string): void => title(`[${number}/5] ${text}`);
 
 /** The genesis has room for the enterprises that the tour adds. */
-const install = async (context: string | undefined, records: Promise<unknown>): Promise<DemoScenario> => {
-  announceStep(2, context ? 'Build the images, and load them into kind' : 'Start Kubernetes, and build the images');
-  if (context) announceChanges(context);
+const install = async (target: Target | undefined, records: Promise<unknown>): Promise<DemoScenario> => {
+  announceStep(2, `${target ? 'Check your cluster' : 'Start Kubernetes'}, and build the images`);
+  const userCluster = target && (await prepareUserCluster(target));
   const files = withClub(await withFreePlace());
   const prepare = (): Promise<DemoData> => records.then(demoScript.prepare);
-  return setUp(groupNameOf(context), context, {
+  return setUp(groupNameOf(target?.context), userCluster, {
     ...demoScript,
     prepare,
     files,
@@ -84,45 +71,38 @@ const settle = async (scenario: DemoScenario, context: string | undefined): Prom
   say(proofSummary((JSON.parse(proof) as { checks: ProofCheck[] }).checks));
 };
 
-const playDemo = async (context: string | undefined, records: Promise<unknown>): Promise<DemoScenario> => {
-  const scenario = await install(context, records);
+const playDemo = async (target: Target | undefined, records: Promise<unknown>): Promise<DemoScenario> => {
+  const scenario = await install(target, records);
   // An earlier demo's file would tell the tour that this one has ended.
   rmSync(shellFile(scenario.group), { force: true });
   await askReport(scenario);
-  await settle(scenario, context);
+  await settle(scenario, target?.context);
   await prepareShell(scenario);
   return scenario;
 };
 
-const handOver = (scenario: DemoScenario, context: string | undefined): void => {
+/** The reader may run all printed commands in their order, so the removal comes last. */
+const handOver = (scenario: DemoScenario, target: Target | undefined, offersTour: boolean): void => {
   scenario.stop();
-  const removal = context ? `kind delete cluster --name ${context.slice('kind-'.length)}` : 'make clean-cluster';
-  say(`The cluster runs until \`${removal}\` removes it.`);
   title('Now ask a question of your own. Paste this into a shell:');
   say(ownQuestion(scenario.group));
-};
-
-/** Plays `make demo`. */
-const showFirstAnswer = async (context: string | undefined, records: Promise<unknown>): Promise<void> => {
-  const scenario = await playDemo(context, records);
-  const tour = context ? `make tour CONTEXT=${context}` : 'make tour';
-  say(`\n\`${tour}\` goes on with a receipt, a coupon, a model and a join.`);
-  handOver(scenario, context);
+  if (offersTour) say(`\nThe tour goes on with a receipt, a coupon, a model and a join:\n${tourCommand(target)}`);
+  say(`\nThe ${target ? 'demo' : 'cluster'} runs until you remove it:\n${removalCommand(target?.context)}`);
 };
 
 /** Plays `make tour`, on the group that the demo left if that is possible. */
-const showTour = async (context: string | undefined, records: Promise<unknown>): Promise<void> => {
+const showTour = async (target: Target | undefined, records: Promise<unknown>): Promise<DemoScenario> => {
   await records;
-  const resumed = await resumeDemo(groupNameOf(context), context);
+  const resumed = await resumeDemo(target?.context);
   if (!resumed) say('The tour needs a finished demo that has had no tour yet, so it starts a new one.');
-  const scenario = resumed ?? (await playDemo(context, records));
+  const scenario = resumed ?? (await playDemo(target, records));
   await playTour(scenario);
-  handOver(scenario, context);
+  return scenario;
 };
 
 /**
- * `context` is the kubectl context of a kind cluster, or undefined for the embedded cluster.
- * `records` ends when another process has prepared the records, or has failed to.
+ * Without a `target`, the demo takes the embedded cluster. `records` ends when another process has
+ * prepared the records, or has failed to.
  */
-export const showDemo = (context: string | undefined, tour: boolean, records: Promise<unknown>): Promise<void> =>
-  tour ? showTour(context, records) : showFirstAnswer(context, records);
+export const showDemo = async (target: Target | undefined, tour: boolean, records: Promise<unknown>): Promise<void> =>
+  handOver(await (tour ? showTour : playDemo)(target, records), target, !tour);

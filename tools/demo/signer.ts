@@ -6,8 +6,9 @@
 import { join } from 'node:path';
 import type { Task } from '@scs/protocol/resources';
 import type { Kubectl } from '../cluster/kubectl.ts';
-import { assembleImage, localRef, type UnpackedImage } from '../images/oci/build-image.ts';
+import { assembleImage, type UnpackedImage } from '../images/oci/build-image.ts';
 import { imageSpec } from '../images/specs.ts';
+import type { ClusterUnderTest } from './cluster-under-test.ts';
 import { repository } from './folders.ts';
 import type { DemoGroup } from './group.ts';
 import { helm, until, type DemoSystem } from './system.ts';
@@ -22,7 +23,11 @@ const ANSWER_MS = 15 * 60_000;
 export const buildSigner = async (): Promise<UnpackedImage> => assembleImage(await imageSpec(SIGNER));
 
 /** The cluster needs the signer's image and the Task's definition. Resolves when it is ready. */
-export const installSigner = async (kubectl: Kubectl, group: DemoGroup): Promise<void> => {
+export const installSigner = async (
+  kubectl: Kubectl,
+  group: DemoGroup,
+  { images, values }: ClusterUnderTest,
+): Promise<void> => {
   const create = (...args: readonly string[]) => kubectl('create', '-n', ROASTERY, ...args);
   await Promise.all([
     create('secret', 'generic', 'scs-signer-keys', `--from-file=${group.keys('submitter-roastery')}`),
@@ -36,7 +41,8 @@ export const installSigner = async (kubectl: Kubectl, group: DemoGroup): Promise
     join(repository, 'charts', SIGNER),
     `--namespace=${ROASTERY}`,
     `--set-file=genesis=${group.genesisFile}`,
-    `--set=users={${ROASTERY}},image.signer=${localRef(SIGNER)},${LIMITS}`,
+    `--set=users={${ROASTERY}},image.signer=${images.signer},${LIMITS}`,
+    ...values,
   );
   await kubectl('rollout', 'status', '-n', ROASTERY, `deployment/${SIGNER}`, '--timeout=400s');
 };
@@ -61,4 +67,4 @@ export const readAnswer = (kubectl: Kubectl, name: string, file: 'result.json' |
  * fee and the proof.
  */
 export const signedNameOf = (kubectl: Kubectl, name: string): Promise<string> =>
-  kubectl('get', 'task', name, '-n', ROASTERY, '-o=jsonpath={.status.signer.task}');
+  kubectl('get', 'tasks.scp.symphony.foundation', name, '-n', ROASTERY, '-o=jsonpath={.status.signer.task}');

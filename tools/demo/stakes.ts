@@ -1,4 +1,4 @@
-/** Bonds the stakes of the demo's enterprises and masters, as the manual's staging group does. */
+/** Bonds the stakes of the demo's enterprises and masters. */
 import { formatSym } from '@scs/protocol/core';
 import { economyOf } from '@scs/protocol/economy';
 import { enterprises } from './data.ts';
@@ -33,7 +33,7 @@ export const bondStakes = async ({ group, chainUrl }: DemoSystem): Promise<void>
 export const stakesRead = ({ kubectl }: DemoSystem): Promise<unknown> =>
   kubectl(
     'wait',
-    'actors',
+    'actors.scp.symphony.foundation',
     '-l',
     'scp.symphony.foundation/role=enterprise',
     `--for=jsonpath={.status.bonded}=${BOND}`,

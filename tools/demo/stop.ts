@@ -30,7 +30,7 @@ const stopCluster = async (): Promise<void> => {
   await down();
 };
 
-/** A cluster of kind, which has a `context`, is the user's and stays. */
+/** A cluster that has a `context` is the user's, and stays. */
 export const stopRun = async (context: string | undefined): Promise<void> => {
   process.stderr.write('\nStopping what the demo started\n');
   try {

@@ -12,9 +12,11 @@ import { ensureHelm, ensureKubectl } from '../cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
 import { checkInterrupt } from '../scripts/host/interrupt.ts';
 import { tryRun, run } from '../scripts/host/run.ts';
+import { shellWord } from './commands.ts';
 import { DOMAIN, enterprises, type DemoData, type Enterprise } from './data.ts';
 import { repository } from './folders.ts';
 import type { DemoGroup } from './group.ts';
+import { say } from './narration.ts';
 import { objectReaderFor, watchTasks, type WatchedTasks } from './object-reader.ts';
 import { MADE_BY_DEMO } from './ownership.ts';
 import { forward } from './port-forward.ts';
@@ -39,6 +41,7 @@ export interface Images {
   readonly executor: string;
   readonly reader: string;
   readonly devnet: string;
+  readonly signer: string;
 }
 export interface DemoSystem {
   readonly kubeconfig: string;
@@ -83,8 +86,8 @@ const writtenFor = ({ folder }: DemoGroup, party: string, file: string): string 
   party === SYSTEM ? join(folder, file) : join(folder, 'enterprises', party, file);
 
 /**
- * Applies the parties' namespaces and Secrets. Each namespace gets the demo's label as it is made,
- * so that a later demo may replace it.
+ * Applies the parties' namespaces and Secrets. Each object gets the demo's label as it is made,
+ * so that the demo may remove it again.
  */
 export const applySecrets = async (
   kubectl: Kubectl,
@@ -93,11 +96,19 @@ export const applySecrets = async (
 ): Promise<void> => {
   const objects = parties
     .flatMap((party) => parseAllDocuments(readFileSync(writtenFor(group, party, 'secrets.yaml'), 'utf8')))
-    .map((document) => document.toJS() as { kind: string; metadata: { name: string } });
+    .map((document) => document.toJS() as { kind: string; metadata: { name: string; labels?: object } })
+    .map((one) => ({ ...one, metadata: { ...one.metadata, labels: { ...one.metadata.labels, ...MADE_BY_DEMO } } }));
   await kubectl.apply(...objects.map((one) => (one.kind === 'Namespace' ? namespaceObject(one.metadata.name) : one)));
 };
 
+let printedContext: string | undefined;
+/** From now on, each Helm command is printed as the owner of this context would type it. */
+export const printHelmCommands = (context: string): void => {
+  printedContext = context;
+};
+
 export const helm = async (kubeconfig: string, ...args: readonly string[]): Promise<void> => {
+  if (printedContext) say(`$ helm ${[...args, `--kube-context=${printedContext}`].map(shellWord).join(' ')}`);
   await run(await ensureHelm(), args, { env: { ...process.env, KUBECONFIG: kubeconfig }, timeoutMs: 400_000 });
 };
 

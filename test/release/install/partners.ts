@@ -24,7 +24,7 @@ const found = async (operator: Party): Promise<string> => {
   const demo = parse(demoFiles.group) as { policy: object };
   const group = {
     ...demo,
-    // Cedar joins without SYM. The staging group's trial has the stakes.
+    // Cedar joins without SYM. The demo has the stakes.
     policy: { ...demo.policy, economy: undefined },
     catalogue: demoFiles.catalogue,
     loadBalancers: true,

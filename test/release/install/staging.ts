@@ -1,14 +1,18 @@
 /**
- * Installs the staging group of docs/operate/install-full.md on one cluster, and then follows the
- * tutorial to which that page leads. The operator plays all members.
+ * Installs the staging group of docs/operate/install-full.md, which is the demo, on two nodes that
+ * enforce NetworkPolicies. It runs all commands that the demo prints in one shell, and before the
+ * last one the tutorial to which that page leads.
  */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { parseDocument } from 'yaml';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { ensureCrane } from '../../../tools/cluster/tools/tools.ts';
+import { shellWord } from '../../../tools/demo/commands.ts';
+import { prepareData } from '../../../tools/demo/data.ts';
+import { chartImageNames, imageSpec } from '../../../tools/images/specs.ts';
 import { repository } from '../../../tools/release/artefact.ts';
+import { cacheFolder } from '../../../tools/scripts/host/paths.ts';
 import { shellBlocksOf } from '../../group/shell-blocks.ts';
-import { followPage } from './page.ts';
 import type { Party } from './party.ts';
 import { onTwoSites } from './trial.ts';
 
@@ -18,26 +22,24 @@ const PATIENTS = 'examples/try/north.csv';
 /** This is more than six standard deviations of a count's noise. */
 const MAX_ERROR = 150;
 
-/** Lets the operator submit Tasks as roastery, which is the first submitter in the group's file. */
-const addOwnUser = async (operator: Party): Promise<void> => {
-  const user = await operator.run("kubectl auth whoami -o 'jsonpath={.status.userInfo.username}'");
-  const file = join(operator.folder, 'kit/examples/demo/group.yaml');
-  const group = parseDocument(readFileSync(file, 'utf8'));
-  group.addIn(['submitters', 0, 'kubernetesUsers'], user);
-  writeFileSync(file, String(group));
+/** Nothing can be downloaded at a site. */
+const fetchAll = (): Promise<unknown> =>
+  Promise.all([ensureCrane(), prepareData(), ...chartImageNames.map((name) => imageSpec(name))]);
+
+/** Returns the commands with which the demo ends. */
+const installDemo = async (operator: Party): Promise<string[]> => {
+  await operator.run(`cd ${shellWord(repository)}
+export XDG_CACHE_HOME=${shellWord(dirname(cacheFolder()))} CONTEXT=$(kubectl config current-context) YES=1`);
+  const blocks = await shellBlocksOf(join(repository, GUIDE));
+  const printed = await operator.run(blocks.find((block) => block.includes('make demo'))!);
+  return printed.slice(printed.indexOf('Paste this')).match(/^(source|kubectl|make) .*/gm) ?? [];
 };
 
-const forwardDevnet = (operator: Party): Promise<string> =>
-  operator.run(`
-kubectl -n scs port-forward service/scs-devnet 8080 > /dev/null &
-curl --silent --fail --output /dev/null --retry 8 --retry-connrefused http://127.0.0.1:8080/v1`);
-
-/** Runs the tutorial with the changes that the guide names. Returns the group's answer. */
+/** Returns the group's answer. */
 const followTutorial = async (operator: Party): Promise<string> => {
   const blocks = await shellBlocksOf(join(repository, TUTORIAL));
-  await operator.run(`cp kit/${PATIENTS} demo && cd demo`);
-  for (const block of blocks.slice(0, -1)) await operator.run(block);
-  return operator.run(blocks.at(-1)!.replace(/ --kubeconfig \S+/, ''));
+  await operator.run(`cp ${shellWord(join(repository, PATIENTS))} . && export KUBECONFIG=$PWD/admin.kubeconfig`);
+  return operator.run(blocks.join('\n'));
 };
 
 const assertCountsNearTruth = (answer: string): void => {
@@ -49,17 +51,18 @@ const assertCountsNearTruth = (answer: string): void => {
   }
 };
 
-export const tryStaging = (release: string, folder: string): Promise<void> =>
-  onTwoSites(release, folder, 'small', async ({ outside }) => {
+export const tryStaging = async (release: string, folder: string): Promise<void> => {
+  await fetchAll();
+  await onTwoSites(release, folder, 'full', async ({ outside }) => {
     const operator = await outside('operator');
-    await followPage({ operator }, { path: GUIDE, until: 'Found the group' });
-    await addOwnUser(operator);
-    await followPage(
-      { operator },
-      { path: GUIDE, from: 'A staging group without hardware', until: 'Ask the staging group' },
-    );
-    await forwardDevnet(operator);
-    await followPage({ operator }, { path: GUIDE, from: 'Ask the staging group' });
+    const commands = await installDemo(operator);
+    const removal = commands.pop()!;
+    for (const command of commands) await operator.run(command);
     assertCountsNearTruth(await followTutorial(operator));
-    await operator.run('kubectl -n roastery wait tasks --all --for=condition=Completed --timeout=5m');
+    // The removal refuses to take a Vault that the reader opened.
+    await operator.run(`if ${removal}; then exit 1; fi; kubectl delete vault patients -n alder`);
+    await operator.run(removal);
+    const left = `kubectl --kubeconfig ${operator.site.kubeconfig} get namespaces,clusterroles,crds -o name`;
+    assert.doesNotMatch(await operator.run(left), /scs|symphony|alder|club/);
   });
+};

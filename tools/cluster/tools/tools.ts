@@ -133,6 +133,13 @@ export const ensureSeaweed = async (): Promise<string> => {
   return join(await withLock(installLock(), () => installPackages('SeaweedFS (75 MB, once)', lock)), 'bin', 'weed');
 };
 
+/** A client for image registries, which reads the logins of Docker and Podman, and needs neither. */
+export const ensureCrane = async (): Promise<string> => {
+  const lock = join(import.meta.dirname, 'crane.lock');
+  if (!existsSync(prefixOf(lock))) await withLock(installLock(), () => installPackages('crane (5 MB, once)', lock));
+  return join(prefixOf(lock), 'bin', 'crane');
+};
+
 /**
  * Path of promtool, which evaluates the charts' alerts in tests. conda-forge's Prometheus lacks it.
  */

@@ -10,11 +10,12 @@ import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { addressOf, publicKeyOf } from '@scs/protocol/core';
 import { issue, newAuthority, type Certificate } from '../../cluster/pki/certificates.ts';
-import { assembleImage, localRef } from '../../images/oci/build-image.ts';
+import { assembleImage } from '../../images/oci/build-image.ts';
 import { imageSpec } from '../../images/specs.ts';
+import { installMember } from '../cluster-under-test.ts';
 import { repository } from '../folders.ts';
 import type { DemoScenario } from '../scenario.ts';
-import { faucet, installEnterprise, SYSTEM } from '../system.ts';
+import { faucet, SYSTEM } from '../system.ts';
 import { KEY_FILE, PAGE_SECRET, RETAILER } from './page-address.ts';
 
 export const AUTHORITY_FILE = 'page-ca.crt';
@@ -73,7 +74,7 @@ const certifyPage = async ({ kubectl, group }: DemoScenario): Promise<void> => {
 };
 
 /** The sponsor runs from the signer's image, which the demo has loaded. */
-const installSponsor = async ({ kubectl, kubeconfig, group, images, chainUrl }: DemoScenario): Promise<void> => {
+const installSponsor = async ({ kubectl, cluster, group, images, chainUrl }: DemoScenario): Promise<void> => {
   await group.symphony('keygen', 'producer', 'sponsor', '--out', group.keys(''));
   const key = join(group.keys('producer-sponsor'), 'actor.key');
   await kubectl('create', 'secret', 'generic', 'scs-sponsor-keys', '-n', RETAILER, `--from-file=${key}`);
@@ -81,8 +82,8 @@ const installSponsor = async ({ kubectl, kubeconfig, group, images, chainUrl }: 
     tlsSecret('scs-sponsor-tls', issue(newAuthority('scs-sponsor'), { user: 'scs-sponsor' }, ['scs-sponsor'])),
   );
   await faucet(chainUrl, group.addressOf('producer-sponsor'));
-  await installEnterprise(kubeconfig, group, images, RETAILER, [
-    `--set=subjectRights.enabled=true,sponsor.enabled=true,image.sponsor=${localRef('scs-signer')}`,
+  await installMember({ cluster, group }, RETAILER, [
+    `--set=subjectRights.enabled=true,sponsor.enabled=true,image.sponsor=${images.signer}`,
     `--set=sponsor.ownCertificate=true,sponsor.chainUrl=http://scs-devnet.${SYSTEM}.svc:8080/v1`,
     '--wait',
   ]);

@@ -1,7 +1,7 @@
 /**
  * The layers' compressor. Voters approve an image by its digest, so the same layer must give the same bytes on every
  * processor. The Zstandard in the pinned Node does. Node's gzip is Chromium's zlib, which chooses its code by the
- * processor's features.
+ * processor's features, and promises no equal output.
  */
 import { promisify } from 'node:util';
 import { constants, zstdCompress } from 'node:zlib';

@@ -117,13 +117,15 @@ export const podRuntime = () => {
   return containers() === undefined ? 'containers' : 'processes';
 };
 
+/** Only a cluster of kind gets the demo's images without a registry. */
 const kindCluster = (context) => {
   if (!context.startsWith('kind-'))
     return (
-      `The context ${context} is not kind's, and the demo can load its images only into kind. ` +
-      'Give CONTEXT=kind-NAME, or install a release as docs/operate/install.md says.'
+      `The nodes of ${context} must pull the demo's images from a registry. ` +
+      'Add one that you may push to, as in REGISTRY=registry.example/team.'
     );
-  if (outputOf('kind', 'version') === undefined) return 'There is no kind on the PATH. Install kind.';
+  if (outputOf('kind', 'version') === undefined)
+    return 'There is no kind on the PATH. Install kind, or give a REGISTRY.';
   const clusters = outputOf('kind', 'get', 'clusters');
   if (clusters === undefined) return '`kind get clusters` fails. Start Docker or Podman, and let this user reach it.';
   const name = context.slice('kind-'.length);

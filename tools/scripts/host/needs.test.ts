@@ -82,7 +82,7 @@ test.each<[command: string, reason: string, machine: Machine]>([
   ['demo', 'python3 has no pip', { programs: { python3: 'echo 3.12 False' } }],
   ['quick', 'python3 is at version 3.9', { programs: { python3: 'echo 3.9 True' } }],
   ['test', 'no working git', { programs: { git: undefined } }],
-  ['demo CONTEXT=minikube', "minikube is not kind's", kindWith('x')],
+  ['demo CONTEXT=minikube', 'as in REGISTRY=', kindWith('x')],
   ['demo CONTEXT=kind-x', 'no kind on the PATH', {}],
   ['demo CONTEXT=kind-x', 'kind create cluster --name x', kindWith('xy')],
   ['demo CONTEXT=kind-x', 'Start Docker', { programs: { kind: '[ "$1" = version ]' } }],
@@ -100,6 +100,7 @@ test.each<[command: string, where: string, machine: Machine]>([
   ['e2e', 'Linux, without root', UNPRIVILEGED],
   ['tour', 'WSL2, with Docker Desktop', { mounts: DOCKER_DESKTOP }],
   ['tour CONTEXT=kind-x', 'kind, with Docker Desktop', { ...kindWith('x'), mounts: DOCKER_DESKTOP }],
+  ['tour CONTEXT=eks REGISTRY=r.example/team', 'another cluster, without kind or root', UNPRIVILEGED],
   ['tour CONTEXT=kind-x', 'kind, without root', kindWith('other\\nx')],
 ])('make %s goes on to npm on %s', (command, _, machine) => {
   expect(make(command, machine)).toContain('npm was called');

@@ -53,7 +53,12 @@ const importsOf = async (entryPoints: string[]): Promise<string[]> => {
 test('the demo gets every package that it imports, and no runtime for receipts or tool for tests', async () => {
   const manifests = [...manifestsOf(DEMO_WORKSPACES).values()];
   const installed = manifests.flatMap(({ name, dependencies }) => [name, ...Object.keys(dependencies)]);
-  const imported = await importsOf(['./tools/demo/main.ts', './tools/demo/clean.ts', './tools/cluster/cluster.ts']);
+  const imported = await importsOf([
+    './tools/demo/main.ts',
+    './tools/demo/clean.ts',
+    './tools/demo/clean-user-cluster.ts',
+    './tools/cluster/cluster.ts',
+  ]);
   expect(imported).toContain('@duckdb/node-api');
   // It also bundles the programs of its images.
   expect(installed).toEqual(

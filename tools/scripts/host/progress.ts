@@ -1,4 +1,5 @@
 /** Reports the progress of long steps on stderr. */
+import { createInterface } from 'node:readline';
 
 const TICK_MS = 1000;
 /** A log gets a progress line after this long without any line. */
@@ -21,6 +22,8 @@ let ticker: NodeJS.Timeout | undefined;
 /** The most recently printed step, whose completion line needs no title. */
 let lastPrinted: Step | undefined;
 let lastLineMs = 0;
+/** A tick would overwrite the question. */
+let isAsking = false;
 
 const eraseTick = (): void => {
   if (ticker && process.stderr.isTTY) process.stderr.write(ERASE_LINE);
@@ -36,6 +39,18 @@ export const printLine = (stream: NodeJS.WriteStream, line: string): void => {
 /** One line for a person, on stderr: stdout is for results. */
 export const say = (line: string): void => printLine(process.stderr, line);
 
+/** Returns the line that the user types, which is empty at the end of the input. */
+export const ask = async (question: string): Promise<string> => {
+  eraseTick();
+  isAsking = true;
+  process.stderr.write(question);
+  const lines = createInterface({ input: process.stdin });
+  const first = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  isAsking = false;
+  return first.done ? '' : first.value;
+};
+
 /** A title's details begin at a colon, a comma, a parenthesis, or a place such as "into /path". */
 const TITLE_DETAILS = /[:,(].*| in(to)? \/.*/;
 const shortTitle = (title: string): string => title.replace(TITLE_DETAILS, '').trim();
@@ -49,6 +64,7 @@ const tickText = (): string => {
 
 /** On a terminal, each tick overwrites the one before. A line that wrapped could not be erased. */
 const printTick = (): void => {
+  if (isAsking) return;
   const { isTTY, columns } = process.stderr;
   const line = `    ... ${tickText()}`;
   if (isTTY) process.stderr.write(ERASE_LINE + line.slice(0, columns || undefined));
