@@ -65,9 +65,9 @@ const FIRST_SEED = 100;
 const addsUp = ({ block, sums, isJoined }: PrintableAggregate, index: number): boolean => {
   const { of, maxNorm } = sums[index]!;
   const readers = block.measures.filter((measure) => measure.sums.includes(index));
-  const addsUp = of.fn === 'count' || of.fn === 'sum' || (of.fn === 'people' && maxNorm <= 1);
+  const isSummed = of.fn === 'count' || of.fn === 'sum' || (of.fn === 'people' && maxNorm <= 1);
   // The tables of a join may leave out different events.
-  return addsUp && !isJoined && readers.length > 0 && readers.every(({ statistic }) => LINEAR.has(statistic.kind));
+  return isSummed && !isJoined && readers.length > 0 && readers.every(({ statistic }) => LINEAR.has(statistic.kind));
 };
 
 /**
