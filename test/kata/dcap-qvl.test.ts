@@ -7,7 +7,7 @@ import { QuoteVerifier, type Collateral } from '@phala/dcap-qvl';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { guestOf, parseTdxQuote, type Attestation } from '@scs/protocol/attestation';
-import { fromHex } from '@scs/protocol/core';
+import { fromHex, NEWEST_PROTOCOL } from '@scs/protocol/core';
 import { AN_HOUR } from '@scs/protocol/testing/enclaves/hardware.ts';
 import { attestTdx, intel, TDX_ROOT, type TdxChanges } from '@scs/protocol/testing/enclaves/tdx.ts';
 import { FOR_YEARS } from '@scs/protocol/testing/enclaves/x509.ts';
@@ -16,8 +16,8 @@ import { soak } from '@scs/protocol/testing/long-run.ts';
 type Verdict = 'UpToDate' | 'OutOfDate' | 'refused';
 const NOW = AN_HOUR.from;
 
-const verdictOfScs = (attestation: Attestation): Verdict => {
-  const guest = guestOf(attestation, { from: NOW, until: NOW });
+const verdictOfScs = (attestation: Attestation, protocolVersion: number | undefined): Verdict => {
+  const guest = guestOf(attestation, { from: NOW, until: NOW }, protocolVersion);
   if (typeof guest === 'string') return 'refused';
   const holds = (tolerate: 'OutOfDate'[]): boolean => {
     const policy = { minimumTcb: 0n, tdx: { tolerate } };
@@ -67,7 +67,7 @@ const verdictOfLibrary = (attestation: Attestation): string => {
 /** Returns the verdicts of SCS and of the library. */
 const verdicts = (changes: TdxChanges): readonly string[] => {
   const attestation = attestTdx('00', changes);
-  return [verdictOfScs(attestation), verdictOfLibrary(attestation)];
+  return [verdictOfScs(attestation, NEWEST_PROTOCOL), verdictOfLibrary(attestation)];
 };
 
 /** A body of version 5 has the TDX module's versions twice: at the guest's launch, and at present. */
@@ -81,6 +81,8 @@ test.each<[string, TdxChanges, Verdict]>([
   ['a body of type 4', { ...VERSION_5, isExtended: true }, 'UpToDate'],
   ['the first TDX module', { body: { 0: '060005' } }, 'UpToDate'],
   ['a revoked neighbour', { revoked: [intel.stranger] }, 'UpToDate'],
+  ['an attribute that Intel lets verifiers allow', { body: { 120: '00000410' } }, 'UpToDate'],
+  ['an old module at present', { version: 5, body: { 584: '040105' } }, 'UpToDate'],
   ['old microcode', { svn: 4 }, 'OutOfDate'],
   ['an old provisioning enclave', { pceSvn: 4 }, 'OutOfDate'],
   ['an old module', { body: { 0: '040105' } }, 'OutOfDate'],
@@ -125,9 +127,19 @@ test('A5: both verifiers rate any mix of versions alike', () => {
   );
 });
 
-/** docs/design/attestation.md lists these under its limits. */
 test.each<[string, TdxChanges]>([
-  ['a reserved TD attribute', { body: { 120: '00010010' } }],
-  ['the attribute SERVTD_EXT without a service TD', { body: { 120: '00000210' } }],
-  ['a present module that is older than the one at launch', { version: 5, body: { 584: '010105' } }],
-])('only the library refuses %s', (_, changes) => expect(verdicts(changes)).toEqual(['UpToDate', 'refused']));
+  ['the reserved TD attribute 8', { body: { 120: '00010010' } }],
+  ['the reserved TD attribute 23', { body: { 120: '00008010' } }],
+  ['the reserved TD attribute 61', { body: { 120: '0000001000000020' } }],
+  ['an unlisted module at present', { version: 5, body: { 584: '010105' } }],
+  ['a revoked module at present', { version: 5, body: { 584: '020105' } }],
+  ['an unlisted platform at present', { version: 5, body: { 584: '050101' } }],
+])('X4: both verifiers refuse %s, which protocol version 9 accepts', (_, changes) => {
+  expect(verdicts(changes)).toEqual(['refused', 'refused']);
+  for (const version of [9, undefined]) expect(verdictOfScs(attestTdx('00', changes), version)).toBe('UpToDate');
+});
+
+/** Intel allows this attribute, and SCS checks the service TDs that it shows. */
+test('only the library refuses SERVTD_EXT', () => {
+  expect(verdicts({ body: { 120: '00000210' } })).toEqual(['UpToDate', 'refused']);
+});

@@ -109,7 +109,7 @@ test('a machine is shown with the lowest of each component and the fixes that it
   });
 });
 
-const under = (version: number, attestation: Attestation, genesis = group) =>
+const under = (version: number | undefined, attestation: Attestation, genesis = group) =>
   attestationFault(attestation, A_SLICE, genesis, genesis.policy, AN_HOUR, undefined, version)?.problem;
 
 test.each([
@@ -129,6 +129,8 @@ test('X4: a Venice is refused by name from version 10 on, also where the policy 
   const naming = onHardware(roots, chips, { amdProcessors });
   const report = by(turin, { version: 5, cpuid: '1a5000' });
   expect(under(9, report, naming)).toBeUndefined();
+  // Vaults, enclaves and clients name no version, and also check what the masters accepted under 9.
+  expect(under(undefined, report, naming)).toBeUndefined();
   expect(under(10, report, naming)).toContain('EPYC Venice, which is not supported');
 });
 

@@ -32,6 +32,8 @@ interface CollateralCheckInput extends Collateral, TdxPlatform {
   readonly quote: TdxQuote;
   readonly period: ValidityPeriod;
   readonly policy: FirmwarePolicy['tdx'];
+  /** Whether the present TCB counts too, from protocol version 10 on. */
+  readonly isStrict: boolean;
 }
 type Check = (given: CollateralCheckInput) => string | undefined;
 
@@ -93,11 +95,11 @@ const recentlyEvaluated: Check = ({ tcb, qe, policy }) => {
   return shown >= least ? undefined : `TCB evaluation ${shown} is below the policy's ${least}`;
 };
 
-const statusProblem = (
-  what: string,
-  level: { readonly tcbStatus: string } | undefined,
-  policy: CollateralCheckInput['policy'],
-): string | undefined => {
+type Level = { readonly tcbStatus: string } | undefined;
+/** Returns the problem with a part that is at this level. */
+type Rating = (what: string, level: Level) => string | undefined;
+
+const statusProblem = (what: string, level: Level, policy: CollateralCheckInput['policy']): string | undefined => {
   if (!level) return `${what} is below every TCB level that Intel lists`;
   const accepted: readonly string[] = ['UpToDate', ...(policy?.tolerate ?? [])];
   return accepted.includes(level.tcbStatus)
@@ -119,8 +121,12 @@ const quotingEnclaveTrusted: Check = ({ quote, qe, policy }) => {
 };
 
 /** A module with a major version above 0 has its own TCB levels. Version 0 uses the platform's. */
-const moduleTrusted: Check = ({ quote, tcb, policy }) => {
-  const [svn = 0, major = 0] = bodyField(quote, 'teeTcbSvn');
+const moduleProblem = (
+  { quote, tcb }: CollateralCheckInput,
+  tdxVersions: Uint8Array,
+  rate: Rating,
+): string | undefined => {
+  const [svn = 0, major = 0] = tdxVersions;
   const moduleId = `tdx_${hex(Uint8Array.of(major))}`;
   const versioned = tcb.tdxModuleIdentities.find(({ id }) => id === moduleId);
   const identity = major === 0 ? tcb.tdxModule : versioned;
@@ -131,28 +137,46 @@ const moduleTrusted: Check = ({ quote, tcb, policy }) => {
   if (!isIntels) return "the TDX module is not one of Intel's TCB info";
   if (major === 0) return undefined;
   const level = versioned?.tcbLevels.find((one) => svn >= one.tcb.isvsvn);
-  return statusProblem('the TDX module', level, policy);
+  return rate('the TDX module', level);
 };
 
 /** Rates the platform by the first TCB level that it meets. Intel lists the highest level first. */
-const firmwareTrusted: Check = ({ quote, tcb: { tcbLevels }, versions: sgxVersions, policy }) => {
-  const tdxVersions = bodyField(quote, 'teeTcbSvn');
+const firmwareProblem = (
+  { tcb: { tcbLevels }, versions: sgxVersions }: CollateralCheckInput,
+  tdxVersions: Uint8Array,
+  rate: Rating,
+): string | undefined => {
   const moduleMajor = tdxVersions[1];
-  // From major version 1 on, the first two components are the module's (see `moduleTrusted`).
+  // From major version 1 on, the first two components are the module's (see `moduleProblem`).
   const moduleComponents = moduleMajor === 0 ? 0 : 2;
   const level = tcbLevels.find(
     ({ tcb }) =>
       [...tcb.sgxtcbcomponents, tcb.pcesvn].every((least, i) => sgxVersions[i]! >= least) &&
       tcb.tdxtcbcomponents.every((least, i) => i < moduleComponents || tdxVersions[i]! >= least),
   );
-  return statusProblem('the platform', level, policy);
+  return rate('the platform', level);
+};
+
+const tcbProblem = (given: CollateralCheckInput, tdxVersions: Uint8Array, rate: Rating): string | undefined =>
+  moduleProblem(given, tdxVersions, rate) ?? firmwareProblem(given, tdxVersions, rate);
+
+const launchTrusted: Check = (given) =>
+  tcbProblem(given, bodyField(given.quote, 'teeTcbSvn'), (what, level) => statusProblem(what, level, given.policy));
+
+/** A host can replace the TDX module under a running guest. As in Intel's library, the launch gives the rating. */
+const presentKnown: Check = (given) => {
+  const present = bodyField(given.quote, 'teeTcbSvn2');
+  if (!given.isStrict || present.length === 0) return undefined;
+  return tcbProblem(given, present, (what, level) =>
+    level && level.tcbStatus !== 'Revoked' ? undefined : statusProblem(`${what} at present`, level, undefined),
+  );
 };
 
 const checks: readonly Check[] = [
   notRevoked,
   quotingEnclaveTrusted,
-  moduleTrusted,
-  firmwareTrusted,
+  launchTrusted,
+  presentKnown,
   recentlyEvaluated,
   withinValidity,
 ];

@@ -9,6 +9,7 @@
 import type { Attestation } from './attestation.ts';
 import { concat, hex } from '../core/encoding/bytes.ts';
 import { sha256Hex, sha384Hex } from '../core/encoding/hash.ts';
+import { versionHas } from '../core/protocol-version.ts';
 import { asChip, type Guest, type ValidityPeriod } from './guest.ts';
 import { collateralProblem } from './tdx-collateral.ts';
 import { platformOf, type TdxPlatform } from './tdx-platform.ts';
@@ -34,6 +35,16 @@ const UNDER_DEBUG = 0xff;
  */
 const SEPT_VE_DISABLE = 1 << 28;
 const MIGRATABLE = 1 << 29;
+/**
+ * Bits 8 to 15, 23 to 26 and 32 to 61 must be zero (TDX module ABI, table 3.23). A later module may
+ * give them a meaning that opens the guest.
+ */
+const RESERVED = 0x3fff_ffff_0780_ff00n;
+
+const reservedProblem = (quote: TdxQuote): string | undefined => {
+  const reserved = Buffer.from(bodyField(quote, 'tdAttributes')).readBigUInt64LE() & RESERVED;
+  return reserved === 0n ? undefined : `the TD attributes have the reserved bits 0x${reserved.toString(16)}`;
+};
 
 const SERVICE_TD_HASHES = [
   ['MRSERVICETD', 'mrServiceTd'],
@@ -94,8 +105,10 @@ const signatureProblem = (
 export const tdxGuest = (
   { report, collateral, tpm }: Attestation,
   period: ValidityPeriod,
-  extendedQuotes: boolean,
+  protocolVersion: number | undefined,
 ): Guest | string => {
+  const extendedQuotes = protocolVersion === undefined || versionHas(protocolVersion, 'extendedQuotes');
+  const isStrict = protocolVersion !== undefined && versionHas(protocolVersion, 'strictQuotes');
   const quote = parseTdxQuote(Buffer.from(report, 'hex'));
   if (!quote || (isExtended(quote) && !extendedQuotes))
     return 'the report is no TDX quote of version 4 or 5 with its PCK chain';
@@ -112,8 +125,9 @@ export const tdxGuest = (
     hostData: hex(bodyField(quote, 'mrConfigId').subarray(0, 32)),
     chip: asChip(platform.ppid),
     tcb: hex(bodyField(quote, 'teeTcbSvn')),
-    isolated: ({ tdx }) => isolationProblem(quote, tpm !== undefined, tdx?.serviceTds),
-    upToDate: ({ tdx }) => collateralProblem(collateral, { ...platform, quote, period, policy: tdx }),
+    isolated: ({ tdx }) =>
+      isolationProblem(quote, tpm !== undefined, tdx?.serviceTds) ?? (isStrict ? reservedProblem(quote) : undefined),
+    upToDate: ({ tdx }) => collateralProblem(collateral, { ...platform, quote, period, policy: tdx, isStrict }),
     genuine: (enclave) => signatureProblem(quote, platform, enclave.kind === 'hardware' ? enclave.roots : []),
   };
 };

@@ -155,7 +155,8 @@ const BODY = {
   mrConfigId: [184, 48],
   rtmr0To2: [328, 144],
   reportData: [520, 64],
-  /** A body of TDX 1.0 lacks this field, so it reads as empty. */
+  // A body of TDX 1.0 lacks these two fields, so they read as empty.
+  teeTcbSvn2: [584, 16],
   mrServiceTd: [600, 48],
   // Only type 4 has the rest (sgx_report2_body_v1_5_ex_t in Intel's sgx_quote_5.h).
   vmId: [648, 1],

@@ -11,7 +11,6 @@ import { listedHostData, type Guest, type ValidityPeriod } from './guest.ts';
 import { snpGuest } from './snp-guest.ts';
 import { tdxGuest } from './tdx-guest.ts';
 import type { Policy } from '../governance/policy.ts';
-import { FIRST_PROTOCOL, NEWEST_PROTOCOL, versionHas } from '../core/protocol-version.ts';
 import { RecentCache } from '../core/recent-cache.ts';
 
 export interface AttestationFault {
@@ -32,8 +31,8 @@ interface Claim {
   readonly policy: Pick<Policy, 'enclave'>;
   /** When the vendor's certificates must be valid. Undefined before protocol version 3. */
   readonly period: ValidityPeriod | undefined;
-  /** It decides which layouts of reports count. Without it, only the first ones do. */
-  readonly protocolVersion?: number;
+  /** It decides which reports count. Undefined for all that any version accepts. */
+  readonly protocolVersion: number | undefined;
   readonly guest: Guest;
 }
 type Check = (claim: Claim) => string | undefined;
@@ -53,7 +52,7 @@ const machineOf = (
 ): Guest | string => {
   if (attestation.kind !== 'tdx') return snpGuest(attestation, period, protocolVersion);
   return period
-    ? tdxGuest(attestation, period, versionHas(protocolVersion ?? NEWEST_PROTOCOL, 'extendedQuotes'))
+    ? tdxGuest(attestation, period, protocolVersion)
     : 'TDX quotes are not verified by this protocol version; use SEV-SNP';
 };
 
@@ -146,8 +145,9 @@ export type CheckName = keyof typeof checks;
 /**
  * Returns undefined if the attestation proves `identity`. `policy` is the version at the task's
  * admission, `period` comes from `periodOf`, and `member` is the state's record of the enclave's
- * enterprise. The masters give the `protocolVersion` in force, so that their log replays. Never
- * throws.
+ * enterprise. The masters give the `protocolVersion` in force, so that their log replays. A
+ * second check of what they accepted names none, because they may have done so under an earlier one.
+ * Never throws.
  */
 export const attestationFault = (
   attestation: Attestation,
@@ -156,7 +156,7 @@ export const attestationFault = (
   policy: Policy,
   period?: ValidityPeriod,
   member?: Actor,
-  protocolVersion = NEWEST_PROTOCOL,
+  protocolVersion?: number,
 ): AttestationFault | undefined => {
   const expected = reportData(identity);
   const claim = { attestation, expected, identity, member, period, genesis, policy, protocolVersion };
@@ -192,7 +192,7 @@ const checkInputsOf = (claim: RawClaim): readonly unknown[] => {
 
 /** Parses the report. Returns a sentence if it is of the wrong kind or can't be read. */
 const parseClaim = (raw: RawClaim): Claim | string => {
-  const { attestation, period, genesis, protocolVersion = FIRST_PROTOCOL } = raw;
+  const { attestation, period, genesis, protocolVersion } = raw;
   const wrongKind = enclaveKindProblem(attestation, genesis);
   if (wrongKind) return wrongKind;
   const guest = guestOf(attestation, period, protocolVersion);

@@ -226,6 +226,8 @@ export const INTRODUCED_IN = {
   joinedUnions: 10,
   /** A SEV-SNP report can have version 6, and none counts that comes from a Venice. */
   reportsOfVersion6: 10,
+  /** A TDX quote's reserved attributes must be zero, and Intel must know its present TCB too. */
+  strictQuotes: 10,
   /** A vote on an actor's homes applies with its second yes, and not at the epoch's end (G5). */
   immediateActorHomes: 10,
   /** A plan of SQL can read a canonical attribute that is directly queryable. */

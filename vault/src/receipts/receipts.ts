@@ -8,7 +8,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { attestationFault, guestOf } from '@scs/protocol/attestation';
-import { sha256Hex, versionHas } from '@scs/protocol/core';
+import { sha256Hex, INTRODUCED_IN, versionHas } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { decodeRecord, type Records } from '@scs/protocol/log';
 import type { VaultSpec } from '@scs/protocol/resources';
@@ -195,7 +195,7 @@ export class Receipts {
   /** Says why a reader's enclave is not trusted, or returns undefined. */
   async #problemOf(enclave: ReaderEnclave): Promise<string | undefined> {
     const { store, genesis, genesisDigest, manifest, now } = this.#options;
-    const { policy, member } = this.#terms ?? (await this.#refreshTerms());
+    const { policy, member, protocolVersion } = this.#terms ?? (await this.#refreshTerms());
     const period = { from: now(), until: now() };
     const fault = attestationFault(
       enclave.attestation,
@@ -204,6 +204,8 @@ export class Receipts {
       policy,
       period,
       member,
+      // A reader gets pictures before any master has judged it. Extended quotes count under any version.
+      Math.max(protocolVersion, INTRODUCED_IN.extendedQuotes),
     );
     if (fault) return fault.problem;
     const guest = guestOf(enclave.attestation, period);

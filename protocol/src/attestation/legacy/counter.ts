@@ -2,6 +2,7 @@
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { taggedHash } from '../../core/encoding/hash.ts';
 import { hex, concat } from '../../core/encoding/bytes.ts';
+import { FIRST_PROTOCOL } from '../../core/protocol-version.ts';
 import type { Attestation } from '../attestation.ts';
 import type { Genesis } from '../../governance/genesis.ts';
 import type { ValidityPeriod } from '../guest.ts';
@@ -37,5 +38,6 @@ export const counterAttestationFault = (
   period?: ValidityPeriod,
 ): AttestationFault | undefined => {
   const expected = counterReportData(identity);
-  return claimFault({ attestation, expected, period, genesis, policy }, `master ${identity.master}`);
+  const claim = { attestation, expected, period, genesis, policy, protocolVersion: FIRST_PROTOCOL };
+  return claimFault(claim, `master ${identity.master}`);
 };

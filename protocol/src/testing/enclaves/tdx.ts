@@ -157,6 +157,7 @@ export const attestTdx = (data: string, changes: TdxChanges = {}): Attestation =
     184: 'aa'.repeat(32),
     328: RTMRS,
     520: data,
+    584: changes.body?.[0] ?? '050105',
     ...changes.body,
   };
   const signed =
