@@ -114,7 +114,8 @@ export {
   urlOf,
   type CollateralSource,
 } from './hardware/collateral-sources.ts';
-export { isOfCollateral, remedyFor } from './hardware/remedies.ts';
+export { signedByIntel, supersedes } from './hardware/collateral-trust.ts';
+export { isOfCollateral, remedyFor, unlistedByVault } from './hardware/remedies.ts';
 export { parseGuestEvidence } from './hardware/guest-evidence.ts';
 export { partialShapes, rowPooling, type CarriedColumn, type PartialShape, type PoolRows } from './join-rows.ts';
 export {

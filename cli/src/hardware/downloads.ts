@@ -4,5 +4,5 @@ import { sourcesFor, urlOf } from '@scs/proto';
 
 export const downloadsFor = (attestation: Attestation): readonly string[] =>
   sourcesFor(attestation).map(
-    (source) => `curl -fsS -o ${source.file} '${urlOf(source)}'${source.signer ? ' -D intel.headers' : ''}`,
+    (source) => `curl -fsS -o ${source.file} '${urlOf(source)}'${source.signer ? ` -D ${source.file}.headers` : ''}`,
   );

@@ -4,9 +4,10 @@ import { guestOf, type Attestation } from '@scs/protocol/attestation';
 import { fromHex } from '@scs/protocol/core';
 import { A_SLICE } from '@scs/protocol/testing/enclaves/hardware.ts';
 import { attestSnp, testChip } from '@scs/protocol/testing/enclaves/snp-certificates.ts';
-import { attestTdx, TDX_ROOT, tdxFiles } from '@scs/protocol/testing/enclaves/tdx.ts';
+import { attestTdx, intel, TDX_ROOT, tdxFiles } from '@scs/protocol/testing/enclaves/tdx.ts';
+import { certificate, FOR_YEARS, revocations } from '@scs/protocol/testing/enclaves/x509.ts';
 import { assembleAttestation, CollateralFetcher, machinesLacking, machinesNamedIn } from '@scs/proto';
-import { startVendorServices } from '@scs/proto/testing/vendor-services.ts';
+import { startVendorServices, type VendorReply } from '@scs/proto/testing/vendor-services.ts';
 import { fakeClock, skippingClock } from '@scs/runtime/testing/fake-clock.ts';
 import * as kinds from '../kube/kinds.ts';
 import type { ConfigMap } from '../kube/objects.ts';
@@ -25,7 +26,11 @@ const issuedOn = (day: number): Attestation => {
 };
 const first = issuedOn(0);
 
-const anAgent = async ({ renews = true, supplied = [] as readonly Uint8Array[] } = {}) => {
+const anAgent = async ({
+  renews = true,
+  supplied = [] as readonly Uint8Array[],
+  roots = [chip.root, TDX_ROOT],
+} = {}) => {
   const clock = fakeClock(START);
   const services = await startVendorServices({ chips: [chip], quotes: [first] }, clock);
   const cluster = new MemoryCluster();
@@ -38,7 +43,7 @@ const anAgent = async ({ renews = true, supplied = [] as readonly Uint8Array[] }
   const log = { info: () => undefined, error: () => undefined, warn: (fields: object) => warnings.push(fields) };
   const fetcher = renews ? new CollateralFetcher({ mirror: services.url, clock: skippingClock() }) : undefined;
   const registry = new Registry();
-  const keeper = new CollateralKeeper({ cluster, namespace: 'alder', fetcher, registry, clock, log });
+  const keeper = new CollateralKeeper({ cluster, namespace: 'alder', roots, fetcher, registry, clock, log });
   const stop = new AbortController();
   const running = keeper.run(stop.signal);
   onTestFinished(async () => {
@@ -66,7 +71,7 @@ const anAgent = async ({ renews = true, supplied = [] as readonly Uint8Array[] }
     keeper.learn(machinesNamedIn(`It lacks files for ${machinesLacking(attestation).join(' or ')}.`));
     await clock.untilSleeping();
     if (typeof guest === 'string') return guest;
-    return guest.upToDate({ minimumTcb: 0n }) ?? guest.genuine({ kind: 'hardware', roots: [chip.root, TDX_ROOT] });
+    return guest.upToDate({ minimumTcb: 0n }) ?? guest.genuine({ kind: 'hardware', roots });
   };
   const daysLeft = async (): Promise<number> => {
     const { values } = await registry.getSingleMetric('scs_collateral_expiry_timestamp_seconds')!.get();
@@ -116,6 +121,39 @@ test('a mirror that lags takes no newer file away', async () => {
   services.quotes = [issuedOn(-20)];
   await pass(2 * DAY);
   expect(await daysLeft()).toBe(28);
+});
+
+const withSigner = (body: string | undefined, signer: string): VendorReply => ({
+  status: 200,
+  body: body ?? '',
+  headers: { 'TCB-Info-Issuer-Chain': encodeURIComponent(signer) },
+});
+const [forger = '', forgedTcb, forgedQe = ''] = attestTdx('', {
+  signer: { ...intel.stranger, name: intel.signer.name },
+  issuerOf: { signer: intel.stranger },
+}).collateral;
+const forgedList = revocations({ ...intel.stranger, name: intel.authority.name }, [], FOR_YEARS);
+const listHeader = { 'SGX-PCK-CRL-Issuer-Chain': encodeURIComponent(certificate(intel.stranger, intel.stranger, [])) };
+
+test.each<[string, string, VendorReply]>([
+  ['a forged TCB info', '/tcb?', withSigner(forgedTcb, forger)],
+  ['a forged QE identity', '/qe/', { status: 200, body: forgedQe }],
+  ['a forged revocation list', '/pckcrl', { status: 200, body: forgedList, headers: listHeader }],
+  ['a chain without its signer', '/tcb?', withSigner(first.collateral[1], TDX_ROOT)],
+  ['another genuine document', '/qe/', { status: 200, body: issuedOn(1).collateral[1]! }],
+])('a mirror that serves %s takes no good file away, and hides no expiry', async (_, path, reply) => {
+  const { attest, services, pass, daysLeft } = await anAgent();
+  await attest(first);
+  services.quotes = [issuedOn(1)];
+  services.trouble = (asked) => (asked.includes(path) ? reply : undefined);
+  await pass(2 * DAY);
+  expect([await attest(first), await daysLeft()]).toEqual([undefined, 28]);
+});
+
+test("without Intel's root in the genesis, the files still come, so that the refusal names the root", async () => {
+  const { attest } = await anAgent({ roots: [chip.root] });
+  await attest(first);
+  expect(await attest(first)).toContain('a root that genesis pins');
 });
 
 test('a chip that AMD does not know is asked for every ten minutes, however often it attests', async () => {

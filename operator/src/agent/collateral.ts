@@ -5,10 +5,11 @@
 import { isUtf8 } from 'node:buffer';
 import type { Registry } from 'prom-client';
 import {
-  documentIn,
   expiriesIn,
   renewalsOf,
+  signedByIntel,
   sourcesOfMachine,
+  supersedes,
   type CollateralFetcher,
   type CollateralSource,
   type Expiry,
@@ -45,16 +46,14 @@ const contentOf = (files: Files): Pick<ConfigMap, 'data' | 'binaryData'> => {
   return { data, binaryData };
 };
 
-/** A mirror that lags must not take a newer issue away. */
-const improves = (fetched: Uint8Array, held: Uint8Array | undefined): boolean =>
-  !held || (Buffer.compare(fetched, held) !== 0 && (documentIn(fetched)?.until ?? 0) >= (documentIn(held)?.until ?? 0));
-
 /** No attestation has AMD's revocation list, whose keys the policy names instead. */
 const isForEnclaves = ({ service, kind }: CollateralSource): boolean => service !== 'amd' || kind !== 'document';
 
 interface CollateralContext {
   readonly cluster: Pick<Cluster, 'get' | 'create' | 'replace'>;
   readonly namespace: string;
+  /** The makers' roots that the genesis pins, in PEM. */
+  readonly roots: readonly string[];
   /** Undefined where the administrator supplies the files. */
   readonly fetcher: Pick<CollateralFetcher, 'fetch'> | undefined;
   readonly registry: Registry;
@@ -104,7 +103,7 @@ export class CollateralKeeper {
     const due = [...this.#takeMissing(held), ...this.#takeRenewals(held)];
     const { files, problems } = await fetcher.fetch([...new Map(due.map((one) => [one.file, one])).values()], signal);
     if (problems.length > 0 && !signal.aborted) log.warn({ problems }, 'collateral could not be fetched');
-    if (files.size > 0) await this.#store(files);
+    if (files.size > 0) await this.#store(files, due);
   }
 
   #takeMissing(held: Files): readonly CollateralSource[] {
@@ -126,11 +125,11 @@ export class CollateralKeeper {
   }
 
   /** Reads the ConfigMap again, because an administrator may have changed it during the downloads. */
-  async #store(fetched: Files): Promise<void> {
+  async #store(fetched: Files, sources: readonly CollateralSource[]): Promise<void> {
     const { cluster, namespace, log } = this.#context;
     const map = await this.#read();
     const held = filesOf(map);
-    const changed = new Map([...fetched].filter(([name, content]) => improves(content, held.get(name))));
+    const changed = this.#improvements(fetched, held, sources);
     if (changed.size === 0) return;
     const files = new Map([...held, ...changed]);
     const empty = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: NAME, namespace } };
@@ -138,6 +137,24 @@ export class CollateralKeeper {
     await (map ? cluster.replace(next) : cluster.create(next));
     this.#expiries = expiriesIn([...files.values()]);
     log.info({ files: [...changed.keys()] }, 'collateral is renewed');
+  }
+
+  /**
+   * A mirror that lags or lies must not take a good file away. A forged date would also silence the
+   * alert, and outlast each genuine issue. AMD's files are fetched only while they are missing.
+   */
+  #improvements(fetched: Files, held: Files, sources: readonly CollateralSource[]): Files {
+    const { roots, log } = this.#context;
+    const isSigned = signedByIntel(roots, [...held.values(), ...fetched.values()]);
+    const ofAmd = new Set(sources.filter(({ service }) => service === 'amd').map(({ file }) => file));
+    const improvements = new Map<string, Uint8Array>();
+    for (const [file, content] of fetched) {
+      const before = held.get(file);
+      if (before && Buffer.compare(content, before) === 0) continue;
+      if (!ofAmd.has(file) && !isSigned(content)) log.warn({ file }, "collateral is not signed under Intel's root");
+      else if (!before || !isSigned(before) || supersedes(content, before)) improvements.set(file, content);
+    }
+    return improvements;
   }
 
   #read(): Promise<ConfigMap | undefined> {

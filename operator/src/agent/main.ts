@@ -93,9 +93,19 @@ const startInformers = (
   return { vaults, slices, pods, sliceIndex };
 };
 
-const keeperOf = ({ cluster, config }: Agent, registry: Health['registry']): CollateralKeeper => {
+const keeperOf = ({ cluster, config, identity }: Agent, registry: Health['registry']): CollateralKeeper => {
   const fetcher = config.renewal && new CollateralFetcher(config.renewal);
-  return new CollateralKeeper({ cluster, namespace: config.namespace, fetcher, registry, clock: realClock, log });
+  const { enclave } = identity.genesis;
+  const roots = enclave.kind === 'hardware' ? enclave.roots : [];
+  return new CollateralKeeper({
+    cluster,
+    namespace: config.namespace,
+    roots,
+    fetcher,
+    registry,
+    clock: realClock,
+    log,
+  });
 };
 
 const run = async (signal: AbortSignal): Promise<void> => {

@@ -83,7 +83,7 @@ test.each<[VendorReply, string]>([
   services.trouble = (path) => (path.includes('/tcb?') ? reply : undefined);
   const { files, problems } = await fetcher.fetch(sourcesFor(quote));
   expect(problems).toEqual([`tcb-90c06f000000.json: ${new URL(services.url).host} ${why}`]);
-  expect([...files.keys()]).toEqual(['platform.crl', 'qe.json', 'root.crl', 'intel.pem']);
+  expect([...files.keys()]).toEqual(['platform.crl', 'platform-signer.pem', 'qe.json', 'root.crl', 'intel.pem']);
   expect(asked('/tcb?')).toHaveLength(1);
 });
 

@@ -1,7 +1,7 @@
 /**
  * Downloads collateral from AMD and Intel, within their limits
- * (docs/design/attestation.md#renewing-collateral). Every file is signed, so neither this code nor
- * a mirror needs to be trusted.
+ * (docs/design/attestation.md#renewing-collateral). It checks no signature, so a caller that
+ * replaces files must (`signedByIntel`).
  */
 import type { IncomingMessage } from 'node:http';
 import { utf8 } from '@scs/protocol/core';

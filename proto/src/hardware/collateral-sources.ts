@@ -85,7 +85,8 @@ const tcbInfoOf = (fmspc: string): CollateralSource => ({
 const caOf = (authority: string): string => (authority.includes('Processor') ? 'processor' : 'platform');
 const pckListOf = (ca: string): CollateralSource => {
   const path = `/sgx/certification/v4/pckcrl?ca=${ca}&encoding=der`;
-  return { file: `${ca}.crl`, service: 'intel', path, kind: 'document' };
+  const signer = { header: 'SGX-PCK-CRL-Issuer-Chain', file: `${ca}-signer.pem` };
+  return { file: `${ca}.crl`, service: 'intel', path, kind: 'document', signer };
 };
 const FOR_ALL_OF_INTEL: readonly CollateralSource[] = [
   { file: 'qe.json', service: 'intel', path: '/tdx/certification/v4/qe/identity', kind: 'document' },

@@ -26,3 +26,9 @@ export const remedyFor = (check: CheckName, problem: string, guest: Guest): stri
   isOfCollateral(problem)
     ? `ConfigMap scs-collateral needs this machine's current files. With the chart's hardware.collateral.renew, the agent fetches missing ones within minutes and renews Intel's daily. Remove those of a revoked key.`
     : REMEDIES[check](guest);
+
+/** Says why a Vault with this `spec.measurements` refuses a guest that the policy allows. */
+export const unlistedByVault = (measurements: readonly string[], { measurement }: Guest): string | undefined =>
+  measurements.length === 0 || measurements.includes(measurement)
+    ? undefined
+    : "The Vault's spec.measurements lacks this guest's measurement. Add it there if you trust the guest.";

@@ -60,6 +60,7 @@ const intelReply = (quotes: readonly Attestation[], { pathname, searchParams }: 
   const [signer = '', tcb, qe, rootList = '', pckList = ''] = machine.collateral;
   const root = machine.root.toString();
   const chain = encodeURIComponent(signer + root);
+  const ofAuthority = { 'SGX-PCK-CRL-Issuer-Chain': encodeURIComponent(machine.authority.toString() + root) };
   switch (pathname) {
     case '/tdx/certification/v4/tcb':
       return fmspc ? ok(tcb, { 'TCB-Info-Issuer-Chain': chain }) : { status: 400 };
@@ -68,8 +69,8 @@ const intelReply = (quotes: readonly Attestation[], { pathname, searchParams }: 
     case '/sgx/certification/v4/pckcrl':
       if (searchParams.get('ca') !== 'platform') return { status: 400 };
       return searchParams.get('encoding') === 'der'
-        ? ok(Buffer.from(pckList, 'base64'))
-        : ok(`-----BEGIN X509 CRL-----\n${pckList}\n-----END X509 CRL-----\n`);
+        ? ok(Buffer.from(pckList, 'base64'), ofAuthority)
+        : ok(`-----BEGIN X509 CRL-----\n${pckList}\n-----END X509 CRL-----\n`, ofAuthority);
     case '/IntelSGXRootCA.der':
       return ok(Buffer.from(rootList, 'base64'));
     case '/Intel_SGX_Provisioning_Certification_RootCA.pem':
