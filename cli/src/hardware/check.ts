@@ -20,10 +20,11 @@ import { hostDataOf } from './initdata.ts';
 import { judgeMachine, type Machine } from './judge-machine.ts';
 import { printAdvice, printFindings, printGuest, requirePassed } from './print-check.ts';
 
-/** Reads a guest's evidence, a bare report, or the file of a check. One that is too large counts as empty. */
+/** Reads a guest's evidence, a bare report, or the file of a check. */
 const readEvidence = async (path: string): Promise<RawHardwareEvidence> => {
   try {
-    const raw = (await stat(path)).size > MAX_FILE_BYTES ? Buffer.alloc(0) : await readFile(path);
+    // A file that is too large is no report. Without any byte, it would count as an empty quote.
+    const raw = (await stat(path)).size > MAX_FILE_BYTES ? Buffer.alloc(1) : await readFile(path);
     return parseGuestEvidence(raw.toString()) ?? evidenceInRecord(raw.toString()) ?? { raw, certificates: [] };
   } catch (cause) {
     throw fileReadError(cause, path, 'a report or a quote');
@@ -59,7 +60,8 @@ export const checkFile = async (
   const initdata = invocation.text('initdata');
   const evidence = await readEvidence(path);
   const files = await readCollateral(folder);
-  const genesis = await hardwareGenesis(invocation);
+  // The file may be from a machine that is not yet in the remembered group, or from another group.
+  const genesis = invocation.text('genesis') === undefined ? undefined : await hardwareGenesis(invocation);
   const attestation = assembleAttestation(evidence, files);
   if (!attestation) throw new ScsError('AttestationInvalid', `${path} is ${unreadableEvidence(evidence.raw)}.`);
   const group = genesis && (await readGroupRules(invocation, genesis));

@@ -119,6 +119,17 @@ test('A5: without a group, a Milan is refused as a new genesis would refuse it',
   expect([code, out]).toEqual([1, expect.stringMatching(/^genuine +NO: .*Milan.*allowMilan/ms)]);
 });
 
+test('a file is held against a group only with --genesis, so a new machine passes as it did in release 9', async () => {
+  await initdata();
+  await buildGenesis(turin.root, `chips: ["${'c3'.repeat(8)}"]`, 'minimumTcb: 0', MEASUREMENT);
+  const evidence = machine(attestationAgentReply(ofTurin()), [turin.root]);
+  expect((await symphony(['attest', 'check', evidence], { environment: { SCS_GENESIS: GENESIS } })).code).toBe(0);
+});
+
+test('a file that is too large is not called an empty quote', async () => {
+  expect((await check(machine(new Uint8Array(2 ** 20 + 1)))).err).toContain('is neither');
+});
+
 test("A5: AMD's revocation list is read, and a genesis with it refuses the revoked key", async () => {
   const evidence = machine(attestationAgentReply(ofTurin()), [turin.root, turin.revocation]);
   expect((await check(evidence)).out).toMatch(/^not revoked +NO: AMD has revoked its signing key 1;/m);

@@ -117,7 +117,7 @@ group's policy in force, or else by the default policy of a new group.`,
     out: { value: 'FILE', help: 'where to write the file for a bug report (default: scs-check-NAME.json)' },
     genesis: {
       value: 'FILE',
-      help: "the group to check against (default: the installed or remembered one). Without a group\nyou must trust the folder's roots.",
+      help: "the group to check against (default with --node: the installed or remembered one).\nWithout a group you must trust the folder's roots.",
     },
     at: { value: 'TIME', help: 'judge dates as of this time (default: now)' },
     ...KUBE_OPTIONS,
