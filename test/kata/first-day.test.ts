@@ -3,8 +3,9 @@
  * in the Vault's condition and in `group attest check --node`, and following the remedy works.
  */
 import { readFileSync, rmSync, symlinkSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { symphony } from '@scs/cli/testing/cli.ts';
+import { NotAdmitted } from '@scs/operator/internal/agent/admission-guard.ts';
 import type { Pod } from '@scs/operator/internal/kube/objects.ts';
 import { MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
 import { NODE, Site, SNP_LABEL, TURIN } from './site.ts';
@@ -91,6 +92,13 @@ const SITUATIONS: readonly Situation[] = [
     remedy: ({ is }) => (is.voted = { measurements: [MEASUREMENT, OTHER] }),
   },
   {
+    name: "the Vault's own list lacks the measurement",
+    arrange: ({ is }) => (is.measurements = [OTHER]),
+    reason: 'AttestationInvalid',
+    says: /spec\.measurements lacks.*Add it/,
+    remedy: ({ is }) => is.measurements.push(MEASUREMENT),
+  },
+  {
     name: 'a vote has raised the minimum of the firmware',
     arrange: ({ is }) => (is.voted = { minimumTurinTcb: 0x52n << 56n }),
     reason: 'AttestationInvalid',
@@ -166,6 +174,33 @@ describe('the condition', () => {
     site.is.voted = { measurements: [OTHER] };
     expect(await site.condition()).toMatchObject({ status: 'False' });
     expect(site.cluster.written('create')).toHaveLength(1);
+  });
+
+  test('notices within minutes that a running pod has lost its collateral', async () => {
+    const site = await Site.start();
+    await site.condition();
+    rmSync(site.at('mounted/0'));
+    site.time += 600_000;
+    expect(await site.condition()).toMatchObject({ status: 'False', message: expect.stringContaining('collateral') });
+  });
+
+  test('does not hold for pods of another template, also without warm pods', async () => {
+    const site = await Site.start();
+    site.is.warmPods = 0;
+    await site.condition();
+    Object.assign(site.is, { subjects: 50_000_000, report: { measurement: OTHER } });
+    expect(await site.condition()).toMatchObject({ status: 'False', message: expect.stringContaining(OTHER) });
+  });
+
+  test('lapses if no further pod can be made', async () => {
+    const site = await Site.start();
+    site.is.warmPods = 0;
+    await site.condition();
+    vi.spyOn(site.cluster, 'create').mockRejectedValue(
+      new NotAdmitted({ reason: 'ObjectRefused', message: 'no quota' }),
+    );
+    site.time += 2 * DAY_MS;
+    expect(await site.condition()).toMatchObject({ status: 'Unknown' });
   });
 
   test('without warm pods, one pod attests and goes, and another follows after a day', async () => {

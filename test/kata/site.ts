@@ -87,6 +87,10 @@ export interface Conditions {
   /** Whether the group exists, and the enterprise's chart is installed. */
   isInstalled: boolean;
   warmPods: number;
+  /** The Vault's `spec.measurements`. */
+  measurements: string[];
+  /** The Vault's size, on which that of its guests depends. */
+  subjects: number;
 }
 
 const fitsNode = ({ spec }: Pod, labels: Conditions['labels']): boolean =>
@@ -124,6 +128,8 @@ export class Site {
     chips: [TURIN.chipId, asChip(PPID)],
     isInstalled: true,
     warmPods: 1,
+    measurements: [],
+    subjects: 1000,
   };
   /** The agent's pods. */
   readonly cluster = new MemoryCluster([], () => this.time);
@@ -198,9 +204,9 @@ export class Site {
       await pool.reconcile('shoppers', signal);
       await Promise.allSettled(this.#calls.splice(0));
       await setImmediate();
-      await checks.verdictOf('shoppers', signal);
+      await checks.verdictOf('shoppers', this.is.measurements, signal);
     }
-    return checks.verdictOf('shoppers', signal);
+    return checks.verdictOf('shoppers', this.is.measurements, signal);
   }
 
   get #initdata(): Buffer {
@@ -275,7 +281,7 @@ export class Site {
       now,
       pods: () => this.cluster.all<Pod>('Pod'),
       vaults: () => [{ metadata: { name: 'shoppers' }, status: { registeredAtHeight: 1 } } as Vault],
-      subjectsOf: () => 1000,
+      subjectsOf: () => this.is.subjects,
       line: () => [],
       loadOf: () => 'short',
       patienceMs: 60_000,
@@ -311,7 +317,15 @@ export class Site {
       'scs-agent': { spec: { template: { spec: { containers: [{ name: 'agent', env }] } } } },
       'scs-genesis': { data: { 'genesis.bin': Buffer.from(encodeGenesis(genesis)).toString() } },
       'scs-initdata': { binaryData: { 'initdata.toml': this.#initdata.toString('base64') } },
-      vaults: { items: [{ metadata: { name: 'shoppers' }, spec: { sizeBand: 0 }, status: { state: 'Ready' } }] },
+      vaults: {
+        items: [
+          {
+            metadata: { name: 'shoppers' },
+            spec: { sizeBand: 0, measurements: this.is.measurements },
+            status: { state: 'Ready' },
+          },
+        ],
+      },
       actors: { items: [actor] },
       policyversions: { items: [{ spec: { version: policy.version }, status: policyStatus }] },
     };

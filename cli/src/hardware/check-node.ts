@@ -6,10 +6,10 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startReportData, type Attestation } from '@scs/protocol/attestation';
+import { startReportData, type Attestation, type Guest } from '@scs/protocol/attestation';
 import { bandSubjects } from '@scs/protocol/rules';
 import { checkPod } from '@scs/operator/check-pod';
-import { assembleAttestation, CollateralFetcher, parseGuestEvidence, sourcesFor } from '@scs/proto';
+import { assembleAttestation, CollateralFetcher, parseGuestEvidence, sourcesFor, unlistedByVault } from '@scs/proto';
 import { fileWriteError, UsageError, writeOutput } from '@scs/client/core';
 import { besideVault, connect, ownKubeConfig } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
@@ -82,12 +82,13 @@ const attestationOf = ({ report, evidence }: GuestRun): Attestation | undefined 
 
 const EARLIER_SIDECAR = 'the sidecar is of release 0.9 or earlier';
 
-const vaultFinding = ({ agent }: Setting, { report }: GuestRun): Finding => {
+const vaultFinding = ({ agent }: Setting, { report }: GuestRun, guest: Guest): Finding => {
   const check = 'vault';
   if (!agent)
     return { check, unchecked: "neither are the chart's placement and NetworkPolicies, until it is installed" };
   if (!agent.vault) return { check, unchecked: 'the namespace has no Vault that is ready' };
-  return report ? { check, problem: report.fault?.message } : { check, unchecked: EARLIER_SIDECAR };
+  const problem = report?.fault?.message ?? unlistedByVault(agent.vault.measurements, guest);
+  return report || problem ? { check, problem } : { check, unchecked: EARLIER_SIDECAR };
 };
 
 interface Outcome {
@@ -138,7 +139,7 @@ const judgeRun = async (
   if (typeof judgement === 'string') return printed(invocation, { findings: unattested(judgement), attestation });
 
   const stale = run.report ? [] : [{ check: 'fresh', unchecked: EARLIER_SIDECAR }];
-  const findings = [started, ...stale, ...judgement.findings, vaultFinding(setting, run)];
+  const findings = [started, ...stale, ...judgement.findings, vaultFinding(setting, run, judgement.guest)];
   printGuest(invocation, machine, judgement);
   printFindings(invocation, findings);
   const byFolder = machine === withFolder ? judgement : judgeMachine(withFolder);

@@ -14,14 +14,16 @@ export interface InstalledAgent {
   readonly genesis: Genesis;
   readonly initdata: Buffer | undefined;
   /** The Vault that the guest shall call, if there is one. */
-  readonly vault: { readonly name: string; readonly sizeBand: number } | undefined;
+  readonly vault:
+    | { readonly name: string; readonly sizeBand: number; readonly measurements: readonly string[] }
+    | undefined;
 }
 
 const Vaults = z.object({
   items: z.array(
     z.object({
       metadata: z.object({ name: z.string() }),
-      spec: z.object({ sizeBand: z.int() }),
+      spec: z.object({ sizeBand: z.int(), measurements: z.array(z.string()).default([]) }),
       status: z.object({ state: z.string().optional() }).optional(),
     }),
   ),
@@ -61,6 +63,6 @@ export const readInstalledAgent = async (
     variables: Object.fromEntries(env.flatMap(({ name, value }) => (value === undefined ? [] : [[name, value]]))),
     genesis,
     initdata: initdata && Buffer.from(initdata),
-    vault: vault && { name: vault.metadata.name, sizeBand: vault.spec.sizeBand },
+    vault: vault && { name: vault.metadata.name, ...vault.spec },
   };
 };

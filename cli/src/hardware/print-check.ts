@@ -71,7 +71,7 @@ export const printAdvice = (printer: Printer, machine: Machine, judgement: Judge
 const CONSEQUENCES: Readonly<Record<string, string>> = {
   started: 'No slice would start on this node.',
   attested: 'The check got no report that the masters could read.',
-  vault: 'A slice on this node would not reach its Vault.',
+  vault: 'A slice on this node would get no records from its Vault.',
   'not revoked': "AMD has revoked this machine's key, though the policy still accepts it.",
 };
 

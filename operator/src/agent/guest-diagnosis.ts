@@ -28,6 +28,10 @@ const ADVICE = {
 const NO_LABEL_ADVICE = "Node Feature Discovery sets these labels, and Kata's chart does not install it by default.";
 const NO_ROOM_ADVICE =
   "A guest needs all its memory at once, and its runtime class's overhead. Free that much on a node.";
+/** With Node Feature Discovery, Kata's runtime classes book one of these for each guest. */
+const NO_KEY = /Insufficient (sev-snp\.amd\.com\/esids|tdx\.intel\.com\/keys)/;
+const NO_KEY_ADVICE =
+  "Each guest takes one key of its node's memory encryption. Raise their number in the node's firmware, or lower slices.warm.most.";
 
 /** Each attempt has other IDs, which would cause a new status and event. */
 const withoutIds = (text: string): string => text.replaceAll(/(?<!sha256:)\b[0-9a-f]{64}\b/g, 'ID');
@@ -45,7 +49,8 @@ const conditionOf = ({ status }: Pod, type: string) => status?.conditions?.find(
 const unschedulable = (pod: Pod): Diagnosis | undefined => {
   const diagnosis = conditionOf(pod, 'PodScheduled')?.status === 'False' ? diagnosePod(pod) : undefined;
   if (!diagnosis) return undefined;
-  const advice = diagnosis.message.includes('Insufficient') ? NO_ROOM_ADVICE : NO_LABEL_ADVICE;
+  const ofRoom = NO_KEY.test(diagnosis.message) ? NO_KEY_ADVICE : NO_ROOM_ADVICE;
+  const advice = diagnosis.message.includes('Insufficient') ? ofRoom : NO_LABEL_ADVICE;
   return { ...diagnosis, message: `${diagnosis.message} ${advice}` };
 };
 

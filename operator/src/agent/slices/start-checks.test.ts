@@ -23,10 +23,10 @@ const afterOneLook = async (attest: StartCheckContext['attest']) => {
     now: () => 0,
     onNews: () => {},
   });
-  checks.observe('shoppers', [READY]);
+  checks.observe('shoppers', '', [READY]);
   await setImmediate();
   return {
-    ...(await checks.verdictOf('shoppers', new AbortController().signal)),
+    ...(await checks.verdictOf('shoppers', [], new AbortController().signal)),
     needsPod: checks.needsPod('shoppers'),
   };
 };
@@ -69,4 +69,14 @@ test.each([
 ])('after %i minutes, a guest with %j and %j shows %s', (minutes, conditions, events, shown) => {
   const diagnosis = diagnoseGuest(aPod(conditions), events, minutes * 60_000);
   expect(diagnosis && `${diagnosis.reason}: ${diagnosis.message}`).toEqual(shown && expect.stringContaining(shown));
+});
+
+test.each([
+  ['memory', 'all its memory'],
+  ['sev-snp.amd.com/esids', 'one key'],
+  ['tdx.intel.com/keys', 'one key'],
+])('a node with too little of %s gets its own advice', (resource, advice) => {
+  const message = `0/1 nodes are available: 1 Insufficient ${resource}.`;
+  const unscheduled = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message };
+  expect(diagnoseGuest(aPod([unscheduled]), [], 0)?.message).toContain(advice);
 });

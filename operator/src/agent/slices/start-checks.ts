@@ -34,8 +34,12 @@ export interface StartCheckContext {
 
 /** A refused pod attests again after this time, so that a repair shows. */
 const RETRY_MS = 30_000;
+/** An accepted pod attests again after this time, because it can lose its collateral or its device. */
+const CONFIRM_MS = 10 * 60_000;
 /** Firmware and collateral change, so a Vault without Tasks gets a new pod after this time. */
 const FRESH_FOR_MS = 24 * 3_600_000;
+/** If no new pod has come by then, the old verdict says nothing. */
+const VALID_FOR_MS = FRESH_FOR_MS + 3_600_000;
 
 const EARLIER_SIDECAR: Verdict = {
   status: 'Unknown',
@@ -58,6 +62,8 @@ export class StartChecks {
   readonly #context: StartCheckContext;
   /** Each Vault's outcomes by pod. That of a pod that is gone stays until another pod has one. */
   readonly #outcomes = new Map<string, Map<string, Outcome>>();
+  /** The template of the pods that gave each Vault's outcomes. */
+  readonly #templates = new Map<string, string | undefined>();
   /** The pods with a call under way. */
   readonly #busy = new Set<string>();
 
@@ -75,7 +81,10 @@ export class StartChecks {
    * Looks at the Vault's current warm pods, and calls them in the background. Returns whether one
    * of them needs another look soon.
    */
-  observe(vault: string, pods: readonly Pod[]): boolean {
+  observe(vault: string, template: string | undefined, pods: readonly Pod[]): boolean {
+    // Other images, initdata or memory give another report.
+    if (this.#templates.get(vault) !== template && this.#outcomes.delete(vault)) this.#context.onNews(vault);
+    this.#templates.set(vault, template);
     const outcomes = this.#outcomesOf(vault);
     const living = pods.filter(({ metadata }) => !metadata.deletionTimestamp);
     const names = new Set(living.map(({ metadata }) => metadata.name));
@@ -85,35 +94,40 @@ export class StartChecks {
       this.#context.onNews(vault);
     }
 
-    const unsettled = living.filter(({ metadata }) => {
+    const isChecking = living.some(({ metadata }) => {
       const known = outcomes.get(metadata.name);
       return !known || !isSettled(known);
     });
-    for (const pod of unsettled) this.#look(vault, pod);
-    return unsettled.length > 0;
+    for (const pod of living) this.#look(vault, pod);
+    return isChecking;
   }
 
-  async verdictOf(vault: string, signal: AbortSignal): Promise<Verdict> {
+  /** `measurements` is the Vault's own list. */
+  async verdictOf(vault: string, measurements: readonly string[], signal: AbortSignal): Promise<Verdict> {
     const hasReport = [...this.#outcomesOf(vault).values()].some(({ attested }) => attested);
     const rules = hasReport ? await this.#context.rules(signal) : undefined;
-    const outcomes = [...this.#outcomesOf(vault).values()];
+    const now = this.#context.now();
+    const outcomes = [...this.#outcomesOf(vault).values()].filter(({ at }) => now - at < VALID_FOR_MS);
     for (const outcome of outcomes) {
       const { attested } = outcome;
       if (rules && attested)
-        outcome.verdict = judgeStartReport(attested.report, attested.nonce, rules, this.#context.now());
+        outcome.verdict = judgeStartReport(attested.report, attested.nonce, { ...rules, measurements }, now);
     }
     return overallVerdict(outcomes.map(({ node, verdict }) => onNode(node, verdict)));
   }
 
   forget(vault: string): void {
     this.#outcomes.delete(vault);
+    this.#templates.delete(vault);
   }
 
   #look(vault: string, pod: Pod): void {
     const { now, eventsOf } = this.#context;
     const known = this.#outcomesOf(vault).get(pod.metadata.name);
+    if (known?.verdict === EARLIER_SIDECAR) return;
     if (isReady(pod)) {
-      if (!known?.attested || now() - known.at >= RETRY_MS) this.#inBackground(pod, () => this.#attest(vault, pod));
+      const isDue = !known?.attested || now() - known.at >= (isSettled(known) ? CONFIRM_MS : RETRY_MS);
+      if (isDue) this.#inBackground(pod, () => this.#attest(vault, pod));
       return;
     }
     // A pod that has attested did start. If it ends later, its Tasks say why.
@@ -129,8 +143,10 @@ export class StartChecks {
   async #attest(vault: string, pod: Pod): Promise<void> {
     const nonce = randomBytes(32).toString('hex');
     const known = this.#outcomesOf(vault).get(pod.metadata.name);
+    const template = this.#templates.get(vault);
     try {
       const report = StartReport.parse(JSON.parse(await this.#context.attest(pod, nonce)));
+      if (template !== this.#templates.get(vault)) return;
       if (report.attestation) this.#context.onAttestation?.(report.attestation);
       // The last verdict stands until the next, so that the condition does not flicker.
       this.#record(vault, pod, known?.attested ? known.verdict : UNJUDGED, { report, nonce });

@@ -1,6 +1,6 @@
 /** Turns the start reports of a Vault's pods into its condition EnclavesAccepted (rule A2). */
 import { chipLabel, rehearse, startReportData, type Rehearsal, type StartReport } from '@scs/protocol/attestation';
-import { remedyFor } from '@scs/proto';
+import { remedyFor, unlistedByVault } from '@scs/proto';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 
 export interface Verdict extends Diagnosis {
@@ -17,7 +17,7 @@ export const onNode = (node: string | undefined, verdict: Verdict): Verdict =>
 export const judgeStartReport = (
   { attestation, fault }: StartReport,
   nonce: string,
-  rules: MastersRules,
+  { measurements, ...rules }: MastersRules & { readonly measurements: readonly string[] },
   time: number,
 ): Verdict => {
   const refused = (message: string, reason = 'AttestationInvalid'): Verdict => ({ status: 'False', reason, message });
@@ -31,6 +31,8 @@ export const judgeStartReport = (
   for (const [check, problem] of problems)
     if (problem !== undefined)
       return refused(`The masters would refuse its enclave: ${problem}. ${remedyFor(check, problem, guest)} ${facts}`);
+  const unlisted = unlistedByVault(measurements, guest);
+  if (unlisted) return refused(`${unlisted} ${facts}`);
   if (fault) return refused(`${fault.message} ${facts}`, fault.code);
   return { status: 'True', reason: 'Accepted', message: `The policy in force accepts its enclave. ${facts}` };
 };

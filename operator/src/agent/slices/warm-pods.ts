@@ -209,7 +209,10 @@ export class WarmPods {
     const { startChecks } = this.#context;
     if (!startChecks || vault === undefined || !this.#isOpen(vault)) return { isChecking: false, needsReport: false };
     const current = pods.filter((pod) => this.#isCurrent(pod, vault));
-    return { isChecking: startChecks.observe(vault, current), needsReport: startChecks.needsPod(vault) };
+    return {
+      isChecking: startChecks.observe(vault, this.#template(vault), current),
+      needsReport: startChecks.needsPod(vault),
+    };
   }
 
   /** Returns the tasks that a pod is known to serve. */

@@ -137,7 +137,9 @@ const applyAndObserve = async (
     pendingNames: pendingNames(written, actors),
     unapplied,
     enclaves: await context.guard?.troubleOf(vault.metadata.name, signal),
-    startVerdict: isOurs ? await context.startChecks?.verdictOf(vault.metadata.name, signal) : undefined,
+    startVerdict: isOurs
+      ? await context.startChecks?.verdictOf(vault.metadata.name, vault.spec.measurements ?? [], signal)
+      : undefined,
     undersized: isOurs ? await growClaims(cluster, vault, signal) : undefined,
     hasJournalClaim: hasJournalClaim(vault, pod, getsDefaultClaim),
     subjectRights: config.subjectRights,
