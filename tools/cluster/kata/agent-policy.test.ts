@@ -66,3 +66,11 @@ test.each<[Change, string[]]>([
   const pod = { metadata: { name: 'warm-1', namespace: 'alder', ...metadata } };
   expect(mismatches(initdata.policy!, ociOf(pod, { ...MAIN, ...container }, version))).toEqual(forbidden);
 });
+
+test.each(['^(?!A)B$', '^(?<=A)B$', String.raw`^(A)\\1$`])(
+  "Kata's engine can't read the pattern %s",
+  async (pattern) => {
+    const changed = document.replace('^TERM=xterm$', () => pattern);
+    await expect(readInitdata(gzipSync(changed).toString('base64'))).rejects.toThrow('lookaround');
+  },
+);

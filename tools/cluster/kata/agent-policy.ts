@@ -9,6 +9,10 @@ import * as z from 'zod';
 export const CRI = 'io.kubernetes.cri';
 
 const Strings = z.array(z.string());
+/** Kata's engine has Rust's patterns, which lack these features of JavaScript's. */
+const Pattern = z
+  .string()
+  .refine((text) => !/\(\?<?[=!]|\\[1-9]/.test(text), 'a pattern has no lookaround or backreference');
 const PolicyData = z.object({
   containers: z.array(
     z.object({
@@ -22,7 +26,7 @@ const PolicyData = z.object({
     }),
   ),
   request_defaults: z.object({
-    CreateContainerRequest: z.object({ allow_env_regex: Strings }),
+    CreateContainerRequest: z.object({ allow_env_regex: z.array(Pattern) }),
     GetDiagnosticDataRequest: z.boolean(),
     ReadStreamRequest: z.boolean(),
   }),
