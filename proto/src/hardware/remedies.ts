@@ -1,11 +1,11 @@
 /** The remedy for each failed check of an attestation. The Vault's status and the plugin both give it. */
-import { chipLabel, type CheckName, type Guest } from '@scs/protocol/attestation';
+import { chipLabel, KEY_REVOKED, type CheckName, type Guest } from '@scs/protocol/attestation';
 
 const PROPOSE = 'kubectl symphony group propose NAME --reason TEXT';
 
 /** Whether other collateral may solve the problem. */
 export const isOfCollateral = (problem: string): boolean =>
-  /collateral|expired|certificates anew|TCB evaluation/.test(problem);
+  problem.startsWith(KEY_REVOKED) || /collateral|expired|TCB evaluation/.test(problem);
 
 const REMEDIES: Readonly<Record<CheckName, (guest: Guest) => string>> = {
   paravisor: () => 'Have it voted in, as docs/operate/hardware.md says under "Azure".',

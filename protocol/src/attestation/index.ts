@@ -10,6 +10,7 @@ export {
   isTurin,
   verifyReportSignature,
 } from './snp-certificates.ts';
+export { KEY_REVOKED } from './snp-guest.ts';
 export { encodeSnpReport, isVenice, parseSnpReport, unsupportedSnpReport, type SnpReport } from './snp-report.ts';
 export { START_NONCE, StartReport, startReportData } from './start-report.ts';
 export { isTcbSigner } from './tdx-collateral.ts';

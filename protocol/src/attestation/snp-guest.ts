@@ -21,6 +21,9 @@ import {
 import { cloudAsChip, type Guest, type ValidityPeriod } from './guest.ts';
 import { readCertificate, serialOf } from './x509.ts';
 
+/** The problem of a revoked key begins with this, which selects its remedy. */
+export const KEY_REVOKED = 'AMD has revoked its signing key';
+
 const isolationProblem = ({ vmpl, policy }: SnpReport): string | undefined => {
   // At any other level, more privileged software runs beneath the requester.
   if (vmpl !== 0) return `the report is from VMPL ${vmpl}, not 0`;
@@ -88,7 +91,7 @@ const processorOf = (report: SnpReport): string | undefined => {
 const revocationProblem = ([, pem = '']: readonly string[], revoked: readonly string[] = []): string | undefined => {
   const signer = revoked.length > 0 ? readCertificate(pem) : undefined;
   return signer && revoked.includes(serialOf(signer))
-    ? `AMD has revoked its signing key ${serialOf(signer)}; fetch the machine's certificates anew`
+    ? `${KEY_REVOKED} ${serialOf(signer)}; fetch the machine's certificates anew`
     : undefined;
 };
 
