@@ -168,6 +168,15 @@ describe('the checker', () => {
     expect(check(united('2017-03-08', '2017-03-01', ['absent']))).toThrow(/no column absent/);
   });
 
+  test('counts each column of a union as work, so that a small plan fills no memory', () => {
+    const columns = Array.from({ length: 60 }, (_, i) => `day${i}`);
+    const plan = united('2017-03-08', '2017-03-01');
+    plan.relations.push({ op: 'project', input: 5, columns: columns.map((name) => ({ name, value: column('day') })) });
+    for (let input = 6; input < 14; input++) plan.relations.push({ op: 'union', left: input, right: input, columns });
+    plan.statements[0]!.input = 14;
+    expect(() => circuitOf(resolvedJoin(plan), membersOf(plan, 2))).toThrow(/the joiner would need more/);
+  });
+
   test('X4: version 9 refuses a union as a master of that release does', () => {
     expect(() => checkFunctionVersions(united('2017-03-08', '2017-03-01'), 9)).toThrow(NO_PLAN);
     expect(() => checkFunctionVersions(united('2017-03-08', '2017-03-01'), 10)).not.toThrow();

@@ -99,6 +99,15 @@ const anybodySlot = ({ g, senders }: Inputs): Slot => {
   return { present: g.apply('less', g.zero, g.total(groupCounts)), columns: new Map() };
 };
 
+/** A union adds no gate, but a chain of them doubles the slots at each step. So it pays for the columns that it copies. */
+const unitedSlots = (g: Gates, names: readonly string[], slots: readonly Slot[]): readonly Slot[] => {
+  g.spend(slots.length * names.length);
+  return slots.map(({ present, columns }) => ({
+    present,
+    columns: new Map(names.map((name) => [name, columns.get(name)!])),
+  }));
+};
+
 const lowerRelation = (
   inputs: Inputs,
   relation: JoinerRelation,
@@ -111,10 +120,7 @@ const lowerRelation = (
       .flatMap((sender) => carriedSlots(inputs, relation, sender));
   if (relation.op === 'pair') return lowerPair(inputs, relation, earlier[relation.left]!, earlier[relation.right]!);
   if (relation.op === 'union')
-    return [...earlier[relation.left]!, ...earlier[relation.right]!].map(({ present, columns }) => ({
-      present,
-      columns: new Map(relation.columns.map((name) => [name, columns.get(name)!])),
-    }));
+    return unitedSlots(g, relation.columns, [...earlier[relation.left]!, ...earlier[relation.right]!]);
   if (relation.op === 'anybody') return [anybodySlot(inputs)];
   const slots = earlier[relation.input]!;
   if (relation.op === 'aggregate') return lowerAggregate(inputs, relation, slots);
