@@ -136,6 +136,7 @@ const OF_STATEMENTS = {
   'ends-pooled': 'warning',
   'integer-division': 'warning',
   'join-limit': 'warning',
+  'key-has-no-order': 'warning',
   'late-equality': 'warning',
   'month-of-thirty-days': 'warning',
   'ordered-by-bytes': 'warning',

@@ -35,6 +35,7 @@ const EXACT = lines(`
   SELECT channel, sum(revenue) FROM (SELECT revenue, channel, rank() OVER (PARTITION BY sale_id ORDER BY shown DESC) n FROM sales s JOIN ads a ON a.email = s.email AND shown <= sold) t WHERE n = 1 GROUP BY 1
   SELECT channel, sum(1.0 / n), sum(revenue * (1.0 / n)), sum(revenue / n) FROM (SELECT revenue, channel, count(*) OVER (PARTITION BY sale_id) n FROM ads a JOIN sales s ON a.email = s.email AND shown <= sold) t GROUP BY 1
   SELECT channel, count(*) FROM (SELECT channel, count(*) OVER (PARTITION BY sale_id) touches, row_number() OVER (PARTITION BY sale_id ORDER BY shown_at, ad_id) n FROM ${TOUCHES}) t WHERE n = 1 GROUP BY 1
+  SELECT channel, count(*) FROM (SELECT channel, row_number() OVER (PARTITION BY s.email ORDER BY sold_at, sale_id, shown_at DESC) n FROM sales s JOIN ads a USING (email)) t WHERE n = 1 GROUP BY 1
   SELECT tier, segment, count(*), count(DISTINCT coalesce(u.email, c.email)) FROM users u FULL JOIN customers c ON u.email = c.email GROUP BY 1, 2
   SELECT count(*), sum(cost), sum(revenue) FROM ads a FULL JOIN sales s ON s.email = a.email AND sold = shown
   SELECT kind, count(DISTINCT email), sum(v) FROM (SELECT email, 'ad' AS kind, cost AS v FROM ads UNION ALL SELECT email, 'sale', revenue * 1.5 FROM sales UNION ALL SELECT email, 'panel', 1 FROM panelists) e GROUP BY 1
@@ -142,6 +143,15 @@ describe('where subjects share addresses', () => {
   test.each(OF_SUBJECTS)('%s is refused with its rewrite', async (text) =>
     expect(await shared.suggestionFor(text, 'several subjects may share one email')).not.toMatch(/SELECT \w\.\w+_id/),
   );
+
+  test('a key in ORDER BY makes a rank a row number only if no rows tie in it, and decides no tie', async () => {
+    const firstBy = (partition: string): string =>
+      `SELECT count(*) FROM (SELECT rank() OVER (PARTITION BY ${partition} ORDER BY shown, ad_id) n FROM ${TOUCHES}) t WHERE n = 1`;
+    await shared.expectAnswer(firstBy('sale_id'));
+    const { statements } = await shared.plan(firstBy('sale_id'));
+    expect(statements[0]!.warnings).toMatchObject([{ code: 'key-has-no-order' }]);
+    await expect(shared.plan(firstBy('s.email'))).rejects.toThrow('Leave the key out of ORDER BY');
+  });
 
   test.each([
     [CROWDED, [2, 2], 'only 2 of the subjects who share one email'],

@@ -1,6 +1,6 @@
 /** Windows and DISTINCT ON over the rows of one person (ADR 0111). */
 import type { FuncCall, Node, SelectStmt, WindowDef } from 'libpg-query';
-import { msg, type Message } from '@scs/protocol/core';
+import { msg, noteOf, type Message } from '@scs/protocol/core';
 import { MAX_WINDOW_OFFSET, type Expression, type WindowFunction } from '@scs/protocol/sql';
 import { as, directionOf, findOwn, functionName, locationOf } from '../postgres/syntax-tree.ts';
 import { unify } from './operators.ts';
@@ -88,6 +88,12 @@ const reachOf = (keys: readonly Value[], { context, relation }: Scope): Sorting[
   return undefined;
 };
 
+/** The joiner never sees a key. Ties then go to the same group each time, which the statement did not ask for. */
+const warnOfKeyOrder = (key: Node, { context }: Scope): void => {
+  const text = `${context.postgres.deparse(key)} is a key, whose order SCS does not know. Among rows that tie without it, another may come first than in your database, and that can favour one group. If ties are common, order by a time or another column too.`;
+  context.warnings.push(noteOf('key-has-no-order', text));
+};
+
 /** `resolved` gives the expression that an item of ORDER BY stands for. */
 const sortingOf = (
   keys: readonly Value[],
@@ -106,6 +112,7 @@ const sortingOf = (
     const value = translate(resolved(node!), scope);
     if (!varies(value) || partition.map(keyOf).includes(keyOf(value.expression))) return [];
     if (value.type === 'subject') throw misusedIdentity(value, item);
+    if (value.type === 'key' && scope.context.report.matching) warnOfKeyOrder(node!, scope);
     return [{ value: value.expression, ...directionOf(as('SortBy', item)!) }];
   });
   return { partition, order, reach: reachOf(keys, scope) };

@@ -62,6 +62,13 @@ const firstMatches = (
   return undefined;
 };
 
+/** Rewrites a value over the columns of a projection's input. */
+export const inInputOf = ({ columns }: Extract<PersonRelation['operator'], { op: 'project' }>) =>
+  replacing(
+    columns.map(({ name }) => column(name)),
+    columns.map(({ value }) => value),
+  );
+
 /** Gives a relation in place of a join, with the `conditions` applied. `below` rewrites a value over the join's columns. */
 type JoinChange<Result> = (
   join: PersonRelation,
@@ -83,10 +90,7 @@ export const belowProjections = <Result extends Pick<Reduced, 'relation'>>(
     );
   }
   if (operator.op !== 'project') return change(relation, [], (value) => value);
-  const inInput = replacing(
-    operator.columns.map(({ name }) => column(name)),
-    operator.columns.map(({ value }) => value),
-  );
+  const inInput = inInputOf(operator);
   const result = belowProjections(inputs[0]!, added, (join, conditions, below) =>
     change(join, conditions, (value) => below(inInput(value))),
   );

@@ -11,10 +11,13 @@ import { aggregate, filter, pairedWith, project, type PersonRelation } from '../
 import { and, call, column, columnsIn, integer, origins, TRUE } from '../../algebra/value.ts';
 import type { Sorting } from '../../algebra/window.ts';
 import { Refusal, SUBJECT } from '../../refusal.ts';
-import { belowProjections, firstRowsOf, hasOneRowFor, readsAll } from './first-rows.ts';
+import { belowProjections, firstRowsOf, hasOneRowFor, inInputOf, readsAll } from './first-rows.ts';
 import { partition, type Pushdown } from './pushdown.ts';
 
 type Window = Extract<PersonRelation['operator'], { op: 'window' }>;
+
+const TIES_IN_A_KEY =
+  'A key stays in its Vault, so the joiner cannot tell which rows tie in it. Leave the key out of ORDER BY, or write row_number() to keep one row.';
 
 const named = (names: readonly string[]) => names.map((name) => ({ name, value: column(name) }));
 const isRank = ({ fn }: WindowFunction): boolean => fn === 'rank' || fn === 'denseRank';
@@ -32,7 +35,7 @@ const resultsOf = (rows: PersonRelation, keys: readonly Expression[], { order, f
     ]);
     return { relation, keys, values };
   }
-  const aggregates = functions.map(({ frame: _, fn, ...rest }) => ({
+  const aggregates = functions.map(({ frame: _frame, fn, ...rest }) => ({
     ...rest,
     fn: fn as 'count' | 'sum' | 'min' | 'max',
   }));
@@ -116,10 +119,19 @@ const withPartitionResults = (input: PersonRelation, window: Window): PersonRela
   return withColumns(relation, results, window);
 };
 
-/** A key after the first item of ORDER BY only breaks ties, and has no order of its own. */
-const withoutTieBreakers = ({ partition: keys, order }: Window, { facts }: PersonRelation): Sorting => {
-  const tieBreaker = order.findIndex(({ value }) => valuesOf(value, facts).type === 'key');
-  return { partition: keys, order: tieBreaker > 0 ? order.slice(0, tieBreaker) : order };
+/** A key after the first item of ORDER BY only breaks ties, and has no order of its own. Later items still count. */
+const withoutTieBreakers = ({ partition: keys, order }: Window, { facts }: PersonRelation): Sorting => ({
+  partition: keys,
+  order: order.filter(({ value }, i) => i === 0 || valuesOf(value, facts).type !== 'key'),
+});
+
+/** Whether no two rows of a person agree in all these values. A join repeats a row, and its key with it. */
+const areToldApart = (rows: PersonRelation, values: readonly Expression[]): boolean => {
+  const { operator, inputs } = rows;
+  if (hasOneRowFor(rows, values)) return true;
+  if (operator.op === 'project') return areToldApart(inputs[0]!, values.map(inInputOf(operator)));
+  if (operator.op === 'pairing' && operator.kind !== 'first') return inputs.every((one) => areToldApart(one, values));
+  return ['filter', 'window', 'join', 'pairing'].includes(operator.op) && areToldApart(inputs[0]!, values);
 };
 
 const withoutUnread = (relation: PersonRelation, read: readonly string[]): PersonRelation => {
@@ -145,7 +157,8 @@ export const withoutWindow = (
   const sorting = withoutTieBreakers(operator, input);
   const isFirst =
     functions.length === 1 && valuesOf(column(first.name), assuming(facts, and(...conditions))).high === 1;
-  const hasNoTies = first.fn === 'rowNumber' || (isRank(first) && sorting.order.length < operator.order.length);
+  const hasKey = isRank(first) && sorting.order.length < operator.order.length;
+  const hasNoTies = first.fn === 'rowNumber' || (hasKey && areToldApart(input, sorted));
   const isOfAllRows = ({ fn, frame }: WindowFunction): boolean =>
     ['count', 'sum', 'min', 'max'].includes(fn) && frame.start === null && frame.end === null;
 
@@ -153,6 +166,7 @@ export const withoutWindow = (
     const wanted = input.columns.filter((name) => read.includes(name));
     return project(firstRowsOf(input, sorting, wanted), [...named(wanted), { name: first.name, value: integer(1) }]);
   }
+  if (isFirst && hasKey && !hasNoTies) throw new Refusal('SqlUnsupported', TIES_IN_A_KEY, origins.get(operator));
   if (reach !== 'vault' && ((isFirst && isRank(first)) || functions.every(isOfAllRows)))
     return withPartitionResults(input, { ...operator, functions });
   const message = msg`Across Vaults, a window can aggregate a whole partition, or pick first rows by a row number or rank of 1 in WHERE. Any other window takes one table's own rows, before they are joined or grouped. Put it into a subquery of that table, with PARTITION BY ${SUBJECT}, vault.`;
