@@ -2,12 +2,13 @@
  * The program of the Deployment scs-rollout, which restarts the masters after `helm upgrade` and
  * waits until they are ready (ADR 0091). It never gives up, and says whom it waits for.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { brokenLinks, describeLink, errorFields, type Clock, type Logger } from '@scs/runtime';
 import type { Cluster } from '../../kube/client.ts';
 import * as kinds from '../../kube/kinds.ts';
 import type { Pod, StatefulSet } from '../../kube/objects.ts';
 import { decideRollout, hasMajority, isTurnOf, type MasterPod } from './decide-rollout.ts';
-import type { SeatReports } from './seat-reports.ts';
+import { readySince, SEATS, type SeatReports } from './seat-reports.ts';
 
 export interface RolloutContext {
   readonly cluster: Pick<Cluster, 'get' | 'delete'>;
@@ -19,7 +20,6 @@ export interface RolloutContext {
   readonly log: Pick<Logger, 'info' | 'warn'>;
 }
 const MARK = 'scp.symphony.foundation/rollout';
-const SEATS = [0, 1, 2];
 const LOOK_EVERY_MS = 2_000;
 /** The kubelet probes this pod's readiness no more often. */
 const WATCH_EVERY_MS = 5_000;
@@ -59,13 +59,12 @@ const podsOf = ({ cluster, namespace, reports }: RolloutContext): Promise<(Pod |
     ),
   );
 
-const stateOf = ({ metadata, status }: Pod, revision: string, now: number): MasterPod => {
-  const isLeaving = metadata.deletionTimestamp !== undefined;
-  const ready = status?.conditions?.find(({ type, status: holds }) => type === 'Ready' && holds === 'True');
+const stateOf = (pod: Pod, revision: string, now: number): MasterPod => {
+  const since = readySince(pod);
   return {
-    isOutdated: metadata.labels?.['controller-revision-hash'] !== revision,
-    readyForMs: ready && !isLeaving ? now - Date.parse(String(ready.lastTransitionTime)) : undefined,
-    isLeaving,
+    isOutdated: pod.metadata.labels?.['controller-revision-hash'] !== revision,
+    readyForMs: since === undefined ? undefined : now - since,
+    isLeaving: pod.metadata.deletionTimestamp !== undefined,
   };
 };
 
@@ -77,12 +76,14 @@ const mayRestartNow = (
 ): boolean => reports.remoteSeats.length === 0 || states[seat]?.readyForMs === undefined || isTurnOf(seat, clock.now());
 
 const NO_LINKS = 'no master reports its links, so only readiness counts: they run release 9, or port 8080 is blocked';
+const NO_MARK = `a master's StatefulSet is missing, or lacks this upgrade's annotation ${MARK}; apply the whole chart again`;
+const SEE_MASTERS = 'kubectl symphony masters says why';
 
 const logWait = ({ reports, log }: RolloutContext, unsettled: readonly number[]): void => {
   const links = brokenLinks(reports.links()).map(describeLink);
   const cause =
     unsettled.length > 0 ? 'not ready, so no other is restarted' : 'a link is down, so a restart would stop the group';
-  log.warn({ masters: unsettled, links }, `${cause}; kubectl symphony masters says why`);
+  log.warn({ masters: unsettled, links }, `${cause}; ${SEE_MASTERS}`);
 };
 
 /**
@@ -93,9 +94,15 @@ export const rollOut = async (context: RolloutContext): Promise<void> => {
   const { cluster, namespace, reports, clock, log } = context;
   const history = { hasRestarted: false, hadMajority: false };
   let loggedAt = clock.now();
+  const everyMinute = (complain: () => void): void => {
+    if (clock.now() - loggedAt < COMPLAIN_EVERY_MS) return;
+    loggedAt = clock.now();
+    complain();
+  };
   for (;;) {
     const revisions = await revisionsOf(context);
     if (!revisions) {
+      everyMinute(() => log.warn({ mark: context.mark }, NO_MARK));
       await clock.sleep(LOOK_EVERY_MS);
       continue;
     }
@@ -115,23 +122,45 @@ export const rollOut = async (context: RolloutContext): Promise<void> => {
       await cluster.delete(podRef(namespace, step.master), { uid: pods[step.master]!.metadata.uid! });
       history.hasRestarted = true;
       loggedAt = clock.now();
-    } else if (step.kind === 'wait' && clock.now() - loggedAt >= COMPLAIN_EVERY_MS) {
-      loggedAt = clock.now();
-      logWait(context, step.masters);
-    }
+    } else if (step.kind === 'wait') everyMinute(() => logWait(context, step.masters));
     await clock.sleep(LOOK_EVERY_MS);
   }
+};
+
+interface LogLine {
+  readonly level: 'info' | 'warn';
+  readonly fields: object;
+  readonly message: string;
+}
+
+/** Says why this pod is ready or not, which neither a drain nor Helm's --wait would. */
+const readinessLine = (reports: SeatReports): LogLine => {
+  if (reports.allowEviction())
+    return reports.links().length === 0
+      ? { level: 'warn', fields: {}, message: NO_LINKS }
+      : { level: 'info', fields: {}, message: 'one master may be evicted' };
+  const masters = reports.seatsDown();
+  const cause = masters.length > 0 ? 'not ready' : 'a link is down';
+  return {
+    level: 'warn',
+    fields: { masters, links: brokenLinks(reports.links()).map(describeLink) },
+    message: `${cause}, so drains of ready masters and helm --wait must wait; ${SEE_MASTERS}`,
+  };
 };
 
 /** Keeps the reports current after the rollout, because the PodDisruptionBudget goes by them. */
 export const watchSeats = async (context: RolloutContext): Promise<never> => {
   const { reports, clock, log } = context;
+  let logged: LogLine | undefined;
   for (;;) {
     const pods = await podsOf(context).catch((error: unknown) => {
-      log.warn(errorFields(error), 'the pods are not known, so seats in other clusters count as down');
+      log.warn(errorFields(error), 'the pods are not known, so all masters count as down');
       return [];
     });
     await reports.observe(pods);
+    const line = readinessLine(reports);
+    if (!isDeepStrictEqual(line, logged)) log[line.level](line.fields, line.message);
+    logged = line;
     await clock.sleep(WATCH_EVERY_MS);
   }
 };

@@ -7,6 +7,7 @@ import type { MasterPod } from './decide-rollout.ts';
 /** Returns a master's metrics, or undefined if it does not answer. */
 type ReadMetrics = (pod: Pod) => Promise<string | undefined>;
 
+export const SEATS = [0, 1, 2];
 const TIMEOUT_MS = 3_000;
 
 export const readMetricsOf: ReadMetrics = async ({ status }) => {
@@ -18,6 +19,12 @@ export const readMetricsOf: ReadMetrics = async ({ status }) => {
     .catch(() => undefined);
 };
 
+/** Returns when the pod became ready, or undefined if it is not, or is being deleted. */
+export const readySince = ({ metadata, status }: Pod): number | undefined => {
+  const ready = status?.conditions?.find(({ type, status: holds }) => type === 'Ready' && holds === 'True');
+  return ready && metadata.deletionTimestamp === undefined ? Date.parse(String(ready.lastTransitionTime)) : undefined;
+};
+
 export class SeatReports {
   readonly remoteSeats: readonly number[];
   readonly #localSeats: readonly number[];
@@ -25,9 +32,10 @@ export class SeatReports {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #fineSince = new Map<number, number>();
   #links: readonly MasterLink[] = [];
+  #pods: readonly (Pod | undefined)[] = [];
 
   constructor(localSeats: readonly number[], readMetrics: ReadMetrics, clock: Pick<Clock, 'now'>) {
-    this.remoteSeats = [0, 1, 2].filter((seat) => !localSeats.includes(seat));
+    this.remoteSeats = SEATS.filter((seat) => !localSeats.includes(seat));
     this.#localSeats = localSeats;
     this.#readMetrics = readMetrics;
     this.#clock = clock;
@@ -40,6 +48,7 @@ export class SeatReports {
   async observe(pods: readonly (Pod | undefined)[]): Promise<void> {
     const answers = await Promise.all(pods.map(async (pod) => pod && this.#readMetrics(pod)));
     const linesByMaster = answers.map((text) => text?.split('\n') ?? []);
+    this.#pods = pods;
     this.#links = linkTableOf(linesByMaster);
     const lines = linesByMaster.flat();
     for (const seat of this.remoteSeats) {
@@ -61,12 +70,21 @@ export class SeatReports {
     return { isOutdated: false, isLeaving: false, readyForMs };
   }
 
+  /** Returns the local masters that are not ready, and the remote ones that take no part. */
+  seatsDown(): number[] {
+    const isUp = (seat: number): boolean => {
+      const pod = this.#pods[seat];
+      return this.#fineSince.has(seat) || (pod !== undefined && readySince(pod) !== undefined);
+    };
+    return SEATS.filter((seat) => !isUp(seat));
+  }
+
   /**
-   * Whether remote seats and links allow the eviction of any local master. The PodDisruptionBudget
-   * can't tell the local masters apart, but it counts their readiness itself.
+   * Whether any local master may be evicted, for the PodDisruptionBudget can't tell them apart. It
+   * counts their readiness too. But if this pod stayed ready beside an unready master, the budget
+   * would need it, and its node could not be drained.
    */
   allowEviction(): boolean {
-    const doRemoteSeatsTakePart = this.#fineSince.size === this.remoteSeats.length;
-    return doRemoteSeatsTakePart && this.#localSeats.every((seat) => areOthersLinked(this.#links, seat));
+    return this.seatsDown().length === 0 && this.#localSeats.every((seat) => areOthersLinked(this.#links, seat));
   }
 }
