@@ -123,6 +123,17 @@ describe("N11: a submitter's homes", () => {
     expect(world.state.must('meta').epoch).toBe(epoch);
   });
 
+  test('G5: a move ends no running Task, and the new home admits neither it nor its nonce again', () => {
+    const world = anOpenWorld(genesis);
+    const task = aTask().named('running').epsilon('0.1');
+    const uid = world.submit(admissionAt(world, 0, task));
+    world.runTo(uid, 'dispatched');
+    accept(world, aMove(world));
+    const again = world.submit(admissionAt(world, 1, task));
+    expect(world.task(again).rejection?.code).toBe('NonceReused');
+    expect(world.runTo(uid, 'completed')).toMatchObject({ state: 'completed', namespace: 'north' });
+  });
+
   test("G5: the epoch's end does not repeat a move, and so undoes no later amendment", () => {
     const world = anOpenWorld(genesis);
     accept(world, aMove(world, [2]));
