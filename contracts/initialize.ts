@@ -243,14 +243,6 @@ export const publishCode = (
     abi: entryAbi('vector<u8>', 'vector<vector<u8>>'),
   });
 
-export const sendCoins = async (aptos: Aptos, sender: Account, recipient: string, amount: number): Promise<void> => {
-  await transact(aptos, sender, {
-    function: '0x1::aptos_account::transfer',
-    functionArguments: [recipient, amount],
-    abi: entryAbi('address', 'u64'),
-  });
-};
-
 const DEVNET_GAS = 1_000_000_000;
 
 /** The devnet's faucet gives gas to every account that the genesis names. */

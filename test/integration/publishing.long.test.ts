@@ -11,6 +11,7 @@ import { symphony } from '@scs/cli/testing/cli.ts';
 import { Ledger, loadGenesis } from '@scs/client/cluster';
 import { chainOf, genesisDigest } from '@scs/protocol/governance';
 import { startDevnet } from '../../contracts/devnet/testing/devnet.ts';
+import { CALM, Gateway } from '../../contracts/devnet/testing/gateway.ts';
 import { PACKAGES } from '../../contracts/packages.ts';
 import { compileForRelease, payloadOf } from '../../contracts/publish.ts';
 import { repository } from '../../tools/demo/folders.ts';
@@ -23,7 +24,8 @@ test('both packages are built before one account pays for all, and an interrupte
   const at = (path: string): string => join(home.path, path);
   const environment = { HOME: home.path, PATH: `${home.path}:/usr/bin:/bin` };
   const url = `${chain.url}/v1`;
-  const publish = () => symphony(['group', 'publish', '--release', home.path, '--chain-url', url], { environment });
+  const publish = (node = url) =>
+    symphony(['group', 'publish', '--release', home.path, '--chain-url', node], { environment });
 
   cpSync(join(repository, 'examples/hospitals'), home.path, { recursive: true });
   const example = readFileSync(at('group.yaml'), 'utf8');
@@ -55,10 +57,21 @@ test('both packages are built before one account pays for all, and an interrupte
   writeFileSync(order, whole.replace('0xa11ceb0b', '0x00000000'));
   expect(await publish()).toMatchObject({ code: 1 });
   writeFileSync(order, whole);
-  expect(await publish()).toMatchObject({
-    code: 0,
-    err: `Building the package order with aptos ${APTOS.cli} ...\nPublishing the package order ...`,
-  });
+
+  // A node passes the first master's APT on, and reports a failure.
+  using gateway = await new Gateway(chain).listen();
+  gateway.script = () => {
+    // One transaction publishes, and two initialise.
+    const isFunding = gateway.asked.filter((path) => path === '/v1/transactions').length > 3;
+    gateway.conditions = { ...CALM, lying: isFunding ? 1 : 0, lies: ['invalid'] };
+    return undefined;
+  };
+  const lied = await publish(gateway.url);
+  expect(lied.err).toContain(
+    `Building the package order with aptos ${APTOS.cli} ...\nPublishing the package order ...`,
+  );
+  expect(lied).toMatchObject({ code: 1, err: expect.stringMatching(/curl URL\/transactions\/by_hash\/0x\w{64}/) });
+  expect(await publish()).toMatchObject({ code: 0, err: '' });
   expect(await publish()).toMatchObject({ code: 0, err: '' });
 
   const ledger = new Ledger(url, genesis);

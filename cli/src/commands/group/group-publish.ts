@@ -4,7 +4,6 @@
  * The publisher is the Aptos account that owns the contracts, so `contract` is also its address.
  * Gas is paid in APT, whose base unit is the octa.
  */
-import type { Account } from '@aptos-labs/ts-sdk';
 import {
   contractGenesisOf,
   ContractsError,
@@ -12,7 +11,6 @@ import {
   initializeScs,
   publishCode,
   publishedModule,
-  sendCoins,
   startOrder,
 } from '@scs/contracts/initialize.ts';
 import { PACKAGES } from '@scs/contracts/packages.ts';
@@ -59,10 +57,11 @@ const awaitMasters = async (invocation: Invocation, namespaceFlag: string, { hom
 const publish = async (
   invocation: Invocation<'release'>,
   ledger: Ledger,
-  publisher: Account,
+  seed: string,
   genesis: Genesis,
 ): Promise<void> => {
   const { aptos } = ledger;
+  const publisher = accountOf(seed);
   const { contract } = chainOf(genesis);
   await ledger.check();
   await ledger.catchUp();
@@ -90,7 +89,7 @@ const publish = async (
   // The publisher knows its own build, so it needs no warning about it.
   await requireSafeContracts(ledger, genesis, () => {});
   for (const address of unfunded) {
-    await sendCoins(aptos, publisher, address, OCTAS_PER_MASTER);
+    await ledger.call(seed, { address: '0x1', name: 'aptos_account::transfer', args: [address, OCTAS_PER_MASTER] });
     invocation.out(`A master's gas account, ${address}, has ${APT_PER_MASTER} APT.`);
   }
 };
@@ -113,8 +112,8 @@ A second run does only what is missing.`,
     if (!genesis.chain) throw noChainError();
     const { contract, chainId } = genesis.chain;
     const keys = folder.at('keys', 'publisher');
-    const publisher = accountOf(await readSeed(keys, 'account.key'));
-    if (publisher.accountAddress.toStringLong() !== contract)
+    const seed = await readSeed(keys, 'account.key');
+    if (accountOf(seed).accountAddress.toStringLong() !== contract)
       throw new ScsError(
         'WrongKey',
         `${keys} is not the key of ${contract}, which the genesis names. Put that key there.`,
@@ -125,7 +124,7 @@ A second run does only what is missing.`,
     const isInCluster = chainId === CHAIN_IDS.devnet && !chainUrlOf(invocation);
     using devnet = isInCluster ? await openDevnet(invocation, namespaceFlag) : undefined;
     const ledger = new Ledger(devnet ? `http://${devnet.address}/v1` : requiredUrl(invocation), genesis, invocation);
-    await publish(invocation, ledger, publisher, genesis).catch((cause: unknown) => {
+    await publish(invocation, ledger, seed, genesis).catch((cause: unknown) => {
       if (!(cause instanceof ContractsError)) throw toChainError('the contracts', cause, contract);
       throw relayedError(
         cause.fault.code,
