@@ -23,7 +23,7 @@ const newcomersIn = ({ answer, sums }: EstimatedAggregate): number => {
   return Math.max(0, (count.values[0] ?? 0) - total(expected)) + count.deviation;
 };
 
-/** What clipping may have taken from newcomers, as a share of what the sum kept. Zero under its own histogram. */
+/** Estimates the newcomers' loss to clipping, as a share of what the sum kept. Zero under its own histogram. */
 export const lostToNewcomers = (estimated: EstimatedAggregate, index: number): number => {
   const { losses, plain } = estimated.sums[index]!;
   const histogram = estimated.answer.histograms?.[index];
