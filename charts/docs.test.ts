@@ -53,8 +53,11 @@ const anchorOf = (heading: string): string =>
     .toLowerCase()
     .replaceAll(/[^\w -]/g, '')
     .replaceAll(' ', '-');
-const anchorsIn = (file: string): readonly string[] =>
-  [...read(file).matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => anchorOf(heading));
+/** A renamed heading keeps its old anchor as `<a id="old"></a>`. */
+const anchorsIn = (file: string): readonly string[] => [
+  ...[...read(file).matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => anchorOf(heading)),
+  ...[...read(file).matchAll(/<a id="([\w-]+)">/g)].map(([, id = '']) => id),
+];
 const folders = readdirSync(root);
 const sources = globSync('**/*.{ts,move,md,proto,sql}', {
   cwd: root,
