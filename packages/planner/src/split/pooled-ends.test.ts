@@ -3,6 +3,7 @@ import { planned } from '../testing/few-rows.ts';
 import { afterFindings, bins } from '../testing/findings.ts';
 
 const totalOver = (window: string): string => `SELECT day, sum(count(*)) OVER (${window}) FROM sale GROUP BY 1`;
+const DAYS = '(SELECT day, count(*) n FROM sale GROUP BY 1) d';
 
 // The first search leaves the days from 1900-02-16 to 1900-08-15. The second numbers their weeks and days from 1.
 test.each([
@@ -28,6 +29,18 @@ test.each([
   ],
   ['WITH d AS (SELECT day, count(*) n FROM sale GROUP BY 1) SELECT sum(n) OVER (ORDER BY day) FROM d', true],
   ['SELECT DISTINCT d, count(*) OVER (ORDER BY d) FROM (SELECT min(day) d FROM sale GROUP BY subject) f', true],
+  [`SELECT day, sum(n) OVER (ORDER BY day) / sum(n) OVER () FROM ${DAYS}`, true],
+  [
+    'WITH d AS (SELECT day, count(*) n FROM sale WHERE n > 1 GROUP BY 1) SELECT sum(n) OVER (ORDER BY day) FROM d',
+    true,
+  ],
+  [totalOver("PARTITION BY date_trunc('month', day) ORDER BY day"), false],
+  [`SELECT sum(n) OVER (PARTITION BY m ORDER BY day) FROM (SELECT *, extract(month FROM day) m FROM ${DAYS}) e`, false],
+  [`SELECT sum(n) OVER (ORDER BY day) FROM ${DAYS} WHERE day >= '2026-03-01'`, false],
+  [`SELECT sum(n) FILTER (WHERE day >= '2026-03-01') OVER (ORDER BY day) FROM ${DAYS}`, false],
+  [`SELECT sum(n) OVER (ORDER BY day), sum(n) OVER (ORDER BY day ROWS 6 PRECEDING) FROM ${DAYS}`, false],
+  [`${totalOver('ORDER BY day')} HAVING count(*) > 100`, false],
+  ['SELECT day, sum(avg(n)) OVER (ORDER BY day) FROM sale GROUP BY 1', false],
   [totalOver(''), false],
   [totalOver('ORDER BY count(*)'), false],
   [totalOver('ORDER BY day ROWS 6 PRECEDING'), false],

@@ -5,17 +5,18 @@
  * The first cell then also holds all earlier rows, which a running total adds up anyway. The rows beyond the other end
  * share a cell that the answer hides.
  */
-import type { Node, SelectStmt, SortBy } from 'libpg-query';
+import type { Node } from 'libpg-query';
 import { noteOf } from '@scs/protocol/core';
 import type { Dimension, Expression } from '@scs/protocol/sql';
 import { aggregate, hasOneRowPerSubject } from '../algebra/relation.ts';
 import { toConstant } from '../algebra/value-set.ts';
 import { call, column, constant, keyOf, TRUE } from '../algebra/value.ts';
-import { fingerprint, type GroupKey, type Scope, type Target } from '../bind/scope.ts';
+import type { GroupKey, Scope } from '../bind/scope.ts';
 import type { PooledEnd } from '../formats/presentation.ts';
-import { as, directionOf, findAll, findOwn, functionName, lastName } from '../postgres/syntax-tree.ts';
+import { directionOf, findOwn } from '../postgres/syntax-tree.ts';
 import { plansWith } from '../version.ts';
 import { axisOf, countsIn, foundNumbers, hasFoundValue, type Axis } from './found-values.ts';
+import { runningOrder, type GroupingSelect } from './running-order.ts';
 import { evenSieve, hullOf, type Span } from './sieves.ts';
 
 /** The parts of the remaining budget. The first search needs little, since the pooled cells catch what it misses. */
@@ -23,31 +24,6 @@ const SHARES = { coarse: 0.1, ends: 0.2 };
 const WEEK = 7;
 /** The last days of the rows may be too small a part of their week to stand out. */
 const SPARE_DAYS = 2;
-
-export interface GroupingSelect {
-  readonly select: SelectStmt;
-  readonly targets: readonly Target[];
-}
-
-/** The order of the first window that adds up the SELECT's cells along this key. */
-const runningOrder = ({ node }: GroupKey, { select, targets }: GroupingSelect, scope: Scope): SortBy | undefined => {
-  const { outermost, named } = scope.context;
-  const isKey = (other: Node): boolean => fingerprint(other, scope.bindings) === fingerprint(node, scope.bindings);
-  const names = targets.filter((target) => isKey(target.node)).map(({ name }) => name);
-  const privateQueries = [...named.values()].filter(({ planned }) => planned?.kind === 'private');
-  const withinPeople = new Set(findAll('FuncCall', [select.fromClause, privateQueries.map((one) => one.definition)]));
-  const own = new Set(findOwn('FuncCall', select.targetList));
-  const definitions = findAll('WindowDef', outermost);
-  for (const one of findAll('FuncCall', [select, outermost])) {
-    const { over } = one;
-    if (!over || functionName(one) !== 'sum' || withinPeople.has(one)) continue;
-    const window = { ...definitions.find(({ name }) => name === (over.name ?? over.refname)), ...over };
-    const order = as('SortBy', window.orderClause?.[0]);
-    if (!order || window.startOffset) continue;
-    if (own.has(one) ? isKey(order.node!) : names.includes(lastName(as('ColumnRef', order.node)?.fields))) return order;
-  }
-  return undefined;
-};
 
 interface Search {
   readonly axis: Axis;
