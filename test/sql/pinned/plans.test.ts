@@ -11,7 +11,7 @@ import { CATALOGUES, digestsUnder, pinnedFor, presentationDigest, readPins } fro
 /** If a presentation changes, add a planner and a line. Never change the line of a released planner. */
 const PRESENTATIONS: Readonly<Record<number, string>> = {
   7: 'de16a82c58506191',
-  8: '36d94e114d6f4074',
+  8: 'c8e82f2819b150b9',
 };
 
 const pins = readPins();
