@@ -29,6 +29,10 @@ test.each([
   ],
   ['WITH d AS (SELECT day, count(*) n FROM sale GROUP BY 1) SELECT sum(n) OVER (ORDER BY day) FROM d', true],
   ['SELECT DISTINCT d, count(*) OVER (ORDER BY d) FROM (SELECT min(day) d FROM sale GROUP BY subject) f', true],
+  [
+    'WITH f AS (SELECT min(day) AS day FROM sale WHERE n > 1 GROUP BY subject) SELECT DISTINCT day, count(*) OVER (ORDER BY day), count(*) OVER () FROM f',
+    true,
+  ],
   [`SELECT day, sum(n) OVER (ORDER BY day) / sum(n) OVER () FROM ${DAYS}`, true],
   [
     'WITH d AS (SELECT day, count(*) n FROM sale WHERE n > 1 GROUP BY 1) SELECT sum(n) OVER (ORDER BY day) FROM d',
