@@ -27,6 +27,7 @@ import {
 } from './steps.ts';
 
 const SETTLED = /^ok +chain +chain +the contract on the chain accepted/m;
+const CHECK_NODE = 'kubectl symphony group attest check --node $NODE_NAME -n $NAME';
 const IN_BOTH = `SELECT count(DISTINCT email) AS in_both
   FROM clinic.contact(vaults => 'alder/hospital') a JOIN clinic.contact(vaults => 'birch/hospital') b USING (email)`;
 /** This is more than six standard deviations of the join's noise. */
@@ -137,8 +138,14 @@ test.for([
   const { settings } = site.hosts.snp;
   const before = { ...settings };
   Object.assign(settings, change, { bootMs: 0 });
-  const check = withMirror(site, 'kubectl symphony group attest check --node $NODE_NAME -n $NAME');
+  const check = withMirror(site, CHECK_NODE);
   expect(await refusalOf(site.alder, check).finally(() => Object.assign(settings, before))).toMatch(named);
+});
+
+test('the check names the causes of an empty TDX quote', async () => {
+  site.hosts.tdx.evidence = () => JSON.stringify({ cc_eventlog: null, quote: '' });
+  const check = withMirror(site, CHECK_NODE);
+  expect(await refusalOf(site.birch, check)).toMatch(/^attested +NO.*an empty TDX quote.*qgsd/m);
 });
 
 test('the pages have no other blocks than these, which need real machines or have trials of their own', () => {
