@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { repository } from '../../../tools/release/artefact.ts';
+import { BLOCKS } from '../../kata/manual-blocks.ts';
 import { assertCountNear } from '../../release/install/page.ts';
 import { startSite, type Site } from './site.ts';
 import {
@@ -14,9 +15,7 @@ import {
   bondMasters,
   checkMachine,
   foundGroup,
-  hardware,
   importContacts,
-  install,
   invite,
   joinAsAnalyst,
   joinAsEnterprises,
@@ -85,15 +84,15 @@ test('the operator founds the group, and the members join', { timeout: 1_200_000
 
 test("each Vault's enclaves are accepted, with the collateral that its agent has fetched", async () => {
   await atEachEnterprise(site, async (enterprise) => {
-    await enterprise.run(install.block('The first question'));
-    const printed = await enterprise.run(withMirror(site, install.block('Check the enclaves')));
+    await enterprise.run(BLOCKS.openVault);
+    const printed = await enterprise.run(withMirror(site, BLOCKS.checkEnclaves));
     expect(printed).toMatch(/^registered +yes[^]*^vault +yes/m);
     expect(await enterprise.run('kubectl -n $NAME describe vault')).toContain(enterprise.variables['MEASUREMENT']);
   });
 });
 
 test('the first question is answered and settled', async () => {
-  const printed = await site.institute.run(install.block('Ask'));
+  const printed = await site.institute.run(BLOCKS.ask);
   expect(printed).toContain('answered by 2 of 2 Vaults');
   expect(printed).toMatch(SETTLED);
 });
@@ -118,7 +117,7 @@ describe('a join', () => {
   });
 
   test('is settled with its joiner on TDX, after a file of collateral was supplied by hand and removed', async () => {
-    const supply = hardware.block('Without a way out');
+    const supply = BLOCKS.supplyCollateral;
     await atEachEnterprise(site, (enterprise) =>
       enterprise.run(`echo old > collateral/old.pem\n${supply}\nrm collateral/old.pem\n${supply}
 kubectl -n $NAME patch vault hospital --type merge -p '{"spec": {"matching": {"hosts": ["birch"]}}}'
@@ -146,10 +145,4 @@ test('the check names the causes of an empty TDX quote', async () => {
   site.hosts.tdx.evidence = () => JSON.stringify({ cc_eventlog: null, quote: '' });
   const check = withMirror(site, CHECK_NODE);
   expect(await refusalOf(site.birch, check)).toMatch(/^attested +NO.*an empty TDX quote.*qgsd/m);
-});
-
-test('the pages have no other blocks than these, which need real machines or have trials of their own', () => {
-  expect(new Set(hardware.untaken())).toEqual(new Set(['Confirm a measurement', 'The genesis', "AMD's processors"]));
-  // The first is skopeo's. The trial `staging` of a release runs all three.
-  expect(install.untaken()).toEqual(['Before you begin', 'A staging group without hardware', 'Ask the staging group']);
 });

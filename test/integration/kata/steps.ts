@@ -7,12 +7,9 @@ import { accountOf } from '@scs/client/cluster';
 import { parseSym } from '@scs/protocol/core';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { call } from '../../../contracts/devnet/testing/devnet.ts';
-import { ManualPage } from '../../group/manual-page.ts';
 import { handOver } from '../../group/seats-page.ts';
+import { BLOCKS } from '../../kata/manual-blocks.ts';
 import type { Party, Site } from './site.ts';
-
-export const hardware = new ManualPage('docs/operate/hardware.md');
-export const install = new ManualPage('docs/operate/install-full.md');
 
 const HOLDER = testKey('holder');
 const OCTAS_PER_APT = 1e8;
@@ -21,7 +18,7 @@ const OCTAS_PER_APT = 1e8;
 export const atEachEnterprise = <T>({ alder, birch }: Site, work: (enterprise: Party) => Promise<T>): Promise<T[]> =>
   Promise.all([alder, birch].map(work));
 
-export const found = (pattern: RegExp, printed: string): string => {
+const found = (pattern: RegExp, printed: string): string => {
   const [, value] = pattern.exec(printed) ?? expect.unreachable(`${pattern} is not in:\n${printed}`);
   return value!;
 };
@@ -70,13 +67,11 @@ const sendSym = async (site: Site, address: string, sym: string): Promise<void> 
 };
 
 export const unpack = async ({ operator, institute, alder, birch }: Site): Promise<void> => {
-  for (const party of [operator, institute, alder, birch]) await party.run(install.block('Before you begin', 'tar -x'));
+  for (const party of [operator, institute, alder, birch]) await party.run(BLOCKS.unpack);
 };
 
 export const makeInitdata = async ({ operator, alder, birch, kataTools }: Site): Promise<void> => {
-  const printed = await operator.run(
-    edited(hardware.block('Initdata'), '--out policy', `--out policy --kata ${kataTools}`),
-  );
+  const printed = await operator.run(edited(BLOCKS.initdata, '--out policy', `--out policy --kata ${kataTools}`));
   expect(printed).not.toContain('Warning');
   operator.variables['ALLOW'] = found(/--allow (\S+)/, printed);
   for (const enterprise of [alder, birch]) handOver('initdata.toml', operator, enterprise);
@@ -88,7 +83,7 @@ export const withMirror = ({ mirrors }: Site, block: string): string =>
 
 /** Returns what the check printed. */
 export const checkMachine = async (site: Site, enterprise: Party): Promise<string> => {
-  const block = edited(hardware.block('Check a machine'), 'kata-qemu-snp', '$CLASS');
+  const block = edited(BLOCKS.checkMachine, 'kata-qemu-snp', '$CLASS');
   const printed = await enterprise.run(withMirror(site, block));
   enterprise.variables['MEASUREMENT'] = found(/^measurement +(\w+)/m, printed);
   enterprise.variables['CHIP'] = found(/^chip +(\w+)/m, printed);
@@ -108,7 +103,7 @@ columns:
 export const foundGroup = async (site: Site): Promise<void> => {
   const { operator, alder, birch, testnet } = site;
   appendFileSync(join(operator.folder, 'kit/examples/hospitals/tables.yaml'), CONTACTS);
-  writeYaml(operator, 'group.yaml', install.block('Found the group', 'profile: hardware'), {
+  writeYaml(operator, 'group.yaml', BLOCKS.groupFile, {
     'enclave.roots': ['collateral/Genoa.pem', 'collateral/intel.pem'],
     'chain.urls': [testnet.url, testnet.url, testnet.url],
     'chain.holders.0.address': HOLDER.address,
@@ -122,7 +117,7 @@ export const foundGroup = async (site: Site): Promise<void> => {
   // Unquoted, the variable gives each kind of machine an --allow of its own.
   operator.variables['MEASUREMENT'] = [alder, birch].map(({ variables }) => variables['MEASUREMENT']).join(' --allow ');
 
-  const block = install.block('A rehearsal with one operator');
+  const block = BLOCKS.rehearsal;
   const publisher = found(
     /Send 16 APT to the publisher, (0x\w+), and run this again/,
     await refusalOf(operator, block),
@@ -136,7 +131,7 @@ export const foundGroup = async (site: Site): Promise<void> => {
 };
 
 export const bondMasters = async (site: Site): Promise<void> => {
-  const [, keygen, stake] = install.block('Found the group', 'account stake').split('\n');
+  const [, keygen, stake] = BLOCKS.bondMaster.split('\n');
   for (const seat of [0, 1, 2]) {
     await sendSym(site, found(/(0x\w{64})/, await site.operator.run(`SEAT=${seat}\n${keygen}`)), '50');
     await site.operator.run(`SEAT=${seat}\n${stake}`);
@@ -144,31 +139,30 @@ export const bondMasters = async (site: Site): Promise<void> => {
 };
 
 export const invite = async ({ operator, institute, alder, birch }: Site): Promise<void> => {
-  await operator.run(install.block('Invite the members'));
+  await operator.run(BLOCKS.invite);
   for (const member of [institute, alder, birch]) handOver(`${member.variables['NAME']}.invitation`, operator, member);
 };
 
 export const joinAsAnalyst = async (site: Site): Promise<void> => {
-  const [, joining, ...rest] = install.block('An analyst joins').split('\n');
+  const [, joining, ...rest] = BLOCKS.joinAsAnalyst.split('\n');
   await sendSym(site, found(/address (0x\w{64})/, await site.institute.run(joining!)), '100');
   await site.institute.run(rest.join('\n'));
 };
 
 export const joinAsEnterprises = async (site: Site): Promise<void> => {
-  const heading = 'An enterprise joins';
   for (const enterprise of [site.alder, site.birch]) {
     const { variables } = enterprise;
-    writeYaml(enterprise, 'site.yaml', install.block(heading, 'runtimeClassName'), {
+    writeYaml(enterprise, 'site.yaml', BLOCKS.siteFile, {
       runtimeClassName: variables['CLASS'],
       'hardware.collateral.mirror': site.mirrors.pods,
     });
-    const [, joining, checkCode] = install.block(heading, 'check-code').split('\n');
+    const [, joining, checkCode] = BLOCKS.apply.split('\n');
     const address = found(/(0x\w{64}) cannot pay/, await refusalOf(enterprise, joining!));
     variables['ADDRESS'] = address;
     await enterprise.run(checkCode!);
     await sendSym(site, address, '800');
-    await enterprise.run(install.block(heading, 'helm upgrade'));
-    const admit = `NAME=${variables['NAME']} ADDRESS=${address}\n${install.block(heading, 'group admit')}`;
+    await enterprise.run(BLOCKS.installAgent);
+    const admit = `NAME=${variables['NAME']} ADDRESS=${address}\n${BLOCKS.admit}`;
     expect(await site.operator.run(admit)).toContain('is a member');
   }
 };
