@@ -1,5 +1,13 @@
 /** `make docs` builds the manual as a site. Its tools go into the tool cache. */
-import { cpSync, mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { installPackages } from '../host/conda.ts';
@@ -17,6 +25,12 @@ const MERMAID = {
   integrity: 'sha512-cII7fR5OzFkskAY3AYYOR7q0Hk3ZFEZS4Gu3h5tSxgHnOpoyhpzYScPUifyOx2voCuIGpjkQKPJ2NxjTiozXKQ==',
 };
 
+/**
+ * mdBook only warns of a text such as <name>, which a browser would hide as a tag. It also warns of
+ * a search index over 10 MB, which is no fault: a browser loads that only for a search.
+ */
+const PROBLEM = /WARN(?! search index is very large)/;
+
 const findMdBook = async (): Promise<string> => {
   if (process.platform === 'linux' && process.arch === 'x64') {
     const install = () => installPackages('mdBook', join(import.meta.dirname, 'mdbook.lock'));
@@ -25,6 +39,13 @@ const findMdBook = async (): Promise<string> => {
   const installed = findIn(pathFolders(), 'mdbook');
   if (installed) return installed;
   throw new Error('There is no mdbook on the PATH. Install mdBook 0.5, as with `brew install mdbook`.');
+};
+
+/** As a script of its own, the ranking could load after a search that the page's URL starts. */
+const addRanking = (site: string): void => {
+  const [library] = globSync('elasticlunr*.js', { cwd: site });
+  if (library === undefined) throw new Error(`mdBook wrote no elasticlunr*.js to ${site}. Use mdBook 0.5.`);
+  appendFileSync(join(site, library), `\n${readFileSync(join(import.meta.dirname, 'ranking.js'), 'utf8')}`);
 };
 
 /** Replaces the content of `folder`. */
@@ -43,8 +64,8 @@ export const buildSite = async (folder: string): Promise<void> => {
     cpSync(join(mermaid, 'LICENSE'), join(book.path, 'src/mermaid-licence.txt'));
     cpSync(join(repository, 'packages/console/page/icon.svg'), join(book.path, 'theme/favicon.svg'));
     const { code, stderr } = await tryRun(mdBook, ['build', '--dest-dir', folder, book.path]);
-    // mdBook only warns of a text such as <name>, which a browser would hide as a tag.
-    if (code !== 0 || stderr.includes('WARN')) throw new Error(`mdBook found problems:\n${stderr}`);
+    if (code !== 0 || PROBLEM.test(stderr)) throw new Error(`mdBook found problems:\n${stderr}`);
+    addRanking(folder);
   });
 };
 

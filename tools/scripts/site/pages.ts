@@ -43,16 +43,22 @@ class Summary {
     this.#pages = pages;
   }
 
-  addSection(heading: string, files: readonly string[]): void {
+  addPart(heading: string, files: readonly string[]): void {
     this.#lines.push(`\n# ${heading}`);
     for (const file of files) this.#addPage(file, '');
+  }
+
+  /** The navigation shows these pages only after a click on the heading. */
+  addFolded(heading: string, files: readonly string[]): void {
+    this.#lines.push(`- [${heading}]()`);
+    for (const file of files) this.#addPage(file, '  ');
   }
 
   text(): string {
     return `${this.#lines.join('\n')}\n`;
   }
 
-  /** Skips a file that is no page. The design documents are nested below their own index. */
+  /** Skips a file that is no page. The design documents follow their own index. */
   #addPage(file: string, indent: string): void {
     const text = this.#pages.get(file);
     if (text === undefined || this.#listed.has(file)) return;
@@ -60,19 +66,22 @@ class Summary {
     const title = PAGE_TITLE.exec(text)?.[1] ?? file;
     this.#lines.push(`${indent}- [${title}](${file})`);
     if (file !== DESIGN_INDEX) return;
-    for (const linked of linksIn(file, text)) if (linked.startsWith('docs/design/')) this.#addPage(linked, '  ');
+    for (const linked of linksIn(file, text)) if (linked.startsWith('docs/design/')) this.#addPage(linked, indent);
   }
 }
 
-/** Lists the index's sections with their pages, and then all other pages. */
+const headingOf = (section: string): string => section.split('\n')[0]!;
+
+/** Lists the index's sections with their pages, and then all other pages. Subsections are folded. */
 const summaryOf = (pages: Pages): string => {
   const summary = new Summary(pages);
   const [_introduction, ...sections] = pages.get(INDEX)!.split(/^## /m);
   for (const section of sections) {
-    const heading = section.split('\n')[0]!;
-    summary.addSection(heading, linksIn(INDEX, section));
+    const [start = '', ...subsections] = section.split(/^### /m);
+    summary.addPart(headingOf(start), linksIn(INDEX, start));
+    for (const subsection of subsections) summary.addFolded(headingOf(subsection), linksIn(INDEX, subsection));
   }
-  summary.addSection('Other pages', [...pages.keys()].toSorted());
+  summary.addFolded('Other pages', [...pages.keys()].toSorted());
   return summary.text();
 };
 
