@@ -272,7 +272,7 @@ topics:
           appointed last. Any other statement was signed by another key, or for another genesis.
         fix: |-
           Sign a Task again with `kubectl symphony submit -f`. For a Vault,
-          [appoint the agent's key](operate/operations.md#the-agents-key). Otherwise check `--keys` and `--genesis`.
+          [appoint the agent's key](reference/operations.md#rotate-the-agents-key). Otherwise check `--keys` and `--genesis`.
       AuthorizationMissing:
         cause: A task that costs SYM carries no signature.
         fix: Submit it by `kubectl symphony submit`, or sign it by `kubectl symphony sign -f task.yaml`.
@@ -2704,7 +2704,7 @@ topics:
       ArchiveIncomplete:
         cause: |-
           This master lacks decided blocks or forgotten records. Either it began with a snapshot, or a file of
-          [its archive](operate/operations.md#retention-and-the-archive) is gone or damaged; its log then names the file
+          [its archive](reference/operations.md#retention-and-the-archive) is gone or damaged; its log then names the file
           (`ArchiveMissing`, `ArchiveDamaged`). The master asks the other two in turns and checks the blocks by their
           certificates. So this ends by itself if one of them has the blocks, and `kubectl symphony masters` counts
           down. No decision needs these files. `kubectl symphony masters replay` from this master needs the blocks, and a Vault
@@ -2719,7 +2719,7 @@ topics:
         fix: Enlarge that PersistentVolumeClaim. A master whose volume is full stops deciding.
       ArchiveNotSent:
         cause: |-
-          A master can't move files of its archive to [the bucket](operate/operations.md#a-bucket-for-the-archive). Its
+          A master can't move files of its archive to [the bucket](reference/operations.md#a-bucket-for-the-archive). Its
           log has the cause, after "files of the archive stay on the volume": missing access keys, a missing permission,
           or a store that does not answer. Nothing is lost, and the master sends the files once it can.
         fix: Fix it before the volume is full.
