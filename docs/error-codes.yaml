@@ -870,7 +870,7 @@ topics:
         fix: Give a band within the range in the message.
       KeysMissing:
         cause: The command needs a key, and found none.
-        fix: Give `--keys FOLDER`, or set `SCS_KEYS`.
+        fix: Give `--keys FOLDER`, or set `SCS_KEYS`. An analyst gets keys by `kubectl symphony join --invitation FILE`.
       KeyFolderKind:
         cause: The key folder belongs to another kind of party.
         fix: Give the kind of folder that the message names.

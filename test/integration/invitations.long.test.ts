@@ -215,7 +215,7 @@ test('N4: an analyst who has lost its key gets a new one, which an owner accepts
 });
 
 test('N4: a dismissed analyst loses its access, and its key does not come back with an invitation', async () => {
-  await expect(operator('dismiss', 'elm', '--yes')).rejects.toThrow('use propose --dismiss');
+  await expect(operator('dismiss', 'elm', '--yes')).rejects.toThrow('use group propose --dismiss');
   await expect(operator('dismiss', 'mill')).rejects.toThrow('Add --yes');
   expect(await may('laptop', 'create', 'tasks')).toBe(true);
   await operator('dismiss', 'mill', '--yes');

@@ -2,7 +2,7 @@
  * The Vault process (Data Sovereignty Service). Its commands are:
  *
  *   serve   (the default)
- *   import [--domain <d>] [--check] [--mapping <JSON>] [--format csv] [--encoding <e>] [file]
+ *   import [--table <t>] [--check] [--mapping <JSON>] [--format csv] [--encoding <e>] [file]
  *     [--subject <column>] [--time-zone <zone>] [--grant <usages> --basis <text>]
  *     [--changed <rule>] [--replace <period> [--as-source <name>]]
  *   import --consents [--check] [--mapping <JSON>] [--time-zone <zone of local times>] [file]
@@ -16,7 +16,7 @@
  *   payouts [--proofs]
  *   consent --subject <s> --usage <u> --state granted|revoked
  *   erase | subject | documents --subject <s>
- *   document --subject <s> --name <file name> [--domain <d> --record <key>]  < file
+ *   document --subject <s> --name <file name> [--table <t> --record <key>]  < file
  *   document --subject <s> --document <d> [--remove]  > file
  *   sources [--compare] [--confirm <source>]   (reads the manifest's sources at once)
  *   receipts   (reads the manifest's picture folders at once)
@@ -58,6 +58,7 @@ import { terminationMessageOf } from './termination-message.ts';
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const options = {
   domain: { type: 'string' },
+  table: { type: 'string' },
   consents: { type: 'boolean', default: false },
   format: { type: 'string' },
   check: { type: 'boolean', default: false },
@@ -185,7 +186,7 @@ const runImport = async (invocation: Invocation): Promise<AdminOutcome> => {
   if (flags.waive !== undefined) return call('waive', { query: { which: flags.waive } });
   checkImportFlags(flags);
   const input = file === undefined ? invocation.input : await fileInPod(file);
-  const { format, domain, encoding, changed, replace, subject, grant, basis, mapping } = flags;
+  const { format, table, domain = table, encoding, changed, replace, subject, grant, basis, mapping } = flags;
   const { 'time-zone': timeZone, 'as-source': asSource, name = file } = flags;
   const query = { format, domain, timeZone, encoding, changed, replace, asSource, subject, grant, basis, name };
   return importFrom({ data, kind: importKindOf(flags), query, mapping, input, upload, say });
@@ -199,7 +200,7 @@ const runActivate = ({ task, message, code, until, withdraw }: Flags): Promise<A
 
 /** Adds, fetches, removes or lists a subject's documents. */
 const runDocuments = ({ command, flags, input }: Invocation): Promise<AdminOutcome> => {
-  const { subject, name, domain, record, document, remove } = flags;
+  const { subject, name, table, domain = table, record, document, remove } = flags;
   const query = { subject, name, domain, record, document };
   if (command === 'document' && document === undefined) return addDocumentFrom(data, query, input);
   return call(command, { method: remove ? 'DELETE' : 'GET', query });

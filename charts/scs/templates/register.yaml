@@ -2,7 +2,7 @@
 {{- $group := splitList "\n" .Values.genesis | first | sha256sum }}
 {{- $next := include "scs.register" . | trimPrefix "scs-register-" | add1 | printf "scs-register-%d" }}
 {{- if eq $group (lookup "v1" "ConfigMap" .Release.Namespace $next | dig "metadata" "annotations" "scp.symphony.foundation/group" "") }}
-{{- fail "a later generation of these masters is installed. Give its genesis file, which recover finish or replace finish wrote: --set-file genesis=FILE" }}
+{{- fail "a later generation of these masters is installed. Give its genesis file, which masters recover finish or masters replace finish wrote: --set-file genesis=FILE" }}
 {{- end }}
 # N2: without a chain, this ConfigMap orders the masters' log (docs/design/agreement.md). The masters write its data.
 apiVersion: v1

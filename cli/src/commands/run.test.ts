@@ -1,4 +1,6 @@
 /** Dispatch, help, exit codes, and that errors read well. */
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import { describe, expect, expectTypeOf, test, vi } from 'vitest';
 import { commands } from './index.ts';
 import { defineCommand, invoke, outputOption, type Invocation, type InvocationOf } from '../shell/command.ts';
@@ -50,6 +52,16 @@ describe('help', () => {
     for (const [, older, name] of listed)
       expect((await symphony([...older!.split(' '), '--qqq'])).err).toContain(`See kubectl symphony ${name} --help`);
   });
+  test('no message of the product advises an older spelling', () => {
+    const current = commands.map(({ words }) => words.join(' '));
+    const older = commands.flatMap(({ formerly = [] }) => formerly).filter((spelling) => !current.includes(spelling));
+    const advice = `^(?!\\s*(/?\\*|//|#)).*(symphony (${older.join('|')})\\b|(?<!group |masters |account |vault |recover |replace |[-\\w])(${older.join('|')}) --\\w)`;
+    const product = ['cli', 'packages', 'protocol', 'operator', 'vault', 'charts', 'docs/error-codes.yaml'];
+    const others = ['*.test.ts', '*/testing/*', '*/gen/*'].map((pattern) => `:!${pattern}`);
+    const cwd = join(import.meta.dirname, '../../..');
+    const { stdout, stderr } = spawnSync('git', ['grep', '-nP', advice, '--', ...product, ...others], { cwd });
+    expect(`${stdout.toString()}${stderr.toString()}`).toBe('');
+  });
   test('each common command shows an example', async () => {
     for (const { words } of commands.filter(({ common }) => common))
       expect((await symphony(['help', ...words])).out).toContain(`Example:\n  kubectl symphony ${words.join(' ')}`);
@@ -91,7 +103,15 @@ describe('wrong usage: exit code 2 and a way on', () => {
       ['genesis', 'build', '--out', 'x'],
       '--file is required. See kubectl symphony group genesis build --help. (Usage)',
     ],
-    [['submit', 'task.yaml'], "Unexpected argument 'task.yaml'. See kubectl symphony submit --help. (Usage)"],
+    [
+      ['submit', 'task.yaml'],
+      "Unexpected argument 'task.yaml'. Did you mean -f task.yaml? See kubectl symphony submit",
+    ],
+    [['try', 'north.csv', 'SELECT 1'], 'Give each file its own --data, as in --data north.csv.'],
+    [['try', '--data', 'north.csv', 'south.csv', 'SELECT 1'], 'as in --data south.csv.'],
+    [['try', import.meta.dirname, 'SELECT 1'], `as in --data ${import.meta.dirname}.`],
+    [['fit', 'linear', 'north.csv', 'SELECT 1'], 'as in --data north.csv.'],
+    [['try', 'SELECT', 'age'], "Unexpected argument 'age'. See"],
     [
       ['keygen'],
       'Keys of what? Kinds: master, enterprise, agent, submitter, producer, publisher, recovery, simulated-root. (Usage)',
@@ -123,6 +143,10 @@ describe('what the user can fix: exit code 1', () => {
     [
       ['fund', '1e3', '--keys', 'x'],
       '1e3 is not an amount of SYM: not a decimal with at most 8 digits after the point: 1e3. (AmountInvalid)',
+    ],
+    [
+      ['sql', 'SELECT 1'],
+      'kubectl symphony join --invitation FILE. Without a group, use kubectl symphony try --data FILE.',
     ],
     [['genesis', 'show'], 'Which genesis? Give its FILE or set SCS_GENESIS. (GenesisMissing)'],
     [['genesis', 'show', '/no/such/file'], "The genesis file /no/such/file can't be read:"],

@@ -20,7 +20,7 @@ import { ALLOW_OPTION, parseAllowOption, parseRetireOption } from '../source/all
 import { catalogueChangesIn, listProposals } from './objects.ts';
 
 export const CHANGE_OPTIONS = {
-  set: { value: 'NAME=VALUE', help: 'a parameter of the policy; explain policy --parameters lists them' },
+  set: { value: 'NAME=VALUE', help: 'a parameter of the policy; group policy --parameters lists them' },
   ...ALLOW_OPTION,
   retire: {
     value: 'HEX',
@@ -35,7 +35,7 @@ export const CHANGE_OPTIONS = {
   file: {
     short: 'f',
     value: 'FILE',
-    help: 'a table file, any change such as { kind: catalogue, changes: [...] }, or what replace propose wrote',
+    help: 'a table file, a change such as { kind: catalogue, ... }, or what masters replace propose wrote',
   },
 } satisfies Options;
 

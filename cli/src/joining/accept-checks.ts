@@ -37,7 +37,7 @@ export const compareGenesis = async (
   printGenesis(genesis, invocation);
   if (expected !== undefined && expected !== digestToCompare)
     invocation.err(
-      "Warning: the genesis' digest does not show whether a replaced master has signed. Give --digest what invite printed.",
+      "Warning: the genesis' digest does not show whether a replaced master has signed. Give --digest what group invite printed.",
     );
   if (expected) return;
   invocation.out(`\nCompare this digest with the one that the operator told you in another way: ${digestToCompare}`);

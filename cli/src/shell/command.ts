@@ -191,7 +191,10 @@ export const invocationOf = async (
 ): Promise<Invocation<string, string>> => {
   const { values, positionals } = await parse(command, args);
   const surplus = positionals[command.arguments ?? 0];
-  if (surplus !== undefined) refuseUsage(command, `Unexpected argument '${surplus}'.`);
+  if (surplus !== undefined) {
+    const { surplusProblem } = await import('./suggestion.ts');
+    refuseUsage(command, surplusProblem(surplus, positionals, Object.keys(command.options)));
+  }
   const valuesOf = (name: string): unknown[] => {
     const option = command.options[name];
     if (!option) return [];

@@ -6,6 +6,7 @@ test.each([
   ['results', '"kubectl symphony result"'],
   ['depsoit 5', '"kubectl symphony account deposit"'],
   ['list', '"kubectl symphony status"'],
+  ['init', '"kubectl symphony group new"'],
   ['valut imprts x', '"kubectl symphony vault imports"'],
   ['vault rotate x', '"kubectl symphony vault rotate-key"'],
   ['backup x', '"kubectl symphony vault backup"'],

@@ -1,4 +1,5 @@
 /** Suggests a correction for a word that the plugin does not know. */
+import { existsSync } from 'node:fs';
 import { nearestName } from '@scs/protocol/core';
 
 /** Command names from other tools, with their equivalents here. */
@@ -9,7 +10,7 @@ const FOREIGN_COMMANDS = new Map(
     get: 'status',
     query: 'sql',
     apply: 'submit',
-    init: 'new',
+    init: 'group new',
     balance: 'account',
   }),
 );
@@ -34,4 +35,21 @@ export const nearestCommand = (
   const verb = nearestWord(second, verbs);
   if (verb !== undefined) return `${group} ${verb}`;
   return group === first ? undefined : group;
+};
+
+export const DATA_FILE_NAME = /^\S+\.(csv|tsv|parquet|jsonl|xlsx|gz)$/i;
+const TEXT_FILE_NAME = /^\S+\.(ya?ml|sql)$/i;
+
+export const ownDataAdvice = (path: string): string => `Give each file its own --data, as in --data ${path}.`;
+
+/**
+ * Explains why a command has too many arguments. A file without its option pushes the statement
+ * into the place of `surplus`, so the statement must not get the blame.
+ */
+export const surplusProblem = (surplus: string, positionals: readonly string[], options: readonly string[]): string => {
+  const isData = (arg: string): boolean => DATA_FILE_NAME.test(arg) || (!TEXT_FILE_NAME.test(arg) && existsSync(arg));
+  const path = options.includes('data') ? positionals.find(isData) : undefined;
+  if (path !== undefined) return ownDataAdvice(path);
+  const isFile = options.includes('file') && TEXT_FILE_NAME.test(surplus);
+  return `Unexpected argument '${surplus}'.${isFile ? ` Did you mean -f ${surplus}?` : ''}`;
 };

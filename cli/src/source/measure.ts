@@ -86,5 +86,5 @@ export const measureRelease = async (
   for (const { name, digest } of images) out(`image        ${name}@${digest}`);
   out(`${label.padEnd(12)} ${value}`);
   if (commit) out(`commit       ${commit}, as the archives say`);
-  out(`\nGive this to genesis build or to propose:\n  --allow ${allow}\n${caveat}`);
+  out(`\nGive this to group genesis build or to group propose:\n  --allow ${allow}\n${caveat}`);
 };

@@ -21,7 +21,7 @@ export const TRY_OPTIONS = {
   ...MODEL_OPTION,
   policy: {
     value: 'POLICY',
-    help: "production (default), study, consumer, or the file of a policy's proposal or of genesis build",
+    help: "production (default), study, consumer, or the file of a policy's proposal or of group genesis build",
   },
   runs: {
     value: 'N',

@@ -7,7 +7,8 @@ import { parseWithSchema, parseYaml, parseYamlWithSchema, readText, ScsError, Us
 import { productionPolicy, studyPolicy } from '@scs/trial';
 import type { Invocation } from '../shell/command.ts';
 
-const CHOICES = "--policy takes production, study, consumer, or the file of a policy's proposal or of genesis build.";
+const CHOICES =
+  "--policy takes production, study, consumer, or the file of a policy's proposal or of group genesis build.";
 const SHIPPED = { production: productionPolicy, study: studyPolicy };
 const ShippedName = z.enum(['production', 'study']);
 

@@ -10,6 +10,7 @@ import { Trial, type TrialOptions, type TrialRecords } from '@scs/trial';
 import { briefNotes, FORMATS, printAnswer, type PrintableAnswer } from '@scs/client/sql';
 import { lacking, quietIfInterrupted, type Invocation, type InvocationOf } from '../shell/command.ts';
 import { formatOf } from '../shell/options.ts';
+import { DATA_FILE_NAME, ownDataAdvice } from '../shell/suggestion.ts';
 import { lookupsOption, modelsOption } from '../sql/lookups.ts';
 import { askOptions, runsOption, sourceOption } from '../sql/options.ts';
 import { openRecords, textToLoadFor } from './open.ts';
@@ -18,8 +19,6 @@ import { policyOption } from './policy.ts';
 import { runPrompt } from './prompt.ts';
 import type { TrialHooks } from './hooks.ts';
 import { isBrief, printerOf } from '../sql/notes-option.ts';
-
-const DATA_FILE_NAME = /^\S+\.(csv|tsv|parquet|jsonl|xlsx|gz)$/i;
 
 /** Returns the statements to answer, or undefined if the user will type them. */
 const sourceOf = async (
@@ -32,8 +31,8 @@ const sourceOf = async (
     throw new UsageError('The console takes no --lookup. Write the list as VALUES.');
   if (flag('console') && invocation.texts('model').length > 0)
     throw new UsageError('The console takes no --model. Leave out --console.');
-  if (DATA_FILE_NAME.test(positionals[0] ?? ''))
-    throw new UsageError(`Give each file its own --data, as in --data ${positionals[0]}.`);
+  const [first = ''] = positionals;
+  if (DATA_FILE_NAME.test(first)) throw new UsageError(ownDataAdvice(first));
   if (isGiven) return sourceOption(invocation, 'try');
   if (flag('console') || terminal) return undefined;
   return withinLimit({ text: await invocation.input(), name: 'Standard input' });

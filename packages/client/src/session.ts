@@ -44,7 +44,7 @@ import { openProof } from './result/open-proof.ts';
 import { decodeSavedResult, type TaskProof } from './result/proof.ts';
 import { readSavedResult } from './result/saved-result.ts';
 import { RulesCache, type Rules, type RulesReader } from './session-rules.ts';
-import { keysIfGiven, keysOf, withTexts, type Settings } from './settings.ts';
+import { keysIfGiven, keysOf, requireKeys, withTexts, type Settings } from './settings.ts';
 import { ask, findBounds, type PostProcessor } from './sql/asking/ask.ts';
 import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
 import { clusterRunner, OpenedResults, type Connection } from './sql/asking/cluster-runner.ts';
@@ -121,9 +121,6 @@ const versionOf = ({ catalogue, policy }: Rules): string => `${semanticVersion(c
 const NOTHING_SPENT: Spent = { fee: 0n, budget: 0 };
 const spendingOf = ({ isStored, cost, quoteContext }: Quote): Spent =>
   isStored ? NOTHING_SPENT : spendingAt(cost, quoteContext);
-
-/** Throws ScsError if no key folder is named, before any work is done. */
-const requireKeys = (settings: Settings): void => void keysOf(settings);
 
 /** The answering Task carries the quote's lasting notes, and the answer shows them. */
 const askQuoted = async (quote: ReportQuote, runner: TaskRunner, { answer }: QuoteOptions): Promise<ReportAnswer> => {

@@ -58,6 +58,15 @@ export const keysOf = (settings: Settings): string => {
   return keys;
 };
 
+/** Like `keysOf`, before a question. Keys from `keygen` alone could not ask, so it advises `join`. */
+export const requireKeys = (settings: Settings): void => {
+  if (keysIfGiven(settings)) return;
+  throw new ScsError(
+    'KeysMissing',
+    msg`Which key? If you have one, give ${mention('keys', 'FOLDER')} or set SCS_KEYS.\nTo join a group, ask its operator for an invitation, and run kubectl symphony join --invitation FILE. Without a group, use kubectl symphony try --data FILE.`,
+  );
+};
+
 /** The same settings, as if these options had been given. */
 export const withTexts = <S extends Settings>(settings: S, texts: Readonly<Record<string, string | undefined>>): S => ({
   ...settings,

@@ -1,4 +1,4 @@
-/** A group without a chain has no money, so its pages show no prices, fees or earnings. */
+/** A trial and a group without a chain have no money, so their pages show no prices, fees or earnings. */
 import { createContext, type ComponentChildren } from 'preact';
 import { useContext } from 'preact/hooks';
 

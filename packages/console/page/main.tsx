@@ -78,8 +78,8 @@ const Console = (): ComponentChildren => {
   const rights = useApi('rights');
   // While the cluster is away, nobody's rights are known, and its health is of most interest.
   const seesHealth = rights.value?.health ?? rights.problem !== undefined;
-  const hasMoney = session !== undefined && !session.chainless;
   const isTrial = Boolean(session?.trial);
+  const hasMoney = session !== undefined && !session.chainless && !isTrial;
   const actor = session && 'value' in session.actor ? session.actor.value : undefined;
   return (
     <HasMoney.Provider value={hasMoney}>

@@ -1,5 +1,6 @@
 /** The console of `try`. It has the SQL screen and the dashboard, and asks a trial. */
 import { once } from 'node:events';
+import type { Note } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import { ScsError, UsageError } from '@scs/client/core';
 import { trialFitter, type FileRecords, type Trial, type TrialRecords } from '@scs/trial';
@@ -14,6 +15,24 @@ const areFiles = (records: TrialRecords): records is FileRecords => !records.isD
 const noFit = () =>
   Promise.reject(new UsageError('Dummy data have nothing to learn from. Start the trial with --data FILE.'));
 
+/** A trial spends nothing, so it does not matter how long the budget would last. */
+const withoutPace = <T extends { readonly warnings: readonly Note[] }>(value: T): T => ({
+  ...value,
+  warnings: value.warnings.filter(({ code }) => code !== 'budget-pace'),
+});
+
+const sessionOf = async (trial: Trial): Promise<SqlSources['session']> => {
+  const { catalogue, tables } = await trial.overview();
+  return {
+    rules: async () => ({ catalogue }),
+    tables: async () => tables,
+    catalogueFor: (text) => trial.catalogueFor(text),
+    plan: (source) => trial.plan(source),
+    quote: async (source, options) => withoutPace(await trial.quote(source, options)),
+    ask: async (source, options) => withoutPace(await trial.ask(source, options)),
+  };
+};
+
 /** Runs until the user interrupts. */
 export const runTrialConsole = async (
   settings: ConsoleSettings,
@@ -24,7 +43,7 @@ export const runTrialConsole = async (
   const { policy } = await trial.rules();
   const sources: SqlSources = {
     settings,
-    session: trial,
+    session: await sessionOf(trial),
     fitter: areFiles(records) ? trialFitter(records, policy, now) : { quoteFit: noFit, fit: noFit },
     toReply: async (work) => {
       try {

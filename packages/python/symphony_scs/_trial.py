@@ -174,7 +174,7 @@ def trial(
     DataFrames by their tables' names, or the path of a file or folder. `subject` is the column that
     names the person, and `identifier` one by which Vaults match people. `table` is a file that
     describes the tables, which are inferred without it. `mapping` says how to read the cells.
-    `policy` is "production", "study", "consumer", or the file of a policy's proposal or of `genesis build`.
+    `policy` is "production", "study", "consumer", or the file of a policy's proposal or of `group genesis build`.
     """
     if not vaults:
         raise UsageError("Usage", "Give a DataFrame for each Vault, as in trial(north, south).")

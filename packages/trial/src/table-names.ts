@@ -96,6 +96,33 @@ const withTrialNames = (source: SqlSource, { stored = [] }: TrialRecords, postgr
   }
 };
 
+/** A name for the table that several files make, which favours none of them. */
+const SHARED_NAME = 'records';
+
+/** The Vault among `sites` whose file has given the table its name. */
+export const namesakeOf = (table: string, sites: readonly string[]): string | undefined =>
+  sites.length < 2 ? undefined : sites.find((vault) => vault.replaceAll('-', '_').startsWith(`${table}/`));
+
+/** The first table that has one site's name and several sites' rows, if `SHARED_NAME` is free for it. */
+const mergedTableOf = ({ catalogue, unnamed, reserved = [], stored = [] }: TrialRecords) => {
+  const taken = [...reserved, ...catalogue.domains.map(({ name }) => name)];
+  if (taken.map(singular).includes(singular(SHARED_NAME))) return undefined;
+  return unnamed
+    .map((name) => ({ name, sites: stored.filter(({ table }) => table === name).map(({ vault }) => vault) }))
+    .find(({ name, sites }) => namesakeOf(name, sites));
+};
+
+/** The catalogue to show to a user who has named no table yet. Statements may use either name. */
+export const withSharedName = (records: TrialRecords): Pick<ReturnType<typeof namedAsIn>, 'catalogue' | 'renamed'> => {
+  const merged = mergedTableOf(records);
+  const renamed = (name: string): string => (name === merged?.name ? SHARED_NAME : name);
+  if (!merged) return { catalogue: records.catalogue, renamed };
+  const catalogue = renamedCatalogue(records.catalogue, renamed);
+  const description = `The rows of ${merged.sites.join(', ')}. GROUP BY vault gives a result for each.`;
+  const domains = catalogue.domains.map((one) => (one.name === SHARED_NAME ? { ...one, description } : one));
+  return { catalogue: { ...catalogue, domains }, renamed };
+};
+
 const VALID_TABLE_NAME = /^[a-z][a-z\d_.]{0,60}$/;
 
 /**
@@ -104,10 +131,13 @@ const VALID_TABLE_NAME = /^[a-z][a-z\d_.]{0,60}$/;
  */
 const renamingFor = (
   { text, lookups }: SqlSource,
-  { catalogue, unnamed, reserved = [] }: TrialRecords,
+  records: TrialRecords,
   postgres: Postgres,
 ): { readonly from: string; readonly to: string } | undefined => {
+  const { catalogue, unnamed, reserved = [] } = records;
   const read = tablesReadBy(text, postgres).difference(new Set(lookups?.keys()));
+  const merged = mergedTableOf(records);
+  if (merged && read.has(SHARED_NAME) && !read.has(merged.name)) return { from: merged.name, to: SHARED_NAME };
   const unknown = [...read.difference(new Set(catalogue.domains.map(({ name }) => name)))];
   const unread = unnamed.filter((name) => !read.has(name));
   if (unknown.length !== 1 || unread.length !== 1) return undefined;

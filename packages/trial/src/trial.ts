@@ -42,7 +42,7 @@ import { offersOf } from './offers.ts';
 import { plainTruth, type Truth } from './plain/index.ts';
 import { chargeOf, productionPolicy } from './policy.ts';
 import type { Snapshots, StoredTable, TrialRecords, TrialSnapshot, TrialVault } from './records.ts';
-import { namedAsIn } from './table-names.ts';
+import { namedAsIn, withSharedName } from './table-names.ts';
 import { mergedTableWarnings, unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
 import { unitNotes } from './units/notes.ts';
 
@@ -230,9 +230,20 @@ export class Trial {
   }
 
   tables(): Promise<ShownTable[]> {
-    const { catalogue, isDummy } = this.#records;
+    return this.#shownTables(this.#records.catalogue, this.#records.vaults());
+  }
+
+  /** Like `rules` and `tables`, but a table of several files does not have the name of one. */
+  async overview(): Promise<{ readonly catalogue: Catalogue; readonly tables: ShownTable[] }> {
+    const { catalogue, renamed } = withSharedName(this.#records);
+    const vaults = this.#records.vaults().map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
+    return { catalogue, tables: await this.#shownTables(catalogue, vaults) };
+  }
+
+  #shownTables(catalogue: Catalogue, vaults: readonly TrialVault[]): Promise<ShownTable[]> {
+    const { isDummy } = this.#records;
     const policy = this.#policy;
-    const offers = offersOf(this.#records.vaults(), catalogue, policy);
+    const offers = offersOf(vaults, catalogue, policy);
     const shown = async (table: Table): Promise<ShownTable> =>
       shownTable(table, isDummy ? undefined : await offers.vaultSlots(domainObject(table)), { catalogue, policy });
     return Promise.all(tablesOf(catalogue).map(shown));

@@ -5,6 +5,7 @@ import type { Table } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
 import type { QuoteContext } from '@scs/client/sql';
 import type { TrialRecords, TrialVault } from './records.ts';
+import { namesakeOf } from './table-names.ts';
 
 /** The names of these tables, and of those that their linked columns read. */
 const neededTables = (tables: readonly Table[]): Set<string> => {
@@ -22,8 +23,8 @@ export const mergedTableWarnings = (
     const sites = vaults
       .filter(({ vault, tables: own }) => own.includes(name) && asked.some((one) => one.vault === vault))
       .map(({ vault }) => vault);
-    const namesake = sites.find((vault) => vault.replaceAll('-', '_').startsWith(`${name}/`));
-    if (namesake === undefined || sites.length < 2) return [];
+    const namesake = namesakeOf(name, sites);
+    if (namesake === undefined) return [];
     const text = `${name} stands for the rows of ${sites.length} sites here, not for one file. For that site alone, write FROM ${name}(vaults => '${namesake}'). A report with GROUP BY vault has a row for each.`;
     return noteOf('merged-table', text, { table: name, sites });
   });

@@ -232,6 +232,8 @@ export const INTRODUCED_IN = {
   immediateActorHomes: 10,
   /** A plan of SQL can read a canonical attribute that is directly queryable. */
   directColumns: 10,
+  /** The refusals that the state keeps advise `account deposit` and `account stake`, by these names. */
+  accountAdvice: 10,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

@@ -117,12 +117,12 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
   NonceReused: (r) =>
     `The authorization's nonce ${r.nonce} was used before. Sign the task again; each signature works once.`,
   ActorUnknown: (r) =>
-    `No actor is registered at ${r.submitter}. Check spec.submitter, or register first: kubectl symphony register.`,
+    `No actor is registered at ${r.submitter}. Check spec.submitter, or register first: kubectl symphony group register.`,
   ActorNotActive: (r) => `Actor ${r.submitter} is not active. kubectl get actors shows its state.`,
   RoleNotAllowed: (r) =>
     `Actor ${r.submitter} is a ${r.role}; only submitters and enterprises submit tasks. Name another spec.submitter.`,
   PresenterNotAllowed: (r) =>
-    `Kubernetes user ${r.user || '(none)'} may not present tasks of actor ${r.submitter}. Use one of the users registered for that actor, or add this one with kubectl symphony amend.`,
+    `Kubernetes user ${r.user || '(none)'} may not present tasks of actor ${r.submitter}. Use one of the users registered for that actor, or add this one with kubectl symphony group amend.`,
   HomeNotChosen: (r) =>
     `The submitter has not chosen the cluster of master ${r.master} as a home. ${waysToAHome(r.master, r.chosen)}`,
   ClassNotSupported: (r) =>
@@ -131,7 +131,7 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
       : `Tasks of class ${r.class} are not served by this protocol version. Use class query.`,
   SpecInvalid: (r) => `The spec is not valid: ${r.problem}.`,
   EscrowInsufficient: (r) =>
-    `maxFee needs ${formatSym(r.needed)} SYM, but the escrow has ${formatSym(r.free)} SYM free (${formatSym(r.locked)} locked by other tasks). Fund it: kubectl symphony fund, or lower spec.maxFee.`,
+    `maxFee needs ${formatSym(r.needed)} SYM, but the escrow has ${formatSym(r.free)} SYM free (${formatSym(r.locked)} locked by other tasks). Fund it: kubectl symphony account deposit AMOUNT, or lower spec.maxFee.`,
   EscrowReadingStale: (r) =>
     `The last decided escrow reading is ${r.ageMs} ms old, over the limit of ${r.limitMs} ms: the settlement chain is away. Submit again when kubectl get settlements moves.`,
   FeeAboveMaximum: (r) =>

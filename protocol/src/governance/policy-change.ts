@@ -18,7 +18,7 @@ const unknownParameterProblem = (name: string): string => {
   if (name === 'enclave.measurements') return 'measurements are not set as a list: allow and retire them one by one';
   const names = parameters().map((parameter) => parameter.name);
   const nearest = nearestName(name, names);
-  const advice = nearest ? `the nearest is ${nearest}` : 'kubectl symphony explain policy --parameters lists them';
+  const advice = nearest ? `the nearest is ${nearest}` : 'kubectl symphony group policy --parameters lists them';
   return `there is no parameter ${name}; ${advice}`;
 };
 

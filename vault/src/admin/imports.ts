@@ -191,7 +191,7 @@ const answerRecords = async (services: ImportServices, command: FileCommand): Pr
   const options = recordOptionsOf(await mappingOf(request, Mapping.strict()), hasKey, query);
   const ground = groundOf(query);
   if (domain === undefined) {
-    const message = `say what is in the file: --consents, or --domain with one of ${store.domains.join(', ')}`;
+    const message = `say what is in the file: --consents, or --table with one of ${store.domains.join(', ')}`;
     return { ok: false, code: 'DomainMissing', message };
   }
   if (query.domain === undefined) say(`the table is ${domain}`);

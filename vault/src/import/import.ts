@@ -266,7 +266,7 @@ export interface ConsentOptions extends Delivery, ConsentReading {
 const rethrowWithAdvice = (error: unknown): never => {
   if (!(error instanceof ImportError) || error.code !== 'ColumnMissing') throw error;
   const problem = error instanceof HeaderError ? error.problem : error.message;
-  throw new HeaderError(problem, 'import --consents --check proposes a mapping');
+  throw new HeaderError(problem, 'vault import --consents --check proposes a mapping');
 };
 /**
  * Imports consents. Without a mapping, the columns are subject, usage, state and time. A future

@@ -158,7 +158,7 @@ const openDismissal = async (invocation: Invocation, { spec }: Actor): Promise<P
     if (!dismissesOnlyEnterprises(cause)) throw cause;
     throw new ScsError(
       'ProtocolVersionOld',
-      'Dismissing a submitter needs protocol version 7. Vote for that with propose --protocol, and run this again.',
+      'Dismissing a submitter needs protocol version 7. Vote for that with group propose --protocol, and run this again.',
     );
   });
   return [proposal];
@@ -179,7 +179,7 @@ For an enterprise, use "group propose --dismiss".`,
     if (actor?.spec.role !== 'submitter')
       throw new ScsError(
         'ActorUnknown',
-        `No submitter is called ${name}. For an enterprise, use propose --dismiss ADDRESS.`,
+        `No submitter is called ${name}. For an enterprise, use group propose --dismiss ADDRESS.`,
       );
     const { address } = actor.spec;
     await confirmLoss(

@@ -19,7 +19,7 @@ export const approve = defineCommand({
   usage: 'kubectl symphony masters approve -f statement.yaml --keys FOLDER > approval.json',
   about: `Signs the statement with the master's durable key and prints the file with all approvals so far; the next master runs it on that.
 Statements are budget.replenish, catalogue.change, version.activate, and master.replace and replacement.withdraw, which
-kubectl symphony masters replace propose and replace withdraw write:
+kubectl symphony masters replace propose and masters replace withdraw write:
 
   type: budget.replenish
   statement: { usage: marketing, epoch: 12 }      the epoch that is open; it takes effect at its end
@@ -29,7 +29,7 @@ kubectl symphony masters replace propose and replace withdraw write:
     file: {
       short: 'f',
       value: 'FILE',
-      help: "the statement, or what another master's approve printed; - reads standard input",
+      help: 'the statement, or what masters approve printed for another master; - reads standard input',
     },
     keys: { value: 'FOLDER', help: "the master's key folder" },
     ...GENESIS_OPTIONS,
@@ -49,7 +49,7 @@ export const decide = defineCommand({
     file: {
       short: 'f',
       value: 'FILE',
-      help: 'what the second approve printed, or agent appoint; - reads standard input',
+      help: 'what the second masters approve printed, or group appoint-agent; - reads standard input',
     },
     ...MASTERS_OPTIONS,
     ...GENESIS_OPTIONS,

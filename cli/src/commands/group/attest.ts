@@ -52,7 +52,7 @@ export const attestPod = defineCommand({
   about: `The pod scs-check is the one that group attest check --node starts, and it stays until you delete it. It needs no
 group, and serves its guest's evidence on port 8080 under /evidence.`,
   options: {
-    initdata: { value: 'FILE', help: 'from measure or attest initdata' },
+    initdata: { value: 'FILE', help: 'from group measure or group attest initdata' },
     'runtime-class': { value: 'NAME', help: "Kata's class for your confidential nodes" },
     memory: {
       value: 'GIB',
@@ -104,7 +104,7 @@ Both forms print the values that a genesis needs, and the result of each of the 
 group's policy in force, or else by the default policy of a new group.`,
   options: {
     node: { value: 'NAME', help: 'the node to check' },
-    initdata: { value: 'FILE', help: 'from measure or attest initdata (default: the installed one)' },
+    initdata: { value: 'FILE', help: 'from group measure or group attest initdata (default: the installed one)' },
     'runtime-class': { value: 'NAME', help: "Kata's class for your confidential nodes (default: the installed one)" },
     vault: { value: 'NAME', help: 'the Vault that the guest must reach (default: the first that is ready)' },
     memory: { value: 'GIB', help: "the guest's memory, a multiple of 3 (default: that of the Vault's slices, or 3)" },

@@ -13,7 +13,7 @@ export const groupPolicy = defineCommand({
   about: `Explains the policy in force, or that version of it, as two masters have certified it. For the policy in force, it
 also says what a person can have lost so far. Outside a pilot, it ends with what a proven lie costs each role.`,
   options: {
-    parameters: { help: 'list every parameter with its value, as propose --set takes them' },
+    parameters: { help: 'list every parameter with its value, as group propose --set takes them' },
     output: outputOption('text or json'),
     ...GENESIS_OPTIONS,
     ...KUBE_OPTIONS,

@@ -319,7 +319,7 @@ namespace and --compute then hold for good, and "group amend" changes its users 
         submitter: registerKey,
         enterprise: applyForMembership,
       });
-    if (invocation.flag('new-key')) throw new UsageError('Without an invitation, use register --new-key.');
+    if (invocation.flag('new-key')) throw new UsageError('Without an invitation, use group register --new-key.');
     const namespace = invocation.required('namespace');
     invocation.required('agent');
     const proposal = await applyForMembership(invocation);

@@ -15,7 +15,9 @@ host data for SEV-SNP and TDX, whose measurement does not depend on the images. 
     ...REGISTRY_OPTIONS,
     out: { value: 'FILE', help: 'where to write the initdata' },
     initdata: { value: 'FILE', help: "check that this initdata allows the release's images alone" },
-    output: outputOption('text, json, or value: HEX=COMMIT alone, for --allow of genesis build and propose'),
+    output: outputOption(
+      'text, json, or value: HEX=COMMIT alone, for --allow of group genesis build and group propose',
+    ),
   },
   arguments: 1,
   run: async (invocation) => {

@@ -107,7 +107,7 @@ export const vote = defineCommand({
 is enacted, a yes can become a no. A no stands.`,
   options: {
     keys: { value: 'FOLDER', help: "the master's key folder" },
-    digest: { value: 'HEX', help: 'sign only the text with this digest, as proposals NAME printed it' },
+    digest: { value: 'HEX', help: 'sign only the text with this digest, as group proposals NAME printed it' },
     ...GENESIS_OPTIONS,
     ...KUBE_OPTIONS,
   },

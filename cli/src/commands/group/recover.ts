@@ -61,7 +61,7 @@ import { readApproval } from '../../governance/approval.ts';
 import { printRequest, readRequest } from './recovery-keys.ts';
 
 const FILE_OPTION = {
-  file: { short: 'f', value: 'FILE', help: 'the recovery: what recover claim wrote' },
+  file: { short: 'f', value: 'FILE', help: 'the recovery: what masters recover claim wrote' },
 } satisfies Options;
 const readRecoveryFile = async (invocation: Invocation<'file'>) => {
   const file = invocation.required('file');
@@ -196,7 +196,7 @@ export const recoverSign = defineCommand({
 all the masters. Offline: needs the genesis file and the key folder of keygen recovery, no chain and no cluster.
 Adds its signature to the file.`,
   options: {
-    file: { ...FILE_OPTION.file, help: 'what recover claim, withdraw or rotate wrote' },
+    file: { ...FILE_OPTION.file, help: 'what masters recover claim, withdraw or rotate wrote' },
     keys: { value: 'FOLDER', help: 'key folder of a recovery key' },
     yes: { help: 'what it says is what you want' },
     ...GENESIS_OPTIONS,

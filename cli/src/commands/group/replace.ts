@@ -54,7 +54,7 @@ anyone brings it to them (decide), before the end of the epoch. The key that was
     file: {
       short: 'f',
       value: 'FILE',
-      help: 'what replace propose or approve printed for the replacement; - reads standard input',
+      help: 'what masters replace propose or masters approve printed for the replacement; - reads standard input',
     },
   },
   run: async (invocation) => {

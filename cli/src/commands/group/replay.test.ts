@@ -84,7 +84,7 @@ describe('X1: replay', () => {
     });
     test.each<[string, (text: string) => string, string]>([
       ['cut off', (text) => text.split('\n').slice(0, -2).join('\n'), 'cut off or altered'],
-      ['cut within a line', (text) => text.slice(0, -9), 'is not as replay --save'],
+      ['cut within a line', (text) => text.slice(0, -9), 'is not as masters replay --save'],
       ['with another vote', (text) => text.replace('"master":2', '"master":1'), 'did not certify it: BadSignature'],
       ['a log', () => lines(log), 'line 1 is not as'],
       ['empty', () => '', 'it is empty'],

@@ -77,7 +77,7 @@ const startAt = async (invocation: Invocation, file: string, group: Group): Prom
   for await (const line of logLines(chunksOf(file, 'state'))) {
     lineNumber += 1;
     certified = withStateLine(certified, line);
-    if (!certified) throw invalid(`line ${lineNumber} is not as replay --save or "main.mjs state" writes it`);
+    if (!certified) throw invalid(`line ${lineNumber} is not as masters replay --save or "main.mjs state" writes it`);
     if (lineNumber % PROGRESS_ENTRIES === 0) invocation.err(`... ${lineNumber} entries`);
     invocation.signal.throwIfAborted();
   }

@@ -1,6 +1,6 @@
 /** `sql`: asks statements and prints their answers. */
 import { distinctNotes } from '@scs/protocol/core';
-import { UsageError, withTexts } from '@scs/client/core';
+import { requireKeys, UsageError, withTexts } from '@scs/client/core';
 import { isOffline, tryCluster } from '@scs/client/cluster';
 import {
   checkCost,
@@ -20,7 +20,7 @@ import { planReport, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { CATALOGUE_OPTION, rulesWithOverride } from '../../genesis/catalogue-file.ts';
 import { defineCommand, outputOption, printable, type InvocationOf, type Options } from '../../shell/command.ts';
-import { formatOf, GENESIS_OPTIONS, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
+import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
 import { catalogueInUse } from '../../sql/catalogue-in-use.ts';
 import { destinationOption } from '../../sql/destination.ts';
 import { LOOKUP_OPTION, lookupsOption, MODEL_OPTION, modelsOption } from '../../sql/lookups.ts';
@@ -109,8 +109,7 @@ const ask = async (
   format: (typeof FORMATS)[number],
   options: ReturnType<typeof askOptions>,
 ): Promise<void> => {
-  // Called for its check: missing keys are reported before anything else is done.
-  keysOf(invocation);
+  requireKeys(invocation);
   const today = todayOption(invocation);
   const destination = await destinationOption(invocation, today);
   const onProgress = progressPrinter(invocation);

@@ -6,7 +6,7 @@
  * fails, and 'stand-in' plans with placeholders.
  */
 import type { Genesis } from '@scs/protocol/governance';
-import { printYaml, UsageError } from '@scs/client/core';
+import { requireKeys, printYaml, UsageError } from '@scs/client/core';
 import { connect, findGenesis, type KubeAccess } from '@scs/client/cluster';
 import { fitsKubectlApply, readManifest } from '@scs/client/tasks';
 import {
@@ -20,7 +20,7 @@ import { notesIn, rethrowIn, textsIn, withoutThreshold } from '@scs/client/sql';
 import { defineCommand, lacking, type InvocationOf, type Options } from '../../shell/command.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
-import { GENESIS_OPTIONS, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
+import { GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
 import { RESOLUTION_OPTIONS, planOptions } from '../../task/manifest-options.ts';
 import { BOUND_OPTIONS, MANIFEST_ACCURACY_OPTIONS } from '../../sql/options.ts';
 import { noteLine } from '../../sql/notes-option.ts';
@@ -47,7 +47,7 @@ const readInput = async (
   });
   // A forgotten option is reported before the cluster is asked.
   invocation.required('file');
-  keysOf(invocation);
+  requireKeys(invocation);
   const validSeconds = Number(invocation.text('valid-for') ?? VALID_SECONDS);
   if (!Number.isInteger(validSeconds) || validSeconds < 1 || validSeconds > 86_400)
     throw new UsageError('--valid-for takes 1 to 86400 seconds.');

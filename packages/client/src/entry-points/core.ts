@@ -25,6 +25,7 @@ export {
   genesisFileOf,
   keysIfGiven,
   keysOf,
+  requireKeys,
   withTexts,
   type SettingName,
   type Settings,

@@ -47,6 +47,9 @@ const Errors = ({ statements, suppressedBelow }: SqlEstimate) => (
         </dl>
       </div>
     ))}
+    {statements.some(({ errors }) => errors.some(({ from }) => from !== undefined)) && (
+      <p class="quiet">A column such as a mean is computed from noised sums. Its own error comes with the answer.</p>
+    )}
     <p class="quiet">Cells of fewer than {number(suppressedBelow)} people are suppressed.</p>
   </details>
 );

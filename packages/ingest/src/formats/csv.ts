@@ -187,7 +187,7 @@ const assertHasWantedNames = ({ cells, delimiter, score }: ScoredHeader, wanted:
   // Such a line may be somebody's record, so the message does not quote it.
   throw new HeaderError(
     `the first line is taken as the header, but its ${cells.length} cells, ${delimitedBy(delimiter)}, are not ${formatColumnNames(wanted)}`,
-    'import --check proposes a mapping, and mapping.csv.columns names the columns of a file without a header',
+    'table check proposes a mapping, and mapping.csv.columns names the columns of a file without a header',
   );
 };
 

@@ -315,6 +315,6 @@ export const workbookRows = async (path: string, wanted: readonly string[], name
   if (wanted.length === 0) throw unreadableFileError('xlsx', 'it is empty');
   throw new HeaderError(
     `no row at the top of sheet ${sheetNames(tried)} has the names ${formatColumnNames(wanted)}`,
-    'import --check proposes a mapping',
+    'table check proposes a mapping',
   );
 };

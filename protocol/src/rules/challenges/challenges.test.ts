@@ -243,6 +243,15 @@ describe('H2, H4: a challenge is refused at no cost', () => {
     expect([world.task(uid), escrow(world, by).locked]).toEqual([before, 0n]);
   });
 
+  test.each([
+    [9, 'kubectl symphony fund.'],
+    [10, 'kubectl symphony account deposit AMOUNT.'],
+  ])('BondMissing: the state of version %i keeps the advice %s', (protocolVersion, advice) => {
+    const { world, uid } = scenario(World.ready(aGenesis({ protocolVersion })));
+    const id = challenge(world, uid, SLICE, 'birch');
+    expect(world.state.must('challenge', id).history[0]?.message).toContain(advice);
+  });
+
   test('NoResult: of a task that never released', () => {
     const world = World.ready();
     expect(steps(world, challenge(world, world.submit(aTask())))).toEqual(['refused NoResult']);

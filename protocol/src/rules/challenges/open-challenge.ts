@@ -143,11 +143,13 @@ const bondFor = (
     return no('BondAboveMaximum', `The bond is ${formatSym(bond)} SYM, above maxBond ${maxBond}.`);
   const escrow = state.get('escrow', account);
   const free = escrow ? freeBalanceOf(escrow) : 0n;
+  // The state keeps this sentence, so an older version's must not change.
+  const deposit = has(state, 'accountAdvice') ? 'account deposit AMOUNT' : 'fund';
   return bond <= free
     ? bond
     : no(
         'BondMissing',
-        `The bond is ${formatSym(bond)} SYM, and the escrow has ${formatSym(free)} SYM free. Fund it: kubectl symphony fund.`,
+        `The bond is ${formatSym(bond)} SYM, and the escrow has ${formatSym(free)} SYM free. Fund it: kubectl symphony ${deposit}.`,
       );
 };
 

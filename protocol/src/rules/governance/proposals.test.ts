@@ -118,7 +118,7 @@ describe('G5: refusals', () => {
   );
   test.each<[Change, string]>([
     [setting({ 'fees.query.bse': 1 }), 'there is no parameter fees.query.bse; the nearest is fees.query.base'],
-    [setting({ version: 9 }), 'explain policy --parameters lists them'],
+    [setting({ version: 9 }), 'group policy --parameters lists them'],
     [setting({ 'windows.answer': 60 }), 'windows.answer is written as 300ms, 5s'],
     [setting({ 'windows.answer': '1s' }), 'windows.answer: must be at least 20 times the clock bound'],
     [setting({ 'windows.answer': '91d' }), 'windows.answer must be at most 90d'],

@@ -39,8 +39,8 @@ const policy = {
   ...aPolicy(),
   economy: { ...DEFAULT_ECONOMY, stakes: { master: 0n, enterprise: parseSym('100'), producer: 0n } },
 };
-const founded = (): World => {
-  const world = World.ready(aGenesis({ policy }));
+const founded = (genesis = aGenesis({ policy })): World => {
+  const world = World.ready(genesis);
   for (const name of enterprises) bond(world, name, '100');
   return world;
 };
@@ -125,6 +125,15 @@ describe('an applicant', () => {
     expect(world.runTo(running, 'completed').survivors).toHaveLength(3);
     const after = world.runTo(world.submit(aTask().quorum(4)), 'completed');
     expect([after.state, after.aggregators]).toEqual(['completed', expect.arrayContaining([world.address('dogwood')])]);
+  });
+
+  test.each([
+    [9, /symphony stake$/],
+    [10, /symphony account stake AMOUNT$/],
+  ])('N3: without a stake, version %i advises %s', (protocolVersion, advice) => {
+    const world = founded(aGenesis({ policy, protocolVersion }));
+    world.block(anApplication(world, 'dogwood'));
+    expect(refusal(world, aVote(world, aProposal(anAdmission(world, 'dogwood')), 0))).toMatch(advice);
   });
 
   test.each<[string, (world: World) => unknown, string]>([

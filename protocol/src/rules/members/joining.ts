@@ -198,8 +198,10 @@ export const admitEnterprise = (
     return `the application of ${actor.name} has number ${actor.signed?.number}, not ${application}`;
   const bonded = bondedBy(draft, 'enterprise', enterprise);
   const needed = economyOf(policyInForce(ctx)).stakes.enterprise;
+  // The state may keep this sentence, so an older version's must not change.
+  const stake = has(draft, 'accountAdvice') ? 'account stake AMOUNT' : 'stake';
   if (bonded < needed)
-    return `${actor.name} has bonded ${formatSym(bonded)} of ${formatSym(needed)} SYM: it adds the rest with kubectl symphony stake`;
+    return `${actor.name} has bonded ${formatSym(bonded)} of ${formatSym(needed)} SYM: it adds the rest with kubectl symphony ${stake}`;
   draft.put('actor', enterprise, { ...actor, state: 'active' });
   addToIndex(draft, ADMITTED, enterprise);
   if (actor.enterprise.contributesCompute) addToIndex(draft, AGGREGATORS, enterprise);

@@ -107,7 +107,7 @@ const assertNoCollapse = async ({ sql }: RecordStep, period: Period): Promise<vo
   if (row)
     throw new ImportError(
       'PeriodShrinks',
-      `the file would replace ${String(row['period'])} by less than a tenth of its records. If these are late rows, deliver them without mapping.replaces. If it is meant, name the period: import --replace 2026-03, or --replace all`,
+      `the file would replace ${String(row['period'])} by less than a tenth of its records. If these are late rows, deliver them without mapping.replaces. If it is meant, name the period: vault import --replace 2026-03, or --replace all`,
     );
 };
 

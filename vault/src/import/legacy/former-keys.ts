@@ -10,7 +10,7 @@ import { FORMER_KEY, keyHashSql } from '../../store/imports/record-keys.ts';
 import { equalSql, type Changes, type RecordStep } from '../delivery/incoming.ts';
 
 const UNLINKED =
-  'the record with this key came in with an earlier release, which kept no link between the two; deliver its period again (mapping.replaces, or import --replace 2026-03), and later corrections find it';
+  'the record with this key came in with an earlier release, which kept no link between the two; deliver its period again (mapping.replaces, or vault import --replace 2026-03), and later corrections find it';
 
 /**
  * Drops the rows without a match that repeat such a record. Throws ImportError KeyChanged for a row

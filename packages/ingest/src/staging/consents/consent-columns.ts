@@ -57,7 +57,7 @@ interface Wording {
 }
 const PLAIN: Wording = {
   names: {},
-  zone: 'a time with its offset from UTC, as 2024-03-01T21:30:00-05:00. If the file has local times, say of which time zone: import --consents --time-zone America/New_York',
+  zone: 'a time with its offset from UTC, as 2024-03-01T21:30:00-05:00. If the file has local times, say of which time zone: vault import --consents --time-zone America/New_York',
 };
 
 /**
