@@ -83,7 +83,7 @@ test.each<[NoteCode, remedy: string, asked: string, followed: string]>([
 });
 
 test('the advised budget exceeds what a search took, and nears the target, also in the console', async () => {
-  const text = 'left(remark, 2), count(*) FILTER (WHERE age < 24) FROM t GROUP BY 1';
+  const text = 'left(remark, 2), count(*) FILTER (WHERE age < 26) FROM t GROUP BY 1';
   const { answer, notes } = await ask(text);
   const [, share] = /try --budget ([\d.]+)%\.$/.exec(textOf(notes, 'target-missed')) ?? [];
   expect(Number(share), textOf(notes, 'target-missed')).toBeGreaterThan(Number.parseFloat(answer.trial!.budget));

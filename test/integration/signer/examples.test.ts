@@ -27,8 +27,10 @@ const isTask = (file: string): boolean => /^kind: Task$/m.test(readFileSync(join
 const WITH_FILES = ['compute/own-program.yaml', 'predictor/audience.yaml', 'propensity/audience.yaml'];
 /** These need a pilot, in which `house-rules.long.test.ts` and `study.long.test.ts` have the signer answer them. */
 const OF_A_PILOT = ['gitops/resources/task.yaml', 'hospitals/by-site.yaml'];
+/** This needs its own tables and a joiner, with which the scenario `publisher` has the signer answer it. */
+const OF_A_JOIN = 'publisher/task.yaml';
 const WITHOUT_FILES = globSync('**/*.yaml', { cwd: EXAMPLES }).filter(
-  (file) => isTask(file) && !WITH_FILES.includes(file) && !OF_A_PILOT.includes(file),
+  (file) => isTask(file) && ![...WITH_FILES, ...OF_A_PILOT, OF_A_JOIN].includes(file),
 );
 
 const vaults = enterprises.map((name) => `${name}/shoppers`);
