@@ -16,7 +16,6 @@ const PLACES: readonly (readonly [files: string, pattern: RegExp])[] = [
   ['charts/*/Chart.yaml', /^((?:version|appVersion): ).+/gm],
   ['charts/*/{values.yaml,README.md}', IN_NAMES],
   ['docs/{guides/*,operate/install*,operate/releases,operate/sponsor}.md', IN_NAMES],
-  ['README.md', IN_NAMES],
   ['examples/sql/report-cronjob.yaml', IN_NAMES],
   ['operator/src/agent/config.ts', IN_NAMES],
 ];

@@ -81,6 +81,25 @@ describe('files', () => {
       for (const row of rows) expect(field(row, 'avg_typical_error')).toBeLessThan(field(row, 'avg_truth') / 10);
     });
 
+  if (LONG_RUN)
+    test("the README's overlap has the truth, the columns and about the error that it shows", async () => {
+      const readme = readFileSync(join(root, 'README.md'), 'utf8');
+      const [, options = '', sql = '', shown = ''] =
+        /symphony try ([^"]+--identifier[^"]+)"([^"]+)"\n```\s+```\n([^`]+)```/.exec(readme) ?? [];
+      const words = options.split(/[\s\\]+/).filter(Boolean);
+      const command = ['try', ...words.map((word) => (word.startsWith('examples') ? join(root, word) : word)), sql];
+      const tableOf = (text: string) => text.split('\n', 2).map((line) => line.trim().split(/ {2,}/));
+      const [head, [, error = '', truth] = []] = tableOf(shown);
+      const [printedHead, printed = []] = tableOf((await symphony(command)).out);
+      expect([printedHead, printed.at(-1)]).toEqual([head, truth]);
+      // The noise may move an end of the interval, so that it is printed as a range.
+      const widthOf = (text: string): number => {
+        const [first = NaN, second] = text.replaceAll(',', '').match(/\d+/g)?.map(Number) ?? [];
+        return second === undefined ? 2 * first : second - first;
+      };
+      expect(Math.abs(Math.log2(widthOf(printed[1] ?? '') / widthOf(error)))).toBeLessThan(1);
+    });
+
   test('a plain answer has two lines beside its table, and none about another column or NULL', async () => {
     const { out, err } = await symphony([
       'try',
@@ -232,10 +251,10 @@ describe('files', () => {
   });
 
   if (LONG_RUN)
-    test('the console answers with the truth', async () => {
+    test("the console answers with the truth, and calls no table of two sites by one's name", async () => {
       const stop = new AbortController();
       const link = Promise.withResolvers<string>();
-      const running = symphony(['try', ...data(north), '--console', '--no-open'], {
+      const running = symphony(['try', ...data(north, south), '--console', '--no-open'], {
         signal: stop.signal,
         onOut: link.resolve,
       });
@@ -244,12 +263,17 @@ describe('files', () => {
       const call = async (name: string, input: object): Promise<unknown> =>
         (await fetch(`${origin}/api/${name}`, { method: 'POST', headers, body: JSON.stringify(input) })).json();
       const settings = { namespace: 'trial', usage: 'analytics', budget: '', within: '', quorum: '', fresh: false };
-      const question = { ...settings, sql: 'SELECT count(*) FROM north' };
-      expect(await call('quote', question)).toMatchObject({ value: { estimate: { suppressedBelow: 60 } } });
+      const description = expect.stringContaining('north/main, south/main');
+      const vaults = [{ vault: 'north/main' }, { vault: 'south/main' }];
+      expect(await call('tables', {})).toMatchObject({ value: [{ name: 'records', description, vaults }] });
+      const question = { ...settings, sql: 'SELECT count(*) FROM records' };
+      const estimate = { suppressedBelow: 60, statements: [{ warnings: [] }] };
+      for (const sql of [question.sql, 'SELECT count(*) FROM north'])
+        expect(await call('quote', { ...question, sql })).toMatchObject({ value: { estimate } });
       await call('ask', { ...question, id: '1', maxFee: '100' });
       await expect
         .poll(() => call('asking', { id: '1' }), { timeout: 20_000 })
-        .toMatchObject({ value: { outcome: { value: { tables: [{ rows: [{ values: [{ truth: 1000 }] }] }] } } } });
+        .toMatchObject({ value: { outcome: { value: { tables: [{ rows: [{ values: [{ truth: 2000 }] }] }] } } } });
       stop.abort();
       await running;
     });
