@@ -112,7 +112,7 @@ topics:
         cause: |-
           An event of a schedule. Its share was lowered for a new schedule, does not last until the renewal, or was
           spent outside the signer.
-        fix: Read `status.share.warning`, which has the date or the Task, and [the rules](guides/signer.md#a-schedules-share).
+        fix: Read `status.share.warning`, which has the date or the Task, and [the rules](reference/signer.md#a-schedules-share).
       ReportLate:
         cause: |-
           An alert. A Task with a schedule is stalled, or its answer is over an hour late. Without the label `task`,
@@ -423,7 +423,7 @@ topics:
           any useful one.
         fix: |-
           Give the `--budget` that the message names, or ask for coarser cells or a longer period. See
-          [Budget and accuracy](guides/sql.md#budget-and-accuracy).
+          [Budget and accuracy](guides/budget.md).
       QuorumUnreachable:
         cause: |-
           Fewer Vaults can deliver than `spec.coordination.quorum` asks. The message says why: a Vault refused, did not
