@@ -51,13 +51,16 @@
 
   const stemsOf = (index, text) => index.pipeline.run(elasticlunr.tokenizer(text));
 
-  /** The stems that may stand for `stem`, each with its weight. */
-  const readingsOf = (index, stem, isLast) => {
+  /** The stems that may stand for one word of a question, each with its weight. */
+  const readingsOf = (index, question, place) => {
+    const [before = '', stem, after = ''] = [question[place - 1], question[place], question[place + 1]];
     const readings = new Map();
-    if (isLast) for (const longer of index.index.body.expandToken(stem)) readings.set(longer, COMPLETION_WEIGHT);
+    if (!after) for (const longer of index.index.body.expandToken(stem)) readings.set(longer, COMPLETION_WEIGHT);
     for (const stems of SYNONYMS.map((words) => stemsOf(index, words)))
       if (stems.includes(stem)) for (const synonym of stems) readings.set(synonym, SYNONYM_WEIGHT);
-    return readings.set(stem, 1);
+    // "Roll back" also finds "rollback".
+    for (const same of [stem, before + stem, stem + after]) readings.set(same, 1);
+    return readings;
   };
 
   /** Scores each section that has one of a word's readings. In each field, the best one counts. */
@@ -94,7 +97,7 @@
     const sections = new Map();
     for (const [place, stem] of stems.entries()) {
       const rarity = this.idf(stem, 'body');
-      for (const [ref, score] of scoresOf(this, readingsOf(this, stem, place === stems.length - 1))) {
+      for (const [ref, score] of scoresOf(this, readingsOf(this, stems, place))) {
         const { sum, words } = sections.get(ref) ?? { sum: 0, words: 0 };
         sections.set(ref, { sum: sum + rarity * score, words: words + 1 });
       }
