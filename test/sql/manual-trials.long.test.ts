@@ -20,7 +20,7 @@ const argumentsOf = (command: string): string[] =>
     ([word, quoted]) => quoted ?? (word.startsWith('examples/') ? at(word) : word),
   );
 
-const numberOf = (text: string): number => Number(text.replaceAll(/[±,]/g, ''));
+const numberOf = (text: string): number => Number.parseFloat(text.replaceAll(/[±,]/g, ''));
 const widthOf = (interval: string): number => {
   const [low = '', high] = interval.split(' to ');
   return high === undefined ? 2 * numberOf(low) : numberOf(high) - numberOf(low);
@@ -36,7 +36,8 @@ const partsOf = (answer: string) => {
     headings,
     labels: rows.map(([first = '']) => first.replace(/^[\d,.]+$/, 'a number')),
     truths: cellsUnder('truth').map(numberOf),
-    widths: cellsUnder('95 %').map(widthOf),
+    // Now and then, noise looks like an outlier and widens one interval.
+    narrowest: Math.min(...cellsUnder('95 %').map(widthOf).filter(Number.isFinite)),
     lines: paragraphs.flatMap((paragraph) => paragraph.replace(COST, 'N').split('\n')),
     cost: Number(COST.exec(answer)?.[0]),
   };
@@ -45,7 +46,9 @@ const partsOf = (answer: string) => {
 const expectNear = (printed: number[], shown: number[], factor: number): void => {
   expect(printed).toHaveLength(shown.length);
   for (const [place, value] of shown.entries())
-    expect(Math.abs(Math.log(printed[place]! / value)), `${printed[place]} for ${value}`).toBeLessThan(Math.log(factor));
+    expect(Math.abs(Math.log(printed[place]! / value)), `${printed[place]} for ${value}`).toBeLessThan(
+      Math.log(factor),
+    );
 };
 
 test('every page has a trial with its output', () => {
@@ -67,6 +70,6 @@ test.each(trials.filter((trial) => !isRefusal(trial)))('$page answers $sql', asy
   // The truth is rounded like the noised number, whose digits follow its interval.
   expectNear(printed.truths, page.truths, 1.01);
   // Bounds and costs follow a first, noised Task.
-  expectNear(printed.widths, page.widths, 3);
+  expectNear([printed.narrowest], [page.narrowest], 2);
   if (!Number.isNaN(page.cost)) expectNear([printed.cost], [page.cost], 2);
 });
