@@ -1,0 +1,68 @@
+/** The site's search answers questions in a newcomer's words within its first three hits. */
+import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { runInNewContext } from 'node:vm';
+import { beforeAll, expect, test } from 'vitest';
+import { buildSite } from './site/build.ts';
+
+/** Each question, with the sections or pages that answer it. */
+const QUESTIONS: Record<string, RegExp> = {
+  'budget remaining': /budget.html#see-your-remaining-budget/,
+  'task stuck': /#a-slow-or-stuck-query/,
+  'results per site': /sql.html#results-per-site/,
+  'schedule query': /signer.html#schedule-a-query/,
+  'SQL Server': /guides\/sources/,
+  'firewall ports': /clusters.html#firewalls/,
+  uninstall: /operations.html#uninstall/,
+  'backup masters': /backups.html#backup-of-the-masters/,
+
+  'export results to Excel': /answer.html#export/,
+  'cancel a running query': /sql.html#cancel-a-query/,
+  'why are rows missing': /#why-a-row-is-missing/,
+  'connect Tableau': /serve.html#connect/,
+  'pandas dataframe': /guides\/python/,
+  'logistic regression': /guides\/fit/,
+  'what epsilon should I choose': /privacy.html#choosing-a-limit|budget.html#spend-less/,
+  'minimum sample size': /sample-size/,
+  'customer overlap between two companies': /joins.html#customer-overlap/,
+  'how much does a query cost': /budget.html#how-much|economics.html#quote/,
+  'upload a CSV file': /(guides|reference)\/imports/,
+  'undo a wrong import': /corrections.html#undo/,
+  'rotate keys': /vault-operations.html#keys/,
+  'prometheus alerts': /operations.html#monitoring/,
+  'add a new hospital': /joining.html#add-a-new-data-owner|install.html#an-enterprise-joins/,
+  'roll back an upgrade': /upgrading.html#rollback/,
+  'air-gapped install': /clusters.html#air-gapped/,
+  'hardware requirements': /choosing.html#requirements|hardware.html#confidential-machines/,
+
+  BudgetExhausted: /troubleshooting.html#budgetexhausted/,
+  'vault log': /commands.html#vault-log/,
+  firew: /clusters.html#firewalls/,
+};
+
+/** What mdBook's scripts leave in a page's `window`. */
+interface SiteWindow {
+  search: { index?: unknown; doc_urls?: string[] };
+  elasticlunr?: { Index: { load(index: unknown): { search(question: string): { ref: string }[] } } };
+}
+
+let search: (question: string) => string[];
+beforeAll(async () => {
+  using site = mkdtempDisposableSync(join(tmpdir(), 'scs-site-'));
+  await buildSite(site.path);
+  const window: SiteWindow = { search: {} };
+  Object.assign(window, { window });
+  for (const script of globSync(join(site.path, '{elasticlunr,searchindex}*.js')))
+    runInNewContext(readFileSync(script, 'utf8'), window);
+  const index = window.elasticlunr!.Index.load(window.search.index);
+  search = (question) => Array.from(index.search(question), ({ ref }) => window.search.doc_urls![Number(ref)]!);
+}, 600_000);
+
+test.each(Object.entries(QUESTIONS))('%s', (question, answer) => {
+  expect(search(question).slice(0, 3).join('\n')).toMatch(answer);
+});
+
+test('a word that the manual lacks finds nothing', () => {
+  expect(search('xylophone')).toEqual([]);
+});
