@@ -120,7 +120,7 @@ const remnantsOf = (found: readonly Stored[]): string[] => {
   return [...new Set(names)].toSorted();
 };
 const listedInManual = async (): Promise<string[]> => {
-  const page = await readFile(join(import.meta.dirname, '../../../docs/operate/subject-rights.md'), 'utf8');
+  const page = await readFile(join(import.meta.dirname, '../../../docs/reference/subject-rights.md'), 'utf8');
   const [, table] = /^\| remnant \|.*\n.*\n((?:\|.*\n)+)/m.exec(page)!;
   return Array.from(table!.matchAll(/^\| (.*?) \|/gm), ([, remnant]) => remnant!).toSorted();
 };
