@@ -168,7 +168,7 @@ topics:
       WaitingForOwners:
         cause: |-
           The Vaults in the message answer only approved statements, and their owners have this one before them. The
-          task [waits at no cost](guides/rules.md#a-task-that-waits), and goes on by itself.
+          task [waits at no cost](reference/rules.md#a-task-that-waits), and goes on by itself.
         fix: Owners see it with `kubectl symphony vault requests`.
       WaitingForVaults:
         cause: |-
@@ -579,7 +579,7 @@ topics:
         fix: Give the open steps less budget. Or [raise the total](guides/study.md#after-an-edit), and have it approved.
       ApprovalPending:
         cause: The statement waits for the Vault's owners, at no cost.
-        fix: If its Task [does not wait](guides/rules.md#a-task-that-waits), ask again after the approval.
+        fix: If its Task [does not wait](reference/rules.md#a-task-that-waits), ask again after the approval.
       ApprovalExpired:
         cause: The owners did not decide in time, or approved other parameters.
         fix: Ask again, which sends a new request.
@@ -616,7 +616,7 @@ topics:
         fix: The owner [reads and accepts the change](guides/corrections.md#accept-the-change) with `vault accept-tables`.
       ColumnNotSupplied:
         cause: Some of the Vault's imports lack a column. It answers all the same, and the answers name it.
-        fix: Import all rows with that column, or [declare it](guides/corrections.md#supply-a-column).
+        fix: Import all rows with that column, or [declare it](reference/corrections.md#supply-a-column).
 
   - topic: A Vault is missing from a result
     about: |-
@@ -1098,7 +1098,7 @@ topics:
         cause: A value has more digits than its column keeps.
         fix: Accept the rounding, or change the column in the table file.
       Erased:
-        cause: The row belongs to a subject who [was erased](guides/corrections.md#erased-people).
+        cause: The row belongs to a subject who [was erased](reference/corrections.md#erased-people).
         fix: Remove that subject from your source too. If they have consented again, record that with `vault consent`.
       RevokedBySubject:
         cause: The file grants a consent that the subject has revoked in the Vault.
@@ -1221,11 +1221,11 @@ topics:
         fix: |-
           Fix the source or the manifest. The Vault tries again by itself, and `vault sources` does so now. The masters
           hear of a changed manifest once all sources are loaded. A refused delivery of consents
-          [stays due](guides/consents.md#a-refused-delivery-stays-due) until you correct, replace or waive it.
+          [stays due](reference/consents.md#a-refused-delivery-stays-due) until you correct, replace or waive it.
       ConsentsOverdue:
         cause: |-
           A due read of a source of consents has not succeeded for a day, or for its `overdueAfterHours`. The source may
-          hold revocations, so the Vault [takes no new Task](guides/consents.md#when-consents-cant-be-read). It ends
+          hold revocations, so the Vault [takes no new Task](reference/consents.md#when-consents-cant-be-read). It ends
           the Tasks that it has begun, and still serves its subjects. It sends no audience.
         fix: |-
           As an analyst, tell the Vault's owner, or ask without this Vault. As its owner, fix the fault that
@@ -1326,7 +1326,7 @@ topics:
       SourceDiffers:
         cause: |-
           The condition `SourcesMatch` is False: the
-          [comparison with a source](guides/sources.md#checks-against-the-source) found what it can't repair. The Vault
+          [comparison with a source](reference/sources.md#checks-against-the-source) found what it can't repair. The Vault
           keeps serving.
         fix: |-
           The message says which of these it is:
