@@ -1326,8 +1326,8 @@ topics:
       SourceDiffers:
         cause: |-
           The condition `SourcesMatch` is False: the
-          [comparison with a source](reference/sources.md#checks-against-the-source) found what it can't repair. The Vault
-          keeps serving.
+          [comparison with a source](reference/sources.md#checks-against-the-source) found what it can't repair.
+          The Vault keeps serving.
         fix: |-
           The message says which of these it is:
           - A folder of consents has a table in another format. Save it in the source's format, and remove the original.

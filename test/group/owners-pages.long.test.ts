@@ -36,10 +36,12 @@ const argumentsOf = (command: string): string[] =>
 
 const withoutTimes = (text: string): string => text.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'TIME').trimEnd();
 
+const escaped = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&');
+
 /** A line of three dots on the page stands for any lines. */
 const patternOf = (output: string): RegExp => {
   const parts = `${withoutTimes(output)}\n`.split(/^ *\.\.\.\n/m);
-  return new RegExp(`^${parts.map((part) => RegExp.escape(part)).join('(?:.*\n)*')}$`);
+  return new RegExp(`^${parts.map(escaped).join('(?:.*\n)*')}$`);
 };
 
 const runCommand = async (vault: OwnersVault, command: string, output: string | undefined): Promise<void> => {

@@ -1,6 +1,7 @@
 /**
  * The Vault `patients` of the data owner's pages, without a cluster. The plugin, the Vault's
- * commands, its store and the enclaves' programs are real. The masters, kubectl and the API server are fakes.
+ * commands, its store and the enclaves' programs are real. The masters, kubectl and the API server
+ * are fakes.
  */
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';

@@ -12,6 +12,8 @@ const QUESTIONS: Record<string, RegExp> = {
   'task stuck': /#a-slow-or-stuck-query/,
   'results per site': /sql.html#results-per-site/,
   'schedule query': /signer.html#schedule-a-query/,
+  'delete person GDPR': /subject-rights.html#delete-a-person/,
+  'who queried my data': /rules.html#audit-log/,
   'SQL Server': /guides\/sources/,
   'firewall ports': /clusters.html#firewalls/,
   uninstall: /operations.html#uninstall/,
