@@ -30,6 +30,8 @@ const QUESTIONS: Record<string, RegExp> = {
   'customer overlap between two companies': /joins.html#customer-overlap/,
   'how much does a query cost': /budget.html#how-much|economics.html#quote/,
   'upload a CSV file': /(guides|reference)\/imports/,
+  'patient withdraws consent': /(consents|subject-rights).html#.*withdraw/,
+  'approve queries before they run': /rules.html#approve/,
   'undo a wrong import': /corrections.html#undo/,
   'rotate keys': /vault-operations.html#keys/,
   'prometheus alerts': /operations.html#monitoring/,
