@@ -293,7 +293,10 @@ describe('the check', () => {
   test('it deletes its pod after an interrupt', async () => {
     const site = await Site.start();
     const interrupt = new AbortController();
-    site.is.attestationAgent = () => void interrupt.abort();
+    site.is.attestationAgent = () => {
+      interrupt.abort();
+      return undefined;
+    };
     expect((await site.check([], interrupt.signal)).code).not.toBe(0);
     expect([site.created.length, site.existing]).toEqual([2, new Map()]);
   });

@@ -250,9 +250,11 @@ export class Site {
       collateral: this.at(this.is.isInstalled ? 'mounted' : 'absent'),
     };
     const sidecar = await serveEvidence(machine, environment);
-    return fetch(`http://127.0.0.1:${sidecar.port}/${path}`)
-      .then((reply) => reply.text())
-      .finally(sidecar.close);
+    try {
+      return await (await fetch(`http://127.0.0.1:${sidecar.port}/${path}`)).text();
+    } finally {
+      await sidecar.close();
+    }
   }
 
   #startAgent() {

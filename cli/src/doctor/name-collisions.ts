@@ -30,7 +30,7 @@ const otherResources = async (invocation: Invocation): Promise<{ resources: Reso
   const config = kubeConfig(invocation);
   const callApi = apiCaller(invocation.signal, config);
   const api = config.makeApiClient(CustomObjectsApi);
-  const { groups = [] } = await callApi('the API groups', () => config.makeApiClient(ApisApi).getAPIVersions());
+  const { groups } = await callApi('the API groups', () => config.makeApiClient(ApisApi).getAPIVersions());
   // A group's preferred version may lack some of its resources.
   const pending = groups
     .filter((group) => group.name !== GROUP)

@@ -165,8 +165,14 @@ test('an invited enterprise bonds its stake as the manual says', { timeout: 900_
   await as('operator', 'keygen', 'simulated-root', `--out=${at('keys')}`);
   const invited = await as(
     'operator',
-    ...['group', 'invite', 'elm', `--genesis=${at('genesis.bin')}`, `--kubeconfig=${group.plane.kubeconfig}`],
-    ...['--system-namespace=scs-system', `--masters=${group.addresses.join()}`, `--chain-url=${chainUrl}`],
+    'group',
+    'invite',
+    'elm',
+    `--genesis=${at('genesis.bin')}`,
+    `--kubeconfig=${group.plane.kubeconfig}`,
+    '--system-namespace=scs-system',
+    `--masters=${group.addresses.join()}`,
+    `--chain-url=${chainUrl}`,
     `--out=${at('elm.invitation')}`,
   );
   expect(invited).toMatchObject({ code: 0 });

@@ -73,7 +73,9 @@ export const companiesOf = (seed: number): Companies => {
       rows.forEach((row) => lines.get(path)!.push([...(hasIds ? [person] : []), email, ...row].join()));
     const arm = uniform() < 0.6 ? 'sent' : 'held';
     if (uniform() < known.media) {
-      add('media/viewers.csv', [[pick(['basic', 'basic', 'plus', 'top']), pick([...'abcdef']), postcodeOf(person)]]);
+      add('media/viewers.csv', [
+        [pick(['basic', 'basic', 'plus', 'top']), pick('abcdef'.split('')), postcodeOf(person)],
+      ]);
       if (uniform() < 0.85) add('media/ads.csv', adsOf(chance, arm));
     }
     if (uniform() < known.shop * (arm === 'sent' ? 1 : 0.85)) add('shop/orders.csv', ordersOf(chance, habits));

@@ -72,7 +72,8 @@ interface PresentedRelease extends Pick<Presentation, 'statements'> {
 /** Computes the rows from Tasks that each have some aggregates of the same statements. Throws ScsError. */
 export const answerOfReleases = async (parts: readonly PresentedRelease[]): Promise<ReportAnswer> => {
   const postgres = readOnly(await loadPostgres());
-  const answered = parts[0]!.statements.map(({ answeredBy: _, ...presented }, i) => {
+  const answered = parts[0]!.statements.map((first, i) => {
+    const { answeredBy: _answeredBy, ...presented } = first;
     const aggregates = parts.flatMap(({ statements }) => itemAt(statements, i).aggregates);
     const answers = parts.flatMap(({ statements, release }) =>
       itemAt(statements, i).answeredBy.map((index) => itemAt(answersByIndex(release), index)),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { expectRefusal, planned } from '../testing/few-rows.ts';
+import { planned } from '../testing/few-rows.ts';
 
 test.each([
   ['code, count(*) # ORDER BY 2 DESC LIMIT 3', 3],

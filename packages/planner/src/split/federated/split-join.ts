@@ -22,13 +22,7 @@ import {
 import type { Grouping } from '../../model.ts';
 import { textOfCells } from '../../formats/found-keys.ts';
 import { Refusal, SUBJECT } from '../../refusal.ts';
-import {
-  project,
-  subjectsIn,
-  type PartialAggregate,
-  type PersonRelation,
-  type RelationTree,
-} from '../../algebra/relation.ts';
+import { subjectsIn, type PartialAggregate, type PersonRelation, type RelationTree } from '../../algebra/relation.ts';
 import { assuming, valuesOf } from '../../algebra/facts.ts';
 import {
   and,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Policy } from '@scs/protocol/governance';
 import { productionPolicy, studyPolicy } from '@scs/trial';
-import { allowanceOf } from '../task/budget-estimate.ts';
-import { ownBudgetLines, ownBudgets } from './own-budget.ts';
+import { allowanceOf } from '@scs/client/internal/task/budget-estimate.ts';
+import { ownBudgetLines, ownBudgets } from '@scs/client/internal/status/own-budget.ts';
 
 /** The submitter has taken so many hundredths of her share in each Vault. */
 const linesOf = (policy: Policy, taken: readonly bigint[]): string[] => {
