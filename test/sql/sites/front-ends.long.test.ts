@@ -12,7 +12,8 @@ import { pythonEnvironment } from '../../../packages/python/testing/environment.
 import { repository } from '../../../tools/demo/folders.ts';
 import { SettlingGroup } from '../front-ends/settling-group.ts';
 
-const group = await SettlingGroup.start();
+// The library and Python read the real clock. An older genesis would replay every epoch since then for each Task.
+const group = await SettlingGroup.start({ time: Date.now() - 3_600_000 });
 group.now = () => new Date();
 afterAll(() => group[Symbol.asyncDispose]());
 
