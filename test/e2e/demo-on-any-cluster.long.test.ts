@@ -136,6 +136,7 @@ test(
     expect(charts.toSorted()).toEqual(['scs', 'scs-enterprise', 'scs-enterprise', 'scs-enterprise', 'scs-signer']);
     await expectAllPulled(images);
     await expectRoomAsAnnounced();
+    expect(await kubectl('get', 'networkpolicies', '-n', 'scs', '-o=yaml')).toContain(`cidr: ${nodeAddress}/32`);
     expect(await kubectl('get', 'pods', '-n', 'alder', '-l', 'team!=data', '-o=name')).toBe('');
 
     // The tour takes as long as all the rest. test/release runs it as printed.

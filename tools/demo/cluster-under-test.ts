@@ -23,6 +23,8 @@ export interface ClusterUnderTest {
   readonly images: Images;
   /** Helm arguments for the masters' and the signer's chart. */
   readonly values: readonly string[];
+  /** Further Helm arguments for the masters' chart. */
+  readonly masterValues?: readonly string[];
   /** Helm arguments for an enterprise's chart. */
   readonly enterpriseValues: readonly string[];
   /** Provides what pods need to start in these namespaces, which must exist. */

@@ -207,7 +207,11 @@ const install = async <Data>(
 
 const installMastersChart = ({ cluster, group }: PreparedCluster, values: readonly string[] = []): Promise<void> =>
   step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', () =>
-    installMasters(cluster.kubeconfig, group, cluster.images, [...cluster.values, ...values]),
+    installMasters(cluster.kubeconfig, group, cluster.images, [
+      ...cluster.values,
+      ...(cluster.masterValues ?? []),
+      ...values,
+    ]),
   );
 
 const publishContractsAndFund = (group: DemoGroup, opening: Promise<DemoSystem>): Promise<DemoSystem> =>

@@ -57,7 +57,8 @@ export const tryStaging = async (release: string, folder: string): Promise<void>
     const operator = await outside('operator');
     const commands = await installDemo(operator);
     const removal = commands.pop()!;
-    for (const command of commands) await operator.run(command);
+    // The tour ends with the masters' state, which the API server must read on both nodes.
+    for (const command of commands) assert.doesNotMatch(await operator.run(command), /MasterAway/);
     assertCountsNearTruth(await followTutorial(operator));
     // The removal refuses to take a Vault that the reader opened.
     await operator.run(`if ${removal}; then exit 1; fi; kubectl delete vault patients -n alder`);

@@ -13,6 +13,7 @@ const fitting: Survey = {
   nodes: [{ cores: 2, bytes: 8 * GIB }],
   storageClasses: [{ name: 'gp3', isDefault: true }],
   apiServerPorts: [443],
+  apiServerAddresses: [],
   isOpenShift: false,
 };
 const target: Target = {

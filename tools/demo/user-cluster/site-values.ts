@@ -1,5 +1,6 @@
 /** The Helm values with which all three charts fit the user's cluster. */
 import { readFileSync } from 'node:fs';
+import { isIPv6 } from 'node:net';
 import { parse } from 'yaml';
 import { MADE_BY_DEMO } from '../ownership.ts';
 import type { Placement, Survey } from './survey.ts';
@@ -39,3 +40,16 @@ export const fittedTo = ({ apiServerPorts, isOpenShift }: Survey, values: SiteVa
   ...values,
   networkPolicy: { apiServerPorts: [...new Set([443, ...apiServerPorts])], ...values.networkPolicy },
 });
+
+const HOST_NETWORK = { namespaceSelector: { matchLabels: { 'policy-group.network.openshift.io/host-network': '' } } };
+
+/**
+ * Returns Helm arguments for the masters' chart alone. `kubectl symphony masters` reads through the API server, and
+ * without them reports healthy masters on other nodes as away.
+ */
+export const apiServerAdmitted = ({ apiServerAddresses, isOpenShift }: Survey): string[] => {
+  const blocks = apiServerAddresses.map((address) => ({
+    ipBlock: { cidr: `${address}/${isIPv6(address) ? 128 : 32}` },
+  }));
+  return [`--set-json=networkPolicy.apiServerFrom=${JSON.stringify(isOpenShift ? [HOST_NETWORK] : blocks)}`];
+};

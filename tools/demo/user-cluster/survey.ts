@@ -23,6 +23,7 @@ export interface Survey extends Identity {
   readonly nodes: readonly Room[];
   readonly storageClasses: readonly { readonly name: string; readonly isDefault: boolean }[];
   readonly apiServerPorts: readonly number[];
+  readonly apiServerAddresses: readonly string[];
   readonly isOpenShift: boolean;
 }
 
@@ -137,17 +138,18 @@ const CLASS_FIELDS = [
 const API_ENDPOINTS = ['endpointslices', '-n', 'default', '-l', 'kubernetes.io/service-name=kubernetes'];
 
 export const survey = async (kubectl: Kubectl, identity: Identity, placement: Placement): Promise<Survey> => {
-  const [nodes, classes, ports, apiVersions] = await Promise.all([
+  const [nodes, classes, endpoints, apiVersions] = await Promise.all([
     freeRoom(kubectl, placement),
     rowsOf(kubectl, ['storageclasses'], CLASS_FIELDS),
-    rowsOf(kubectl, API_ENDPOINTS, ['{.ports[0].port}']),
+    rowsOf(kubectl, API_ENDPOINTS, ['{.ports[0].port}', '{.endpoints[*].addresses[*]}']),
     kubectl('api-versions'),
   ]);
   return {
     ...identity,
     nodes,
     storageClasses: classes.map(([name = '', ...marks]) => ({ name, isDefault: marks.includes('true') })),
-    apiServerPorts: ports.flat().map(Number),
+    apiServerPorts: endpoints.flatMap(([port]) => wordsOf(port).map(Number)),
+    apiServerAddresses: endpoints.flatMap(([, addresses]) => wordsOf(addresses)),
     isOpenShift: /^security\.openshift\.io\//m.test(apiVersions),
   };
 };

@@ -18,7 +18,7 @@ import { announce, confirm } from './question.ts';
 import { recordedUpload, recordUpload } from './record.ts';
 import { loginFor, newUpload, push, refIn, registryProblem, type Upload } from './registry.ts';
 import { removeDemo } from './removal.ts';
-import { fittedTo, valuesWith, type SiteValues } from './site-values.ts';
+import { apiServerAdmitted, fittedTo, valuesWith, type SiteValues } from './site-values.ts';
 import { identify, missingRights, survey, type Survey } from './survey.ts';
 import { groupNameOf, removalCommand, type Target } from './target.ts';
 import { TRIAL, TRIAL_IMAGE, tryPulling, tryVolume } from './trial-pods.ts';
@@ -152,7 +152,7 @@ export const prepareUserCluster = async (target: Target): Promise<ClusterUnderTe
   const values = upload ? await tryCluster(kubectl, upload, fitted, found.nodes.length) : fitted;
   writeFileSync(siteFile(folder), stringify(values));
   process.once('exit', (code) => code === 0 || say(`To remove what the demo made, run:\n  ${removalCommand(context)}`));
-  return clusterOf(context, kubectl, folder, upload);
+  return { ...clusterOf(context, kubectl, folder, upload), masterValues: apiServerAdmitted(found) };
 };
 
 /** Returns the cluster as an earlier `prepareUserCluster` left it, if there was one. */
