@@ -40,6 +40,13 @@ const QUESTIONS: Record<string, RegExp> = {
   'air-gapped install': /clusters.html#air-gapped/,
   'hardware requirements': /choosing.html#requirements|hardware.html#confidential-machines/,
 
+  'which SQL is supported': /sql.html#supported-sql/,
+  'join two datasets': /guides\/joins.html#joins/,
+  'why was query rejected': /sql.html#why-was-my-query-rejected/,
+  'publish a dataset': /your-own-data.html#your-own-data/,
+  'see who queried': /rules.html#audit-log/,
+  'pod stuck pending': /repair.html#a-pod-is-stuck/,
+
   BudgetExhausted: /troubleshooting.html#budgetexhausted/,
   'vault log': /commands.html#vault-log/,
   firew: /clusters.html#firewalls/,
