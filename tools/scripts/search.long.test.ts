@@ -44,6 +44,8 @@ const QUESTIONS: Record<string, RegExp> = {
   'join two datasets': /guides\/joins.html#joins/,
   'why was query rejected': /sql.html#why-was-my-query-rejected/,
   'publish a dataset': /your-own-data.html#your-own-data/,
+  'how accurate are results': /answer.html#confidence-intervals/,
+  'who can query my data': /rules.html#give-an-analyst-access/,
   'see who queried': /rules.html#audit-log/,
   'pod stuck pending': /repair.html#a-pod-is-stuck/,
 

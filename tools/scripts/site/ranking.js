@@ -22,7 +22,7 @@
     'revoke withdraw revocation',
     'cancel stop abort',
     'reject refuse deny',
-    'noise noisy accuracy accurate',
+    'noise noisy accuracy',
     'permission access',
     'kubernetes k8s',
     'postgresql postgres',
