@@ -18,7 +18,7 @@ const READERS: readonly (readonly [files: string, tests: readonly string[]])[] =
   ['charts/scs*/**', ['charts/docs.test.ts', 'charts/generate.test.ts']],
   ['contracts/**/*.move', ['contracts/move-tests.test.ts', 'contracts/differential.test.ts']],
   ['protocol/src/**/*.ts', ['protocol/src/purity.test.ts']],
-  ['tools/{demo,cluster}/**', ['test/integration/demo-*']],
+  ['tools/{demo,cluster}/**', ['test/{integration,e2e}/demo-*']],
   ['tools/{cluster,images}/**', ['test/e2e/cluster.*']],
   ['charts/scs*/**', ['test/integration/charts/*', 'test/e2e/{gitops,house-rules}.*']],
   ['operator/src/agent/**', ['test/e2e/pods.*']],
