@@ -16,7 +16,7 @@ const files = globSync('**', { cwd: folder, withFileTypes: true })
 const isTask = (file: string): boolean => /^\W*kind"?: *"?Task\b/m.test(readFileSync(join(folder, file), 'utf8'));
 
 /** A scenario of its own holds each of these against its truth. */
-const WITH_SCENARIO = ['publisher/task.yaml'];
+const WITH_SCENARIO = ['hospitals/by-site.yaml', 'publisher/task.yaml'];
 
 test('every Task manifest has a truth, against which a scenario holds its result', () => {
   const known = [...Object.keys({ ...purchaseExamples, ...receiptExamples }), ...WITH_SCENARIO];

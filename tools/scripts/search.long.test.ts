@@ -54,7 +54,7 @@ const QUESTIONS: Record<string, RegExp> = {
   firew: /clusters.html#firewalls/,
 };
 
-/** What mdBook's scripts leave in a page's `window`. */
+/** The globals that mdBook's scripts leave in a page's `window`. */
 interface SiteWindow {
   search: { index?: unknown; doc_urls?: string[] };
   elasticlunr?: { Index: { load(index: unknown): { search(question: string): { ref: string }[] } } };

@@ -2,7 +2,7 @@
  * Finds other resources that go by a name of SCS's, such as Tekton's Tasks. kubectl sends such a
  * name to one of them, so installing SCS can break another team's scripts.
  */
-import { ApisApi, CustomObjectsApi } from '@kubernetes/client-node';
+import { ApisApi, CustomObjectsApi, type V1APIGroupList } from '@kubernetes/client-node';
 import { definitions, GROUP } from '@scs/protocol/resources';
 import { apiCaller, kubeConfig } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
@@ -30,9 +30,12 @@ const otherResources = async (invocation: Invocation): Promise<{ resources: Reso
   const config = kubeConfig(invocation);
   const callApi = apiCaller(invocation.signal, config);
   const api = config.makeApiClient(CustomObjectsApi);
-  const { groups } = await callApi('the API groups', () => config.makeApiClient(ApisApi).getAPIVersions());
+  // The client does not check that a required field is there.
+  const served: Partial<V1APIGroupList> = await callApi('the API groups', () =>
+    config.makeApiClient(ApisApi).getAPIVersions(),
+  );
   // A group's preferred version may lack some of its resources.
-  const pending = groups
+  const pending = (served.groups ?? [])
     .filter((group) => group.name !== GROUP)
     .flatMap(({ name: group, versions }) => versions.map(({ version }) => ({ group, version })));
   const resources: Resource[] = [];

@@ -238,6 +238,7 @@ const UNREAD = [
   'TaskName.namespace',
   'TaskName.uid',
   'LastReply.condition',
+  'PeerLink.state',
   'PutBlobReply.digest',
   'SignReply.signature',
   'SignReply.code',

@@ -62,7 +62,7 @@ group, and serves its guest's evidence on port 8080 under /evidence.`,
   },
   run: async ({ required, out }) => {
     const memoryGib = gibOf(required('memory'));
-    const { checkPodYaml } = await import('../../hardware/check-pod.ts');
+    const { checkPodYaml } = await import('../../node-check/check-pod.ts');
     out(await checkPodYaml(required('initdata'), required('runtime-class'), memoryGib));
   },
 });
@@ -133,14 +133,14 @@ group's policy in force, or else by the default policy of a new group.`,
       );
     const misplaced = NODE_OPTIONS.find((name) => invocation.text(name) !== undefined);
     if (file !== undefined && misplaced) throw new UsageError(`--${misplaced} goes only with --node.`);
-    if (file !== undefined) return (await import('../../hardware/check.ts')).checkFile(file, invocation);
+    if (file !== undefined) return (await import('../../node-check/check.ts')).checkFile(file, invocation);
 
     const mirror = invocation.text('collateral-mirror');
     if (mirror !== undefined && !(URL.canParse(mirror) && /^https?:\/\//.test(mirror)))
       throw new UsageError('--collateral-mirror is written as https://HOST.');
     const memory = invocation.text('memory');
     const memoryGib = memory === undefined ? undefined : gibOf(memory);
-    const { checkNode } = await import('../../hardware/check-node.ts');
+    const { checkNode } = await import('../../node-check/check-node.ts');
     await checkNode(invocation, invocation.required('node'), memoryGib);
   },
 });

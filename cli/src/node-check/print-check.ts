@@ -2,7 +2,7 @@
 import { chipLabel } from '@scs/protocol/attestation';
 import { ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
-import { serialsIn } from './amd-revocations.ts';
+import { serialsIn } from '../hardware/amd-revocations.ts';
 import { downloadsFor } from './downloads.ts';
 import type { GroupRules } from './group-rules.ts';
 import type { Finding, Judgement, Machine } from './judge-machine.ts';

@@ -13,12 +13,12 @@ import { assembleAttestation, CollateralFetcher, parseGuestEvidence, sourcesFor,
 import { fileWriteError, UsageError, writeOutput } from '@scs/client/core';
 import { besideVault, connect, ownKubeConfig } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
-import { openRequestWarnings } from './agent-policy.ts';
+import { openRequestWarnings } from '../hardware/agent-policy.ts';
 import { settingsFromFile, settingsOf, type GuestSettings } from './check-pod.ts';
 import { checkRecord, evidenceOf, REVEALS } from './check-record.ts';
 import { hardwareGenesis, readCollateral, timeOf } from './check.ts';
 import { readGroupRules, type GroupRules } from './group-rules.ts';
-import { hostDataIn } from './initdata.ts';
+import { hostDataIn } from '../hardware/initdata.ts';
 import { readInstalledAgent, type InstalledAgent } from './installed-agent.ts';
 import { judgeMachine, type Finding, type Machine } from './judge-machine.ts';
 import { policyLabel, printAdvice, printField, printFindings, printGuest, requirePassed } from './print-check.ts';

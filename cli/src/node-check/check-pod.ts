@@ -3,9 +3,9 @@ import { readFile } from 'node:fs/promises';
 import { stringify } from 'yaml';
 import { checkPod, readConfig, type AgentConfig } from '@scs/operator/check-pod';
 import { guestAnnotations, isPeerPod, PEER_POD_ANNOTATIONS } from '@scs/runtime';
-import { refusal } from './agent-policy.ts';
-import { imagesByContainer } from './guest-pod.ts';
-import { readInitdata } from './initdata.ts';
+import { refusal } from '../hardware/agent-policy.ts';
+import { imagesByContainer } from '../hardware/guest-pod.ts';
+import { readInitdata } from '../hardware/initdata.ts';
 
 /** The environment of an agent's container. */
 export type AgentVariables = Readonly<Record<string, string>>;

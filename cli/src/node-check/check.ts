@@ -13,10 +13,10 @@ import {
 import { fileReadError, readText, ScsError, UsageError } from '@scs/client/core';
 import { hasGenesisOption, tryFindGenesis } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
-import { openRequestWarnings } from './agent-policy.ts';
+import { openRequestWarnings } from '../hardware/agent-policy.ts';
 import { evidenceInRecord } from './check-record.ts';
 import { readGroupRules } from './group-rules.ts';
-import { hostDataOf } from './initdata.ts';
+import { hostDataOf } from '../hardware/initdata.ts';
 import { judgeMachine, type Machine } from './judge-machine.ts';
 import { printAdvice, printFindings, printGuest, requirePassed } from './print-check.ts';
 

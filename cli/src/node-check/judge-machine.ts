@@ -19,8 +19,8 @@ import { NEWEST_PROTOCOL } from '@scs/protocol/core';
 import type { Actor } from '@scs/protocol/governance';
 import { ANY_TIME, certificatesIn, isOfCollateral, remedyFor } from '@scs/proto';
 import { trustsMilan } from '../genesis/certificates.ts';
-import { DEFAULT_AMD_PROCESSORS } from './amd-processors.ts';
-import { amdListIn, serialsIn } from './amd-revocations.ts';
+import { DEFAULT_AMD_PROCESSORS } from '../hardware/amd-processors.ts';
+import { amdListIn, serialsIn } from '../hardware/amd-revocations.ts';
 import type { GroupRules } from './group-rules.ts';
 
 /** A machine's attestation, and all that it is checked against. */
