@@ -71,7 +71,7 @@ export const momentsSql = (rows: string, design: LookalikeDesign): string => {
 };
 
 interface Statements {
-  readonly statements: readonly Pick<PresentedStatement, 'text' | 'lookalike'>[];
+  readonly statements: readonly Pick<PresentedStatement, 'text' | 'lookalike' | 'showsFaintCells'>[];
 }
 
 /**
@@ -85,9 +85,12 @@ export const withDesignOf = <Planned extends Statements>(
   const lookalike = earlier?.statements[0]?.lookalike;
   if (!lookalike) return planned;
   const { before, after } = textAroundRows(lookalike);
-  const statements = planned.statements.map((statement) =>
-    statement.text.startsWith(before) && statement.text.endsWith(after) ? { lookalike, ...statement } : statement,
-  );
+  const statements = planned.statements.map((statement) => {
+    if (!statement.text.startsWith(before) || !statement.text.endsWith(after)) return statement;
+    // A model's moments have no faint cells. With that flag, the signed presentation would not verify.
+    const { showsFaintCells: _showsFaintCells, ...ofModel } = statement;
+    return { lookalike, ...ofModel };
+  });
   return { ...planned, statements };
 };
 
