@@ -15,7 +15,13 @@ import { scenario } from '../installation/scenario.ts';
 import { PATIENCE_MS, system } from '../installation/system.ts';
 
 const inExamples = (file: string): string => join(repository, 'examples', file);
-const FILES = ['publisher/generate.ts', 'publisher/tables.yaml', 'publisher/vaults.yaml', 'publisher/task.yaml'];
+const FILES = [
+  'publisher/generate.ts',
+  'publisher/email.yaml',
+  'publisher/tables.yaml',
+  'publisher/vaults.yaml',
+  'publisher/task.yaml',
+];
 const TASK = 'buyers-by-plan';
 
 export const publisher = scenario('J1, J2: three tables of two companies', () => {
