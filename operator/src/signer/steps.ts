@@ -101,5 +101,7 @@ export const forNextPeriod = (record: QuestionRecord, nowMs: number): QuestionRe
     ...superseding(record, [...(record.retried ?? []), ...record.steps.map(kept)]),
     steps: [],
     ledger: ledgerAfter(record, nowMs),
+    // A change that a fast clock dated would otherwise come back, and skip a run.
+    rescheduled: undefined,
   };
 };

@@ -72,6 +72,6 @@ test.each(Array.from({ length: soak({ short: 8, long: 150 }) }, (_, seed) => see
   history.checkPayments();
   for (const { status } of signer.cluster.all<AppliedTask>('Task'))
     expect(status?.message).toMatch(
-      /^The verified answer|To (ask|try) again|asks again at|Then edit the Task|held back|(raise|set) limits\./,
+      /^The verified answer|To (ask|try) again|asks again at|Then edit the Task|held back|It waits until .* unless you|(raise|set) limits\./,
     );
 });
