@@ -2,7 +2,7 @@
 import { formatSym } from '@scs/protocol/core';
 import { economyOf } from '@scs/protocol/economy';
 import { enterprises } from './data.ts';
-import type { DemoSystem } from './system.ts';
+import { until, type DemoSystem } from './system.ts';
 
 /** In SYM. This is more than the policy asks, so that one penalty does not end an enterprise's service. */
 const BOND = '800';
@@ -29,13 +29,9 @@ export const bondStakes = async ({ group, chainUrl }: DemoSystem): Promise<void>
   );
 };
 
-/** An enterprise gets no Task until the masters have read its stake from the chain. */
+/** The signer asks no Vault until its Domain shows that the masters have read the enterprise's stake from the chain. */
 export const stakesRead = ({ kubectl }: DemoSystem): Promise<unknown> =>
-  kubectl(
-    'wait',
-    'actors.scp.symphony.foundation',
-    '-l',
-    'scp.symphony.foundation/role=enterprise',
-    `--for=jsonpath={.status.bonded}=${BOND}`,
-    '--timeout=300s',
-  );
+  until('the masters to read the stakes', 300_000, async () => {
+    const active = await kubectl('get', 'domains.scp.symphony.foundation', '-o', 'jsonpath={..places[*].active}');
+    return active.includes('true') && !active.includes('false') ? true : undefined;
+  });

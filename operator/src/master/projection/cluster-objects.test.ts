@@ -169,8 +169,12 @@ describe('G7: cluster-scoped objects', () => {
     const [, name] = desiredNames(sourcesOf(world)).find(([kind, n]) => kind === 'Actor' && n.startsWith('alder'))!;
     const status = desiredObject(sourcesOf(world), 'Actor', name)?.status;
     expect(ActorStatus.parse(status)).toMatchObject({ state: 'active', bonded: '500', credits: '0.175' });
-    for (const key of ['bond/enterprise/', 'credit/', 'conduct/'])
-      expect(objectsOfKey(`${key}${world.address('alder')}`, world)).toEqual([['Actor', name]]);
+    const changedBy = (key: string) => objectsOfKey(`${key}${world.address('alder')}`, world);
+    for (const key of ['credit/', 'conduct/']) expect(changedBy(key)).toEqual([['Actor', name]]);
+    for (const key of ['bond/enterprise/', 'actor/']) {
+      expect(changedBy(key)).toContainEqual(['Actor', name]);
+      expect(changedBy(key)).toContainEqual(['Domain', 'retail.purchase']);
+    }
   });
   test('what nobody decided is not wanted', () => {
     const sources = sourcesOf(World.ready());

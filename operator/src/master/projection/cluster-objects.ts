@@ -305,12 +305,13 @@ export const objectsOfKey = (key: string, { state }: Pick<ProjectionSources, 'st
       return ownAttributeNamesOf(state, name);
     case 'settlement':
       return [['Settlement', `settlement-${name}`]];
-    case 'actor':
     case 'credit':
     case 'conduct':
       return namesOfActor(state, name);
+    case 'actor':
     case 'bond':
-      return namesOfActor(state, name.replace(/^enterprise\//, ''));
+      // A Domain shows whether each Vault's enterprise is active. The plugin and the signer refuse a question by that.
+      return [...domainNames(state), ...namesOfActor(state, name.replace(/^enterprise\//, ''))];
     case 'odometer':
       return domainsOfOdometer(state, name);
     case 'vault':
