@@ -1,6 +1,7 @@
 /** Bonds the stakes of the demo's enterprises and masters. */
 import { formatSym } from '@scs/protocol/core';
 import { economyOf } from '@scs/protocol/economy';
+import type { DomainStatus } from '@scs/protocol/resources';
 import { enterprises } from './data.ts';
 import { until, type DemoSystem } from './system.ts';
 
@@ -32,6 +33,8 @@ export const bondStakes = async ({ group, chainUrl }: DemoSystem): Promise<void>
 /** The signer asks no Vault until its Domain shows that the masters have read the enterprise's stake from the chain. */
 export const stakesRead = ({ kubectl }: DemoSystem): Promise<unknown> =>
   until('the masters to read the stakes', 300_000, async () => {
-    const active = await kubectl('get', 'domains.scp.symphony.foundation', '-o', 'jsonpath={..places[*].active}');
-    return active.includes('true') && !active.includes('false') ? true : undefined;
+    const domains = await kubectl('get', 'domains.scp.symphony.foundation', '-o', 'json');
+    const { items } = JSON.parse(domains) as { items: { status?: DomainStatus }[] };
+    const places = items.flatMap(({ status }) => status?.places ?? []);
+    return places.length > 0 && places.every(({ active }) => active !== false) ? true : undefined;
   });
