@@ -169,7 +169,7 @@ test('G5, C5: the commands of the page lead from a file to an answer', async () 
     expectOwnDataPageWorks(folder, environment),
     runVault('alder', 'patients', 'study.patient'),
   ]);
-  const [, shown = ''] = /^```yaml\n(.*?)^```/ms.exec(await readFile(PAGE, 'utf8')) ?? [];
+  const [, shown = ''] = /^```yaml\n(apiVersion:.*?)^```/ms.exec(await readFile(PAGE, 'utf8')) ?? [];
   const { spec, status } = (await vaultObject())!;
   expect(spec).toMatchObject((parse(shown) as Vault).spec);
   expect(status?.actors).toContainEqual({ name: 'roastery', address: actorKey('roastery').address });
