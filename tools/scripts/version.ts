@@ -15,8 +15,8 @@ const PLACES: readonly (readonly [files: string, pattern: RegExp])[] = [
   ['package-lock.json', /("name": "symphony-core-system",\s+"version": ")[^"]+/g],
   ['charts/*/Chart.yaml', /^((?:version|appVersion): ).+/gm],
   ['charts/*/{values.yaml,README.md}', IN_NAMES],
-  ['docs/{guides/*,operate/install*,operate/releases,operate/sponsor}.md', IN_NAMES],
-  ['examples/sql/report-cronjob.yaml', IN_NAMES],
+  ['docs/{guides,operate,reference,start}/*.md', IN_NAMES],
+  ['examples/{gitops/README.md,sql/report-cronjob.yaml}', IN_NAMES],
   ['operator/src/agent/config.ts', IN_NAMES],
 ];
 
