@@ -7,7 +7,7 @@ import { SettlingGroup } from '../front-ends/settling-group.ts';
 import { digestsUnder, pinnedFor, PINS_FILE, readPins } from './digests.ts';
 
 /** Approvals and answers exist for the plans of this planner and all before it, so their digests never change. */
-const LAST_RELEASED = 7;
+const LAST_RELEASED = 8;
 
 await using group = await SettlingGroup.start();
 const lines: string[] = [];
