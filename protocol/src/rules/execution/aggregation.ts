@@ -24,7 +24,7 @@ import { sliceEvidenceDigest, type SignedAggregateEvidence, type SignedSliceEvid
 import { verifyStatement } from '../../core/statements.ts';
 import { keepsInVault } from '../../plan/plan.ts';
 import { evidenceDigest } from '../../economy/settlement-layout.ts';
-import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
+import type { EnclaveRecord, TaskRecord, VaultPart } from '../../task/task-record.ts';
 import { attestedProgramDigest } from '../../task/join.ts';
 import { masksProblem, sumProblem } from '../../task/masked-sums/public-check.ts';
 import { priceOf } from '../admission/pricing.ts';
@@ -60,14 +60,17 @@ const invalid = (problem: string): Fault => fault('EvidenceInvalid', problem);
 
 const enclaveFault = (
   { attestation, signKey, sealKey }: SignedSliceEvidence['evidence'] | SignedAggregateEvidence['evidence'],
-  enclave: Pick<EnclaveIdentity, 'role' | 'subject' | 'signedChips'>,
+  { decided, ...enclave }: Pick<EnclaveIdentity, 'role' | 'subject'> & { readonly decided: EnclaveRecord | undefined },
   task: TaskRecord,
   ctx: RuleContext,
 ): Fault | undefined => {
-  const identity = { ...enclave, genesis: ctx.genesisDigest, task: task.uid, signKey, sealKey };
+  const signedChips = decided?.signedChips;
+  const identity = { ...enclave, signedChips, genesis: ctx.genesisDigest, task: task.uid, signKey, sealKey };
   const policy = policyOf(ctx, task.policyVersion);
+  // A stricter version must not refuse a report that the masters accepted: its task has spent budget.
+  const wasAccepted = decided !== undefined && isAttestedBy(decided, attestation);
   // Aggregators and clients run this rule without the masters' state, and read every format.
-  const protocolVersion = ctx.state.get('meta', '')?.protocolVersion;
+  const protocolVersion = wasAccepted ? undefined : ctx.state.get('meta', '')?.protocolVersion;
   const bad = attestationFault(attestation, identity, ctx.genesis, policy, periodOf(task), undefined, protocolVersion);
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
@@ -96,12 +99,7 @@ export const sliceFault = (
     return invalid(`evidence of ${part.vault} has not the audience of the plan`);
   if (!verifyStatement(evidence.signKey, 'slice.evidence', ctx.genesisDigest, evidence, signature))
     return invalid(`evidence of ${part.vault} is not signed by its enclave`);
-  return enclaveFault(
-    evidence,
-    { role: 'slice', subject: part.vault, signedChips: part.enclave?.signedChips },
-    task,
-    ctx,
-  );
+  return enclaveFault(evidence, { role: 'slice', subject: part.vault, decided: part.enclave }, task, ctx);
 };
 
 /** Checks that the decided aggregator signed the aggregate, over exactly the survivors' outputs. */
@@ -128,12 +126,7 @@ export const aggregateFault = (
     return invalid("the aggregate's inputs are not the survivors' released outputs");
   if (!verifyStatement(signKey, 'aggregate.evidence', ctx.genesisDigest, evidence, signature))
     return invalid('the aggregate is not signed by its enclave');
-  return enclaveFault(
-    evidence,
-    { role: 'aggregator', subject: enterprise, signedChips: enclave.signedChips },
-    task,
-    ctx,
-  );
+  return enclaveFault(evidence, { role: 'aggregator', subject: enterprise, decided: enclave }, task, ctx);
 };
 
 /** Explains why a task that is not waiting for an aggregate refuses one. */

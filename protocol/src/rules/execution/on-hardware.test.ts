@@ -4,15 +4,19 @@ import { reportData, type Attestation, type EnclaveIdentity } from '../../attest
 import { MEASUREMENT } from '../../testing/genesis.ts';
 import { onHardware } from '../../testing/enclaves/hardware.ts';
 import { attestSnp, testChip, withOtherS } from '../../testing/enclaves/snp-certificates.ts';
+import { closeEpoch } from '../../testing/governance/proposals.ts';
+import { approveVersion } from '../../testing/governance/version-change.ts';
 import { sliceReadyCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { attestTdx, PPID, TDX_ROOT } from '../../testing/enclaves/tdx.ts';
 import { World } from '../../testing/world.ts';
 
 const chip = testChip('c1'.repeat(64), 1n);
+const venice = testChip('c2'.repeat(8), 1n);
 type Attest = (identity: EnclaveIdentity, dispatchedAt: number) => Attestation;
 const dispatched = (protocolVersion: number, attest: Attest) => {
-  const world = World.ready({ ...onHardware([TDX_ROOT, chip.root], [PPID, chip.chipId]), protocolVersion });
+  const genesis = onHardware([TDX_ROOT, chip.root, venice.root], [PPID, chip.chipId, venice.chipId]);
+  const world = World.ready({ ...genesis, protocolVersion });
   const { uid } = world.runTo(world.submit(aTask()), 'dispatched');
   const { time } = world;
   // ECDSA signs differently each time, and an enclave shows one report throughout.
@@ -48,4 +52,41 @@ test.each([
 ])('A5: an enclave on %s is refused under version %i', (_, version, attest) => {
   const { world, uid } = dispatched(version, attest);
   expect(world.faultOf(sliceReadyCommand(world, world.task(uid), 'alder/shoppers'))).toBe('AttestationInvalid');
+});
+
+const onVenice: Attest = (identity) => attestSnp(venice, identity, MEASUREMENT, { version: 5, cpuid: '1a5000' });
+const activate = (world: World, version: number): void => {
+  approveVersion(world, version);
+  closeEpoch(world);
+  expect(world.state.must('meta').protocolVersion).toBe(version);
+};
+
+test('X4: enclaves that the masters accepted finish their task, although the next version refuses their kind', () => {
+  const { world, uid } = dispatched(9, onVenice);
+  world.ready(uid);
+  world.release(uid);
+  world.aggregatorReady(uid);
+  activate(world, 10);
+  world.aggregate(uid);
+  expect(world.runTo(uid, 'completed').state).toBe('completed');
+});
+
+test('X4: a new enclave of a running task is judged by the version in force', () => {
+  const { world, uid } = dispatched(9, onVenice);
+  activate(world, 10);
+  expect(world.faultOf(sliceReadyCommand(world, world.task(uid), 'alder/shoppers'))).toBe('AttestationInvalid');
+});
+
+test('X4: evidence with another report than the accepted one is judged by the version in force', () => {
+  const { world, uid } = dispatched(10, (identity) => attestSnp(chip, identity, MEASUREMENT));
+  world.ready(uid);
+  world.aggregatorReady(uid);
+  const made: Record<string, Attestation> = {};
+  const { attest } = world as World & { attest: (identity: EnclaveIdentity) => Attestation };
+  Object.assign(world, {
+    attest: (identity: EnclaveIdentity) =>
+      identity.role === 'slice' ? (made[reportData(identity)] ??= onVenice(identity, 0)) : attest(identity),
+  });
+  world.release(uid);
+  expect(() => world.aggregate(uid)).toThrow(/alder\/shoppers does not hold: the report is from an EPYC Venice/);
 });
