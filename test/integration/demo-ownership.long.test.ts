@@ -195,6 +195,22 @@ test('the demo refuses a cluster with another installation, and takes one with i
   await expect(assertNamesFree(kubectl, NAMESPACES)).resolves.toBeUndefined();
 });
 
+test("a group that the user installed in the demo's namespace is neither removed nor replaced", async () => {
+  const genesisOf = (name: string, labels = {}): object => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'scs-genesis', namespace: 'scs', labels },
+    data: { 'genesis.bin': `${JSON.stringify({ name })}\n{"later":"generation"}` },
+  });
+  await kubectl.apply(namespaceObject('scs'), genesisOf('partners'));
+  await expect(assertOnlyDemoUsesScs(kubectl, NAMESPACES)).rejects.toThrow('namespace scs has the group partners');
+  // The demo of release 9 labelled only its namespaces and resource definitions.
+  for (const own of [genesisOf('demo'), genesisOf('story', MADE_BY_DEMO)]) {
+    await kubectl.apply(own);
+    await expect(assertOnlyDemoUsesScs(kubectl, NAMESPACES)).resolves.toBeUndefined();
+  }
+});
+
 test("SCS in a namespace of the user's keeps the demo's resource definitions from being removed", async () => {
   await kubectl('create', 'deployment', 'scs-agent', '--image=none', '--replicas=0');
   await expect(assertOnlyDemoUsesScs(kubectl, NAMESPACES)).resolves.toBeUndefined();

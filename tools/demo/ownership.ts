@@ -12,6 +12,12 @@ const DEFINITIONS = 'app.kubernetes.io/part-of=symphony-core-system';
 const BUILT_IN = /^namespace\/(default|kube-(system|public|node-lease))$/;
 const DEMO_VAULT = /^((alder|birch|cedar|dogwood)\/shoppers|club\/members)$/;
 
+interface GenesisMap {
+  readonly metadata: { readonly namespace: string };
+  /** The first line is the genesis, and later ones are its generations. */
+  readonly data: { readonly 'genesis.bin': string };
+}
+
 /** Returns names such as `namespace/scs`. */
 const unlabelled = async (kubectl: Kubectl, kind: string, ...selectors: readonly string[]): Promise<string[]> => {
   const names = await kubectl('get', kind, '-o', 'name', '-l', [`${LABEL}!=true`, ...selectors].join(','));
@@ -65,11 +71,29 @@ export const assertOnlyDemoVaults = async (kubectl: Kubectl): Promise<void> => {
 };
 
 /**
- * Removing the demo removes SCS's resource definitions. Throws if that would take a Vault of the user's, or break a
- * program of SCS that runs outside the demo's namespaces.
+ * The demo's namespaces keep their label if the user installs a group of her own there. The demo of release 9 did not
+ * label its genesis, so the group's name counts too.
+ */
+const assertOnlyDemoGroup = async (kubectl: Kubectl, namespaces: readonly string[]): Promise<void> => {
+  const selection = ['-A', '--field-selector=metadata.name=scs-genesis', '-l', `${LABEL}!=true`];
+  const { items } = JSON.parse(await kubectl('get', 'configmaps', ...selection, '-o=json')) as { items: GenesisMap[] };
+  for (const { metadata, data } of items.filter((one) => namespaces.includes(one.metadata.namespace))) {
+    const { name } = JSON.parse(data['genesis.bin'].split('\n')[0]!) as { name: string };
+    if (name !== 'demo')
+      throw new Error(
+        `The namespace ${metadata.namespace} has the group ${name}, which the demo did not make. Nothing was changed.\n` +
+          "If you don't need it, remove it with helm uninstall.",
+      );
+  }
+};
+
+/**
+ * Removing the demo removes its namespaces and SCS's resource definitions. Throws if that would take a Vault or a group
+ * of the user's, or break a program of SCS that runs outside the demo's namespaces.
  */
 export const assertOnlyDemoUsesScs = async (kubectl: Kubectl, namespaces: readonly string[]): Promise<void> => {
   await assertOnlyDemoVaults(kubectl);
+  await assertOnlyDemoGroup(kubectl, namespaces);
   const programs = ['deployments,statefulsets', '-A', '-l', 'app.kubernetes.io/part-of=symphony'];
   const printed = await kubectl('get', ...programs, '-o=jsonpath={.items[*].metadata.namespace}');
   const others = new Set(printed.split(' ').filter((name) => name !== '' && !namespaces.includes(name)));
