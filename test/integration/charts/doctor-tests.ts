@@ -5,6 +5,7 @@ import type { V1NetworkPolicyList, V1Pod, V1PodList, V1PodStatus } from '@kubern
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { symphony } from '@scs/cli/testing/cli.ts';
+import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
 import { theOne, type Rendered } from './helm.ts';
 import { installed } from './rig.ts';
 
@@ -74,4 +75,36 @@ test('a wrong clock, a missing storage class and a missing namespace each get th
   expect(out).toMatch(/^wrong +clocks .*late-node by \d+ s\. Run NTP/m);
   expect(out).toMatch(/^wrong +storage +There is no default storage class.*masters\.storageClassName/m);
   expect(out).toMatch(/^wrong +probes .*kubectl create namespace nowhere/m);
+});
+
+test('doctor names a resource that collides with Tasks, and each name that it advises reaches the right one', async () => {
+  const kubectl = await kubectlOf(installed.plane.kubeconfig);
+  const notes = async (): Promise<string[]> => {
+    const { out } = await symphony(['doctor', '-n', 'nowhere', '--kubeconfig', installed.plane.kubeconfig]);
+    return [...out.matchAll(/^note +names +(.*)/gm)].map(([, message]) => message!);
+  };
+  expect(await notes()).toEqual([]);
+  const version = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } };
+  await kubectl.apply({
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: 'tasks.tekton.dev' },
+    spec: { group: 'tekton.dev', scope: 'Namespaced', names: { plural: 'tasks', kind: 'Task' }, versions: [version] },
+  });
+  try {
+    await expect
+      .poll(notes, { timeout: 60_000 })
+      .toEqual([
+        "Ambiguous in kubectl: tasks, task. Type tk for SCS's Task, and tasks.tekton.dev otherwise, in scripts too.",
+      ]);
+    await kubectl.apply({
+      apiVersion: 'tekton.dev/v1',
+      kind: 'Task',
+      metadata: { name: 'build', namespace: 'elsewhere' },
+    });
+    const listed = (name: string): Promise<string> => kubectl('get', name, '-n', 'elsewhere', '-o', 'name');
+    expect([await listed('tasks.tekton.dev'), await listed('tk')]).toEqual(['task.tekton.dev/build\n', '']);
+  } finally {
+    await kubectl('delete', 'crd', 'tasks.tekton.dev');
+  }
 });
