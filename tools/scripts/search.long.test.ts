@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import { beforeAll, expect, test } from 'vitest';
 import { buildSite } from './site/build.ts';
+import { anchorOf } from './site/pages.ts';
 
-/** Each question, with the sections or pages that answer it. */
+/** Each question, with the pages or the headings that answer it. */
 const QUESTIONS: Record<string, RegExp> = {
   'budget remaining': /budget.html#see-your-remaining-budget/,
   'task stuck': /#a-slow-or-stuck-query/,
@@ -54,13 +55,19 @@ const QUESTIONS: Record<string, RegExp> = {
   firew: /clusters.html#firewalls/,
 };
 
+interface Hit {
+  ref: string;
+  doc: { title: string };
+}
+
 /** The globals that mdBook's scripts leave in a page's `window`. */
 interface SiteWindow {
   search: { index?: unknown; doc_urls?: string[] };
-  elasticlunr?: { Index: { load(index: unknown): { search(question: string): { ref: string }[] } } };
+  elasticlunr?: { Index: { load(index: unknown): { search(question: string): Hit[] } } };
 }
 
-let search: (question: string) => string[];
+let search: (question: string) => { address: string; heading: string }[];
+let operationsPage: string;
 beforeAll(async () => {
   using site = mkdtempDisposableSync(join(tmpdir(), 'scs-site-'));
   await buildSite(site.path);
@@ -69,11 +76,21 @@ beforeAll(async () => {
   for (const script of globSync(join(site.path, '{elasticlunr,searchindex}*.js')))
     runInNewContext(readFileSync(script, 'utf8'), window);
   const index = window.elasticlunr!.Index.load(window.search.index);
-  search = (question) => Array.from(index.search(question), ({ ref }) => window.search.doc_urls![Number(ref)]!);
+  const addresses = window.search.doc_urls!;
+  search = (question) =>
+    Array.from(index.search(question), ({ ref, doc }) => ({ address: addresses[Number(ref)]!, heading: doc.title }));
+  operationsPage = readFileSync(join(site.path, 'docs/operate/operations.html'), 'utf8');
 }, 600_000);
 
 test.each(Object.entries(QUESTIONS))('%s', (question, answer) => {
-  expect(search(question).slice(0, 3).join('\n')).toMatch(answer);
+  const hits = search(question).map(({ address, heading }) => `${address.split('#')[0]}#${anchorOf(heading)}`);
+  expect(hits.slice(0, 3).join('\n')).toMatch(answer);
+});
+
+test("a renamed section keeps its address, and its heading's anchor works too", () => {
+  expect(search('uninstall')[0]).toEqual({ address: 'docs/operate/operations.html#removing-it', heading: 'Uninstall' });
+  expect(operationsPage).toContain('id="removing-it"');
+  expect(operationsPage).toContain('id="uninstall"');
 });
 
 test('a word that the manual lacks finds nothing', () => {
