@@ -1,5 +1,5 @@
 /** A source's legal basis holds while it is stated, waits for all consents, and overrules nobody (rule C4). */
-import { rm } from 'node:fs/promises';
+import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { SourceLoader } from '../loading.ts';
@@ -7,6 +7,7 @@ import { consentHistory } from '../store/subjects/consent-history.ts';
 import { readSubjectConsents } from '../store/subjects/subject-view.ts';
 import { aLoadingVault, CHANGES, CHANGES_HEADER, purchasesOf } from '../testing/a-loading-vault.ts';
 import { undoImport } from './delivery/undo.ts';
+import { waiveImports } from './missing.ts';
 import { bought, DOMAIN, fill } from '../testing/a-store.ts';
 
 const SALES = { format: 'csv', path: 'sales/', domain: DOMAIN, schedule: { cron: '0 * * * *' } };
@@ -99,4 +100,41 @@ test.each([{}, { name: 'study' }])('a source %j grants nothing for another that 
   await vault.after(0);
   expect(await vault.volume.consenting()).toEqual([]);
   expect(vault.loader.problem?.message.includes('its own name')).toBe(!('name' in naming));
+});
+
+test('a source that is named and then moved keeps the people of its earlier files', async () => {
+  const vault = await aLoadingVault({ ...SALES, ...BASIS });
+  const { volume } = vault;
+  await volume.put('sales/1.csv', purchasesOf(['ann']));
+  await vault.after(0);
+  vault.manifest.sources = [{ ...SALES, ...BASIS, name: 'shop' }];
+  await vault.after(0);
+
+  await rename(join(volume.importFolder, 'sales'), join(volume.importFolder, 'moved'));
+  await volume.put('moved/2.csv', purchasesOf(['bob']));
+  vault.manifest.sources = [{ ...SALES, ...BASIS, name: 'shop', path: 'moved/' }];
+  await vault.reopen('restart');
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['ann', 'bob']]);
+
+  // Another source takes the old path for a while. Its people must not stay when it goes.
+  await volume.put('sales/3.csv', purchasesOf(['cem']));
+  const moved = vault.manifest.sources;
+  vault.manifest.sources = [...moved, { ...SALES, ...BASIS }];
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann', 'bob', 'cem']]);
+  vault.manifest.sources = moved;
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['bob']]);
+});
+
+test('a waived import uncovers its people', async () => {
+  const vault = await aLoadingVault({ ...SALES, ...BASIS }, { ...SALES, path: 'other/' });
+  const { volume } = vault;
+  await volume.put('sales/1.csv', purchasesOf(['ann']));
+  await volume.put('sales/2.csv', purchasesOf(['bob']));
+  await volume.put('other/1.csv', purchasesOf(['ann', 'cem']));
+  await vault.after(0);
+  await rm(join(volume.importFolder, 'sales/1.csv'));
+  await vault.reopen('restore');
+  await vault.after(0);
+  await waiveImports(volume.store, DOMAIN, () => undefined);
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['bob']]);
 });

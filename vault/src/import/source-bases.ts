@@ -13,7 +13,7 @@ import { Mutex } from '../store/database/mutex.ts';
 import { IMPORT_ID_COLUMN, recordsTable } from '../store/database/schema.ts';
 import { missingImports } from '../store/imports/lost-imports.ts';
 import { appendEntries } from '../store/journaling/table.ts';
-import { coveredEntries, storedBases, type StatedBasis } from '../store/subjects/bases.ts';
+import { coveredEntries, storedBases, uncover, type StatedBasis } from '../store/subjects/bases.ts';
 import { countObjectors, standingSql } from '../store/subjects/consents.ts';
 import { journalCarriedRevocations } from '../store/subjects/naming.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -27,20 +27,38 @@ interface Origin {
 const keyOf = ({ domain, name }: Origin): string => `${domain} ${name}`;
 
 /**
- * A source that was given a name later has earlier imports under its path. They may be another's if
- * a source with other terms has that path too, as in a second bucket.
+ * Returns the path that the source had when it got its name, unless another source of the table is known by it.
+ * `stored` has that path before any later one.
  */
-const originsOf = (source: Source, all: readonly Source[]): Origin[] => {
+const firstPathOf = ({ domain, name }: Source, all: readonly Source[], stored: readonly StatedBasis[]): string[] => {
+  const prefix = `${domain} `;
+  const first = stored.find(({ source, named }) => named === name && source.startsWith(prefix));
+  const path = first?.source.slice(prefix.length);
+  if (path === undefined) return [];
+  const isTaken = all.some((other) => other.domain === domain && other.name !== name && namesOf(other).includes(path));
+  return isTaken ? [] : [path];
+};
+/**
+ * A source that was given a name later has earlier imports under its path, even after it has moved.
+ * They may be another's if a source with other terms has that path too, as in a second bucket.
+ */
+const originsOf = (source: Source, all: readonly Source[], stored: readonly StatedBasis[]): Origin[] => {
   const { domain, grant, basis } = source;
   if (domain === undefined || !grant || !basis) return [];
   const others = all.filter((other) => other.domain === domain && !hasSameBasis(source, other));
   const taken = new Set(others.flatMap(namesOf));
-  return namesOf(source).flatMap((name) => (taken.has(name) ? [] : { domain, name }));
+  const names = new Set([...firstPathOf(source, all, stored), ...namesOf(source)]);
+  return [...names].flatMap((name) => (taken.has(name) ? [] : { domain, name }));
 };
-const basesOf = (source: Source, all: readonly Source[]): Omit<StatedBasis, 'since'>[] =>
-  originsOf(source, all).flatMap((origin) =>
-    source.grant!.map((usage) => ({ source: keyOf(origin), usage, basis: source.basis!.trim() })),
-  );
+const basesOf = (
+  source: Source,
+  all: readonly Source[],
+  stored: readonly StatedBasis[],
+): Omit<StatedBasis, 'since'>[] =>
+  originsOf(source, all, stored).flatMap((origin) => {
+    const named = origin.name === source.name ? null : (source.name ?? null);
+    return source.grant!.map((usage) => ({ source: keyOf(origin), usage, basis: source.basis!.trim(), named }));
+  });
 const isSameUse = (a: Omit<StatedBasis, 'since'>, b: Omit<StatedBasis, 'since'>): boolean =>
   a.source === b.source && a.usage === b.usage;
 
@@ -61,14 +79,16 @@ const newcomersSql = (origin: Origin, lastImport: bigint): string =>
 const leaversSql = (origin: Origin, lastImport: bigint): string =>
   `(FROM ${coveredSql([origin])} ANTI JOIN ${ownPeopleSql(origin, lastImport)} USING (id))`;
 
-/** Changes whenever records are imported, or an import is taken back. */
+/** Changes whenever records are imported, or an import is taken back or waived. */
 interface RecordsMark {
   readonly lastImport: bigint;
   readonly takenBack: bigint;
+  readonly waived: bigint;
 }
 export const recordsMarkOf = async (sql: Sql): Promise<RecordsMark> => ({
   lastImport: await sql.bigint("SELECT coalesce(max(id), 0) FROM import_reports WHERE kind = 'records'"),
   takenBack: await sql.countRows('import_reports WHERE taken_back IS NOT NULL'),
+  waived: await sql.countRows('lost_imports WHERE waived IS NOT NULL'),
 });
 
 export class SourceBases {
@@ -76,6 +96,8 @@ export class SourceBases {
   readonly #sources: () => readonly Source[];
   readonly #lock = new Mutex();
   #stored: StatedBasis[] | undefined;
+  /** The bases as `follow` last found them. Unlike `#stored`, they stay during a write. */
+  #known: readonly StatedBasis[] = [];
 
   /** `sources` returns those that the manifest has now. */
   constructor(store: VaultStore, sources: () => readonly Source[]) {
@@ -92,20 +114,22 @@ export class SourceBases {
   #state(sinceOf: (basis: Omit<StatedBasis, 'since'>) => bigint | null): Promise<readonly StatedBasis[]> {
     return this.#lock.run(async () => {
       const stored = (this.#stored ??= await this.#store.database.read(storedBases));
+      this.#known = stored;
       const all = this.#sources();
       const bases = all
-        .flatMap((source) => basesOf(source, all))
+        .flatMap((source) => basesOf(source, all, stored))
         .map((basis) => ({ ...basis, since: stored.find((one) => isSameUse(one, basis))?.since ?? sinceOf(basis) }));
       if (isDeepStrictEqual(bases, stored)) return stored;
       this.#stored = undefined;
       await this.#store.stateBases(bases);
       this.#stored = bases;
+      this.#known = bases;
       return bases;
     });
   }
 
   #origins(source: Source, all: readonly Source[]): Origin[] {
-    return originsOf(source, all).filter(({ domain }) => this.#store.storedColumns.has(domain));
+    return originsOf(source, all, this.#known).filter(({ domain }) => this.#store.storedColumns.has(domain));
   }
 
   /** Uncovers the people who have lost their last record from the source. A restore's gaps don't count as such a loss. */
@@ -120,7 +144,7 @@ export class SourceBases {
       await store.write('import consents', async (sql) => {
         const key = keyOf(origin);
         await sql.run(`CREATE OR REPLACE TEMP TABLE leavers AS FROM ${await leavers(sql)}`);
-        await sql.run('DELETE FROM covered WHERE source = $key AND id IN (SELECT id FROM leavers)', { key });
+        await uncover(sql, key, 'id IN (SELECT id FROM leavers)');
         await appendEntries(sql, 'covered', coveredEntries(sql, 'leavers', { source: key }));
         await sql.dropTables('leavers');
       });
@@ -169,12 +193,12 @@ export class SourceBases {
         await sql.dropTables('newcomers');
       }
     });
-    const ready = basesOf(source, all);
+    const ready = basesOf(source, all, this.#known);
     await this.#state((basis) => (ready.some((one) => isSameUse(one, basis)) ? time : null));
   }
 
   /** Counts the source's people whom its basis misses, because they object to another usage. */
   objectorsOf(sql: Sql, source: Source, all: readonly Source[]): Promise<number> {
-    return countObjectors(sql, coveredSql(originsOf(source, all)), source.grant!);
+    return countObjectors(sql, coveredSql(originsOf(source, all, this.#known)), source.grant!);
   }
 }

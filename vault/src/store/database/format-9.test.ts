@@ -3,6 +3,7 @@ import { cp, readdir, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { usages } from '@scs/protocol/governance';
+import { undoImport } from '../../import/delivery/undo.ts';
 import { aLoader } from '../../testing/a-loading-vault.ts';
 import { aFolder } from '../../testing/a-store.ts';
 import { recorded, RELEASED, WRITTEN_AT } from '../../testing/releases/format-9.ts';
@@ -37,6 +38,17 @@ const shownAfterUpgrade = (file: string): Shown => {
   return shown;
 };
 
+const upgraded = async (open: typeof openVolume) => {
+  vi.useFakeTimers({ toFake: ['Date'], now: WRITTEN_AT });
+  const { folder, remove } = await aFolder();
+  const importFolder = join(folder, 'import');
+  await cp(join(RELEASED.path, 'import'), importFolder, { recursive: true });
+  for (const name of await readdir(importFolder, { recursive: true })) await utimes(join(importFolder, name), 0, 0);
+  const store = await open(RELEASED, folder);
+  onTestFinished(() => store.close().then(remove));
+  return { store, importFolder };
+};
+
 test.each([
   ['volume', openVolume, 'shown.json'],
   ['backup', openBackup, 'shown-restored.json'],
@@ -44,13 +56,7 @@ test.each([
   'C4: the %s counts everybody who has neither objected nor been erased',
   { timeout: 120_000 },
   async (_, open, shown) => {
-    vi.useFakeTimers({ toFake: ['Date'], now: WRITTEN_AT });
-    const { folder, remove } = await aFolder();
-    const importFolder = join(folder, 'import');
-    await cp(join(RELEASED.path, 'import'), importFolder, { recursive: true });
-    for (const name of await readdir(importFolder, { recursive: true })) await utimes(join(importFolder, name), 0, 0);
-    const store = await open(RELEASED, folder);
-    onTestFinished(() => store.close().then(remove));
+    const { store, importFolder } = await upgraded(open);
     expect(await shownBy(store)).toMatchObject(shownAfterUpgrade(shown));
 
     let sources = recorded<object[]>('sources.json');
@@ -72,3 +78,20 @@ test.each([
     expect(await countedIn(store)).toEqual({ ...counted, analytics: ['ida', 'jon', 'lou'], training: [] });
   },
 );
+
+test('C4: a copied grant ends with its record or its source, even if another source has the same words', async () => {
+  const { store, importFolder } = await upgraded(openVolume);
+  const [patients, members, ...consents] = recorded<object[]>('sources.json');
+  const others = [{ ...members, grant: ['analytics'], basis: 'ethics vote 12' }, ...consents];
+  let sources = [patients!, ...others];
+  const loader = aLoader(store, importFolder, () => sources);
+  await loader.readDue();
+
+  // Import 12 is `patients/2.csv`, which has only Kim.
+  await undoImport(store, 12n, () => undefined);
+  await loader.readDue();
+  expect((await countedIn(store))['analytics']).toEqual(['ann', 'ida', 'jon', 'lou']);
+  sources = others;
+  await loader.refusal();
+  expect((await countedIn(store))['analytics']).toEqual(['ida', 'jon', 'lou']);
+});

@@ -4,6 +4,7 @@
  * everybody when its row in `bases` goes.
  */
 import * as z from 'zod';
+import { quoteLiteral } from '@scs/protocol/core';
 import { consentKinds } from '@scs/protocol/resources';
 import { packSubjectIds, unpackSubjectIds } from '../../journal/subject-ids.ts';
 import type { Sql } from '../database/database.ts';
@@ -16,6 +17,8 @@ const StatedBasis = z.object({
   basis: z.string(),
   /** The time from which it covers people. It is null until the sources of consents have been read. */
   since: z.bigint().nullable(),
+  /** For the imports under a source's path: that source's name, if it has one. */
+  named: z.string().nullable().default(null),
 });
 export type StatedBasis = z.infer<typeof StatedBasis>;
 export const BasesEntry = z.object({ bases: z.array(StatedBasis) });
@@ -23,9 +26,9 @@ export const BasesEntry = z.object({ bases: z.array(StatedBasis) });
 export const storedBases = async (sql: Sql): Promise<StatedBasis[]> =>
   StatedBasis.array().parse(await sql.rows('FROM bases ORDER BY rowid'));
 
-/** Release 9 copied a source's basis into grants. They end when the manifest withdraws those words. */
-const endCopiedGrants = async (sql: Sql, { usage, basis }: StatedBasis): Promise<void> => {
-  const copied = 'grounds WHERE usage = $usage AND basis = $basis AND stated IN (SELECT stated FROM copied_bases)';
+/** Release 9 copied a source's basis into grants. This ends those in these words, where `which` holds for `id`. */
+const endCopiedGrants = async (sql: Sql, { usage, basis }: StatedBasis, which: string): Promise<void> => {
+  const copied = `grounds WHERE usage = $usage AND basis = $basis AND stated IN (SELECT stated FROM copied_bases) AND ${which}`;
   await sql.run(
     `DELETE FROM consents WHERE usage = $usage AND granted AND time = ${GROUND_TIME} AND id IN (SELECT id FROM ${copied})`,
     { usage, basis },
@@ -36,14 +39,23 @@ const endCopiedGrants = async (sql: Sql, { usage, basis }: StatedBasis): Promise
 /** Replaces all stored bases. */
 export const recordBases = async (sql: Sql, { bases }: z.infer<typeof BasesEntry>): Promise<void> => {
   for (const former of await storedBases(sql)) {
-    const isStillStated = bases.some(({ usage, basis }) => usage === former.usage && basis === former.basis);
-    if (!isStillStated) await endCopiedGrants(sql, former);
+    const inSameWords = bases.filter(({ usage, basis }) => usage === former.usage && basis === former.basis);
+    if (inSameWords.some(({ source }) => source === former.source)) continue;
+    // Another source with the same words must not keep this source's people counting.
+    const isOfSource = `id IN (SELECT id FROM covered WHERE source = ${quoteLiteral(former.source)})`;
+    await endCopiedGrants(sql, former, inSameWords.length > 0 ? isOfSource : 'true');
   }
   await sql.run('DELETE FROM bases');
   await sql.append(
     'bases',
-    bases.map(({ source, usage, basis, since }) => [source, usage, basis, since]),
+    bases.map(({ source, usage, basis, since, named }) => [source, usage, basis, since, named]),
   );
+};
+
+/** Takes the accounts for which `which` holds out of the source's people. */
+export const uncover = async (sql: Sql, source: string, which: string): Promise<void> => {
+  for (const basis of await storedBases(sql)) if (basis.source === source) await endCopiedGrants(sql, basis, which);
+  await sql.run(`DELETE FROM covered WHERE source = $source AND ${which}`, { source });
 };
 
 /** The people in `ids` join the source's, at `time`. Without a time they leave. */
@@ -52,8 +64,7 @@ type CoveredEntry = z.infer<typeof CoveredEntry>;
 
 export const replayCovered = async (sql: Sql, { source, ids, time }: CoveredEntry): Promise<void> => {
   const accounts = unpackSubjectIds(ids);
-  if (time === undefined)
-    return sql.run(`DELETE FROM covered WHERE source = $source AND id IN (${accounts.join()})`, { source });
+  if (time === undefined) return uncover(sql, source, `id IN (${accounts.join()})`);
   return sql.append(
     'covered',
     Array.from(accounts, (id) => [BigInt(id), source, time]),

@@ -7,7 +7,7 @@ const OWN_GRANTS_AFTER_ERASURE = `(SELECT id, usage FROM (
   JOIN (SELECT id, max(sequence) AS erased FROM erasures GROUP BY id) USING (id) WHERE sequence > erased)`;
 
 export const WHO_COUNTS_MIGRATION = [
-  'CREATE TABLE bases (source VARCHAR NOT NULL, usage VARCHAR NOT NULL, basis VARCHAR NOT NULL, since BIGINT)',
+  'CREATE TABLE bases (source VARCHAR NOT NULL, usage VARCHAR NOT NULL, basis VARCHAR NOT NULL, since BIGINT, named VARCHAR)',
   'CREATE TABLE covered (id BIGINT NOT NULL, source VARCHAR NOT NULL, time BIGINT NOT NULL)',
   // A source's grants had no file, so their report has an empty digest. After a restore, only the journal has them.
   `CREATE TABLE copied_bases AS SELECT time AS stated FROM import_reports WHERE kind = 'consents' AND digest = ''
