@@ -1,7 +1,9 @@
 /** An erasure holds against the ordinary events that follow it (rule C4). */
 import { expect, test } from 'vitest';
+import { readSubjectConsents, readSubjectRecords, readSubjectView } from '../store/subjects/subject-view.ts';
 import { aLoadingVault, CHANGES, CHANGES_HEADER, purchasesOf } from '../testing/a-loading-vault.ts';
 import { DOMAIN } from '../testing/a-store.ts';
+import { undoImport } from './delivery/undo.ts';
 
 const SALES = {
   format: 'csv',
@@ -50,4 +52,47 @@ test("an export's time in every row does not undo the owner's erasure, and her o
   await volume.store.erase('ann', 'operator');
   expect(await exportNow(['ann', ...others])).toBe(false);
   expect(await exportNow(['ann'])).toBe(true);
+});
+
+test('it outlasts a grant under another letter case', async () => {
+  const vault = await aLoadingVault(SALES);
+  const { volume } = vault;
+  const grant = (subject: string) => volume.store.consent({ subject, usage: 'personal', state: 'granted', time: 1 });
+  const recordsOf = async (name: string) => (await readSubjectRecords(volume.store, name, 1))[0]!.total;
+  await volume.put('sales/1.csv', purchasesOf(['Pat@example.org', 'ann']));
+  await vault.after(0);
+  for (const name of ['Pat@example.org', 'Gh4']) await volume.store.erase(name, 'subject');
+  for (const name of ['PAT@EXAMPLE.ORG', 'gh4']) await grant(name);
+
+  // The two addresses are one person's. The two codes may be two people's, of whom only `gh4` has consented.
+  await volume.put('sales/2.csv', purchasesOf(['Pat@example.org', 'Gh4', 'gh4']));
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann']]);
+  expect([await recordsOf('PAT@EXAMPLE.ORG'), await recordsOf('Gh4'), await recordsOf('gh4')]).toEqual([1n, 0n, 1n]);
+
+  // The first file is read again, and has her erased record.
+  await undoImport(volume.store, 1n, () => undefined);
+  vault.manifest.sources = [{ ...SALES, mapping: { others: 'ignore' } }];
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann']]);
+  expect([await recordsOf('PAT@EXAMPLE.ORG'), await recordsOf('Pat@example.org')]).toEqual([1n, 0n]);
+
+  await volume.put('sales/3.csv', purchasesOf(['PAT@EXAMPLE.ORG']));
+  await vault.reopen('restore');
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann']]);
+
+  // A page that signs in under a third spelling must show the grant that it made.
+  await grant('pat@EXAMPLE.org');
+  expect((await readSubjectConsents(volume.store, 'pat@EXAMPLE.org')).consents[0]?.granted).toBe(true);
+});
+
+test('a revocation by command does not store the erased name again', async () => {
+  const vault = await aLoadingVault({ ...CHANGES, whole: true });
+  const { volume } = vault;
+  await volume.store.erase('ann');
+  await volume.store.consent({ subject: 'ann', usage: 'marketing', state: 'revoked', time: Date.now() });
+  expect(await readSubjectView(volume.store, 'ann')).toBeUndefined();
+
+  // The revocation holds all the same.
+  vault.pass(2);
+  await volume.put(CHANGES.path, [CHANGES_HEADER, 'ann,granted,2026-03-01T01:00:00Z,']);
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', []]);
 });

@@ -21,7 +21,8 @@ import { beginLinking, followLinks, type Linking } from '../../store/links/follo
 import { insertRecords } from '../../store/records.ts';
 import { accountReferences, NO_ACCOUNTS, type AccountRange } from '../../store/subjects/accounts.ts';
 import { erasedForSql, isAnyErased } from '../../store/subjects/erasures.ts';
-import { enrol, subjectPartitions } from '../../store/subjects/people.ts';
+import { enrol, IS_TWIN_OF_ERASED, subjectPartitions } from '../../store/subjects/people.ts';
+import { CASELESS } from '../../store/subjects/spellings.ts';
 import { nameExpressionsOf } from './same-people.ts';
 import { keepFormerDigests } from '../legacy/former-digests.ts';
 import type { Loaded } from './import-request.ts';
@@ -43,8 +44,12 @@ export interface RecordFile extends Pick<ImportFile, 'format'> {
 }
 
 /** Leaves out the people who are erased, or who were when the Vault first saw the file (C4). */
-const leaveOutErased = async ({ sql, seen, staged }: RecordStep): Promise<readonly UnmatchedCount[]> =>
-  (await isAnyErased(sql)) ? leaveOut(sql, staged, `id IN ${await erasedForSql(sql, seen)}`, 'Erased') : [];
+const leaveOutErased = async ({ sql, seen, staged }: RecordStep): Promise<readonly UnmatchedCount[]> => {
+  if (!(await isAnyErased(sql))) return [];
+  // A grant under `ab1` may be another person's, so it does not end the erasure of `AB1`.
+  const isErasedCode = `NOT ${CASELESS} AND ${IS_TWIN_OF_ERASED}`;
+  return leaveOut(sql, staged, `(id IN ${await erasedForSql(sql, seen)} OR (${isErasedCode}))`, 'Erased');
+};
 /**
  * Gives ID 0, which has no records, to the unknown or nameless people whose rows only delete. They
  * are then not enrolled, because a deletion is no reason to store a person's name.

@@ -15,7 +15,7 @@ import { GROUND_TIME } from './consents.ts';
 import { addDecision, forgetOwnRevocation, journaledDecision, type Decision } from './decision-rows.ts';
 import { noteReturns } from './erasures.ts';
 import { namesakesOf, type NamedAccount } from './spellings.ts';
-import { enrolOne, recallName, subjectId } from './subjects.ts';
+import { enrolOne, erasedAccountOf, recallName, subjectId } from './subjects.ts';
 import { accountsReachedAmong, withUnnamed } from './twins.ts';
 
 const latestTime = (rows: readonly Row[], kind: 'consent' | 'erasure'): bigint | undefined => {
@@ -100,6 +100,13 @@ const tryToRecord = async (
   if (!decisions) return false;
   for (const decision of decisions) await writeDecision(transaction, decision);
   if (decisions.length > 0) return true;
+
+  // A revocation must not store an erased name again.
+  const erased = entry.state === 'revoked' ? await erasedAccountOf(sql, entry.subject, subjectKey) : undefined;
+  if (erased !== undefined) {
+    await writeDecision(transaction, await decisionOf(sql, erased, entry));
+    return true;
+  }
 
   // The name reached no account, so the subject is enrolled first.
   const { id, accounts } = await enrolOne(sql, entry.subject, subjectKey);

@@ -12,7 +12,7 @@ import type { SubjectNaming } from '@scs/protocol/resources';
 import { CODES } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
 import { lastAccount, subjectHashSql, type AccountRange } from './accounts.ts';
-import { STILL_ERASED } from './erasures.ts';
+import { isAnyErased } from './erasures.ts';
 import { ANY_CASE, CASELESS, nameCodeSql, respell, savedNaming } from './spellings.ts';
 
 /** Subjects are processed in partitions of about this size, to bound memory. */
@@ -100,14 +100,31 @@ const matchAliases = async (sql: Sql, { subjectKey, kind }: Matching): Promise<v
   );
 };
 
-/** Adds to `known` the erased accounts whose names come back in another letter case. */
+/** Selects the accounts that were erased, and have a name again. */
+const RENAMED_ERASED = '(FROM subjects SEMI JOIN erasures USING (id))';
+/** Holds for a row of `people` that leads to an erased account whose name has another letter case. */
+export const IS_TWIN_OF_ERASED = `EXISTS (FROM ${RENAMED_ERASED} e
+  WHERE e.id = people.id AND lower(e.subject) = lower(people.name) AND e.subject <> people.name)`;
+
+/**
+ * Adds to `known` the erased accounts whose names come back in another letter case. That goes on after
+ * a return, or the other spelling would get a new account that knows nothing of the erasure.
+ */
 const matchErasedCase = async (sql: Sql, { subjectKey }: Matching): Promise<void> => {
-  if (!(await sql.hasRows(STILL_ERASED))) return;
+  if (!(await isAnyErased(sql))) return;
   const folded = `if(${CASELESS}, '', '${ANY_CASE}') || lower(name)`;
+  const unknown = `(FROM ${NORMALIZED} ANTI JOIN known USING (written))`;
   await sql.run(
-    `INSERT INTO known SELECT written, name, ${RANK.other}, id
-       FROM (FROM ${NORMALIZED} ANTI JOIN known USING (written))
-       JOIN (FROM nameless SEMI JOIN ${STILL_ERASED} USING (id)) ON hash = ${subjectHashSql(folded)}`,
+    `INSERT INTO known SELECT written, name, ${RANK.other}, id FROM ${unknown}
+       JOIN (FROM nameless SEMI JOIN erasures USING (id)) ON hash = ${subjectHashSql(folded)}`,
+    { subjectKey },
+  );
+  if (!(await sql.hasRows(RENAMED_ERASED))) return;
+  // A code leads there only as it was erased.
+  await sql.run(
+    `INSERT INTO known SELECT written, NULL, ${RANK.other}, id FROM ${unknown}
+       JOIN (FROM ${RENAMED_ERASED} JOIN accounts USING (id)) ON lower(subject) = lower(name)
+       WHERE ${CASELESS} OR hash = ${subjectHashSql('name')}`,
     { subjectKey },
   );
 };
@@ -149,7 +166,9 @@ export const identify = async (sql: Sql, source: string, subjectKey: string, est
   for (const part of subjectPartitions(estimate, 'written'))
     await sql.run(`INSERT INTO mentioned SELECT DISTINCT written FROM ${source} WHERE ${part}`);
   const isRespelled = await respell(sql, 'mentioned', naming);
-  if (isRespelled || (await sql.hasRows('(SELECT id FROM nameless UNION ALL SELECT id FROM spellings)')))
+  const withOtherNames =
+    '(SELECT id FROM nameless UNION ALL SELECT id FROM spellings UNION ALL SELECT id FROM erasures)';
+  if (isRespelled || (await sql.hasRows(withOtherNames)))
     await matchSpellings(sql, { subjectKey, estimate, formerAccounts, isRespelled, kind: naming.kind });
   else await matchExactly(sql, estimate);
   await sql.dropTables('mentioned', 'respelled', 'known');

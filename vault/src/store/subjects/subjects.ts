@@ -6,7 +6,7 @@ import type { Sql } from '../database/database.ts';
 import { accountHashes, type NewAccounts } from './accounts.ts';
 import { isAnyUnnamed, unnamedMatchesSql } from './aliases.ts';
 import { STILL_ERASED } from './erasures.ts';
-import { enrol, identify } from './people.ts';
+import { enrol, identify, IS_TWIN_OF_ERASED } from './people.ts';
 import { nameCodeSql, namesakesOf, namingOf, normalFormOf } from './spellings.ts';
 
 export { MAX_NAME_LENGTH as MAX_SUBJECT_LENGTH } from '@scs/ingest';
@@ -40,6 +40,16 @@ export const isUnnamed = async (sql: Sql, subject: string, subjectKey: string): 
   return sql.hasRows(`${matches} WHERE is_own`, { name: normalFormOf(subject, naming), subjectKey });
 };
 
+/** Finds the account of somebody who is still erased, and does not give it her name back. */
+export const erasedAccountOf = async (sql: Sql, subject: string, subjectKey: string): Promise<bigint | undefined> => {
+  if (!(await sql.hasRows(STILL_ERASED))) return undefined;
+  await sql.run('CREATE OR REPLACE TEMP TABLE sought AS SELECT $subject AS written', { subject });
+  await identify(sql, 'sought', subjectKey);
+  const [row] = await sql.rows(`SELECT id FROM people SEMI JOIN ${STILL_ERASED} USING (id)`);
+  await sql.dropTables('sought', 'people');
+  return row?.['id'] as bigint | undefined;
+};
+
 /** Enrols one subject. A known subject costs only a lookup. */
 export const enrolOne = async (
   sql: Sql,
@@ -50,6 +60,8 @@ export const enrolOne = async (
   if (known !== undefined) return { id: known, accounts: { first: known, hashes: '' } };
   await sql.run('CREATE OR REPLACE TEMP TABLE newcomer AS SELECT $subject AS written', { subject });
   await identify(sql, 'newcomer', subjectKey);
+  // `subjectId` would not find that account under this name, so her page could not show it.
+  await sql.run(`UPDATE people SET id = NULL WHERE ${IS_TWIN_OF_ERASED}`);
   const range = await enrol(sql, subjectKey);
   const accounts = { first: range.first, hashes: await accountHashes(sql, range) };
   const id = await sql.bigint('SELECT id FROM people');
