@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { fetchPackage } from '../scripts/host/npm-package.mjs';
-import { installPart, npmInstall } from '../scripts/host/packages.mjs';
+import { installPart, npmInstall, withPackagesLock } from '../scripts/host/packages.mjs';
 
 const clone = join(import.meta.dirname, '../..');
 const modules = join(clone, 'node_modules');
@@ -50,16 +50,18 @@ const builder = () => {
 };
 
 const [file] = process.argv.slice(2);
-const isBare = !fs.existsSync(join(modules, 'esbuild'));
-try {
-  if (isBare) await step('fetching the packages that the build needs', fetchPackages);
-  const node = builder();
-  const args = [join(clone, 'cli/build.ts'), ...(file ? [file] : [])];
-  step('building the plugin and the library', () => execFileSync(node, args, { stdio: 'inherit' }));
-  // The plugin finds DuckDB in a whole checkout. A package from a git URL has to carry it, because
-  // npm drops that package's dependencies in a global install.
-  const duckdb = `@duckdb/node-bindings@${read('cli/package.json').devDependencies['@duckdb/node-api']}`;
-  if (isBare || file) await step('fetching DuckDB', () => npmInstall(join(clone, 'cli/build'), duckdb));
-} finally {
-  if (isBare) fs.rmSync(modules, { recursive: true, force: true });
-}
+await withPackagesLock(async () => {
+  const isBare = !fs.existsSync(join(modules, 'esbuild'));
+  try {
+    if (isBare) await step('fetching the packages that the build needs', fetchPackages);
+    const node = builder();
+    const args = [join(clone, 'cli/build.ts'), ...(file ? [file] : [])];
+    step('building the plugin and the library', () => execFileSync(node, args, { stdio: 'inherit' }));
+    // The plugin finds DuckDB in a whole checkout. A package from a git URL has to carry it, because
+    // npm drops that package's dependencies in a global install.
+    const duckdb = `@duckdb/node-bindings@${read('cli/package.json').devDependencies['@duckdb/node-api']}`;
+    if (isBare || file) await step('fetching DuckDB', () => npmInstall(join(clone, 'cli/build'), duckdb));
+  } finally {
+    if (isBare) fs.rmSync(modules, { recursive: true, force: true });
+  }
+});

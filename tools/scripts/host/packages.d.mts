@@ -4,3 +4,6 @@ export declare const DEMO_WORKSPACES: readonly string[];
 export declare const manifestsOf: (
   workspaces: readonly string[],
 ) => Map<string, { readonly name: string; readonly dependencies: Readonly<Record<string, string>> }>;
+
+/** Runs `work` while no other process changes node_modules. */
+export declare const withPackagesLock: <T>(work: () => T | Promise<T>, lock?: string) => Promise<T>;

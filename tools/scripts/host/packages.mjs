@@ -6,7 +6,8 @@ import { spawn, spawnSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const clone = join(import.meta.dirname, '../../..');
 const modules = join(clone, 'node_modules');
@@ -29,6 +30,52 @@ const withoutUnused = (dependencies = {}) =>
   Object.fromEntries(Object.entries(dependencies).filter(([name]) => isUsed(name)));
 
 const STDERR = 2;
+
+const LOCK_POLL_MS = 200;
+
+const isRunning = (pid) => {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+};
+
+/** The lock is a link to its holder's process id. Returns that id, or 0 once this process holds it. */
+const tryLock = (lock) => {
+  try {
+    fs.symlinkSync(String(process.pid), lock);
+    return 0;
+  } catch (error) {
+    if (error.code !== 'EEXIST') throw error;
+  }
+  try {
+    const holder = Number(fs.readlinkSync(lock));
+    if (holder !== process.pid && isRunning(holder)) return holder;
+    fs.unlinkSync(lock);
+  } catch (error) {
+    if (error.code !== 'ENOENT') throw error;
+  }
+  return tryLock(lock);
+};
+
+/**
+ * Runs `work` while no other process changes node_modules. Otherwise `make plugin` would replace
+ * the packages that `make demo` installs in another terminal. lock.ts needs Python and Node 24.
+ */
+export const withPackagesLock = async (work, lock = join(clone, 'build/packages.lock')) => {
+  fs.mkdirSync(dirname(lock), { recursive: true });
+  const holder = tryLock(lock);
+  if (holder) {
+    console.error(`==> waiting for process ${holder}, which holds ${lock}`);
+    while (tryLock(lock)) await sleep(LOCK_POLL_MS);
+  }
+  try {
+    return await work();
+  } finally {
+    fs.unlinkSync(lock);
+  }
+};
 
 /** Returns one of npm's settings as it is in the clone, or nothing if npm doesn't tell. */
 const npmSetting = (name) => spawnSync('npm', ['config', 'get', name], { cwd: clone, encoding: 'utf8' }).stdout?.trim();
@@ -166,8 +213,7 @@ const finishInstall = (part, digest) => {
   fs.writeFileSync(STAMP_FILE, `${part} ${digest}`);
 };
 
-const install = async (wantedPart) => {
-  const digest = hash('sha256', INSTALL_INPUTS.map((file) => read(file)).join(''));
+const installMissing = async (wantedPart, digest) => {
   // The demo's part comes first, because it brings Node 24. On an older Node, npm silently leaves
   // out the linters' programs.
   if (!fs.existsSync(modules)) {
@@ -181,6 +227,12 @@ const install = async (wantedPart) => {
   // With NODE_ENV=production, npm would leave out every tool.
   await npmInstall(clone, '--include=dev');
   finishInstall('all', digest);
+};
+
+const install = async (wantedPart) => {
+  const digest = hash('sha256', INSTALL_INPUTS.map((file) => read(file)).join(''));
+  if (isInstalled('all', digest) || isInstalled(wantedPart, digest)) return;
+  await withPackagesLock(() => installMissing(wantedPart, digest));
 };
 
 if (process.argv[1] === import.meta.filename)

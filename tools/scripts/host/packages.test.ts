@@ -1,9 +1,12 @@
-import { readFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { expect, test } from 'vitest';
-import { DEMO_WORKSPACES, manifestsOf } from './packages.mjs';
+import { expect, onTestFinished, test } from 'vitest';
+import { DEMO_WORKSPACES, manifestsOf, withPackagesLock } from './packages.mjs';
 
 interface Locked {
   readonly os?: string | readonly string[];
@@ -66,6 +69,18 @@ test('the demo gets every package that it imports, and no runtime for receipts o
   );
   expect(imported.filter((name) => !installed.includes(name))).toEqual([]);
   expect(installed.filter((name) => /onnx|sharp|pdfium|heif|vitest|oxlint|playwright|\/buf$/.test(name))).toEqual([]);
+});
+
+test('an installation waits for the holder of the lock, and takes over if that is killed', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'scs-packages-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const lock = join(folder, 'packages.lock');
+  const holder = spawn('cat');
+  symlinkSync(String(holder.pid), lock);
+  const waiting = withPackagesLock(() => holder.signalCode, lock);
+  holder.kill();
+  await once(holder, 'close');
+  expect([await waiting, readdirSync(folder)]).toEqual(['SIGTERM', []]);
 });
 
 test('no package lies within a workspace, where the installation of a part would lose it', () => {
