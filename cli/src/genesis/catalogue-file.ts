@@ -145,6 +145,14 @@ export const catalogueOption = async (
   return withChanges(yaml, file, await base());
 };
 
+/** Returns the names of the tables in `--catalogue`, if that is a table file. Throws ScsError. */
+export const describedTables = async (invocation: Invocation<'catalogue'>): Promise<readonly string[]> => {
+  const file = invocation.text('catalogue');
+  if (file === undefined) return [];
+  const text = await readText(file, 'a semantic catalogue');
+  return isTableFile(text) ? parseTableFile(text).changes.map(({ table }) => table.name) : [];
+};
+
 const withChanges = (yaml: ParsedYaml, file: string, before: Catalogue): Catalogue => {
   const { changes, faultsOn } = readChanges(yaml);
   const faults = faultsOn(before);

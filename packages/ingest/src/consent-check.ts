@@ -28,16 +28,20 @@ export interface ConsentTrial {
   readonly losses: readonly RejectedRows[];
   readonly notes: readonly ImportNote[];
 }
-interface ConsentCheck extends SampledFile {
-  readonly mapping: ConsentMapping | undefined;
-  /** The zone that a command names, in place of a guess. */
+/** The settings that a command names, in place of a guess. */
+export interface GivenConsentSettings {
+  readonly mapping?: ConsentMapping | undefined;
   readonly timeZone?: string | undefined;
+  /** The column that names the person. It overrides the mapping's. */
+  readonly subject?: string | undefined;
+}
+interface ConsentCheck extends SampledFile, GivenConsentSettings {
   readonly attempt: (mapping: ConsentMapping) => Promise<ConsentTrial>;
 }
 
 const proposeAndPrint = async (checking: ConsentCheck, say: Say): Promise<ConsentMapping> => {
   const { csv, questions, ...sample } = await sampleFile(checking, say);
-  const proposal = proposeConsents(sample, checking.timeZone);
+  const proposal = proposeConsents(sample, checking.timeZone, checking.subject);
   const mapping = { ...proposal.mapping, ...(Object.keys(csv).length > 0 && { csv }) };
   const { unmatched: _default, ...printedMapping } = mapping;
   section(say, 'Proposed for spec.sources:', [
@@ -55,7 +59,8 @@ const proposeAndPrint = async (checking: ConsentCheck, say: Say): Promise<Consen
 
 /** Reports its findings to `say`. Throws the ImportError with which an import would refuse. */
 export const checkConsentFile = async (checking: ConsentCheck, say: Say): Promise<void> => {
-  const mapping = checking.mapping ?? (await proposeAndPrint(checking, say));
+  const chosen = checking.mapping ?? (await proposeAndPrint(checking, say));
+  const mapping = { ...chosen, subject: checking.subject ?? chosen.subject };
   const { counts, first, losses, notes } = await checking.attempt(mapping);
   const decisions = rowsOf(counts);
   section(

@@ -5,6 +5,7 @@
 import type { ConsentKind, ConsentMapping } from '@scs/protocol/resources';
 import { EMPTY_CELLS } from './consent-mapping.ts';
 import { isEnd, timeReader } from './consent-times.ts';
+import { isPersonHeading, isSubjectHeading } from './guess/person-column.ts';
 import type { FirstRows } from './guess/profile.ts';
 import { normalizeName } from './spelling.ts';
 import { guessSubjectKind } from './subject-names.ts';
@@ -157,23 +158,26 @@ const columnsOf = ({ columns, rows }: FirstRows): Column[] =>
     return { name, bare: bare(name), cells: [...distinct].filter((cell) => !EMPTY_CELLS.includes(cell)) };
   });
 
-const proposeSubject = (filled: readonly Column[], ask: Ask): string => {
-  const subject =
-    firstMatching(filled, /^subject$/, /^(datasubject)?identifier(value)?$/, /^(contact|person)?email(address)?$/) ??
-    filled.find(({ cells }) => cells.every((cell) => guessSubjectKind(cell) === 'email')) ??
-    firstMatching(
-      filled,
-      /^(customer|member|user|client|datasubject)(id|no|number)?$/,
-      /^(party|contactpoint|contact|individual)id$/,
-      /^(phone|mobile)(number)?$/,
-    );
-  if (!subject) ask('Which column names the person? Write it as subject.');
+const likelySubject = (filled: readonly Column[]): Column | undefined =>
+  firstMatching(filled, /^subject$/, /^(datasubject)?identifier(value)?$/, /^(contact|person)?email(address)?$/) ??
+  filled.find(({ cells }) => cells.every((cell) => guessSubjectKind(cell) === 'email')) ??
+  firstMatching(
+    filled,
+    /^(customer|member|user|client|datasubject)(id|no|number)?$/,
+    /^(party|contactpoint|contact|individual)id$/,
+    /^(phone|mobile)(number)?$/,
+  ) ??
+  filled.find(({ name }) => isPersonHeading(name) && isSubjectHeading(name));
+
+const proposeSubject = (filled: readonly Column[], given: string | undefined, ask: Ask): string => {
+  const subject = given === undefined ? likelySubject(filled) : filled.find((column) => column.bare === bare(given));
+  if (!subject && given === undefined) ask('Which column names the person? Write it as subject.');
   const kind = guessSubjectKind(subject?.cells[0] ?? '');
   if (kind !== 'code')
     ask(
       `Does the Vault's spec have subjects: { kind: ${kind} }? Without it, each spelling of a name is another subject.`,
     );
-  return subject?.name ?? 'subject';
+  return given ?? subject?.name ?? 'subject';
 };
 
 interface TimeColumns {
@@ -248,6 +252,7 @@ const proposeTimes = (
 export const proposeConsents = (
   sample: FirstRows,
   timeZone?: string,
+  givenSubject?: string,
 ): { readonly mapping: ConsentMapping; readonly questions: readonly string[] } => {
   const questions: string[] = [];
   const ask: Ask = (question) => questions.push(question);
@@ -257,7 +262,7 @@ export const proposeConsents = (
   const purpose = firstMatching(filled, /^usage$/, /purpose(name|label)?$/, /purpose(id|guid)$/);
   const times = timeColumnsOf(columns, state);
 
-  const subject = proposeSubject(filled, ask);
+  const subject = proposeSubject(filled, givenSubject, ask);
   const stateSettings = state ? proposeStates(state, times, ask) : proposeDefaultState(times, ask);
   if (otherStates.length > 0)
     ask(

@@ -35,7 +35,7 @@ export {
   type ImportField,
 } from './fields.ts';
 export { consentFieldsOf } from './consent-mapping.ts';
-export { checkConsentFile } from './consent-check.ts';
+export { checkConsentFile, type GivenConsentSettings } from './consent-check.ts';
 export { proposeConsents } from './consent-proposal.ts';
 export { changedKeyFault, lastRowFault, parsePeriod, replacesProblem } from './corrections.ts';
 export { meantPhoneNumber } from './legacy/former-phone-numbers.ts';

@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, expect, test } from 'vitest';
+import { encodeGenesis } from '@scs/protocol/governance';
+import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { withTableFile } from '@scs/client/tables';
 import { readMapping } from '../../import/mapping.ts';
 import { symphony } from '../../testing/cli.ts';
@@ -73,6 +75,24 @@ test('C4: the proposal for an export of consents is an entry of spec.sources', a
   const by = async (source: string) => check(path, ['--source', await put('source.yaml', source)]);
   expect(await by(entry)).toMatchObject({ code: 0, out: out.slice(out.indexOf('\nThe first decisions')) });
   expect((await by(entry.replace(/.*ignored.*/, ''))).err).toContain('column Email Marketing Consent, row 4');
+});
+
+test.each([
+  ['MRN', []],
+  ['Fall', ['--subject', 'Fall']],
+])('the consents of a column %s are checked', async (heading, more) => {
+  const path = await put('crm.csv', `${heading},Consent,Updated at\n3004,yes,2025-05-06T10:00:00Z\n`);
+  const { code, out, err } = await symphony(['table', 'check', path, '--consents', ...more]);
+  expect([code, out], err).toEqual([0, expect.stringContaining(`subject: ${heading}\n`)]);
+  expect(out).not.toContain('Which column names the person?');
+});
+
+test("a table file's only table needs no --table, also beside the tables of a group", async () => {
+  const genesis = await put('genesis.bin', Buffer.from(encodeGenesis(aGenesis())));
+  const table = await put('ward.yaml', 'table: ward.stay\ncolumns: { urgent: boolean }');
+  const args = ['table', 'check', await put('april.csv', 'MRN,urgent\n7,yes\n'), '--catalogue', table];
+  const { code, out, err } = await symphony([...args, '--genesis', genesis]);
+  expect([code, out], err).toEqual([0, expect.stringContaining('domain: ward.stay')]);
 });
 
 test('what the rows leave open is asked, and a file that would be refused ends with 1', async () => {

@@ -9,7 +9,7 @@ import type { Mapping } from '@scs/protocol/resources';
 import { mergedSettings, tableOfFile, type DryRunResult, type MappingPreset } from '@scs/ingest';
 import { ScsError, UsageError } from '@scs/client/core';
 import { withCatalogueHint } from '@scs/client/cluster';
-import { CATALOGUE_OPTION } from '../../genesis/catalogue-file.ts';
+import { CATALOGUE_OPTION, describedTables } from '../../genesis/catalogue-file.ts';
 import {
   defineCommand,
   outputOption,
@@ -78,11 +78,19 @@ const tableMissingError = (): UsageError =>
   new UsageError(`Which table is the file for? Give --table TABLE. ${NEW_TABLE}`);
 
 /** Without a named table, a database is checked for all tables, and a file by its name. */
-const defaultTables = (catalogue: Catalogue, path: string, isDatabase: boolean): readonly string[] => {
+const defaultTables = async (
+  invocation: CheckInvocation,
+  catalogue: Catalogue,
+  path: string,
+  isDatabase: boolean,
+): Promise<readonly string[]> => {
   const tables = tablesOf(catalogue);
   if (isDatabase) return tables;
   const table = tableOfFile(path, tables);
-  return table === undefined ? [] : [table];
+  if (table !== undefined) return [table];
+  // With a group in reach, the catalogue has the group's tables beside those of the table file.
+  const described = (await describedTables(invocation)).filter((name) => tables.includes(name));
+  return described.length === 1 ? described : [];
 };
 
 /** Merges --mapping and --subject into the settings that the proposed mapping must keep. */
@@ -107,7 +115,8 @@ const checkRecords = async (invocation: CheckInvocation, source: GivenSource | u
   const { checkDatabase, checkRecordFile, isDatabaseUrl } = await import('@scs/trial');
   const isDatabase = isDatabaseUrl(file.path);
 
-  const domains = namedTable === undefined ? defaultTables(rules.catalogue, file.path, isDatabase) : [namedTable];
+  const domains =
+    namedTable === undefined ? await defaultTables(invocation, rules.catalogue, file.path, isDatabase) : [namedTable];
   const [domain] = domains;
   if (domain === undefined) throw tableMissingError();
   const isJson = formatOf(invocation, ['text', 'json']) === 'json';
@@ -129,13 +138,13 @@ const checkConsents = async (invocation: CheckInvocation, source: GivenSource | 
   const { checkConsentFile, isDatabaseUrl } = await import('@scs/trial');
   const file = fileOf(invocation);
   if (isDatabaseUrl(file.path)) throw new UsageError("Consents are checked as a file. Export them by psql's \\copy.");
-  await checkConsentFile(file, source?.consents);
+  await checkConsentFile(file, { mapping: source?.consents, subject: invocation.text('subject') });
 };
 
 export const tableCheck = defineCommand({
   usage: `kubectl symphony table check FILE [--table TABLE] [--subject COLUMN] [--catalogue FILE]
 kubectl symphony table check postgresql://USER@HOST/DATABASE --catalogue FILE
-kubectl symphony table check FILE --consents
+kubectl symphony table check FILE --consents [--subject COLUMN]
 kubectl symphony table check FILE --source source.yaml [--catalogue FILE]`,
   about: `Reads a file of CSV, Parquet, JSON Lines or Excel here, proposes an entry of a Vault's spec.sources, and shows the first records
 as they would be stored and what would be lost. Nothing is sent or stored. With --catalogue or --genesis it needs no cluster. The
@@ -148,8 +157,8 @@ exit code is 1 if a Vault would refuse the file.`,
     const isConsentFile = invocation.flag('consents') || source?.consents !== undefined;
     if (isConsentFile && (source?.domain ?? invocation.text('table')) !== undefined)
       throw new UsageError('What is in the file? Give either a domain or consents.');
-    if (isConsentFile && (invocation.text('subject') !== undefined || invocation.text('output') !== 'text'))
-      throw new UsageError('--subject and --output are for a file of records.');
+    if (isConsentFile && invocation.text('output') !== 'text')
+      throw new UsageError('--output is for a file of records.');
     if (invocation.texts('mapping').length > 0 && (isConsentFile || source))
       throw new UsageError(
         '--mapping guides the proposal for a file of records. Give a whole mapping to --source alone.',

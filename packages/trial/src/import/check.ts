@@ -1,7 +1,6 @@
 /** Runs a Vault's `import --check` on this machine. */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import type { ConsentMapping } from '@scs/protocol/resources';
-import { formatOfFile, importAttributesOf } from '@scs/ingest';
+import { formatOfFile, importAttributesOf, type GivenConsentSettings } from '@scs/ingest';
 import { dryRunConsents, dryRunRecords, stagedRowsSql, type DryRun, type RecordCheck } from '@scs/ingest/staging';
 import { stagingRules } from './import-file.ts';
 import { inFile, Scratch } from '../files/scratch.ts';
@@ -56,5 +55,5 @@ export const checkRecordFile = (file: LocalFile, catalogue: Catalogue, check: Lo
   );
 
 /** Throws as `checkRecordFile` does. */
-export const checkConsentFile = (file: LocalFile, mapping: ConsentMapping | undefined): Promise<void> =>
-  inScratch(file, (run) => dryRunConsents(run, { mapping }));
+export const checkConsentFile = (file: LocalFile, check: GivenConsentSettings): Promise<void> =>
+  inScratch(file, (run) => dryRunConsents(run, check));

@@ -1,7 +1,7 @@
 /** `import --check`, in a Vault or the plugin: stages a file as an import would, and drops it. */
 import { storedTables } from '@scs/protocol/catalogue';
 import type { ConsentMapping, Mapping } from '@scs/protocol/resources';
-import { checkConsentFile, type ConsentTrial } from '../../consent-check.ts';
+import { checkConsentFile, type ConsentTrial, type GivenConsentSettings } from '../../consent-check.ts';
 import { checkFile, SHOWN_RECORDS, type DryRunResult, type FileCheck } from '../../check.ts';
 import { hasOneRowPerSubject } from '../../attributes.ts';
 import type { MappingPreset } from '../../guess/settings.ts';
@@ -9,7 +9,7 @@ import type { Progress } from '../../progress.ts';
 import type { ProposalTarget } from '../../propose.ts';
 import type { Sql } from '../database/sql.ts';
 import { assertMatchLimits, assertUniqueKey } from '../links/link-sql.ts';
-import { consentStaging, type ConsentReading } from '../consents/consent-staging.ts';
+import { consentStaging } from '../consents/consent-staging.ts';
 import { deletedSql } from '../cells/inputs.ts';
 import { columnOf, namesPeople, wholeKeySql } from '../rows/staged-rows.ts';
 import { withExportNotes } from '../rows/export-notes.ts';
@@ -119,7 +119,7 @@ const consentTrialOf = async (sql: Sql, { losses, notes }: StagedFile, rows: str
   };
 };
 /** Checks a file of consents. Throws the ImportError with which an import would refuse the file. */
-export const dryRunConsents = (run: DryRun, { mapping, timeZone }: ConsentReading): Promise<void> => {
+export const dryRunConsents = (run: DryRun, { mapping, timeZone, subject }: GivenConsentSettings): Promise<void> => {
   const attempt = (chosen: ConsentMapping): Promise<ConsentTrial> => {
     const staging = consentStaging(Date.now(), { mapping: chosen, timeZone });
     return withOpenTable(run, staging.rules, async (sql, table) => {
@@ -127,5 +127,5 @@ export const dryRunConsents = (run: DryRun, { mapping, timeZone }: ConsentReadin
       return consentTrialOf(sql, staged, rows);
     });
   };
-  return checkConsentFile({ ...sampledFile(run), mapping, timeZone, attempt }, run.say);
+  return checkConsentFile({ ...sampledFile(run), mapping, timeZone, subject, attempt }, run.say);
 };
