@@ -87,8 +87,13 @@ export const printable = (line: string): string => line.replaceAll(/\p{Cc}/gu, '
 const exampleText = ({ value, rows, near }: Finding['commonest'][number]): string =>
   near === undefined ? `"${value}" (${rows})` : `"${value}" (${rows}; the list has "${near}")`;
 
+const SINGULAR: Readonly<Record<string, string>> = { are: 'is', have: 'has', miss: 'misses', count: 'counts' };
+/** A Vault stores `says` in the plural, so its verbs are changed only for display. */
+const inSingular = (says: string): string =>
+  says.replaceAll(/(?<=^|^narrowly |, and )(are|have|miss|count)\b/g, (verb) => SINGULAR[verb]!);
+
 export const findingLine = ({ column, rows, says, commonest }: Finding): string => {
-  const summary = `column ${column}: ${rows} values ${says}`;
+  const summary = `column ${column}: ${rows === 1 ? `1 value ${inSingular(says)}` : `${rows} values ${says}`}`;
   if (commonest.length === 0) return printable(summary);
   return printable(`${summary}: ${commonest.map(exampleText).join(', ')}`);
 };

@@ -87,12 +87,12 @@ d2,Respiratory,9,40,13,no
 d3,rare,9,40,1.25,yes
 `;
 const FINDINGS = [
-  'column age: 1 values are outside 0 to 110, and count as the nearer end: "111" (1)',
+  'column age: 1 value is outside 0 to 110, and counts as the nearer end: "111" (1)',
   'column cause: 3 values are not listed, and count as NULL: "Respiratory" (2; the list has "respiratory"), "rare" (1)',
-  'column grade: 1 values are not listed, and count as NULL: "12" (1)',
-  'column serum_level: 1 values are outside 0 to 12, and count as the nearer end: "13.00" (1)',
-  'column serum_level: 1 values have more places than the column\'s 2, and are rounded: "1.255" (1)',
-  'column smokes: 1 values narrowly miss the list, and count as false: "Yes" (1; the list has "yes")',
+  'column grade: 1 value is not listed, and counts as NULL: "12" (1)',
+  'column serum_level: 1 value is outside 0 to 12, and counts as the nearer end: "13.00" (1)',
+  'column serum_level: 1 value has more places than the column\'s 2, and is rounded: "1.255" (1)',
+  'column smokes: 1 value narrowly misses the list, and counts as false: "Yes" (1; the list has "yes")',
 ];
 test('nothing vanishes: the owner alone is told the values, and no report keeps them', async () => {
   const checked: string[] = [];

@@ -63,7 +63,7 @@ export const missingCodeNotes = (
   return [
     noteOf(
       'missing-codes',
-      `has ${missing.join(' and ')} in ${rowsOf(codes)} rows, apart from its other numbers; if that means "missing", give the mapping ${settingText(name, heading, { missing })}`,
+      `has ${missing.join(' and ')} in ${rowsOf(codes) === 1 ? '1 row' : `${rowsOf(codes)} rows`}, apart from its other numbers; if that means "missing", give the mapping ${settingText(name, heading, { missing })}`,
     ),
   ];
 };

@@ -175,7 +175,7 @@ test.each(['guest', '+1 555 0132'])('a Vault of phone numbers counts the lost re
 test('a revocation is overruled only by a later grant of its subject and usage', async () => {
   await addCustomers('ann', 'bob');
   const { notes } = await load(no('bob'), no('ann', 5, 'training'), no('ann'), yes('ann', 6));
-  expect(notes).toEqual(like(/^1 revocations, first row 3, have no effect, .* a later time/));
+  expect(notes).toEqual(like(/^1 revocation, in row 3, has no effect, .* a later time/));
 });
 
 test('subjects without a record in any table are counted, and so are their revocations', async () => {
@@ -184,14 +184,14 @@ test('subjects without a record in any table are counted, and so are their revoc
   await addDomain(sql, 'visits', []);
   await insert({ '"records/visits" (subject, producer)': '(2, 1)' });
   const { notes } = await load(no('ann'), yes('bob'), yes('cem'), yes('cem '), no('dan'));
-  expect(notes).toEqual(like(/^2 of 4 subjects have no records/, /^1 revocations, first row 5, name subjects without/));
+  expect(notes).toEqual(like(/^2 of 4 subjects have no records/, /^1 revocation, in row 5, names a subject without/));
 });
 
 test.each([
-  ['417.0', '00417', /^1 subjects .* export the names as the records have them/],
-  ['C-7', 'c7', /^1 subjects .* export the names as the records have them/],
-  ['A.nn@gmail.com', 'ann@gmail.com', /^1 subjects .* spec.subjects to \{ kind: email \}/],
+  ['417.0', '00417', /^1 subject .* export the names as the records have them/],
+  ['C-7', 'c7', /^1 subject .* export the names as the records have them/],
+  ['A.nn@gmail.com', 'ann@gmail.com', /^1 subject .* spec.subjects to \{ kind: email \}/],
 ])('a grant of %s beside the records of %s gets advice', async (written, known, advice) => {
   await addCustomers(known);
-  expect((await load(yes(written))).notes).toEqual(like(/^1 of 1 subjects/, advice));
+  expect((await load(yes(written))).notes).toEqual(like(/^1 of 1 subject /, advice));
 });

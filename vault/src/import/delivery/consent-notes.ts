@@ -6,18 +6,30 @@
  * - `people` has each name in the file, with its account's `id`.
  */
 import type { NoteCode } from '@scs/protocol/core';
-import { guessSubjectKind, importNote, ownerOnly, type ImportNote } from '@scs/ingest';
+import { guessSubjectKind, importNote, ownerOnly, type ImportNote, type Sentence } from '@scs/ingest';
 import type { StagedFile } from '@scs/ingest/staging';
 import type { Sql } from '../../store/database/database.ts';
 import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { namingOf } from '../../store/subjects/spellings.ts';
 
+/** The words that follow a count of one, and those that follow any other count. */
+type Wording = readonly [one: string, many: string];
+/** The log always gets the plural, because the singular would give the count away. */
+const worded = (count: bigint, [one, many]: Wording): Sentence => ({ text: count === 1n ? one : many, logged: many });
+
 /** Counts the revocations in `from`, which has their rows' `number`. */
-const revocationNote = async (sql: Sql, from: string, code: NoteCode, what: string): Promise<readonly ImportNote[]> => {
+const revocationNote = async (
+  sql: Sql,
+  from: string,
+  code: NoteCode,
+  what: Wording,
+): Promise<readonly ImportNote[]> => {
   const [row] = await sql.rows(`SELECT count(*) AS rows, min(number) AS first FROM ${from}`);
   const { rows, first } = row as { rows: bigint; first: bigint | null };
-  return rows === 0n ? [] : [importNote(code)`${rows} revocations${ownerOnly(`, first row ${first},`)} ${what}`];
+  if (rows === 0n) return [];
+  const text = rows === 1n ? `1 revocation, in row ${first},` : `${rows} revocations, first row ${first},`;
+  return [importNote(code)`${{ text, logged: 'revocations' }} ${worded(rows, what)}`];
 };
 
 /** Counts the revocations in rows that do not map. It needs the table `spoken` of those that do. */
@@ -30,7 +42,10 @@ export const lostRevocationNotes = async (
     sql,
     "(FROM checked WHERE state = 'revoked') ANTI JOIN spoken USING (number, usage)",
     'revocations-unmapped',
-    'are left out, because their rows do not map; those subjects may still consent, so fix the rows',
+    [
+      'is left out, because its row does not map; that subject may still consent, so fix the row',
+      'are left out, because their rows do not map; those subjects may still consent, so fix the rows',
+    ],
   );
 };
 
@@ -38,18 +53,14 @@ export const lostRevocationNotes = async (
 const overruledNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const overruled = `revocations SEMI JOIN (
     SELECT id, usage FROM consents SEMI JOIN revocations USING (id, usage) GROUP BY ALL HAVING ${LATEST_CONSENT_SQL}) USING (id, usage)`;
-  const dated = await revocationNote(
-    sql,
-    `${overruled} WHERE NOT is_undated`,
-    'revocations-overruled',
+  const dated = await revocationNote(sql, `${overruled} WHERE NOT is_undated`, 'revocations-overruled', [
+    'has no effect, because its subject has a grant with a later time; if it should count, check the times and their zone',
     'have no effect, because their subjects have a grant with a later time; if they should count, check the times and their zone',
-  );
-  const undated = await revocationNote(
-    sql,
-    `${overruled} WHERE is_undated`,
-    'revocations-repeated',
+  ]);
+  const undated = await revocationNote(sql, `${overruled} WHERE is_undated`, 'revocations-repeated', [
+    'has no effect, because it has no time and came before, and its subject has consented since; if it is new, give it a time',
     'have no effect, because they have no time and came before, and their subjects have consented since; if they are new, give them a time',
-  );
+  ]);
   return [...dated, ...undated];
 };
 
@@ -68,9 +79,14 @@ const similarNameNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
     kind === (await namingOf(sql)).kind
       ? 'export the names as the records have them'
       : `set the Vault's spec.subjects to { kind: ${kind} }`;
+  const count = similar['subjects'] as bigint;
+  const differ = worded(count, [
+    'subject without records differs from a known one',
+    'subjects without records differ from known ones',
+  ]);
   const note = importNote('similar-names');
   return [
-    note`${Number(similar['subjects'])} subjects without records differ from known ones only in letter case, punctuation or leading zeros; if they are the same people, ${remedy}, and import the consents again`,
+    note`${count} ${differ} only in letter case, punctuation or leading zeros; if they are the same people, ${remedy}, and import the consents again`,
   ];
 };
 
@@ -88,12 +104,17 @@ const strangerNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const subjectCount = await sql.countRows('(SELECT DISTINCT id FROM people)');
   const strangersOf = ownerOnly(`${strangers} of `);
   const note = importNote('subjects-without-records');
-  const summary = note`${strangersOf}${subjectCount} subjects have no records here, so their consents match nobody yet`;
+  const subjects = worded(subjectCount, ['subject', 'subjects']);
+  const have = worded(strangers, ['has', 'have']);
+  const summary = note`${strangersOf}${subjectCount} ${subjects} ${have} no records here, so their consents match nobody yet`;
   const revocations = await revocationNote(
     sql,
     'revocations SEMI JOIN strangers USING (id)',
     'revocations-of-strangers',
-    'name subjects without records here; they are kept, but stop nobody whose records have another name',
+    [
+      'names a subject without records here; it is kept, but stops nobody whose records have another name',
+      'name subjects without records here; they are kept, but stop nobody whose records have another name',
+    ],
   );
   const similarNames = await similarNameNotes(sql);
   return [summary, ...revocations, ...similarNames];

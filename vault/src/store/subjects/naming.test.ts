@@ -94,8 +94,8 @@ test('C4: without a kind, a revocation in another letter case reaches the subjec
 
   await vault.load('000417,tea,6');
   expect((await vault.say('417', 'granted', 2020)).notes).toEqual([
-    expect.stringMatching(/^1 of 1 subjects have no records here/),
-    expect.stringMatching(/^1 subjects .* leading zeros/),
+    expect.stringMatching(/^1 of 1 subject has no records here/),
+    expect.stringMatching(/^1 subject .* leading zeros/),
   ]);
 });
 
