@@ -245,7 +245,7 @@ test('C4: an import counts the revocations that do nothing, and says why', async
   ];
   // The second export repeats all rows.
   for (const more of [[], ['zoe;;']])
-    expect((await load([...lines, ...more], mapping)).notes.filter((note) => note.includes('revocations'))).toEqual([
+    expect((await load([...lines, ...more], mapping)).notes.filter((note) => note.includes('revocation'))).toEqual([
       expect.stringMatching(/^1 revocation, in row 3, is left out/),
       expect.stringMatching(/^1 revocation, in row 2, has no effect, .* a grant with a later time/),
       expect.stringMatching(/^1 revocation, in row 4, names a subject without records/),
