@@ -17,7 +17,7 @@ import { openRequestWarnings } from '../hardware/agent-policy.ts';
 import { evidenceInRecord } from './check-record.ts';
 import { readGroupRules } from './group-rules.ts';
 import { hostDataOf } from '../hardware/initdata.ts';
-import { judgeMachine, type Machine } from './judge-machine.ts';
+import { judgeMachine, needsGroup, type Machine } from './judge-machine.ts';
 import { printAdvice, printFindings, printGuest, requirePassed } from './print-check.ts';
 
 /** Reads a guest's evidence, a bare report, or the file of a check. */
@@ -50,7 +50,7 @@ export const hardwareGenesis = async (invocation: Invocation): Promise<Genesis |
   return undefined;
 };
 
-/** Prints all checks, and then throws ScsError if any failed. */
+/** Prints all checks, and then throws ScsError if any failed. Without a genesis, a new group's objections only warn. */
 export const checkFile = async (
   path: string,
   invocation: Invocation<'collateral' | 'at' | 'initdata'>,
@@ -76,5 +76,9 @@ export const checkFile = async (
   if (initdata !== undefined)
     for (const warning of openRequestWarnings(await readText(initdata, 'initdata in TOML'), initdata))
       invocation.err(`Warning: ${warning}`);
-  requirePassed(judgement.findings);
+  requirePassed(judgement.findings.filter((finding) => group !== undefined || !needsGroup(finding, attestation)));
+  if (judgement.findings.some(({ problem }) => problem !== undefined))
+    invocation.err(
+      'Warning: A new group with the default policy would refuse this enclave. Give --genesis FILE to check it against your group.',
+    );
 };

@@ -131,6 +131,10 @@ const DEFAULT_REMEDIES: Partial<Record<CheckName, string>> = {
   initdata: "Let Kata's enable_annotations list cc_init_data, and use the file with which the guest started.",
 };
 
+/** Whether only a group can object to this: AMD rates no firmware, and a genesis may allow Milan. */
+export const needsGroup = (finding: Finding, { kind }: Attestation): boolean =>
+  finding === MILAN || finding.check === 'registered' || (finding.check === 'up to date' && kind === 'sev-snp');
+
 /** Returns a sentence if the masters can't read the report. */
 export const judgeMachine = (machine: Machine): Judgement | string => {
   const { attestation, time, folder, files, group, expected = '' } = machine;

@@ -112,11 +112,18 @@ test("A5: a new group demands AMD's mitigations unasked", async () => {
   expect(await checked(0x9n)).toMatch(/^up to date +NO: LAUNCH_MIT_VECTOR/m);
 });
 
-test('A5: without a group, a Milan is refused as a new genesis would refuse it', async () => {
-  const milan = testChip('c5'.repeat(64), 0xde1b_0000_0000_0004n, { root: 'ARK-Milan' });
-  const report = attestSnp(milan, A_SLICE, MEASUREMENT, { ...PATCHED, cpuid: '190101' });
-  const { code, out } = await check(machine(attestationAgentReply(report), [milan.root]));
-  expect([code, out]).toEqual([1, expect.stringMatching(/^genuine +NO: .*Milan.*allowMilan/ms)]);
+const milan = testChip('c5'.repeat(64), 0xde1b_0000_0000_0004n, { root: 'ARK-Milan' });
+test.each([
+  ['a Milan', milan, { cpuid: '190101' }, /^genuine +NO: .*Milan.*allowMilan/ms],
+  ['old firmware', turin, { cpuid: '1a0201', launchMitigations: 0n }, /^up to date +NO: LAUNCH_MIT_VECTOR/m],
+])('A5: without a group, %s gets a warning, and the exit code of release 9', async (_, chip, fields, finding) => {
+  const report = attestSnp(chip, A_SLICE, MEASUREMENT, { ...PATCHED, ...fields });
+  const { code, out, err } = await check(machine(attestationAgentReply(report), [chip.root]));
+  expect(out).toMatch(finding);
+  expect([code, err]).toEqual([
+    0,
+    expect.stringContaining('Warning: A new group with the default policy would refuse'),
+  ]);
 });
 
 test('a file is held against a group only with --genesis, so a new machine passes as it did in release 9', async () => {
