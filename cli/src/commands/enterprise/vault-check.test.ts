@@ -9,6 +9,7 @@ import { semanticVersion } from '@scs/protocol/catalogue';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { ApprovalEntry } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { withTableFile } from '@scs/client/tables';
 import { packEntry, planOfEntry } from '@scs/proto';
 import { symphony } from '../../testing/cli.ts';
@@ -55,6 +56,12 @@ test('printed entries pass the check once they are appended, with any line ends'
   expect([code, out.match(/^ok /gm)?.length], out + report.err).toEqual([0, 3]);
   expect(out).not.toContain('AND smoker');
 });
+
+if (LONG_RUN)
+  test('the other objects of a file may have any size', async () => {
+    const { code, err } = await check(`kind: ConfigMap\ndata: { a: '${'x'.repeat(2 ** 24)}' }\n---\n${EXAMPLE}`);
+    expect(code, err).toBe(0);
+  });
 
 test('a forged or misplaced entry fails, with its line and its cause', async () => {
   const study = await entryOf(STUDY);

@@ -46,7 +46,8 @@ const vaultsIn = (text: string, file: string): VaultInFile[] => {
   const hiddenBreakLine = text.split('\n').findIndex((line) => INVISIBLE_LINE_BREAK.test(line));
   if (hiddenBreakLine >= 0)
     throw unreadable(`${file} has an invisible line break in line ${hiddenBreakLine + 1}. Remove it.`);
-  const documents = parseYamlDocuments(text, file, 'ManifestInvalid');
+  // The output of Kustomize or Helm can hold any number of other objects.
+  const documents = parseYamlDocuments(text, file, 'ManifestInvalid', Infinity);
   if (documents.some(({ value }) => AnyList.safeParse(value).success))
     throw unreadable(`${file} holds a List. Give its objects as documents, separated by ---.`);
   const vaults = documents.filter(({ value }) => AnyVault.safeParse(value).success);

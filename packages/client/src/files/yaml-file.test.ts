@@ -19,6 +19,9 @@ test('a file above the limit is refused for its size, before its syntax', () =>
     'order.yaml has 16777217 characters, and a YAML file may have 16777216.',
   ));
 
+test('comments do not count towards the limit', () =>
+  expect(read(`coffee: { beans: arabica } # ${'x'.repeat(2 ** 24)}\n`)).toEqual(coffee));
+
 test.each([
   ['Windows line ends', 'coffee:\r\n  beans: arabica\r\n'],
   ['line ends of old Macs', '# today\rcoffee:\r  beans: arabica\r'],

@@ -45,9 +45,15 @@ export interface YamlPositions {
  */
 const MAX_YAML_LENGTH = 16 * 1024 ** 2;
 
+/** No group stores comments or indentation, so a usable file may have any amount of them. */
+const contentLength = (text: string): number =>
+  text.matchAll(/#.*|([^\s#]+)/g).reduce((sum, [, word = '']) => sum + word.length, 0);
+
 /** Completes a sentence that begins with the file. Undefined if the text is short enough. */
-export const yamlSizeFault = ({ length }: string, maxLength = MAX_YAML_LENGTH): string | undefined =>
-  length > maxLength ? `has ${length} characters, and a YAML file may have ${maxLength}` : undefined;
+export const yamlSizeFault = (text: string, maxLength = MAX_YAML_LENGTH): string | undefined =>
+  text.length > maxLength && contentLength(text) > maxLength
+    ? `has ${text.length} characters, and a YAML file may have ${maxLength}`
+    : undefined;
 
 /**
  * Throws ScsError with `code` when the text is not YAML. Empty documents don't count, as for
