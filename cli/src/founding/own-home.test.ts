@@ -98,7 +98,9 @@ test("copies of single keys' public.json give the same genesis, but not beside t
   await found(2);
   for (const seat of [0, 1]) shareSingly(seat);
   expect((await found(1)).err).toMatch(/Both .*seat-0.json and .*master-0.json/);
-  for (const seat of [0, 1]) rmSync(at(`public/seat-${seat}.json`));
+  rmSync(at('public/seat-0.json'));
+  // A file of another kind may have a seat's name.
+  writeFileSync(at('public/seat-1.json'), '{"index": 1}');
   await found(1);
   expect(read('1/genesis.bin')).toBe(read('2/genesis.bin'));
 });

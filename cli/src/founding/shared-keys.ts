@@ -1,7 +1,8 @@
 /** Several operators collect their public keys in a folder beside the group's file. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { ScsError } from '@scs/client/core';
+import { isSeatFile } from '../keys/seat-file.ts';
 
 /** This seat's operator also makes the keys that a group needs only once. */
 export const PUBLISHER_SEAT = '0';
@@ -19,6 +20,8 @@ export const sharedKeyFile = (groupFile: string, identity: string): string => {
   const ofSeat = join(folder, seatFileName(seat));
   const ofIdentity = join(folder, `${identity}.json`);
   const [found, second] = [ofSeat, ofIdentity].filter((path) => existsSync(path));
+  // The output of `masters replace propose` is also saved under a seat's name.
+  if (second !== undefined && !isSeatFile(readFileSync(ofSeat, 'utf8'))) return second;
   if (found === undefined)
     throw new ScsError(
       'FileMissing',

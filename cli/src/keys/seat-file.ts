@@ -7,12 +7,16 @@ const SeatFile = z.object({ keys: z.array(z.unknown()) });
 
 export const seatFileText = (keys: readonly PublicFile[]): string => `${JSON.stringify({ keys }, null, 2)}\n`;
 
+const parseSeatFile = (text: string): z.infer<typeof SeatFile> | undefined =>
+  SeatFile.safeParse(unlessMalformed((): unknown => JSON.parse(text))).data;
+
+export const isSeatFile = (text: string): boolean => parseSeatFile(text) !== undefined;
+
 /** Returns undefined for a key folder, and for a file of another form. */
 const readSeatFile = async (path: string): Promise<PublicFile[] | undefined> => {
   if (!path.endsWith('.json')) return undefined;
   const text = await readText(path, 'a public key file');
-  const { data } = SeatFile.safeParse(unlessMalformed((): unknown => JSON.parse(text)));
-  return data?.keys.map((key) => publicFileFrom(key, path));
+  return parseSeatFile(text)?.keys.map((key) => publicFileFrom(key, path));
 };
 
 /**
