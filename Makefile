@@ -8,6 +8,10 @@ export NODE_COMPILE_CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/symphony-scs
 # The demo on your own cluster: make demo CONTEXT=NAME REGISTRY=registry.example/team (docs/start/own-cluster.md)
 CONTEXT ?=
 REGISTRY ?=
+# A shell may export REGISTRY for another use, and a cluster of kind needs none.
+ifeq ($(origin REGISTRY),environment)
+REGISTRY := $(if $(filter kind-%,$(CONTEXT)),,$(REGISTRY))
+endif
 
 .PHONY: help
 help: ## This list

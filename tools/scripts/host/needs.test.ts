@@ -105,3 +105,12 @@ test.each<[command: string, where: string, machine: Machine]>([
 ])('make %s goes on to npm on %s', (command, _, machine) => {
   expect(make(command, machine)).toContain('npm was called');
 });
+
+test.each([
+  ['kind-x', false],
+  ['cloud', true],
+])("the demo on %s takes the environment's REGISTRY: %s", (context, isTaken) => {
+  const env = { PATH: process.env['PATH'], REGISTRY: 'registry.example' };
+  const { stdout } = spawnSync('make', ['--dry-run', 'demo', `CONTEXT=${context}`], { env, encoding: 'utf8' });
+  expect([stdout.includes('--context'), stdout.includes('--registry')]).toEqual([true, isTaken]);
+});
