@@ -23,15 +23,6 @@ test('files may order, spell and lack columns, and name the person differently',
   ]);
 });
 
-test("a mapping renames the person's column like any other", () => {
-  const attributes = [{ column: 'Nr', attribute: 'patient_id', values: [] }];
-  const columns = tableColumns([
-    aFile('a(Nr, age)', { settings: { subject: 'Nr', attributes } }),
-    aFile('b(pid, age)', { settings: { subject: 'pid' } }),
-  ]);
-  expect(columns.map(({ name }) => name)).toEqual(['patient_id', 'age']);
-});
-
 test('similar headings get different names, and equal ones are refused', () => {
   expect(
     new Set(

@@ -38,20 +38,12 @@ const headedColumns = (file: SourceFile, fileIndex: number, person: string | und
   return columns;
 };
 
-/** The heading of the person's column in the first file that names one, as its mapping renames it. */
-const personHeading = (files: readonly SourceFile[]): string | undefined => {
-  const file = files.find(({ settings }) => settings.subject);
-  if (!file) return undefined;
-  const { subject } = file.settings;
-  return withSettings(file).find(({ name }) => name === subject)?.given?.attribute ?? subject;
-};
-
 /**
  * Groups the files' columns that are one column of the table. Spelling is ignored, as in "Order ID"
  * and "order_id", unless that would merge two columns of one file or leave no name.
  */
 const matchColumns = (files: readonly SourceFile[]): HeadedColumn[][] => {
-  const person = personHeading(files);
+  const person = files.map(({ settings }) => settings.subject).find(Boolean);
   const byFile = files.map((file, i) => headedColumns(file, i, person));
   const ambiguous = new Set(byFile.flatMap((columns) => repeated(columns.map(({ heading }) => signedNameOf(heading)))));
   const keyOf = ({ heading }: HeadedColumn): string => {
