@@ -17,6 +17,9 @@ import * as kinds from '../kube/kinds.ts';
 import type { Secret } from '../kube/objects.ts';
 import { Cost, WrittenCost } from './applied-task.ts';
 
+/** A step whose fate is unknown is never signed again, so its signature must outlast an outage. */
+export const VALID_SECONDS = 86_400;
+
 const Warning = z.object({ code: z.string(), severity: z.string(), text: z.string() });
 export type Warning = z.infer<typeof Warning>;
 
@@ -34,6 +37,8 @@ const Budget = z.object({
   instalments: z.array(z.object({ atMs: z.number(), microRho: z.number() })).optional(),
   /** Budget comes back with the end of an epoch, so just after its date `left` still lacks this much. */
   awaited: z.number().optional(),
+  /** The `base` of the schedules' pool, from which lost shares are fixed again. */
+  poolBase: z.number().optional(),
 });
 export type Budget = z.infer<typeof Budget>;
 

@@ -7,12 +7,12 @@ import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { shownCoverage } from '@scs/protocol/task';
 import { rfc3339 } from '../kube/conditions.ts';
 import { cutUtf8 } from '../kube/text.ts';
-import { ASK_AGAIN, idOf, type AppliedTask, type WrittenCost } from './applied-task.ts';
+import { ASK_AGAIN, idOf, timingOf, type AppliedTask, type WrittenCost } from './applied-task.ts';
 import { isRecordOf, type Observed, type Sighting } from './gather.ts';
 import type { VerifiedAnswer } from './masters/masters.ts';
 import { PHASES, type Conditions, type Progress } from './progress.ts';
 import type { Step } from './records.ts';
-import { nextRunOf } from './schedule/timetable.ts';
+import { nextRunOf, timetableOf } from './schedule/timetable.ts';
 import { answerName, holdsAnswerOf, type Source } from './secret.ts';
 import { microRhoOf, paidSteps } from './spending/ledger.ts';
 import { shareText } from './spending/limits.ts';
@@ -93,7 +93,10 @@ export const accountOf = ({ task, record, refusal, last, good, secret }: Observe
   ...(last && costFields(last)),
   question: record?.id ?? idOf(task),
   askedAtMs: good && holdsAnswerOf(good.step, secret) ? good.step.signedAtMs : undefined,
-  nextRunMs: record && isRecordOf(task, record) && !refusal ? nextRunOf(record, nowMs) : undefined,
+  nextRunMs:
+    record && isRecordOf(task, record) && !refusal && timetableOf(timingOf(task))
+      ? nextRunOf(record, nowMs)
+      : undefined,
 });
 
 const timeOf = (text: string | undefined): number | undefined => (text === undefined ? undefined : Date.parse(text));

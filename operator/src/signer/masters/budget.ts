@@ -38,8 +38,8 @@ export const budgetUnder = (
 });
 
 /**
- * Budget comes back with the end of an epoch, up to a day after its date. Shares that were fixed from what is left in
- * between would stay small for the whole period. `readEpochStartMs` is called only in that time.
+ * Budget comes back with the end of an epoch: up to a day after its date, and later after an outage of the masters.
+ * Shares that were fixed from what is left in between would stay small for the whole period.
  */
 export const withAwaited = async (
   budget: Budget,
@@ -47,7 +47,7 @@ export const withAwaited = async (
   nowMs: number,
   readEpochStartMs: () => Promise<number | undefined>,
 ): Promise<Budget> => {
-  if (!limit || nextBudgetTime(limit, nowMs - 2 * epoch.lengthMs) > nowMs) return budget;
+  if (!limit) return budget;
   const epochStartMs = (await readEpochStartMs()) ?? nowMs - epoch.lengthMs;
   if (nextBudgetTime(limit, epochStartMs) > nowMs) return budget;
   const { whole, left, instalments = [] } = budget;

@@ -22,7 +22,7 @@ import { lenderOf, type Lender } from './lender.ts';
 import { addedMicroRho, epsilonOf, lostIn, onlyOf, partsBefore } from './parts.ts';
 import { feeOf, microRhoAt } from '../spending/ledger.ts';
 import { fitsWithin } from '../spending/limits.ts';
-import type { Budget, QuestionRecord, Step } from '../records.ts';
+import { VALID_SECONDS, type Budget, type QuestionRecord, type Step } from '../records.ts';
 import { dayIn } from '../schedule/timetable.ts';
 import { choosePlan, plannersFrom } from '@scs/client/planner';
 
@@ -37,8 +37,6 @@ export interface RunQuote {
 /** Release 9 had this planner, and was the last to record none. */
 const LAST_UNRECORDED_PLANNER = 7;
 
-/** A step whose fate is unknown is never signed again, so its signature must outlast an outage. */
-export const VALID_SECONDS = 86_400;
 /** The characters kept of a name. This leaves room for the id and for a round's suffix. */
 const KEPT_NAME_LENGTH = 32;
 const KEPT_ID_LENGTH = 10;
@@ -240,11 +238,15 @@ export const quoteOf = async (
     return { microRho, budget: await current(budget, policy), obstacle };
   }
   const { availability, quorum, policy } = quote.quoteContext;
-  const obstacle = quote.obstacle?.code === 'BudgetExhausted' ? undefined : quote.obstacle;
+  const own = quote.obstacle?.code === 'BudgetExhausted' ? undefined : quote.obstacle;
+  const obstacle = own?.reword(messageIn('signer', own.wording));
+  // Without a quorum the budget is unknown, and a share that is fixed from it would last for the whole period.
+  if (!availability) throw groupUnseen('any Vault for this Task');
+  if (obstacle?.code === 'QuorumUnreachable') throw obstacle;
   return {
     microRho: asMicroRho(quote.cost.rho),
     budget: await current(budgetOfQuote(quote, signedAtMs), policy),
-    obstacle: obstacle?.reword(messageIn('signer', obstacle.wording)) ?? (await absence(group, availability, quorum)),
+    obstacle: obstacle ?? (await absence(group, availability, quorum)),
   };
 };
 

@@ -83,6 +83,15 @@ test('a default budget is quoted even if less is left, so that a schedule can lo
   expect([budget.left, Math.round((100 * microRho) / budget.whole)]).toEqual([0, 10]);
 });
 
+test.each([
+  [1, 'QuorumUnreachable'],
+  [0, 'WaitingForGroup'],
+])('%i of the two Vaults that must answer give no quote, whose budget would fix a share', async (count, code) => {
+  const { served, masters, task, record } = await setUp(SUM);
+  served.vaults = served.vaults.slice(0, count);
+  await expect(masters.quote(task, record)).rejects.toMatchObject({ code });
+});
+
 test("current_date is the day in the Task's time zone", async () => {
   const { served, sign } = await setUp({ sql: `${SUM.sql} WHERE purchase_day < current_date`, timeZone: 'Asia/Tokyo' });
   served.nowMs += DAY_MS - (served.nowMs % DAY_MS) - 3_600_000;

@@ -38,12 +38,26 @@ const claimOf = (record: QuestionRecord, timetable: Timetable, nowMs: number): C
   };
 };
 
-/** Only a Task's present spec runs on a schedule. */
-export const claimsOf = (records: readonly QuestionRecord[], nowMs: number): Claim[] => {
-  const applied = records.filter(({ taskUid }) => taskUid !== undefined);
-  const oldestFirst = applied.toSorted((a, b) => (a.generation ?? 1) - (b.generation ?? 1));
-  const presentSpecs = new Map(oldestFirst.map((record) => [record.taskUid, record]));
-  return [...presentSpecs.values()].flatMap((record) => {
+/**
+ * Only a Task's present spec runs on a schedule. Until that is quoted, the last spec that ran keeps its claim, so that
+ * a slip in an edit leaves the share to no waiting question. `specs` begin with the newest.
+ */
+const claimantAmong = (specs: readonly QuestionRecord[], quoted: QuestionRecord): QuestionRecord => {
+  const present = specs[0]!;
+  if (present.schedule === undefined || present.id === quoted.id) return present;
+  const lastRun = specs.find(({ steps }) => steps.length > 0);
+  return lastRun?.schedule === undefined ? present : lastRun;
+};
+
+/** The Tasks of a namespace that the signer has left never run, and claim nothing. */
+export const claimsOf = (records: readonly QuestionRecord[], quoted: QuestionRecord, nowMs: number): Claim[] => {
+  const applied = records.filter(({ taskUid, namespace }) => taskUid !== undefined && namespace === quoted.namespace);
+  const byTask = Map.groupBy(
+    applied.toSorted((a, b) => (a.generation ?? 1) - (b.generation ?? 1)),
+    ({ taskUid }) => taskUid,
+  );
+  return [...byTask.values()].flatMap((oldestFirst) => {
+    const record = claimantAmong(oldestFirst.toReversed(), quoted);
     const timetable = record.isAuthorUnknown ? undefined : timetableOf(record);
     return timetable ? [claimOf(record, timetable, nowMs)] : [];
   });

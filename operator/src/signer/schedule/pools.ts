@@ -38,6 +38,8 @@ export type Share = z.infer<typeof Share>;
 /** The part of one usage's budget that schedules get in one budget period. */
 const Pool = z.object({
   untilMs: z.number(),
+  /** The budget's name, which changes with a vote between quarters and years. */
+  name: z.string().optional(),
   /** The budget that other questions had left when the period's first share was fixed. */
   base: z.number(),
   /** The chart's limits under which the shares were fixed. */

@@ -25,7 +25,7 @@ export const allocationFor = async (
   allocate({
     records: await records.all(),
     stored: (await pools.all())[budget.usage],
-    quoted: { id: record.id, demand: { microRho, isNamed: namesBudget(task), whole: budget.whole }, budget },
+    quoted: { record, demand: { microRho, isNamed: namesBudget(task), whole: budget.whole }, budget },
     limits,
     nowMs: clock.now(),
   });

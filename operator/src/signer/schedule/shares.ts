@@ -12,14 +12,14 @@ import type { Limits } from '../spending/limits.ts';
 import { claimsOf, firstExcessMs, heldBefore, runsBefore, stretchesOf, sumOf } from './claims.ts';
 import type { Claim, Holding } from './claims.ts';
 import type { Demand, Pool, Share } from './pools.ts';
-import { nearestTo, timetableByKey } from './timetable.ts';
+import { nearestTo, timetableByKey, type Timetable } from './timetable.ts';
 
 export interface Situation {
   readonly records: readonly QuestionRecord[];
   /** The stored pool of the budget's usage. It may be of an earlier period. */
   readonly stored: Pool | undefined;
   /** The question that has just been quoted. */
-  readonly quoted: { readonly id: string; readonly demand: Demand; readonly budget: Budget };
+  readonly quoted: { readonly record: QuestionRecord; readonly demand: Demand; readonly budget: Budget };
   readonly limits: Limits;
   readonly nowMs: number;
 }
@@ -65,13 +65,15 @@ const withHourMoved = (share: Share, { timetable }: Claim, { untilMs }: Pool, no
 };
 
 const bidsOf = ({ records, stored, quoted, limits, nowMs }: Situation, pool: Pool, mostPerRun: number): Bid[] => {
-  const claims = claimsOf(records, nowMs);
+  const claims = claimsOf(records, quoted.record, nowMs);
   const areLimitsLower = limits.scheduledPercent < pool.percent || mostPerRun < pool.mostPerRun;
   const areLimitsHigher = limits.scheduledPercent > pool.percent || mostPerRun > pool.mostPerRun;
   return claims.flatMap((claim): Bid[] => {
     const { id } = claim.record;
     const demand =
-      id === quoted.id ? quoted.demand : (stored?.shares[id]?.demand ?? demandOfRun(claim.record, quoted.budget.usage));
+      id === quoted.record.id
+        ? quoted.demand
+        : (stored?.shares[id]?.demand ?? demandOfRun(claim.record, quoted.budget.usage));
     if (!demand) return [];
     const share = pool.shares[id];
     const fixed =
@@ -177,6 +179,16 @@ const fitted = ({ demand, fixed }: Bid, share: Share, most: number): Share => {
   return { ...share, isAhead: isNoMore ? fixed.isAhead : true };
 };
 
+/** A moved hour may bring a run before an instalment, or behind it again. No other question is to blame for that. */
+const afterMove = ({ claim, share }: Holding, others: readonly Holding[], allocation: Allocation): Share => {
+  const { times } = allocation.pool.shares[claim.record.id]!;
+  if (times === share.times) return share;
+  const fits = (timetable: Timetable): boolean =>
+    share.perRun <= mostBetweenInstalments({ ...claim, timetable }, share, others, allocation);
+  const isAhead = !fits(claim.timetable) && (share.isAhead ?? fits(timetableByKey(times)!));
+  return { ...share, isAhead: isAhead || undefined };
+};
+
 /** Lowered shares give up their room first, and new ones come last. */
 const holdingsOf = (
   bids: readonly Bid[],
@@ -187,6 +199,10 @@ const holdingsOf = (
   const holdings = new Map<Bid, Holding>();
   for (const bid of bids)
     if (bid.fixed) holdings.set(bid, { claim: bid.claim, share: { ...bid.fixed, demand: bid.demand } });
+  for (const [bid, holding] of holdings) {
+    const others = [...holdings.values()].filter((one) => one !== holding);
+    holdings.set(bid, { ...holding, share: afterMove(holding, others, allocation) });
+  }
   const changed = bids.filter((bid) => !bid.fixed || amounts.get(bid) !== bid.held);
   for (const bid of changed.toSorted((a, b) => Number(!a.fixed) - Number(!b.fixed))) {
     const { claim, fixed } = bid;
@@ -200,18 +216,40 @@ const holdingsOf = (
   return [...holdings.values()];
 };
 
+/** The stored pool, if its period lasts. A vote that lowers the budget has all its shares fixed again. */
+const livePool = ({ stored, quoted: { record, budget }, nowMs }: Situation): Pool | undefined => {
+  if (!stored || nowMs >= stored.untilMs || stored.untilMs > budget.renewsAtMs || stored.name !== budget.name)
+    return undefined;
+  const isLowered = budget.whole < (stored.shares[record.id]?.demand.whole ?? 0);
+  return isLowered ? { ...stored, base: Math.min(stored.base, budget.whole), shares: {} } : stored;
+};
+
+/** Other questions may have taken their part since, so a lost pool can't start from what is left. */
+const recordedBase = ({ records, quoted: { budget: now }, nowMs }: Situation): number => {
+  const bases = records
+    .flatMap(({ steps }) => steps.flatMap(({ budget }) => budget ?? []))
+    .filter(({ usage, name, renewsAtMs }) => usage === now.usage && name === now.name && renewsAtMs > nowMs)
+    .map(({ poolBase = 0 }) => poolBase);
+  return Math.min(now.whole, Math.max(0, ...bases));
+};
+
 /** The same situation gives the same pool again, so only a changed one needs to be stored. */
 export const allocate = (situation: Situation): Allocation => {
-  const { records, stored, quoted, limits, nowMs } = situation;
+  const { records, quoted, limits, nowMs } = situation;
   const budget = { ...quoted.budget, left: leftAfterUnshown(quoted.budget, records, nowMs) };
-  const { whole, left, awaited = 0, instalments = [], renewsAtMs } = budget;
+  const { whole, left, awaited = 0, instalments = [], renewsAtMs, name } = budget;
   const terms = { percent: limits.scheduledPercent, mostPerRun: Number(rhoOfEpsilon(limits.epsilonPerTask)) };
-  const isLive = stored && nowMs < stored.untilMs && stored.untilMs <= renewsAtMs;
-  const before = isLive ? stored : { ...terms, untilMs: renewsAtMs, base: 0, shares: {} };
+  const before = livePool(situation) ?? {
+    ...terms,
+    untilMs: renewsAtMs,
+    name,
+    base: recordedBase(situation),
+    shares: {},
+  };
   const bids = bidsOf(situation, before, terms.mostPerRun);
   const hasNew = bids.some(({ fixed }) => !fixed);
 
-  const taken = takenBySchedules(records, budget.usage, nowMs);
+  const taken = takenBySchedules(records, budget, nowMs);
   const toSpend = left + awaited + sumOf(instalments.map(({ microRho }) => microRho));
   const base = hasNew ? Math.max(before.base, Math.min(whole, toSpend + taken)) : before.base;
   const allowance = Math.max(0, Math.floor((base * terms.percent) / 100) - taken);

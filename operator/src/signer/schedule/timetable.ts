@@ -137,10 +137,12 @@ const firstRunMs = ({ next }: Timetable, signedAtMs: number, formerMs: number | 
   return firstMs - signedAtMs < Math.min(formerMs, secondMs) - firstMs ? secondMs : firstMs;
 };
 
+/** A slip in the times leaves a running schedule as it was, so that it keeps its share and loses no due run. */
 export const withTiming = (record: QuestionRecord, timing: Timing, nowMs: number): QuestionRecord => {
   const changed = { ...record, ...timing };
   const timetable = timetableOf(timing);
   const signedAtMs = record.steps.at(-1)?.signedAtMs;
+  if (signedAtMs !== undefined && timingProblem(timing)) return record;
   if (!timetable || signedAtMs === undefined || timetable.key === timetableOf(record)?.key) return changed;
   const nextRunMs = firstRunMs(timetable, signedAtMs, nextRunOf(record, nowMs), nowMs);
   return { ...changed, rescheduled: { atMs: nowMs, nextRunMs } };

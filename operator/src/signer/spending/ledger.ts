@@ -12,7 +12,7 @@ import {
   parseSym,
   rhoOfEpsilon,
 } from '@scs/protocol/core';
-import type { Budget, QuestionRecord, Spending, Step } from '../records.ts';
+import { VALID_SECONDS, type Budget, type QuestionRecord, type Spending, type Step } from '../records.ts';
 
 export const microRhoAt = (epsilon: string): number => Number(rhoOfEpsilon(parseEpsilon(epsilon)));
 export const epsilonAt = (microRho: number): string => formatEpsilon(epsilonFor(asRho(microRho)));
@@ -58,23 +58,27 @@ const countsForSchedules = ({ isScheduled, budget }: Spending, nowMs: number): b
 export const ledgerAfter = (record: QuestionRecord, nowMs: number): Spending[] => {
   const all = spendingsOf(asEnded(record));
   const old = all.filter((spending) => !isOfLastDay(spending, nowMs) && countsForSchedules(spending, nowMs));
-  const byRenewal = Map.groupBy(old, ({ budget }) => Math.ceil(budget!.renewsAtMs / DAY_MS));
+  const byRenewal = Map.groupBy(old, ({ budget }) => `${Math.ceil(budget!.renewsAtMs / DAY_MS)} ${budget!.name}`);
   const merged = Array.from(byRenewal.values(), (some) => ({ ...some.at(-1)!, microRho: microRhoOf(some) }));
   return [...merged, ...all.filter((spending) => isOfLastDay(spending, nowMs))];
 };
 
-/** The micro-rho that scheduled runs have taken since the renewal. */
-export const takenBySchedules = (records: readonly QuestionRecord[], usage: string, nowMs: number): number =>
+/** The micro-rho that scheduled runs have taken since the renewal. A year's runs don't count against a quarter's budget. */
+export const takenBySchedules = (records: readonly QuestionRecord[], { usage, name }: Budget, nowMs: number): number =>
   microRhoOf(
     records
       .flatMap(({ ledger = [], ...record }) => [...ledger, ...paidSteps(record)])
-      .filter((spending) => countsForSchedules(spending, nowMs) && spending.budget!.usage === usage),
+      .filter((spending) => countsForSchedules(spending, nowMs) && spending.budget!.usage === usage)
+      .filter(({ budget }) => (budget!.name ?? name) === name),
   );
 
 /** The masters may not yet show the charges of steps that are this young. */
 const UNSHOWN_MS = 60_000;
 
-/** Each young step saw a budget, from which it and all that saw no more have taken since. */
+/**
+ * Each young step saw a budget, from which it and all that saw no more have taken since. An unsent step is young until
+ * its signature expires. A deleted Task's would otherwise hide all later instalments.
+ */
 export const leftAfterUnshown = (
   { usage, left }: Budget,
   records: readonly QuestionRecord[],
@@ -82,7 +86,10 @@ export const leftAfterUnshown = (
 ): number => {
   const young = records
     .flatMap(paidSteps)
-    .filter(({ signedAtMs, unsent }) => unsent !== undefined || Math.abs(nowMs - signedAtMs) < UNSHOWN_MS)
+    .filter(
+      ({ signedAtMs, unsent }) =>
+        Math.abs(nowMs - signedAtMs) < (unsent === undefined ? UNSHOWN_MS : VALID_SECONDS * 1000),
+    )
     .filter(({ budget }) => budget?.usage === usage && budget.renewsAtMs > nowMs && budget.awaited === undefined);
   const bounds = young.map(
     ({ budget }) => budget!.left - microRhoOf(young.filter((other) => other.budget!.left <= budget!.left)),

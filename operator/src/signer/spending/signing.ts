@@ -70,7 +70,7 @@ const leastOfRest = (
 const termsOf = async (context: SignerContext, task: AppliedTask, record: QuestionRecord): Promise<Terms> => {
   const { masters, records, outlooks, config, clock } = context;
   const { id, steps, failingSinceMs } = record;
-  const hasSchedules = claimsOf(await records.all(), clock.now()).length > 0;
+  const hasSchedules = claimsOf(await records.all(), record, clock.now()).length > 0;
   const mayLower = steps.length === 0 && !namesBudget(task);
   const begunWith = steps.length > 0 ? record.maxMicroRho : undefined;
   if (!hasSchedules && !mayLower && failingSinceMs === undefined) return { maxMicroRho: begunWith };
@@ -127,7 +127,11 @@ const signInTurn = async (
   const { maxMicroRho, allocation } = await termsOf(context, task, record);
   const signed = await masters.sign(task, { ...record, maxMicroRho });
   // Without a calendar the renewal has no date, so a run counts until its share ends.
-  const ofPool = allocation && { renewsAtMs: allocation.pool.untilMs, awaited: allocation.budget.awaited };
+  const ofPool = allocation && {
+    renewsAtMs: allocation.pool.untilMs,
+    awaited: allocation.budget.awaited,
+    poolBase: allocation.pool.base,
+  };
   const budget = signed.budget && { ...signed.budget, ...ofPool };
   const step = { ...signed, budget, isScheduled };
   const next = { ...record, maxMicroRho, steps: [...steps, step] };
