@@ -64,7 +64,25 @@ const NOTHING_STORED = { stored: () => Promise.resolve([]) };
 const unlessUnsuited = (error: unknown): undefined =>
   error instanceof SqlError ? undefined : ignoring('Usage', 'BudgetTooSmall', 'SqlTooLarge')(error);
 
-/** Prepares the plans whose whole answer is stored, or else the newest that the context allows. */
+const keysOf = ({ aggregates }: Report['statements'][number]): string => aggregates.map(({ key }) => key).join();
+
+/**
+ * Whether an older form saves budget by the statements that it has stored. Each other statement must have the same sums
+ * in both forms, because the newer planner may have corrected it.
+ */
+const savesBudget = (older: Preparation, newer: Preparation, context: QuoteContext): boolean => {
+  const rhoOf = (preparation: Preparation): number => costOf(plannedRequests(preparation), context).rho;
+  return (
+    older.reused.size > newer.reused.size &&
+    older.report.statements.every(
+      (one, i) =>
+        one.aggregates.every(({ key }) => older.reused.has(key)) || keysOf(one) === keysOf(newer.report.statements[i]!),
+    ) &&
+    rhoOf(older) < rhoOf(newer)
+  );
+};
+
+/** Prepares the plans whose answer is stored, wholly or in part, or else the newest that the context allows. */
 const prepareChosen = async (
   report: Report,
   options: QuoteRequest,
@@ -80,17 +98,22 @@ const prepareChosen = async (
   };
   const prepared = remembered((form: Report) => prepare(form, request, setting, runner));
   const sought = new Set<string>();
+  const searched: Preparation[] = [];
   const isPaid = async (form: Report): Promise<boolean> => {
     // The same keys would find the same answers, unless a preliminary answer changes the keys.
     const keys = JSON.stringify(distinctAggregates(form.statements).map(({ key }) => key));
     if (sought.has(keys) && preliminariesOf(form).length === 0) return false;
     sought.add(keys);
     const preparation = await prepared(form).catch(unlessUnsuited);
+    if (preparation) searched.push(preparation);
     return preparation !== undefined && isFree(preparation);
   };
   const fits = ({ planner }: Report): boolean => planner <= (context.planner ?? planner);
   const mayBePaid = runner !== NOTHING_STORED && !request.fresh;
-  return prepared(await choosePlan(formsOf(report), { isPaid: mayBePaid ? isPaid : undefined, fits }));
+  const chosen = await prepared(await choosePlan(formsOf(report), { isPaid: mayBePaid ? isPaid : undefined, fits }));
+  // The owners' approvals may hold only the chosen form.
+  if (setting.needsApproval) return chosen;
+  return searched.find((other) => fits(other.report) && savesBudget(other, chosen, context)) ?? chosen;
 };
 
 /**
