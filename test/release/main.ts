@@ -19,6 +19,7 @@ import { tryStaging } from './install/staging.ts';
 import { onTwoClusters, tryInstall } from './install/trial.ts';
 import { tryTutorials } from './tutorials.ts';
 import { groupUpgrade } from './upgrade/group.ts';
+import { OLD } from './upgrade/old-release.ts';
 import { pilotUpgrade } from './upgrade/pilot.ts';
 import { tryUpgrade } from './upgrade/releases.ts';
 
@@ -94,12 +95,12 @@ const trials = [
   { name: 'staging', title: 'the staging group of docs/operate/install-full.md', work: tryStaging },
   {
     name: 'upgrade',
-    title: 'a running group of release 8 is upgraded',
+    title: `a running group of ${OLD.name} is upgraded`,
     work: (_: string, folder: string) => tryUpgrade(groupUpgrade, folder),
   },
   {
     name: 'pilot-upgrade',
-    title: 'a running pilot of release 8 is upgraded',
+    title: `a running pilot of ${OLD.name} is upgraded`,
     work: (_: string, folder: string) => tryUpgrade(pilotUpgrade, folder),
   },
   { name: 'tutorials', title: 'the demo, the first question and the tour', work: tryTutorials },

@@ -2,25 +2,31 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { formatSym, parseSym, publicKeyOf } from '@scs/protocol/core';
 import { parseDividendProofs, Wallet } from '@scs/protocol/economy';
 import { send, signed } from '@scs/vault/testing/a-rights.ts';
+import { repository } from '../../../tools/release/artefact.ts';
 import { say } from '../../../tools/scripts/host/progress.ts';
 import { kubeconfigPath } from '../../../tools/cluster/cluster.ts';
 import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
+import { IMAGES } from '../../../tools/demo/cluster-under-test.ts';
 import { DOMAIN, prepareData, withDuckDb } from '../../../tools/demo/data.ts';
 import { publicFile } from '../../../tools/demo/group.ts';
 import { Person } from '../../../tools/demo/stories/person.ts';
 import { faucet, importFile } from '../../../tools/demo/system.ts';
+import { shellBlocksOf } from '../../group/shell-blocks.ts';
 import {
   account,
   chargedFor,
   completedTasks,
   enact,
   eventually,
+  helmUpgrade,
   inGroup,
+  MINUTES,
   operate,
-  SIGNER_IMAGE,
   withService,
 } from './operator.ts';
 
@@ -55,12 +61,25 @@ export const addSponsor = async (checkout: string): Promise<void> => {
   const { address } = publicFile(inGroup('keys/producer-sponsor'));
   await withService('scs', 'scs-devnet', 8080, (port) => faucet(`http://127.0.0.1:${port}`, address));
   await operate(`helm upgrade scs-enterprise '${checkout}/charts/scs-enterprise' -n alder --reset-then-reuse-values \\
-    --set sponsor.enabled=true,sponsor.chainUrl=http://scs-devnet.scs.svc:8080/v1,image.sponsor=${SIGNER_IMAGE} --wait`);
+    --set sponsor.enabled=true,sponsor.chainUrl=http://scs-devnet.scs.svc:8080/v1,image.sponsor=${IMAGES.signer} --wait`);
   await eventually('the Vault to know its sponsor', async () =>
     (await operate('kubectl get pods -n alder -l app.kubernetes.io/name=scs-vault -o json')).includes('scs-sponsor'),
   );
   await operate('kubectl wait pods -n alder -l app.kubernetes.io/name=scs-vault --for=condition=Ready --timeout=5m');
   await onHerPage((ann) => ann.createWallet());
+};
+
+/** Takes step 2 of "Its own certificate" in docs/operate/sponsor.md, once the upgraded sponsor has answered without one. */
+export const makeSponsorsCertificate = async (): Promise<void> => {
+  Wallet.parse(await onHerPage((ann) => ann.get('/v1/wallet')));
+  const [block] = await shellBlocksOf(join(repository, 'docs/operate/sponsor.md'));
+  await operate(block!.slice(block!.indexOf('openssl')));
+};
+
+/** Kubernetes needs two minutes to put the certificate into the Vault's pod. */
+export const useSponsorsCertificate = async (madeAtMs: number): Promise<void> => {
+  await delay(Math.max(0, madeAtMs + 2 * MINUTES - Date.now()));
+  await helmUpgrade('scs-enterprise', 'alder', '--set sponsor.ownCertificate=true --wait');
 };
 
 const readSeed = (): string => readFileSync(inGroup(`${KEYS}/actor.key`), 'utf8').trim();
@@ -141,7 +160,7 @@ export const collectFirstDividends = async (): Promise<void> => {
 
 export const saveOldProofs = (): Promise<void> => saveProofs(OLD_PROOFS, totalIn(COLLECTED_PROOFS));
 
-/** The last file also has the epoch that release 8 left open. */
+/** The last file also has the epoch that the old release left open. */
 export const collectDividends = async (): Promise<void> => {
   await saveProofs(ALL_PROOFS, totalIn(COLLECTED_PROOFS));
   const oldClaims = claimsIn(OLD_PROOFS);

@@ -1,25 +1,42 @@
 /**
- * Upgrades a running group of release 8 as docs/operate/upgrading.md says: one command for each
+ * Upgrades a running group of the old release as docs/operate/upgrading.md says: one command for each
  * chart, and one vote. A submitter asks all the while, by plugin and by signer, and every answer
  * must be near the truth.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseSym } from '@scs/protocol/core';
+import { formatSym, parseSym } from '@scs/protocol/core';
+import type { Task } from '@scs/protocol/resources';
+import { NEWEST_PROTOCOL } from '@scs/protocol/version';
 import { say } from '../../../tools/scripts/host/progress.ts';
 import { userKubeconfig } from '../../../tools/cluster/cluster.ts';
 import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
 import { readAnswer } from '../../../tools/demo/signer.ts';
 import { enterprises, prepareData, withDuckDb, type DemoData } from '../../../tools/demo/data.ts';
 import {
+  applyRestingTasks,
+  assertOneRunEachPeriod,
+  assertTasksRest,
+  endFrequentSchedule,
+  rollBackEdit,
+  runsOf,
+  startFrequentSchedule,
+  untilNextScheduledAnswer,
+} from './applied-tasks.ts';
+import { assertEachUsedOnce, assertSpentOnce } from './budgets.ts';
+import {
   addShopper,
   addSponsor,
   collectDividends,
   collectFirstDividends,
+  makeSponsorsCertificate,
   PAGE_AUTHORITY,
   saveOldProofs,
+  useSponsorsCertificate,
 } from './dividends.ts';
+import { assertOldPluginSeesHealth, upgradePlugin, withOldPlugin } from './old-plugin.ts';
+import { OLD } from './old-release.ts';
 import {
   account,
   as,
@@ -35,7 +52,6 @@ import {
   upgradeEnterprise,
   upgradeMasters,
   upgradeMastersChart,
-  upgradePlugin,
   upgradeSigner,
 } from './operator.ts';
 import { whileAsking, type Releases, type Step, type UpgradeTrial } from './releases.ts';
@@ -71,7 +87,7 @@ const setUp = `
     },
   });
   writeFileSync(group.folder + '/${PAGE_AUTHORITY}', authority.certificate);
-  await group.symphony('fund', '5000', '--keys', group.keys('submitter-roastery'), '--chain-url', chainUrl + '/v1');
+  await group.symphony('account', 'deposit', '5000', '--keys', group.keys('submitter-roastery'), '--chain-url', chainUrl + '/v1');
   process.exit();`;
 
 interface Cell {
@@ -107,12 +123,10 @@ const asSubmitter = (script: string): Promise<string> =>
     ${script}`,
   );
 
-/** Each question needs all three Vaults. */
 const writeQuestions = (checkout: string): void => {
   const example = readFileSync(join(checkout, 'examples/campaign/task.yaml'), 'utf8');
-  const question = example.replace('quorum: all', 'quorum: 3');
-  writeFileSync(inGroup('task.yaml'), question.replace('epsilon: "0.5"', 'epsilon: "0.1"'));
-  writeFileSync(inGroup('cheap.yaml'), question.replace('epsilon: "0.5"', 'epsilon: "0.02"'));
+  writeFileSync(inGroup('task.yaml'), example.replace('epsilon: "0.5"', 'epsilon: "0.1"'));
+  writeFileSync(inGroup('cheap.yaml'), example.replace('epsilon: "0.5"', 'epsilon: "0.02"'));
 };
 
 const cellsIn = (printed: string): readonly Cell[] => (JSON.parse(printed) as { cells: readonly Cell[] }).cells;
@@ -155,16 +169,24 @@ const ask = async (): Promise<void> => {
   await Promise.all([askByPlugin(`during-${Date.now()}`), askBySigner(`during-applied-${Date.now()}`)]);
 };
 
-/**
- * The old signer signs a Task just before its upgrade. As the upgrade notes say, no other is
- * applied until Helm has finished.
- */
+/** The old signer signs a Task just before its upgrade. */
 const upgradeBusySigner = async (): Promise<void> => {
   const name = `during-applied-${Date.now()}`;
   await applyTask(name);
   await asSubmitter(`kubectl wait -n roastery task/${name} --for=jsonpath='{.status.signer.task}' --timeout=10m`);
-  await Promise.all([upgradeSigner(), askByPlugin(`during-${Date.now()}`)]);
-  await Promise.all([signersAnswer(name), ask()]);
+  await Promise.all([whileAsking(ask, upgradeSigner), signersAnswer(name)]);
+};
+
+const useOldPlugin = async (): Promise<void> => {
+  const name = `during-${Date.now()}`;
+  const printed = await asSubmitter(
+    withOldPlugin(`kubectl symphony submit -f task.yaml --name ${name} --wait >&2
+    kubectl wait -n roastery task/${name} --for=jsonpath='{.status.state}'=completed --timeout=10m >&2
+    kubectl symphony verify ${name} -n roastery >&2
+    kubectl symphony result task/${name} -n roastery -o json`),
+  );
+  await checkCounts(name, printed);
+  await assertOldPluginSeesHealth();
 };
 
 const escrow = async (): Promise<bigint> =>
@@ -200,6 +222,9 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
   const costs: number[] = [];
   let deposited = 0n;
   let firstApplied = '';
+  let beforeUpgrade: readonly Task[] = [];
+  let certifiedAtMs = 0;
+  let activatedAtMs = 0;
   const measuring: readonly Step[] = [
     ['a burst that warms the programs up', burst],
     ['the cost of a Task', async () => costs.push(await burst())],
@@ -213,6 +238,10 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
     await askByPlugin('first');
     firstApplied = await askBySigner(FIRST_APPLIED);
   };
+  const closeLastOldEpoch = async (): Promise<void> => {
+    await saveOldProofs();
+    beforeUpgrade = await completedTasks();
+  };
   const upgradeEnterprises = async (): Promise<void> => {
     for (const name of enterprises) await upgradeEnterprise(name, 'shoppers', measurement);
     await untilUpgraded('scs-sponsor');
@@ -220,7 +249,8 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
     assert.equal((await podsOf('scs-slice')).upgraded, 0);
   };
   const activate = async (): Promise<void> => {
-    await enact('upgrade', `--allow ${measurement} --protocol 9`);
+    await enact('upgrade', `--allow ${measurement} --protocol ${NEWEST_PROTOCOL}`);
+    activatedAtMs = Date.now();
     await untilUpgraded('scs-slice');
   };
   const conclude = async (): Promise<void> => {
@@ -230,25 +260,37 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
     assert.deepEqual(cellsIn(await askBySigner(FIRST_APPLIED)), cellsIn(firstApplied));
     const tasks = await completedTasks();
     assert.equal(deposited - (await escrow()), chargedFor(tasks));
-    const names = tasks.map(({ metadata }) => metadata.name);
-    for (const name of applied) assert.equal(names.filter((signed) => signed.startsWith(name)).length, 1, name);
-    const asked = names.filter((name) => name.startsWith('during-'));
+    say(`The escrow has paid ${formatSym(chargedFor(tasks))} SYM for ${tasks.length} Tasks.`);
+    await assertEachUsedOnce(tasks);
+    for (const name of applied) assert.equal(runsOf(name).length, 1, name);
+    assertOneRunEachPeriod();
+    const asked = tasks.filter(({ metadata }) => metadata.name.startsWith('during-'));
     say(`${asked.length} questions were answered meanwhile, and none failed.`);
-    say(`A Task takes ${(costs[1]! / costs[0]!).toFixed(2)} times the CPU time of release 8.`);
+    say(`A Task takes ${(costs[1]! / costs[0]!).toFixed(2)} times the CPU time of ${OLD.name}.`);
   };
   return [
-    ['a question under release 8', begin],
-    ["the shopper collects through release 8's sponsor", collectFirstDividends],
+    [`a question under ${OLD.name}`, begin],
+    ['its signer gets a yearly, an edited and a stalled Task', applyRestingTasks],
+    ['the shopper collects through its sponsor', collectFirstDividends],
     ...measuring,
-    ['release 8 publishes more dividends', saveOldProofs],
+    [`${OLD.name} publishes more dividends`, closeLastOldEpoch],
+    ['its signer gets a frequent schedule', startFrequentSchedule],
     ['a master that does not come back stops the upgrade', () => whileAsking(ask, failOneMaster)],
     ['helm upgrade scs', () => whileAsking(ask, () => upgradeMasters('--set masters.resources.requests.cpu=100m'))],
     ['helm upgrade scs-signer', upgradeBusySigner],
+    ['the new signer leaves the resting Tasks alone', assertTasksRest],
     ['helm upgrade scs-enterprise, three times', () => whileAsking(ask, upgradeEnterprises)],
-    ['the new plugin asks the old enclaves', () => upgradePlugin(plugin).then(askInSql)],
-    ['the vote for the new enclaves and version 9', () => whileAsking(ask, activate)],
-    ['a question in SQL, under version 9', askInSql],
+    ['the old plugin works', () => upgradePlugin(plugin).then(useOldPlugin)],
+    ['a certificate for the sponsor', () => makeSponsorsCertificate().then(() => (certifiedAtMs = Date.now()))],
+    ['no budget was spent twice', () => assertSpentOnce(beforeUpgrade)],
+    ['the new plugin asks the old enclaves', askInSql],
+    [`the vote for the new enclaves and version ${NEWEST_PROTOCOL}`, () => whileAsking(ask, activate)],
+    ['a question in SQL, under that version', askInSql],
+    ['the old plugin still works', useOldPlugin],
+    ['the schedule runs again', () => untilNextScheduledAnswer(activatedAtMs).then(endFrequentSchedule)],
+    ['the resting Tasks are still answered, and a rollback is free', () => assertTasksRest().then(rollBackEdit)],
     ...measuring,
+    ['the sponsor uses its certificate', () => useSponsorsCertificate(certifiedAtMs)],
     ['the shopper collects all other dividends', collectDividends],
     ['the first answers are whole, and nothing was paid twice', conclude],
   ];

@@ -1,22 +1,19 @@
 /** The commands of docs/operate/upgrading.md, for values that name their images. */
 import assert from 'node:assert/strict';
-import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseSym } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
 import { repository } from '../../../tools/release/artefact.ts';
 import { kubeconfigPath } from '../../../tools/cluster/cluster.ts';
-import { localRef } from '../../../tools/images/oci/build-image.ts';
 import { IMAGES } from '../../../tools/demo/cluster-under-test.ts';
 import { groupFolder } from '../../../tools/demo/folders.ts';
 import { forward } from '../../../tools/demo/port-forward.ts';
 import { until, type Images } from '../../../tools/demo/system.ts';
 import { shellsIn, type RunAs } from '../../group/pilot-members.ts';
+import { signedTasks } from './task-history.ts';
 
 export const GROUP = 'upgrade';
 export const MINUTES = 60_000;
-/** The sponsor runs from this image too. */
-export const SIGNER_IMAGE = localRef('scs-signer');
 const NEXT_TAG = ':next';
 
 export const inGroup = (path: string): string => join(groupFolder(GROUP), path);
@@ -42,7 +39,7 @@ export const eventually = (what: string, holds: () => Promise<boolean>): Promise
 export const untilUpgraded = (program: string): Promise<true> =>
   eventually(`new pods of ${program}`, () => podsOf(program).then(({ old, upgraded }) => old === 0 && upgraded > 0));
 
-const helmUpgrade = (chart: string, namespace: string, flags: string): Promise<string> =>
+export const helmUpgrade = (chart: string, namespace: string, flags: string): Promise<string> =>
   operate(`helm upgrade ${chart} '${repository}/charts/${chart}' -n ${namespace} --reset-then-reuse-values ${flags}`);
 
 export const upgradeMastersChart = (flags: string): Promise<string> =>
@@ -55,7 +52,7 @@ export const upgradeMasters = async (flags = ''): Promise<void> => {
 
 export const upgradeEnterprise = async (name: string, vault: string, measurement: string): Promise<void> => {
   const known = `--set-json 'image.measurements={"sidecar${NEXT_TAG}":"${measurement}"}'`;
-  const images = `${newImages('agent', 'vault', 'sidecar', 'executor')} --set image.sponsor=${nextRef(SIGNER_IMAGE)}`;
+  const images = `${newImages('agent', 'vault', 'sidecar', 'executor')} --set image.sponsor=${nextRef(IMAGES.signer)}`;
   await helmUpgrade('scs-enterprise', name, `${images} ${known}`);
   const statefulSet = `-n ${name} statefulset/vault-${vault} --timeout=10m`;
   await operate(`image=$(kubectl get -n ${name} deployment/scs-agent -o jsonpath='{..env[?(@.name=="SCS_IMAGE_VAULT")].value}')
@@ -65,12 +62,9 @@ export const upgradeEnterprise = async (name: string, vault: string, measurement
 };
 
 export const upgradeSigner = async (): Promise<void> => {
-  await helmUpgrade('scs-signer', 'roastery', `--wait --set image.signer=${nextRef(SIGNER_IMAGE)}`);
+  await helmUpgrade('scs-signer', 'roastery', `--wait ${newImages('signer')}`);
   await untilUpgraded('scs-signer');
 };
-
-/** All parties share one plugin. */
-export const upgradePlugin = (plugin: string): Promise<void> => copyFile(plugin, inGroup('bin/kubectl-symphony'));
 
 export const vote = (name: string, change: string): Promise<string> =>
   operate(`kubectl symphony group propose ${name} --reason "The next release" ${change} --keys keys/master-0
@@ -85,11 +79,15 @@ export const enact = async (name: string, change = ''): Promise<void> => {
   await untilEnacted(name);
 };
 
-/** Returns all signed Tasks, once each has completed. */
+/** Marks an applied Task that is meant never to complete. */
+export const STALLS_LABEL = 'stalls';
+
+/** Returns all signed Tasks, also deleted ones, once each has completed. */
 export const completedTasks = async (): Promise<readonly Task[]> => {
-  await operate(`kubectl wait tasks -A --all --for=jsonpath='{.status.state}'=completed --timeout=10m`);
+  await operate(`kubectl wait tasks -A -l '!${STALLS_LABEL}' --for=jsonpath='{.status.state}'=completed --timeout=10m`);
   const { items } = JSON.parse(await operate('kubectl get tasks -A -o json')) as { items: Task[] };
-  return items.filter(({ status }) => !status?.signer);
+  const present = items.filter(({ spec }) => spec.authorization);
+  return [...new Map([...signedTasks, ...present.map((task) => [task.metadata.uid!, task] as const)]).values()];
 };
 
 export const chargedFor = (tasks: readonly Task[]): bigint =>

@@ -1,13 +1,27 @@
 /**
- * Upgrades a running pilot of release 8, without a chain, as docs/operate/upgrading.md says. An
+ * Upgrades a running pilot of the old release, without a chain, as docs/operate/upgrading.md says. An
  * analyst asks all the while, and every answer must be near the truth.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import type { PlainFit } from '@scs/client';
+import { NEWEST_PROTOCOL } from '@scs/protocol/version';
 import { say } from '../../../tools/scripts/host/progress.ts';
-import { withDuckDb } from '../../../tools/demo/data.ts';
 import { admitMembers, HOSPITALS, importPatients, PATIENTS } from '../../group/pilot-members.ts';
+import {
+  approveAll,
+  askAgainAndRunLaterStudy,
+  askApproved,
+  askFirstQuestions,
+  assertApprovedOnce,
+  assertStoredAnswersFree,
+  COUNT,
+  MAX_ERROR,
+  openAlder,
+  renewApprovals,
+} from './approvals.ts';
+import { deliverConsents, exportRecords, patientsOf, truthOf } from './consents.ts';
+import { assertOldPluginSeesHealth, upgradePlugin, withOldPlugin } from './old-plugin.ts';
+import { OLD } from './old-release.ts';
 import {
   as,
   completedTasks,
@@ -20,7 +34,6 @@ import {
   untilUpgraded,
   upgradeEnterprise,
   upgradeMasters,
-  upgradePlugin,
   vote,
 } from './operator.ts';
 import { whileAsking, type Releases, type Step, type UpgradeTrial } from './releases.ts';
@@ -43,35 +56,37 @@ const setUp = `
   await mastersReady({ kubectl });
   process.exit();`;
 
-/** Over six standard deviations of two Vaults' noise, at 0.5 % of the year. */
-const MAX_ERROR = 300;
+const askCommand = (name: string): string =>
+  `kubectl symphony sql --name ${name} --fresh --budget 0.5% -o csv "${COUNT}"`;
 
-const fileOf = (hospital: string): string => inGroup(`records/${hospital}/study.patient.csv`);
-const truthOf = (expression: string): Promise<number> =>
-  withDuckDb(async (db) => {
-    const files = HOSPITALS.map((name) => `'${fileOf(name)}'`);
-    const reader = await db.runAndReadAll(`SELECT ${expression} FROM read_csv([${files.join()}])`);
-    return Number(reader.getRows()[0]![0]);
-  });
-
-const ask = async (name = `during-${Date.now()}`): Promise<void> => {
-  const sql = 'SELECT count(*) FROM study.patient WHERE age > 50';
-  const csv = await as('institute', `kubectl symphony sql --name ${name} --fresh --budget 0.5% -o csv "${sql}"`);
+const checkCount = async (name: string, csv: string): Promise<void> => {
   const count = Number.parseFloat(csv.split('\n')[1]!);
   const truth = await truthOf('count(*) FILTER (age > 50)');
   assert.ok(Math.abs(count - truth) < MAX_ERROR, `${name} is ${count}, not ${truth}`);
 };
 
-const openVault = async (name: string): Promise<void> => {
-  const options = `-n ${name} --people ${PATIENTS} --allow institute --table study.patient`;
-  await as(name, `kubectl symphony vault new hospital ${options} | kubectl apply -f -`);
-  await importPatients(as, name, fileOf(name));
+const ask = async (name = `during-${Date.now()}`): Promise<void> =>
+  checkCount(name, await as('institute', askCommand(name)));
+
+const useOldPlugin = async (): Promise<void> => {
+  const name = `during-${Date.now()}`;
+  await checkCount(name, await as('institute', withOldPlugin(askCommand(name))));
+  await completedTasks();
+  await as('institute', withOldPlugin(`kubectl symphony verify ${name}`));
+  await assertOldPluginSeesHealth();
+};
+
+const openBirch = async (): Promise<void> => {
+  const options = `-n birch --people ${PATIENTS} --allow institute --table study.patient`;
+  await as('birch', `kubectl symphony vault new hospital ${options} | kubectl apply -f -`);
+  await importPatients(as, 'birch', patientsOf('birch'));
 };
 
 const admitAll = async (checkout: string): Promise<void> => {
   await operate(`node ${checkout}/examples/hospitals/generate.ts records && kubectl symphony group use .`);
   await admitMembers(as, checkout);
-  await Promise.all(HOSPITALS.map(openVault));
+  await exportRecords();
+  await Promise.all([openAlder(checkout), openBirch()]);
 };
 
 const FIRST_ANSWER = 'kubectl symphony result first -o csv';
@@ -92,26 +107,18 @@ const upgradeHospitals = async (measurement: string): Promise<void> => {
 };
 
 const activate = async (): Promise<void> => {
-  await vote('upgrade', '--protocol 9');
+  await vote('upgrade', `--protocol ${NEWEST_PROTOCOL}`);
   await enact('now');
   await untilEnacted('upgrade');
-};
-
-const fit = async (): Promise<void> => {
-  const command = 'fit poisson --usage analytics --budget 30% --formula "died ~ sex" "SELECT * FROM study.patient"';
-  const { coefficients } = JSON.parse(await as('institute', `kubectl symphony ${command} -o json`)) as PlainFit;
-  const { value, standardError } = coefficients[1]!;
-  const truth = await truthOf("ln(avg(died::int) FILTER (sex = 'M') / avg(died::int) FILTER (sex = 'F'))");
-  assert.ok(standardError < 0.2 && Math.abs(value - truth) < 5 * standardError, `${value} is not ${truth}`);
 };
 
 const rowsOf = (csv: string): string[][] => csv.split(/\r?\n/).map((line) => line.split(','));
 
 const conclude = async (): Promise<void> => {
-  const printedByRelease8 = rowsOf(readFileSync(inGroup('first.csv'), 'utf8'));
+  const printedBefore = rowsOf(readFileSync(inGroup('first.csv'), 'utf8'));
   // A later release may add columns at the end.
-  const rows = rowsOf(await as('institute', FIRST_ANSWER)).map((row) => row.slice(0, printedByRelease8[0]!.length));
-  assert.deepEqual(rows, printedByRelease8);
+  const rows = rowsOf(await as('institute', FIRST_ANSWER)).map((row) => row.slice(0, printedBefore[0]!.length));
+  assert.deepEqual(rows, printedBefore);
   await as('institute', 'kubectl symphony verify first');
   const names = (await completedTasks()).map(({ metadata }) => metadata.name);
   const asked = names.filter((name) => name.startsWith('during-'));
@@ -125,16 +132,24 @@ const conclude = async (): Promise<void> => {
 
 const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => [
   ['an analyst and two hospitals join', () => admitAll(checkout)],
-  ['a question under release 8', askFirst],
+  ['alder approves statements, a fit and studies', approveAll],
+  [`questions under ${OLD.name}`, () => askFirst().then(askFirstQuestions)],
   ['helm upgrade scs', () => whileAsking(ask, upgradeMasters)],
   ['helm rollback scs', () => whileAsking(ask, rollBack)],
   ['helm upgrade scs, again', () => whileAsking(ask, upgradeMasters)],
   ['the vote for the new enclaves', () => whileAsking(ask, () => enact('enclaves', `--allow ${measurement}`))],
   ['helm upgrade scs-enterprise, twice', () => whileAsking(ask, () => upgradeHospitals(measurement))],
-  ['the new plugin', () => upgradePlugin(plugin)],
-  ['the vote for version 9', () => whileAsking(ask, activate)],
-  ['a regression under version 9', fit],
+  ['the new plugin finds the stored answers', () => upgradePlugin(plugin).then(assertStoredAnswersFree)],
+  ['the approvals cover new questions', () => askApproved(50)],
+  ['the old plugin works', useOldPlugin],
+  [`the vote for version ${NEWEST_PROTOCOL}`, () => whileAsking(ask, activate)],
+  ['the old plugin still works', useOldPlugin],
+  ['the stored answers are still free', assertStoredAnswersFree],
+  ['the old source brings new revocations', deliverConsents],
+  ['the approvals cover fresh answers, and a study that has not run', askAgainAndRunLaterStudy],
   ["the first answer and the Vaults' logs are whole", conclude],
+  ['nothing was approved twice', assertApprovedOnce],
+  ['renewed approvals cost no answer, and allow no other statement', renewApprovals],
 ];
 
 export const pilotUpgrade: UpgradeTrial = { setUp, steps };

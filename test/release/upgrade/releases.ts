@@ -1,4 +1,4 @@
-/** The two releases of an upgrade: release 8 from Git's history, and this checkout. */
+/** The two releases of an upgrade: the old one from Git's history, and this checkout. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildPlugin } from '../../../cli/build.ts';
@@ -10,12 +10,12 @@ import { buildImages } from '../../../tools/demo/cluster-under-test.ts';
 import { groupFolder } from '../../../tools/demo/folders.ts';
 import { assertNoDemo } from '../../../tools/demo/resume.ts';
 import { diagnose } from '../../../tools/demo/system.ts';
+import { OLD } from './old-release.ts';
 import { GROUP, MINUTES, nextRef } from './operator.ts';
-
-const RELEASE_8 = 'f44df17a';
+import { recordTasks } from './task-history.ts';
 
 export interface Releases {
-  /** The checkout of release 8. */
+  /** The checkout of the old release. */
   readonly checkout: string;
   /** The file of this release's plugin. */
   readonly plugin: string;
@@ -24,7 +24,7 @@ export interface Releases {
 }
 export type Step = readonly [title: string, work: () => Promise<unknown>];
 export interface UpgradeTrial {
-  /** A module that runs in the checkout of release 8, and installs a group with its tools. */
+  /** A module that runs in the old release's checkout, and installs a group with its tools. */
   readonly setUp: string;
   readonly steps: (releases: Releases) => readonly Step[];
 }
@@ -35,17 +35,18 @@ export const tryUpgrade = async ({ setUp, steps }: UpgradeTrial, folder: string)
   rmSync(groupFolder(GROUP), { recursive: true });
   const checkout = join(folder, 'old');
   const there = { cwd: checkout, timeoutMs: 30 * MINUTES };
-  await step('a checkout of release 8', async () => {
+  await step(`a checkout of ${OLD.name}`, async () => {
     await run('git', ['clone', '--quiet', repository, checkout]);
-    await run('git', ['checkout', '--quiet', RELEASE_8], there);
+    await run('git', ['checkout', '--quiet', OLD.commit], there);
     await run('make', ['node_modules'], there);
   });
   const [{ images, measurement }, plugin] = await step('the images and the plugin of this release', () =>
     Promise.all([buildImages(['scs-reader'], true), buildPlugin(join(folder, 'kubectl-symphony'), process.execPath)]),
   );
   try {
-    await step('a group of release 8', () => run(process.execPath, ['--input-type=module', '-e', setUp], there));
+    await step(`a group of ${OLD.name}`, () => run(process.execPath, ['--input-type=module', '-e', setUp], there));
     await step('the new images', () => loadImages(images.map((image) => ({ ...image, ref: nextRef(image.ref) }))));
+    await using _ = recordTasks();
     for (const [title, work] of steps({ checkout, plugin, measurement })) await step(title, work);
   } catch (error) {
     say(await diagnose(kubeconfigPath()));
