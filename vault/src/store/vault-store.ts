@@ -39,7 +39,7 @@ import type { ReplayedRecords } from './journaling/entry-kinds.ts';
 import { RecordSchema } from './record-schema.ts';
 import { membersAt } from './budget/cohorts.ts';
 import type { VaultKeys } from './keys.ts';
-import { hasSeenReplenishment, replenish } from './budget/replenish.ts';
+import { hasSeenReplenishment, replenish, type TaskAge } from './budget/replenish.ts';
 import { outputOfTask, reservationOfTask, unfinishedReservations } from './budget/reservations.ts';
 import type { Reservation, StoredOutput } from './budget/reservations.ts';
 import { RevocationHolds } from './subjects/revocations.ts';
@@ -273,9 +273,9 @@ export class VaultStore {
    * Replenishes a usage's spent budget if the count that the masters certified has passed a multiple of
    * `every` (B2, C5). Every task carries that count, so most calls do nothing.
    */
-  async replenish(usage: Usage, count: number, every = 1): Promise<void> {
+  async replenish(usage: Usage, count: number, every = 1, age: TaskAge = {}): Promise<void> {
     if (await this.database.readOne((sql) => hasSeenReplenishment(sql, usage, count))) return;
-    await this.write('replenish', (sql) => replenish(sql, usage, count, every));
+    await this.write('replenish', (sql) => replenish(sql, usage, count, every, age));
   }
 
   recordOpening(request: OpenRequest): Promise<OpenRefusalCode | undefined> {

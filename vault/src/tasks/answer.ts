@@ -73,7 +73,8 @@ export const decideAnswer = async (
   if (typeof kept === 'string') return refusedAnswer(refusal('FeaturesUnknown', kept));
 
   const every = context.manifest.limits.find(({ usage }) => usage === plan.usage)?.replenishEvery;
-  if (record.replenished) await store.replenish(plan.usage, record.replenished, every);
+  const isRecent = (record.history[0]?.time ?? 0) > performance.timeOrigin;
+  if (record.replenished) await store.replenish(plan.usage, record.replenished, every, { isRecent });
   const policy = taskPolicy(record, context)!;
   const request = await reserveRequestOf(record, policy, kept, context);
   if ('code' in request) return refusedAnswer(request);

@@ -82,6 +82,31 @@ test('C5: following every second after eight replenishments gets the tenth, also
   expect(await ask('t3')).toMatchObject({ ok: true });
 });
 
+/** Release 9 stored the masters' count divided by `replenishEvery`. */
+const spendUnderRelease9 = async (ownCount: number): Promise<void> => {
+  await store.write('past', (sql) => sql.append('replenishments', [['marketing', BigInt(ownCount), null]]));
+  await ask('t1');
+  await store.commit('t1', 60n, 1n);
+};
+
+test('C5: a task from before the upgrade from release 9 does not bring a budget back twice', async () => {
+  // The Vault follows every second replenishment, and has followed the fourth.
+  await spendUnderRelease9(2);
+  await store.replenish('marketing', 3, 2);
+  await store.replenish('marketing', 4, 2, { isRecent: true });
+  expect(await ask('t2')).toMatchObject({ ok: false, left: 40n });
+  await store.replenish('marketing', 6, 2);
+  expect(await ask('t3')).toMatchObject({ ok: true });
+});
+
+test('C5: following every second after eight replenishments under release 9 gets the tenth', async () => {
+  await spendUnderRelease9(8);
+  await store.replenish('marketing', 9, 2, { isRecent: true });
+  expect(await ask('t2')).toMatchObject({ ok: false });
+  await store.replenish('marketing', 10, 2);
+  expect(await ask('t3')).toMatchObject({ ok: true });
+});
+
 if (LONG_RUN)
   test('B2: once replenished, to hear of it again with each task leaves what the writer has in mind as it is', async () => {
     await to(1);

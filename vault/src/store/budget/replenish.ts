@@ -19,6 +19,11 @@ interface Replenishment {
   readonly isSkipped?: true;
 }
 
+export interface TaskAge {
+  /** The task was accepted after the Vault's start, so no earlier release has seen a higher count. */
+  readonly isRecent?: boolean;
+}
+
 export const hasSeenReplenishment = (sql: Sql, usage: Usage, count: number): Promise<boolean> =>
   sql.hasRows('replenishments WHERE usage = $usage AND coalesce(seen, count - 1) >= $count::BIGINT', { usage, count });
 
@@ -39,12 +44,20 @@ export const applyReplenishment = async (sql: Sql, { usage, count, seen, isSkipp
 };
 
 /** `certified` is the count in the task's record. A repeated or lower one changes nothing. */
-export const replenish = async (sql: Sql, usage: Usage, certified: number, every = 1): Promise<void> => {
+export const replenish = async (
+  sql: Sql,
+  usage: Usage,
+  certified: number,
+  every = 1,
+  { isRecent = false }: TaskAge = {},
+): Promise<void> => {
   if (certified === 0 || (await hasSeenReplenishment(sql, usage, certified))) return;
   const [last] = await sql.rows('FROM replenishments WHERE usage = $usage', { usage });
   const seen = last?.['seen'];
   const followed = typeof seen === 'bigint' ? ownReplenishments(Number(seen), every) : Number(last?.['count'] ?? 0);
   const count = ownReplenishments(certified, every);
+  // Noting an older task's count in place of release 9's would let the same replenishment apply twice.
+  if (seen === null && count <= followed && !isRecent) return;
   const entry: Replenishment = {
     usage,
     count: BigInt(count),
