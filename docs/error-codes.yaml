@@ -2969,6 +2969,7 @@ notCodes:
   - PackageRegistry
   - SubmittersServed
   - TablesAccepted
+  - TasksAccepted
   - TimeZone
   - UnrecognizedClientException
   - UpToDate

@@ -471,3 +471,18 @@ test('A2: a start report has a condition of its own, which changes nothing else'
   // A Vault that is down is no fault of the guest's network.
   expect(decide({ startVerdict, health: undefined }).status.conditions?.find(isAccepted)?.status).toBe('Unknown');
 });
+
+test.each([
+  ['all', 'takes no new Task after 2030-01-31.'],
+  ['marketing', 'takes no new Task for marketing after 2030-01-31.'],
+] as const)('C5: the status says that the last day for %s has passed', (usage, text) => {
+  const spec = { ...vault.spec, limits: [{ usage, until: '2030-01-31' }] };
+  const input = { vault: { ...vault, spec }, health: { ...health, specDigest: specDigest(spec) } };
+  const registered = { ...input, certified: { ...decide(input).register!, registeredAt: 7n } };
+  const conditionAt = (type: string, time: string) =>
+    decide(registered, Date.parse(time)).status.conditions?.find((condition) => condition.type === type);
+  expect(conditionAt('TasksAccepted', '2030-01-31T23:59:59Z')).toBeUndefined();
+  const message = expect.stringContaining(text);
+  expect(conditionAt('TasksAccepted', '2030-02-01')).toMatchObject({ status: 'False', reason: 'VaultEnded', message });
+  expect(conditionAt('Ready', '2030-02-01')).toMatchObject({ status: 'True', message });
+});

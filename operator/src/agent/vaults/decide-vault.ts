@@ -15,7 +15,7 @@ import { unsuppliedOf } from './offered-fields.ts';
 import { lastBackupTime, restorableCondition } from './restorable.ts';
 import { diagnoseRetirement } from './retirement.ts';
 import { sourcesDigest } from './objects/source-objects.ts';
-import { journalCopied, optionalConditions, sourcesOf, waitingRequestsOf } from './vault-conditions.ts';
+import { endedText, journalCopied, optionalConditions, sourcesOf, waitingRequestsOf } from './vault-conditions.ts';
 import type { JudgedInput, VaultHealth, VaultInput } from './vault-input.ts';
 import { offerOf, sealedRules } from './vault-offer.ts';
 import { readinessUnder } from './vault-readiness.ts';
@@ -103,7 +103,7 @@ const whyNotReady = (input: VaultInput, ready: NewCondition, now: number): NewCo
 
 const statusOf = (input: JudgedInput, now: number): VaultStatus => {
   const { vault, health, certified } = input;
-  const { state, reason, message } = diagnoseVault(input, isRegistered(input));
+  const { state, reason, message } = diagnoseVault(input, isRegistered(input), now);
   const ready: NewCondition = {
     type: 'Ready',
     status: state === 'Ready' || state === 'Retired' ? 'True' : 'False',
@@ -123,7 +123,7 @@ const statusOf = (input: JudgedInput, now: number): VaultStatus => {
     ...whyNotReady(input, ready, now),
     copied,
     restorableCondition(backups),
-    ...optionalConditions(input),
+    ...optionalConditions(input, now),
   ];
   return {
     observedGeneration: vault.metadata.generation ?? 0,
@@ -181,7 +181,7 @@ const diagnoseSilence = ({ vault, pod, certified, unapplied }: VaultInput): Vaul
 };
 
 /** Returns the Vault's state, and the reason of its condition Ready. The first match wins. */
-const diagnoseVault = (input: JudgedInput, registered: boolean): VaultFinding => {
+const diagnoseVault = (input: JudgedInput, registered: boolean, now: number): VaultFinding => {
   const { vault, enterprise, health, refusal, unenforced } = input;
   if (vault.spec.enterprise !== enterprise)
     return degraded(
@@ -219,7 +219,7 @@ const diagnoseVault = (input: JudgedInput, registered: boolean): VaultFinding =>
     return {
       state: 'Ready',
       reason: 'Registered',
-      message: 'The Vault is registered with the masters and serves tasks.',
+      message: `The Vault is registered with the masters and ${endedText(vault, now) ?? 'serves tasks.'}`,
     };
   if (isLoading(health)) return { state: 'Importing', reason: health.reason, message: health.message };
   if (refusal) return degraded(refusal.code, refusal.message);

@@ -1,5 +1,6 @@
 /** The conditions of a Vault's status, other than those of its readiness and its backups. */
 import { tableNotices, type Vault, type VaultStatus } from '@scs/protocol/resources';
+import { hasEnded } from '@scs/protocol/rules';
 import { openRecoveryText } from '@scs/proto';
 import type { NewCondition } from '../../kube/conditions.ts';
 import { checking } from '../slices/start-verdict.ts';
@@ -16,8 +17,9 @@ export const waitingRequestsOf = ({ vault, health }: VaultInput): number | undef
   health ? health.rules?.waiting : vault.status?.waitingRequests;
 
 /** The conditions that a status has only while they apply. */
-export const optionalConditions = (input: JudgedInput): NewCondition[] => [
+export const optionalConditions = (input: JudgedInput, now: number): NewCondition[] => [
   ...(input.unenforced ? [] : rulesEnforced(input.health?.specDigest)),
+  ...tasksAccepted(input, now),
   ...subjectsServed(input),
   ...joinsPrivate(input),
   ...manifestApplied(input),
@@ -35,6 +37,21 @@ export const optionalConditions = (input: JudgedInput): NewCondition[] => [
 const unmet = (type: string, reason: string, message: string): NewCondition[] => [
   { type, status: 'False', reason, message: message.slice(0, 1024) },
 ];
+
+/** Says which Tasks the Vault refuses because a last day has passed, if any (C5). */
+export const endedText = ({ spec }: Vault, now: number): string | undefined => {
+  const ended = spec.limits.filter((limit) => hasEnded(limit, now));
+  if (ended.length === 0) return undefined;
+  const all = ended.find(({ usage }) => usage === 'all');
+  const tasks = all ? [`after ${all.until}`] : ended.map(({ usage, until }) => `for ${usage} after ${until}`);
+  return `takes no new Task ${tasks.join(', or ')}. To go on, move or remove until in spec.limits.`;
+};
+
+/** This condition exists only after a last day. It leaves Ready true, because the owner chose that end. */
+const tasksAccepted = ({ vault, unenforced }: JudgedInput, now: number): NewCondition[] => {
+  const ended = endedText(vault, now);
+  return ended && !unenforced ? unmet('TasksAccepted', 'VaultEnded', `The Vault ${ended}`) : [];
+};
 
 /** Reports whether subjects can reach the Vault, if the manifest asks for that (C4). */
 const subjectsServed = ({ vault, subjectRights, hasCertificate }: VaultInput): NewCondition[] => {

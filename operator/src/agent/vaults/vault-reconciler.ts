@@ -225,6 +225,7 @@ const WARNED_CONDITIONS = [
   'MastersUncontested',
   'SubmittersServed',
   'TablesAccepted',
+  'TasksAccepted',
   'ColumnsSupplied',
 ];
 
