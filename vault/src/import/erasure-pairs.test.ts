@@ -1,6 +1,7 @@
 /** An erasure holds against the ordinary events that follow it (rule C4). */
 import { expect, test } from 'vitest';
 import { readSubjectConsents, readSubjectRecords, readSubjectView } from '../store/subjects/subject-view.ts';
+import { subjectId } from '../store/subjects/subjects.ts';
 import { aLoadingVault, CHANGES, CHANGES_HEADER, purchasesOf } from '../testing/a-loading-vault.ts';
 import { DOMAIN } from '../testing/a-store.ts';
 import { undoImport } from './delivery/undo.ts';
@@ -73,7 +74,9 @@ test('it outlasts a grant under another letter case', async () => {
   await undoImport(volume.store, 1n, () => undefined);
   vault.manifest.sources = [{ ...SALES, mapping: { others: 'ignore' } }];
   expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann']]);
-  expect([await recordsOf('PAT@EXAMPLE.ORG'), await recordsOf('Pat@example.org')]).toEqual([1n, 0n]);
+  const accountOf = (name: string) => volume.store.database.read((sql) => subjectId(sql, name));
+  expect(await accountOf('Pat@example.org')).toBe(await accountOf('PAT@EXAMPLE.ORG'));
+  expect(await recordsOf('PAT@EXAMPLE.ORG')).toBe(1n);
 
   await volume.put('sales/3.csv', purchasesOf(['PAT@EXAMPLE.ORG']));
   await vault.reopen('restore');
@@ -95,4 +98,24 @@ test('a revocation by command does not store the erased name again', async () =>
   vault.pass(2);
   await volume.put(CHANGES.path, [CHANGES_HEADER, 'ann,granted,2026-03-01T01:00:00Z,']);
   expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', []]);
+});
+
+test('a further letter case of an address that has returned gets no account that a basis covers', async () => {
+  const vault = await aLoadingVault(SALES);
+  const { volume } = vault;
+  const grant = (subject: string) => volume.store.consent({ subject, usage: 'personal', state: 'granted', time: 1 });
+  await volume.put('sales/1.csv', purchasesOf(['Pat@example.org', 'ann']));
+  await vault.after(0);
+  await volume.store.erase('Pat@example.org', 'subject');
+  await grant('PAT@EXAMPLE.ORG');
+  await grant('pat@example.org');
+
+  await volume.put('sales/2.csv', purchasesOf(['pat@example.org']));
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann']]);
+  await vault.reopen('restore');
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann']]);
+  for (const name of ['PAT@EXAMPLE.ORG', 'pat@example.org']) {
+    const [personal, marketing] = (await readSubjectConsents(volume.store, name)).consents;
+    expect([personal?.granted, marketing?.reason]).toEqual([true, 'erased']);
+  }
 });

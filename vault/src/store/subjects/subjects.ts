@@ -7,13 +7,21 @@ import { accountHashes, type NewAccounts } from './accounts.ts';
 import { isAnyUnnamed, unnamedMatchesSql } from './aliases.ts';
 import { STILL_ERASED } from './erasures.ts';
 import { enrol, identify, IS_TWIN_OF_ERASED } from './people.ts';
-import { nameCodeSql, namesakesOf, namingOf, normalFormOf } from './spellings.ts';
+import { CASELESS, nameCodeSql, namesakesOf, namingOf, normalFormOf } from './spellings.ts';
 
 export { MAX_NAME_LENGTH as MAX_SUBJECT_LENGTH } from '@scs/ingest';
 
 /** Looks up a subject by their exact name, or else by another spelling of it. */
-export const subjectId = async (sql: Sql, subject: string): Promise<bigint | undefined> =>
-  (await namesakesOf(sql, subject)).own[0]?.id;
+export const subjectId = async (sql: Sql, subject: string): Promise<bigint | undefined> => {
+  const { own, caseTwins } = await namesakesOf(sql, subject);
+  if (own.length > 0 || caseTwins.length === 0) return own[0]?.id;
+  // As in `identify`, an address that was erased keeps its one account in every letter case.
+  const [twin] = await sql.rows(
+    `SELECT id FROM (SELECT id, subject AS name FROM subjects WHERE id IN (${caseTwins.map(({ id }) => id).join()}))
+       SEMI JOIN erasures USING (id) WHERE ${CASELESS} ORDER BY id`,
+  );
+  return twin?.['id'] as bigint | undefined;
+};
 
 /**
  * A restore leaves accounts without their names until their files come again. This gives one its
@@ -56,12 +64,12 @@ export const enrolOne = async (
   subject: string,
   subjectKey: string,
 ): Promise<{ readonly id: bigint; readonly accounts: NewAccounts }> => {
-  const known = await subjectId(sql, subject);
+  const known = (await namesakesOf(sql, subject)).own[0]?.id;
   if (known !== undefined) return { id: known, accounts: { first: known, hashes: '' } };
   await sql.run('CREATE OR REPLACE TEMP TABLE newcomer AS SELECT $subject AS written', { subject });
   await identify(sql, 'newcomer', subjectKey);
-  // `subjectId` would not find that account under this name, so her page could not show it.
-  await sql.run(`UPDATE people SET id = NULL WHERE ${IS_TWIN_OF_ERASED}`);
+  // `subjectId` would not find that account under this code, so her page could not show it.
+  await sql.run(`UPDATE people SET id = NULL WHERE NOT ${CASELESS} AND ${IS_TWIN_OF_ERASED}`);
   const range = await enrol(sql, subjectKey);
   const accounts = { first: range.first, hashes: await accountHashes(sql, range) };
   const id = await sql.bigint('SELECT id FROM people');
