@@ -154,6 +154,7 @@ const markSucceeded = (state: SourceState, began: number): void => {
   const { source, digest } = state;
   state.history = { ...state.history, lastRead: { time: began, digest } };
   state.failure = undefined;
+  state.isClockSetBack = false;
   if (source.consents) state.consentsDueAt = readAfter(source, began);
 };
 
@@ -274,7 +275,9 @@ export class SourceLoader {
       const name = sameNameCount === 0 ? baseName : `${baseName} (${sameNameCount + 1})`;
       const known = this.#states?.find((state) => state.name === name && state.digest === digest);
       const history = known?.history ?? (await historyOf(store, name)) ?? { since: now() };
-      states.push(known ?? { name, source, digest, seenAt: now(), history });
+      const seenAt = now();
+      const isClockSetBack = (history.lastRead?.time ?? 0) > seenAt;
+      states.push(known ?? { name, source, digest, seenAt, history, isClockSetBack });
     }
     await this.#deadlines.takeUp(states, this.#states);
     await this.#takeUpRefused(states);
@@ -310,7 +313,8 @@ export class SourceLoader {
     const { lastImport } = records;
     const hasChanged = !isDeepStrictEqual(checked, this.#checked);
     for (const state of stating) {
-      if (!hasChanged && state.cover && !(hasRead && state.cover === 'elsewhere')) continue;
+      const missesPeople = state.cover === 'elsewhere' || state.cover === 'partly';
+      if (!hasChanged && state.cover && !(hasRead && missesPeople)) continue;
       await this.#bases.dropLeavers(state.source, all);
       state.cover = await this.#bases.coverOf(state.source, all, lastImport);
     }
@@ -332,7 +336,7 @@ export class SourceLoader {
         markFailed(state, error, now(), now());
         throw error;
       }
-      state.cover = 'made';
+      state.cover = await store.database.read((sql) => this.#bases.reachOf(sql, state.source, all));
       this.#countedAt = -Infinity;
     }
   }

@@ -22,6 +22,8 @@ export interface SourceState {
   /** The time at which this process first saw the source as it is. */
   readonly seenAt: number;
   history: SourceHistory;
+  /** The last read lay in the future at `seenAt`, and no read has succeeded since. */
+  isClockSetBack?: boolean;
   /** For consents: the time of the first due read that has not succeeded. It may lie ahead. */
   consentsDueAt?: number | undefined;
   /** For consents: the refused deliveries that are still due, the oldest first. */
@@ -31,7 +33,7 @@ export interface SourceState {
   /** For consents without a schedule: the last daily read found no file. */
   isGone?: boolean;
   /** For a source with a legal basis: whether it covers all its people. It is undefined until that was checked. */
-  cover?: 'waiting' | 'made' | 'elsewhere';
+  cover?: 'waiting' | 'made' | 'partly' | 'elsewhere';
   leftOut?: NonNullable<SourceStatus['leftOut']>;
   isReading?: boolean;
   failure?: { readonly message: string; readonly retryAt: number } | undefined;
@@ -60,9 +62,9 @@ export const nextTime = ({ cron, timeZone = 'UTC' }: Schedule, after: number): n
   }
 };
 
-/** Whether a first read is owed: after a change, or without a schedule after each start. */
-export const isUnread = ({ source, digest, seenAt, history: { lastRead } }: SourceState): boolean =>
-  lastRead?.digest !== digest || (!source.schedule && lastRead.time < seenAt);
+/** Whether a first read is owed: after a change, after the clock was set back, or without a schedule after each start. */
+export const isUnread = ({ source, digest, seenAt, isClockSetBack, history: { lastRead } }: SourceState): boolean =>
+  lastRead?.digest !== digest || isClockSetBack === true || (!source.schedule && lastRead.time < seenAt);
 /** A list of objections must not go unread, so consents without a schedule are read daily. */
 export const readAfter = ({ schedule, consents }: Source, lastRead: number): number | undefined => {
   if (schedule) return nextTime(schedule, lastRead);
@@ -138,6 +140,8 @@ export const awaitsCover = ({ source, cover = 'waiting' }: SourceState): boolean
 const COVER_WAITS = 'its basis covers no new person or usage until every source of consents has been read';
 const COVERS_NOBODY =
   "its basis covers nobody, because the table's records came by a command or another source; run vault import --grant with the same files";
+const MISSES_FILES =
+  'its basis misses the people of files that came under another name of a source; run vault import --grant with those files';
 
 const FILE_GONE = 'its file is gone, so no new revocation arrives from it; put the file back, or remove the source';
 const MAY_BE_OVERWRITTEN =
@@ -171,6 +175,7 @@ export const statusOf = (state: SourceState, now: number): SourceStatus => {
   if (areConsentsAtRisk(state, now)) status.overdueTime = timeText(overdueAt(state));
   if (differs !== undefined) status.differs = differs.slice(0, MAX_MESSAGE_LENGTH);
   else if (cover === 'elsewhere' && !state.failure) status.differs = COVERS_NOBODY;
+  else if (cover === 'partly' && !state.failure) status.differs = MISSES_FILES;
   if (state.isGone) status.warning = FILE_GONE;
   else if (mayBeOverwritten(source)) status.warning = MAY_BE_OVERWRITTEN;
   if (leftOut && Object.keys(leftOut).length > 0) status.leftOut = leftOut;

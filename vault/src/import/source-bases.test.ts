@@ -138,3 +138,43 @@ test('a waived import uncovers its people', async () => {
   await waiveImports(volume.store, DOMAIN, () => undefined);
   expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['bob']]);
 });
+
+test('a renamed source warns of its earlier files until their people are decided', async () => {
+  const vault = await aLoadingVault({ ...SALES, ...BASIS, name: 'shop' });
+  const { volume } = vault;
+  const differs = () => vault.loader.report?.sources[0]?.differs;
+  await volume.put('sales/1.csv', purchasesOf(['ann']));
+  await vault.after(0);
+  vault.manifest.sources = [{ ...SALES, ...BASIS, name: 'store' }];
+  await vault.after(0);
+  expect(differs()).toContain('covers nobody');
+
+  await volume.put('sales/2.csv', purchasesOf(['bob']));
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['bob']]);
+  expect(differs()).toContain('another name');
+  await vault.reopen('restart');
+  await vault.after(0);
+  expect(differs()).toContain('another name');
+  await volume.store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: Date.now() });
+  await vault.after(1);
+  expect(differs()).toBeUndefined();
+});
+
+test.each([undefined, CHANGES.schedule])(
+  'a start with the clock set back reads the opt-outs (%j)',
+  async (schedule) => {
+    const { format, path, consents } = CHANGES;
+    const vault = await aLoadingVault(
+      { ...SALES, ...BASIS },
+      { format, path, consents, ...(schedule && { schedule }) },
+    );
+    const { volume } = vault;
+    await volume.put('sales/1.csv', purchasesOf(['ann', 'bob', 'cem']));
+    await volume.put(path, [CHANGES_HEADER, 'ann,revoked,,']);
+    await vault.after(0);
+    await volume.put(path, [CHANGES_HEADER, 'bob,revoked,,']);
+    vault.pass(-1);
+    await vault.reopen('restart');
+    expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['cem']]);
+  },
+);

@@ -17,7 +17,9 @@ import { coveredEntries, storedBases, uncover, type StatedBasis } from '../store
 import { countObjectors, standingSql } from '../store/subjects/consents.ts';
 import { journalCarriedRevocations } from '../store/subjects/naming.ts';
 import type { VaultStore } from '../store/vault-store.ts';
+import { folderOf } from './readers/file-store.ts';
 import { hasSameBasis, namesOf } from './rival-sources.ts';
+import type { SourceState } from './schedule.ts';
 
 /** The imports that a table has under one name of a source. */
 interface Origin {
@@ -78,6 +80,14 @@ const newcomersSql = (origin: Origin, lastImport: bigint): string =>
   `(FROM ${ownPeopleSql(origin, lastImport)} ANTI JOIN ${coveredSql([origin])} USING (id))`;
 const leaversSql = (origin: Origin, lastImport: bigint): string =>
   `(FROM ${coveredSql([origin])} ANTI JOIN ${ownPeopleSql(origin, lastImport)} USING (id))`;
+
+/** Whether a record for which `condition` holds is of a person with neither a decision nor a basis for a usage of the source. */
+const hasUndecided = async (sql: Sql, { domain, grant }: Source, condition: string): Promise<boolean> => {
+  const known = standingSql(({ reason }) => reason !== 'undecided');
+  for (const usage of grant!)
+    if (await sql.hasRows(`${peopleSql(domain!, condition)} ANTI JOIN ${known} USING (id)`, { usage })) return true;
+  return false;
+};
 
 /** Changes whenever records are imported, or an import is taken back or waived. */
 interface RecordsMark {
@@ -155,7 +165,7 @@ export class SourceBases {
    * Says whether the source's basis has yet to reach somebody. It covers nobody, and its people are
    * `elsewhere`, if its files had all come before by a command or another source.
    */
-  coverOf(source: Source, all: readonly Source[], lastImport: bigint): Promise<'waiting' | 'made' | 'elsewhere'> {
+  coverOf(source: Source, all: readonly Source[], lastImport: bigint): Promise<NonNullable<SourceState['cover']>> {
     const origins = this.#origins(source, all);
     return this.#store.database.read(async (sql) => {
       const waiting = (await storedBases(sql)).filter(({ since }) => since === null).map((basis) => basis.source);
@@ -165,13 +175,23 @@ export class SourceBases {
         if (await sql.hasRows(uncovered)) return 'waiting';
         hasImports ||= await sql.hasRows(importsSql(origin));
       }
-      if (hasImports || origins.length === 0) return 'made';
-      const known = standingSql(({ reason }) => reason !== 'undecided');
-      for (const usage of source.grant!)
-        if (await sql.hasRows(`${peopleSql(source.domain!, 'true')} ANTI JOIN ${known} USING (id)`, { usage }))
-          return 'elsewhere';
-      return 'made';
+      if (origins.length === 0) return 'made';
+      if (hasImports) return this.reachOf(sql, source, all);
+      return (await hasUndecided(sql, source, 'true')) ? 'elsewhere' : 'made';
     });
+  }
+
+  /** A basis in force holds only `partly` if files at its path came under a name that no source has, as after a renaming. */
+  async reachOf(sql: Sql, source: Source, all: readonly Source[]): Promise<'made' | 'partly'> {
+    const { domain, path } = source;
+    if (domain === undefined || path === undefined) return 'made';
+    const ofTable = all.filter((other) => other.domain === domain);
+    const names = ['', ...ofTable.flatMap(namesOf)].map(quoteLiteral);
+    const orphans = `import_reports WHERE domain = ${quoteLiteral(domain)} AND source NOT IN (${names.join()})
+      AND (file = ${quoteLiteral(path)} OR starts_with(file, ${quoteLiteral(folderOf(source))}))`;
+    if (!(await sql.hasRows(orphans))) return 'made';
+    const isOfOrphan = `${quoteIdentifier(IMPORT_ID_COLUMN)} IN (SELECT id FROM ${orphans})`;
+    return (await hasUndecided(sql, source, isOfOrphan)) ? 'partly' : 'made';
   }
 
   /**
