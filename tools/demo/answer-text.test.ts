@@ -47,3 +47,15 @@ month            sales     95 % interval   truth
 1 of 2 confidence intervals hold the truth. About one in twenty should miss it.
 Clipping caps what one household adds, so less noise hides it. "Added back" estimates what was cut off.`);
 });
+
+test.each([
+  ['far above the estimates, with hidden outliers', 'hidden-outliers', 1_642_800, true],
+  ['near the estimates', 'hidden-outliers', 320_000, false],
+  ['open', 'hidden-outliers', null, false],
+  ['far above the estimates, without hidden outliers', 'both-signs', 1_642_800, false],
+] as const)('upper ends that are %s', (_, code, high, isExplained) => {
+  const allNotes = [{ ...noteOf(code, 'A detail.'), statement: 0 }];
+  const compared = [{ value: 253_300, low: 205_500, high, cell: '2017-01-01', column: 'sales', truth: 249_439 }];
+  const text = answerText({ ...answer, allNotes }, [compared]);
+  expect(text.includes("- The upper ends are so high because this run's noise could hide")).toBe(isExplained);
+});

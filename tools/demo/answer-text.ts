@@ -93,11 +93,25 @@ const textColumnsOf = ({ columns, rows }: Statement, numbers: readonly ComparedN
   );
 };
 
+const HIGH_UPPER_ENDS =
+  "The upper ends are so high because this run's noise could hide a few households that add far more than the rest.";
+
+/** Without its reason, an interval that reaches to many times its estimate looks like a bug. */
+const upperEndSentences = (notes: readonly Note[], numbers: readonly ComparedNumber[]): string[] => {
+  const mayHideOutliers = notes.some(({ code }) => code === 'hidden-outliers');
+  const farReaching = numbers.filter(({ value, high }) => high !== null && high > 2 * value);
+  return mayHideOutliers && farReaching.length > numbers.length / 2 ? [HIGH_UPPER_ENDS] : [];
+};
+
 const tableOf = (statement: Statement, notes: readonly Note[], numbers: readonly ComparedNumber[]): string => {
   const { title, columns, addedBack } = statement;
   const lines = tableLines(textColumnsOf(statement, numbers));
   const bounded = columns.filter(({ bound }) => bound).map(({ name }) => name);
-  const footnotes = [...textsOf(briefNotes(notes)), ...clippingSentences({ columns: bounded, addedBack, notes })];
+  const footnotes = [
+    ...textsOf(briefNotes(notes)),
+    ...clippingSentences({ columns: bounded, addedBack, notes }),
+    ...upperEndSentences(notes, numbers),
+  ];
   return [`-- ${title}`, ...lines, ...footnotes.map((note) => `- ${note}`)].join('\n');
 };
 
