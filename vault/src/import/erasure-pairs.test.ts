@@ -119,3 +119,16 @@ test('a further letter case of an address that has returned gets no account that
     expect([personal?.granted, marketing?.reason]).toEqual([true, 'erased']);
   }
 });
+
+test('a restore gives an erased code neither the grant nor the account of its other letter case', async () => {
+  const vault = await aLoadingVault(SALES);
+  const { volume } = vault;
+  const recordsOf = async (name: string) => (await readSubjectRecords(volume.store, name, 1))[0]!.total;
+  const shown = async () => [await volume.consenting(), await recordsOf('Gh4'), await recordsOf('gh4')];
+  await volume.store.erase('Gh4', 'subject');
+  await volume.store.consent({ subject: 'gh4', usage: 'marketing', state: 'granted', time: 1 });
+  await volume.put('sales/1.csv', purchasesOf(['Gh4', 'gh4', 'GH4']));
+  expect([await vault.after(1), ...(await shown())]).toEqual(['Serving', ['GH4', 'gh4'], 0n, 1n]);
+  await vault.reopen('restore');
+  expect([await vault.after(1), ...(await shown())]).toEqual(['Serving', ['GH4', 'gh4'], 0n, 1n]);
+});

@@ -45,7 +45,7 @@ const impossibleNote = ({ column, rows, firstRow }: UnmatchedCount): ImportNote 
 export const identifyStaged = async (sql: Sql, staged: StagedFile, subjectKey: string): Promise<StagedFile> => {
   if (!namesPeople(staged.fields)) {
     await sql.run(
-      `CREATE OR REPLACE TEMP TABLE people AS SELECT written, written AS name, ${NOBODY}::BIGINT AS id, NULL::BIGINT AS waits_as
+      `CREATE OR REPLACE TEMP TABLE people AS SELECT written, written AS name, ${NOBODY}::BIGINT AS id, NULL::BIGINT AS waits_as, written AS spelling
          FROM ${stagedRowsSql(staged)} GROUP BY written`,
     );
     return { ...staged, subjects: Number(await sql.countRows('people')) };

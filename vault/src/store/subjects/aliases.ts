@@ -3,6 +3,7 @@
  * B8, C4). Most accounts are found by the hash of the name in lower or in upper case. Each of the
  * others has an alias, which the journal keeps:
  * - `normal` is the keyed hash of the name's normal form, if the name was stored in another form.
+ *   An erased account has it too, because its name may have come back in another letter case.
  * - `folded` is that of the normal form in lower case, or as it is if the names are not codes.
  * - `idle` marks an account without records, whose name leads to another account that has some.
  * - `records` says whether a code that has a twin has records. A replay turns `held` into `lost`.
@@ -77,7 +78,8 @@ export const forgetLostRecords = (sql: Sql): Promise<void> =>
 const NOT_LOWER = 'subject <> lower(subject)';
 const NOT_UPPER = 'subject <> upper(lower(subject))';
 /** Selects the named accounts that need an alias, and have none. */
-export const WITHOUT_ALIAS = `(FROM (SELECT id FROM subjects WHERE ${NOT_LOWER} AND ${NOT_UPPER} UNION ALL SELECT id FROM spellings)
+export const WITHOUT_ALIAS = `(FROM (SELECT id FROM subjects WHERE ${NOT_LOWER} AND ${NOT_UPPER} UNION ALL SELECT id FROM spellings
+  UNION SELECT id FROM subjects SEMI JOIN erasures USING (id))
   ANTI JOIN aliases USING (id))`;
 const CASE_TWINS = `SELECT id FROM subjects WHERE name_code IN (SELECT name_code FROM subjects GROUP BY name_code HAVING count(*) > 1)
   QUALIFY count(*) OVER (PARTITION BY lower(subject)) > 1`;
@@ -105,7 +107,7 @@ const storeChangedAliases = async (sql: Sql, subjectKey: string): Promise<void> 
   const folded = (await namingOf(sql)).kind === 'code' ? `lower(${name})` : name;
   const withRecords = await withRecordsSql(sql, 'SELECT id FROM aliased WHERE is_twin');
   const current = `SELECT id,
-      CASE WHEN coalesce(p.name, former.normal) IS NOT NULL THEN ${subjectHashSql(name)} END AS normal,
+      CASE WHEN coalesce(p.name, former.normal) IS NOT NULL OR id IN (SELECT id FROM erasures) THEN ${subjectHashSql(name)} END AS normal,
       ${subjectHashSql(folded)} AS folded,
       coalesce(p.idle, false) AS idle,
       CASE WHEN id IN (${withRecords}) THEN 'held' WHEN former.records = 'lost' THEN 'lost' ELSE 'none' END AS records

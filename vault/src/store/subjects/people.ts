@@ -103,8 +103,9 @@ const matchAliases = async (sql: Sql, { subjectKey, kind }: Matching): Promise<v
 /** Selects the accounts that were erased, and have a name again. */
 const RENAMED_ERASED = '(FROM subjects SEMI JOIN erasures USING (id))';
 /** Holds for a row of `people` that leads to an erased account whose name has another letter case. */
-export const IS_TWIN_OF_ERASED = `EXISTS (FROM ${RENAMED_ERASED} e
-  WHERE e.id = people.id AND lower(e.subject) = lower(people.name) AND e.subject <> people.name)`;
+export const IS_TWIN_OF_ERASED = `(EXISTS (FROM ${RENAMED_ERASED} e
+  WHERE e.id = people.id AND lower(e.subject) = lower(people.name) AND e.subject <> people.name)
+  OR (people.spelling IS NULL AND EXISTS (FROM nameless n SEMI JOIN erasures USING (id) WHERE n.id = people.id)))`;
 
 /**
  * Adds to `known` the erased accounts whose names come back in another letter case. That goes on after
@@ -129,6 +130,21 @@ const matchErasedCase = async (sql: Sql, { subjectKey }: Matching): Promise<void
   );
 };
 
+/**
+ * After a restore, only an alias says under which code an erased account came back. Another letter case must
+ * not name that account, or it would get the account's grants. It leads there only as it was erased.
+ */
+const spareReturnedCodes = async (sql: Sql, { subjectKey }: Matching): Promise<void> => {
+  const returned = '(FROM aliases SEMI JOIN nameless USING (id) SEMI JOIN erasures USING (id))';
+  if (!(await sql.hasRows(returned))) return;
+  await sql.run(
+    `UPDATE people SET spelling = NULL, id = if(r.hash = ${subjectHashSql('name')}, r.id, NULL)
+       FROM (FROM ${returned} JOIN accounts USING (id)) r WHERE r.id = people.id AND NOT ${CASELESS}
+         AND r.folded = ${subjectHashSql('lower(name)')} AND r.normal <> ${subjectHashSql('name')}`,
+    { subjectKey },
+  );
+};
+
 /** Collects each name's candidate accounts in `known`, and creates `people` from the best. */
 const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {
   await sql.run('CREATE OR REPLACE TEMP TABLE known (written VARCHAR, spelling VARCHAR, rank INTEGER, id BIGINT)');
@@ -140,6 +156,7 @@ const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {
     `CREATE OR REPLACE TEMP TABLE people AS SELECT written, name, former, id, spelling, unfit AND id IS NULL AS unfit FROM ${NORMALIZED} LEFT JOIN (
        SELECT written, arg_min(id, ${BEST}) AS id, arg_min(spelling, ${BEST}) AS spelling FROM known GROUP BY written) USING (written)`,
   );
+  if (matching.kind === 'code') await spareReturnedCodes(sql, matching);
 };
 
 /** One join is enough where every name has one spelling, and every account a name. */

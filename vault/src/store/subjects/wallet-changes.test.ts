@@ -227,8 +227,11 @@ describe('an erasure', () => {
 
     await volume.restore();
     expect([await gil.owner(), await hal.owner()]).toEqual(owners);
-    // A name in mixed case needs an alias to be found again.
-    expect(await texts('SELECT id FROM aliases', volume.store)).toEqual([`${owners[0]!.subject}`]);
+    // A name in mixed case needs an alias to be found again, and so does one that came back after an erasure.
+    expect(await texts('SELECT id FROM aliases ORDER BY id', volume.store)).toEqual([
+      `${owners[0]!.subject}`,
+      `${erased.subject}`,
+    ]);
     expect(await texts('SELECT subject FROM deferred_earnings', volume.store)).toEqual([`${erased.payee}`]);
     await afterWaiting(WEEK_MS, volume.store);
     expect([await gil.wallets(), await payable()]).toEqual([
