@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DAY_MS } from '@scs/protocol/core';
 import type { QuestionRecord, Step } from '../records.ts';
-import { nextRunOf, timetableOf, timingProblem, withTiming } from './timetable.ts';
+import { dayIn, nearestTo, nextRunOf, timetableOf, timingProblem, withTiming } from './timetable.ts';
 
 /** In 2030, Berlin skips from 02:00 to 03:00 on 31 March, and repeats that hour on 27 October. */
 const at = (time: string): number => Date.parse(`2030-${time}Z`);
@@ -56,4 +56,84 @@ test.each([
   const record: QuestionRecord = { version: 1, id: '', namespace: '', name: '', schedule, steps: [step] };
   const moved = withTiming(record, { schedule: edited }, at(changed));
   expect([0, 30 * DAY_MS].map((ms) => nextRunOf(moved, at(changed) + ms))).toEqual([at(next), at(next)]);
+});
+
+test.each([
+  ['@hourly', '24 on * * *', '01-02T13:00'],
+  ['@daily', '1 on * * *', '01-03T00:00'],
+  ['@weekly', '1 on * * 0', '01-06T00:00'],
+  ['@monthly', '1 on 1 * *', '02-01T00:00'],
+  ['0,59 0,23 * * 3', '4 on * * 3', '01-02T23:00'],
+])('"%s" has the pace "%s", and runs at %s', (schedule, pace, time) => {
+  const timetable = timetableOf({ schedule })!;
+  expect([timetable.pace, timetable.next(at('01-02T12:00'))]).toEqual([pace, at(time)]);
+});
+
+test('the next time is right in any order of asking', () => {
+  const { next } = timetableOf({ schedule: '7 7 * * *' })!;
+  const asked = ['01-05T08:00', '01-06T07:06', '01-06T07:07', '01-02T00:00'];
+  expect(asked.map((time) => next(at(time)))).toEqual(
+    ['01-06T07:07', '01-06T07:07', '01-07T07:07', '01-02T07:07'].map(at),
+  );
+});
+
+test.each([
+  ['0 0 * * *', '01-02T00:00', '01-04T00:00', 1],
+  ['0 6 * * *', '01-02T06:00', '01-04T06:00', 1],
+  ['0 6 * * *', '01-02T05:59', '01-04T06:01', 3],
+])('"%s" between %s and %s leaves out both ends', (schedule, after, before, runs) => {
+  expect(timetableOf({ schedule })!.count(at(after), at(before))).toBe(runs);
+});
+
+test.each([
+  ['01-02T17:59', '01-02T06:00'],
+  ['01-02T18:01', '01-03T06:00'],
+  ['01-03T06:00', '01-03T06:00'],
+])('the 06:00 nearest to %s is %s', (time, nearest) => {
+  expect(nearestTo(timetableOf({ schedule: '0 6 * * *' })!, at(time))).toBe(at(nearest));
+});
+
+test('a day is that of the time zone', () => {
+  expect([undefined, 'Asia/Tokyo'].map((zone) => dayIn(at('01-02T23:00'), zone))).toEqual(['2030-01-02', '2030-01-03']);
+});
+
+test('only a schedule that names no time is a problem', () => {
+  const codes = [undefined, '@daily', '0 0 30 2 *'].map((schedule) => timingProblem({ schedule })?.code);
+  expect(codes).toEqual([undefined, undefined, 'ScheduleInvalid']);
+});
+
+const daily = (signed: string | undefined, more: Partial<QuestionRecord> = {}): QuestionRecord => {
+  const steps = signed ? [at('01-01T00:00'), at(signed)].map((signedAtMs) => ({ signedAtMs }) as Step) : [];
+  return { version: 1, id: '', namespace: '', name: '', schedule: '0 6 * * *', steps, ...more };
+};
+
+test.each([
+  ['01-02T06:00', '01-02T12:00', '01-09T06:00'],
+  ['01-02T06:00', '01-02T12:01', '01-03T06:00'],
+  ['01-09T06:00', '01-02T12:00', '01-10T06:00'],
+  [undefined, '01-02T12:01', '01-03T06:00'],
+])('signed at %s, a change of %s counts only once it is past, and until its run', (signed, changed, next) => {
+  const rescheduled = { atMs: at(changed), nextRunMs: at('01-09T06:00') };
+  expect(nextRunOf(daily(signed, { rescheduled }), at('01-02T12:00'))).toBe(at(next));
+});
+
+test.each([
+  ['01-02T06:00', '0 6 * * *', '0 6 * * *'],
+  ['01-02T06:00', '61 6 * * *', '0 6 * * *'],
+  ['01-02T06:00', undefined, undefined],
+  [undefined, '61 6 * * *', '61 6 * * *'],
+  [undefined, '0 7 * * *', '0 7 * * *'],
+])('signed at %s, an edit to "%s" moves no run, and leaves "%s"', (signed, schedule, kept) => {
+  expect(withTiming(daily(signed), { schedule }, at('01-02T12:00'))).toEqual(daily(signed, { schedule: kept }));
+});
+
+test.each([
+  ['01-03T07:00', '0 17 * * *', '01-03T17:00'],
+  ['01-03T07:00', '0 18 * * *', '01-03T06:00'],
+  ['01-03T06:00', '0 20 * * *', '01-03T06:00'],
+  ['01-03T05:00', '0 5 * * *', '01-03T05:00'],
+  ['01-02T07:00', '0 17 * * *', '01-03T17:00'],
+  ['01-02T07:00', '0 18 * * *', '01-02T18:00'],
+])('a run of 06:00 that is moved at %s to "%s" comes at %s', (changed, schedule, next) => {
+  expect(nextRunOf(withTiming(daily('01-02T06:00'), { schedule }, at(changed)), at(changed))).toBe(at(next));
 });

@@ -6,6 +6,7 @@ import { aFolder, bought, copiedIn, DOMAIN, granted, openStore } from '../../tes
 import { writeFilledStore } from '../../testing/filled-store.ts';
 import { readSubjectUses } from '../subjects/subject-view.ts';
 import type { VaultStore } from '../vault-store.ts';
+import { applyReplenishment, hasSeenReplenishment } from './replenish.ts';
 
 let folder: string;
 let remove: () => Promise<void>;
@@ -175,3 +176,16 @@ if (LONG_RUN)
     ]);
     expect(await ask('t3')).toMatchObject({ ok: true });
   });
+
+test.each([
+  [5, false],
+  [6, true],
+])('C5: release 9 followed two of every second, so count %i brings budget back: %s', async (count, ok) => {
+  await store.database.write((sql) => applyReplenishment(sql, { usage: 'marketing', count: 2n }));
+  await ask('t1');
+  await store.commit('t1', 60n, 1n);
+  await store.replenish('marketing', count, 2);
+  expect(await ask('t2')).toMatchObject({ ok });
+  const hasSeen = (one: number) => store.database.read((sql) => hasSeenReplenishment(sql, 'marketing', one));
+  expect([await hasSeen(count), await hasSeen(count + 1)]).toEqual([true, false]);
+});

@@ -39,3 +39,18 @@ test.each([
 ])('%j under %j is refused as %s', (options, more, code) =>
   expect(() => request(options, more)).toThrow(expect.objectContaining({ code })),
 );
+
+test.each<[AskOptions, number | undefined]>([
+  [{}, 1],
+  [{ within: '2%' }, undefined],
+  [{ questions: 20 }, undefined],
+])('under %j, the part of the limit for large Vaults is %s', (options, part) =>
+  expect(request(options, {}).target?.partOfLimit).toBe(part),
+);
+
+test('a question can keep to its own period', () => {
+  expect([{}, { ownPeriodOnly: true }].map((options) => request(options as AskOptions, {}).ownPeriodOnly)).toEqual([
+    undefined,
+    true,
+  ]);
+});

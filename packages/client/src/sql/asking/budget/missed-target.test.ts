@@ -110,3 +110,72 @@ test.each([
     accuracyRefusal({ ...preparation, known: { ...preparation.known, histograms: histogramsIn(release!) } })?.message,
   ).toEqual(refusal);
 });
+
+/** The note on a count of 100 ±10, which took 10 % and needs 40 %. */
+const noteUnder = async (pricing: object, rows?: object[][]) => {
+  const { preparation } = await knowing(100);
+  const result = { rows: rows ?? [[{ text: '100', interval: { low: 90, high: 110 } }]], suppressed: [], cells: 2 };
+  const priced = { ...preparation, pricing: { ...preparation.pricing!, ...pricing } };
+  return missedTarget(priced, preparation.report.statements[0]!, stub({ answers: [], result }), 0.1);
+};
+
+test.each([
+  [0.4, 'about --budget 40%, or 2 times the people.'],
+  [0.259, 'No budget is enough, but --budget 25% gives about 6.4%.'],
+  [0.004, 'No budget is enough, but --budget 0.4% gives about 50%.'],
+])('if one Task may take %d, the advice is "%s"', async (taskRho, advice) => {
+  expect((await noteUnder({ taskRho }))?.text).toContain(advice);
+});
+
+test('a row without numbers does not outvote a marked one, and a faint one gives no error', async () => {
+  const plain = { text: '100', interval: { low: 90, high: 110 } };
+  const marked = [{ text: 'key' }, { ...plain, mayBeBiased: true }];
+  expect(await noteUnder({}, [[plain], marked, [{ text: null }]])).toBeUndefined();
+  const faint = [{ text: '100', interval: { low: 1, high: 199 }, isFaint: true }];
+  expect((await noteUnder({}, [faint, [plain], faint]))?.text).toContain('is about 10%.');
+});
+
+test.each([
+  [0.01, false, containing('Large Vaults have a low default limit')],
+  [0.01, true, undefined],
+  [0.1, false, undefined],
+])('nothing is shown under a limit of %d, by a reused answer: %s', async (limit, isReused, text) => {
+  const { preparation } = await knowing(100);
+  const statement = preparation.report.statements[0]!;
+  const reused = new Map(isReused ? [[statement.aggregates[0]!.key, stub()]] : []);
+  const result = { rows: [], suppressed: [0], cells: 1 };
+  const note = missedTarget({ ...preparation, limit, reused }, statement, stub({ answers: [], result }), 0);
+  expect(note).toEqual(
+    text &&
+      expect.objectContaining({ code: 'target-missed', text, advice: { fault: text, remedy: moreBudget('10%') } }),
+  );
+});
+
+test('a statement that no budget can help is told which key to leave out', async () => {
+  const { preparation } = await quoteFor('SELECT kind, count(DISTINCT subject) FROM sale GROUP BY kind', {
+    within: '5%',
+  });
+  const result = {
+    rows: [[{ text: 'a' }, { text: '100', interval: { low: 88, high: 112 } }]],
+    suppressed: [],
+    cells: 3,
+  };
+  const note = missedTarget(preparation, preparation.report.statements[0]!, stub({ answers: [], result }), 0);
+  expect(note?.text).toMatch(/takes about --budget \d+% without kind in GROUP BY, or 2.4 times the people/);
+  expect(spellOut(note!.advice!.remedy!)).toMatch(/^Try --budget \d+% without kind in GROUP BY.$/);
+});
+
+test('a part of one Vault, or a count that is sized only to save, is refused only for a named error', async () => {
+  const paced = (await knowing(44, { questions: 10 })).preparation;
+  const required = (await knowing(20, { within: '5%' })).preparation;
+  const ofOneVault = (one: typeof paced) => ({ ...one, report: { ...one.report, only: stub(['a/a']) } });
+  const toSave = { ...paced, pricing: { ...paced.pricing!, sizedToSave: paced.pricing!.priced } };
+  const judged = [ofOneVault(paced), toSave, ofOneVault(required), { ...toSave, parts: [toSave, paced] }];
+  expect(judged.map((one) => accuracyRefusal(one) !== undefined)).toEqual([false, false, true, true]);
+});
+
+test('under a lowered limit, an empty histogram refuses nothing', async () => {
+  const { preparation } = await quoteFor('SELECT sum(n) FROM sale');
+  const histograms = histogramsIn((await storedWith(preparation.bounds!, [[0]]).open())!);
+  expect(accuracyRefusal({ ...preparation, limit: 0.09, known: { ...preparation.known, histograms } })).toBeUndefined();
+});

@@ -17,19 +17,20 @@ const TARGET: Target = {
 const reportOf = (text: string) => ({ statements: [planned(`SELECT ${text}`)] as Report['statements'] }) as Report;
 const paced = (evenShare: number) => ({ pacing: { questions: 10, evenShare, cap: 8 } });
 /** Prices a count that may take a rho of 8. An earlier result has shown `cellSize` people. */
-const priced = (cellSize: number | undefined, more: Partial<Target>) => {
+const priced = (cellSize: number | undefined, more: Partial<Target>, setting = {}) => {
   const report = reportOf('count(*) FROM person');
   const aggregate = report.statements[0]!.aggregates[0]!;
   const earlier = new Map(cellSize ? [[aggregate.sumKeys[0]!, { cellSize }]] : []);
   const knowledge = {
     earlier,
     known: { histograms: new Map(), given: new Map() },
-    setting: { draws: 2, threshold: 1 },
+    setting: { draws: 2, threshold: 1, ...setting },
   };
   const limits = [evenBudget(aggregate, 8, knowledge)];
   const { pricing, likely } = pricingFor({ ...TARGET, ...more }, report, limits, knowledge);
   return {
     toSize: pricing.toSize.size,
+    sizedToSave: pricing.sizedToSave.size,
     likely: likely[0]!.rho,
     rho: pricedBudgets(pricing, limits, knowledge)[0]!.rho,
   };
@@ -78,3 +79,18 @@ test.each([
     ),
   ).toEqual(counts),
 );
+
+const SOME = { people: { fewest: 1, most: 36 } };
+
+test.each<[number | undefined, Partial<Target>, object, number, number]>([
+  [undefined, SOME, {}, 1, 1],
+  [undefined, { ...SOME, leastCharge: 1.6 }, {}, 1, 1],
+  [undefined, { ...SOME, isRequired: true }, {}, 1, 0],
+  [undefined, { people: { fewest: 1e4, most: 1e5 } }, {}, 1, 0],
+  [undefined, SOME, { keepsRanges: true }, 0, 0],
+  [undefined, SOME, { savesFees: true }, 0, 0],
+  [100, SOME, {}, 0, 0],
+])('with %s people under %j and %j, %d sums are sized, and %d only to save', (people, more, setting, ...counts) => {
+  const { toSize, sizedToSave } = priced(people, more, setting);
+  expect([toSize, sizedToSave]).toEqual(counts);
+});
