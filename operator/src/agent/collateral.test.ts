@@ -77,7 +77,7 @@ const anAgent = async ({
     const { values } = await registry.getSingleMetric('scs_collateral_expiry_timestamp_seconds')!.get();
     return (Math.min(...values.map(({ value }) => value * 1000)) - clock.now()) / DAY;
   };
-  return { services, pass, files, attest, daysLeft, warnings };
+  return { services, pass, files, attest, daysLeft, warnings, cluster, registry };
 };
 
 test.each([
@@ -171,4 +171,64 @@ test('without renewal the agent asks nobody, and still says when the supplied fi
   await attest(ofTurin);
   await pass(25 * DAY);
   expect([await attest(first), await daysLeft(), services.requests]).toEqual([undefined, 5, []]);
+});
+
+test('the ConfigMap has text and binary files where kubectl puts them, and is written only for a change', async () => {
+  const { attest, services, pass, cluster, warnings } = await anAgent();
+  await attest(first);
+  const { data, binaryData, apiVersion } = cluster.find<ConfigMap>('ConfigMap', 'scs-collateral')!;
+  expect([apiVersion, Object.keys(data!).toSorted(), Object.keys(binaryData!).toSorted()]).toEqual([
+    'v1',
+    ['intel-signer.pem', 'intel.pem', 'platform-signer.pem', 'qe.json', 'tcb-90c06f000000.json'],
+    ['platform.crl', 'root.crl'],
+  ]);
+  await pass(2 * DAY);
+  expect([services.requests.length, cluster.written('replace'), warnings]).toEqual([9, [], []]);
+});
+
+test('renewals begin 29 days before the expiry, and are six hours apart', async () => {
+  const { services, pass } = await anAgent({ supplied: tdxFiles(first) });
+  const requests: number[] = [];
+  for (const ms of [DAY, 600_000, DAY / 4 - 600_000, 600_000]) {
+    await pass(ms);
+    requests.push(services.requests.length);
+  }
+  expect(requests).toEqual([0, 4, 4, 8]);
+});
+
+test("a missing signer's file is fetched again, but not for a machine that has had all its files", async () => {
+  const { attest, services, pass, files, cluster } = await anAgent();
+  const remove = (name: string): void => {
+    const { data: { [name]: _, ...data } = {}, ...map } = cluster.find<ConfigMap>('ConfigMap', 'scs-collateral')!;
+    cluster.put({ ...map, data });
+  };
+  await attest(first);
+  remove('intel-signer.pem');
+  await pass(600_000);
+  expect([(await files()).has('intel-signer.pem'), services.requests.length]).toEqual([true, 6]);
+  await pass(600_000);
+  remove('intel-signer.pem');
+  await pass(600_000);
+  expect(services.requests).toHaveLength(6);
+});
+
+test('a damaged file is replaced by a genuine one', async () => {
+  const { attest, pass, cluster, files } = await anAgent();
+  await attest(first);
+  const map = cluster.find<ConfigMap>('ConfigMap', 'scs-collateral')!;
+  cluster.put({ ...map, data: { ...map.data, 'qe.json': forgedQe } });
+  await pass(2 * DAY);
+  expect(String((await files()).get('qe.json'))).toBe(first.collateral[2]);
+});
+
+test('each document has a figure while it is held, and a failed look is repeated', async () => {
+  const { pass, cluster, registry, warnings } = await anAgent({ renews: false, supplied: tdxFiles(first) });
+  expect(await registry.metrics()).toContain(`{document="QE identity"} ${(START + 30 * DAY) / 1000}`);
+  cluster.remove('ConfigMap', 'scs-collateral');
+  cluster.onRequest = () => {
+    if (warnings.length === 0) throw new Error('away');
+  };
+  await pass(600_000);
+  await pass(600_000);
+  expect([await registry.metrics(), warnings.length]).toEqual([expect.not.stringContaining('document='), 1]);
 });

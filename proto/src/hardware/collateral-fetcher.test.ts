@@ -131,3 +131,32 @@ test("a document expires with its latest issue, and AMD's list never counts", ()
     ['revocation list of Intel SGX Root CA', '2049-01-01'],
   ]);
 });
+
+test.each([
+  ['5', [0, 10]],
+  ['60', [0, 60]],
+  ['61', [0]],
+  ['in 20', [0, 10]],
+  ['20 s', [0, 10]],
+])('after Retry-After "%s", the requests come at the seconds %j', async (value, seconds) => {
+  const { services, fetcher, asked } = await start();
+  services.trouble = () =>
+    services.requests.length === 0 ? { status: 429, headers: { 'Retry-After': value } } : undefined;
+  await fetcher.fetch(sourcesFor(quote).slice(0, 1));
+  expect(asked('/tcb?').map(([second]) => second)).toEqual(seconds);
+});
+
+test('each request is announced, and a page in place of a certificate is no file', async () => {
+  const { services, fetcher, lines } = await start();
+  services.trouble = (path) => (path.includes('cert_chain') ? { status: 200, body: '<html>' } : undefined);
+  const { files, problems } = await fetcher.fetch(sourcesFor(ofGenoa).slice(0, 2));
+  expect([[...files.keys()], problems]).toEqual([['Genoa.crl'], [expect.stringContaining('something else')]]);
+  expect(lines).toEqual(['Fetching Genoa.pem.', 'Fetching Genoa.crl.']);
+});
+
+test('an interrupted call tries nothing again', async () => {
+  const { fetcher, lines } = await start();
+  const { problems } = await fetcher.fetch(sourcesFor(ofGenoa).slice(0, 2), AbortSignal.abort());
+  const silent = expect.stringContaining('does not answer');
+  expect([problems, lines]).toEqual([[silent, silent], ['Fetching Genoa.pem.']]);
+});

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseSnpReport, type SnpReport } from './snp-report.ts';
+import { parseSnpReport, unsupportedSnpReport, type SnpReport } from './snp-report.ts';
 
 /**
  * Each field's offset and length, from `snp_attestation_report` in AMD's SEV firmware (AMD-ASPFW,
@@ -46,4 +46,27 @@ test.each(Object.entries(FIELDS))("A5: %s is read at AMD's offset", (name, [offs
   raw.writeUInt32LE(5);
   raw.set(field, offset);
   expect(parseSnpReport(raw)).toMatchObject({ version: 5, [name]: valueOf(field) });
+});
+
+test.each([
+  [6, '190101', undefined],
+  [6, '191101', undefined],
+  [6, '19a001', undefined],
+  [6, '1a1100', undefined],
+  [6, '1a2000', 'of version 6 from family 1ah, model 20h, whose'],
+  [6, '201901', 'of version 6 from family 20h, model 19h, whose'],
+  [5, '201a50', undefined],
+  [7, '190101', 'of version 7,'],
+  [255, '190101', 'of version 255,'],
+  [256, '190101', undefined],
+  [2, '1a5000', undefined],
+  [3, '1a5000', 'Venice'],
+  [6, '1a9f00', 'Venice'],
+  [7, '1ac000', 'Venice'],
+])('the reason against version %i from the processor %s is %s', (version, cpuid, reason) => {
+  const raw = Buffer.alloc(1184);
+  raw.writeUInt32LE(version);
+  raw.write(cpuid, 0x188, 'hex');
+  expect(unsupportedSnpReport(raw)).toEqual(reason && expect.stringContaining(reason));
+  expect(unsupportedSnpReport(raw.subarray(0, 1183))).toBeUndefined();
 });
