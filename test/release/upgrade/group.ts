@@ -59,7 +59,8 @@ import { BURST, msPerTask } from './task-cost.ts';
 
 /**
  * The demo, with the windows that `group new` gives by default. Only votes close its epochs, no pod
- * starts during a burst, and the Vaults serve their producers.
+ * starts during a burst, and the Vaults serve their producers. The demo's budget would end after some
+ * forty rounds of questions, which a slow upgrade outlasts.
  */
 const setUp = `
   import { writeFileSync } from 'node:fs';
@@ -72,6 +73,7 @@ const setUp = `
   const file = parse(demoScript.files.group);
   Object.assign(file.policy.windows, { answer: '2m', execution: '10m', verification: '2m' });
   file.policy.epoch.length = '2h';
+  file.policy.privacy.subjectLimitMicroRho.marketing *= 4;
   const { group, chainUrl } = await setUp('${GROUP}', undefined, {
     ...demoScript,
     files: { ...demoScript.files, group: JSON.stringify(file) },
