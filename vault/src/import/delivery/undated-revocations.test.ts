@@ -63,5 +63,5 @@ test.each(CASES)('C4: %s', async (_, steps, stillConsents) => {
     sql.rows(`FROM subjects JOIN ${CONSENTING} USING (id) WHERE subject = $subject`, { usage: 'marketing', subject }),
   );
   expect(found.length > 0).toBe(stillConsents);
-  expect(notes.some((note) => note.includes('they have no time and came before'))).toBe(stillConsents);
+  expect(notes.some((note) => note.includes('it has no time and came before'))).toBe(stillConsents);
 });

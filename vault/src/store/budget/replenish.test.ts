@@ -184,7 +184,7 @@ test.each([
   await store.database.write((sql) => applyReplenishment(sql, { usage: 'marketing', count: 2n }));
   await ask('t1');
   await store.commit('t1', 60n, 1n);
-  await store.replenish('marketing', count, 2);
+  await store.replenish('marketing', count, 2, { isRecent: true });
   expect(await ask('t2')).toMatchObject({ ok });
   const hasSeen = (one: number) => store.database.read((sql) => hasSeenReplenishment(sql, 'marketing', one));
   expect([await hasSeen(count), await hasSeen(count + 1)]).toEqual([true, false]);

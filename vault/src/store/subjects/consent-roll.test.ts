@@ -85,7 +85,7 @@ test('C4: the first roll has the accounts on both sides of the end of a read', a
 });
 
 test('C4: under a legal basis, the writer follows an objection to another usage, and its end', async () => {
-  await insert({ bases: "('shop', 'marketing', 'contract', 5)", covered: "(3, 'shop', 5)" });
+  await insert({ bases: "('shop', 'marketing', 'contract', 5, NULL)", covered: "(3, 'shop', 5)" });
   const roll = await readRoll(sql, 'marketing', undefined);
   const after = async (granted: boolean, time: number): Promise<number[]> => {
     await insert({ consents: `(3, 'training', ${granted}, ${time})` });

@@ -5,7 +5,7 @@ import { CONSENTING, factsAbout } from './consents.ts';
 import { standingOf } from './standing.ts';
 
 const { sql, insert, lines } = await rolledBackTables();
-const SOURCE: Rows = { bases: "('shop', 'analytics', 'vote', 5)", covered: "(1, 'shop', 5)" };
+const SOURCE: Rows = { bases: "('shop', 'analytics', 'vote', 5, NULL)", covered: "(1, 'shop', 5)" };
 const GROUND: Rows = { consents: "(1, 'analytics', true, 0)", grounds: "(1, 'analytics', 'vote', 5)" };
 const ERASED: Rows = { erasures: '(1, 1, 50, 0)' };
 const said = (...rows: string[]): Rows => ({ consents: rows.map((row) => `(1, ${row})`).join() });
@@ -19,9 +19,13 @@ test.each<[string, string, Rows[]]>([
   ['a grant in a file against her own revocation', 'revoked', [said(YES), { own_revocations: "(1, 'analytics')" }]],
   ["a source's basis", 'basis', [SOURCE]],
   ["a command's basis", 'basis', [GROUND]],
-  ['a basis for another usage', 'undecided', [{ ...SOURCE, bases: "('shop', 'training', 'vote', 5)" }]],
+  ['a basis for another usage', 'undecided', [{ ...SOURCE, bases: "('shop', 'training', 'vote', 5, NULL)" }]],
   ["another source's basis", 'undecided', [{ ...SOURCE, covered: "(1, 'web', 5)" }]],
-  ['a basis that waits for the consents', 'undecided', [{ ...SOURCE, bases: "('shop', 'analytics', 'vote', NULL)" }]],
+  [
+    'a basis that waits for the consents',
+    'undecided',
+    [{ ...SOURCE, bases: "('shop', 'analytics', 'vote', NULL, NULL)" }],
+  ],
   ['a basis and an older revocation', 'revoked', [SOURCE, said("'analytics', false, 1")]],
   ["a source's basis and an objection", 'objected', [SOURCE, said(OBJECTS)]],
   ["a command's basis and a later objection", 'basis', [GROUND, said(OBJECTS)]],
