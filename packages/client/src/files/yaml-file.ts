@@ -45,9 +45,20 @@ export interface YamlPositions {
  */
 const MAX_YAML_LENGTH = 16 * 1024 ** 2;
 
-/** No group stores comments or indentation, so a usable file may have any amount of them. */
-const contentLength = (text: string): number =>
-  text.matchAll(/#.*|([^\s#]+)/g).reduce((sum, [, word = '']) => sum + word.length, 0);
+/**
+ * No group stores comments or indentation, so a usable file may have any amount of them. A regular
+ * expression can overflow its stack on a line of this length.
+ */
+const contentLength = (text: string): number => {
+  let length = 0;
+  let inComment = false;
+  for (const character of text) {
+    if (character === '\n' || character === '\r') inComment = false;
+    else if (character === '#') inComment = true;
+    else if (!inComment && character !== ' ' && character !== '\t') length += character.length;
+  }
+  return length;
+};
 
 /** Completes a sentence that begins with the file. Undefined if the text is short enough. */
 export const yamlSizeFault = (text: string, maxLength = MAX_YAML_LENGTH): string | undefined =>
