@@ -110,3 +110,20 @@ test.each<[string, Reply]>([
   await expect(attest()).rejects.toMatchObject({ code: 'TeeUnknown', message: expect.stringContaining(words) });
   expect(asked).toHaveLength(1);
 });
+
+test('an agent that never answers is named with its timeout', async () => {
+  const clock = fakeClock(0);
+  timeOutBy(clock);
+  const { attest } = await aGuest(() => new Promise<void>(() => clock.advance(60_000)));
+  await expect(attest()).rejects.toMatchObject({
+    code: 'ReportUnavailable',
+    message: expect.stringContaining('its attestation agent made no report in 60 s.'),
+  });
+});
+
+test("an agent's long error is cut, and evidence of another kind is final", async () => {
+  await expect((await aGuest(() => [500, 'x'.repeat(201)])).attest()).rejects.toThrow(`(${'x'.repeat(200)})`);
+  const { asked, attest } = await aGuest(() => [200, '{}']);
+  await expect(attest()).rejects.toMatchObject({ code: 'TeeUnknown', message: expect.stringContaining('neither') });
+  expect(asked).toHaveLength(1);
+});

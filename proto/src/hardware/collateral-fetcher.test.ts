@@ -136,8 +136,8 @@ test.each([
   ['5', [0, 10]],
   ['60', [0, 60]],
   ['61', [0]],
-  ['in 20', [0, 10]],
-  ['20 s', [0, 10]],
+  ['+20', [0, 10]],
+  ['20.0', [0, 10]],
 ])('after Retry-After "%s", the requests come at the seconds %j', async (value, seconds) => {
   const { services, fetcher, asked } = await start();
   services.trouble = () =>

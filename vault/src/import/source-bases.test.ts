@@ -178,3 +178,26 @@ test.each([undefined, CHANGES.schedule])(
     expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['cem']]);
   },
 );
+
+test('consents are read before records only while somebody is erased', async () => {
+  const vault = await aLoadingVault(SALES, CHANGES);
+  await vault.volume.put('sales/1.csv', purchasesOf(['ann']));
+  await vault.volume.put(CHANGES.path, [CHANGES_HEADER, 'bob,revoked,,']);
+  expect(await toldToOperator(vault.loader)).toMatch(/^sales\//);
+  await vault.volume.store.erase('ann');
+  await vault.volume.put('sales/2.csv', purchasesOf(['cem']));
+  await vault.volume.put(CHANGES.path, [CHANGES_HEADER, 'dee,revoked,,']);
+  expect((await toldToOperator(vault.loader)).slice(0, CHANGES.path.length)).toBe(CHANGES.path);
+});
+
+test('a basis for files that all came under another source covers nobody, and says so', async () => {
+  const vault = await aLoadingVault({ ...SALES, name: 'first' });
+  await vault.volume.put('sales/1.csv', purchasesOf(['ann']));
+  await vault.after(0);
+  vault.manifest.sources = [{ ...SALES, ...BASIS, name: 'second' }];
+  expect([await vault.after(0), await vault.volume.consenting()]).toEqual(['Serving', []]);
+  expect(vault.loader.report?.sources[0]?.differs).toContain('covers nobody');
+  await vault.volume.store.consent({ subject: 'ann', usage: 'marketing', state: 'revoked', time: Date.now() });
+  await vault.after(1);
+  expect(vault.loader.report?.sources[0]?.differs).toBeUndefined();
+});

@@ -3,6 +3,7 @@ import { rolledBackTables, type Rows } from '../../testing/subject-tables.ts';
 import { readRoll } from './consent-roll.ts';
 import { CONSENTING, factsAbout } from './consents.ts';
 import { standingOf } from './standing.ts';
+import { grantedOf } from './subject-view.ts';
 
 const { sql, insert, lines } = await rolledBackTables();
 const SOURCE: Rows = { bases: "('shop', 'analytics', 'vote', 5, NULL)", covered: "(1, 'shop', 5)" };
@@ -60,3 +61,13 @@ test.each([0, 1, 2, 3, 4, 5, 6, 7])(
     expect(standingOf({ ...others, decision: undefined, hasOwnRevocation: false, wasErased: true }).counts).toBe(false);
   },
 );
+
+test.each([
+  ['analytics', { granted: false }],
+  ['marketing', { granted: false, reason: 'objected' }],
+  ['matching', { granted: true, reason: 'basis' }],
+])('C4: her page shows at once what a revocation of %s does to a basis', async (usage, shown) => {
+  await insert(SOURCE);
+  const consents = await grantedOf(sql, 1n, [{ usage: 'matching' }, { usage }] as never);
+  expect(consents.find((one) => one.usage === 'analytics')).toEqual({ usage: 'analytics', ...shown });
+});

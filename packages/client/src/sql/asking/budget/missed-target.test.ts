@@ -151,18 +151,19 @@ test.each([
   );
 });
 
-test('a statement that no budget can help is told which key to leave out', async () => {
+// Three kinds and NULL have ±12 % for 10 % of the budget, so ±5 % takes 58 %. Merging the shown cells divides that.
+test.each([
+  [0, '15%'],
+  [1, '20%'],
+])('with %i cells hidden, a statement that no budget can help needs %s without its key', async (hidden, share) => {
   const { preparation } = await quoteFor('SELECT kind, count(DISTINCT subject) FROM sale GROUP BY kind', {
     within: '5%',
   });
-  const result = {
-    rows: [[{ text: 'a' }, { text: '100', interval: { low: 88, high: 112 } }]],
-    suppressed: [],
-    cells: 3,
-  };
-  const note = missedTarget(preparation, preparation.report.statements[0]!, stub({ answers: [], result }), 0);
-  expect(note?.text).toMatch(/takes about --budget \d+% without kind in GROUP BY, or 2.4 times the people/);
-  expect(spellOut(note!.advice!.remedy!)).toMatch(/^Try --budget \d+% without kind in GROUP BY.$/);
+  const rows = [[{ text: 'a' }, { text: '100', interval: { low: 88, high: 112 } }]];
+  const result = { rows, suppressed: Array.from({ length: hidden }), cells: 4 };
+  const note = missedTarget(preparation, preparation.report.statements[0]!, stub({ answers: [], result }), 0.1);
+  expect(note?.text).toContain(`takes about --budget ${share} without kind in GROUP BY, or 2.4 times the people`);
+  expect(spellOut(note!.advice!.remedy!)).toBe(`Try --budget ${share} without kind in GROUP BY.`);
 });
 
 test('a part of one Vault, or a count that is sized only to save, is refused only for a named error', async () => {
@@ -178,4 +179,19 @@ test('under a lowered limit, an empty histogram refuses nothing', async () => {
   const { preparation } = await quoteFor('SELECT sum(n) FROM sale');
   const histograms = histogramsIn((await storedWith(preparation.bounds!, [[0]]).open())!);
   expect(accuracyRefusal({ ...preparation, limit: 0.09, known: { ...preparation.known, histograms } })).toBeUndefined();
+});
+
+test.each<[number, AskOptions, boolean]>([
+  [1000, { questions: 10 }, false],
+  [30, { questions: 10 }, true],
+  [1000, { within: '5%' }, true],
+])('after an answer of %i people, an unlucky histogram under %j refuses: %s', async (people, options, isRefused) => {
+  const { preparation } = await knowing(people, options);
+  const [key] = preparation.budgets[0]!.aggregate.sumKeys;
+  const earlier = new Map([
+    [key!, stub({ cellSize: people, histogram: { values: [people], edges: [1], deviation: 1 } })],
+  ]);
+  const histograms = new Map([[key!, stub({ values: [0], edges: [1], deviation: 1 })]]);
+  const refusal = accuracyRefusal({ ...preparation, earlier, known: { ...preparation.known, histograms } });
+  expect(/error of|mostly noise/.test(refusal?.message ?? '')).toBe(isRefused);
 });

@@ -94,3 +94,26 @@ test.each<[number | undefined, Partial<Target>, object, number, number]>([
   const { toSize, sizedToSave } = priced(people, more, setting);
   expect([toSize, sizedToSave]).toEqual(counts);
 });
+
+/** Prices a count that a first Task sizes to save budget, and in which it finds so many people. */
+const sized = (found: number, fewest: number, more = {}) => {
+  const report = reportOf('count(*) FROM person');
+  const aggregate = { ...report.statements[0]!.aggregates[0]!, ...more };
+  const known = { histograms: new Map(), given: new Map() };
+  const before = { earlier: new Map(), known, setting: { draws: 2, threshold: 1 } };
+  const limits = [evenBudget(aggregate, 8, before)];
+  const { pricing } = pricingFor({ ...TARGET, error: 5e-4, people: { fewest, most: 1e6 } }, report, limits, before);
+  const histograms = new Map([[aggregate.sumKeys[0]!, { values: [BigInt(found)], edges: [1], deviation: 1 }]]);
+  const [budget] = pricedBudgets(pricing, limits, { ...before, known: { ...known, histograms } } as never);
+  return { savers: pricing.sizedToSave.size, takesAll: budget!.rho === limits[0]!.rho };
+};
+
+test.each([
+  [12_500, 5000, true],
+  [12_501, 5000, false],
+  [12_500, 5001, false],
+])('a group of %i, in Vaults of at least %i people, takes all of its limit: %s', (found, fewest, takesAll) => {
+  expect(sized(found, fewest)).toEqual({ savers: 1, takesAll });
+});
+
+test('a join is never sized to save budget', () => expect(sized(1, 5000, { isJoined: true }).savers).toBe(0));
