@@ -226,3 +226,9 @@ test.each([
   interrupt.abort();
   await expect(interrupted).rejects.toMatchObject({ code: 'Interrupted' });
 });
+
+test('an agent without a runtime class starts no pod', async () => {
+  const containers = [{ name: 'agent', env: env.filter(({ name }) => name !== 'SCS_RUNTIME_CLASS') }];
+  const { failure, pod } = await check({ objects: { 'scs-agent': { spec: { template: { spec: { containers } } } } } });
+  expect([failure, pod]).toEqual([expect.stringContaining('--runtime-class'), undefined]);
+});

@@ -93,6 +93,10 @@ test.each<[FakeApiResponse, object]>([
   [DENIED, { failure: { reason: 'ObjectRefused', message: expect.stringContaining('no right') } }],
   [{ status: 422, body: { kind: 'Status', message: 'invalid' } }, { failure: { reason: 'ObjectRefused' } }],
   [{ body: { ...pod, spec: { ...pod.spec, hostNetwork: true } } }, { failure: { reason: 'PodMutated' } }],
+  [
+    { body: { ...pod, spec: { ...pod.spec, containers: [{ name: 'injected' }] } } },
+    { failure: { reason: 'PodMutated' } },
+  ],
   [notFound('namespaces', 'alder'), { code: 'NotFound', message: expect.stringContaining('alder') }],
 ])('a pod that is refused or changed is not waited for: %#', async (created, outcome) => {
   const { run, said, lines } = await aRun({ '/pods': created, '/pods/check': GONE });

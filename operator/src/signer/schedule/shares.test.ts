@@ -20,8 +20,9 @@ import type { Demand, Pool, Share } from './pools.ts';
 import { allocate } from './shares.ts';
 
 interface Given {
-  /** The last one is quoted. */
   readonly records?: readonly QuestionRecord[];
+  /** The default is the last record. */
+  readonly quoted?: QuestionRecord;
   readonly stored?: Pool;
   readonly demand?: Demand;
   readonly budget?: Partial<Budget>;
@@ -30,11 +31,18 @@ interface Given {
 const [A, B] = [aRecord('a'), aRecord('b')];
 const HOUR_MS = DAY_MS / 24;
 
-const allocated = ({ records = [A], stored, demand = upTo(100), budget, epsilon = '1' }: Given) =>
+const allocated = ({
+  records = [A],
+  quoted = records.at(-1)!,
+  stored,
+  demand = upTo(100),
+  budget,
+  epsilon = '1',
+}: Given) =>
   allocate({
     records,
     stored,
-    quoted: { record: records.at(-1)!, demand, budget: aBudget(budget) },
+    quoted: { record: quoted, demand, budget: aBudget(budget) },
     limits: { scheduledPercent: 50, epsilonPerTask: parseEpsilon(epsilon) } as Limits,
     nowMs: NOON,
   });
@@ -120,6 +128,7 @@ test.each<[Share, Demand, string]>([
 test('a lowered share is paid before the new one, which then counts on an instalment', () => {
   const given = { stored: aPool({ a: aShare(50) }), budget: inTwoParts(50) };
   expect(sharesOf({ ...given, records: [A, B] })).toBe('25 from 50 for b, 25 ahead');
+  expect(sharesOf({ ...given, records: [B, A], quoted: B, budget: inTwoParts(200) })).toBe('15, 25 from 50 for b');
   expect(sharesOf({ ...given, records: [A, B], budget: inTwoParts(200) })).toBe('25 from 50 for b, 15');
 });
 
@@ -249,4 +258,8 @@ test('a new pool has the period and the limits, and the same situation gives it 
   const { pool, allowance } = allocated({ budget });
   expect([pool, allowance]).toEqual([aPool({ a: aShare(50) }, budget), 500]);
   expect(allocated({ budget, stored: pool }).pool).toEqual(pool);
+});
+
+test('a schedule that was never quoted gets no part of a stored pool', () => {
+  expect(sharesOf({ records: [B, A], stored: aPool({ a: aShare(20) }) })).toBe('none, 20');
 });

@@ -125,4 +125,5 @@ test("a run that the day's limit refuses is not planned again until its Task cha
     signatures.push(masters.signatures);
   }
   expect(signatures).toEqual([1, 1, 2]);
+  expect([await outcome({ ledger: [] }), signer.context.waiting.size]).toEqual([5000, 1]);
 });
