@@ -1,7 +1,7 @@
 /** A source's legal basis holds while it is stated, waits for all consents, and overrules nobody (rule C4). */
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { SourceLoader } from '../loading.ts';
 import { consentHistory } from '../store/subjects/consent-history.ts';
 import { readSubjectConsents } from '../store/subjects/subject-view.ts';
@@ -137,6 +137,37 @@ test('a waived import uncovers its people', async () => {
   await vault.after(0);
   await waiveImports(volume.store, DOMAIN, () => undefined);
   expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['bob']]);
+});
+
+test("the people of a restore's missing import stay covered, since their first day", async () => {
+  const vault = await aLoadingVault({ ...SALES, ...BASIS });
+  const { volume } = vault;
+  await volume.put('sales/1.csv', purchasesOf(['ann']));
+  await vault.after(0);
+  await rm(join(volume.importFolder, 'sales/1.csv'));
+  await vault.reopen('restore');
+  await vault.after(1);
+  await volume.put('sales/1.csv', purchasesOf(['ann']));
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann']]);
+  expect((await readSubjectConsents(volume.store, 'ann')).history).toEqual([
+    { usage: 'marketing', state: 'granted', time: '2026-03-01T00:00:00.000Z', basis: 'contract' },
+  ]);
+});
+
+test('a cover that fails shows in the status, and is tried again with the next read', async () => {
+  const vault = await aLoadingVault({ ...SALES, ...BASIS });
+  const { volume } = vault;
+  const write = volume.store.write.bind(volume.store);
+  const failing = vi
+    .spyOn(volume.store, 'write')
+    .mockImplementation((step, ...rest) =>
+      step === 'import consents' ? Promise.reject(new Error('disk full')) : write(step, ...rest),
+    );
+  await volume.put('sales/1.csv', purchasesOf(['ann']));
+  await expect(vault.after(0)).rejects.toThrow('disk full');
+  failing.mockRestore();
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['SourceFailed', []]);
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann']]);
 });
 
 test('a renamed source warns of its earlier files until their people are decided', async () => {

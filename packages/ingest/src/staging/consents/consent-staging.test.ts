@@ -32,7 +32,7 @@ const staged = async ([head, ...rows]: readonly string[], reading: ConsentReadin
     shape: '',
     notes: [],
   } as const;
-  const { losses, notes } = await consentStaging(Date.parse(NOW), reading).stage(sql, table);
+  const { losses, notes, datedByFile } = await consentStaging(Date.parse(NOW), reading).stage(sql, table);
   const decided = await sql.rows('SELECT number, state, epoch_ms(time) AS ms FROM staged ORDER BY usage');
   const decisionsOf = (number: number): string =>
     decided
@@ -43,6 +43,7 @@ const staged = async ([head, ...rows]: readonly string[], reading: ConsentReadin
     decisions: rows.map((_, i) => decisionsOf(i + 1)),
     refusals: losses.map(({ column, reason, expected }) => `${column}: ${reason}: ${expected}`),
     notes: textsOf(notes),
+    datedByFile,
   };
 };
 const granted = (time: string): string => `granted ${new Date(time).toISOString()}`;
@@ -98,6 +99,14 @@ describe('the plain columns', () => {
     const rows = ['', '28 Feb', 'infinity', '2999-01-01T00:00:00Z'].map((time) => `a;marketing;Revoked;${time}`);
     const notes = await expectDecisions(HEAD, {}, Object.fromEntries(rows.map((row) => [row, revoked(NOW)])));
     expect(notes).toEqual([expect.stringMatching(/^4 revocations have no readable time/)]);
+  });
+
+  test.each([
+    [true, ['1 marketing']],
+    [false, undefined],
+  ])("whose time is a folder's (%s) date %j by the file", async (isPartition, expected) => {
+    const { datedByFile } = await staged([HEAD, `a;marketing;granted;${NOW}`], {}, { time: { isPartition } });
+    expect(datedByFile && (await sql.texts(`SELECT number || ' ' || usage FROM ${datedByFile}`))).toEqual(expected);
   });
 
   test('take the earliest meaning of a local time for a grant, and the latest for a revocation', async () => {

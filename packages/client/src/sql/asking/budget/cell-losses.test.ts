@@ -35,3 +35,14 @@ test.each<[string, object, number]>([
   const sums = stub(aggregate.sums.map((sum) => ({ sum, source })));
   expect(sumsWithLosses(aggregate, sums, stub({ hasCellLosses: true, ...setting }))).toHaveLength(count);
 });
+
+test.each([
+  [false, true],
+  [true, false],
+])("with measuresNoSamples %s, a sample's mean buys losses: %s", (measuresNoSamples, buys) => {
+  const text = 'SELECT sample_avg(n) FROM (SELECT kind, sum(n) AS n FROM sale GROUP BY subject, kind) t GROUP BY kind';
+  const aggregate = reportOn(text).statements[0]!.aggregates[0]!;
+  const sums = stub(aggregate.sums.map((sum) => ({ sum, source: 'found' })));
+  const bought = sumsWithLosses(aggregate, sums, stub({ hasCellLosses: true, measuresNoSamples }));
+  expect(bought.length > 0).toBe(buys);
+});
