@@ -88,7 +88,8 @@ test('a note says how much was added back, and the Task alone prints the same nu
   const { notes, addedBack } = answerOf(answer, NOW).statements[0]!;
   expect(addedBack).toEqual([{ sum: 'sum(cost)', share: expect.any(Number), people: expect.any(Number) }]);
   expect(notes.at(-1)).toContain(`includes an estimated ${Math.round(100 * addedBack[0]!.share)} % for about`);
-  expect(answerLines(answer, NOW)[1]).toMatch(/[\d,]+ to [\d,]+$/);
+  // The noise decides whether the clipped sum follows on this line.
+  expect(answerLines(answer, NOW)[1]).toMatch(/^a +[\d,]+ +[\d,]+ to [\d,]+/);
   const later = await answerOfTask(runner.requests[1]!.presentation, structuredClone(answer.paid[1]!));
   expect(later.statements[0]!.result).toEqual(answer.statements[0]!.result);
 });
