@@ -51,6 +51,9 @@ class AnswerPostponed extends CodedError<string> {}
 
 const refusedAnswer = (reason: Refusal): ReservationAnswer => ({ kind: 'refused', ...reason });
 
+const replenishEveryOf = ({ plan }: TaskRecord, { manifest }: AnswerContext): number =>
+  manifest.limits.find(({ usage }) => usage === plan!.usage)?.replenishEvery ?? 1;
+
 /** Reserves budget for a task, or refuses it. Returns undefined if no answer is to be sent. */
 export const decideAnswer = async (
   record: TaskRecord,
@@ -72,7 +75,7 @@ export const decideAnswer = async (
   const kept = await store.keptColumns(plan);
   if (typeof kept === 'string') return refusedAnswer(refusal('FeaturesUnknown', kept));
 
-  const every = context.manifest.limits.find(({ usage }) => usage === plan.usage)?.replenishEvery;
+  const every = replenishEveryOf(record, context);
   const isRecent = (record.history[0]?.time ?? 0) > performance.timeOrigin;
   if (record.replenished) await store.replenish(plan.usage, record.replenished, every, { isRecent });
   const policy = taskPolicy(record, context)!;
@@ -166,6 +169,18 @@ const refuseIfFull = (error: unknown): Refusal & { readonly ok: false } => {
   return { ok: false, code: error.code, message };
 };
 
+/**
+ * Says why the masters' next renewal, or one that the Domain shows, may bring no budget here (C5).
+ * The Vault keeps no earlier `replenishEvery`, so it can't tell whether its owner has changed it.
+ */
+const renewalNotes = (renewals: number, every: number): readonly string[] => {
+  const skipped = every - 1 - (renewals % every);
+  return [
+    ...(skipped > 0 ? [`This Vault follows one in ${every} renewals, and skips the next ${skipped}`] : []),
+    ...(renewals > 0 ? ["A Domain can show a renewal too early if the Vault's owner has changed replenishEvery"] : []),
+  ];
+};
+
 /** Puts the store's reason for not reserving into words for the submitter. */
 const explainFailure = async (
   failure: Exclude<ReserveOutcome, { ok: true }> | Refusal,
@@ -181,8 +196,7 @@ const explainFailure = async (
   const { microRho, usage } = record.plan!;
   const asked = percentText(microRho, limit);
   const left = percentText(failure.left > 0n ? failure.left : 0n, limit);
-  return refusal(
-    failure.code,
-    `the task takes ${asked} of this Vault's budget for ${usage}, and ${left} is left: ask for a smaller epsilon, or wait: budgets ${replenishmentText(record.epoch, policy)}`,
-  );
+  const shortage = `the task takes ${asked} of this Vault's budget for ${usage}, and ${left} is left: ask for a smaller epsilon, or wait: budgets ${replenishmentText(record.epoch, policy)}`;
+  const notes = renewalNotes(record.replenished ?? 0, replenishEveryOf(record, context));
+  return refusal(failure.code, [shortage, ...notes].join('. '));
 };

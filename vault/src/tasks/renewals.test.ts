@@ -1,0 +1,98 @@
+/** The masters' odometer against the Vault's ledger when the owner changes `replenishEvery` (B2, C5). */
+import { expect, test } from 'vitest';
+import { odometerOf, replenishments } from '@scs/protocol/rules';
+import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
+import { aPolicyWith } from '@scs/protocol/testing/privacy/shared-noise.ts';
+import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { World } from '@scs/protocol/testing/world.ts';
+import { silent } from '@scs/runtime/testing/loggers.ts';
+import { aGroup, manifestOf, OURS } from '../testing/a-group.ts';
+import { bought, DOMAIN, granted } from '../testing/a-store.ts';
+import { aFilledStore } from '../testing/store-for-test.ts';
+import { TaskFollower } from './follower.ts';
+
+const LIMIT = 500_000n;
+const usage = 'marketing';
+const TERMS = { submitter: 'x', domain: DOMAIN, usage, limit: LIMIT } as const;
+const policy = aPolicyWith({ replenishEpochs: 1 });
+const aStore = async () => (await aFilledStore([bought('ann')], [granted('ann')], OURS)).store;
+
+/**
+ * A number sets `replenishEvery`. The Vault pays for a task that `spends`, refuses one that is
+ * `tooLarge` at its ledger, and refuses an `unapproved` one before it looks at its ledger.
+ */
+type Step = number | 'renewal' | 'spends' | 'tooLarge' | 'unapproved';
+
+test.each<[string, readonly Step[], number]>([
+  ['unchanged', [2, 'spends', 'renewal', 'tooLarge', 'renewal'], 0],
+  ['raised', [1, 'spends', 'renewal', 3, 'renewal', 'renewal'], 0],
+  ['lowered', [3, 'spends', 'renewal', 1], 0],
+  ['lowered after a task since the renewal', [3, 'spends', 'renewal', 'tooLarge', 1], 1],
+  ['raised after a task that did not reach the ledger', [1, 'spends', 'renewal', 'unapproved', 3], 2],
+])('C5: a Vault has the budget that its Domain shows by its next own renewal: %s', async (_, steps, lag) => {
+  const world = World.ready(aGenesis({ policy }));
+  const store = await aStore();
+  let every = 1;
+  const follow = () => store.replenish(usage, replenishments(world.state, usage), every);
+  const take = async (step: Step): Promise<void> => {
+    if (typeof step === 'number') {
+      every = step;
+      const revision = world.state.must('vault', OURS).revision + 1;
+      const journal = world.state.must('journal', OURS);
+      world.block(
+        registerCommand(world, anOffer(OURS, { revision, journal, limits: [{ usage, replenishEvery: every }] })),
+      );
+    } else if (step === 'renewal') {
+      world.advance(aPolicy().epoch.lengthMs);
+      world.observe();
+    } else {
+      const task = world.submit(aTask());
+      if (step !== 'unapproved') await follow();
+      if (step !== 'spends') return world.refuse(task, OURS);
+      const { microRho } = world.runTo(task, 'verifying').plan!;
+      await store.reserve({ ...TERMS, task, nonce: task, ask: microRho });
+      await store.commit(task, microRho, 1n);
+    }
+  };
+  const leftInVault = async () => {
+    await follow();
+    const outcome = await store.reserve({ ...TERMS, task: 'probe', nonce: 'probe', ask: LIMIT + 1n });
+    return 'left' in outcome ? outcome.left : undefined;
+  };
+
+  for (const step of steps) await take(step);
+  const key = { vault: OURS, usage, domain: 'retail.purchase' } as const;
+  expect(odometerOf(world.state, key, LIMIT, policy)).toMatchObject({ spent: 0n, reserved: 0n });
+  for (let waited = 0; waited < lag; waited++) {
+    expect(await leftInVault()).toBe(375_000n);
+    await take('renewal');
+  }
+  expect(await leftInVault()).toBe(LIMIT);
+});
+
+const CAUSE = ". A Domain can show a renewal too early if the Vault's owner has changed replenishEvery";
+test.each([
+  { every: 1, replenished: 0, ending: '' },
+  { every: 1, replenished: 4, ending: CAUSE },
+  { every: 3, replenished: 0, ending: '. This Vault follows one in 3 renewals, and skips the next 2' },
+  { every: 3, replenished: 4, ending: `. This Vault follows one in 3 renewals, and skips the next 1${CAUSE}` },
+  { every: 3, replenished: 5, ending: CAUSE },
+])('C5: following one in $every, its refusal after $replenished renewals says how long to wait', async (row) => {
+  const { every, replenished, ending } = row;
+  const store = await aStore();
+  const manifest = manifestOf({ limits: [{ usage, replenishEvery: every }] });
+  const { masters, context } = aGroup(store, undefined, manifest);
+  await store.replenish(usage, replenished, every);
+  await store.reserve({ ...TERMS, task: 'other', nonce: 'other', ask: 400_000n });
+  await store.commit('other', 400_000n, 1n);
+
+  const { world } = masters;
+  const uid = world.submit(aTask());
+  const follower = new TaskFollower({ ...context, log: silent });
+  await follower.reconcile({ ...world.task(uid), ...(replenished > 0 && { replenished }) });
+  expect(world.task(uid).parts.find(({ vault }) => vault === OURS)!.refusal).toEqual({
+    code: 'BudgetExhausted',
+    message: `the task takes 25 % of this Vault's budget for marketing, and 20 % is left: ask for a smaller epsilon, or wait: budgets come back only when two masters approve it${ending}`,
+  });
+});
