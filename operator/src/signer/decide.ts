@@ -25,7 +25,7 @@ import { VALID_SECONDS, type Failure, type QuestionRecord, type Step } from './r
 import { nextRunOf, timingProblem, withTiming } from './schedule/timetable.ts';
 import { answerSecret, claimsAnswerOf, holdsAnswerOf, isLabelledFor, type Source } from './secret.ts';
 import { isShownReady } from './status.ts';
-import { beforeCancelling, forNextPeriod, forRetry, withStep } from './steps.ts';
+import { beforeCancelling, forNextPeriod, forRetry, isStale, STALE_RUN_MS, withStep } from './steps.ts';
 
 export type SecretAction =
   | { type: 'writeAnswer'; task: AppliedTask; source: Source; replaced: Secret | undefined }
@@ -43,8 +43,6 @@ export type Action =
 const RETRY = { firstMs: 30_000, longestMs: 3_600_000 };
 /** Release 9 gave up after so many retries. */
 const RELEASED_RETRIES = 10;
-/** A new period does not go on from keys, bounds or an answer that are older than this. */
-const STALE_RUN_MS = 3_600_000;
 
 const save = (record: QuestionRecord, before: QuestionRecord | undefined): Action => ({
   type: 'saveRecord',
@@ -128,7 +126,7 @@ interface Run extends Observed {
   readonly last: Sighting;
   readonly secretError: unknown;
   readonly nowMs: number;
-  /** The start of the period after the last step's. Only a schedule has it. */
+  /** The start of the period after the run's. Only a schedule has it. */
   readonly nextRunMs: number | undefined;
 }
 
@@ -189,7 +187,7 @@ const hasEnded = ({ last, good, secret, secretError, nowMs }: Run): boolean => {
   // No further run is paid for while the cluster refuses the Secret.
   if (good === last) return holdsAnswerOf(step, secret) || !isApiError(secretError);
   if (mastersError) return false;
-  return !signed || seemsFailed(last) || (hasResult(last) && ageMs > STALE_RUN_MS && !isApiError(secretError));
+  return !signed || seemsFailed(last) || (hasResult(last) && isStale(step, nowMs) && !isApiError(secretError));
 };
 
 /** A policy returns undefined if it does not apply. */

@@ -10,6 +10,13 @@ const MAX_PAST_RUNS = 100;
 /** A run of GROUP BY vault has a result for each Vault. */
 const MAX_PAST_RESULTS = 500;
 
+/** A new period does not go on from keys, bounds or an answer that are older than this. */
+export const STALE_RUN_MS = 3_600_000;
+
+/** Whether a run gives way to one that is due. After a renewal, its further steps would take the new runs' share. */
+export const isStale = ({ signedAtMs, answers, budget }: Step, nowMs: number): boolean =>
+  nowMs - signedAtMs > STALE_RUN_MS || (!answers && nowMs >= (budget?.renewsAtMs ?? Infinity));
+
 /** The oldest comes first. */
 export const allSteps = ({ superseded = [], retried = [], steps }: QuestionRecord): Step[] => [
   ...superseded,

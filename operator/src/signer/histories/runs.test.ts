@@ -4,6 +4,7 @@ import { ScsError } from '@scs/client/core';
 import { DAY_MS } from '@scs/protocol/core';
 import { Delay } from '../applied-task.ts';
 import { generationsAt, inForceSinceMs } from '../policy.ts';
+import { microRhoOf } from '../spending/ledger.ts';
 import { COMPLETED, OUTAGE, PROVISIONAL, REJECTED, RUNNING, WHOLE, type FakeMasters } from '../testing/fake-masters.ts';
 import { BINDING, SHORT, SUM, TestSigner } from '../testing/test-signer.ts';
 
@@ -164,6 +165,48 @@ describe('a schedule', () => {
     expect([await signer.ask(WEEKLY), masters.paid.size]).toEqual([READY, 3]);
     await signer.after(365 * DAY_MS);
     expect([...masters.tasks.keys()]).toEqual([source(signer)]);
+  });
+
+  describe('whose run begins a minute before its next time', () => {
+    const straddling = async (spec: object): Promise<TestSigner> => {
+      const signer = aSigner(RUNNING);
+      signer.clock.advance(Date.parse('2030-01-07T05:59:00Z') - signer.clock.now());
+      await signer.ask({ ...WEEKLY, ...spec });
+      await signer.after(120_000);
+      signer.masters.firstStatus = COMPLETED;
+      return signer;
+    };
+    const asked = ({ masters }: TestSigner): string =>
+      masters.admitted.map(({ step }) => step.name.split('-').slice(-2).join(' ')).join(', ');
+
+    test.each<[string, object, (masters: FakeMasters) => void, string]>([
+      ['answers', {}, (masters) => masters.show(COMPLETED), '1 answer, 2 answer'],
+      ['finds its bounds', SUM, (masters) => masters.show(COMPLETED), '1 bounds, 1 answer, 2 bounds, 2 answer'],
+      ['fails for free', SUM, (masters) => masters.fail(), '1 bounds, 2 bounds, 2 answer'],
+    ])('and %s after it, asks once for the new period', async (_, spec, end, steps) => {
+      const signer = await straddling(spec);
+      end(signer.masters);
+      await signer.reconcile();
+      signer.restart();
+      expect([await signer.after(), await signer.after(DAY_MS), asked(signer)]).toEqual([READY, READY, steps]);
+      expect(signer.task()?.status?.signer?.nextRunAt).toBe('2030-01-14T06:00:00Z');
+    });
+
+    test('and finds its bounds after the renewal, gives way to the new runs', async () => {
+      const signer = aSigner(RUNNING);
+      const { masters, clock } = signer;
+      clock.advance(Date.parse('2030-12-31T23:59:00Z') - clock.now());
+      await signer.ask({ ...SHORT, ...SUM, schedule: '@monthly' });
+      const before = masters.admitted.length;
+      masters.firstStatus = COMPLETED;
+      masters.show(COMPLETED);
+      expect(await signer.after(120_000)).toBe(READY);
+      for (let month = 1; month < 12; month++) expect(await signer.after(31 * DAY_MS)).toBe(READY);
+      const steps = masters.admitted.slice(before).map(({ step }) => step);
+      const answers = steps.filter((step) => step.answers).map(({ microRho }) => microRho);
+      expect([answers.length, new Set(answers).size]).toEqual([12, 1]);
+      expect(microRhoOf(steps)).toBeLessThanOrEqual(WHOLE / 2);
+    });
   });
 
   test('keeps a hundred past runs', async () => {

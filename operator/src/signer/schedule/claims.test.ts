@@ -14,6 +14,7 @@ import {
 } from './claims.ts';
 
 const BEGUN = aStep({ answers: false });
+const LATE = { ...BEGUN, signedAtMs: day(1) - 1 };
 const TOMORROW = day(1) - 1;
 
 test.each<[string, Step[], number, [number | undefined, number, number]]>([
@@ -21,6 +22,8 @@ test.each<[string, Step[], number, [number | undefined, number, number]]>([
   ['has answered', [aStep()], NOON, [undefined, 0, TOMORROW]],
   ['is just due', [aStep()], day(1), [day(1), 0, day(1)]],
   ['is overdue', [BEGUN], day(3), [day(1), 0, day(3)]],
+  ['goes on while the next is due', [LATE, { ...BEGUN, signedAtMs: day(1) }], day(1), [day(1) - 1, 20, TOMORROW]],
+  ['has failed while the next is due', [{ ...LATE, ...failed(true) }], day(1), [day(1), 0, day(1)]],
   ['has begun', [BEGUN, BEGUN], NOON, [day(0), 20, TOMORROW]],
   ['has failed for free', [BEGUN, aStep(failed(true))], NOON, [day(0), 10, TOMORROW]],
   ['has paid for a failure', [{ ...BEGUN, ...failed(false) }], NOON, [undefined, 0, TOMORROW]],
@@ -29,6 +32,11 @@ test.each<[string, Step[], number, [number | undefined, number, number]]>([
 ])('the claim of a schedule that %s', (_, steps, nowMs, expected) => {
   const record = aRecord('a', { steps });
   expect(claimsOf([record], record, nowMs).map((one) => [one.owedSinceMs, one.paid, one.afterMs])).toEqual([expected]);
+});
+
+test('a run that gives way to the next claims no rest', () => {
+  const [claim] = claimsOf([aRecord('a', { steps: [LATE] })], aRecord('a'), day(1));
+  expect(claim).toMatchObject({ owedSinceMs: day(1), paid: 0, afterMs: day(1) });
 });
 
 const spec = (id: string, generation: number | undefined, more: Partial<QuestionRecord> = {}): QuestionRecord =>

@@ -1,6 +1,7 @@
 /** The runs that the applied schedules still have to pay, and the budget that is held back for them. */
-import type { Budget, QuestionRecord } from '../records.ts';
+import type { Budget, QuestionRecord, Step } from '../records.ts';
 import { microRhoOf, paidSteps } from '../spending/ledger.ts';
+import { isStale } from '../steps.ts';
 import type { Share } from './pools.ts';
 import { nextRunOf, timetableOf, type Timetable } from './timetable.ts';
 
@@ -22,17 +23,23 @@ export interface Holding {
 
 export const sumOf = (amounts: readonly number[]): number => amounts.reduce((sum, amount) => sum + amount, 0);
 
-const claimOf = (record: QuestionRecord, timetable: Timetable, nowMs: number): Claim => {
+/** Whether a run may sign a further step before the one that is due. Both then need their share. */
+const goesOn = ({ id }: QuestionRecord, last: Step, quoted: QuestionRecord, nowMs: number): boolean => {
+  const isSuperseded = quoted.id === id && quoted.steps.length === 0;
+  return !isSuperseded && !last.answers && !last.failure && !isStale(last, nowMs);
+};
+
+const claimOf = (record: QuestionRecord, timetable: Timetable, quoted: QuestionRecord, nowMs: number): Claim => {
   const nextRunMs = nextRunOf(record, nowMs)!;
   const last = record.steps.at(-1);
-  if (!last || nextRunMs <= nowMs)
+  if (!last || (nextRunMs <= nowMs && !goesOn(record, last, quoted, nowMs)))
     return { record, timetable, owedSinceMs: last ? nextRunMs : 0, paid: 0, afterMs: nowMs };
   const isUnfinished = last.failure?.isFree ?? !last.answers;
   const ofThisPeriod = paidSteps(record).filter(({ budget }) => budget && budget.renewsAtMs > nowMs);
   return {
     record,
     timetable,
-    owedSinceMs: isUnfinished ? last.signedAtMs : undefined,
+    owedSinceMs: isUnfinished ? record.steps[0]!.signedAtMs : undefined,
     paid: isUnfinished ? microRhoOf(ofThisPeriod) : 0,
     afterMs: nextRunMs - 1,
   };
@@ -59,7 +66,7 @@ export const claimsOf = (records: readonly QuestionRecord[], quoted: QuestionRec
   return [...byTask.values()].flatMap((oldestFirst) => {
     const record = claimantAmong(oldestFirst.toReversed(), quoted);
     const timetable = record.isAuthorUnknown ? undefined : timetableOf(record);
-    return timetable ? [claimOf(record, timetable, nowMs)] : [];
+    return timetable ? [claimOf(record, timetable, quoted, nowMs)] : [];
   });
 };
 

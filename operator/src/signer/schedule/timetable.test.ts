@@ -103,7 +103,7 @@ test('only a schedule that names no time is a problem', () => {
 });
 
 const daily = (signed: string | undefined, more: Partial<QuestionRecord> = {}): QuestionRecord => {
-  const steps = signed ? [at('01-01T00:00'), at(signed)].map((signedAtMs) => ({ signedAtMs }) as Step) : [];
+  const steps = signed ? [at(signed), at(signed) + DAY_MS].map((signedAtMs) => ({ signedAtMs }) as Step) : [];
   return { version: 1, id: '', namespace: '', name: '', schedule: '0 6 * * *', steps, ...more };
 };
 

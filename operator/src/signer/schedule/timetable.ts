@@ -111,11 +111,14 @@ export const timingProblem = (timing: Timing): ScsError | undefined => {
   );
 };
 
-/** The start of the period after the last signature's. A time that has passed means that a run is due. */
+/**
+ * The start of the period after the present run's. A time that has passed means that a run is due. The first step fixes
+ * `current_date`, so counting from a later one would leave that step's period without an answer of its own.
+ */
 export const nextRunOf = (record: QuestionRecord, nowMs: number): number | undefined => {
   const { steps, rescheduled } = record;
   const timetable = timetableOf(record);
-  const signedAtMs = steps.at(-1)?.signedAtMs ?? nowMs;
+  const signedAtMs = steps[0]?.signedAtMs ?? nowMs;
   // A change that seems to lie ahead was seen by a wrong clock.
   const isPending = rescheduled && rescheduled.atMs <= nowMs && signedAtMs < rescheduled.nextRunMs;
   return timetable && (isPending ? rescheduled.nextRunMs : timetable.next(signedAtMs));
@@ -141,7 +144,7 @@ const firstRunMs = ({ next }: Timetable, signedAtMs: number, formerMs: number | 
 export const withTiming = (record: QuestionRecord, timing: Timing, nowMs: number): QuestionRecord => {
   const changed = { ...record, ...timing };
   const timetable = timetableOf(timing);
-  const signedAtMs = record.steps.at(-1)?.signedAtMs;
+  const signedAtMs = record.steps[0]?.signedAtMs;
   if (signedAtMs !== undefined && timingProblem(timing)) return record;
   if (!timetable || signedAtMs === undefined || timetable.key === timetableOf(record)?.key) return changed;
   const nextRunMs = firstRunMs(timetable, signedAtMs, nextRunOf(record, nowMs), nowMs);

@@ -8,6 +8,7 @@ import { DAY_MS } from '@scs/protocol/core';
 import { ApiError } from '../../kube/errors.ts';
 import { seeded } from '@scs/runtime/testing/random.ts';
 import type { AppliedTask } from '../applied-task.ts';
+import type { Step } from '../records.ts';
 import { aSignedTask, WHOLE, type OUTAGE, type RUNNING } from './fake-masters.ts';
 import { SHORT, TestSigner } from './test-signer.ts';
 
@@ -128,6 +129,11 @@ export class History {
   checkPayments(): void {
     const { admitted, certified } = this.masters;
     for (const { task } of admitted) assert.include(this.listed, versionOf(task), 'a listed user asked');
+    // A sum's answer belongs to the day of its bounds, which has fixed its `current_date`.
+    const firstOfRun = (step: Step, task: AppliedTask): Step => {
+      const steps = this.#runsOf(task).map((one) => one.step);
+      return steps.slice(0, steps.indexOf(step) + 1).findLast(({ answers }) => !answers) ?? step;
+    };
     const paid = admitted
       .filter(({ step }) => !certified.get(step.name)?.isFree)
       .map(({ step, task }) => ({
@@ -135,18 +141,19 @@ export class History {
         isFirstStep: !step.answers || !questionOf(task).includes('sum('),
         isScheduled: task.spec['schedule'] !== undefined,
         atMs: this.#signedAt.get(step.signature)!,
+        runDay: dayOf(this.#signedAt.get(firstOfRun(step, task).signature)!),
         microRho: step.microRho!,
       }))
       .toSorted((a, b) => a.atMs - b.atMs);
     const total = (some: typeof paid): number => some.reduce((sum, { microRho }) => sum + microRho, 0);
-    for (const [index, { key, isScheduled, isFirstStep, atMs }] of paid.entries()) {
+    for (const [index, { key, isScheduled, isFirstStep, atMs, runDay }] of paid.entries()) {
       const earlier = paid.slice(0, index);
-      const same = earlier.filter((one) => one.key === key && (!isScheduled || dayOf(one.atMs) === dayOf(atMs)));
+      const same = earlier.filter((one) => one.key === key && (!isScheduled || one.runDay === runDay));
       // A run that a schedule began is finished even if the schedule is removed.
       const wasBegun =
         !isScheduled && admitted.some(({ task }) => key.startsWith(questionOf(task)) && task.spec['schedule']);
       assert.deepEqual(
-        same.filter((one) => !wasBegun || dayOf(one.atMs) === dayOf(atMs)),
+        same.filter((one) => !wasBegun || one.runDay === runDay),
         [],
         'nothing is paid twice',
       );
