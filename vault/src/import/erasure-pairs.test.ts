@@ -128,7 +128,80 @@ test('a restore gives an erased code neither the grant nor the account of its ot
   await volume.store.erase('Gh4', 'subject');
   await volume.store.consent({ subject: 'gh4', usage: 'marketing', state: 'granted', time: 1 });
   await volume.put('sales/1.csv', purchasesOf(['Gh4', 'gh4', 'GH4']));
-  expect([await vault.after(1), ...(await shown())]).toEqual(['Serving', ['GH4', 'gh4'], 0n, 1n]);
+  expect([await vault.after(1), ...(await shown())]).toEqual(['Serving', ['gh4'], 0n, 1n]);
   await vault.reopen('restore');
-  expect([await vault.after(1), ...(await shown())]).toEqual(['Serving', ['GH4', 'gh4'], 0n, 1n]);
+  expect([await vault.after(1), ...(await shown())]).toEqual(['Serving', ['gh4'], 0n, 1n]);
+});
+
+test.each(['restart', 'restore'] as const)(
+  "a file's grant for an erased code is hers, and not her twin's, after a %s",
+  async (how) => {
+    const vault = await aLoadingVault({ ...SALES, grant: undefined, basis: undefined }, { ...CHANGES, whole: true });
+    const { volume } = vault;
+    const fileGrants = async (...names: string[]): Promise<void> => {
+      vault.pass(24);
+      const rows = names.map((name) => `${name},granted,${new Date().toISOString()},`);
+      await volume.put(CHANGES.path, [CHANGES_HEADER, ...rows]);
+      await vault.after(1);
+    };
+    await volume.put('sales/1.csv', purchasesOf(['ann']));
+    await fileGrants('ann');
+    await volume.store.erase('Gh4', 'operator');
+    await volume.store.consent({ subject: 'gh4', usage: 'personal', state: 'granted', time: 1 });
+    await vault.reopen(how);
+    await fileGrants('ann', 'GH4');
+    await fileGrants('ann', 'Gh4');
+    await volume.put('sales/2.csv', purchasesOf(['Gh4', 'gh4']));
+    expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['Gh4', 'ann']]);
+  },
+);
+
+test.each(['restart', 'restore'] as const)(
+  'a code that returns after its twin gets no legal basis, after a %s',
+  async (how) => {
+    const vault = await aLoadingVault(SALES);
+    const { volume } = vault;
+    const grant = (subject: string) => volume.store.consent({ subject, usage: 'personal', state: 'granted', time: 1 });
+    await volume.store.erase('Gh4', 'subject');
+    await grant('gh4');
+    await grant('Gh4');
+    await vault.reopen(how);
+    await volume.put('sales/1.csv', purchasesOf(['Gh4', 'gh4', 'ann']));
+    expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann']]);
+    for (const name of ['Gh4', 'gh4']) {
+      const [personal, marketing] = (await readSubjectConsents(volume.store, name)).consents;
+      const [records] = await readSubjectRecords(volume.store, name, 1);
+      expect([personal?.granted, marketing?.reason, records?.total]).toEqual([true, 'erased', 1n]);
+    }
+  },
+);
+
+test.each([
+  ['has records', true],
+  ['has none', false],
+])('an erased code that %s returns to its own account, beside a twin that came first', async (_, hasRecords) => {
+  const vault = await aLoadingVault(SALES);
+  const { volume } = vault;
+  const grant = (subject: string, usage: 'marketing' | 'personal') =>
+    volume.store.consent({ subject, usage, state: 'granted', time: 1 });
+  await volume.put('sales/1.csv', purchasesOf(hasRecords ? ['Gh4', 'gh4'] : ['gh4']));
+  await vault.after(0);
+  await grant('gh4', 'personal');
+  await volume.store.erase('Gh4', 'subject');
+  await volume.store.consent({ subject: 'gh4', usage: 'marketing', state: 'revoked', time: 1 });
+  await grant('Gh4', 'marketing');
+  await volume.put('sales/2.csv', purchasesOf(['Gh4', 'gh4', 'Gh4']));
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['Gh4']]);
+  await vault.reopen('restore');
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['Gh4']]);
+});
+
+test("of two erased letter cases, one's grant leaves the other erased", async () => {
+  const vault = await aLoadingVault(SALES);
+  const { volume } = vault;
+  for (const name of ['Gh4', 'gh4']) await volume.store.erase(name, 'subject');
+  await volume.store.consent({ subject: 'gh4', usage: 'marketing', state: 'granted', time: 1 });
+  await vault.reopen('restore');
+  await volume.put('sales/1.csv', purchasesOf(['Gh4', 'gh4', 'GH4']));
+  expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['gh4']]);
 });

@@ -12,7 +12,7 @@ import type { AccountRange } from '../../store/subjects/accounts.ts';
 import { addConsents, addedConsents, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { unnamedMatchesSql } from '../../store/subjects/aliases.ts';
 import { isAnyErased, LAST_ERASURES, STILL_ERASED } from '../../store/subjects/erasures.ts';
-import { enrol } from '../../store/subjects/people.ts';
+import { enrol, IS_TWIN_OF_ERASED } from '../../store/subjects/people.ts';
 import { namingOf } from '../../store/subjects/spellings.ts';
 import { findCarriedRevocations } from '../../store/subjects/twins.ts';
 import { idleConsentNotes, lostRevocationNotes } from './consent-notes.ts';
@@ -111,6 +111,7 @@ const lacksOwnTimeSql = async ({ sql, staged: { datedByFile } }: ImportStep): Pr
  * - any decision from before the person's last erasure;
  * - an erased person's grant that only its file or folder dates, because an export that has not heard
  *   of the erasure gets a new date every night;
+ * - a grant under another letter case of an erased code, which may be another person's;
  * - a grant that the person has revoked herself, which includes her own erasure.
  */
 const dropOverruled = async (step: ImportStep): Promise<readonly UnmatchedCount[]> => {
@@ -118,7 +119,8 @@ const dropOverruled = async (step: ImportStep): Promise<readonly UnmatchedCount[
   const mayOverrule = (await isAnyErased(sql)) || (await sql.hasRows('own_revocations'));
   if (!mayOverrule) return [];
   const isRevoked = 'EXISTS (FROM own_revocations r WHERE r.id = e.id AND r.usage = s.usage)';
-  const staysErased = `${await lacksOwnTimeSql(step)} OR (${isRevoked} AND e.id IN ${STILL_ERASED})`;
+  const isOfTwin = `s.written IN (SELECT written FROM people WHERE ${IS_TWIN_OF_ERASED})`;
+  const staysErased = `${await lacksOwnTimeSql(step)} OR ${isOfTwin} OR (${isRevoked} AND e.id IN ${STILL_ERASED})`;
   const erased = `${LAST_ERASURES} e WHERE (s.time <= e.time OR (s.granted AND (${staysErased})))`;
   const erasedCounts = await dropDecisions(sql, erased, columnOf(staged, 'time'), 'Erased');
   const revoked = 'own_revocations e WHERE s.granted AND s.usage = e.usage';

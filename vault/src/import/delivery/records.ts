@@ -22,7 +22,6 @@ import { insertRecords } from '../../store/records.ts';
 import { accountReferences, NO_ACCOUNTS, type AccountRange } from '../../store/subjects/accounts.ts';
 import { erasedForSql, isAnyErased } from '../../store/subjects/erasures.ts';
 import { enrol, IS_TWIN_OF_ERASED, subjectPartitions } from '../../store/subjects/people.ts';
-import { CASELESS } from '../../store/subjects/spellings.ts';
 import { nameExpressionsOf } from './same-people.ts';
 import { keepFormerDigests } from '../legacy/former-digests.ts';
 import type { Loaded } from './import-request.ts';
@@ -47,8 +46,7 @@ export interface RecordFile extends Pick<ImportFile, 'format'> {
 const leaveOutErased = async ({ sql, seen, staged }: RecordStep): Promise<readonly UnmatchedCount[]> => {
   if (!(await isAnyErased(sql))) return [];
   // A grant under `ab1` may be another person's, so it does not end the erasure of `AB1`.
-  const isErasedCode = `NOT ${CASELESS} AND ${IS_TWIN_OF_ERASED}`;
-  return leaveOut(sql, staged, `(id IN ${await erasedForSql(sql, seen)} OR (${isErasedCode}))`, 'Erased');
+  return leaveOut(sql, staged, `(id IN ${await erasedForSql(sql, seen)} OR (${IS_TWIN_OF_ERASED}))`, 'Erased');
 };
 /**
  * Gives ID 0, which has no records, to the unknown or nameless people whose rows only delete. They

@@ -1,9 +1,8 @@
 /** Erases a person from each table, as `tables.ts` declares (rule C4). */
-import { consentKinds } from '@scs/protocol/resources';
 import { guessSubjectKind, normalizeName, normalizeSubject } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
 import { ANY_CASE, namingOf, normalFormOf } from '../subjects/spellings.ts';
-import { recordErasure } from '../subjects/erasures.ts';
+import { recordErasure, revokeForErasure, type Eraser } from '../subjects/erasures.ts';
 import { appendJournal } from '../journaling/table.ts';
 import { keysOwnedBy } from '../links/key-owners.ts';
 import { lastUploadsOf, recordErasedUploads } from '../receipts/erased-uploads.ts';
@@ -13,17 +12,6 @@ import { awaitErasure } from '../subjects/awaited-erasures.ts';
 import { enrolOne, recallName } from '../subjects/subjects.ts';
 import { accountsReachedBy, hadRecords } from '../subjects/twins.ts';
 import { declaredTables, tablesOfDomains } from './tables.ts';
-
-/** The person herself, or the Vault's owner. */
-export type Eraser = 'subject' | 'operator';
-
-/** A person's own erasure also revokes everything, so that only her own grant can undo it. */
-export const revokeForErasure = async (sql: Sql, id: bigint, by: Eraser): Promise<void> => {
-  if (by === 'operator') return;
-  await sql.run(
-    `INSERT INTO own_revocations SELECT ${id}, unnest(['${consentKinds.join("', '")}']) EXCEPT FROM own_revocations WHERE id = ${id}`,
-  );
-};
 
 /**
  * Erases a subject's records, consents and identity (C4). The account and its ledger remain under

@@ -109,7 +109,10 @@ const tryToRecord = async (
   }
 
   // The name reached no account, so the subject is enrolled first.
-  const { id, accounts } = await enrolOne(sql, entry.subject, subjectKey);
+  const { id, accounts } = await enrolOne(sql, entry.subject, subjectKey, (erasure) => {
+    journal('erase', erasure);
+    return Promise.resolve(cache.head.sequence);
+  });
   await writeDecision(transaction, await decisionOf(sql, id, entry), accounts);
   for await (const alias of updateAliases(sql, subjectKey, `FROM ${WITHOUT_ALIAS} WHERE id = ${id}`))
     journal('aliases', alias);

@@ -4,6 +4,7 @@
  * - The person stays erased until a grant counts for her, and no file stores records of her until then.
  * - After that return, only the files that the Vault first sees later store records of her.
  */
+import { consentKinds } from '@scs/protocol/resources';
 import type { Sql } from '../database/database.ts';
 
 /** Identifies a file of records by its content. */
@@ -29,6 +30,17 @@ export const noteReturns = (sql: Sql, which: string): Promise<void> =>
 /** `sequence` identifies the journal entry, and `time` is in milliseconds. */
 export const recordErasure = (sql: Sql, id: bigint, sequence: bigint, time: bigint): Promise<void> =>
   sql.run(`INSERT INTO erasures SELECT ${id}, ${sequence}, ${time}, coalesce(max(id), 0) FROM reservations`);
+
+/** The person herself, or the Vault's owner. */
+export type Eraser = 'subject' | 'operator';
+
+/** A person's own erasure also revokes everything, so that only her own grant can undo it. */
+export const revokeForErasure = async (sql: Sql, id: bigint, by: Eraser): Promise<void> => {
+  if (by === 'operator') return;
+  await sql.run(
+    `INSERT INTO own_revocations SELECT ${id}, unnest(['${consentKinds.join("', '")}']) EXCEPT FROM own_revocations WHERE id = ${id}`,
+  );
+};
 
 export const isAnyErased = (sql: Sql): Promise<boolean> => sql.hasRows('erasures');
 

@@ -102,21 +102,22 @@ const matchAliases = async (sql: Sql, { subjectKey, kind }: Matching): Promise<v
 
 /** Selects the accounts that were erased, and have a name again. */
 const RENAMED_ERASED = '(FROM subjects SEMI JOIN erasures USING (id))';
-/** Holds for a row of `people` that leads to an erased account whose name has another letter case. */
-export const IS_TWIN_OF_ERASED = `(EXISTS (FROM ${RENAMED_ERASED} e
+/** Holds for a code in `people` that leads to an erased account whose name has another letter case. */
+export const IS_TWIN_OF_ERASED = `NOT ${CASELESS} AND (EXISTS (FROM ${RENAMED_ERASED} e
   WHERE e.id = people.id AND lower(e.subject) = lower(people.name) AND e.subject <> people.name)
   OR (people.spelling IS NULL AND EXISTS (FROM nameless n SEMI JOIN erasures USING (id) WHERE n.id = people.id)))`;
 
 /**
  * Adds to `known` the erased accounts whose names come back in another letter case. That goes on after
  * a return, or the other spelling would get a new account that knows nothing of the erasure.
+ * A code gets no `spelling`, so it never names the account: each would then get the other's grants.
  */
 const matchErasedCase = async (sql: Sql, { subjectKey }: Matching): Promise<void> => {
   if (!(await isAnyErased(sql))) return;
   const folded = `if(${CASELESS}, '', '${ANY_CASE}') || lower(name)`;
   const unknown = `(FROM ${NORMALIZED} ANTI JOIN known USING (written))`;
   await sql.run(
-    `INSERT INTO known SELECT written, name, ${RANK.other}, id FROM ${unknown}
+    `INSERT INTO known SELECT written, if(${CASELESS}, name, NULL), ${RANK.other}, id FROM ${unknown}
        JOIN (FROM nameless SEMI JOIN erasures USING (id)) ON hash = ${subjectHashSql(folded)}`,
     { subjectKey },
   );

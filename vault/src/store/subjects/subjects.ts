@@ -3,9 +3,10 @@
  * erased.
  */
 import type { Sql } from '../database/database.ts';
+import { appendJournal } from '../journaling/table.ts';
 import { accountHashes, type NewAccounts } from './accounts.ts';
 import { isAnyUnnamed, unnamedMatchesSql } from './aliases.ts';
-import { STILL_ERASED } from './erasures.ts';
+import { LAST_ERASURES, recordErasure, revokeForErasure, STILL_ERASED } from './erasures.ts';
 import { enrol, identify, IS_TWIN_OF_ERASED } from './people.ts';
 import { CASELESS, nameCodeSql, namesakesOf, namingOf, normalFormOf } from './spellings.ts';
 
@@ -58,21 +59,35 @@ export const erasedAccountOf = async (sql: Sql, subject: string, subjectKey: str
   return row?.['id'] as bigint | undefined;
 };
 
-/** Enrols one subject. A known subject costs only a lookup. */
+/**
+ * Enrols one subject. A known subject costs only a lookup. An erased code's twin may be another person, so it gets
+ * an account of its own. It may also be the same person, so that account begins as erased, and no basis covers it.
+ * `journalErasure` adds that entry to the journal, and returns its sequence.
+ */
 export const enrolOne = async (
   sql: Sql,
   subject: string,
   subjectKey: string,
+  journalErasure = async (entry: object): Promise<bigint> => (await appendJournal(sql, 'erase', entry)).sequence,
 ): Promise<{ readonly id: bigint; readonly accounts: NewAccounts }> => {
   const known = (await namesakesOf(sql, subject)).own[0]?.id;
   if (known !== undefined) return { id: known, accounts: { first: known, hashes: '' } };
   await sql.run('CREATE OR REPLACE TEMP TABLE newcomer AS SELECT $subject AS written', { subject });
   await identify(sql, 'newcomer', subjectKey);
-  // `subjectId` would not find that account under this code, so her page could not show it.
-  await sql.run(`UPDATE people SET id = NULL WHERE NOT ${CASELESS} AND ${IS_TWIN_OF_ERASED}`);
+  const [erasure] = await sql.rows(
+    `SELECT time, id IN (SELECT id FROM own_revocations) AS is_own FROM ${LAST_ERASURES}
+       WHERE id IN (SELECT id FROM people WHERE ${IS_TWIN_OF_ERASED})`,
+  );
+  if (erasure) await sql.run('UPDATE people SET id = NULL');
   const range = await enrol(sql, subjectKey);
   const accounts = { first: range.first, hashes: await accountHashes(sql, range) };
   const id = await sql.bigint('SELECT id FROM people');
   await sql.dropTables('newcomer', 'people');
-  return { id, accounts };
+  if (!erasure) return { id, accounts };
+
+  const time = erasure['time'] as bigint;
+  const by = erasure['is_own'] === true ? 'subject' : 'operator';
+  await revokeForErasure(sql, id, by);
+  await recordErasure(sql, id, await journalErasure({ account: id, time, by, accounts }), time);
+  return { id, accounts: { first: id, hashes: '' } };
 };
