@@ -1,4 +1,5 @@
 /** Finds the masters' pods, and reads their metrics. */
+import { brokenLinks, linkTableOf } from '@scs/runtime';
 import { ScsError } from '@scs/client/core';
 import type { KubeAccess } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
@@ -33,13 +34,15 @@ const mastersIn = async (
   // An enforced NetworkPolicy drops the calls or refuses them, except on the API server's own node.
   if (firstProblem && problems.length === answers.length && problems.every(({ code }) => code === 'ClusterUnreachable'))
     return new ScsError(firstProblem.code, `${firstProblem.message} ${POLICY_ADVICE}`);
-  if (firstProblem) err(POLICY_ADVICE);
   if (answers.every((answer) => answer === undefined))
     return new ScsError(
       'NotFound',
       `There are no masters in namespace ${namespace}. Where they are, say with -n NAMESPACE.`,
     );
   const group = answers.map((answer) => (typeof answer === 'string' ? parseMetrics(answer) : undefined));
+  // A master that its peers can't hear either is down, and the advice would lead away from the cause.
+  const unheard = brokenLinks(linkTableOf(group.map((metrics) => metrics?.keys() ?? []))).map(({ to }) => to);
+  if (answers.some((answer, index) => answer instanceof ScsError && !unheard.includes(index))) err(POLICY_ADVICE);
   for (const [index, answer] of answers.entries()) {
     if (typeof answer === 'string' || isRemote(group, index)) continue;
     err(`master ${index}: ${answer?.message ?? `there is no pod scs-master-${index}-0 in namespace ${namespace}.`}`);

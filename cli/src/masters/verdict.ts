@@ -1,5 +1,5 @@
 /** Says whether the group can decide, and whether it can lose a master (rules N1, N7). */
-import { areOthersLinked, type MasterLink } from '@scs/runtime';
+import { areOthersLinked, HEARD, type MasterLink } from '@scs/runtime';
 
 export const AWAY = 'MasterAway';
 
@@ -23,8 +23,15 @@ const uncheckedNote = (masters: Masters, links: readonly MasterLink[]): string =
   return ` This is judged as in release 9, because ${subject} no links.`;
 };
 
+/** A NetworkPolicy can keep the API server from a master that works. */
+const isOnlyOutOfSight = ({ master, condition }: JudgedMaster, links: readonly MasterLink[]): boolean =>
+  condition === AWAY && links.filter(({ to, state }) => to === master && state === HEARD).length === 2;
+
 /** Judges a group in which some two masters take part and hear each other. */
-const whileDeciding = (masters: Masters, needed: Masters): string => {
+const whileDeciding = (masters: Masters, needed: Masters, links: readonly MasterLink[]): string => {
+  const unseen = masters.find((one) => !one.remote && isOnlyOutOfSight(one, links));
+  if (unseen)
+    return `Master ${unseen.master} does not answer here, but the others hear it. It is not known whether the group can lose one.`;
   if (!masters.every(isFine)) return 'Two of three take part: one more lost, and nothing is decided.';
   if (needed.length === 0) return 'One of three may fail.';
   return `Not all masters hear each other: without master ${numbersOf(needed).join(' or ')}, nothing is decided.`;
@@ -53,5 +60,5 @@ export const verdictOn = (masters: Masters, links: readonly MasterLink[]): strin
     masters.every((other) => other.master === master || isFine(other)) && areOthersLinked(links, master);
   const needed = masters.filter((master) => !doOthersGoOn(master));
   if (needed.length === masters.length) return withoutPair(masters);
-  return `${whileDeciding(masters, needed)}${uncheckedNote(masters, links)}`;
+  return `${whileDeciding(masters, needed, links)}${uncheckedNote(masters, links)}`;
 };

@@ -67,6 +67,16 @@ test("masters on other nodes than the API server's may be behind a NetworkPolicy
   expect(err).toContain('networkPolicy.apiServerFrom');
   expect(out).not.toContain('read-only');
 });
+test.each([
+  ['heard', 'Master 1 does not answer here, but the others hear it.', true],
+  ['refused', 'Two of three take part', false],
+])('a silent master whose peers report it as %s', async (state, verdict, isPolicyNamed) => {
+  const links = [0, 2].map((from) => `scs_master_link{from="${from}",to="1",state="${state}"} 1\n`);
+  const peer = { body: `scs_log_height 12\n${links.join('')}` };
+  const { out, err } = await masters({ scs: (pod) => (pod === 'scs-master-1-0' ? 'hang up' : peer) });
+  expect(out).toContain(verdict);
+  expect(err.includes('networkPolicy.apiServerFrom')).toBe(isPolicyNamed);
+});
 test('an API server that does not answer is named, not the group', async () => {
   const { code, out, err } = await masters({ scs: () => 'hang up', retail: () => 'hang up' });
   expect([code, out, err]).toEqual([1, '', expect.stringContaining('(ClusterUnreachable)')]);
