@@ -1,5 +1,9 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { testApiServer } from '@scs/client/testing/api-server.ts';
 import { replacementCommand } from '@scs/protocol/testing/governance/replacement.ts';
 import { printApproval } from '../../governance/approval.ts';
 import { symphony } from '../../testing/cli.ts';
@@ -37,3 +41,20 @@ test.each([
 ])('propose %j is refused before anything is sent', async (options, sentence) =>
   expect((await dryRun(options)).err).toContain(sentence),
 );
+
+test.each([
+  ['open', ''],
+  ['enacted', expect.stringContaining('Proposal p was made before, and is enacted.')],
+])('propose says whether a proposal that the masters show as %s is an earlier one', async (state, warning) => {
+  const stored = {
+    metadata: { name: 'p', generation: 1, creationTimestamp: '2026-01-01T00:00:00Z' },
+    spec: { reason: 'Why', change: { kind: 'replenish', usage: 'marketing' } },
+    status: { observedGeneration: 1, state, message: '', difference: [], tally: '', votes: [], uncounted: [] },
+  };
+  await using server = await testApiServer(() => ({ body: stored }));
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-propose-'));
+  const kubeconfig = join(folder.path, 'kubeconfig');
+  writeFileSync(kubeconfig, server.kubeconfig);
+  const run = await symphony(['propose', 'p', '--reason=Why', '--replenish=marketing', '--kubeconfig', kubeconfig]);
+  expect(run).toMatchObject({ code: 0, err: warning });
+});

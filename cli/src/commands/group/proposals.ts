@@ -97,6 +97,11 @@ have voted yes, it applies at the end of the epoch. A change of one member's hom
     const opened = await openProposal(invocation, proposal).catch(async (error: unknown) => {
       throw await withFaultsOfFile(error, checkFile);
     });
+    // The masters remember a proposal after its object is deleted, and its old success would pass for a new one.
+    if (opened.status.state !== 'open')
+      invocation.err(
+        `Proposal ${name} was made before, and is ${opened.status.state}. To make its change again, use another name.`,
+      );
     printProposal(invocation, castVote ? await castVote(proposal, true) : opened);
   },
 });
