@@ -253,7 +253,7 @@ const replyCodeOf = (reply: object): string => (isMessage(reply, ReleaseReplySch
 const addVaultService = (server: Server, options: ServerOptions, refusalOf: CallerCheck): void => {
   const recordCall = (method: string, code: string): void => {
     options.onCall?.(method, code);
-    if (code !== 'OK' && method !== 'Health') options.log.info({ vault: options.store.vault, method, code }, 'refused');
+    if (code !== 'OK' && method !== 'Health') options.log.info({ method, code }, 'refused');
   };
   const streaming =
     <Request, Reply>(method: string, limit: ConcurrencyLimit, work: (request: Request) => Promise<Streamed<Reply>>) =>

@@ -61,10 +61,7 @@ export const decideAnswer = async (
 ): Promise<ReservationAnswer | undefined> => {
   const { store, log } = context;
   if (partOf(record, store.vault)!.key !== store.keys.publicKey) {
-    log.error(
-      { task: record.uid, vault: store.vault },
-      'the task asks this Vault by another key: was its volume replaced?',
-    );
+    log.error({ task: record.uid }, 'the task asks this Vault by another key: was its volume replaced?');
     return undefined;
   }
   const refused = await firstRefusal(record, context);

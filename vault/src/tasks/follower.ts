@@ -107,7 +107,7 @@ export class TaskFollower {
   }
 
   async #answer(record: TaskRecord): Promise<void> {
-    const { store, log, onDone, pace } = this.#options;
+    const { log, onDone, pace } = this.#options;
     pace?.begin(`answer/${record.uid}`);
     const answer = await decideAnswer(record, this.#options);
     if (!answer) return;
@@ -115,7 +115,7 @@ export class TaskFollower {
     await pace?.waitUntilDue(`answer/${record.uid}`);
     const reply = await sendAnswer(this.#options, record.uid, answer);
     const outcome = answer.kind === 'reserved' ? 'reserved' : answer.code;
-    const fields = { task: record.uid, vault: store.vault, answer: outcome };
+    const fields = { task: record.uid, answer: outcome };
     if (!reply.ok && reply.code !== 'AlreadyDecided')
       return log.warn({ ...fields, code: reply.code }, 'the masters did not take the answer');
     onDone?.(outcome);
@@ -207,10 +207,7 @@ export class TaskFollower {
       await work();
       return true;
     } catch (error) {
-      this.#options.log.warn(
-        { vault: this.#options.store.vault, what, code: errorCode(error) },
-        'not done; trying again',
-      );
+      this.#options.log.warn({ what, code: errorCode(error) }, 'not done; trying again');
       return false;
     }
   }

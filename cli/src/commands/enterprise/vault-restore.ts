@@ -126,8 +126,7 @@ const restoredLines = (name: string, id: string, { conditions = [] }: VaultStatu
   id === NO_BACKUP
     ? `Vault ${name} is restored from its journal, with its keys and every consent, revocation, erasure and charge.`
     : `Vault ${name} is restored from backup ${id}, with every later consent, revocation, erasure and charge.`,
-  conditions.find(({ type }) => type === 'RecordsComplete')?.message ??
-    'It reports no missing import. A Vault before release 0.8.0 reports none: import again what came after its backup.',
+  conditions.find(({ type }) => type === 'RecordsComplete')?.message ?? 'It reports no missing import.',
 ];
 
 const LOSS_WITH_BACKUP = {
