@@ -96,6 +96,10 @@ describe.concurrent('a pod', () => {
     expect(await kubectl('get', '--raw', '/api/v1/namespaces/default/pods/echo:8080/proxy/')).toBe('echo');
   });
 
+  test('takes a long argument through exec, as a kubelet does', async () => {
+    expect(await evaluate('echo', `console.log('${'x'.repeat(100_000)}'.length)`)).toBe('100000\n');
+  });
+
   test.each([
     [['exec', 'echo', '--', 'node', '-e', 'console.error("why"); process.exit(7)'], 7, 'why'],
     [['exec', 'echo', '--', 'node', '-e', 'net.createServer().listen(8080)'], 1, 'EADDRINUSE'],

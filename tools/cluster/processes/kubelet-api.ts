@@ -12,6 +12,9 @@ import { serveLog } from './logs.ts';
 import type { Pod } from './pod.ts';
 import { serveExec, servePortForward } from './streaming.ts';
 
+/** A kubelet's limit. The command of `kubectl exec` is in the URL, and Node's 16 KiB would refuse a long one. */
+const MAX_HEADER_BYTES = 2 ** 20;
+
 type FindPod = (namespace: string, name: string) => Pod | undefined;
 
 interface Target {
@@ -68,7 +71,8 @@ export const serveKubeletApi = async (
   authority: string,
   findPod: FindPod,
 ): Promise<void> => {
-  const server = createHttpsServer({ cert: own.certificate, key: own.key, ca: authority, requestCert: true });
+  const tls = { cert: own.certificate, key: own.key, ca: authority, requestCert: true };
+  const server = createHttpsServer({ ...tls, maxHeaderSize: MAX_HEADER_BYTES });
   server.on('request', (request, response) => void answer(request, response, findPod));
   server.on('upgrade', (request, socket) => upgrade(request, socket, findPod));
   await once(server.listen(join(network, `${NODE_ADDRESS}:${KUBELET_PORT}`)), 'listening');
