@@ -15,11 +15,20 @@
     'remaining left',
     'cost price fee',
     'slow stuck hang pending',
-    'schedule cron recurring',
+    'schedule cron recurring night nightly daily',
+    'update refresh',
+    'table dataset',
+    'dummy fake synthetic',
+    'history past previous',
+    'again rerun repeat',
+    'keep kept retention',
+    'down offline outage unreachable',
+    'disk volume storage',
+    'option setting',
     'import load upload ingest',
     'upgrade update',
     'restore recover recovery',
-    'revoke withdraw revocation',
+    'revoke withdraw withdrew revocation',
     'cancel stop abort',
     'reject refuse deny',
     'noise noisy accuracy',
@@ -30,8 +39,8 @@
   const SYNONYM_WEIGHT = 0.45;
   /** The reader may not have finished the last word. */
   const COMPLETION_WEIGHT = 0.3;
-  /** Breadcrumbs hold the page's title and the heading, so a heading counts twice. */
-  const FIELD_WEIGHTS = { title: 1, breadcrumbs: 0.7, body: 1 };
+  /** Breadcrumbs hold the page's title and the heading, so a heading counts in both. */
+  const FIELD_WEIGHTS = { title: 2, breadcrumbs: 0.7, body: 1 };
   /** By the navigation's entry that holds the section. A guide comes before a design's reasons. */
   const ENTRY_WEIGHTS = new Map([
     ['The manual', 0.5],
@@ -42,6 +51,9 @@
     ['Older releases', 0.6],
     ['Other pages', 0.6],
   ]);
+  /** These sections only link to others, whose words they repeat. */
+  const LINK_LISTS = new Set(['Next', 'In the reference', 'Other tasks']);
+  const LINK_LIST_WEIGHT = 0.5;
   /** A section with the question's words side by side, as in "SQL Server", gains up to this share. */
   const PHRASE_BONUS = 0.6;
   /** Stemming a section's text is slow, so only the best hits are searched for phrases. */
@@ -91,6 +103,11 @@
     return pairs.filter((pair) => text.includes(pair)).length / Math.max(pairs.length, 1);
   };
 
+  const weightOf = ({ title, breadcrumbs }) => {
+    const [entry] = breadcrumbs.split(' » ');
+    return (ENTRY_WEIGHTS.get(entry) ?? 1) * (LINK_LISTS.has(title) ? LINK_LIST_WEIGHT : 1);
+  };
+
   const bestFirst = (hits) => hits.toSorted((one, other) => other.score - one.score);
 
   elasticlunr.Index.prototype.search = function search(question) {
@@ -105,8 +122,7 @@
     }
     const hits = [...sections].map(([ref, { sum, words }]) => {
       const doc = this.documentStore.getDoc(ref);
-      const [entry] = doc.breadcrumbs.split(' » ');
-      return { ref, doc, score: sum * words * (ENTRY_WEIGHTS.get(entry) ?? 1) };
+      return { ref, doc, score: sum * Math.sqrt(words) * weightOf(doc) };
     });
     for (const hit of bestFirst(hits).slice(0, PHRASE_HITS))
       hit.score *= 1 + PHRASE_BONUS * phraseShare(this, stems, hit.doc);
