@@ -119,7 +119,7 @@ const atOwner = (lastHeartbeatTime: string): Promise<CliRun> => {
 
 test.each([
   ['backups.md', 'Backup of a Vault', 'The last backup', '2026-01-01T11:59:30Z'],
-  ['repair.md', 'A Vault is down', 'AgentStopped', '2026-01-01T11:40:00Z'],
+  ['repair.md', 'A Vault is down, or a site is offline', 'AgentStopped', '2026-01-01T11:40:00Z'],
 ])('%s shows under "%s" what doctor says of a Vault', async (page, heading, words, heartbeat) =>
   expectShown(page, heading, words, await atOwner(heartbeat)),
 );
