@@ -49,6 +49,7 @@ const demoPurchases = (folder: string): Promise<{ catalogue: Catalogue; file: st
 
 type Row = StatementResult['rows'][number];
 const cellOf = ([age, department]: Row): string => `${age!.text} / ${department!.text}`;
+const isFaint = (row: Row): boolean => row.some((value) => value.isFaint);
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 
 /**
@@ -80,7 +81,8 @@ interface Question {
 
 interface Run {
   readonly verdicts: readonly Verdict[];
-  readonly shownCells: readonly string[];
+  readonly unmarkedCells: readonly string[];
+  readonly faintCells: readonly string[];
   readonly numbers: readonly Compared[];
 }
 
@@ -99,18 +101,22 @@ const figuresOf = (runs: readonly Run[], { trueTop, households }: Question): str
   const verdicts = runs.flatMap((run) => run.verdicts);
   const shareOf = (verdict: Verdict): number => verdicts.filter((one) => one === verdict).length / verdicts.length;
 
-  const shownCells = runs.flatMap((run) => run.shownCells);
+  const unmarkedCells = runs.flatMap((run) => run.unmarkedCells);
+  const faintCells = runs.flatMap((run) => run.faintCells);
   const firstPlaces = trueTop.rows.filter((row) => row[PLACE_COLUMN]!.text === '1').map(cellOf);
   const crowded = firstPlaces.filter((cell) => households.get(cell)! >= MANY_HOUSEHOLDS);
-  const shownCrowded = shownCells.filter((cell) => crowded.includes(cell));
-  const shownSparse = shownCells.filter((cell) => (households.get(cell) ?? 0) <= FEW_HOUSEHOLDS);
+  const shownCrowded = unmarkedCells.filter((cell) => crowded.includes(cell));
+  const isSparse = (cell: string): boolean => (households.get(cell) ?? 0) <= FEW_HOUSEHOLDS;
+  const perRun = (cells: readonly string[]): string => (cells.length / runs.length).toFixed(2);
   return [
     percent(soundRuns.length / runs.length),
     percent(shareOf('found')),
     percent(shareOf('uncertain')),
     percent(shareOf('absent')),
     percent(shownCrowded.length / crowded.length / runs.length),
-    (shownSparse.length / runs.length).toFixed(2),
+    perRun(unmarkedCells.filter(isSparse)),
+    perRun(faintCells),
+    perRun(faintCells.filter(isSparse)),
     percent(coverageOf(runs.flatMap((run) => run.numbers))),
   ];
 };
@@ -132,7 +138,8 @@ export const sqlBreakdowns = async (runs: number): Promise<BenchReport> => {
       const [top, table] = (await ask(preparation, group.runner({ seed: `${rho} ${run}` }), postgres)).statements;
       answered.push({
         verdicts: verdictsOf(top!.result, trueTop),
-        shownCells: table!.result.rows.map(cellOf),
+        unmarkedCells: table!.result.rows.filter((row) => !isFaint(row)).map(cellOf),
+        faintCells: table!.result.rows.filter(isFaint).map(cellOf),
         numbers: compared(table!.result, trueTable),
       });
     }
@@ -146,8 +153,10 @@ export const sqlBreakdowns = async (runs: number): Promise<BenchReport> => {
     'groups found',
     'called uncertain',
     'wholly suppressed',
-    `first places of ${MANY_HOUSEHOLDS} households shown`,
-    `cells of up to ${FEW_HOUSEHOLDS} shown in a run`,
+    `first places of ${MANY_HOUSEHOLDS} households unmarked`,
+    `unmarked cells of up to ${FEW_HOUSEHOLDS} in a run`,
+    'faint cells in a run',
+    `faint cells of up to ${FEW_HOUSEHOLDS}`,
     'coverage',
   ];
   return {
