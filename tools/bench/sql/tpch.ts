@@ -6,7 +6,7 @@ import { DuckDBInstance, version, type DuckDBConnection } from '@duckdb/node-api
 import { ScsError } from '@scs/client/errors';
 import { OTHER_KEY } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import { ask, type StatementResult } from '@scs/client/sql';
+import { ask, costOf, type StatementResult } from '@scs/client/sql';
 import { fileRecords, LocalGroup, productionPolicy, Trial, type TrialRecords } from '@scs/trial';
 import { digits, median, seconds } from '../figures.ts';
 import { installPythonPackages } from '../python.ts';
@@ -14,6 +14,8 @@ import type { BenchReport } from '../report.ts';
 
 export const VAULTS = ['north', 'south', 'west'];
 const TOLERANCE = 1e-6;
+/** In percent. Large Vaults have a lower default limit, and a coarse answer's warning advises up to this much. */
+const LARGER_BUDGET = 10;
 
 export type Rows = (string | null)[][];
 export const rowsOf = async (duckdb: DuckDBConnection, sql: string): Promise<Rows> =>
@@ -82,9 +84,16 @@ const verdictOn = (exact: StatementResult, truth: Rows): string => {
   return rows.length > truth.length ? 'has more rows' : 'equal';
 };
 
-const measure = async (records: TrialRecords, text: string, truth: Rows): Promise<string[]> => {
+interface Measured {
+  readonly verdict: string;
+  readonly spent: string;
+  readonly rows: string;
+  readonly error: string;
+}
+
+const measure = async (records: TrialRecords, text: string, truth: Rows, budget?: number): Promise<Measured> => {
   const postgres = await loadPostgres();
-  const { obstacle, preparation } = await new Trial(records).quote({ text, name: 'query' });
+  const { obstacle, preparation, quoteContext } = await new Trial(records).quote({ text, name: 'query' }, { budget });
   if (obstacle) throw obstacle;
   return records.withSnapshots(preparation.report, async (snapshots) => {
     const vaults = records.vaults().map(({ vault, tables: [domain = '', ...tables] }) => ({
@@ -94,18 +103,22 @@ const measure = async (records: TrialRecords, text: string, truth: Rows): Promis
       snapshot: snapshots.get(vault),
     }));
     const group = new LocalGroup({ catalogue: records.catalogue, policy: productionPolicy(), vaults });
-    const { tables } = await ask(preparation, group.runner({ seed: text }), postgres);
+    const { tables, paid } = await ask(preparation, group.runner({ seed: text }), postgres);
     const [exact] = await group.truth(preparation.report, postgres);
     const errors = errorsOf(tables[0]!.result, truth);
-    const error = errors.length > 0 ? `${digits(100 * median(errors.flat()), 2)} %` : '';
-    return [verdictOn(exact!, truth), `${errors.length} of ${truth.length}`, error];
+    return {
+      verdict: verdictOn(exact!, truth),
+      spent: `${digits((100 * costOf(paid, quoteContext).rho) / quoteContext.epochRho, 2)} %`,
+      rows: `${errors.length} of ${truth.length}`,
+      error: errors.length > 0 ? `${digits(100 * median(errors.flat()), 2)} %` : '',
+    };
   });
 };
 
-const refusalFigures = (error: unknown): string[] => {
+const refused = (error: unknown): Measured => {
   if (!(error instanceof ScsError)) throw error;
   progress(error.message);
-  return [`refused (${error.code})`, '', ''];
+  return { verdict: `refused (${error.code})`, spent: '', rows: 'refused', error: '' };
 };
 
 const queryRow = async (
@@ -115,7 +128,9 @@ const queryRow = async (
   text: string,
 ): Promise<string[]> => {
   const truth = await rowsOf(duckdb, text);
-  const figures = await measure(records, text, truth).catch(refusalFigures);
+  const usual = await measure(records, text, truth).catch(refused);
+  const larger = await measure(records, text, truth, LARGER_BUDGET).catch(refused);
+  const figures = [usual.verdict, usual.spent, usual.rows, usual.error, larger.rows, larger.error];
   progress(`${name}: ${figures.filter(Boolean).join(', ')}`);
   return [name, ...figures];
 };
@@ -137,12 +152,13 @@ export const tpch = async (scale: number, queries: readonly number[]): Promise<B
   const rows: string[][] = [];
   for (const [number, text] of texts) rows.push(await queryRow(duckdb, records, `Q${number}`, text!));
   const equal = rows.filter(([, verdict]) => verdict === 'equal').length;
+  const larger = ['rows', 'error'].map((figure) => `${figure} with ${LARGER_BUDGET} %`);
   return {
     name: 'tpch',
     work: [
       `TPC-H at scale ${scale}, as CSV files of ${VAULTS.length} Vaults. A trial infers the tables and their links, and reads them in ${readingTime}. Without noise, contribution bounds and suppression, ${equal} of ${rows.length} queries equal DuckDB to six digits.`,
-      'The other columns are of one answer at the default budget under the production policy. Its error is the median over the numbers that it shows.',
+      `The other columns are of one answer at the default budget under the production policy, and of one with ${LARGER_BUDGET} % of a quarter's budget. An answer's error is the median over the numbers that it shows.`,
     ],
-    tables: [{ head: ['query', 'without noise', 'rows shown', 'error'], rows }],
+    tables: [{ head: ['query', 'without noise', 'budget', 'rows shown', 'error', ...larger], rows }],
   };
 };
