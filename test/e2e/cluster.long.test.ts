@@ -295,6 +295,10 @@ const workingDns = async (name: string): Promise<number | undefined> => {
   return processOf(container, name);
 };
 
+/** kube-proxy refuses a new cluster's lookups for a moment after its DNS pod is ready. */
+const untilDnsWorks = (name: string): Promise<number> =>
+  until(`DNS of cluster "${name}"`, () => workingDns(name), { timeoutMs: 60_000 });
+
 // This replaces the file's cluster, so it is the last test.
 test('two clusters start and end beside each other, and neither loses a pod or its network', async ({
   onTestFinished,
@@ -310,8 +314,7 @@ test('two clusters start and end beside each other, and neither loses a pod or i
     SECOND_CLUSTER,
   ];
   await run('env', [...IN_OWN_NETWORK, ...command]);
-  const second = await workingDns(SECOND_CLUSTER);
-  expect(second).toBeDefined();
+  const second = await untilDnsWorks(SECOND_CLUSTER);
   expect(await workingDns(CLUSTER)).toBe(first);
 
   await down({ name: CLUSTER });
@@ -319,7 +322,7 @@ test('two clusters start and end beside each other, and neither loses a pod or i
   expect(await workingDns(SECOND_CLUSTER)).toBe(second);
 
   // `make clean-cluster` and run.ts also end a cluster from outside of its namespace.
-  const again = await workingDns(CLUSTER);
+  const again = await untilDnsWorks(CLUSTER);
   await down({ name: SECOND_CLUSTER, purge: true });
   expect(existsSync(`/proc/${second}/cwd`)).toBe(false);
   expect(await workingDns(CLUSTER)).toBe(again);
