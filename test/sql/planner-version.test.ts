@@ -35,6 +35,7 @@ const DIGESTS: Readonly<Record<number, string>> = {
   6: '43581995bf9dac56',
   7: '43581995bf9dac56',
   8: '410e95f1ceac8350',
+  9: '410e95f1ceac8350',
 };
 
 /** The same for fits, audiences and lookalikes. */
@@ -45,6 +46,7 @@ const MODEL_DIGESTS: Readonly<Record<number, string>> = {
   6: 'fdcf7da842cf9c2b',
   7: 'fdcf7da842cf9c2b',
   8: 'fdcf7da842cf9c2b',
+  9: 'fdcf7da842cf9c2b',
 };
 
 const inRepository = (path: string): string => join(import.meta.dirname, '../..', path);

@@ -14,6 +14,7 @@ interface Planner {
 }
 
 const ROWS = [
+  { number: 9, changes: [] },
   {
     number: 8,
     since: 'followedReplenishments',
@@ -26,7 +27,6 @@ const ROWS = [
       'physicalJoins',
       'measuredLosses',
       'manyDimensions',
-      'nullKeysInIn',
       'pooledEnds',
       'borrowedHistograms',
     ],
@@ -58,6 +58,7 @@ export const suitsGroup = async (
   has: (feature: ProtocolFeature) => Promise<boolean>,
   isReviewed = false,
 ): Promise<boolean> => {
-  const { since, needsVersion = false } = PLANNERS.find(({ number }) => number === planner)!;
+  // A planner that needs nothing new still needs what the one before it needs.
+  const { since, needsVersion = false } = PLANNERS.find((row) => row.number <= planner && row.since) ?? {};
   return since === undefined || !(needsVersion || isReviewed) || has(since);
 };

@@ -1,6 +1,6 @@
 /**
  * Pins the digests that plans.jsonl lacks, and those of an unreleased planner: node test/sql/pinned/pin.ts
- * To add a case, add its line with `{}` for its digests.
+ * To add a case, add its line with `{}` for its digests. Do the same to a case whose plan had a known fault.
  */
 import { writeFileSync } from 'node:fs';
 import { SettlingGroup } from '../front-ends/settling-group.ts';

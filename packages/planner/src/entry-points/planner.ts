@@ -68,6 +68,7 @@ export { planAudience, type PlannedAudience } from '../plan-audience.ts';
 export { asksEachSite, partBehind, pooledPart, sitePart } from '../report-parts.ts';
 export { planReport } from '../plan-report.ts';
 export { capOf, type Cap } from '../algebra/caps.ts';
+export { collectingFaults, KNOWN_FAULTS, type KnownFault } from '../known-faults.ts';
 export { limitsAdvice } from '../limits-advice.ts';
 export { planRows, type MeasuredLimits, type PlannedRows, type RowColumn } from '../plan-rows.ts';
 export { describePlan } from '../plan-text.ts';
