@@ -8,9 +8,28 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { hex } from '../core/encoding/bytes.ts';
 import { decodeGenesis, genesisDigest } from '../governance/genesis.ts';
+import { replay } from '../testing/challenges.ts';
+import { CEDAR } from '../testing/joins.ts';
+import { releaseCommand } from '../testing/statements.ts';
+import { aTask } from '../testing/task.ts';
+import { World } from '../testing/world.ts';
 import { replayNext, replayStart } from './replay.ts';
 
 const folder = join(import.meta.dirname, '../testing');
+
+const replayed = (name: string) => {
+  const text = gunzipSync(readFileSync(join(folder, `${name}-log.gz`))).toString('utf8');
+  const [first, ...blocks] = text.trimEnd().split('\n');
+  const genesis = decodeGenesis(Buffer.from(first!));
+  const group = { genesis, genesisDigest: genesisDigest(genesis) };
+  let at = replayStart(genesis);
+  for (const line of blocks) {
+    const step = replayNext(at, Buffer.from(line), group);
+    if (!step.ok) throw new Error(`block ${at.blocks + 1n}: ${step.fault.message}`);
+    at = step.replayed;
+  }
+  return { ...at, genesis };
+};
 
 test.each([
   ['first-version', 167n, '7462c3518534c0c3fd47115d563517689b269abdb4059e8d18fdfa0c0a285b87'],
@@ -33,17 +52,25 @@ test.each([
   ['eighth-group', 219n, 'c5c553a5e4d157f54f253cad29d93792cb5523deca6abc01e14f7fc27e44de84'],
   // `ninth-version-log.md` lists its tasks.
   ['ninth-version', 231n, '2a8647d832070c90202bffa0a10c67d6d13f7bc49302b871f836f92511478bdd'],
+  // `tenth-version-log.md` lists its tasks.
+  ['tenth-version', 153n, '10f50481cf010a8dbaf3ce913731d78c83f462230c090b9e3bdda06c824417e9'],
 ])('X1, X4: the %s log gives the same certified states, byte for byte', (name, count, root) => {
-  const text = gunzipSync(readFileSync(join(folder, `${name}-log.gz`))).toString('utf8');
-  const [first, ...blocks] = text.trimEnd().split('\n');
-  const genesis = decodeGenesis(Buffer.from(first!));
-  const group = { genesis, genesisDigest: genesisDigest(genesis) };
-  let at = replayStart(genesis);
-  for (const line of blocks) {
-    const step = replayNext(at, Buffer.from(line), group);
-    if (!step.ok) throw new Error(`block ${at.blocks + 1n}: ${step.fault.message}`);
-    at = step.replayed;
-  }
-  expect(at.blocks).toBe(count);
-  expect(hex(at.state.root())).toBe(root);
+  const { blocks, state } = replayed(name);
+  expect(blocks).toBe(count);
+  expect(hex(state.root())).toBe(root);
+});
+
+test('the running task and the open challenge of the tenth-version log come to their end', () => {
+  const { genesis, state } = replayed('tenth-version');
+  const world = new World(genesis);
+  world.state = state;
+  world.time = state.must('meta').time;
+  const [running, challenged] = [aTask().named('running').uid, aTask().named('challenged').uid];
+  const states = () => [running, challenged].map((uid) => world.task(uid).state);
+  expect(states()).toEqual(['dispatched', 'challenged']);
+
+  replay(world, challenged, CEDAR, 'ReplayMatches');
+  world.block(releaseCommand(world, world.task(running), CEDAR, state.must('journal', CEDAR).sequence + 1n));
+  world.runTo(running, 'awaiting_settlement');
+  expect(states()).toEqual(['awaiting_settlement', 'awaiting_settlement']);
 });
