@@ -15,6 +15,11 @@ export const KNOWN_FAULTS = {
     lastPlanner: 7,
     wrong: "`NOT IN` on a column of the type `key` ignored a NULL among the same person's rows, and so kept too many.",
   },
+  literalColumns: {
+    lastPlanner: 8,
+    wrong:
+      "A text without a cast in a subquery's select list, as in `'yes' AS clicked`, counted as NULL after a join or an aggregate.",
+  },
 } as const satisfies Record<string, FaultRow>;
 
 export type KnownFault = keyof typeof KNOWN_FAULTS;

@@ -22,7 +22,7 @@ const DAY_TYPES = ['date', 'timestamp', 'timestamptz'] as const;
 export const INSTANT = 'timestamp(6)';
 export const DURATION = 'interval(6)';
 
-/** A string literal or a NULL has the type `unknown` until it meets another value. */
+/** A string literal or a NULL has the type `unknown` until it meets another value, or becomes a column. */
 export type SqlType =
   | (typeof NUMBER_TYPES | typeof DAY_TYPES)[number]
   | typeof INSTANT
@@ -54,6 +54,8 @@ export interface Value {
   readonly personName?: string;
   /** Set in a join for a subject that stands for the person: its table. */
   readonly subjectOf?: string | undefined;
+  /** Set for a text that was a string literal or NULL before it became a column. */
+  readonly wasLiteral?: boolean | undefined;
   /** Whether it is the name of a row's Vault. */
   readonly isVault?: boolean;
 }
@@ -97,6 +99,10 @@ export const and = (...conditions: readonly Expression[]): Expression => {
 };
 
 export const booleanValue = (expression: Expression): Value => ({ expression, type: 'boolean' });
+
+/** A literal that becomes a column is a text, as in PostgreSQL. Only a constant can take its type later. */
+export const withKnownType = (value: Value): Value =>
+  value.type === 'unknown' ? { ...value, type: 'text', wasLiteral: true } : value;
 
 export const planType = (type: SqlType): ValueType => {
   if (isDay(type)) return 'date';

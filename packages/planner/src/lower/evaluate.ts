@@ -81,16 +81,18 @@ const intervalOf = (text: string, postgres: Postgres, at: object): Value => {
   return { expression: integer(Number(days)), type: 'interval', months: Number(months) };
 };
 
-/** The values of one column of PostgreSQL's answer. */
-export const columnValues = ({ fields, rows }: Rows, index: number, postgres: Postgres, at: object): Value[] => {
+/** The type of one column of PostgreSQL's answer. Throws Refusal if a plan has no such type. */
+export const columnType = ({ fields }: Rows, index: number, at: object): SqlType => {
   const type = TYPES_BY_OID[fields[index]!.type];
-  if (!type)
-    throw new Refusal(
-      'SqlUnsupported',
-      'Only numbers, dates, texts and booleans can be used here. Cast it to one of them.',
-      at,
-    );
-  return rows.map(({ [index]: text = null }) =>
+  if (type) return type;
+  const message = 'Only numbers, dates, texts and booleans can be used here. Cast it to one of them.';
+  throw new Refusal('SqlUnsupported', message, at);
+};
+
+/** The values of one column of PostgreSQL's answer. */
+export const columnValues = (answer: Rows, index: number, postgres: Postgres, at: object): Value[] => {
+  const type = columnType(answer, index, at);
+  return answer.rows.map(({ [index]: text = null }) =>
     type === 'interval' && text ? intervalOf(text, postgres, at) : literal(text, type, at),
   );
 };

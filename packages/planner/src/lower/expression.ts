@@ -49,6 +49,7 @@ import {
   not,
   or,
   TRUE,
+  withKnownType,
   withOrigin,
   type Value,
 } from '../algebra/value.ts';
@@ -161,7 +162,8 @@ const translateNode = (node: Node, scope: Scope): Value => {
     // Each mention of a column gets its own place in the text.
     return value.expression.op === 'column' ? { ...value, expression: { ...value.expression } } : value;
   }
-  if ('SubLink' in node) return ofNamedValues(node.SubLink, scope) ?? translateSubquery(node.SubLink, scope);
+  if ('SubLink' in node)
+    return withKnownType(ofNamedValues(node.SubLink, scope) ?? translateSubquery(node.SubLink, scope));
   if (isConstantNode(node, postgres)) return evaluate(node, scope);
   if ('A_Expr' in node) return translateOperator(node, node.A_Expr, scope);
   if ('A_Indirection' in node) return translateElement(node.A_Indirection, scope);

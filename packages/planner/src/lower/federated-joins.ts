@@ -22,6 +22,7 @@ import {
   misusedIdentity,
   onlyIf,
   TRUE,
+  withKnownType,
   withOrigin,
   type Value,
 } from '../algebra/value.ts';
@@ -154,7 +155,7 @@ export const joinFirstRow = (
   outer.relation = relation;
 
   const columns = selectList(select, pairedInner.bindings).map(({ name, node }) => {
-    const value = translate(node, { ...both, relation });
+    const value = withKnownType(translate(node, { ...both, relation }));
     return { name, value: nullUnlessMatched(value, matched, paired.carried) };
   });
   return { columns, matched };

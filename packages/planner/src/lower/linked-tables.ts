@@ -11,7 +11,19 @@ import { assuming } from '../algebra/facts.ts';
 import { withLinked } from '../algebra/linked-columns.ts';
 import { mergesValues } from '../algebra/relation.ts';
 import { anyOf, ofColumn, type ValueSet } from '../algebra/value-set.ts';
-import { and, booleanValue, call, column, isNotNull, not, onlyIf, or, TRUE, type Value } from '../algebra/value.ts';
+import {
+  and,
+  booleanValue,
+  call,
+  column,
+  isNotNull,
+  not,
+  onlyIf,
+  or,
+  TRUE,
+  withKnownType,
+  type Value,
+} from '../algebra/value.ts';
 import { notAlongLink, selectOf, tableOfValue, withoutPeople } from '../bind/links.ts';
 import { findBinding, selectList, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { columnsOf, renamed } from '../bind/sources.ts';
@@ -232,7 +244,7 @@ export const selectedRows = (
     if (!followed) return undefined;
     const own = from.bindings.map((binding, i) => ({ ...binding, value: followed.values[i]! }));
     const scope: Scope = { context, relation: outer.relation, bindings: besideOuter(own, outer) };
-    const values = targets.map(({ node }) => translate(node, scope));
+    const values = targets.map(({ node }) => withKnownType(translate(node, scope)));
     outer.relation = scope.relation;
     return { matched: followed.matched, values, used: keys.filter((_, i) => inner[i]!.binding) };
   };

@@ -17,7 +17,7 @@ import {
   locationOf,
 } from '../postgres/syntax-tree.ts';
 import { isOnlyOver, usedColumn } from './equalities.ts';
-import { columnValues } from './evaluate.ts';
+import { columnType, columnValues } from './evaluate.ts';
 import { besideOuter, isPlainSelect } from './federated-joins.ts';
 import { listedItems } from './listed-values.ts';
 import { condition, unify } from './operators.ts';
@@ -40,6 +40,7 @@ import {
   planType,
   TRUE,
   withOrigin,
+  type SqlType,
   type Value,
 } from '../algebra/value.ts';
 
@@ -59,7 +60,7 @@ const columnsOf = (
   { item, context }: Pick<PublicTable, 'item' | 'context'>,
   further: readonly Node[] = [],
   conditions: readonly Node[] = [],
-): { name: string; values: Value[] }[] => {
+): { name: string; type: SqlType; values: Value[] }[] => {
   const source = planSource(item, context)?.query;
   const select: SelectStmt = {
     targetList: [STAR, ...further].map((val) => ({ ResTarget: { val } })),
@@ -78,6 +79,7 @@ const columnsOf = (
   }
   return rows.fields.map(({ name }, i) => ({
     name: query === source ? (source.columns[i]?.name ?? name) : name,
+    type: columnType(rows, i, item),
     values: columnValues(rows, i, context.postgres, item),
   }));
 };
@@ -87,10 +89,10 @@ export const publicTable = (item: Node, context: Context): PublicTable => {
   const [generator] = findOwn('FuncCall', functions);
   const table = planSource(item, context)?.table ?? alias?.aliasname ?? (generator && functionName(generator));
   const columns = columnsOf({ item, context });
-  const bindings = columns.map(({ name, values }) => ({
+  const bindings = columns.map(({ name, type, values }) => ({
     name,
     table,
-    value: values[0] ?? literal(null, 'unknown', item),
+    value: values[0] ?? literal(null, type, item),
   }));
   return { item, context, bindings, rowCount: columns[0]?.values.length ?? 1 };
 };
@@ -195,11 +197,11 @@ const checkUnique = (keys: readonly (readonly Value[])[], at: object): void => {
   }
 };
 
-const columnFor = (key: Key, given: readonly Value[], at: object): Value => {
+const columnFor = (key: Key, given: readonly Value[], declared: SqlType, at: object): Value => {
   // A midnight is read as a day, and one column needs one type.
   const values = given.some(({ type }) => type === INSTANT) ? given.map(timed) : given;
   const type = values[0]?.type;
-  if (!type) return literal(null, 'unknown', at);
+  if (!type) return literal(null, declared, at);
   if (type === 'interval')
     throw new Refusal('SqlUnsupported', 'A lookup holds no intervals. Write numbers of days.', at);
   const hasFractions = values.some(isFraction);
@@ -280,7 +282,10 @@ export const lookUpRows = (scope: Scope, table: PublicTable, request: LookupRequ
   const partsAreFound = keys.length > 1 ? keys.map(isAmong) : [];
   return {
     matched: withOrigin(and(...partsAreFound, isAmong(key)), locationOf(at)),
-    bindings: table.bindings.map((binding, i) => ({ ...binding, value: columnFor(key, columns[i]!, at) })),
+    bindings: table.bindings.map((binding, i) => ({
+      ...binding,
+      value: columnFor(key, columns[i]!, binding.value.type, at),
+    })),
     others,
   };
 };

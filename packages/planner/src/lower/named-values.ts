@@ -4,7 +4,7 @@
  */
 import type { Node, SelectStmt, SubLink } from 'libpg-query';
 import { withColumns } from '../algebra/relation.ts';
-import { column, identifies, misusedIdentity, type Value } from '../algebra/value.ts';
+import { column, identifies, misusedIdentity, withKnownType, type Value } from '../algebra/value.ts';
 import { findBinding, translate, type Binding, type Scope } from '../bind/scope.ts';
 import { as, findAll, targetsOf } from '../postgres/syntax-tree.ts';
 
@@ -24,7 +24,7 @@ export const ofNamedValues = ({ subLinkType, subselect }: SubLink, scope: Scope)
   const isNamed = !alias?.colnames && targets.every(({ name }) => name);
   if (readsOtherRows || !isNamed || findAll('ColumnRef', inner).length === 0) return undefined;
 
-  const values = targets.map(({ val }) => translate(val!, scope));
+  const values = targets.map(({ val }) => withKnownType(translate(val!, scope)));
   const identity = values.find(identifies);
   if (identity) throw misusedIdentity(identity, targets);
   const expressions = values.map(({ expression }) => expression);

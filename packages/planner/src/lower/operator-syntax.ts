@@ -82,7 +82,8 @@ const signed = (operator: string, value: Value): Value | undefined => {
   return { expression: call('negate', value.expression), type: value.type, unit: value.unit };
 };
 
-const isListedText = (value: Value, scope: Scope): boolean => value.type === 'text' && !isOpenValue(value, scope);
+const isListedText = (value: Value, scope: Scope): boolean =>
+  value.type === 'text' && !value.wasLiteral && !isOpenValue(value, scope);
 
 /** Translates a comparison. Ordering a listed text against a literal is left to `evaluate`. */
 const comparison = (operator: string, left: Value, right: Value, scope: Scope, at: Node): Value | undefined => {
@@ -91,7 +92,7 @@ const comparison = (operator: string, left: Value, right: Value, scope: Scope, a
     const rightConstant = constantIn(right.expression);
     warnOfTextOrder(left, [rightConstant], (column) => `${column} ${operator} ${rightConstant}`, scope);
     warnOfTextOrder(right, [leftConstant], (column) => `${leftConstant} ${operator} ${column}`, scope);
-    const hasLiteral = left.type === 'unknown' || right.type === 'unknown';
+    const hasLiteral = [left, right].some(({ type, wasLiteral }) => type === 'unknown' || wasLiteral);
     if (hasLiteral && (isListedText(left, scope) || isListedText(right, scope))) {
       warnOfTextDates([left, right], scope);
       return undefined;

@@ -36,6 +36,7 @@ import {
   type Value,
 } from '../algebra/value.ts';
 import { intervalArithmetic, isTimed, isZoned, timeArithmetic, timed, withoutMonths } from './timestamps.ts';
+import { meetsFault } from '../known-faults.ts';
 
 export const COMPARISONS: Readonly<Record<string, FunctionName>> = {
   '=': 'eq',
@@ -50,8 +51,11 @@ const isDayOrTime = (type: SqlType): boolean => isDay(type) || type === INSTANT;
 
 /** Gives a literal the type that its place asks for. */
 export const coerce = (value: Value, type: SqlType, scope: Scope, at: object): Value => {
-  if (value.type !== 'unknown') return type === INSTANT || type === DURATION ? timed(value) : { ...value, type };
+  if (value.wasLiteral && value.expression.op !== 'constant') meetsFault('literalColumns');
+  if (value.type !== 'unknown')
+    return type === INSTANT || type === DURATION ? timed(value) : { ...value, type, wasLiteral: undefined };
   const text = constantIn(value.expression);
+  if (text === undefined) throw new Error('a value without a type is no constant');
   if (typeof text !== 'string') return literal(null, type, at);
   if (type === 'text' || (isDay(type) && parseDay(text) !== undefined)) return literal(text, type, at);
   if (isDayOrTime(type) && /now|today|tomorrow|yesterday/i.test(text))
@@ -115,15 +119,18 @@ export const unify = (values: readonly Value[], scope: Scope, at: object): Value
   return differ ? unify(coerced, scope, at) : coerced;
 };
 
-export const condition = (node: Node, scope: Scope): Expression => {
-  const value = translate(node, scope);
-  if (value.type === 'boolean' || value.type === 'unknown') return coerce(value, 'boolean', scope, node).expression;
+/** Throws Refusal unless the value is a boolean, or a literal that spells one. */
+export const asCondition = (value: Value, scope: Scope, at: object): Value => {
+  if (value.type === 'boolean' || value.type === 'unknown') return coerce(value, 'boolean', scope, at);
   throw new Refusal(
     'SqlInvalid',
     `A condition is needed here, and this has the type ${value.type}. Compare it with a value.`,
-    node,
+    at,
   );
 };
+
+export const condition = (node: Node, scope: Scope): Expression =>
+  asCondition(translate(node, scope), scope, node).expression;
 
 const UNPADDED_INTEGER = /^(0|-?[1-9]\d*)$/;
 

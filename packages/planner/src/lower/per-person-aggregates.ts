@@ -10,7 +10,7 @@ import type { Postgres } from '../postgres/postgres.ts';
 import { as, binaryOperation, functionName, lastName, locationOf, walk } from '../postgres/syntax-tree.ts';
 import { isAlwaysTrue } from '../algebra/facts.ts';
 import { underGuard } from './filled-nulls.ts';
-import { condition } from './operators.ts';
+import { asCondition, condition } from './operators.ts';
 import { keptInRange } from '../algebra/declared-ranges.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { aggregate, join, type PersonRelation } from '../algebra/relation.ts';
@@ -27,6 +27,7 @@ import {
   keyOf,
   misusedIdentity,
   TRUE,
+  withKnownType,
   withOrigin,
   type SqlType,
   type Value,
@@ -161,6 +162,8 @@ const EXTREMES: Readonly<Record<string, 'min' | 'max'>> = {
   any_value: 'min',
 };
 
+const TAKES_CONDITION = /^(bool_|every)/;
+
 const meanOf = ({ expression, type, unit }: Value, sum: Expression, count: Expression, scope: Scope): Value => {
   const meanInterval = intervalArithmetic('divide', { expression: sum, type }, { expression: count, type: 'bigint' });
   if (meanInterval) return meanInterval;
@@ -177,8 +180,8 @@ export const decompose = (functionCall: FuncCall, scope: Scope): Decomposed => {
   if (argumentCount(functionCall) !== 1) throw new Refusal('SqlInvalid', `${name}() takes one argument.`, functionCall);
   const input = aggregateInput(functionCall, functionCall.args?.[0], scope);
   const { value, isSubject, filter } = input;
-  const part = (fn: Part['fn']): Part =>
-    withOrigin({ fn, ...(value && { value: value.expression }), ...filterField(filter) }, functionCall.location);
+  const part = (fn: Part['fn'], of = value): Part =>
+    withOrigin({ fn, ...(of && { value: of.expression }), ...filterField(filter) }, functionCall.location);
   if (name === 'count') {
     // Within one person, count(DISTINCT subject) is 0 or 1.
     const isPresence = isSubject && functionCall.agg_distinct;
@@ -187,8 +190,10 @@ export const decompose = (functionCall: FuncCall, scope: Scope): Decomposed => {
       combine: ([count]) => ({ expression: isPresence ? call('least', count!, integer(1)) : count!, type: 'bigint' }),
     };
   }
-  if (EXTREMES[name] && value && !identifies(value))
-    return { parts: [part(EXTREMES[name])], combine: ([extreme]) => ({ ...value, expression: extreme! }) };
+  if (EXTREMES[name] && value && !identifies(value)) {
+    const typed = TAKES_CONDITION.test(name) ? asCondition(value, scope, functionCall) : withKnownType(value);
+    return { parts: [part(EXTREMES[name], typed)], combine: ([extreme]) => ({ ...typed, expression: extreme! }) };
+  }
   const number = numberInput(input, functionCall);
   if (name === 'avg')
     return { parts: [part('sum'), part('count')], combine: ([sum, count]) => meanOf(number, sum!, count!, scope) };

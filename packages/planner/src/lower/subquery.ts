@@ -18,7 +18,7 @@ import { allOf, as, binaryOperation, findOwn, lastName, targetsOf } from '../pos
 import { conditionsOf } from './equalities.ts';
 import { groupResults } from './group-results.ts';
 import { inAsExists, selectsPlainRows } from './in-as-exists.ts';
-import { columnValues } from './evaluate.ts';
+import { columnType, columnValues } from './evaluate.ts';
 import { checkKeyTypes, lookUpInSubquery } from './lookups.ts';
 import { overPairs } from './products.ts';
 import { checkSamePerson, tiesPerson, type Pair } from './same-person.ts';
@@ -96,7 +96,7 @@ const ofPublicQuery = (link: SubLink, query: PublicQuery, scope: Scope): Value =
   }
   if (values.length > 1)
     throw new Refusal('SqlInvalid', 'The subquery gives several rows where one value is needed. Use IN.', link);
-  return values[0] ?? literal(null, 'unknown', link);
+  return values[0] ?? literal(null, columnType(rows, 0, link), link);
 };
 
 /** The value of a subquery whose only row HAVING may drop. `scope` knows its aggregates. */

@@ -22,6 +22,7 @@ import {
   keyOf,
   misusedIdentity,
   TRUE,
+  withKnownType,
   type Value,
 } from '../algebra/value.ts';
 
@@ -156,7 +157,7 @@ const checkedArguments = (functionCall: FuncCall, { least, most, text }: Arity):
 const pickedValue = (node: Node, scope: Scope): Value => {
   const value = translate(node, scope);
   if (identifies(value)) throw misusedIdentity(value, node);
-  return value.type === 'unknown' ? { ...value, type: 'text' } : value;
+  return { ...withKnownType(value), wasLiteral: undefined };
 };
 
 const lagOrLead = (functionCall: FuncCall, sorting: Sorting, scope: Scope): Lowered => {

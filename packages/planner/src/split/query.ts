@@ -50,7 +50,7 @@ import { recordSiteLists, takeSiteLists, withPlainSites } from '../bind/site-col
 import { unusedTargets } from '../bind/unused-columns.ts';
 import { withSemiJoins } from '../lower/semi-joins.ts';
 import { enterWith, leaveWith, readsPrivateRows } from '../bind/sources.ts';
-import { expressionsOf, isTrue, not } from '../algebra/value.ts';
+import { expressionsOf, isTrue, not, withKnownType } from '../algebra/value.ts';
 import { translateLabel } from './found-values.ts';
 import { SharedWindows, withWindowsOverCells } from './shared-windows.ts';
 
@@ -316,7 +316,7 @@ const combinePeople = (
 
 const planSetOperation = (select: SelectStmt, context: Context): Query => {
   const sides = [select.larg!, select.rarg!];
-  const queries = sides.map((side) => planQuery(side, context));
+  const queries = sides.map((side) => planOperand(side, context));
   if (queries.every((query) => query.kind === 'private')) return combinePeople(select, queries, context);
   const [left, right] = queries.map((query, i) => requirePublic(query, sides[i]));
   const columns = left!.columns.map((one, i) => mergedColumn(one.name, [one, right!.columns[i] ?? one]));
@@ -347,12 +347,19 @@ export const planOutermost = (select: SelectStmt, outer: Context): Query => {
   return query.kind === 'public' ? leaveWith(query, select, context) : query;
 };
 
+/** Plans a side of a set operation, whose literals take their types from the other side. */
+const planOperand = (select: SelectStmt, context: Context): Query => {
+  const query = planOutermost(select, context);
+  if (query.kind === 'private') checkNoLimit(select);
+  return query;
+};
+
 /**
  * Plans a subquery. The result is `private` if its rows belong to single people, and `public` if it
  * reads only noised cells and public tables.
  */
 export const planQuery = (select: SelectStmt, context: Context): Query => {
-  const query = planOutermost(select, context);
-  if (query.kind === 'private') checkNoLimit(select);
-  return query;
+  const query = planOperand(select, context);
+  if (query.kind === 'public') return query;
+  return { ...query, columns: query.columns.map((one) => ({ ...one, value: withKnownType(one.value) })) };
 };
