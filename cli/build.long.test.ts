@@ -82,7 +82,7 @@ test('the Aptos SDK loads when a command asks the chain', async () => {
   const fixture = join(import.meta.dirname, 'src/testing/format-4');
   const group = ['--genesis', join(fixture, 'genesis.bin'), '--keys', join(fixture, 'keys')];
   const url = `http://127.0.0.1:${(node.address() as AddressInfo).port}/v1`;
-  await expect(execute('deposit', '1', ...group, '--chain-url', url)).rejects.toMatchObject({
+  await expect(execute('account', 'deposit', '1', ...group, '--chain-url', url)).rejects.toMatchObject({
     code: 1,
     stderr: expect.stringContaining('not today'),
   });

@@ -8,7 +8,7 @@ const environment = { SCS_GENESIS: at('genesis.bin'), SCS_KEYS: at('keys') };
 const scs = (...args: string[]) => symphony(args, { environment });
 
 test('the genesis keeps its digest and its protocol version', async () => {
-  const { out } = await scs('genesis', 'show');
+  const { out } = await scs('group', 'genesis', 'show');
   expect(out).toContain('d55a6402bf73eec22133f4d71f9aee5251d816ab510dcd7b7baa0a04c455fe72');
   expect(out).toContain('(protocol version 3)');
 });

@@ -49,7 +49,7 @@ describe.each([
     await using home = await mkdtempDisposable(join(tmpdir(), 'scs-format-6-'));
     const environment = { HOME: home.path };
     expect(await symphony(['group', 'use', at(`members/${name}`)], { environment })).toMatchObject({ code: 0 });
-    expect((await symphony(['genesis', 'show'], { environment })).out).toContain(DIGEST);
+    expect((await symphony(['group', 'genesis', 'show'], { environment })).out).toContain(DIGEST);
     expect(await readPublicFile(at(`members/${name}/keys/${role}-${name}`))).toMatchObject({ kind: role, name });
   });
 });

@@ -13,7 +13,7 @@ const EXIT_BUG = 70;
 const EXIT_INTERRUPTED = 130;
 const COMMANDS_WITH_POSTGRES = ['sql', 'try', 'fit', 'study', 'console', 'rpc'];
 /** These commands, and any with --data, run DuckDB and leave nothing behind if they are killed. */
-const COMMANDS_ON_LOCAL_FILES = ['try', 'table', 'import'];
+const COMMANDS_ON_LOCAL_FILES = ['try', 'table'];
 const KILL_DELAY_MS = 1000;
 
 /**

@@ -23,5 +23,8 @@ export const approve = async (
   masters: readonly [number, number],
 ): Promise<void> => {
   for (const master of masters)
-    await writeFile(file, await group.symphony('approve', '-f', file, '--keys', group.keys(`master-${master}`)));
+    await writeFile(
+      file,
+      await group.symphony('masters', 'approve', '-f', file, '--keys', group.keys(`master-${master}`)),
+    );
 };

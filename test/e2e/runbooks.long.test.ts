@@ -52,7 +52,15 @@ const install = async (): Promise<void> => {
   upgraded = await nextImage();
   await scenario.cluster.load([upgraded]);
   const { keys, symphony } = scenario.group;
-  await symphony('fund', MORE_ESCROW, '--keys', keys('submitter-roastery'), '--chain-url', `${scenario.chainUrl}/v1`);
+  await symphony(
+    'account',
+    'deposit',
+    MORE_ESCROW,
+    '--keys',
+    keys('submitter-roastery'),
+    '--chain-url',
+    `${scenario.chainUrl}/v1`,
+  );
   stream = await TaskStream.start(scenario, IN_FLIGHT);
   await stream.answered();
 };

@@ -29,11 +29,11 @@ export const shellsIn =
 
 /** The hospitals install the chart of `checkout`. Release 6 knows these spellings too. */
 export const admitMembers = async (as: RunAs, checkout: string): Promise<void> => {
-  await as('operator', 'kubectl symphony invite institute --submitter');
+  await as('operator', 'kubectl symphony group invite institute --submitter');
   await as('institute', 'kubectl symphony join --invitation institute.invitation');
   const images = (['agent', 'vault', 'sidecar', 'executor'] as const).map((name) => `image.${name}=${IMAGES[name]}`);
   for (const name of HOSPITALS) {
-    await as('operator', `kubectl symphony invite ${name}`);
+    await as('operator', `kubectl symphony group invite ${name}`);
     await as(
       name,
       `kubectl symphony join --invitation ${name}.invitation ${name === 'alder' ? '--compute' : ''}
@@ -42,7 +42,7 @@ export const admitMembers = async (as: RunAs, checkout: string): Promise<void> =
         --set vaults.memoryRequestPercent=10,${images.join()}`,
     );
   }
-  await as('operator', `kubectl symphony admit ${HOSPITALS.join(' ')}`);
+  await as('operator', `kubectl symphony group admit ${HOSPITALS.join(' ')}`);
 };
 
 /** Cuts a generated file down to its first patients, and imports it. */

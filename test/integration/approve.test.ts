@@ -72,13 +72,14 @@ const approved = async (epoch: number, ...masters: readonly string[]): Promise<s
 };
 const approvedBy = async (file: string, ...masters: readonly string[]): Promise<string> => {
   for (const name of masters) {
-    const { code, out, err } = await run('approve', '-f', file, '--keys', keys(name));
+    const { code, out, err } = await run('masters', 'approve', '-f', file, '--keys', keys(name));
     if (code !== 0) throw new Error(err);
     writeFileSync(file, out);
   }
   return file;
 };
-const decide = (file: string, by: string) => run('decide', '-f', file, '--keys', keys(by), '--masters', addresses);
+const decide = (file: string, by: string) =>
+  run('masters', 'decide', '-f', file, '--keys', keys(by), '--masters', addresses);
 
 test.each(['master-2', 'enterprise-birch'])('G5: approved by two, brought by %s, decided', async (by) => {
   expect(await decide(await approved(0, 'master-0', 'master-1'), by)).toMatchObject({
@@ -98,6 +99,7 @@ test('the plugin ends once it is decided, although the master that it asked firs
   await Promise.all(doors.map((door) => once(door, 'listening')));
   const masters = doors.map((door) => `127.0.0.1:${(door.address() as AddressInfo).port}`).join();
   const args = [
+    'masters',
     'decide',
     '-f',
     await approved(0, 'master-0', 'master-1'),
@@ -129,7 +131,7 @@ test('B1: a domain gets another place as docs/concepts/semantics.md says', async
 test('C5: an enterprise appoints a key to its agent, by whose certificate it is brought', async () => {
   await run('keygen', 'agent', '--enterprise', keys('enterprise-alder'), '--out', join(folder, 'keys'));
   const appoint = (...more: string[]) =>
-    run('agent', 'appoint', '--keys', keys('enterprise-alder'), '--agent', keys('agent-alder'), ...more);
+    run('group', 'appoint-agent', '--keys', keys('enterprise-alder'), '--agent', keys('agent-alder'), ...more);
   const file = join(folder, 'agent.json');
   writeFileSync(file, (await appoint()).out);
   expect(await decide(file, 'agent-alder')).toMatchObject({ code: 0, out: 'decided at height 1' });
@@ -146,6 +148,6 @@ test('what the masters refuse is said by its code', async () => {
 });
 test("a key that is no master's approves nothing", async () => {
   const file = await approved(0);
-  const { code, err } = await run('approve', '-f', file, '--keys', keys('enterprise-alder'));
+  const { code, err } = await run('masters', 'approve', '-f', file, '--keys', keys('enterprise-alder'));
   expect([code, err]).toEqual([1, expect.stringContaining('durable.key')]);
 });

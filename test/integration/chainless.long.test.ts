@@ -136,7 +136,7 @@ describe('N9: two recovery keys', () => {
     const { group, at, command } = system;
     const { log } = group.masters[0]!;
     await writeFile(at('log'), encodeLogged({ block: log.block(log.height())!, certificate: log.certificate()! }));
-    const run = (...args: string[]) => command(['recover', ...args, '--genesis', at(genesisFile)]);
+    const run = (...args: string[]) => command(['masters', 'recover', ...args, '--genesis', at(genesisFile)]);
     const next = `genesis-${committeeOf(group.genesis).generation + 1n}.bin`;
     const claim = at(`${next}.json`);
     const finish = () => run('finish', '-f', claim, '--out', at(next));

@@ -37,7 +37,7 @@ const pluginOf = async ({ seed, publicKey, address }: TestKey) => {
   const environment = { SCS_GENESIS: releasedFile('genesis.bin'), SCS_KEYS: keys };
   return (...args: string[]) => symphony([...args, '--chain-url', `${devnet.url}/v1`, '-o', 'json'], { environment });
 };
-const claimOf = (name: string): string[] => ['claim', '--dividends', releasedFile(`dividends/${name}.json`)];
+const claimOf = (name: string): string[] => ['account', 'claim', '--dividends', releasedFile(`dividends/${name}.json`)];
 
 test('the chain runs the compiled packages, byte for byte', async () => {
   const { address } = testKey('publisher');
@@ -49,9 +49,9 @@ test('the chain runs the compiled packages, byte for byte', async () => {
 test('K2: a submitter completes its withdrawal after the delay', async () => {
   const roastery = await pluginOf(actorKey('roastery'));
   expect(await jsonOf(roastery('account'))).toMatchObject({ balance: '9900', escrow: '86.2', withdrawing: '30' });
-  expect(await refused(roastery('withdraw'))).toContain('NotRipe');
+  expect(await refused(roastery('account', 'withdraw'))).toContain('NotRipe');
   devnet.chain.advanceTime(WEEK_SECONDS);
-  await jsonOf(roastery('withdraw'));
+  await jsonOf(roastery('account', 'withdraw'));
   expect(await jsonOf(roastery('account'))).toMatchObject({ balance: '9930', escrow: '56.2', withdrawing: '0' });
 });
 
@@ -61,10 +61,10 @@ test.each([
   ['cedar', 'master', '60', '1002.918125'],
 ])('%s claims its rewards, and withdraws stake as %s', async (name, role, unbonded, balance) => {
   const plugin = await pluginOf(actorKey(name));
-  await jsonOf(plugin('claim'));
-  if (unbonded) await jsonOf(plugin('unstake', unbonded, '--role', role));
+  await jsonOf(plugin('account', 'claim'));
+  if (unbonded) await jsonOf(plugin('account', 'unstake', unbonded, '--role', role));
   devnet.chain.advanceTime(2 * WEEK_SECONDS);
-  await jsonOf(plugin('unstake', '--role', role));
+  await jsonOf(plugin('account', 'unstake', '--role', role));
   expect(await jsonOf(plugin('account'))).toMatchObject({ balance, claimable: '0' });
 });
 
@@ -86,7 +86,7 @@ test('K6: a claimed dividend is not paid again', async () => {
 
 test('G7: the released contracts pass the check, and take a deposit', async () => {
   const stranger = await pluginOf(actorKey('stranger'));
-  expect(await jsonOf(stranger('deposit', '1'))).toMatchObject({ account: { escrow: '101' } });
+  expect(await jsonOf(stranger('account', 'deposit', '1'))).toMatchObject({ account: { escrow: '101' } });
 });
 
 test('G7: doctor names what they lack, and join refuses them for another genesis', async () => {

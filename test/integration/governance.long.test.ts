@@ -48,9 +48,9 @@ const plugin = async (...args: string[]): Promise<string> => {
 const untilSaid = (words: string, ...args: string[]): Promise<string> =>
   until(words, () => plugin(...args).then((out) => (out.includes(words) ? out : undefined)));
 const propose = (name: string, ...change: string[]) =>
-  plugin('propose', name, '--reason', 'It is time', '--keys', at('m0'), ...change);
+  plugin('group', 'propose', name, '--reason', 'It is time', '--keys', at('m0'), ...change);
 const vote = (name: string, verdict: string, master: number, ...more: string[]) =>
-  plugin('vote', name, verdict, '--keys', at(`m${master}`), ...more);
+  plugin('group', 'vote', name, verdict, '--keys', at(`m${master}`), ...more);
 const accept = (name: string, ...change: string[]) => propose(name, ...change).then(() => vote(name, 'yes', 2));
 
 const run = async (name: string): Promise<VerifyInput> => {
@@ -116,10 +116,10 @@ test('G5: a proposal shows its difference and its votes, and comes back when it 
   const opened = await propose('images', '--allow', `${NEXT_IMAGE}=${COMMIT}`);
   expect(opened).toContain(`allows measurement ${NEXT_IMAGE}, built from commit ${COMMIT}`);
   await group.admin.delete({ kind: scpKind('Proposal'), name: 'images' });
-  await untilSaid('master 0', 'proposals', 'images');
+  await untilSaid('master 0', 'group', 'proposals', 'images');
   await expect(vote('images', 'yes', 2, '--digest', '00')).rejects.toThrow('nothing was signed');
   await Promise.all([vote('images', 'no', 1), vote('images', 'yes', 2, '--digest', opened.slice(-64))]);
-  expect(await plugin('proposals')).toMatch(/images +policy +accepted +0,2 +1 +It is time/);
+  expect(await plugin('group', 'proposals')).toMatch(/images +policy +accepted +0,2 +1 +It is time/);
   await expect(vote('images', 'yes', 1)).rejects.toThrow('master 1 has voted no, and that stands');
   await expect(vote('images', 'yes', 7)).rejects.toThrow("that key is no master's");
 });
@@ -137,12 +137,14 @@ test('G7: a manifest with a change that is none gets its reason', async () => {
     ...manifest,
     spec: { reason: 'Why not', change: { kind: 'policy', set: { 'fees.query.base': 0.5 } } },
   });
-  expect(await untilSaid('refused', 'proposals', 'by-hand')).toContain('must be a whole number, or stand in quotes');
+  expect(await untilSaid('refused', 'group', 'proposals', 'by-hand')).toContain(
+    'must be a whole number, or stand in quotes',
+  );
 });
 
 test('X4, G2: from the next epoch on the new image serves, still under version 2', async () => {
   await accept('close-0', '--close-epoch');
-  const words = await untilSaid('Version 2 of the policy', 'explain', 'policy');
+  const words = await untilSaid('Version 2 of the policy', 'group', 'policy');
   expect(words).toMatch(
     new RegExp(`commit ${COMMIT}[^]*images got a yes from master 0 .* and master 2 .* a no from master 1`),
   );
@@ -153,7 +155,7 @@ test('X4, G2: from the next epoch on the new image serves, still under version 2
 test('G1: under version 3 fees and thresholds change, and resolve, Vaults and verify follow', async () => {
   await accept('third', '--protocol', '3');
   await accept('close-1', '--close-epoch');
-  await untilSaid('it holds since epoch 2', 'proposals', 'third');
+  await untilSaid('it holds since epoch 2', 'group', 'proposals', 'third');
   await accept(
     'costlier',
     '--set',
@@ -164,7 +166,7 @@ test('G1: under version 3 fees and thresholds change, and resolve, Vaults and ve
     MEASUREMENT,
   );
   await accept('close-2', '--close-epoch');
-  await untilSaid('fees.query.base=3', 'explain', 'policy', '--parameters');
+  await untilSaid('fees.query.base=3', 'group', 'policy', '--parameters');
   expect(await plugin('resolve', '-f', at('task.yaml'))).toMatch(/policy version +3/);
   const proof = await run('third');
   expect(proof.task.status).toMatchObject({ policyVersion: 3, fee: { charged: '7.25' } });
@@ -193,10 +195,10 @@ test('S1: all faults of a change of the catalogue are reported at once, with the
   );
 });
 
-test('S6: a change adds a domain, and new, resolve and import --check use it once it is in force', async () => {
-  const starter = ['new', 'count', '--domain', 'retail.loyalty'];
+test('S6: a change adds a domain, and new, resolve and table check use it once it is in force', async () => {
+  const starter = ['new', 'count', '--table', 'retail.loyalty'];
   await writeFile(at('visits.csv'), 'subject,day,tier,points\nh1,2026-01-02,GOLD,12\n');
-  const check = ['import', '--check', at('visits.csv'), '--domain', 'retail.loyalty'];
+  const check = ['table', 'check', at('visits.csv'), '--table', 'retail.loyalty'];
   await writeFile(at('loyalty.yaml'), await plugin(...starter, '--catalogue', ADD_DOMAIN));
   await expect(plugin('resolve', '-f', at('loyalty.yaml'))).rejects.toThrow('UnknownDomain');
   await expect(plugin(...check)).rejects.toThrow('DomainUnknown');
@@ -218,6 +220,6 @@ forgettingScenarios({
   enact: async (name, ...change) => {
     await accept(name, ...change);
     await accept(`close-${name}`, '--close-epoch');
-    await untilSaid('it holds since epoch', 'proposals', name);
+    await untilSaid('it holds since epoch', 'group', 'proposals', name);
   },
 });

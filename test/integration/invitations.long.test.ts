@@ -34,6 +34,7 @@ const plugin = async (party: string, ...args: string[]): Promise<string> => {
 const operator = (command: string, ...args: string[]) =>
   plugin(
     'operator',
+    'group',
     command,
     `--genesis=${at('genesis.bin')}`,
     `--kubeconfig=${group.plane.kubeconfig}`,
@@ -72,7 +73,7 @@ afterAll(async () => {
 test('a submitter joins by one command, and then needs no option', async () => {
   await invite('mill', '--submitter');
   expect(await accept('mill')).toContain('Its tasks may come from system:serviceaccount:scs-members:mill');
-  expect(await plugin('mill', 'register')).toContain('mill is registered');
+  expect(await plugin('mill', 'group', 'register')).toContain('mill is registered');
   expect([await may('mill', 'create', 'tasks'), await may('mill', 'list', 'secrets', '-n', 'scs-members')]).toEqual([
     true,
     false,
@@ -150,9 +151,11 @@ const SYSTEM = '--system-namespace=scs-system';
 test("N5: a removed user can't add itself again, under its own name or a colleague's", async () => {
   const asBob = `--kubeconfig=${group.plane.user('bob', [])}`;
   await kubectl('create', 'clusterrolebinding', 'bob', '--clusterrole=scs-applicant', '--user=bob');
-  await plugin('mill', 'amend', '--add-user=bob');
-  expect(await plugin('mill', 'amend', '--remove-user=bob')).toContain('it can still open results');
-  await expect(plugin('mill', 'amend', '--add-user=bob', asBob)).rejects.toThrow('user bob was removed from mill');
+  await plugin('mill', 'group', 'amend', '--add-user=bob');
+  expect(await plugin('mill', 'group', 'amend', '--remove-user=bob')).toContain('it can still open results');
+  await expect(plugin('mill', 'group', 'amend', '--add-user=bob', asBob)).rejects.toThrow(
+    'user bob was removed from mill',
+  );
 
   const amend = { number: 4, actor: addressIn('mill'), expiry: 0, kubernetesUsers: ['bob'], presenter: 'ann' };
   const spec = { amend, signature: '0'.repeat(128) };
@@ -173,7 +176,7 @@ test("N5: a removed user can't add itself again, under its own name or a colleag
     undefined,
     'RegistrationInvalid',
   ]);
-  expect(await plugin('mill', 'amend', '--add-user=bob')).toMatch(/may come from .*, bob\./);
+  expect(await plugin('mill', 'group', 'amend', '--add-user=bob')).toMatch(/may come from .*, bob\./);
 });
 
 test('N4: an analyst who has lost its key gets a new one, which an owner accepts', async () => {
@@ -235,9 +238,17 @@ test('N10: an owner revokes a certificate, which ends its open streams too', asy
 
   await plugin('elm', 'keygen', 'agent', `--enterprise=${at(`${keys}/enterprise-elm`)}`, `--out=${at('elm')}`);
   const flags = [`--agent=${at('elm/agent-elm')}`, `--revoke=${at(`${keys}/agent-elm/tls.crt`)}`, '--joined'];
-  writeFileSync(at('agent.json'), await plugin('elm', 'agent', 'appoint', ...flags));
+  writeFileSync(at('agent.json'), await plugin('elm', 'group', 'appoint-agent', ...flags));
   const decideAs = (agent: string) =>
-    plugin('elm', 'decide', '-f', at('agent.json'), `--keys=${at(agent)}`, `--masters=${group.addresses.join(',')}`);
+    plugin(
+      'elm',
+      'masters',
+      'decide',
+      '-f',
+      at('agent.json'),
+      `--keys=${at(agent)}`,
+      `--masters=${group.addresses.join(',')}`,
+    );
   await decideAs('elm/agent-elm');
   expect(await watching).toContain('has revoked this certificate');
   await expect(stolen.status({})).rejects.toThrow('has revoked this certificate');

@@ -42,7 +42,7 @@ const plugin = async (...args: string[]): Promise<string> => {
 const apply = (who: string, namespace = who) =>
   plugin('join', '--keys', at(who), '--agent', at('agent'), '-n', namespace, '--compute');
 const accept = async (name: string): Promise<void> => {
-  for (const master of [0, 2]) await plugin('vote', name, 'yes', '--keys', at(`m${master}`));
+  for (const master of [0, 2]) await plugin('group', 'vote', name, 'yes', '--keys', at(`m${master}`));
 };
 const isLetIn = async (who: string, master: number): Promise<boolean> => {
   const clients = group.clientsOf(who, master);
@@ -88,13 +88,13 @@ afterAll(async () => {
 });
 
 test('N4: a submitter and a producer register themselves, once', async () => {
-  const said = await plugin('register', '--keys', at('roastery'));
+  const said = await plugin('group', 'register', '--keys', at('roastery'));
   expect(said).toContain('Its tasks may come from roastery');
-  expect(await plugin('register', '--keys', at('roastery'))).toBe(said);
-  await expect(plugin('register', '--keys', at('ann'), '--name', 'roastery')).rejects.toThrow(
+  expect(await plugin('group', 'register', '--keys', at('roastery'))).toBe(said);
+  await expect(plugin('group', 'register', '--keys', at('ann'), '--name', 'roastery')).rejects.toThrow(
     'the name roastery belongs to',
   );
-  expect(await plugin('register', '--keys', at('ann'))).toContain('ann is registered as a producer');
+  expect(await plugin('group', 'register', '--keys', at('ann'))).toContain('ann is registered as a producer');
 });
 
 test('N4: a master speaks against a registration that has no object', async () => {
@@ -119,7 +119,7 @@ test('N3: the masters let an enterprise in once it is voted in, and after a rest
   expect(await apply('alder')).toBe(said);
   await accept('admit-alder-1');
   expect(await isLetIn('alder', 0)).toBe(false);
-  await plugin('propose', 'now', '--reason', 'It is time', '--close-epoch');
+  await plugin('group', 'propose', 'now', '--reason', 'It is time', '--close-epoch');
   await accept('now');
   for (const master of [0, 1, 2]) await until('alder is let in', () => isLetIn('alder', master));
   await group.stopMaster(1);
@@ -129,14 +129,14 @@ test('N3: the masters let an enterprise in once it is voted in, and after a rest
 
 test('A2: it changes its chips by vote', async () => {
   const { chipId } = chipOf('alder');
-  const amend = (...flags: string[]) => plugin('amend', '--keys', at('alder'), ...flags);
+  const amend = (...flags: string[]) => plugin('group', 'amend', '--keys', at('alder'), ...flags);
   const propose = async () => /vote (\S+) yes/.exec(await amend('--add-chip', chipId))![1]!;
   const declined = await propose();
   expect(await propose()).toBe(declined);
-  for (const master of [0, 2]) await plugin('vote', declined, 'no', '--keys', at(`m${master}`));
+  for (const master of [0, 2]) await plugin('group', 'vote', declined, 'no', '--keys', at(`m${master}`));
   await accept(await propose());
   expect(await amend()).not.toContain(chipId);
-  await plugin('propose', 'again', '--reason', 'It is time', '--close-epoch');
+  await plugin('group', 'propose', 'again', '--reason', 'It is time', '--close-epoch');
   await accept('again');
   await until('the chip is listed', async () => (await amend()).includes(chipId));
 });
@@ -163,13 +163,13 @@ test('N3: it answers the submitter with a result that verifies, and leaves', asy
   const opening = await openWithFolder(bundle.sealed, at('roastery'), task);
   expect(failedChecks(verifyTask({ task, bundle, genesis: group.genesis, chain: 'not asked', opening }))).toEqual([]);
 
-  expect(await plugin('leave', '--keys', at('alder'))).toContain('is leaving');
+  expect(await plugin('group', 'leave', '--keys', at('alder'))).toContain('is leaving');
   await expect(apply('alder')).rejects.toThrow('its actor is leaving');
 });
 
 test('N5: a submitter moves to a role of EKS, whose sessions submit, and its old user does not', async () => {
   const role = 'arn:aws:sts::1:assumed-role/a';
-  const amend = (...flags: string[]) => plugin('amend', '--keys', at('roastery'), ...flags);
+  const amend = (...flags: string[]) => plugin('group', 'amend', '--keys', at('roastery'), ...flags);
   const rejectionOf = async (name: string) => {
     await plugin('submit', '-f', at('task.yaml'), '--name', name, '-n', 'roastery', '--keys', at('roastery'));
     const task = await group.admin.get({ kind: scpKind('Task'), namespace: 'roastery', name });
@@ -183,5 +183,5 @@ test('N5: a submitter moves to a role of EKS, whose sessions submit, and its old
   // The Task is admitted, but the only enterprise is leaving.
   expect(await rejectionOf('added')).toBe('EnterpriseNotActive');
   await keyFolder('submitter', 'mill', { resultKey: (await generateSealKey()).publicKey });
-  expect(await plugin('register', '--keys', at('mill'))).toContain(`may come from ${role}/*.`);
+  expect(await plugin('group', 'register', '--keys', at('mill'))).toContain(`may come from ${role}/*.`);
 });

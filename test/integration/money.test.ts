@@ -72,7 +72,7 @@ afterAll(async () => {
 const as =
   (name: string, environment: Readonly<Record<string, string>> = {}) =>
   (...args: string[]): Promise<CliRun> =>
-    symphony([args[0]!, '--chain-url', `${devnet.url}/v1`, ...args.slice(1)], {
+    symphony([...args, '--chain-url', `${devnet.url}/v1`], {
       environment: { SCS_GENESIS: join(folder, 'genesis.bin'), SCS_KEYS: join(folder, name), ...environment },
     });
 
@@ -94,12 +94,16 @@ describe('account', () => {
         },
       );
     expect((await alone('account')).out).toMatch(/^balance +10000 SYM\n.*\nlocked +unknown/m);
-    for (const args of [['supply'], ['rewards']]) expect(await alone(...args)).toMatchObject({ code: 0, err: '' });
-    expect(await alone('deposit', '1', '--dry-run')).toMatchObject({
+    for (const args of [
+      ['group', 'supply'],
+      ['account', 'rewards'],
+    ])
+      expect(await alone(...args)).toMatchObject({ code: 0, err: '' });
+    expect(await alone('account', 'deposit', '1', '--dry-run')).toMatchObject({
       code: 0,
       err: expect.stringContaining('without the genesis file'),
     });
-    expect(await refused(alone('settlement', '1', '--chain-only'))).toContain('the chain has not accepted it');
+    expect(await refused(alone('group', 'settlement', '1', '--chain-only'))).toContain('the chain has not accepted it');
     expect(await refused(roastery('account', '--contract', actorKey('stranger').address))).toContain('(WrongChain)');
   });
   const roastery = as('roastery');
@@ -168,7 +172,7 @@ describe('the wallet', () => {
   test('the wrong key: a folder whose secret is not its address is refused before anything is sent', async () => {
     await submitterFolder(join(folder, 'mixed'), 'alder', resultKey);
     writeFileSync(join(folder, 'mixed', 'actor.key'), actorKey('birch').seed);
-    const err = await refused(as('mixed')('deposit', '1'));
+    const err = await refused(as('mixed')('account', 'deposit', '1'));
     expect(err).toContain(`is not the key of ${actorKey('alder').address}`);
     expect(err).toMatch(/\(KeyMismatch\)$/);
   });
@@ -178,20 +182,20 @@ describe('escrow', () => {
   const roastery = as('roastery');
   test('a dry run says what would happen and its gas, and changes nothing', async () => {
     const before = await jsonOf(roastery('account', '-o', 'json'));
-    expect(await jsonOf(roastery('deposit', '100.5', '--dry-run', '-o', 'json'))).toEqual({
+    expect(await jsonOf(roastery('account', 'deposit', '100.5', '--dry-run', '-o', 'json'))).toEqual({
       dryRun: true,
       transactions: [
         { call: 'escrow::deposit', gas, happened: [{ event: 'Deposited', amount: '100.5', repaid: '0' }] },
       ],
       account: before,
     });
-    const { out } = await roastery('deposit', '100.5', '--dry-run');
+    const { out } = await roastery('account', 'deposit', '100.5', '--dry-run');
     expect(out).toContain('would        move 100.5 SYM into the escrow');
     expect(out).toContain('transaction  none: a dry run changes nothing');
     expect(await jsonOf(roastery('account', '-o', 'json'))).toEqual(before);
   });
   test('K2: deposit, fund, ask back, too early, in time', async () => {
-    expect(await jsonOf(roastery('deposit', '100', '-o', 'json'))).toEqual({
+    expect(await jsonOf(roastery('account', 'deposit', '100', '-o', 'json'))).toEqual({
       dryRun: false,
       transactions: [
         { call: 'escrow::deposit', hash, gas, happened: [{ event: 'Deposited', amount: '100', repaid: '0' }] },
@@ -207,44 +211,44 @@ describe('escrow', () => {
         stakes: [],
       },
     });
-    expect(await jsonOf(roastery('fund', '0.5', '-o', 'json'))).toMatchObject({
+    expect(await jsonOf(roastery('account', 'deposit', '0.5', '-o', 'json'))).toMatchObject({
       account: { balance: '9899.5', escrow: '100.5' },
     });
-    const asked = await jsonOf(roastery('withdraw', '0.5', '-o', 'json'));
+    const asked = await jsonOf(roastery('account', 'withdraw', '0.5', '-o', 'json'));
     expect(asked).toMatchObject({
       transactions: [{ happened: [{ event: 'WithdrawalRequested', amount: '0.5', ripensAt: when, expiresAt: when }] }],
       account: { escrow: '100.5', withdrawing: '0.5', ripensAt: when, expiresAt: when },
     });
-    expect(await refused(roastery('withdraw', '1'))).toMatch(
+    expect(await refused(roastery('account', 'withdraw', '1'))).toMatch(
       /^A withdrawal is under way: .*--cancel.*\(WithdrawalPending\)$/,
     );
-    expect(await refused(roastery('withdraw'))).toMatch(
+    expect(await refused(roastery('account', 'withdraw'))).toMatch(
       /^The delay of the withdrawal has not ended\. .*\(WithdrawalNotRipe\)$/,
     );
     await advanceTime(devnet.url, 4001);
-    expect(await jsonOf(roastery('withdraw', '-o', 'json'))).toMatchObject({
+    expect(await jsonOf(roastery('account', 'withdraw', '-o', 'json'))).toMatchObject({
       account: { balance: '9900', escrow: '100', withdrawing: '0' },
     });
-    expect(await refused(roastery('withdraw'))).toMatch(/\(NoWithdrawal\)$/);
+    expect(await refused(roastery('account', 'withdraw'))).toMatch(/\(NoWithdrawal\)$/);
   });
   test('K2: a request ends by --cancel', async () => {
-    await jsonOf(roastery('withdraw', '1', '-o', 'json'));
-    expect(await jsonOf(roastery('withdraw', '--cancel', '-o', 'json'))).toMatchObject({
+    await jsonOf(roastery('account', 'withdraw', '1', '-o', 'json'));
+    expect(await jsonOf(roastery('account', 'withdraw', '--cancel', '-o', 'json'))).toMatchObject({
       account: { withdrawing: '0' },
     });
-    expect((await roastery('withdraw', '1', '--cancel')).code).toBe(2);
+    expect((await roastery('account', 'withdraw', '1', '--cancel')).code).toBe(2);
   });
   test.each([
-    [['deposit', '1000000'], /^The account holds less SYM than that\. .*\(InsufficientBalance\)$/],
-    [['deposit', '0'], /\(ZeroAmount\)$/],
-    [['deposit', 'much'], /^much is not an amount of SYM: .*\(AmountInvalid\)$/],
-    [['withdraw', '5000'], /^The escrow holds less than that\. .*\(EscrowInsufficient\)$/],
+    [['account', 'deposit', '1000000'], /^The account holds less SYM than that\. .*\(InsufficientBalance\)$/],
+    [['account', 'deposit', '0'], /\(ZeroAmount\)$/],
+    [['account', 'deposit', 'much'], /^much is not an amount of SYM: .*\(AmountInvalid\)$/],
+    [['account', 'withdraw', '5000'], /^The escrow holds less than that\. .*\(EscrowInsufficient\)$/],
   ])('refused: %j', async (args, sentence) => {
     expect(await refused(roastery(...args))).toMatch(sentence);
     expect(await refused(roastery(...args, '--dry-run'))).toMatch(sentence);
   });
   test('no gas: says what to send where', async () => {
-    expect(await refused(as('cedar')('deposit', '1'))).toBe(
+    expect(await refused(as('cedar')('account', 'deposit', '1'))).toBe(
       `${actorKey('cedar').address} cannot pay for the transaction. Send it some of the chain's own coin (APT on Aptos): SYM pays no gas. (GasInsufficient)`,
     );
   });
@@ -253,23 +257,23 @@ describe('escrow', () => {
 describe('stake', () => {
   const alder = as('alder');
   test('G3: bond, unbond, too early, bond again', async () => {
-    expect(await refused(alder('stake', '10'))).toMatch(/^As what\? .*\(RoleMissing\)$/);
-    expect(await jsonOf(alder('stake', '10', '--role', 'enterprise', '-o', 'json'))).toMatchObject({
+    expect(await refused(alder('account', 'stake', '10'))).toMatch(/^As what\? .*\(RoleMissing\)$/);
+    expect(await jsonOf(alder('account', 'stake', '10', '--role', 'enterprise', '-o', 'json'))).toMatchObject({
       transactions: [{ call: 'staking::stake', happened: [{ event: 'Staked', role: 'enterprise', amount: '10' }] }],
       account: {
         stakes: [{ role: 'enterprise', bonded: '10', since: when, unbonding: '0', offences: 0, expelled: false }],
       },
     });
-    expect(await refused(alder('unstake', '11', '--role', 'enterprise'))).toMatch(/\(StakeInsufficient\)$/);
-    expect(await jsonOf(alder('unstake', '4', '--role', 'enterprise', '-o', 'json'))).toMatchObject({
+    expect(await refused(alder('account', 'unstake', '11', '--role', 'enterprise'))).toMatch(/\(StakeInsufficient\)$/);
+    expect(await jsonOf(alder('account', 'unstake', '4', '--role', 'enterprise', '-o', 'json'))).toMatchObject({
       account: { stakes: [{ bonded: '6', unbonding: '4', ripensAt: when }] },
     });
-    expect(await refused(alder('unstake', '--role', 'enterprise'))).toMatch(/\(UnbondNotRipe\)$/);
-    expect(await jsonOf(alder('unstake', '--cancel', '--role', 'enterprise', '-o', 'json'))).toMatchObject({
+    expect(await refused(alder('account', 'unstake', '--role', 'enterprise'))).toMatch(/\(UnbondNotRipe\)$/);
+    expect(await jsonOf(alder('account', 'unstake', '--cancel', '--role', 'enterprise', '-o', 'json'))).toMatchObject({
       account: { stakes: [{ bonded: '10', unbonding: '0' }] },
     });
-    expect(await refused(alder('unstake', '--role', 'enterprise'))).toMatch(/\(NoUnbond\)$/);
-    expect((await alder('stake', '1', '--role', 'king')).code).toBe(2);
+    expect(await refused(alder('account', 'unstake', '--role', 'enterprise'))).toMatch(/\(NoUnbond\)$/);
+    expect((await alder('account', 'stake', '1', '--role', 'king')).code).toBe(2);
   });
   test('G3: a master agrees by its durable key', async () => {
     const { publicKey, address, seed } = masterKey(1);
@@ -284,11 +288,13 @@ describe('stake', () => {
       },
       secrets: { 'durable.key': seed, 'gas.key': gasKey },
     });
-    expect(await refused(alder('stake', '3', '--role', 'master'))).toMatch(/\(MasterKeysMissing\)$/);
-    expect(await jsonOf(alder('stake', '3', '--role', 'master', '--master-keys', keys, '-o', 'json'))).toMatchObject({
+    expect(await refused(alder('account', 'stake', '3', '--role', 'master'))).toMatch(/\(MasterKeysMissing\)$/);
+    expect(
+      await jsonOf(alder('account', 'stake', '3', '--role', 'master', '--master-keys', keys, '-o', 'json')),
+    ).toMatchObject({
       account: { stakes: [{ role: 'master', bonded: '3' }, { role: 'enterprise' }] },
     });
-    expect(await refused(as('birch')('stake', '3', '--role', 'master', '--master-keys', keys))).toMatch(
+    expect(await refused(as('birch')('account', 'stake', '3', '--role', 'master', '--master-keys', keys))).toMatch(
       /\(MasterTaken\)$/,
     );
     expect(await jsonOf(as('master-1')('account', '-o', 'json'))).toMatchObject({
@@ -323,7 +329,7 @@ describe('rewards and dividends', () => {
   const share = (account: string, amount: string): Transfer => ({ account, amount: parseSym(amount) });
 
   test('nothing to claim', async () => {
-    expect(await refused(alder('claim'))).toBe(
+    expect(await refused(alder('account', 'claim'))).toBe(
       `${alders} has no rewards to claim. Dividends need their proofs: --dividends FILE, from your Vault. (NothingToClaim)`,
     );
   });
@@ -342,7 +348,7 @@ describe('rewards and dividends', () => {
         return { transaction: txHash!, version: version! };
       },
     });
-    const shown = await jsonOf(alder('rewards', '-o', 'json'));
+    const shown = await jsonOf(alder('account', 'rewards', '-o', 'json'));
     expect(shown).toEqual({
       account: alders,
       claimable: some,
@@ -351,16 +357,16 @@ describe('rewards and dividends', () => {
       dividends: { pot: some, promised: '0', next: some, owed: '0' },
     });
     expect(Number(shown['claimable'])).toBeGreaterThan(0);
-    const dry = await jsonOf(alder('claim', '--dry-run', '-o', 'json'));
+    const dry = await jsonOf(alder('account', 'claim', '--dry-run', '-o', 'json'));
     expect(dry).toMatchObject({
       dryRun: true,
       transactions: [{ happened: [{ event: 'RewardClaimed', amount: shown['claimable'] }] }],
     });
-    expect(await jsonOf(alder('claim', '-o', 'json'))).toMatchObject({
+    expect(await jsonOf(alder('account', 'claim', '-o', 'json'))).toMatchObject({
       transactions: [{ call: 'rewards::claim', hash }],
       account: { claimable: '0' },
     });
-    expect(await refused(alder('claim'))).toMatch(/\(NothingToClaim\)$/);
+    expect(await refused(alder('account', 'claim'))).toMatch(/\(NothingToClaim\)$/);
   });
 
   test('K5, K6: many proofs in one call; half without a stake; each once', async () => {
@@ -375,7 +381,7 @@ describe('rewards and dividends', () => {
       'alder.json',
       dividendProofsJson({ account: alders, claims: [first.claim(0), second.claim(1), unpublished.claim(0)] }),
     );
-    expect((await jsonOf(alder('rewards', '--dividends', file, '-o', 'json')))['dividends']).toMatchObject({
+    expect((await jsonOf(alder('account', 'rewards', '--dividends', file, '-o', 'json')))['dividends']).toMatchObject({
       promised: '0.1',
       claimable: '0.04',
       proofs: [
@@ -384,13 +390,13 @@ describe('rewards and dividends', () => {
         { number: '3', index: 0, amount: '1', pays: '0', state: 'not published' },
       ],
     });
-    expect((await alder('rewards', '--dividends', file)).out).toMatch(/^3 +0 +1 +0 +not published$/m);
-    expect(await jsonOf(alder('claim', '--dividends', file, '-o', 'json'))).toMatchObject({
+    expect((await alder('account', 'rewards', '--dividends', file)).out).toMatch(/^3 +0 +1 +0 +not published$/m);
+    expect(await jsonOf(alder('account', 'claim', '--dividends', file, '-o', 'json'))).toMatchObject({
       transactions: [
         { call: 'dividends::claim', hash, happened: [{ event: 'DividendClaimed', amount: '0.04', withheld: '0.02' }] },
       ],
     });
-    expect(await refused(alder('claim', '--dividends', file))).toMatch(
+    expect(await refused(alder('account', 'claim', '--dividends', file))).toMatch(
       /of 3 dividends in the file none is open.*\(NothingToClaim\)$/,
     );
   });
@@ -401,7 +407,7 @@ describe('rewards and dividends', () => {
       'birch.json',
       dividendProofsJson({ account: actorKey('birch').address, claims: shares.map((_, i) => tree.claim(i)) }),
     );
-    const { transactions } = (await jsonOf(as('birch')('claim', '--dividends', file, '-o', 'json'))) as {
+    const { transactions } = (await jsonOf(as('birch')('account', 'claim', '--dividends', file, '-o', 'json'))) as {
       transactions: Json[];
     };
     expect(transactions.filter(({ call }) => call === 'dividends::claim')).toHaveLength(4);
@@ -410,24 +416,24 @@ describe('rewards and dividends', () => {
     const tree = await publishRoot(5n, [share(alders, '0.001')]);
     const proofs = dividendProofsJson({ account: alders, claims: [tree.claim(0)] });
     const file = proofsFile('again.json', proofs);
-    expect(await refused(as('birch')('claim', '--dividends', file))).toMatch(/\(DividendsOfAnother\)$/);
+    expect(await refused(as('birch')('account', 'claim', '--dividends', file))).toMatch(/\(DividendsOfAnother\)$/);
     const altered = proofsFile('altered.json', { ...proofs, claims: [{ ...proofs.claims[0]!, amount: '200000' }] });
-    expect(await refused(alder('claim', '--dividends', altered))).toMatch(
+    expect(await refused(alder('account', 'claim', '--dividends', altered))).toMatch(
       /^The proof of leaf 0 under root 5: proof does not fit\. .*\(DividendProofInvalid\)$/,
     );
     const broken = proofsFile('broken.json', { ...proofs, claims: [{ ...proofs.claims[0]!, amount: -1 }] });
-    expect(await refused(alder('claim', '--dividends', broken))).toMatch(
+    expect(await refused(alder('account', 'claim', '--dividends', broken))).toMatch(
       /claims\[0\]\.amount[^]*\(DividendFileInvalid\)$/,
     );
     mkdirSync(join(folder, 'empty'));
-    expect(await refused(alder('claim', '--dividends', join(folder, 'empty', 'none.json')))).toMatch(
+    expect(await refused(alder('account', 'claim', '--dividends', join(folder, 'empty', 'none.json')))).toMatch(
       /\(FileMissing\)$/,
     );
   });
 });
 
 describe('supply', () => {
-  const supply = (...args: string[]) => as('roastery', { SCS_KEYS: '' })('supply', ...args);
+  const supply = (...args: string[]) => as('roastery', { SCS_KEYS: '' })('group', 'supply', ...args);
   test('K9: every part at one version; the checks hold', async () => {
     const shown = (await jsonOf(supply('-o', 'json'))) as {
       parts: Record<string, string>;

@@ -68,8 +68,8 @@ test("an analyst's commands", async () => {
   );
   await expectPlain(['resolve', '-f', manifest]);
   await expectPlain(['submit', '-f', manifest, '--wait']);
-  for (const words of ['status', 'explain policy', 'explain policy --parameters']) await expectPlain(words.split(' '));
-  for (const words of ['account', 'deposit 1', 'rewards', 'supply', 'settlement 1'])
+  for (const words of ['status', 'group policy', 'group policy --parameters']) await expectPlain(words.split(' '));
+  for (const words of ['account', 'account deposit 1', 'account rewards', 'group supply', 'group settlement 1'])
     expect.soft((await plugin(words.split(' '))).err).toContain('(NoChain)');
   expect(JSON.stringify((await system.tasks()).map(({ status }) => status)).match(MONEY)).toBeNull();
 });

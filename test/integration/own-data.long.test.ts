@@ -223,8 +223,8 @@ test('S1, S4: the API server keeps every kind of column, also under a name that 
   const loyalty = await readFile(join(ROOT, 'examples/governance/add-domain.yaml'), 'utf8');
   await writeFile(at('more.yaml'), `${tables}---\n${loyalty}`);
   const proposal = ['more', '--reason', 'More', '-f', at('more.yaml'), '--close-epoch'];
-  await plugin('propose', ...proposal, '--keys', at('keys/master-0'));
-  await plugin('vote', 'more', 'yes', '--keys', at('keys/master-1'));
+  await plugin('group', 'propose', ...proposal, '--keys', at('keys/master-0'));
+  await plugin('group', 'vote', 'more', 'yes', '--keys', at('keys/master-1'));
   // The masters write the catalogue's objects one by one, so a table may still lack a column.
   const described = (table: string) => expect.poll(() => plugin('describe', table), { timeout: PATIENCE_MS });
   await described('retail.loyalty').toMatch(
@@ -252,7 +252,17 @@ test('S3: a local attribute is reported, promoted by a vote, imported again and 
   };
 
   await expect(
-    plugin('propose', 'early', '--reason', 'Unreported', '-f', at('promote.yaml'), '--keys', at('keys/master-0')),
+    plugin(
+      'group',
+      'propose',
+      'early',
+      '--reason',
+      'Unreported',
+      '-f',
+      at('promote.yaml'),
+      '--keys',
+      at('keys/master-0'),
+    ),
   ).rejects.toThrow('0 enterprises report CHANNEL');
   const [reported] = await Promise.all([run(report), untilEachReports(1)]);
   expect(JSON.parse(reported.split('\n').at(-1)!)).toEqual([

@@ -31,7 +31,7 @@ let lagging: TestDevnet;
 let folder: string;
 const at = (name: string): string => join(folder, name);
 const run = async (...args: string[]): Promise<CliRun> =>
-  symphony(['recover', args[0]!, ...args.slice(1)], {
+  symphony(['masters', 'recover', ...args], {
     environment: { SCS_GENESIS: at('genesis.bin'), SCS_WALLET_KEY: publisherKey },
   });
 const chain = (): readonly string[] => ['--chain-url', `${devnet.url}/v1`];
@@ -75,6 +75,7 @@ beforeAll(async () => {
     genesis: contractGenesisOf(genesis),
   });
   const seat = await symphony([
+    'masters',
     'replace',
     'propose',
     '--master',
@@ -196,7 +197,7 @@ test('successors of the recovery keys withdraw a claim, and complete their own',
   expect(committeeOf(decodeGenesisFile(readFileSync(at('genesis.bin')))).generation).toBe(2n);
   // The first genesis file still passes the check of the contracts, with a warning.
   const environment = { SCS_GENESIS: at('first.bin'), SCS_WALLET_KEY: actorKey('roastery').seed };
-  expect(await symphony(['deposit', '1', ...chain()], { environment })).toMatchObject({
+  expect(await symphony(['account', 'deposit', '1', ...chain()], { environment })).toMatchObject({
     code: 0,
     err: expect.stringContaining('generation 2, which your genesis file does not know'),
   });

@@ -1,5 +1,5 @@
 /**
- * G5, P5: `kubectl symphony replace`, from the new key to the file that goes on, over mutual TLS,
+ * G5, P5: `kubectl symphony masters replace`, from the new key to the file that goes on, over mutual TLS,
  * to masters that apply the rules.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -92,32 +92,32 @@ const endEpoch = (): void => {
 
 const at = (name: string): string => join(folder, name);
 const proposal = async (): Promise<string> => {
-  const { code, out, err } = await run('replace', 'propose', '--master', '1', '--keys', at('new/master-1'));
+  const { code, out, err } = await run('masters', 'replace', 'propose', '--master', '1', '--keys', at('new/master-1'));
   expect([code, err]).toEqual([0, '']);
   const file = at('replace.json');
   writeFileSync(file, out);
   return file;
 };
 const finish = (out = at('genesis-1.bin')) =>
-  run('replace', 'finish', '--masters', addresses, '--keys', keys('master-2'), '--out', out);
+  run('masters', 'replace', 'finish', '--masters', addresses, '--keys', keys('master-2'), '--out', out);
 
 const decide = async (file: string) => {
   for (const name of ['master-0', 'master-2']) {
-    const { code, out, err } = await run('approve', '-f', file, '--keys', keys(name));
+    const { code, out, err } = await run('masters', 'approve', '-f', file, '--keys', keys(name));
     expect([code, err]).toEqual([0, '']);
     writeFileSync(file, out);
   }
-  return run('decide', '-f', file, '--keys', keys('master-0'), '--masters', addresses);
+  return run('masters', 'decide', '-f', file, '--keys', keys('master-0'), '--masters', addresses);
 };
 
 test('what was decided is withdrawn, from the file that decided it', async () => {
   const before = state;
   const file = await proposal();
   expect(await decide(file)).toMatchObject({ code: 0, out: 'decided at height 1' });
-  const { code, out } = await run('replace', 'withdraw', '-f', file);
+  const { code, out } = await run('masters', 'replace', 'withdraw', '-f', file);
   expect([code, JSON.parse(out)]).toMatchObject([0, { type: 'replacement.withdraw', approvals: [] }]);
   writeFileSync(at('withdraw.json'), out);
-  expect(await run('replace', 'withdraw', '-f', at('withdraw.json'))).toMatchObject({
+  expect(await run('masters', 'replace', 'withdraw', '-f', at('withdraw.json'))).toMatchObject({
     code: 1,
     err: expect.stringContaining('ApprovalInvalid'),
   });
@@ -138,9 +138,11 @@ test('from the new key to the file that goes on', async () => {
   expect(committeeOf(now).keys).toEqual(genesis.masters.map((m) => m.publicKey).with(1, added.publicKey));
 });
 test('a master of today takes no second seat, and there is no fourth', async () => {
-  const { code, err } = await run('replace', 'propose', '--master', '1', '--keys', keys('master-0'));
+  const { code, err } = await run('masters', 'replace', 'propose', '--master', '1', '--keys', keys('master-0'));
   expect([code, err]).toEqual([1, expect.stringContaining('WrongKey')]);
-  expect(await run('replace', 'propose', '--master', '3', '--keys', at('new/master-1'))).toMatchObject({ code: 2 });
+  expect(await run('masters', 'replace', 'propose', '--master', '3', '--keys', at('new/master-1'))).toMatchObject({
+    code: 2,
+  });
 });
 test('links that nobody certified make no file', async () => {
   links = Buffer.from('[{}]');

@@ -137,7 +137,7 @@ test('tasks go on across it, each proven by the masters of its time; the log rep
   );
   disk.close();
   writeFileSync(log, lines.join('\n'));
-  const replayed = await symphony(['replay', '-f', log, '--genesis', first, '-o', 'json']);
+  const replayed = await symphony(['masters', 'replay', '-f', log, '--genesis', first, '-o', 'json']);
   expect(replayed).toMatchObject({ code: 0, err: '' });
   expect(JSON.parse(replayed.out).blocks).toBeGreaterThan(Number(last));
 });

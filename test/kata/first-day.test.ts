@@ -254,14 +254,21 @@ describe('the check', () => {
     const file = readFileSync(site.at('check.json'), 'utf8');
     expect(JSON.parse(file)).toMatchObject({ reveals: expect.any(String), node: { kernelVersion: '6.16.1' } });
     expect(file).not.toContain('the-password');
-    const again = ['attest', 'check', site.at('check.json'), '--collateral', site.at('collateral')];
+    const again = ['group', 'attest', 'check', site.at('check.json'), '--collateral', site.at('collateral')];
     expect(await symphony(again)).toMatchObject({ code: 0, out: expect.stringContaining(MEASUREMENT) });
   });
 
   test('with only a genesis, it does not refuse the chip of an invited member', async () => {
     const site = await Site.start();
     await site.check();
-    const { out } = await symphony(['attest', 'check', site.at('check.json'), '--genesis', site.at('genesis.bin')]);
+    const { out } = await symphony([
+      'group',
+      'attest',
+      'check',
+      site.at('check.json'),
+      '--genesis',
+      site.at('genesis.bin'),
+    ]);
     expect(out).toMatch(/^policy +that of the genesis, which a vote may have changed/m);
     expect(out).toMatch(/^registered +not checked/m);
   });

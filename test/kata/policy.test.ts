@@ -28,7 +28,18 @@ const IMAGES = ['enclave-sidecar', 'executor', 'reader'].flatMap((name) => [
 const prepare = (rules: string) => {
   put('rules.rego', rules);
   put('genpolicy-settings.json', '{}');
-  return symphony(['attest', 'prepare', ...IMAGES, '--oci-version', '1.3.0', '--kata', folder, '--out', at('out')]);
+  return symphony([
+    'group',
+    'attest',
+    'prepare',
+    ...IMAGES,
+    '--oci-version',
+    '1.3.0',
+    '--kata',
+    folder,
+    '--out',
+    at('out'),
+  ]);
 };
 
 let pod: { readonly metadata: { readonly name: string; readonly annotations: object }; readonly spec: Spec };
@@ -88,6 +99,7 @@ const generated = (): string => {
 };
 const initdata = (policy: string, ...more: string[]) =>
   symphony([
+    'group',
     'attest',
     'initdata',
     '--policy',
@@ -104,6 +116,7 @@ test("A2: the check's pod carries the initdata, and has the size and so the meas
   expect(made).toMatchObject({ code: 0, err: '' });
   expect(made.out).toContain((await readInitdata(at('initdata.toml'))).hostData);
   const { out } = await symphony([
+    'group',
     'attest',
     'pod',
     '--initdata',
@@ -120,6 +133,7 @@ test("A2: the check's pod carries the initdata, and has the size and so the meas
 test('A2: a peer pod has aa.toml and no kernel_params', async () => {
   await initdata(generated());
   const { out } = await symphony([
+    'group',
     'attest',
     'pod',
     '--initdata',
@@ -153,7 +167,8 @@ test.each([
 ])('A2: initdata without %s makes a pod for bare metal, and no peer pod', async (lacking, edit) => {
   await initdata(generated());
   const file = put('earlier.toml', edit(readFileSync(at('initdata.toml'), 'utf8')));
-  const podFor = (runtime: string) => symphony(['attest', 'pod', '--initdata', file, '--runtime-class', runtime]);
+  const podFor = (runtime: string) =>
+    symphony(['group', 'attest', 'pod', '--initdata', file, '--runtime-class', runtime]);
   expect(await podFor('kata-qemu-snp')).toMatchObject({ code: 0 });
   expect(await podFor('kata-remote')).toMatchObject({ code: 1, err: expect.stringContaining(`${lacking}, which`) });
 });

@@ -164,6 +164,7 @@ export class Site {
     writeFileSync(this.at('policy.rego'), rules);
     const images = IMAGES.flatMap((image) => ['--image', image]);
     return symphony([
+      'group',
       'attest',
       'initdata',
       '--policy',

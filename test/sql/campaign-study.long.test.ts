@@ -23,7 +23,7 @@ test('it finds the households that redeemed a coupon, and their buyers', async (
   const { code, out, err } = await symphony([
     'study',
     `--file=${inExamples('campaign/study.yaml')}`,
-    `--table=${inExamples('demo/catalogue.yaml')}`,
+    `--catalogue=${inExamples('demo/catalogue.yaml')}`,
     `--policy=${inExamples('demo/group.yaml')}`,
     ...files.map((file) => `--data=${file}`),
     '--output=json',

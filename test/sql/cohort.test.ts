@@ -137,7 +137,7 @@ test('new cohort tells apart long values that begin alike', async () => {
 });
 
 test('several rows for a person are no sample', async () => {
-  const { err } = await symphony(['new', 'cohort', '--catalogue', TABLES, '--domain', 'study.visit']);
+  const { err } = await symphony(['new', 'cohort', '--catalogue', TABLES, '--table', 'study.visit']);
   expect(err).toContain('GROUP BY subject');
   await expect(asked('SELECT sample_median(1) FROM study.visit')).rejects.toThrow(
     'sample_median() takes one row of each',

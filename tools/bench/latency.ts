@@ -114,7 +114,7 @@ const ask = async (tasks: Tasks, { group, submitter }: Stage, signed: TaskObject
 const fund = async ({ kubeconfig, group }: Stage, tasks: number): Promise<void> => {
   const { chainUrl, stop } = await openSystem(kubeconfig, group);
   const where = ['--keys', group.keys('submitter-roastery'), '--chain-url', `${chainUrl}/v1`];
-  await group.symphony('fund', String(SYM_PER_TASK * tasks), ...where).finally(stop);
+  await group.symphony('account', 'deposit', String(SYM_PER_TASK * tasks), ...where).finally(stop);
 };
 
 interface Burst {

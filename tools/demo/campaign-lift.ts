@@ -69,7 +69,7 @@ const createVault = async ({ kubectl, group }: DemoScenario): Promise<void> => {
 const loadMembers = async (scenario: DemoScenario): Promise<void> => {
   const { kubectl, data } = scenario;
   const mapping = readFileSync(CONTACTS_MAPPING, 'utf8');
-  await importIntoVault(scenario, '--domain', DOMAIN, '-f', data.club.contacts, '--mapping', mapping);
+  await importIntoVault(scenario, '--table', DOMAIN, '-f', data.club.contacts, '--mapping', mapping);
   await importIntoVault(scenario, '--consents', '-f', data.club.consents);
   await kubectl('wait', '-n', CLUB, 'vault/members', '--for=condition=Ready', '--timeout=300s');
   await kubectl('wait', `domain/${DOMAIN}`, '--for=jsonpath={.status.vaults}=1', '--timeout=300s');

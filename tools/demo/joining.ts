@@ -58,8 +58,8 @@ export const decide = async (
   reason: string,
   ...change: readonly string[]
 ): Promise<string> => {
-  await asMaster(scenario, 0, 'propose', name, '--reason', reason, ...change);
-  return asMaster(scenario, 1, 'vote', name, 'yes');
+  await asMaster(scenario, 0, 'group', 'propose', name, '--reason', reason, ...change);
+  return asMaster(scenario, 1, 'group', 'vote', name, 'yes');
 };
 
 /** The genesis gave the newcomer nothing, so the roastery sends it SYM, as any wallet would. */
@@ -124,7 +124,7 @@ const installNewcomer = async ({ kubectl, cluster, group }: JoiningScenario, { s
 /** The newcomer gets cedar's people, so each of them is in two Vaults under one privacy limit. */
 const loadNewcomerVault = async ({ kubectl, data }: JoiningScenario, domain: string): Promise<void> => {
   await waitForVault(kubectl, NEWCOMER);
-  await importFile(kubectl, NEWCOMER, data.records.cedar, ['--domain', domain]);
+  await importFile(kubectl, NEWCOMER, data.records.cedar, ['--table', domain]);
   await importFile(kubectl, NEWCOMER, data.consents.cedar, ['--consents']);
   await kubectl(
     'wait',
@@ -144,10 +144,10 @@ const ask = async (scenario: JoiningScenario, name: string, question: TaskManife
 /** Submits the task `during-the-vote` between the first vote and the deciding one. */
 const voteWhileTaskRuns = async (scenario: JoiningScenario, question: TaskManifest, say: Say): Promise<void> => {
   const proposal = `admit-${NEWCOMER}-1`;
-  await asMaster(scenario, 0, 'vote', proposal, 'yes');
+  await asMaster(scenario, 0, 'group', 'vote', proposal, 'yes');
   await ask(scenario, 'during-the-vote', question);
   await followTo(scenario, 'during-the-vote', 'resolving', 60_000);
-  say(await asMaster(scenario, 2, 'vote', proposal, 'yes'));
+  say(await asMaster(scenario, 2, 'group', 'vote', proposal, 'yes'));
 };
 
 /**
@@ -177,7 +177,7 @@ export const joinByVote = async (
 /** The enterprise leaves while `task` is unsettled. Resolves with that task once it has left. */
 export const leaveInOrder = async (scenario: JoiningScenario, task: Task, say: Say): Promise<Task> => {
   const { kubectl, group } = scenario;
-  say(`\n$ kubectl symphony group leave\n${await asNewcomer(scenario, 'leave')}`);
+  say(`\n$ kubectl symphony group leave\n${await asNewcomer(scenario, 'group', 'leave')}`);
   const ended = await followToEnd(scenario, task.metadata.name, 300_000);
   await decide(scenario, `farewell-${NEWCOMER}`, 'Its tasks have ended.', '--close-epoch');
   const selector = `--field-selector=spec.address=${group.addressOf(ENTERPRISE)}`;

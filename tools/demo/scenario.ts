@@ -255,7 +255,7 @@ export const submittersOf = async (cluster: ClusterUnderTest): Promise<DemoScena
 export const fundAll = async ({ group, chainUrl }: DemoSystem): Promise<void> => {
   for (const submitter of submitterNamespaces) {
     const keys = group.keys(`submitter-${submitter}`);
-    await group.symphony('fund', ESCROW, '--keys', keys, '--chain-url', `${chainUrl}/v1`);
+    await group.symphony('account', 'deposit', ESCROW, '--keys', keys, '--chain-url', `${chainUrl}/v1`);
   }
 };
 

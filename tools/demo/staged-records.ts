@@ -19,7 +19,7 @@ const importWhere = async (kubectl: Kubectl, name: Enterprise, data: DemoData, c
   const rows = `FROM ${quoteLiteral(data.records[name])} WHERE ${condition}`;
   try {
     await withDuckDb((db) => db.run(`COPY (${rows}) TO ${quoteLiteral(part)}`));
-    await importFile(kubectl, name, part, ['--domain', DOMAIN]);
+    await importFile(kubectl, name, part, ['--table', DOMAIN]);
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -182,13 +182,13 @@ export const vaultManifest = (group: DemoGroup, name: Enterprise): string =>
 
 /** Imports an enterprise's records and then its consents into its Vault. */
 export const loadRecords = async (kubectl: Kubectl, name: Enterprise, data: DemoData): Promise<void> => {
-  await importFile(kubectl, name, data.records[name], ['--domain', DOMAIN]);
+  await importFile(kubectl, name, data.records[name], ['--table', DOMAIN]);
   await importFile(kubectl, name, data.consents[name], ['--consents']);
 };
 
 /**
  * Streams a file into the Vault's pod, where the Vault imports it once. `options` go to the Vault's
- * own command: --consents, or --domain and its name.
+ * own command: --consents, or --table and its name.
  */
 export const importFile = async (
   kubectl: Kubectl,

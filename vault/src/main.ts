@@ -57,6 +57,7 @@ import { terminationMessageOf } from './termination-message.ts';
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const options = {
+  // Release 10's plugin sends --table under this name, also during a rolling upgrade.
   domain: { type: 'string' },
   table: { type: 'string' },
   consents: { type: 'boolean', default: false },

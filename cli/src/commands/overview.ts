@@ -25,9 +25,4 @@ kubectl symphony help --all lists all commands, and COMMAND --help explains one.
 
 export const overview = (shown: readonly ListedCommand[]): string => `${listsOf(shown)}\n\n${MORE}`;
 
-export const fullOverview = (): string => {
-  const older = commands.flatMap((command) =>
-    (command.formerly ?? []).map((spelling) => `  ${spelling.padEnd(18)}is now ${nameOf(command)}`),
-  );
-  return [TITLE, listsOf(commands), ['Older spellings, which still work:', ...older].join('\n'), MORE].join('\n\n');
-};
+export const fullOverview = (): string => `${TITLE}\n\n${overview(commands)}`;

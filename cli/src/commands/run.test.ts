@@ -1,6 +1,4 @@
 /** Dispatch, help, exit codes, and that errors read well. */
-import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
 import { describe, expect, expectTypeOf, test, vi } from 'vitest';
 import { commands } from './index.ts';
 import { defineCommand, invoke, outputOption, type Invocation, type InvocationOf } from '../shell/command.ts';
@@ -16,10 +14,7 @@ describe('help', () => {
     expect(lines.filter((line) => line.length > 80)).toEqual([]);
   });
   test.each(['help', '--help'])('%s --all names every command once', async (word) => {
-    const lines = (await symphony([word, '--all'])).out
-      .split('Older spellings')[0]!
-      .split('\n')
-      .filter((line) => line.startsWith('  '));
+    const lines = (await symphony([word, '--all'])).out.split('\n').filter((line) => line.startsWith('  '));
     const names = commands.map(({ words }) => words.join(' '));
     expect(lines.map((line) => line.trim().replace(/ +/g, ' '))).toEqual(
       commands.map(({ summary }, i) => `${names[i]} ${summary}`),
@@ -45,23 +40,6 @@ describe('help', () => {
       expect(command.help.trimEnd()).toBe(command.help);
     },
   );
-  test('every older spelling is listed, and leads to its command', async () => {
-    const { out } = await symphony(['help', '--all']);
-    const listed = [...out.matchAll(/^ {2}(.+?) +is now (.+)$/gm)];
-    expect(listed.map(([, older]) => older)).toEqual(commands.flatMap(({ formerly = [] }) => formerly));
-    for (const [, older, name] of listed)
-      expect((await symphony([...older!.split(' '), '--qqq'])).err).toContain(`See kubectl symphony ${name} --help`);
-  });
-  test('no message of the product advises an older spelling', () => {
-    const current = commands.map(({ words }) => words.join(' '));
-    const older = commands.flatMap(({ formerly = [] }) => formerly).filter((spelling) => !current.includes(spelling));
-    const advice = `^(?!\\s*(/?\\*|//|#)).*(symphony (${older.join('|')})\\b|(?<!group |masters |account |vault |recover |replace |[-\\w])(${older.join('|')}) --\\w)`;
-    const product = ['cli', 'packages', 'protocol', 'operator', 'vault', 'charts', 'docs/error-codes.yaml'];
-    const others = ['*.test.ts', '*/testing/*', '*/gen/*'].map((pattern) => `:!${pattern}`);
-    const cwd = join(import.meta.dirname, '../../..');
-    const { stdout, stderr } = spawnSync('git', ['grep', '-nP', advice, '--', ...product, ...others], { cwd });
-    expect(`${stdout.toString()}${stderr.toString()}`).toBe('');
-  });
   test('each common command shows an example', async () => {
     for (const { words } of commands.filter(({ common }) => common))
       expect((await symphony(['help', ...words])).out).toContain(`Example:\n  kubectl symphony ${words.join(' ')}`);
@@ -75,8 +53,8 @@ describe('help', () => {
     const { out, err } = await symphony(typed.split(' '));
     expect(out + err).toMatch(printed);
   });
-  test('a group of commands by its first word', async () => {
-    const { code, out } = await symphony(['genesis', '--help']);
+  test('a group of commands by its first words', async () => {
+    const { code, out } = await symphony(['group', 'genesis', '--help']);
     expect([code, out.includes('genesis build'), out.includes('genesis show'), out.includes('keygen')]).toEqual([
       0,
       true,
@@ -93,14 +71,17 @@ describe('wrong usage: exit code 2 and a way on', () => {
   test.each([
     [['fly'], 'There is no command "fly".'],
     [['help', 'fly'], 'There is no command "fly".'],
-    [['genesis'], 'There is no command "genesis".'],
+    [['group', 'genesis'], 'There is no command "group genesis".'],
     [
-      ['genesis', 'build', '--shape', 'x'],
+      ['group', 'genesis', 'build', '--shape', 'x'],
       "Unknown option '--shape'. See kubectl symphony group genesis build --help. (Usage)",
     ],
-    [['genesis', 'build', '--out'], 'argument missing. See kubectl symphony group genesis build --help. (Usage)'],
     [
-      ['genesis', 'build', '--out', 'x'],
+      ['group', 'genesis', 'build', '--out'],
+      'argument missing. See kubectl symphony group genesis build --help. (Usage)',
+    ],
+    [
+      ['group', 'genesis', 'build', '--out', 'x'],
       '--file is required. See kubectl symphony group genesis build --help. (Usage)',
     ],
     [
@@ -123,8 +104,8 @@ describe('wrong usage: exit code 2 and a way on', () => {
     [['result', 'task/'], 'Which task? Give task/NAME. (Usage)'],
     [['status', 'task/UPPER'], "UPPER is not a task's name. (Usage)"],
     [['verify', 'task/x', '-o', 'yaml'], '-o takes text, json, not yaml. (Usage)'],
-    [['fund'], 'How much? kubectl symphony account deposit AMOUNT, in SYM. (Usage)'],
-    [['claim', '5'], "Unexpected argument '5'."],
+    [['account', 'deposit'], 'How much? kubectl symphony account deposit AMOUNT, in SYM. (Usage)'],
+    [['account', 'claim', '5'], "Unexpected argument '5'."],
     [['resolve', '-f', 'x', '--vaults', 'big'], '--vaults takes size bands, one a Vault, such as 1,1,2. (Usage)'],
     [['sign', '-f', 'x', '--keys', 'y', '--valid-for', '1.5'], '--valid-for takes 1 to 86400 seconds. (Usage)'],
   ])('%j', async (args, sentence) => {
@@ -141,15 +122,15 @@ describe('what the user can fix: exit code 1', () => {
       'Which account? Give --keys FOLDER (made by kubectl symphony keygen), --wallet-secret [NAMESPACE/]NAME, or set SCS_KEYS or SCS_WALLET_KEY. (KeysMissing)',
     ],
     [
-      ['fund', '1e3', '--keys', 'x'],
+      ['account', 'deposit', '1e3', '--keys', 'x'],
       '1e3 is not an amount of SYM: not a decimal with at most 8 digits after the point: 1e3. (AmountInvalid)',
     ],
     [
       ['sql', 'SELECT 1'],
       'kubectl symphony join --invitation FILE. Without a group, use kubectl symphony try --data FILE.',
     ],
-    [['genesis', 'show'], 'Which genesis? Give its FILE or set SCS_GENESIS. (GenesisMissing)'],
-    [['genesis', 'show', '/no/such/file'], "The genesis file /no/such/file can't be read:"],
+    [['group', 'genesis', 'show'], 'Which genesis? Give its FILE or set SCS_GENESIS. (GenesisMissing)'],
+    [['group', 'genesis', 'show', '/no/such/file'], "The genesis file /no/such/file can't be read:"],
     [
       ['sign', '-f', '/no/task.yaml', '--keys', 'x', '--genesis', '/no/genesis.bin'],
       "The genesis file /no/genesis.bin can't be read:",
@@ -165,7 +146,7 @@ describe('what the user can fix: exit code 1', () => {
 const options = {
   file: { short: 'f', value: 'FILE', help: 'a file, unlike\n--wrapped TEXT' },
   watch: { short: 'w', help: 'Flags take no value' },
-  days: { value: 'N', default: '7', formerly: 'nights', help: 'a number' },
+  days: { value: 'N', default: '7', help: 'a number' },
   output: outputOption('text or json'),
 };
 type Given = InvocationOf<typeof options>;
@@ -184,7 +165,6 @@ const around = (out: string[]) => ({
 });
 test.each([
   [[], [undefined, [], false, '7', 'text']],
-  [['--nights=3'], [undefined, [], false, '3', 'text']],
   [
     ['-wf', 'a', '--file=b', '--days=', '-o', 'json'],
     ['b', ['a', 'b'], true, '', 'json'],
@@ -214,7 +194,6 @@ test('the help follows from the declaration', () => {
                         --wrapped TEXT
   -w, --watch           Flags take no value
   --days N              a number
-                        (formerly --nights)
   -o, --output FORMAT   text or json`);
 });
 test('a command can call only code whose options it declares', () => {
@@ -233,7 +212,7 @@ test('an empty environment variable is no variable', async () => {
   );
 });
 test('control characters of others do not reach the terminal', async () => {
-  const { err } = await symphony(['genesis', 'show', '/no/\u001b[31mred\u202e']);
+  const { err } = await symphony(['group', 'genesis', 'show', '/no/\u001b[31mred\u202e']);
   expect(err).toContain('/no/\ufffd[31mred\ufffd');
   expect(err).not.toContain('\u001b');
 });

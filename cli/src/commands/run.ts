@@ -6,7 +6,7 @@ import { ScsError, UsageError } from '@scs/client/errors';
 import { commands } from './index.ts';
 import { EXAMPLES } from './lists/examples.ts';
 import { invoke, printable, type ProcessIo } from '../shell/command.ts';
-import { spellingsOf, type ListedCommand } from '../shell/listed-command.ts';
+import type { ListedCommand } from '../shell/listed-command.ts';
 import { commonOverview, fullOverview, overview } from './overview.ts';
 
 const EXIT = { success: 0, fixableProblem: 1, wrongUsage: 2, bug: 70 } as const;
@@ -19,19 +19,11 @@ const asksForHelp = (args: readonly string[]): boolean => {
 const startsWith = (words: readonly string[], start: readonly string[]): boolean =>
   start.every((word, i) => words[i] === word);
 
-/** One way to type a command. Its spellings of earlier releases keep working. */
-interface Spelling {
-  readonly words: readonly string[];
-  readonly listed: ListedCommand;
-}
-const spellings: readonly Spelling[] = commands.flatMap((listed) =>
-  spellingsOf(listed).map((words) => ({ words, listed })),
-);
 /** Picks the longest match, so that `keygen secrets` does not run `keygen`. */
-const findCommand = (args: readonly string[]): Spelling | undefined =>
-  spellings.filter(({ words }) => startsWith(args, words)).toSorted((a, b) => b.words.length - a.words.length)[0];
+const findCommand = (args: readonly string[]): ListedCommand | undefined =>
+  commands.filter(({ words }) => startsWith(args, words)).toSorted((a, b) => b.words.length - a.words.length)[0];
 const commandsBelow = (start: readonly string[]): ListedCommand[] =>
-  spellings.filter(({ words }) => words.length > start.length && startsWith(words, start)).map(({ listed }) => listed);
+  commands.filter(({ words }) => words.length > start.length && startsWith(words, start));
 /**
  * Whether the first `length` words name a group of commands. For example, `masters recover` does,
  * so it is not a call of `masters` with an argument.
@@ -56,10 +48,9 @@ const dispatch = async (args: readonly string[], io: ProcessIo): Promise<number>
   const match = findCommand(first === '--version' ? ['version'] : args);
   if (!match || isCommandGroup(args, match.words.length + 1))
     return asksForHelp(args) ? help(args, io) : reportUnknown(args, io);
-  const { listed } = match;
   const commandArgs = args.slice(match.words.length);
-  if (asksForHelp(commandArgs)) return help(listed.words, io);
-  await invoke({ words: listed.words, ...(await listed.load()) }, commandArgs, io);
+  if (asksForHelp(commandArgs)) return help(match.words, io);
+  await invoke({ words: match.words, ...(await match.load()) }, commandArgs, io);
   return EXIT.success;
 };
 
@@ -78,7 +69,7 @@ const help = async (args: readonly string[], io: ProcessIo): Promise<number> => 
   const match = findCommand(words);
   const below = commandsBelow(words);
   const parts: string[] = [];
-  if (match && !isCommandGroup(words, match.words.length + 1)) parts.push(await helpOf(match.listed));
+  if (match && !isCommandGroup(words, match.words.length + 1)) parts.push(await helpOf(match));
   if (below.length > 0) parts.push(overview(below));
   if (parts.length === 0) return reportUnknown(words, io);
   io.out(parts.join('\n\n'));
@@ -89,21 +80,16 @@ const help = async (args: readonly string[], io: ProcessIo): Promise<number> => 
 const groupDepthOf = (args: readonly string[]): number =>
   [1, 2].filter((length) => isCommandGroup(args, length)).length;
 
-/** Turns a command's spelling of an earlier release into today's. Other text stays as it is. */
-const currentSpelling = (text: string): string => {
-  const spelling = spellings.find(({ words }) => words.join(' ') === text);
-  return spelling ? spelling.listed.words.join(' ') : text;
-};
-
 /** Reports an unknown command with a suggestion or the choices, and returns the exit code. */
 const reportUnknown = async (args: readonly string[], { err }: ProcessIo): Promise<number> => {
-  const { nearestCommand } = await import('../shell/suggestion.ts');
+  const { nearestCommands } = await import('../shell/suggestion.ts');
   const groupDepth = groupDepthOf(args);
-  const known = spellings.map(({ words }) => words);
-  const nearest = groupDepth < 2 ? nearestCommand(args, known) : undefined;
+  const known = commands.map(({ words }) => words);
+  const nearest = groupDepth < 2 ? nearestCommands(args, known) : [];
+  const suggestions = nearest.map((name) => `"kubectl symphony ${name}"`);
   const typed = args.slice(0, groupDepth + 1).join(' ');
   const problem = `There is no command "${typed}".`;
-  if (nearest) err(`${problem} Did you mean "kubectl symphony ${currentSpelling(nearest)}"?`);
+  if (nearest.length > 0) err(`${problem} Did you mean ${suggestions.join(' or ')}?`);
   else if (groupDepth > 0) err(`${problem}\n\n${overview(commandsBelow(args.slice(0, groupDepth)))}`);
   else err(`${problem} kubectl symphony help --all lists them all.`);
   return EXIT.wrongUsage;

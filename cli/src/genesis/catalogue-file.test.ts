@@ -37,7 +37,9 @@ test.each([
 
 test('propose names the line of a fault in a table file', async () => {
   const input = 'table: visit\ncolumns:\n  paid: number';
-  const { err } = await symphony(['propose', 'p', '--reason', 'Why', '--dry-run', '-f', '-', ...inGroup], { input });
+  const { err } = await symphony(['group', 'propose', 'p', '--reason', 'Why', '--dry-run', '-f', '-', ...inGroup], {
+    input,
+  });
   expect(err).toContain('at visit.paid, line 3');
 });
 
@@ -55,15 +57,17 @@ test.each([
     ...more,
   ];
   const input = JSON.stringify({ kind: 'catalogue', changes });
-  const { err } = await symphony(['propose', 'p', '--reason', 'Why', '--dry-run', '-f', '-', ...inGroup], { input });
+  const { err } = await symphony(['group', 'propose', 'p', '--reason', 'Why', '--dry-run', '-f', '-', ...inGroup], {
+    input,
+  });
   expect(err).toContain(sentence);
   expect(err).not.toContain('comes next');
 });
 
 test.each([
   [['new', 'catalogue']],
-  [['import', '--check', visits]],
-  [['import', '--check', visits, '--domain', 'visit', ...inGroup]],
+  [['table', 'check', visits]],
+  [['table', 'check', visits, '--table', 'visit', ...inGroup]],
 ])('a command that lacks a table leads to table new: %#', async (args) =>
   expect((await symphony(args)).err).toContain('kubectl symphony table new NAME --from FILE'),
 );

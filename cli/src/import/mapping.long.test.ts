@@ -1,4 +1,4 @@
-/** `try`, `table new` and `import --check` take the settings that they advise, and agree. */
+/** `try`, `table new` and `table check` take the settings that they advise, and agree. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -91,8 +91,8 @@ describe('one reader', { timeout: 120_000 }, () => {
     const printed = made.err.trim().split('\n').at(-1) ?? '';
     const check = async (...more: string[]) => {
       const { out } = await symphony([
-        'import',
-        '--check',
+        'table',
+        'check',
         path,
         '--catalogue',
         put('t.yaml', made.out),
@@ -111,7 +111,7 @@ describe('one reader', { timeout: 120_000 }, () => {
 
   test('the check knows tables whose rows name nobody, and notes a mark of deletion', async () => {
     const table = put('shop.yaml', 'table: shop\nrows: without-people\nkey: nr\ncolumns: { nr: integer, town: text }');
-    const check = (text: string) => symphony(['import', '--check', put('shop.csv', text), '--catalogue', table]);
+    const check = (text: string) => symphony(['table', 'check', put('shop.csv', text), '--catalogue', table]);
     expect((await check('id,nr,town,is_deleted\n7,1,Ulm,0\n8,2,Ys,1')).out).toMatch(
       /mark deleted rows.*2 of 2 rows map/s,
     );

@@ -56,8 +56,6 @@ export interface Option {
   /** The value's name in the help, such as FILE. An option without one is a flag. */
   readonly value?: string;
   readonly default?: string;
-  /** Its name in earlier releases, which keeps working. */
-  readonly formerly?: string;
   readonly help: string;
 }
 /** Options by their long names, in the order of the help. */
@@ -99,12 +97,8 @@ export const spellingOf = (name: string, { short, value }: Option): string => {
 
 const HELP_COLUMN = 24;
 
-export const meaningOf = ({ help, formerly }: Option): string =>
-  formerly ? `${help}\n(formerly --${formerly})` : help;
-
 const optionHelp = ([name, option]: readonly [string, Option]): string =>
-  `  ${spellingOf(name, option)} `.padEnd(HELP_COLUMN) +
-  meaningOf(option).replaceAll('\n', `\n${' '.repeat(HELP_COLUMN)}`);
+  `  ${spellingOf(name, option)} `.padEnd(HELP_COLUMN) + option.help.replaceAll('\n', `\n${' '.repeat(HELP_COLUMN)}`);
 
 export const optionsHelp = (options: Options): string => {
   const sections = groupedOptions(Object.entries(options)).map(({ heading, members }) => {
@@ -136,10 +130,9 @@ export const lacking = <Text extends string, Flag extends string, Absent extends
 
 const parserOptions = (options: Options): ParseArgsOptionsConfig => {
   const config: ParseArgsOptionsConfig = {};
-  for (const [name, { short, value, default: preset, formerly }] of Object.entries(options)) {
+  for (const [name, { short, value, default: preset }] of Object.entries(options)) {
     const kind = { type: value ? 'string' : 'boolean', multiple: true } as const;
     config[name] = { ...kind, ...(short && { short }), ...(preset && { default: [preset] }) };
-    if (formerly) config[formerly] = kind;
   }
   return config;
 };
@@ -195,12 +188,7 @@ export const invocationOf = async (
     const { surplusProblem } = await import('./suggestion.ts');
     refuseUsage(command, surplusProblem(surplus, positionals, Object.keys(command.options)));
   }
-  const valuesOf = (name: string): unknown[] => {
-    const option = command.options[name];
-    if (!option) return [];
-    const spellings = option.formerly ? [name, option.formerly] : [name];
-    return spellings.flatMap((spelling) => values[spelling]);
-  };
+  const valuesOf = (name: string): unknown[] => [values[name] ?? []].flat();
   const texts = (name: string): string[] => valuesOf(name).filter((value) => typeof value === 'string');
   const text = (name: string): string | undefined => texts(name).at(-1);
   const { environment, ...io } = processIo;

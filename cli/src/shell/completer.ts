@@ -3,7 +3,7 @@
  * script, so pressing tab starts no Node. It prints one candidate per line, and finally `:4` for
  * "no files" or `:0` for "files".
  */
-import { spellingsOf, type LoadedCommand } from './listed-command.ts';
+import type { LoadedCommand } from './listed-command.ts';
 
 export const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 const offer = (candidates: readonly string[]): string => `offer ${candidates.map(quoted).join(' ')}`;
@@ -51,10 +51,9 @@ const flagsWithValue = ({ options }: LoadedCommand): string[] =>
 
 /** Returns a command's branch of the script's `case` statement. */
 const commandBranch = (commands: readonly LoadedCommand[], command: LoadedCommand): string => {
-  const patterns = spellingsOf(command).map((words) => `'${words.join(' ')} '*`);
   const wordsBeforeFile = ['--', ...flagsWithValue(command)];
   const longFlags = [...Object.keys(command.options), 'help'].map((name) => `--${name}`);
-  return `  ${patterns.join('|')})
+  return `  '${command.words.join(' ')} '*)
     case $previous in ${wordsBeforeFile.join('|')}) files ;; esac
     case $current in -*) ${offer(longFlags)} ;; esac
     ${argumentCompletion(commands, command)} ;;`;

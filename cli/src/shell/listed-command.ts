@@ -4,8 +4,6 @@ import type { CliCommand } from './command.ts';
 export interface ListedCommand {
   /** For example ['vault', 'import']. */
   readonly words: readonly string[];
-  /** Spellings of earlier releases, which keep working. */
-  readonly formerly?: readonly string[];
   readonly summary: string;
   /** Puts the command into the default help, which must fit a screen of 24 lines and 80 columns. */
   readonly common?: true;
@@ -40,24 +38,9 @@ export const common: typeof listed = (name, loadModule, summary) => ({
   common: true,
 });
 
-/** Puts commands under a word such as `group`. Their released spelling without it keeps working. */
-export const movedUnder = (noun: string, commands: readonly ListedCommand[]): ListedCommand[] =>
-  commands.map((command) => ({
-    ...command,
-    words: [noun, ...command.words],
-    formerly: [command.words.join(' '), ...(command.formerly ?? [])],
-  }));
-
-export const formerly = (spelling: string, command: ListedCommand): ListedCommand => ({
-  ...command,
-  formerly: [spelling],
-});
-
-/** The words of each spelling of a command. Today's comes first. */
-export const spellingsOf = (command: ListedCommand): (readonly string[])[] => [
-  command.words,
-  ...(command.formerly ?? []).map((spelling) => spelling.split(' ')),
-];
+/** Puts commands under a word such as `group`. Their modules export them without that word. */
+export const under = (noun: string, commands: readonly ListedCommand[]): ListedCommand[] =>
+  commands.map((command) => ({ ...command, words: [noun, ...command.words] }));
 
 export const loadAll = (commands: readonly ListedCommand[]): Promise<LoadedCommand[]> =>
   Promise.all(commands.map(async (command) => ({ ...command, ...(await command.load()) })));

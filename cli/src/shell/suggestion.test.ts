@@ -10,6 +10,10 @@ test.each([
   ['valut imprts x', '"kubectl symphony vault imports"'],
   ['vault rotate x', '"kubectl symphony vault rotate-key"'],
   ['backup x', '"kubectl symphony vault backup"'],
+  ['fund 5', '"kubectl symphony account deposit"'],
+  ['recover sign -f x', '"kubectl symphony masters recover sign"'],
+  ['genesis', '"kubectl symphony group genesis"'],
+  ['approve -f x', '"kubectl symphony vault approve" or "kubectl symphony masters approve"'],
   ['status --wacth', '--watch'],
 ])('%s: did you mean %s', async (typed, meant) => {
   expect(await symphony(typed.split(' '))).toEqual({

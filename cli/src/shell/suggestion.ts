@@ -12,6 +12,7 @@ const FOREIGN_COMMANDS = new Map(
     apply: 'submit',
     init: 'group new',
     balance: 'account',
+    fund: 'account deposit',
   }),
 );
 const letters = (word: string): string => word.split('').toSorted().join('');
@@ -22,19 +23,32 @@ export const nearestWord = (typed: string, known: readonly string[]): string | u
   known.find((word) => typed.length > 2 && word.startsWith(typed)) ??
   nearestName(typed, known);
 
-/** Suggests a command for the first two arguments. `commands` has the words of each command. */
-export const nearestCommand = (
-  [first = '', second = '']: readonly string[],
-  commands: readonly (readonly string[])[],
-): string | undefined => {
+type Words = readonly string[];
+
+/** Finds the commands, or else the groups of commands, that were typed without their first word. */
+const withFirstWord = (args: Words, commands: readonly Words[]): string[] => {
+  const named = commands.filter((words) => words[1] === args[0]);
+  const whole = named.filter((words) => words.slice(1).every((word, i) => word === args[i]));
+  const found = whole.length > 0 ? whole : named.map((words) => words.slice(0, 2));
+  return [...new Set(found.map((words) => words.join(' ')))];
+};
+
+/** Suggests commands for the first arguments. `commands` has the words of each command. */
+export const nearestCommands = (args: Words, commands: readonly Words[]): string[] => {
+  const [first = '', second = ''] = args;
   const firsts = commands.map((words) => words[0]!);
-  const withoutGroup = firsts.includes(first) ? undefined : commands.find((words) => words[1] === first);
-  if (withoutGroup && !FOREIGN_COMMANDS.has(first)) return withoutGroup.join(' ');
+  const completed = firsts.includes(first) || FOREIGN_COMMANDS.has(first) ? [] : withFirstWord(args, commands);
+  if (completed.length > 0) return completed;
   const group = FOREIGN_COMMANDS.get(first) ?? nearestWord(first, firsts);
+  if (group === undefined) {
+    const seconds = commands.flatMap((words) => words.slice(1, 2));
+    const meant = nearestWord(first, seconds);
+    return meant === undefined ? [] : withFirstWord(args.with(0, meant), commands);
+  }
   const verbs = commands.flatMap((words) => (words[0] === group ? words.slice(1, 2) : []));
   const verb = nearestWord(second, verbs);
-  if (verb !== undefined) return `${group} ${verb}`;
-  return group === first ? undefined : group;
+  if (verb !== undefined) return [`${group} ${verb}`];
+  return group === first ? [] : [group];
 };
 
 export const DATA_FILE_NAME = /^\S+\.(csv|tsv|parquet|jsonl|xlsx|gz)$/i;

@@ -17,7 +17,7 @@ const COMMIT = 'c'.repeat(40);
 const MEASUREMENT = hash('sha384', 'scs-enclave-sidecar');
 const INITDATA = at('initdata.toml');
 const FOR_HARDWARE = ['--policy', at('policy.rego'), '--registry', 'registry.example/scs', '--out', INITDATA];
-const measure = (...args: string[]) => symphony(['measure', at('dist'), '-o', 'value', ...args]);
+const measure = (...args: string[]) => symphony(['group', 'measure', at('dist'), '-o', 'value', ...args]);
 beforeEach(async () => {
   writeFileSync(at('policy.rego'), AGENT_POLICY);
   await aRelease(at('dist'), COMMIT);
@@ -26,7 +26,7 @@ beforeEach(async () => {
 test('A2: what measure prints goes into a genesis of its kind, and into no other', async () => {
   const config = await keyGroup(folder);
   const build = (...args: string[]) =>
-    symphony(['genesis', 'build', '-f', config, '--out', at('genesis.bin'), ...args]);
+    symphony(['group', 'genesis', 'build', '-f', config, '--out', at('genesis.bin'), ...args]);
   const simulated = ['--allow', (await measure()).out];
   const hardware = ['--allow', (await measure(...FOR_HARDWARE)).out, '--measurement', 'ab'.repeat(48)];
   expect((await build(...simulated)).out).toContain(`${MEASUREMENT}, from commit ${COMMIT}`);

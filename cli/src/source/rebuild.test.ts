@@ -132,7 +132,7 @@ if (LONG_RUN)
         '-o',
         'value',
       ];
-      const { out } = await symphony(['measure', await aRelease(at('dist'), commits[name]), ...options]);
+      const { out } = await symphony(['group', 'measure', await aRelease(at('dist'), commits[name]), ...options]);
       const task = await settledTask({
         genesis: onHardware([TDX_ROOT], [PPID]),
         prepare: (world) => {

@@ -33,6 +33,6 @@ export const keyGroup = async (folder: string): Promise<string> => {
 /** Builds the genesis file from that config. */
 export const genesisOf = async (config: string): Promise<string> => {
   const out = config.replace(/\.yaml$/, '.bin');
-  await must('genesis', 'build', '-f', config, '--out', out, '--measurement', MEASUREMENT);
+  await must('group', 'genesis', 'build', '-f', config, '--out', out, '--measurement', MEASUREMENT);
   return out;
 };

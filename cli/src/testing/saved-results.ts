@@ -108,7 +108,7 @@ const stateOf = ({ round, name, skipped }: ProofCheck): string =>
 
 export const testGenesis = ({ at }: SavedResults, digest: string, protocolVersion: number): void => {
   test('the genesis keeps its digest and its protocol version', async () => {
-    const { out } = await symphony(['genesis', 'show'], { environment: { SCS_GENESIS: at('genesis.bin') } });
+    const { out } = await symphony(['group', 'genesis', 'show'], { environment: { SCS_GENESIS: at('genesis.bin') } });
     expect(out).toContain(digest);
     expect(out).toContain(`(protocol version ${protocolVersion})`);
   });

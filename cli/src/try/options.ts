@@ -14,7 +14,7 @@ export const TRY_OPTIONS = {
   },
   subject: { value: 'COLUMN', help: 'the column that names the person, also as TABLE.COLUMN (default: guessed)' },
   identifier: { value: 'COLUMN', help: 'the column by which a join finds a person in several Vaults, such as email' },
-  catalogue: { value: 'FILE', formerly: 'table', help: 'a description of the tables, in place of the inferred one' },
+  catalogue: { value: 'FILE', help: 'a description of the tables, in place of the inferred one' },
   ...MAPPING_OPTIONS,
   file: { short: 'f', value: 'FILE', help: 'statements, separated by semicolons; - reads standard input' },
   ...LOOKUP_OPTION,
@@ -53,7 +53,6 @@ export const FILE_OPTIONS = {
   identifier: { value: 'COLUMN', help: 'with --data: the column by which people are matched across Vaults' },
   catalogue: {
     value: 'FILE',
-    formerly: 'table',
     help: 'with --data: a description of the tables, in place of the inferred one',
   },
   encoding: { value: 'NAME', help: 'with --data: of a CSV file that is neither UTF-8 nor UTF-16' },

@@ -4,14 +4,7 @@
  */
 import { createInterface } from 'node:readline';
 import { UsageError } from '@scs/client/core';
-import {
-  withHelp,
-  type CliCommand,
-  type Invocation,
-  type InvocationOf,
-  type Option,
-  type Options,
-} from '../shell/command.ts';
+import { withHelp, type CliCommand, type Invocation, type InvocationOf, type Options } from '../shell/command.ts';
 import { VAULT_OPTIONS } from '../shell/options.ts';
 import { execInVault, type VaultCall } from './exec.ts';
 import { concatInputs, type VaultCommandInput } from './input.ts';
@@ -78,18 +71,17 @@ export const vaultCommand = <O extends Options = Record<never, never>>({
   options,
   run,
 }: Verb<O>): CliCommand => {
-  const forwarded = Object.entries<Option>(options ?? {}).filter(([name]) => !PLUGIN_OPTIONS.has(name));
+  const forwarded = Object.keys(options ?? {}).filter((name) => !PLUGIN_OPTIONS.has(name));
   return withHelp({
     usage: usage.map((form) => `kubectl symphony vault ${verb} NAME -n NAMESPACE ${form}`.trimEnd()).join('\n'),
     about,
     options: { ...options, ...VAULT_OPTIONS },
     arguments: 1,
     run: (invocation) => {
-      // Forward each option under its original name, which a Vault of any release knows.
-      const args = forwarded.flatMap(([name, { formerly = name }]) => {
+      const args = forwarded.flatMap((name) => {
         const value = invocation.text(name);
-        if (value !== undefined) return `--${formerly}=${value}`;
-        return invocation.flag(name) ? `--${formerly}` : [];
+        if (value !== undefined) return `--${name}=${value}`;
+        return invocation.flag(name) ? `--${name}` : [];
       });
       return run(invocation, reach(invocation, [verb, ...args]));
     },

@@ -179,5 +179,5 @@ def trial(
     if not vaults:
         raise UsageError("Usage", "Give a DataFrame for each Vault, as in trial(north, south).")
     settings = json.dumps(dict(mapping)) if isinstance(mapping, Mapping) else mapping
-    named = {"subject": subject, "identifier": identifier, "table": table, "mapping": settings, "policy": policy}
+    named = {"subject": subject, "identifier": identifier, "catalogue": table, "mapping": settings, "policy": policy}
     return Trial(vaults, [f"--{name}={value}" for name, value in named.items() if value is not None])

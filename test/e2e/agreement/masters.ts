@@ -150,7 +150,14 @@ export class MastersUnderTest {
     const file = join(folder, 'log');
     try {
       await this.saveLog(index, file);
-      const { stdout, stderr } = await group.trySymphony(['replay', '-f', file, '--genesis', group.genesisFile]);
+      const { stdout, stderr } = await group.trySymphony([
+        'masters',
+        'replay',
+        '-f',
+        file,
+        '--genesis',
+        group.genesisFile,
+      ]);
       return stdout + stderr;
     } finally {
       rmSync(folder, { recursive: true, force: true });

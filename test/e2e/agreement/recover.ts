@@ -31,14 +31,15 @@ export const recover = async ({ scenario, masters, image }: RecoverySetup): Prom
   await Promise.all(others.map((i) => masters.gone(i)));
   await masters.saveLog(furthest.index, file('log'));
   await masters.scale(furthest.index, 0);
-  await group.symphony('recover', 'claim', '--log', file('log'), '--out', file('recovery.json'), ...chain);
+  await group.symphony('masters', 'recover', 'claim', '--log', file('log'), '--out', file('recovery.json'), ...chain);
   for (const key of ['recovery-0', 'recovery-2'])
-    await group.symphony('recover', 'sign', '-f', file('recovery.json'), '--keys', group.keys(key), '--yes');
-  await group.symphony('recover', 'open', '-f', file('recovery.json'), ...publisher, ...chain);
+    await group.symphony('masters', 'recover', 'sign', '-f', file('recovery.json'), '--keys', group.keys(key), '--yes');
+  await group.symphony('masters', 'recover', 'open', '-f', file('recovery.json'), ...publisher, ...chain);
   await advanceTime(chainUrl, 3 * Number(chainOf(group.genesis).escrowDelaySeconds));
-  await group.symphony('recover', 'complete', ...publisher, ...chain);
+  await group.symphony('masters', 'recover', 'complete', ...publisher, ...chain);
   const second = ['--second-url', `${chainUrl.replace('127.0.0.1', 'localhost')}/v1`];
   await group.symphony(
+    'masters',
     'recover',
     'finish',
     '-f',

@@ -44,10 +44,18 @@ export const handOver = async ({ scenario, masters, seat }: ReplacementSetup): P
       '--simulated-root',
       group.keys('simulated-root'),
     );
-    const statement = await group.symphony('replace', 'propose', '--master', `${seat}`, '--keys', newKeys(group, seat));
+    const statement = await group.symphony(
+      'masters',
+      'replace',
+      'propose',
+      '--master',
+      `${seat}`,
+      '--keys',
+      newKeys(group, seat),
+    );
     await writeFile(file('replace.json'), statement);
     await approve(scenario, file('replace.json'), [approver, other]);
-    await group.symphony('decide', '-f', file('replace.json'), ...reached);
+    await group.symphony('masters', 'decide', '-f', file('replace.json'), ...reached);
     await faucet(chainUrl, publicFile(newKeys(group, seat)).gasAddress!);
     await masters.untilShown(
       'the generation to be over',
@@ -56,7 +64,7 @@ export const handOver = async ({ scenario, masters, seat }: ReplacementSetup): P
         undefined,
       10 * MINUTES,
     );
-    await group.symphony('replace', 'finish', ...reached, '--out', file('genesis-1.bin'));
+    await group.symphony('masters', 'replace', 'finish', ...reached, '--out', file('genesis-1.bin'));
     return group.withGenesis(file('genesis-1.bin'));
   } finally {
     way.abort();

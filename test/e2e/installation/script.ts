@@ -153,7 +153,7 @@ export const fullScript: ScenarioScript<DemoData> = {
   manifest: (group, enterprise) => manifest(group, enterprise, READERS),
   load: async (kubectl, enterprise, data) => {
     await loadRecords(kubectl, enterprise, data);
-    await importFile(kubectl, enterprise, people.records[enterprise], ['--domain', RECEIPTS]);
+    await importFile(kubectl, enterprise, people.records[enterprise], ['--table', RECEIPTS]);
     await importFile(kubectl, enterprise, people.consents[enterprise], ['--consents']);
   },
 };

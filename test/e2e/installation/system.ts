@@ -24,7 +24,7 @@ export const useSystem = (script: ScenarioScript<DemoData>): void =>
     async () => {
       installedValues = script.enterpriseValues;
       system = await setUp(CLUSTER, undefined, script);
-      await Promise.all([startCoupons(system), onChain('submitter-roastery', 'fund', MORE_ESCROW)]);
+      await Promise.all([startCoupons(system), onChain('submitter-roastery', 'account', 'deposit', MORE_ESCROW)]);
     },
     () => system?.stop(),
   );

@@ -59,6 +59,7 @@ export const budget = scenario('B2: a budget ends, and comes back at the end of 
     await writeFile(file, JSON.stringify({ type: 'budget.replenish', statement: { usage: 'training', epoch } }));
     await approve(system, file, [0, 2]);
     await group.symphony(
+      'masters',
       'decide',
       '-f',
       file,

@@ -35,10 +35,10 @@ const expectConverted = async (): Promise<void> => {
     };
     for (const [domain, file] of Object.entries(files))
       await group.symphony(
-        'import',
-        '--check',
+        'table',
+        'check',
         join(folder, `${file}.parquet`),
-        '--domain',
+        '--table',
         domain,
         '--catalogue',
         catalogue,

@@ -24,7 +24,7 @@ import { configure, PATIENCE_MS, system } from '../installation/system.ts';
 const STEPS = ['generate', 'rehearse', 'vote', 'import', 'study'] as const;
 
 /** The year's budget goes to single questions here. study.long.test.ts runs the study. */
-const TRY = `kubectl symphony try --table tables.yaml --data alder --data birch --data cedar --subject id \\
+const TRY = `kubectl symphony try --catalogue tables.yaml --data alder --data birch --data cedar --subject id \\
   -f report.sql --lookup conditions=conditions.csv --policy study --budget 40%`;
 const ASK = `kubectl symphony sql --kubeconfig roastery.kubeconfig -n roastery --name study \\
   -f report.sql --lookup conditions=conditions.csv --budget 40%

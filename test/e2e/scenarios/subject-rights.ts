@@ -56,7 +56,7 @@ export const subjectRights = scenario('C4: a subject’s rights, over HTTPS in t
 
     const { records, consents } = people.named.birch;
     await subjectAsks('birch', NAMED.birch, '/v1/consents/analytics', { method: 'PUT', body: { state: 'granted' } });
-    await importFile(system.kubectl, 'birch', records, ['--domain', RECEIPTS]);
+    await importFile(system.kubectl, 'birch', records, ['--table', RECEIPTS]);
     await importFile(system.kubectl, 'birch', consents, ['--consents']);
     const uses = await usesOf('birch', NAMED.birch);
     expect(uses.uses.map((use) => use.task)).not.toContain(metadata.uid);

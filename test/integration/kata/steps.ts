@@ -180,6 +180,6 @@ export const importContacts = async (enterprise: Party): Promise<void> => {
     { op: 'add', path: '/spec/matching', value: matching },
   ];
   await enterprise.run(`kubectl -n $NAME patch vault hospital --type json -p '${JSON.stringify(patch)}'
-kubectl symphony vault import hospital -n $NAME -f contacts.csv --domain clinic.contact --subject id \\
+kubectl symphony vault import hospital -n $NAME -f contacts.csv --table clinic.contact --subject id \\
   --grant analytics,matching --basis "Made up"`);
 };

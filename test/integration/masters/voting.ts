@@ -28,9 +28,9 @@ const plugin = async (...args: string[]): Promise<string> => {
 const untilSaid = (words: string, ...args: string[]): Promise<string> =>
   until(words, () => plugin(...args).then((out) => (out.includes(words) ? out : undefined)));
 const propose = (name: string, ...change: string[]) =>
-  plugin('propose', name, '--reason', 'It is time', '--keys', at('m0'), ...change);
+  plugin('group', 'propose', name, '--reason', 'It is time', '--keys', at('m0'), ...change);
 const vote = (name: string, verdict: string, master: number, ...more: string[]) =>
-  plugin('vote', name, verdict, '--keys', at(`m${master}`), ...more);
+  plugin('group', 'vote', name, verdict, '--keys', at(`m${master}`), ...more);
 const apply = (namespace: string) =>
   plugin('join', '--keys', at('enterprise-elm'), '--agent', at('agent-elm'), '-n', namespace, '--compute');
 const isLetIn = async (master: number): Promise<boolean> => {
@@ -56,7 +56,7 @@ export const votingScenario = (running: () => InProcessGroup): void =>
 
     test('N4: a submitter registers itself, and a master speaks against one without an object', async () => {
       await plugin('keygen', 'submitter', 'mill', '--out', folder);
-      const register = (...more: string[]) => plugin('register', '--keys', at('submitter-mill'), ...more);
+      const register = (...more: string[]) => plugin('group', 'register', '--keys', at('submitter-mill'), ...more);
       await expect(register('--name', 'roastery')).rejects.toThrow('the name roastery belongs to');
       expect(await register()).toContain('mill is registered as a submitter');
       const command = aRegistration(
@@ -75,12 +75,12 @@ export const votingScenario = (running: () => InProcessGroup): void =>
       await expect(propose('fee', '--set', 'fees.query.bse=3')).rejects.toThrow('the nearest is fees.query.base');
       const opened = await propose('fee', '--set', 'fees.query.base=3');
       await group.admin.delete({ kind: scpKind('Proposal'), name: 'fee' });
-      await untilSaid('master 0', 'proposals', 'fee');
+      await untilSaid('master 0', 'group', 'proposals', 'fee');
       await expect(vote('fee', 'yes', 2, '--digest', '00')).rejects.toThrow('nothing was signed');
       await expect(vote('fee', 'yes', 7)).rejects.toThrow("that key is no master's");
       await vote('fee', 'no', 1);
       await vote('fee', 'yes', 2, '--digest', opened.slice(-64));
-      expect(await plugin('proposals')).toMatch(/fee +policy +accepted +0,2 +1 +It is time/);
+      expect(await plugin('group', 'proposals')).toMatch(/fee +policy +accepted +0,2 +1 +It is time/);
     });
 
     test('N3, G2: an enterprise is let in and the fee holds when the epoch has ended; then it leaves', async () => {
@@ -90,11 +90,11 @@ export const votingScenario = (running: () => InProcessGroup): void =>
       expect(await apply('elm')).toContain('kubectl symphony group vote admit-elm-1 yes');
       for (const master of [0, 2]) await vote('admit-elm-1', 'yes', master);
       expect(await isLetIn(0)).toBe(false);
-      expect(await plugin('explain', 'policy', '--parameters')).toContain('fees.query.base=1');
+      expect(await plugin('group', 'policy', '--parameters')).toContain('fees.query.base=1');
 
       group.advance(group.genesis.policy.epoch.lengthMs);
       for (const master of [0, 1, 2]) await until('elm is let in', () => isLetIn(master));
-      await untilSaid('fees.query.base=3', 'explain', 'policy', '--parameters');
-      expect(await plugin('leave', '--keys', at('enterprise-elm'))).toContain('is leaving');
+      await untilSaid('fees.query.base=3', 'group', 'policy', '--parameters');
+      expect(await plugin('group', 'leave', '--keys', at('enterprise-elm'))).toContain('is leaving');
     });
   });

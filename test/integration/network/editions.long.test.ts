@@ -116,7 +116,7 @@ const statusOf = async (name: string): Promise<Task['status']> =>
   (await group.admin.get<TaskObject>({ kind: scpKind('Task'), namespace: 'roastery', name }))?.status;
 /** The escrow must hold 100 SYM after the deposit. */
 const settleATask = async (name: string, deposit = '100'): Promise<void> => {
-  await done('deposit', deposit);
+  await done('account', 'deposit', deposit);
   await submit(name);
   const charged = await until(`${name} is settled`, async () => {
     const status = await statusOf(name);
@@ -132,12 +132,13 @@ const settleATask = async (name: string, deposit = '100'): Promise<void> => {
 /** A claim reads only the certificate in a log's last line. */
 const saveLog = (name: string): string[] => {
   writeFileSync(at(name), encodeCanonical({ certificate: group.masters[2]!.log.leaf('meta/')!.certificate }));
-  return ['recover', 'claim', '--log', at(name), '--out', at('claim.json')];
+  return ['masters', 'recover', 'claim', '--log', at(name), '--out', at('claim.json')];
 };
 const openClaim = async (...more: string[]): Promise<void> => {
-  for (const key of ['0', '1']) await done('recover', 'sign', '-f', at('claim.json'), '--keys', at(key), '--yes');
-  await done('recover', 'open', '-f', at('claim.json'), ...more);
-  const { pending } = JSON.parse(await done('recover', 'status', '-o', 'json'));
+  for (const key of ['0', '1'])
+    await done('masters', 'recover', 'sign', '-f', at('claim.json'), '--keys', at(key), '--yes');
+  await done('masters', 'recover', 'open', '-f', at('claim.json'), ...more);
+  const { pending } = JSON.parse(await done('masters', 'recover', 'status', '-o', 'json'));
   expect(await untilNote('RecoveryOpen: The')).toContain(pending.ripensAt);
   const owner = group.mastersFor('alder');
   expect(await owner.recoveryRipensAt!(AbortSignal.timeout(60_000))).toBe(Date.parse(pending.ripensAt) / 1000);
@@ -162,11 +163,15 @@ test('the second edition settles a Task before a theft of two keys, and one afte
   await startGroup();
   const staleClaim = saveLog('stale-log');
   await done(...staleClaim);
-  for (const key of ['0', '1']) await done('recover', 'sign', '-f', at('claim.json'), '--keys', at(key), '--yes');
+  for (const key of ['0', '1'])
+    await done('masters', 'recover', 'sign', '-f', at('claim.json'), '--keys', at(key), '--yes');
   const claimed = group.masters[2]!.log.height();
-  await done('deposit', '1');
+  await done('account', 'deposit', '1');
   await until('the masters go on', () => group.masters[2]!.log.height() > claimed);
-  for (const step of [staleClaim.with(-1, at('unused')), ['recover', 'open', '-f', at('claim.json'), '--dry-run']])
+  for (const step of [
+    staleClaim.with(-1, at('unused')),
+    ['masters', 'recover', 'open', '-f', at('claim.json'), '--dry-run'],
+  ])
     expect((await plugin(...step)).err).toMatch(/blocks \d+ to \d+ are decided and will be lost/);
   await settleATask('before', '99');
   const stolenAt = ['--stolen-at', new Date().toISOString()];
@@ -174,7 +179,7 @@ test('the second edition settles a Task before a theft of two keys, and one afte
   await untilNote('GenerationOver');
   const ledger = new Ledger(chainUrl(), group.genesis);
   const unchecked = expect.stringContaining('generation 1, which your genesis file does not know');
-  expect((await plugin('deposit', '1', '--dry-run')).err).toEqual(unchecked);
+  expect((await plugin('account', 'deposit', '1', '--dry-run')).err).toEqual(unchecked);
   expect(contractFindings(await examineContracts(ledger, group.genesis))).toMatchObject([
     {},
     { mood: 'waiting', message: unchecked },
@@ -214,8 +219,8 @@ test('the second edition settles a Task before a theft of two keys, and one afte
   for (const seat of SEATS) await group.stopMaster(seat);
   devnet.chain.advanceTime(3 * DELAY_SECONDS);
   group.advance(3 * DELAY_SECONDS * 1000);
-  await done('recover', 'complete');
-  await done('recover', 'finish', '-f', at('claim.json'), '--out', at('genesis.bin'), '--one-node');
+  await done('masters', 'recover', 'complete');
+  await done('masters', 'recover', 'finish', '-f', at('claim.json'), '--out', at('genesis.bin'), '--one-node');
   const { links } = readGenesisFile(readFileSync(at('genesis.bin')));
   for (const seat of [0, 1]) await group.handOver(links, seat, 3 + seat);
   await startGroup();
@@ -233,13 +238,13 @@ test('nobody pays into contracts with another delay, but an owner can leave them
   await until('the group is read-only', () => group.masters[0]!.log.isReadOnly());
   expect(group.masters[0]!.log.height()).toBe(0n);
   for (const payment of [
-    ['deposit', '1'],
-    ['stake', '1', '--role', 'producer'],
+    ['account', 'deposit', '1'],
+    ['account', 'stake', '1', '--role', 'producer'],
   ])
     expect(await plugin(...payment)).toMatchObject({ code: 1, err: expect.stringContaining('(ContractsUnsafe)') });
   await new Ledger(chainUrl(), group.genesis).call(actorKey('roastery').seed, {
     name: 'escrow::deposit',
     args: [parseSym('1')],
   });
-  await done('withdraw', '1');
+  await done('account', 'withdraw', '1');
 });

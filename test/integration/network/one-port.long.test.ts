@@ -135,6 +135,7 @@ beforeEach(() => useProxy(proxyUrl(squid)));
 const invite = async (name: string, ...args: string[]) =>
   symphony(
     [
+      'group',
       'invite',
       name,
       `--out=${at(name)}`,

@@ -28,7 +28,7 @@ test.each([
   ['vault back', ['backup', 'backups', ':4']],
   ['masters recover ca', ['cancel', ':4']],
   ['account dep', ['deposit', ':4']],
-  ['withdraw --can', ['--cancel', ':4']],
+  ['account withdraw --can', ['--cancel', ':4']],
   ['new m', ['mean', ':4']],
   ['status --w', ['--watch', ':4']],
   ['submit -f ', [':0']],

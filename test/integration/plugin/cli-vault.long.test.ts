@@ -73,7 +73,7 @@ const printed = async (verb: string, ...args: string[]): Promise<string> => {
 const held = async (subject: string) => (await readSubjectRecords(store, subject, 1))[0]!.total;
 
 test('a file is imported whole or not at all, and its report is short', async () => {
-  const load = () => vault('import', ['--domain', DOMAIN, '-f', at('sales.csv')]);
+  const load = () => vault('import', ['--table', DOMAIN, '-f', at('sales.csv')]);
   await writeKubectl('head -n 20');
   expect([(await load()).err, await held('cy')]).toEqual([
     expect.stringContaining('bytes arrived, so nothing was stored'),
@@ -88,7 +88,7 @@ test('a file is imported whole or not at all, and its report is short', async ()
 
 test('an import whose connection breaks says what to do', async () => {
   await writeFile(at('kubectl'), '#!/bin/sh\necho receiving the file; echo error: connection reset >&2; exit 1');
-  expect((await vault('import', ['--domain', DOMAIN, '-f', at('sales.csv')])).err).toMatch(
+  expect((await vault('import', ['--table', DOMAIN, '-f', at('sales.csv')])).err).toMatch(
     /was interrupted. Run the same command again.*connection reset/,
   );
 });
@@ -96,7 +96,7 @@ test('an import whose connection breaks says what to do', async () => {
 test('a large file goes on where its connection broke, and comes whole to a Vault of release 4', async () => {
   const rows = `zed,${PRODUCER},2017-03-01,${'tea'.repeat(30)}\n`.repeat(7000);
   await writeFile(at('large.csv'), `subject,producer,purchase.day,purchase.commodity\n${rows}`);
-  const check = () => vault('import', ['--domain', DOMAIN, '--check', '-f', at('large.csv')]);
+  const check = () => vault('import', ['--table', DOMAIN, '--check', '-f', at('large.csv')]);
   await writeKubectl('head -c 500000');
   expect((await check()).err).toMatch(/500000 of \d+ bytes arrived.* goes on from there/);
   await writeKubectl(`tee '${at('sent')}'`);
@@ -111,7 +111,7 @@ test('a large file goes on where its connection broke, and comes whole to a Vaul
 test('a correction is refused until the command says what it is, a period is replaced, and an import is taken back', async () => {
   const mapping = JSON.stringify({ producer: PRODUCER, key: 'receipt' });
   const deliver = (rows: string, ...more: string[]) =>
-    vault('import', ['--domain', DOMAIN, '--mapping', mapping, ...more], {
+    vault('import', ['--table', DOMAIN, '--mapping', mapping, ...more], {
       input: `subject,receipt,purchase.day,purchase.commodity\n${rows}\n`,
     });
   await deliver('di,1,2026-03-01,tea\ndi,2,2026-03-02,tea');
@@ -240,7 +240,7 @@ test.each([
     [],
     'Vault shoppers: the manifest has no spec.backup: name a bucket or a volume claim there. (BackupNotConfigured)',
   ],
-  ['import', ['--consents', '--domain', DOMAIN], 'Give either --table TABLE or --consents.'],
+  ['import', ['--consents', '--table', DOMAIN], 'Give either --table TABLE or --consents.'],
   ['import', ['--consents', '-f', '/no/file'], "/no/file can't be read"],
   ['import', ['--consents', '-f', '.'], '. is a folder.'],
   ['erase', ['--subject', 'ann\nbob', '--yes'], "--subject takes the subject's name"],

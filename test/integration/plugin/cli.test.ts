@@ -297,7 +297,16 @@ describe('a wallet in a Secret', () => {
     const address = async (secret: string) => (JSON.parse((await account(secret)).out) as { account: string }).account;
     expect(await address('roastery/wallet')).toBe(actorKey('alder').address);
     expect(await address('roastery/wallet:spare')).toBe(actorKey('roastery').address);
-    const dry = await onChain('deposit', '1', '--dry-run', '--wallet-secret', 'roastery/wallet', '-o', 'json');
+    const dry = await onChain(
+      'account',
+      'deposit',
+      '1',
+      '--dry-run',
+      '--wallet-secret',
+      'roastery/wallet',
+      '-o',
+      'json',
+    );
     expect(JSON.parse(dry.out)).toMatchObject({ dryRun: true, account: { account: actorKey('alder').address } });
     expect((await account('roastery/wallet:broken')).err).toBe(
       'broken of Secret roastery/wallet is not a key: expected 64 hex digits. (KeyFileInvalid)',
@@ -450,7 +459,7 @@ describe('a task from submission to the chain', () => {
       await writeStatus(cluster, 'Settlement', await cluster.apply(object), wanted.status);
     };
     await write({});
-    const { code, out, err } = await onChain('settlement', '1', '-n', 'roastery', '-o', 'json');
+    const { code, out, err } = await onChain('group', 'settlement', '1', '-n', 'roastery', '-o', 'json');
     expect([code, err]).toEqual([0, '']);
     const shown = JSON.parse(out) as { tasks: { uid: string }[] } & Record<string, unknown>;
     expect(shown).toMatchObject({
@@ -471,18 +480,18 @@ describe('a task from submission to the chain', () => {
       state: 'completed',
       charged: formatSym(settled.record.charge!),
     });
-    const { out: text } = await onChain('settlement', 'settlement-1', '-n', 'roastery');
+    const { out: text } = await onChain('group', 'settlement', 'settlement-1', '-n', 'roastery');
     expect(text).toContain('finalized; two of three signed for it');
     expect(text).toContain(`roastery/${NAME}`);
-    const chainOnly = await onChain('settlement', '1', '--chain-only', '-o', 'yaml');
+    const chainOnly = await onChain('group', 'settlement', '1', '--chain-only', '-o', 'yaml');
     expect([chainOnly.code, chainOnly.out.includes('masters')]).toEqual([0, false]);
     await write({ taskCount: 7 });
-    const altered = await onChain('settlement', '1', '-n', 'roastery');
+    const altered = await onChain('group', 'settlement', '1', '-n', 'roastery');
     expect([altered.code, altered.err]).toEqual([
       1,
       'Chain and masters differ: the number of tasks. (SettlementDiffers)',
     ]);
-    const unknown = await onChain('settlement', '99', '-n', 'roastery');
+    const unknown = await onChain('group', 'settlement', '99', '-n', 'roastery');
     expect(unknown.err).toBe(
       'There is no batch 99: the chain has not accepted it, and the cluster shows none. (BatchUnknown)',
     );

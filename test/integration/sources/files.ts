@@ -66,7 +66,7 @@ export const fileScenarios = (system: () => Sources): void => {
     const entry = join(volume, 'source.yaml');
     const mapping = { subject: 'customer', producer: PRODUCER, ...amount(), ...more };
     await writeFile(entry, JSON.stringify({ domain: DOMAIN, mapping }));
-    const plugin = await symphony(['import', '--check', path, '--source', entry, '--catalogue', CATALOGUE_FILE]);
+    const plugin = await symphony(['table', 'check', path, '--source', entry, '--catalogue', CATALOGUE_FILE]);
     const lines: string[] = [];
     const file = { path, format: extname(name).slice(1) as FileFormat };
     const refusal = await checkRecords(store(), DOMAIN, file, (line) => lines.push(line), {

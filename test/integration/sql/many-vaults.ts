@@ -50,8 +50,8 @@ export const manyVaultsScenarios = (systemOf: () => ConsoleSystem): void => {
       }
       const settings = ['privacy.vaultsPerPerson=1', 'privacy.colludingEnterprises=1'].flatMap((one) => ['--set', one]);
       for (const [name, change] of Object.entries({ share: settings, close: ['--close-epoch'] })) {
-        await command(['propose', name, '--reason', 'Less noise', '--keys', at('master-0'), ...change]);
-        await command(['vote', name, 'yes', '--keys', at('master-1')]);
+        await command(['group', 'propose', name, '--reason', 'Less noise', '--keys', at('master-0'), ...change]);
+        await command(['group', 'vote', name, 'yes', '--keys', at('master-1')]);
       }
       const explain = ['sql', buyers('purchase'), '--usage', 'training', '--explain'];
       await until('it is in force', async () => (await command(explain)).includes('2 of 3 Vaults add 1/2'), 60_000);

@@ -55,7 +55,7 @@ const openVault = async (party: Party, name: string, partner: string, producer: 
   await party.run(`
 kubectl symphony vault new shoppers -n ${name} --table retail.purchase --allow roastery |
   kubectl patch --local -f - --type merge -p '${JSON.stringify({ spec: { matching } })}' -o yaml | kubectl apply -f -
-kubectl symphony vault import shoppers -n ${name} --domain retail.purchase -f buyers.csv \\
+kubectl symphony vault import shoppers -n ${name} --table retail.purchase -f buyers.csv \\
   --grant analytics,matching --basis Contract`);
 };
 

@@ -1,4 +1,4 @@
-/** `try`, `table new` and `import --check` read a real PostgreSQL, which also gives the truths. */
+/** `try`, `table new` and `table check` read a real PostgreSQL, which also gives the truths. */
 import { chmodSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
@@ -59,7 +59,7 @@ test('each of two sites has its own mapping', async () => {
   expect(truths, said).toEqual([900]);
 });
 
-test('a Vault reads the sources that table new writes, and import --check agrees', async () => {
+test('a Vault reads the sources that table new writes, and table check agrees', async () => {
   const mapping = 'computed: [{ column: creatinine, sql: "round(raw / 88.4, 2)" }]';
   const { out, err } = await symphony([
     'table',
@@ -105,7 +105,7 @@ test('a Vault reads the sources that table new writes, and import --check agrees
     await truthsOf("SELECT sum(raw / 88.4 * whose) FROM results JOIN stays ON pk = during WHERE raw <> 'NaN'"),
   );
 
-  const check = (...flags: string[]) => symphony(['import', '--check', CLINIC, '--catalogue', tables, ...flags]);
+  const check = (...flags: string[]) => symphony(['table', 'check', CLINIC, '--catalogue', tables, ...flags]);
   const all = await check();
   expect(all.code, all.err).toBe(0);
   expect(all.out).toMatch(/query: "SELECT \* FROM lab.results"[^]*6000 of 6000 rows map/);

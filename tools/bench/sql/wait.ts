@@ -38,7 +38,7 @@ const changeVaults = async (kubeconfig: string, round: number): Promise<void> =>
       await withDuckDb((db) => db.run(`COPY (${rows}) TO '${file}'`));
       await importFile(kubectl, name, file, options);
     };
-    await deliver(`FROM '${records[name]}' USING SAMPLE ${NEW_RECORDS}`, '--domain', DOMAIN);
+    await deliver(`FROM '${records[name]}' USING SAMPLE ${NEW_RECORDS}`, '--table', DOMAIN);
     await deliver(
       `SELECT subject, usage, 'revoked' AS state, now() AS time FROM '${consents[name]}' WHERE usage = '${USAGE}'
         GROUP BY subject, usage HAVING bool_and(state = 'granted') ORDER BY subject LIMIT 1 OFFSET ${round}`,

@@ -1,6 +1,6 @@
 /** The reference of the command line, made from the declarations of the commands. */
 import { EXAMPLES } from '../../../cli/src/commands/lists/examples.ts';
-import { meaningOf, spellingOf } from '../../../cli/src/shell/command.ts';
+import { spellingOf } from '../../../cli/src/shell/command.ts';
 import type { LoadedCommand } from '../../../cli/src/shell/listed-command.ts';
 import { wrapped } from '../../../protocol/scripts/wrapped.ts';
 import { code, codeBlock, link, page, prose, table, withFullStop } from './markdown.ts';
@@ -19,7 +19,7 @@ type CommonFlags = ReadonlyMap<string, Flag>;
 const nameOf = (command: LoadedCommand): string => command.words.join(' ');
 
 const flagsOf = ({ options }: LoadedCommand): Flag[] =>
-  Object.entries(options).map(([name, option]) => ({ spelling: spellingOf(name, option), meaning: meaningOf(option) }));
+  Object.entries(options).map(([name, option]) => ({ spelling: spellingOf(name, option), meaning: option.help }));
 
 /** Turns `-n, --namespace NAME` into `--namespace`. */
 const longNameOf = ({ spelling }: Flag): string => spelling.replace(/^-\w, /, '').replace(/ .*/, '');
@@ -69,7 +69,6 @@ const commandSection = (command: LoadedCommand, common: CommonFlags): string[] =
   if (ownFlags.length > 0) blocks.push(flagTable(ownFlags));
   blocks.push(...textBlocks(command.footer));
   if (example) blocks.push('For example:', codeBlock('sh', example));
-  for (const oldName of command.formerly ?? []) blocks.push(`The older spelling ${code(oldName)} still works.`);
   if (commonFlags.length > 0) blocks.push(commonFlagsLine(commonFlags));
   return blocks;
 };

@@ -18,7 +18,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true }));
 const keys = (name: string): string => join(folder, 'keys', name);
 const appoint = (by: string, agent: string, ...more: string[]) =>
-  symphony(['agent', 'appoint', '--keys', keys(by), '--agent', keys(agent), ...more], {
+  symphony(['group', 'appoint-agent', '--keys', keys(by), '--agent', keys(agent), ...more], {
     environment: { SCS_GENESIS: genesis },
   });
 

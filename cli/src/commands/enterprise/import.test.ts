@@ -16,8 +16,8 @@ const put = async (name: string, content: string | Buffer): Promise<string> => {
   await writeFile(join(folder, name), content);
   return join(folder, name);
 };
-const check = (path: string, more = ['--domain', 'retail.purchase']) =>
-  symphony(['import', '--check', path, '--catalogue', CATALOGUE, ...more]);
+const check = (path: string, more = ['--table', 'retail.purchase']) =>
+  symphony(['table', 'check', path, '--catalogue', CATALOGUE, ...more]);
 
 test('the proposal is an entry of spec.sources', async () => {
   const text =
@@ -53,7 +53,7 @@ test('a table file needs no mapping, and the check names what would vanish', asy
     JSON.stringify(withTableFile(await readFile(table, 'utf8'), table, 'Invalid')),
   );
   const run = async (text: string, ...more: string[]) =>
-    symphony(['import', '--check', await put('d.csv', text), '--catalogue', catalogue, '--subject', 'nr', ...more]);
+    symphony(['table', 'check', await put('d.csv', text), '--catalogue', catalogue, '--subject', 'nr', ...more]);
   const text = 'Nr;Cause;Level;Died;Seen\n1;Respiratory;7,25;yes;2024-03-01 21:30\n';
   expect((await run(text)).out).toMatch(/1 +Respiratory +true +7.3 +2024-03-01 21:30:00\n/);
   expect(JSON.parse((await run(text, '-o', 'json')).out)).toMatchObject({
@@ -69,7 +69,7 @@ test('a table file needs no mapping, and the check names what would vanish', asy
 
 test('C4: the proposal for an export of consents is an entry of spec.sources', async () => {
   const path = join(import.meta.dirname, '../../../../examples/deliveries/klaviyo/profiles.csv');
-  const { out } = await symphony(['import', '--check', path, '--consents']);
+  const { out } = await symphony(['table', 'check', path, '--consents']);
   expect(out).toMatch(/kind: email.*marketing: 1 revoked\n +marketing: 2 granted.*3 of 3 decisions map/s);
   const entry = /sources:\n(.*?)\n\n/s.exec(out)![1]!;
   const by = async (source: string) => check(path, ['--source', await put('source.yaml', source)]);

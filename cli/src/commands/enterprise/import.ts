@@ -22,11 +22,9 @@ import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts'
 import { catalogueInUse } from '../../sql/catalogue-in-use.ts';
 
 const OPTIONS = {
-  check: { value: 'FILE', help: 'an older way to give FILE' },
   consents: { help: 'the file is an export of consents; this needs no catalogue' },
   table: {
     value: 'TABLE',
-    formerly: 'domain',
     help: "the table of the records, such as retail.purchase (default: --catalogue's only one, or the file's name)",
   },
   subject: { value: 'COLUMN', help: 'the column that names the person' },
@@ -60,14 +58,14 @@ const assertKnown = (catalogue: Catalogue, domain: string): void => {
 const tablesOf = ({ domains }: Catalogue): readonly string[] =>
   domains.map(({ name }) => name).filter((name) => !domains.some(({ parent }) => parent === name));
 
-const onlyFile = ([file, ...more]: readonly string[]): string => {
-  if (file === undefined || more.length > 0) throw new UsageError('Give one FILE, or one URL of PostgreSQL.');
+const givenFile = ([file]: readonly string[]): string => {
+  if (file === undefined) throw new UsageError('Give one FILE, or one URL of PostgreSQL.');
   return file;
 };
 
 /** Returns the file or database to read, with the functions that print its report and progress. */
-const fileOf = ({ positionals, text, texts, out, err, signal }: CheckInvocation) => ({
-  path: onlyFile([...positionals, ...texts('check').slice(-1)]),
+const fileOf = ({ positionals, text, out, err, signal }: CheckInvocation) => ({
+  path: givenFile(positionals),
   encoding: text('encoding'),
   say: out,
   progress: err,

@@ -187,17 +187,14 @@ const renewAll = async (invocation: Invocation, vault: string, { catalogue }: Gr
   if (approved.length === 0) invocation.err(`Vault ${vault} has no approved text.`);
 };
 
-/** Release 7 accepted these flags in every form, so they are not refused. */
-const warnOfIgnoredFlags = ({ text, flag, err }: Invocation<FileOption | 'file', 'plan-only' | 'renew'>): void => {
+const refuseMisplacedFlags = ({ text, flag }: Invocation<FileOption | 'file', 'plan-only' | 'renew'>): void => {
   const hasFile = text('file') !== undefined;
   if (flag('plan-only') && (hasFile || flag('renew')))
-    err("Warning: --plan-only is ignored. It goes with a request's NUMBER.");
+    throw new UsageError("--plan-only goes with a request's NUMBER.");
   if (flag('renew') && text('parameter') !== undefined)
-    err(
-      "Warning: --parameter is ignored, because --renew keeps each approval's parameters. It goes with NUMBER or -f.",
-    );
+    throw new UsageError("--parameter goes with NUMBER or -f. --renew keeps each approval's parameters.");
   for (const name of ['lookup', 'today'] as const)
-    if (!hasFile && text(name) !== undefined) err(`Warning: --${name} is ignored. It goes with -f.`);
+    if (!hasFile && text(name) !== undefined) throw new UsageError(`--${name} goes with -f.`);
 };
 
 export const vaultApprove = defineCommand({
@@ -240,7 +237,7 @@ For a study, it shows the page and asks. The Vault then holds all steps within t
     if (file === undefined && (invocation.text('for') ?? invocation.text('usage')) !== undefined)
       throw new UsageError('--for and --usage go with -f. A request has its own submitter and usage.');
     if (file === undefined && invocation.text('digest') !== undefined) throw new UsageError(DIGEST_NEEDS_STUDY);
-    warnOfIgnoredFlags(invocation);
+    refuseMisplacedFlags(invocation);
     if (invocation.flag('print')) {
       if (file === undefined)
         throw new UsageError('--print goes with -f. Save the text in a file, or ask the submitter for it.');

@@ -139,14 +139,15 @@ test('accept-tables prints the version of the tables that it shows, and guesses 
 });
 
 test.each([
-  ['-f - --for=institute --plan-only', ['--plan-only']],
-  ['--renew --parameter=age --plan-only', ['--plan-only', '--parameter']],
-  ['1 --lookup=codes=codes.csv --today=2026-01-01', ['--lookup', '--today']],
-  ['1 --parameter=age --plan-only', []],
-  ['-f - --for=institute --parameter=age --lookup=codes=codes.csv --today=2026-01-01', []],
-])('approve %s warns that it ignores %j, and goes on to read the genesis', async (args, ignored) => {
+  ['-f - --for=institute --plan-only', '--plan-only goes with'],
+  ['--renew --plan-only', '--plan-only goes with'],
+  ['--renew --parameter=age', '--parameter goes with'],
+  ['1 --lookup=codes=codes.csv', '--lookup goes with'],
+  ['1 --today=2026-01-01', '--today goes with'],
+  ['1 --parameter=age --plan-only', 'absent.bin'],
+  ['-f - --for=institute --parameter=age --lookup=codes=codes.csv --today=2026-01-01', 'absent.bin'],
+])('approve refuses a misplaced flag before it reads the genesis: %s', async (args, refusal) => {
   const absent = `--genesis=${join(folder, 'absent.bin')}`;
   const { err } = await symphony(['vault', 'approve', 'hospital', '-n', 'alder', absent, ...args.split(' ')]);
-  expect(err.match(/(?<=^Warning: )\S+(?= is ignored)/gm) ?? []).toEqual(ignored);
-  expect(err).toContain('absent.bin');
+  expect(err).toContain(refusal);
 });

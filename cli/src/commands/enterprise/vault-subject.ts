@@ -80,7 +80,7 @@ export const vaultDocument = vaultCommand({
     subject,
     file: { short: 'f', value: 'FILE', help: 'the document to add (default: standard input)' },
     name: { value: 'NAME', help: "its name (default: the file's)" },
-    table: { value: 'TABLE', formerly: 'domain', help: 'the table of the record that it belongs to' },
+    table: { value: 'TABLE', help: 'the table of the record that it belongs to' },
     record: { value: 'KEY', help: 'key of that record' },
     document: { value: 'ID', help: 'the document to read or remove' },
     remove: { help: 'remove it' },

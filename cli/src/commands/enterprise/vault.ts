@@ -42,7 +42,6 @@ export const vaultImport = vaultCommand({
     file: { short: 'f', value: 'FILE', help: 'the file (default: standard input)' },
     table: {
       value: 'TABLE',
-      formerly: 'domain',
       help: "the table of the records (default: the Vault's only one, or the file's name)",
     },
     subject: { value: 'COLUMN', help: 'the column that names the person (default: subject)' },
@@ -96,7 +95,7 @@ export const vaultImport = vaultCommand({
       ...forwardedArguments(invocation, ['subject']),
       ...(mapping ? [`--mapping=${mapping.json}`] : []),
       ...(mapping?.isOfConsents ? ['--consents'] : []),
-      ...(mapping?.domain === undefined ? [] : [`--domain=${domain}`]),
+      ...(mapping?.domain === undefined ? [] : [`--table=${domain}`]),
     ]);
     if (!invocation.flag('check')) await awaitRegistration(invocation, vault.name);
   },

@@ -37,8 +37,18 @@ const IMAGE = `registry.example/scs-executor@sha256:${'ab'.repeat(32)}`;
 const INITDATA = join(folder, 'initdata.toml');
 const GENESIS = join(folder, 'hardware.bin');
 const initdata = (policy = POLICY, image = IMAGE) =>
-  symphony(['attest', 'initdata', '--policy', file('policy.rego', policy), '--image', image, '--out', INITDATA]);
-const check = (...args: string[]) => symphony(['attest', 'check', ...args]);
+  symphony([
+    'group',
+    'attest',
+    'initdata',
+    '--policy',
+    file('policy.rego', policy),
+    '--image',
+    image,
+    '--out',
+    INITDATA,
+  ]);
+const check = (...args: string[]) => symphony(['group', 'attest', 'check', ...args]);
 const turin = testChip('c2'.repeat(8), 0x5100_0000_0403_0201n);
 const PATCHED = { version: 5, platformInfo: 0x25n, launchMitigations: 3n, currentMitigations: 3n };
 const cloud = testChip('', 0xd31b_0000_0000_0204n, { cloud: 'CN=cloud.example' });
@@ -51,6 +61,7 @@ const buildGenesis = (root: string, where: string, enclave: string, measurement:
     .replaceAll('contributesCompute: true', `contributesCompute: true, ${where}`)
     .replace('minimumTcb: 0', `initdata: [initdata.toml], ${enclave}`);
   return symphony([
+    'group',
     'genesis',
     'build',
     '-f',
@@ -130,7 +141,9 @@ test('a file is held against a group only with --genesis, so a new machine passe
   await initdata();
   await buildGenesis(turin.root, `chips: ["${'c3'.repeat(8)}"]`, 'minimumTcb: 0', MEASUREMENT);
   const evidence = machine(attestationAgentReply(ofTurin()), [turin.root]);
-  expect((await symphony(['attest', 'check', evidence], { environment: { SCS_GENESIS: GENESIS } })).code).toBe(0);
+  expect((await symphony(['group', 'attest', 'check', evidence], { environment: { SCS_GENESIS: GENESIS } })).code).toBe(
+    0,
+  );
 });
 
 test('a file that is too large is not called an empty quote', async () => {

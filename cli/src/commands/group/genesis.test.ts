@@ -25,6 +25,7 @@ const build = (text: string, ...args: string[]) => {
   const file = join(folder, 'changed.yaml');
   writeFileSync(file, text);
   return symphony([
+    'group',
     'genesis',
     'build',
     '-f',
@@ -67,7 +68,7 @@ test('A4: show computes the semantic version that votes on table files lead to',
     writeFileSync(join(folder, `${column}.yaml`), table);
     return ['--catalogue', join(folder, `${column}.yaml`)];
   });
-  expect((await symphony(['genesis', 'show', file, ...flags])).out.trim()).toBe(semanticVersion(catalogue));
+  expect((await symphony(['group', 'genesis', 'show', file, ...flags])).out.trim()).toBe(semanticVersion(catalogue));
 });
 
 test("G7: the demo's genesis: canonical bytes that say what the files say", async () => {
@@ -128,11 +129,11 @@ test('the same files and time give the same digest; show says it', async () => {
   const genesis = decodeGenesis(readFileSync(join(folder, 'changed.bin')));
   expect(built.out).toContain(`digest            ${genesisDigest(genesis)}`);
   expect(built.out).toContain('simulated: NOT private against whoever runs the machines');
-  expect((await symphony(['genesis', 'show', join(folder, 'changed.bin')])).out).toBe(built.out);
+  expect((await symphony(['group', 'genesis', 'show', join(folder, 'changed.bin')])).out).toBe(built.out);
   expect((await build(text())).out).toBe(built.out);
-  expect((await symphony(['genesis', 'show'], { environment: { SCS_GENESIS: join(folder, 'changed.bin') } })).out).toBe(
-    built.out,
-  );
+  expect(
+    (await symphony(['group', 'genesis', 'show'], { environment: { SCS_GENESIS: join(folder, 'changed.bin') } })).out,
+  ).toBe(built.out);
 });
 
 describe('B1: the example for production', () => {
@@ -231,7 +232,7 @@ describe('says what is wrong', () => {
   });
   test('a measurement that is none, and none at all', async () => {
     expect((await build(text(), '--measurement', 'abc')).err).toContain('policy.enclave.measurements[1]');
-    const none = await symphony(['genesis', 'build', '-f', config, '--out', join(folder, 'x.bin')]);
+    const none = await symphony(['group', 'genesis', 'build', '-f', config, '--out', join(folder, 'x.bin')]);
     expect([none.code, none.err]).toEqual([
       1,
       expect.stringContaining('policy.enclave.measurements is empty: give --measurement HEX'),
@@ -239,6 +240,7 @@ describe('says what is wrong', () => {
   });
   test('a place that can not be written', async () => {
     const { code, err } = await symphony([
+      'group',
       'genesis',
       'build',
       '-f',
@@ -251,7 +253,7 @@ describe('says what is wrong', () => {
     expect([code, err.includes("can't be written")]).toEqual([1, true]);
   });
   test('a genesis file that is none', async () => {
-    const { code, err } = await symphony(['genesis', 'show', config]);
+    const { code, err } = await symphony(['group', 'genesis', 'show', config]);
     expect(code).toBe(1);
     expect(err).toContain('is not a genesis file');
   });
@@ -277,7 +279,7 @@ describe('what nobody is likely to mean is said when the file is built, and the 
       'Warning: The genesis asks for hardware enclaves, but policy.enclave.hostData lists no HOST_DATA: every enclave will be refused.',
     );
     expect(err).toContain('lists no chips of alder, birch, cedar');
-    expect((await symphony(['genesis', 'show', join(folder, 'changed.bin')])).err).toBe(err);
+    expect((await symphony(['group', 'genesis', 'show', join(folder, 'changed.bin')])).err).toBe(err);
   });
   test('with both there is nothing to say; hex in capitals, as some tools print it, is understood', async () => {
     const complete = hardware('ark.pem')

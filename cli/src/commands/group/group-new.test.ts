@@ -225,14 +225,14 @@ test('a founder who says no is left with nothing', async () => {
 
 test('the group is remembered until another genesis is named, and is found again after a move', async () => {
   await found();
-  expect((await plugin(['genesis', 'show'])).out).toContain('study (protocol');
+  expect((await plugin(['group', 'genesis', 'show'])).out).toContain('study (protocol');
   const environment = { HOME: home, SCS_GENESIS: join(import.meta.dirname, '../../testing/format-3/genesis.bin') };
-  expect((await plugin(['genesis', 'show'], { environment })).out).toContain('protocol version 3');
+  expect((await plugin(['group', 'genesis', 'show'], { environment })).out).toContain('protocol version 3');
   renameSync(at('study'), at('moved'));
-  expect((await plugin(['genesis', 'show'])).err).toContain('Run kubectl symphony group use FOLDER');
+  expect((await plugin(['group', 'genesis', 'show'])).err).toContain('Run kubectl symphony group use FOLDER');
   expect((await plugin(['group', 'use', home])).err).toContain('has no settings.yaml');
   await plugin(['group', 'use', at('moved')]);
-  expect((await plugin(['genesis', 'show'])).out).toContain('study (protocol');
+  expect((await plugin(['group', 'genesis', 'show'])).out).toContain('study (protocol');
 });
 
 test('A4: a pilot without a chain has no publisher, no devnet and nothing to publish', async () => {
@@ -242,7 +242,11 @@ test('A4: a pilot without a chain has no publisher, no devnet and nothing to pub
   expect((await loadGenesis(at('study/genesis.bin'))).chain).toBeUndefined();
   expect(Object.keys(written()).join()).not.toContain('publisher');
   expect(read('study/values.yaml')).not.toMatch(/^(devnet|simulation|chain):/m);
-  for (const command of [['group', 'publish'], ['supply'], ['recover', 'status']])
+  for (const command of [
+    ['group', 'publish'],
+    ['group', 'supply'],
+    ['masters', 'recover', 'status'],
+  ])
     expect((await plugin(command)).err).toContain('(NoChain)');
 });
 

@@ -9,7 +9,7 @@ import { printApproval } from '../../governance/approval.ts';
 import { symphony } from '../../testing/cli.ts';
 
 const dryRun = (change: readonly string[], input = '') =>
-  symphony(['propose', 'p', '--reason', 'Why', '--dry-run', ...change], { input });
+  symphony(['group', 'propose', 'p', '--reason', 'Why', '--dry-run', ...change], { input });
 const seat = replacementCommand('0'.repeat(64), { master: 1, key: 7 });
 const raise = { kind: 'catalogue', changes: [{ kind: 'raiseBound', domain: 'retail', overlapBound: 4 }] };
 
@@ -55,6 +55,14 @@ test.each([
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-propose-'));
   const kubeconfig = join(folder.path, 'kubeconfig');
   writeFileSync(kubeconfig, server.kubeconfig);
-  const run = await symphony(['propose', 'p', '--reason=Why', '--replenish=marketing', '--kubeconfig', kubeconfig]);
+  const run = await symphony([
+    'group',
+    'propose',
+    'p',
+    '--reason=Why',
+    '--replenish=marketing',
+    '--kubeconfig',
+    kubeconfig,
+  ]);
   expect(run).toMatchObject({ code: 0, err: warning });
 });

@@ -26,7 +26,7 @@ describe('X1: replay', () => {
   const replay = (content: string | Uint8Array, ...more: string[]) => {
     const file = join(folder, 'log');
     writeFileSync(file, content);
-    return symphony(['replay', '-f', file, '--genesis', join(folder, 'genesis.bin'), ...more]);
+    return symphony(['masters', 'replay', '-f', file, '--genesis', join(folder, 'genesis.bin'), ...more]);
   };
   const lines = (blocks: readonly LoggedBlock[]): string =>
     blocks.map((b) => `${Buffer.from(encodeLogged(b)).toString()}\n`).join('');
@@ -99,6 +99,7 @@ describe('X1: replay', () => {
   });
   test('no such file', async () => {
     const { code, err } = await symphony([
+      'masters',
       'replay',
       '-f',
       join(folder, 'absent'),

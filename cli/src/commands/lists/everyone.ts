@@ -1,10 +1,9 @@
 /**
  * The commands for keys and money, which every role needs.
  *
- * `listed` takes a command's name, module and summary. `movedUnder` puts a word before the names,
- * and `formerly` gives an earlier name. In both cases the old spelling keeps working.
+ * `listed` takes a command's name, module and summary.
  */
-import { formerly, listed, movedUnder, type ListedCommand } from '../../shell/listed-command.ts';
+import { listed, under, type ListedCommand } from '../../shell/listed-command.ts';
 
 const account = () => import('../money/account.ts');
 const amend = () => import('../group/amend.ts');
@@ -21,21 +20,18 @@ const version = () => import('../version.ts');
 export const forEveryone: readonly ListedCommand[] = [
   listed('keygen', keygen, 'make the keys of one identity, in a folder of its own'),
   listed('keygen secrets', secrets, 'print a key folder as Secret manifests'),
-  ...movedUnder('group', [
+  ...under('group', [
     listed('register', joining, 'become a submitter or a producer of the group'),
     listed('amend', amend, "add or remove an actor's Kubernetes users and chips"),
   ]),
-  formerly(
-    'explain policy',
-    listed(
-      'group policy',
-      explainPolicy,
-      'say what may be done with the data, by which programs, since when, and who voted for it',
-    ),
+  listed(
+    'group policy',
+    explainPolicy,
+    'say what may be done with the data, by which programs, since when, and who voted for it',
   ),
   listed('account', account, 'show balance, escrow, debts, stakes and what can be claimed'),
-  ...movedUnder('account', [
-    formerly('fund', listed('deposit', escrow, 'move SYM from the account into its escrow, for tasks')),
+  ...under('account', [
+    listed('deposit', escrow, 'move SYM from the account into its escrow, for tasks'),
     listed('withdraw', escrow, 'ask for SYM back from escrow (AMOUNT), or collect it after its delay'),
     listed('stake', stake, 'bond SYM as master, enterprise or producer'),
     listed('unstake', stake, 'ask for bonded SYM back (AMOUNT), or collect it after its delay'),

@@ -2,9 +2,9 @@
  * The commands that found, govern and repair a group.
  *
  * `listed` and `common` take a command's name, module and summary. The default help shows only the
- * `common` commands. `movedUnder` puts a word before the names, and the bare names keep working.
+ * `common` commands.
  */
-import { common, listed, movedUnder, type ListedCommand } from '../../shell/listed-command.ts';
+import { common, listed, under, type ListedCommand } from '../../shell/listed-command.ts';
 
 const admit = () => import('../group/admit.ts');
 const approve = () => import('../group/approve.ts');
@@ -32,7 +32,7 @@ export const forOperators: readonly ListedCommand[] = [
   listed('group publish', groupPublish, "publish a new group's contracts on its chain"),
   listed('group check-code', checkCode, 'compare the published contracts with your own build of them'),
   listed('group use', groupNew, 'choose the group that the plugin remembers'),
-  ...movedUnder('group', [
+  ...under('group', [
     listed('invite', invite, 'write the file with which a member joins'),
     listed('admit', admit, "vote enterprises, or a submitter's new key, in at once"),
     listed('dismiss', admit, 'vote a submitter out at once, and end its access to the cluster'),
@@ -51,7 +51,7 @@ export const forOperators: readonly ListedCommand[] = [
   ]),
   common('doctor', doctor, 'say what is wrong with a cluster, the masters or an enterprise'),
   listed('masters', masters, 'show how far each master is, who proposes next, and what hinders any'),
-  ...movedUnder('masters', [
+  ...under('masters', [
     listed('replay', replay, 'rebuild the state from the log and compare it with what the masters certified'),
     listed('approve', approve, "add a master's approval to a statement that needs two"),
     listed('decide', approve, "bring a statement to the masters that two of them approved, or an agent's appointment"),

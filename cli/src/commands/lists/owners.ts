@@ -2,10 +2,9 @@
  * The commands of an enterprise that keeps data in Vaults.
  *
  * `listed` and `common` take a command's name, module and summary. The default help shows only the
- * `common` commands. `movedUnder` puts a word before the names, and `formerly` gives an earlier
- * name. In both cases the old spelling keeps working.
+ * `common` commands.
  */
-import { common, formerly, listed, movedUnder, type ListedCommand } from '../../shell/listed-command.ts';
+import { common, listed, under, type ListedCommand } from '../../shell/listed-command.ts';
 
 const agent = () => import('../enterprise/agent.ts');
 const tableCheck = () => import('../enterprise/import.ts');
@@ -28,10 +27,7 @@ const vaultSubject = () => import('../enterprise/vault-subject.ts');
 export const forOwners: readonly ListedCommand[] = [
   common('join', joining, 'join a group by its invitation, or apply with your own keys'),
   common('table new', tableNew, 'describe a table from a file, and say what would be public'),
-  formerly(
-    'import',
-    listed('table check', tableCheck, 'propose a mapping for a file, and show what a Vault would store of it'),
-  ),
+  listed('table check', tableCheck, 'propose a mapping for a file, and show what a Vault would store of it'),
   common('vault new', vaultNew, 'print the manifest of a Vault for a table'),
   common('vault import', vault, 'load a file of records or consents into a Vault'),
   common('vault requests', vaultRequests, 'show the statements that wait for your approval'),
@@ -60,11 +56,6 @@ export const forOwners: readonly ListedCommand[] = [
   listed('vault restore', vaultRestore, 'restore a Vault from a backup'),
   listed('vault rotate-key', vault, 'encrypt a Vault under a new data key'),
   listed('vault recover-key', vaultRecoverKey, "put a running Vault's key back into its Secret"),
-  formerly(
-    'agent appoint',
-    listed('group appoint-agent', agent, "write the statement that gives an enterprise's agent another key"),
-  ),
-  ...movedUnder('group', [
-    listed('leave', joining, "end an enterprise's membership or application, and unbond its stake"),
-  ]),
+  listed('group appoint-agent', agent, "write the statement that gives an enterprise's agent another key"),
+  ...under('group', [listed('leave', joining, "end an enterprise's membership or application, and unbond its stake")]),
 ];

@@ -22,7 +22,7 @@ describe.each([
   ['retail', 'retail.receipt'],
 ])('catalogue %s, domain %s', (name, domain) => {
   test.each(Object.keys(starters))('a new %s resolves as it is', async (kind) => {
-    const { out: input, err } = await symphony(['new', kind, '--domain', domain, ...catalogue(name)], { environment });
+    const { out: input, err } = await symphony(['new', kind, '--table', domain, ...catalogue(name)], { environment });
     expect([err, input]).toEqual(['', expect.stringContaining(`# The attributes of ${domain}:`)]);
     expect(await symphony(['resolve', '-f', '-', ...catalogue(name)], { environment, input })).toMatchObject({
       code: 0,
@@ -47,8 +47,8 @@ test('without a cluster it writes placeholders, and says so', async () => {
 
 test.each([
   [['median'], 'Give one of count, mean, audience'],
-  [['count', '--domain', 'cars'], '--table takes one of retail.purchase'],
-  [['mean', '--domain', 'retail.household'], 'Domain retail.household has no number to measure'],
+  [['count', '--table', 'cars'], '--table takes one of retail.purchase'],
+  [['mean', '--table', 'retail.household'], 'Domain retail.household has no number to measure'],
 ])('%j is refused', async (args, sentence) => {
   expect((await symphony(['new', ...args, ...catalogue('retail')], { environment })).err).toContain(sentence);
 });

@@ -114,7 +114,6 @@ kubectl symphony new cohort > cohort.sql
   options: {
     table: {
       value: 'TABLE',
-      formerly: 'domain',
       help: 'the table to ask (default: the one with most attributes; for a join, that of the purchases)',
     },
     ...CATALOGUE_OPTION,

@@ -104,11 +104,11 @@ describe('a normalised folder', { timeout: 60_000 }, () => {
     test('a proposal with declared tables reads its folder, and makes dummy data', async () => {
       const table = join(folder, 'shop.yaml');
       writeFileSync(table, (await proposed('shop', '--from', north, '--without-people=products,categories')).out);
-      expect(await tried('--table', table, '--data', north, BY_CATEGORY)).toMatchObject({
+      expect(await tried('--catalogue', table, '--data', north, BY_CATEGORY)).toMatchObject({
         truths: [[400, 800]],
         notes: [''],
       });
-      const { truths, notes } = await tried('--table', table, BY_CATEGORY);
+      const { truths, notes } = await tried('--catalogue', table, BY_CATEGORY);
       expect(Math.max(...truths.flat())).toBeGreaterThan(5000);
       expect(notes).toEqual(['']);
     });

@@ -207,7 +207,7 @@ describe('files', () => {
   test('a table file takes the place of inference, and a note says what it clamps', async () => {
     const { rows, err } = await answerOf(
       ...data(north),
-      '--table',
+      '--catalogue',
       table,
       'SELECT count(*) FROM patient WHERE age = 50',
     );
@@ -286,10 +286,10 @@ describe('files', () => {
     ['few people', () => data(patients('e.csv', 40)), /40 people.*fewer than 60.*give files with more/],
     [
       'a bad cell',
-      () => [...data(file('f.csv', 'id,age\n1,5\n2,old\n')), '--table', table],
+      () => [...data(file('f.csv', 'id,age\n1,5\n2,old\n')), '--catalogue', table],
       /f\.csv: column age, row 2/,
     ],
-    ['a second row', () => [...data(file('g.csv', 'id,age\n1,5\n1,6\n')), '--table', table], /row 2.*KeyNotUnique/],
+    ['a second row', () => [...data(file('g.csv', 'id,age\n1,5\n1,6\n')), '--catalogue', table], /row 2.*KeyNotUnique/],
   ])('%s: the message says what is wrong', async (_, args, message) => {
     const { code, err } = await symphony(['try', ...args(), 'SELECT count(*) FROM patient']);
     expect(err).toMatch(message);
@@ -313,7 +313,7 @@ describe('dummy data', () => {
     AND (sex = 'F' OR age > 99) AND seen BETWEEN '1999-03-01' AND '1999-03-07'`;
 
   test('meets rare conditions often, and is marked in JSON', async () => {
-    const { rows, trial } = await answerOf('--table', table, RARE);
+    const { rows, trial } = await answerOf('--catalogue', table, RARE);
     expect(rows[0]!['count']!.truth).toBeGreaterThan(5000);
     expect(rows[0]!['count']!.truth).toBeLessThan(15_000);
     expect(trial).toMatchObject({ dummyData: true });
@@ -323,6 +323,6 @@ describe('dummy data', () => {
     ['text', /^This is dummy data/],
     ['csv', /,dummy_data\n.*,true$/],
   ])('is marked in %s', async (format, mark) =>
-    expect((await symphony(['try', '--table', table, '-o', format, RARE])).out).toMatch(mark),
+    expect((await symphony(['try', '--catalogue', table, '-o', format, RARE])).out).toMatch(mark),
   );
 });
