@@ -53,7 +53,8 @@ const planner = '^packages/planner/src/';
 const sharedByPlanner = `${planner}(entry-points/|)(errors|formats|marks|postgres)[/.]`;
 const pure = { path: '^protocol/src/', pathNot: tests };
 /** Where the protocol may use node:crypto (ADR 0002): hashing, signatures, certificates, keyed noise. */
-const cryptography = '^protocol/src/(core/encoding/hash|core/keys|attestation/x509|privacy/keyed-random)\\.ts$';
+const cryptography =
+  '^protocol/src/((core/encoding/hash|core/keys|attestation/x509|privacy/keyed-random)\\.ts|rules/legacy/gen/[^/]+\\.js)$';
 /** These files serve every kind of Task, and hand `spec.query` to its own folder. */
 const usersOfSpecQuery = [
   '^protocol/src/rules/(index|classes/query)\\.ts$',

@@ -18,6 +18,7 @@ const LATE_PACKAGES = [
   '@grpc/grpc-js',
   '@peculiar/x509',
   '@scs/client/release-4-planner',
+  '@scs/protocol/release-10-rules',
   'hyparquet',
   'libpg-query',
   'libphonenumber-js/min',

@@ -1,7 +1,7 @@
 # The whole genesis that group.yaml stands for, as `genesis build` takes it. Paths are relative to this file.
 name: demo
 # Of the rules, the newest that the images carry; a later one is activated by two masters (docs/operate/upgrading.md).
-protocolVersion: 10
+protocolVersion: 11
 masters: [keys/master-0, keys/master-1, keys/master-2]
 recoveryKeys: [keys/recovery-0, keys/recovery-1, keys/recovery-2]
 # Where an enterprise has `agent: keys/agent-alder`, its agent signs with that key (`keygen agent`).

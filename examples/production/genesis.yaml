@@ -1,7 +1,7 @@
 # A genesis for real people. Replace the keys, members, chain and hardware by yours (docs/operate/install-full.md).
 # Paths are relative to this file.
 name: production
-protocolVersion: 10
+protocolVersion: 11
 masters: [keys/master-0, keys/master-1, keys/master-2]
 recoveryKeys: [keys/recovery-0, keys/recovery-1, keys/recovery-2]
 # Give each enterprise its `chips` (docs/operate/hardware.md).

@@ -238,10 +238,12 @@ export const INTRODUCED_IN = {
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 
 export const FIRST_PROTOCOL = 1;
+/** The rules of this and all earlier versions are the generated module in `rules/legacy`. */
+export const LAST_FROZEN_PROTOCOL = 10;
 /**
  * A bundler's `define` raises this number for a build under test, which then has the newest rules.
  */
-export const NEWEST_PROTOCOL: number = typeof SCS_NEWEST_PROTOCOL === 'number' ? SCS_NEWEST_PROTOCOL : 10;
+export const NEWEST_PROTOCOL: number = typeof SCS_NEWEST_PROTOCOL === 'number' ? SCS_NEWEST_PROTOCOL : 11;
 
 /** For code that holds a version, such as an envelope's. The rules ask `has(state, feature)`. */
 export const versionHas = (version: number | bigint, feature: ProtocolFeature): boolean =>

@@ -5,8 +5,7 @@ import { explain } from '../core/rejection.ts';
 import { nextDue } from '../testing/next-due.ts';
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
-import { applyBlock } from './apply.ts';
-import { nextCommands } from './due.ts';
+import { applyBlock, nextCommands } from './apply.ts';
 
 test('T2: a query goes forward through every state to completed; T8: the charge is fixed when the evidence is decided', () => {
   const world = World.ready();

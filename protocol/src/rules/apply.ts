@@ -5,6 +5,7 @@
  * A command can fail in two ways. A fault keeps it out of every block. A rejection, such as
  * FeeAboveMaximum, is committed like any other command and moves the task to `rejected`.
  */
+import { LAST_FROZEN_PROTOCOL } from '../core/protocol-version.ts';
 import { blockDigest, type Block } from '../log/block.ts';
 import type { Command, CommandType } from '../log/commands.ts';
 import type { State } from '../log/state.ts';
@@ -20,13 +21,15 @@ import { fault, type Fault, type Rule, type RuleContext } from './common/context
 import { dispatchTask } from './execution/dispatch.ts';
 import { publishDividends } from './settlement/dividend-pots.ts';
 import { Draft } from './common/draft.ts';
-import { isOpen } from './due.ts';
+import type { Applied, RuleSet } from './common/rule-set.ts';
+import { frozenRules } from './legacy/frozen-rules.ts';
+import { dueCommands, isOpen } from './due.ts';
 import { enclaveReady } from './execution/enclave-ready.ts';
 import { amendUsers } from './members/amending.ts';
 import { registerActor } from './members/joining.ts';
 import { leave } from './members/leaving.ts';
 import { reportOffence } from './challenges/offences.ts';
-import { castVote } from './governance/proposals.ts';
+import { castVote, proposalOutcome } from './governance/proposals.ts';
 import { takeParseBatch } from './execution/parse-batch.ts';
 import { dequeue, firstItems } from './common/queue.ts';
 import { registerVault } from './members/register-vault.ts';
@@ -48,11 +51,6 @@ import { sliceReplayed, sumChecked } from './challenges/review-findings.ts';
 import { chainlessFault } from './settlement/chainless.ts';
 import { homeLimitFault } from './homes/limits.ts';
 import { voucherFault } from './homes/vouchers.ts';
-
-/** `touched` lists the keys of the written records, such as task/<uid>, without indexes. */
-export type Applied =
-  | { readonly ok: true; readonly state: State; readonly touched: readonly string[] }
-  | { readonly ok: false; readonly fault: Fault };
 
 const rules: { readonly [T in CommandType]: Rule<T> } = {
   'vault.register': registerVault,
@@ -110,13 +108,24 @@ const trimNext = (draft: Draft): void => {
   if (done > 0) dequeue(draft, NEXT_BLOCK_QUEUE, done);
 };
 
-export const apply = (state: State, command: Command, ctx: Omit<RuleContext, 'state'>): Applied => {
+const applyCommand: RuleSet['apply'] = (state, command, ctx) => {
   const draft = new Draft(state);
   const refusal = runRule(draft, command, { ...ctx, state: draft });
   if (refusal) return { ok: false, fault: refusal };
   trimNext(draft);
   return { ok: true, state: draft.state, touched: draft.touched };
 };
+
+const currentRules: RuleSet = { apply: applyCommand, nextCommands: dueCommands, simulateProposal: proposalOutcome };
+/** Chosen for each command, because a tick can activate a version in the middle of a block (X4). */
+const rulesOf = (state: State): RuleSet =>
+  state.must('meta').protocolVersion <= LAST_FROZEN_PROTOCOL ? frozenRules : currentRules;
+
+export const apply: RuleSet['apply'] = (state, command, ctx) => rulesOf(state).apply(state, command, ctx);
+export const nextCommands: RuleSet['nextCommands'] = (state, now, genesis) =>
+  rulesOf(state).nextCommands(state, now, genesis);
+export const simulateProposal: RuleSet['simulateProposal'] = (state, proposal, ctx) =>
+  rulesOf(state).simulateProposal(state, proposal, ctx);
 
 const blockFault = (state: State, block: Block): Fault | undefined => {
   const meta = state.must('meta');

@@ -25,7 +25,7 @@ export const isOpen = (state: Pick<State, 'get'>, [kind, uid]: readonly string[]
  * Returns the commands that are due at `now` (log time in milliseconds), in the order to propose
  * them.
  */
-export const nextCommands = (state: State, now: number, genesis: Genesis): Command[] => {
+export const dueCommands = (state: State, now: number, genesis: Genesis): Command[] => {
   const { nextBatch, policyVersion } = state.must('meta');
   // One home could fill the first places, and the homes' rate limits keep the queue short (N12).
   const commands = firstItems(state, NEXT_BLOCK_QUEUE, state.get('homes') ? Infinity : MAX_NEXT)

@@ -8,11 +8,14 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { hex } from '../core/encoding/bytes.ts';
 import { decodeGenesis, genesisDigest } from '../governance/genesis.ts';
+import { isHeld } from '../task/task-stages.ts';
 import { replay } from '../testing/challenges.ts';
+import { stepUp } from '../testing/governance/version-change.ts';
 import { CEDAR } from '../testing/joins.ts';
 import { releaseCommand } from '../testing/statements.ts';
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
+import { isTerminal } from './common/lifecycle.ts';
 import { replayNext, replayStart } from './replay.ts';
 
 const folder = join(import.meta.dirname, '../testing');
@@ -28,7 +31,10 @@ const replayed = (name: string) => {
     if (!step.ok) throw new Error(`block ${at.blocks + 1n}: ${step.fault.message}`);
     at = step.replayed;
   }
-  return { ...at, genesis };
+  const world = new World(genesis);
+  world.state = at.state;
+  world.time = at.state.must('meta').time;
+  return { ...at, world };
 };
 
 test.each([
@@ -54,23 +60,35 @@ test.each([
   ['ninth-version', 231n, '2a8647d832070c90202bffa0a10c67d6d13f7bc49302b871f836f92511478bdd'],
   // `tenth-version-log.md` lists its tasks.
   ['tenth-version', 153n, '10f50481cf010a8dbaf3ce913731d78c83f462230c090b9e3bdda06c824417e9'],
-])('X1, X4: the %s log gives the same certified states, byte for byte', (name, count, root) => {
-  const { blocks, state } = replayed(name);
+])('X1, X4: the %s log gives the same certified states, byte for byte, and steps up', (name, count, root) => {
+  const { blocks, state, world } = replayed(name);
   expect(blocks).toBe(count);
   expect(hex(state.root())).toBe(root);
+
+  // Nobody answers after the step, so each open Task must end, unless it waits for the chain or for an owner.
+  stepUp(world);
+  world.advance(2 * 3_600_000);
+  const tasks = [...world.state.map.keys()]
+    .flatMap((key) => /^task\/(.*)/.exec(key)?.[1] ?? [])
+    .map((uid) => world.task(uid));
+  const running = tasks.filter(
+    (task) => !isTerminal(task.state) && task.state !== 'awaiting_settlement' && !isHeld(task),
+  );
+  expect(running.map((task) => [task.name, task.state])).toEqual([]);
 });
 
-test('the running task and the open challenge of the tenth-version log come to their end', () => {
-  const { genesis, state } = replayed('tenth-version');
-  const world = new World(genesis);
-  world.state = state;
-  world.time = state.must('meta').time;
-  const [running, challenged] = [aTask().named('running').uid, aTask().named('challenged').uid];
-  const states = () => [running, challenged].map((uid) => world.task(uid).state);
-  expect(states()).toEqual(['dispatched', 'challenged']);
+test.each([10, 11])(
+  'the running task and the open challenge of the tenth-version log end under version %i',
+  (version) => {
+    const { world, state } = replayed('tenth-version');
+    if (version === 11) stepUp(world);
+    const [running, challenged] = [aTask().named('running').uid, aTask().named('challenged').uid];
+    const states = () => [running, challenged].map((uid) => world.task(uid).state);
+    expect(states()).toEqual(['dispatched', 'challenged']);
 
-  replay(world, challenged, CEDAR, 'ReplayMatches');
-  world.block(releaseCommand(world, world.task(running), CEDAR, state.must('journal', CEDAR).sequence + 1n));
-  world.runTo(running, 'awaiting_settlement');
-  expect(states()).toEqual(['awaiting_settlement', 'awaiting_settlement']);
-});
+    replay(world, challenged, CEDAR, 'ReplayMatches');
+    world.block(releaseCommand(world, world.task(running), CEDAR, state.must('journal', CEDAR).sequence + 1n));
+    world.runTo(running, 'awaiting_settlement');
+    expect(states()).toEqual(['awaiting_settlement', 'awaiting_settlement']);
+  },
+);

@@ -3,7 +3,7 @@ export { freeBalanceOf } from './admission/escrow.ts';
 export { codeProblem, moduleBytes, moduleDigest, withoutModule } from './admission/modules.ts';
 export { priceOf } from './admission/pricing.ts';
 export { specProblem } from './admission/task-spec.ts';
-export { apply, applyBlock } from './apply.ts';
+export { apply, applyBlock, nextCommands, simulateProposal } from './apply.ts';
 export { consentStates, useRefusal, type ConsentEntry } from './budget/consent.ts';
 export { odometerOf, subjectLimit, vaultLimit, wholeMicroRho, type OdometerKey } from './budget/odometer.ts';
 export { ownReplenishments, replenishments, replenishmentText, replenishmentTime } from './budget/replenishment.ts';
@@ -20,7 +20,6 @@ export { addDue, SLOT_MS } from './common/due-index.ts';
 export { canTransition, isTerminal } from './common/lifecycle.ts';
 export { actorsIn, ADMITTED, enterprisesIn, payersIn } from './common/members.ts';
 export { has } from './common/versions.ts';
-export { nextCommands } from './due.ts';
 export { plannedEnd } from './epoch-end.ts';
 export { isVaultAbsent } from './execution/absent-vaults.ts';
 export { aggregateFault, sliceFault, taskEvidenceDigest } from './execution/aggregation.ts';
@@ -34,14 +33,7 @@ export { nextRound, type RoundTask } from './execution/training.ts';
 export { initialState } from './genesis-state.ts';
 export { catalogueInForce } from './governance/catalogue-versions.ts';
 export { shareProblem } from './governance/lockout.ts';
-export {
-  countedVotes,
-  isPending,
-  nameTaken,
-  proposalNames,
-  simulateProposal,
-  voterProblem,
-} from './governance/proposals.ts';
+export { countedVotes, isPending, nameTaken, proposalNames, voterProblem } from './governance/proposals.ts';
 export { isActiveEnterprise } from './members/active-enterprise.ts';
 export { revokedTlsKeys } from './members/agents.ts';
 export { nameIndex, REGISTRATION_RATE } from './members/joining.ts';

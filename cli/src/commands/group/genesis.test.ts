@@ -155,7 +155,7 @@ describe('B1: the example for production', () => {
     ['deltaExponent: 6', 'replenishEpochs: 1', 'leave out privacy.subjectLimitMicroRho and privacy.replenishEpochs'],
     ['marketing: 4000', 'marketing: 400', 'shares must sum to 10000'],
     ['yearlyLimit:', '# ', 'policy.privacy.yearlyLimit is missing'],
-    ['protocolVersion: 10', 'protocolVersion: 4', 'must be at least 5 where the policy has privacy.yearlyLimit'],
+    ['protocolVersion: 11', 'protocolVersion: 4', 'must be at least 5 where the policy has privacy.yearlyLimit'],
   ])('with "%s" replaced by "%s" is refused', async (old, replacement, sentence) => {
     const { code, err } = await build(production().replace(old, replacement));
     expect([code, err]).toEqual([1, expect.stringContaining(sentence)]);

@@ -48,19 +48,11 @@ test('X4: what all three announced and two approved is active from the end of th
   expect(active(world)).toBe(2);
 });
 
-test('X4: a new group begins with version 10, and a group of version 4 moves there by vote', () => {
-  expect(active(new World(aGenesis()))).toBe(10);
+test('X4: a new group begins with version 11, and a group of version 4 moves there by vote', () => {
+  expect(active(new World(aGenesis()))).toBe(11);
   const world = World.ready(aGenesis({ protocolVersion: 4 }));
-  moveToVersion(world, 5);
-  expect(active(world)).toBe(5);
-  moveToVersion(world, 6);
-  expect(active(world)).toBe(6);
-  moveToVersion(world, 7);
-  expect(active(world)).toBe(7);
-  moveToVersion(world, 8);
-  moveToVersion(world, 9);
-  moveToVersion(world, 10);
-  expect(active(world)).toBe(10);
+  moveToVersion(world, 11);
+  expect(active(world)).toBe(11);
 });
 
 test('X4: version 4 records a proposal of version 5 as release 4 does, to which a master may go back', () => {

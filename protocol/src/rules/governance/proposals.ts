@@ -73,7 +73,7 @@ const enact = (draft: Draft, record: ProposalRecord, ctx: Context): Outcome => {
 };
 
 /** Simulates the proposal as if the epoch ended now, after the proposals accepted before it. */
-export const simulateProposal = (state: State, proposal: Proposal, ctx: Context): Outcome => {
+export const proposalOutcome = (state: State, proposal: Proposal, ctx: Context): Outcome => {
   if (encodeCanonical(proposal).length > MAX_BYTES)
     return `a proposal has at most ${MAX_BYTES} bytes; make several of it`;
   const about = kindOf(proposal.change).about(proposal.change);
@@ -103,7 +103,7 @@ const openIfNew = (draft: Draft, proposal: Proposal, master: number, ctx: Contex
       'Conflicts',
       `${MAX_OPEN} proposals of master ${master} are open; the masters must decide some of them first`,
     );
-  const difference = simulateProposal(draft.state, proposal, ctx);
+  const difference = proposalOutcome(draft.state, proposal, ctx);
   if (typeof difference === 'string') return fault('ChangeInvalid', difference);
   save(draft, { ...newRecord(proposal, ctx), difference });
   return undefined;
@@ -185,7 +185,7 @@ export const castVote: Rule<'proposal.vote'> = (draft, { statement, signature },
   const refusal = voteFault(record, vote, expiry);
   if (refusal) return refusal;
 
-  const difference = approve ? simulateProposal(draft.state, proposal, ctx) : record.difference;
+  const difference = approve ? proposalOutcome(draft.state, proposal, ctx) : record.difference;
   if (typeof difference === 'string') return fault('ChangeInvalid', difference);
   const counted = tallied({ ...record, votes: withVote(record.votes, vote), difference }, ctx);
   save(draft, enactedIfUrgent(draft, counted, ctx));

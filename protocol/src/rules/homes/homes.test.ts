@@ -22,7 +22,7 @@ import { aJoin } from '../../testing/joins.ts';
 import { anOffer, appointCommand, registerCommand, removeCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
-import { nextCommands } from '../due.ts';
+import { nextCommands } from '../apply.ts';
 import { isForgettable } from '../retention/finished.ts';
 import { retentionMs } from '../../governance/policy.ts';
 

@@ -1,0 +1,27 @@
+/** The exports of release 10's rules. Commands, records and plans are plain data, and keep their stored forms. */
+import type { Catalogue } from '../../../catalogue/catalogue.ts';
+import type { OwnAttributesOf } from '../../../catalogue/own-attributes.ts';
+import type { MerkleMap } from '../../../core/merkle.ts';
+import type { Policy } from '../../../governance/policy.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import type { TaskSpec } from '../../../resources/task.ts';
+import type { RuleSet } from '../../common/rule-set.ts';
+
+interface State {
+  readonly map: MerkleMap;
+}
+
+export interface Release10 extends RuleSet<State> {
+  readonly State: new (map: MerkleMap) => State;
+  readonly resolveTerms: (
+    spec: TaskSpec,
+    catalogue: Catalogue,
+    policy: Policy,
+    epoch: number,
+    own: OwnAttributesOf,
+    version: number,
+  ) => { readonly ok: true; readonly value: { readonly plan: Plan } } | { readonly ok: false };
+}
+
+/** Runs the module's code at the first call. */
+export function load(): Release10;
