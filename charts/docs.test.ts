@@ -53,7 +53,7 @@ const anchorOf = (heading: string): string =>
     .toLowerCase()
     .replaceAll(/[^\w -]/g, '')
     .replaceAll(' ', '-');
-/** A renamed heading keeps its old anchor as `<a id="old"></a>`. */
+/** An anchor is that of a heading, or stands in the text as `<a id="name"></a>`. */
 const anchorsIn = (file: string): readonly string[] => [
   ...[...read(file).matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => anchorOf(heading)),
   ...[...read(file).matchAll(/<a id="([\w-]+)">/g)].map(([, id = '']) => id),

@@ -569,7 +569,7 @@ topics:
         cause: The last day of the submitter's rule has passed.
         fix: Ask the owner to extend it.
       VaultEnded:
-        cause: The [last day](guides/rules.md#end-your-part) in the Vault's `spec.limits` has passed.
+        cause: The [last day](guides/rules.md#set-an-end-date-for-sharing) in the Vault's `spec.limits` has passed.
         fix: Ask without this Vault, or ask its owner to extend it.
       ShareExhausted:
         cause: The submitter has taken the share of the budget that its rule gives it.
@@ -1118,7 +1118,7 @@ topics:
       TooFewPeople:
         cause: No cell of a trial's files could reach the minimum.
         fix: |-
-          Check `--subject`, give more people, or use [dummy data](guides/try.md#dummy-data). A fit that
+          Check `--subject`, give more people, or use [dummy data](guides/try.md#test-a-query-on-dummy-data). A fit that
           [needs far more people](guides/fit.md#how-many-people-it-takes) runs only with a `--budget`.
       TableUnclear:
         cause: A trial can't tell which file holds which table.
@@ -1321,7 +1321,7 @@ topics:
       ApprovalRequested:
         cause: A submitter's statement waits for this Vault's owners.
         fix: |-
-          `kubectl symphony vault requests` shows it. [Approve or decline it](guides/rules.md#answer-requests), or let
+          `kubectl symphony vault requests` shows it. [Approve or decline it](guides/rules.md#approve-or-decline-a-query), or let
           it expire.
       SourceDiffers:
         cause: |-
@@ -1479,7 +1479,7 @@ topics:
       SecretMissing:
         cause: |-
           The Secret that `spec.cloudSecret` names is not in the Vault's namespace. The Vault's pod waits until it is
-          there. Or [a database's Secret](guides/sources.md#postgresql) lacks `username`, `password` or the label
+          there. Or [a database's Secret](guides/sources.md#connect-a-postgresql-database) lacks `username`, `password` or the label
           `scp.symphony.foundation/source=true`, and only that source waits.
         fix: Create or complete the Secret.
       DataKeyMissing:

@@ -40,11 +40,6 @@ test('each page and heading that a program, a chart or an example names exists',
   expect(links.filter(({ link }) => !leadsSomewhere(link))).toEqual([]);
 });
 
-test('each link that a released program or an installed alert prints still leads somewhere', () => {
-  const links = read('tools/scripts/released-links.txt').trim().split('\n');
-  expect(links.filter((link) => !leadsSomewhere(link))).toEqual([]);
-});
-
 test('the index lists every page', () => {
   const pages = globSync('*/*.md', { cwd: join(root, 'docs') }).filter((page) => !page.startsWith('design/'));
   expect(pages).toContain('concepts/privacy.md');

@@ -87,7 +87,6 @@ interface SiteWindow {
 }
 
 let search: (question: string) => { address: string; heading: string }[];
-let operationsPage: string;
 beforeAll(async () => {
   using site = mkdtempDisposableSync(join(tmpdir(), 'scs-site-'));
   await buildSite(site.path);
@@ -99,18 +98,11 @@ beforeAll(async () => {
   const addresses = window.search.doc_urls!;
   search = (question) =>
     Array.from(index.search(question), ({ ref, doc }) => ({ address: addresses[Number(ref)]!, heading: doc.title }));
-  operationsPage = readFileSync(join(site.path, 'docs/operate/operations.html'), 'utf8');
 }, 600_000);
 
 test.each(Object.entries(QUESTIONS))('%s', (question, answer) => {
   const hits = search(question).map(({ address, heading }) => `${address.split('#')[0]}#${anchorOf(heading)}`);
   expect(hits.slice(0, 3).join('\n')).toMatch(answer);
-});
-
-test("a renamed section keeps its address, and its heading's anchor works too", () => {
-  expect(search('uninstall')[0]).toEqual({ address: 'docs/operate/operations.html#removing-it', heading: 'Uninstall' });
-  expect(operationsPage).toContain('id="removing-it"');
-  expect(operationsPage).toContain('id="uninstall"');
 });
 
 test('a word that the manual lacks finds nothing', () => {

@@ -14,8 +14,6 @@ const LOCAL_LINK = /\[((?:[^[\]`]|`[^`]*`)*)\]\(([^)#:\s]+)(#[^)]*)?\)/;
 const CODE_OR_LINK = new RegExp(`${CODE_BLOCK.source}|${INLINE_CODE.source}|${LOCAL_LINK.source}`, 'g');
 const LOCAL_IMAGE = /<img src="([^":]+)"/g;
 const PAGE_TITLE = /^# (.+)/m;
-/** Captures a section's old anchor, any further ones, and the marks and words of its heading. */
-const RENAMED_SECTION = /^<a id="([\w-]+)"><\/a>((?:<a id="[\w-]+"><\/a>)*)\n(##+) (.+)$/gm;
 const SHOWN_AS_IT_IS = /\.(md|png|svg)$/;
 
 /** The texts of Markdown pages, by their paths in the repository. */
@@ -117,14 +115,6 @@ export const anchorOf = (heading: string): string =>
     .replaceAll(/[^\w -]/g, '')
     .replaceAll(' ', '-');
 
-/** A renamed section keeps its address in the site's search and permalinks. Its heading's anchor leads there too. */
-const withLastingAddresses = (text: string): string =>
-  text.replaceAll(
-    RENAMED_SECTION,
-    (_whole, oldAnchor: string, further: string, marks: string, heading: string) =>
-      `<a id="${anchorOf(heading)}"></a>${further}\n${marks} ${heading} {#${oldAnchor}}`,
-  );
-
 /** Gives mdBook's sources by their paths. Throws if a link leads to no file. */
 export const siteSources = (repository: string): Map<string, string | Buffer> => {
   const sources = new Map<string, string | Buffer>();
@@ -139,7 +129,7 @@ export const siteSources = (repository: string): Map<string, string | Buffer> =>
     }
     const { text, linkedFiles } = rewriteLinks(repository, file, content.toString());
     pages.set(file, text);
-    sources.set(file, withLastingAddresses(text));
+    sources.set(file, text);
     for (const found of [...linkedFiles, ...imagesIn(file, text)]) reached.add(found);
   }
   sources.set('SUMMARY.md', summaryOf(pages));
