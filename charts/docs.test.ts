@@ -25,6 +25,8 @@ describe.each(documents)('%s', (file) => {
   test('every --set names a value of a chart, or a parameter of the policy', () => {
     const keys = [...text.matchAll(/--set(?:-file)? ['"]?([^\s'`]+)/g)]
       .flatMap((match) => match[1]!.split(/,(?=[a-z][\w.]*=)/))
+      // An upgrade removes a value that the chart has lost by setting it to null.
+      .filter((setting) => !setting.endsWith('=null'))
       .map((setting) => setting.split('=')[0]!)
       .filter((key) => key !== '...' && key !== 'NAME');
     expect(keys.filter((key) => !values.includes(key) && !parameters().some(({ name }) => name === key))).toEqual([]);

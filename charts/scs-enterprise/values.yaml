@@ -196,10 +196,11 @@ doctor:
     limits: { memory: 512Mi }
 
 sponsor:
-  # Run a pod that pays the gas when people collect, send or stake SYM on a Vault's page. It needs the Secret scs-sponsor-keys, with its own account's key under `actor.key`.
+  # Run a pod that pays the gas when people collect, send or stake SYM on a Vault's page. It needs the Secret scs-sponsor-keys, with its own account's key under `actor.key`, and the Secret scs-sponsor-tls.
   enabled: false
-  # Give the sponsor the certificate of the Secret scs-sponsor-tls. Without this, it holds the enterprise's TLS key, which is deprecated.
-  ownCertificate: false
+  # The sponsor has the certificate of the Secret scs-sponsor-tls. Only true is accepted: with the key of scs-tls, it could pass for any pod of the enterprise.
+  # @schema {enum: [true]}
+  ownCertificate: true
   # URL of an Aptos fullnode's REST API, ending in /v1. An API key goes under `apiKey` in that Secret.
   # @schema {pattern: "^(https?://[^ ,]+)?$"}
   chainUrl: ""

@@ -81,8 +81,6 @@ image:
   # Image of the masters, by digest in production.
   # @schema {minLength: 1}
   master: scs-master:0.10.0
-  # Has no meaning: masters have no trusted counters. Accepted, so that values of an earlier version fit.
-  counter: ""
   # Image of the embedded devnet; development only.
   # @schema {minLength: 1}
   devnet: scs-devnet:0.10.0
@@ -126,10 +124,6 @@ devnet:
   resources:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 1Gi }
-
-# Has no meaning: masters have no trusted counters. Accepted, so that values of an earlier version fit.
-# @schema {type: object}
-counters: {}
 
 masters:
   # The seats whose masters run in this cluster. Other operators install the rest, which needs a group with a chain (docs/operate/seats.md).

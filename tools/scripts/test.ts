@@ -11,7 +11,6 @@ import { CHECKS, FAST_CHECKS, runChecks, runChecksWhenIdle, SLOW_CHECKS } from '
 import { skipNotices } from './testing/needs.ts';
 import { projectOf, shortTests, type Project } from './testing/projects.ts';
 import { runQuick } from './testing/quick.ts';
-import { commitCount } from './testing/repository.ts';
 import { leftToTestLong, longFiles, shortTiers, whatIsLeft } from './testing/runs.ts';
 import { shardNumber, shardsOf } from './testing/shards.ts';
 import { say, secondsSince, skipTexts, sumOf, type Outcome } from './testing/stage.ts';
@@ -36,9 +35,8 @@ const refuse = (message: string): never => {
 
 const filesOfShard = (shard: string): string[] => {
   const shards = shardsOf(leftToTestLong());
-  const number = shardNumber(shard, shards.length, commitCount);
+  const number = shardNumber(shard, shards.length);
   if (number === undefined) return refuse(`There is no shard ${shard}. Give 1 to ${shards.length}.`);
-  if (shard === 'commit') say('SHARD=commit is deprecated. MINUTES=30 chooses tests by what has changed.');
   say(`This is shard ${number} of ${shards.length}. To run it again: make test-long SHARD=${number}`);
   return shards[number - 1]!;
 };

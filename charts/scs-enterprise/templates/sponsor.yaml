@@ -85,7 +85,7 @@ spec:
         - name: keys
           secret: { secretName: scs-sponsor-keys, defaultMode: 288 }
         - name: tls
-          secret: { secretName: {{ if $sponsor.ownCertificate }}scs-sponsor-tls{{ else }}scs-tls{{ end }}, defaultMode: 288 }
+          secret: { secretName: scs-sponsor-tls, defaultMode: 288 }
         # The Vaults' certificate, without its key.
         - name: vaults-tls
           secret: { secretName: scs-tls, defaultMode: 288, items: [{ key: tls.crt, path: tls.crt }] }

@@ -37,19 +37,6 @@ to ask (`helm template`) even kube-system isn't found, and nothing is said.
 {{- end -}}
 {{- end -}}
 
-{{/*
-Like scs.aggregationLabel. Up to release 9, aggregateClusterRoles=false left out only scs-viewer, and users may rely on the other
-labels. An upgrade keeps those. Context: a list of the root, the built-in role and the ClusterRole's name.
-*/}}
-{{- define "scs.keptAggregationLabel" -}}
-{{- $label := print "rbac.authorization.k8s.io/aggregate-to-" (index . 1) -}}
-{{- with include "scs.aggregationLabel" (slice . 0 2) }}{{ . }}
-{{- else }}
-{{- $isLabelled := lookup "rbac.authorization.k8s.io/v1" "ClusterRole" "" (last .) | dig "metadata" "labels" $label "" }}
-{{- if and $isLabelled (not (lookup "rbac.authorization.k8s.io/v1" "ClusterRole" "" "scs-viewer")) }}{{ $label }}: "true"{{ end }}
-{{- end -}}
-{{- end -}}
-
 {{/* Not empty if the genesis names a chain. */}}
 {{- define "scs.hasChain" -}}
 {{- if (splitList "\n" .Values.genesis | first | fromJson).chain }}true{{ end -}}

@@ -62,7 +62,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: scs-submitter
-  {{- include "scs.metadata" (dict "root" . "labels" (include "scs.keptAggregationLabel" (list . "edit" "scs-submitter") | fromYaml)) | nindent 2 }}
+  {{- include "scs.metadata" (dict "root" . "labels" (include "scs.aggregationLabel" (list . "edit") | fromYaml)) | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [tasks, challenges]
@@ -92,7 +92,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: scs-public-reader
-  {{- include "scs.metadata" (dict "root" . "labels" (include "scs.keptAggregationLabel" (list . "view" "scs-public-reader") | fromYaml)) | nindent 2 }}
+  {{- include "scs.metadata" (dict "root" . "labels" (include "scs.aggregationLabel" (list . "view") | fromYaml)) | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [proposals, policyversions, epochs, settlements, actors, domains, canonicalattributes, queryattributes]

@@ -486,18 +486,16 @@ test('each master gets the ceiling of the gas price', async () => {
   expect(JSON.stringify(rendered).match(/"SCS_MAX_GAS_PRICE","value":"3000"/g)).toHaveLength(3);
 });
 
-test.each([
-  ['sponsor.ownCertificate=true', 'scs-sponsor-tls'],
-  // These are the values of an older release, after --reuse-values.
-  ['sponsor.ownCertificate=null', 'scs-tls'],
-])('with %s, the only TLS key of the sponsor is that of %s', async (value, secretName) => {
-  const rendered = await helm.template('scs-enterprise', { set: [...sponsored, value] });
+test('the only TLS key of the sponsor is its own', async () => {
+  const rendered = await helm.template('scs-enterprise', { set: sponsored });
   const { volumes } = podsOf(rendered).find(({ spec }) => spec!.containers[0]!.name === 'sponsor')!.spec!;
   expect(volumes!.flatMap(({ secret }) => (secret ? [[secret.secretName, secret.items]] : []))).toEqual([
     ['scs-sponsor-keys', undefined],
-    [secretName, undefined],
+    ['scs-sponsor-tls', undefined],
     ['scs-tls', [{ key: 'tls.crt', path: 'tls.crt' }]],
   ]);
+  const set = [...sponsored, 'sponsor.ownCertificate=false'];
+  expect(await helm.refusal('scs-enterprise', { set })).toContain('ownCertificate');
 });
 
 test('the sponsor gets its limits, and the agent its address', async () => {

@@ -25,6 +25,8 @@ export type ChartOptions = {
   readonly genesis?: Genesis | string | null;
   /** `--set` arguments. */
   readonly set?: readonly string[];
+  /** Further arguments of `install`. */
+  readonly flags?: readonly string[];
   /** A file of values, from the repository's root. */
   readonly values?: string;
   /** Kubernetes that `template` renders for. */
@@ -114,7 +116,7 @@ export const openHelm = async (): Promise<Helm> => {
     install: (release, chart, kubeconfig, options = {}) => {
       const namespace = options.namespace ?? 'scs';
       const args = ['upgrade', '--install', release, chartFolder(chart), '-n', namespace, ...valuesOf(options)];
-      return helm(args, { KUBECONFIG: kubeconfig });
+      return helm([...args, ...(options.flags ?? [])], { KUBECONFIG: kubeconfig });
     },
     installed: async (release, namespace, kubeconfig) =>
       objectsOf(await helm(['get', 'manifest', release, '-n', namespace], { KUBECONFIG: kubeconfig }), namespace),

@@ -1,8 +1,8 @@
-/** The rights that an installer needs, and those that an upgrade keeps. */
+/** The rights that an installer needs, and what an upgrade keeps and ends. */
 import { expect, test } from 'vitest';
 import { startControlPlane } from '../../../tools/cluster/control-plane.ts';
 import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
-import { openHelm, theOne } from './helm.ts';
+import { openHelm } from './helm.ts';
 import { scp } from './installed.ts';
 
 const OWNERS = 'owners[0].kind=Group,owners[0].name=data-owners';
@@ -44,28 +44,19 @@ test("only an installer who grants pods/exec needs it, and an upgrade keeps the 
   expect(await grantsExec(installer, 'ownersExec=false')).toBe(false);
 });
 
-test('an upgrade keeps the labels that release 9 set despite aggregateClusterRoles=false', async () => {
+test('an upgrade refuses the values of trusted counters, and the upgrade notes remove them', async () => {
   await using ending = new AsyncDisposableStack();
-  const plane = ending.adopt(await startControlPlane({ name: 'aggregation' }), (one) => one.stop());
+  const plane = ending.adopt(await startControlPlane({ name: 'counters' }), (one) => one.stop());
   const helm = ending.adopt(await openHelm(), (one) => one.close());
   const kubectl = await kubectlOf(plane.kubeconfig);
   await kubectl('create', 'namespace', 'scs');
-  const LABEL = 'rbac.authorization.k8s.io/aggregate-to-edit';
-  const upgrade = async (aggregates: boolean) => {
-    const set = [
-      'simulation=true,devnet.enabled=true,submitterNamespaces={default}',
-      `aggregateClusterRoles=${aggregates}`,
-    ];
-    const notes = await helm.install('scs', 'scs', plane.kubeconfig, { set });
-    const objects = await helm.installed('scs', 'scs', plane.kubeconfig);
-    const { labels } = theOne(objects, 'ClusterRole', 'scs-submitter').metadata;
-    return { isLabelled: labels?.[LABEL] === 'true', warns: notes.includes(`scs-submitter ${LABEL}-`) };
-  };
+  const set = ['simulation=true,devnet.enabled=true,submitterNamespaces={default}'];
+  const stored = [...set, 'counters.storage=1Gi,image.counter=scs-counter:0.1.0'];
+  await helm.install('scs', 'scs', plane.kubeconfig, { set: stored, flags: ['--skip-schema-validation'] });
+  const upgrade = (...more: string[]) =>
+    helm.install('scs', 'scs', plane.kubeconfig, { set: more, flags: ['--reset-then-reuse-values'] });
 
-  expect(await upgrade(true)).toEqual({ isLabelled: true, warns: false });
-  expect(await upgrade(false)).toEqual({ isLabelled: false, warns: false });
-  await kubectl('label', 'clusterrole', 'scs-submitter', `${LABEL}=true`);
-  expect(await upgrade(false)).toEqual({ isLabelled: true, warns: true });
-  await kubectl('label', 'clusterrole', 'scs-submitter', `${LABEL}-`);
-  expect(await upgrade(false)).toEqual({ isLabelled: false, warns: false });
+  await expect(upgrade()).rejects.toThrow("'counters' not allowed");
+  expect(await upgrade('counters=null,image.counter=null')).toContain('has been upgraded');
+  expect(await upgrade()).toContain('has been upgraded');
 });

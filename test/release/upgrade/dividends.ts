@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { formatSym, parseSym, publicKeyOf } from '@scs/protocol/core';
 import { parseDividendProofs, Wallet } from '@scs/protocol/economy';
 import { send, signed } from '@scs/vault/testing/a-rights.ts';
@@ -17,18 +16,7 @@ import { publicFile } from '../../../tools/demo/group.ts';
 import { Person } from '../../../tools/demo/stories/person.ts';
 import { faucet, importFile } from '../../../tools/demo/system.ts';
 import { shellBlocksOf } from '../../group/shell-blocks.ts';
-import {
-  account,
-  chargedFor,
-  completedTasks,
-  enact,
-  eventually,
-  helmUpgrade,
-  inGroup,
-  MINUTES,
-  operate,
-  withService,
-} from './operator.ts';
+import { account, chargedFor, completedTasks, enact, eventually, inGroup, operate, withService } from './operator.ts';
 
 export const PAGE_AUTHORITY = 'page-ca.crt';
 /** This account has gas, and no other income. */
@@ -69,17 +57,11 @@ export const addSponsor = async (checkout: string): Promise<void> => {
   await onHerPage((ann) => ann.createWallet());
 };
 
-/** Takes step 2 of "Its own certificate" in docs/operate/sponsor.md, once the upgraded sponsor has answered without one. */
+/** Takes the upgrade notes' step for a sponsor that has run without a certificate of its own. */
 export const makeSponsorsCertificate = async (): Promise<void> => {
   Wallet.parse(await onHerPage((ann) => ann.get('/v1/wallet')));
   const [block] = await shellBlocksOf(join(repository, 'docs/operate/sponsor.md'));
   await operate(block!.slice(block!.indexOf('openssl')));
-};
-
-/** Kubernetes needs two minutes to put the certificate into the Vault's pod. */
-export const useSponsorsCertificate = async (madeAtMs: number): Promise<void> => {
-  await delay(Math.max(0, madeAtMs + 2 * MINUTES - Date.now()));
-  await helmUpgrade('scs-enterprise', 'alder', '--set sponsor.ownCertificate=true --wait');
 };
 
 const readSeed = (): string => readFileSync(inGroup(`${KEYS}/actor.key`), 'utf8').trim();

@@ -33,7 +33,6 @@ import {
   makeSponsorsCertificate,
   PAGE_AUTHORITY,
   saveOldProofs,
-  useSponsorsCertificate,
 } from './dividends.ts';
 import { assertOldPluginSeesHealth, upgradePlugin, withOldPlugin } from './old-plugin.ts';
 import { OLD } from './old-release.ts';
@@ -225,7 +224,6 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
   let deposited = 0n;
   let firstApplied = '';
   let beforeUpgrade: readonly Task[] = [];
-  let certifiedAtMs = 0;
   let activatedAtMs = 0;
   const measuring: readonly Step[] = [
     ['a burst that warms the programs up', burst],
@@ -281,9 +279,9 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
     ['helm upgrade scs', () => whileAsking(ask, () => upgradeMasters('--set masters.resources.requests.cpu=100m'))],
     ['helm upgrade scs-signer', upgradeBusySigner],
     ['the new signer leaves the resting Tasks alone', assertTasksRest],
+    ['a certificate for the sponsor', makeSponsorsCertificate],
     ['helm upgrade scs-enterprise, three times', () => whileAsking(ask, upgradeEnterprises)],
     ['the old plugin works', () => upgradePlugin(plugin).then(useOldPlugin)],
-    ['a certificate for the sponsor', () => makeSponsorsCertificate().then(() => (certifiedAtMs = Date.now()))],
     ['no budget was spent twice', () => assertSpentOnce(beforeUpgrade)],
     ['the new plugin asks the old enclaves', askInSql],
     [`the vote for the new enclaves and version ${NEWEST_PROTOCOL}`, () => whileAsking(ask, activate)],
@@ -292,7 +290,6 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
     ['the schedule runs again', () => untilNextScheduledAnswer(activatedAtMs).then(endFrequentSchedule)],
     ['the resting Tasks are still answered, and a rollback is free', () => assertTasksRest().then(rollBackEdit)],
     ...measuring,
-    ['the sponsor uses its certificate', () => useSponsorsCertificate(certifiedAtMs)],
     ['the shopper collects all other dividends', collectDividends],
     ['the first answers are whole, and nothing was paid twice', conclude],
   ];

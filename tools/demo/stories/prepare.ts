@@ -84,7 +84,7 @@ const installSponsor = async ({ kubectl, cluster, group, images, chainUrl }: Dem
   await faucet(chainUrl, group.addressOf('producer-sponsor'));
   await installMember({ cluster, group }, RETAILER, [
     `--set=subjectRights.enabled=true,sponsor.enabled=true,image.sponsor=${images.signer}`,
-    `--set=sponsor.ownCertificate=true,sponsor.chainUrl=http://scs-devnet.${SYSTEM}.svc:8080/v1`,
+    `--set=sponsor.chainUrl=http://scs-devnet.${SYSTEM}.svc:8080/v1`,
     '--wait',
   ]);
 };

@@ -16,10 +16,6 @@ export const allFiles = (folder = root): string[] =>
     existsSync(join(folder, file)),
   );
 
-/** Counts the commits up to HEAD. */
-export const commitCount = (): number =>
-  Number(execFileSync('git', ['rev-list', '--count', 'HEAD'], { cwd: root, encoding: 'utf8' }));
-
 const RECENT_SECONDS = 6 * 60 * 60;
 const RECENT_COMMITS = 10;
 

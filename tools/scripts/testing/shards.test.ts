@@ -35,10 +35,9 @@ test('shards are even, and do not depend on the order of the files', () => {
 test.each([
   ['1', 1],
   ['8', 8],
-  ['commit', 3],
   ['0', undefined],
   ['9', undefined],
   ['2/8', undefined],
 ])('SHARD=%s of eight is %s', (text, number) => {
-  expect(shardNumber(text, 8, () => 10)).toBe(number);
+  expect(shardNumber(text, 8)).toBe(number);
 });

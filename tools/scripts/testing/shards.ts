@@ -29,11 +29,6 @@ export const shardsOf = (files: readonly string[], secondsOf: (file: string) => 
   return shards.map((shard) => shard.files);
 };
 
-/**
- * Reads `SHARD=`: a number from 1, or `commit`, which is deprecated and takes the count of
- * commits. Returns undefined for anything else.
- */
-export const shardNumber = (text: string, count: number, commits: () => number): number | undefined => {
-  if (text === 'commit') return (commits() % count) + 1;
-  return /^[1-9]\d*$/.test(text) && Number(text) <= count ? Number(text) : undefined;
-};
+/** Reads `SHARD=`, a number from 1 to `count`. Returns undefined for anything else. */
+export const shardNumber = (text: string, count: number): number | undefined =>
+  /^[1-9]\d*$/.test(text) && Number(text) <= count ? Number(text) : undefined;
