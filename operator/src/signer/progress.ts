@@ -1,6 +1,7 @@
 /** Words where a Task stands, and what a person can do about it. */
 import { ServerFailure } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
+import { renewalIn } from '@scs/client/sql';
 import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { coverageWarning } from '@scs/protocol/task';
 import { errorCode } from '@scs/runtime';
@@ -106,10 +107,12 @@ export const progressOfSigned = (step: Step, signed: Task): Progress => {
   }
   const condition = unreadyCondition(signed);
   const detail = condition?.message ?? message ?? `The signed Task is ${state}.`;
+  // Only the quote can know that an approval needs to be renewed.
+  const renewals = reason === 'WaitingForOwners' ? step.warnings.flatMap(({ text }) => renewalIn(text) ?? []) : [];
   return {
     phase: condition?.type === 'Stalled' ? 'Stalled' : 'Reconciling',
     reason: asReason(condition?.reason ?? reason, 'Submitted'),
-    message: `${prefix}${detail}`,
+    message: [`${prefix}${detail}`, ...renewals].join(' '),
     isRunning: condition?.type !== 'Stalled',
     latest: { step, signed },
   };

@@ -33,7 +33,6 @@ import { tablesTogether } from './bind/several-tables.ts';
 import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { signedText, type SignedText } from './parse/signed-text.ts';
 import { commonChoice } from './parse/vault-choice.ts';
-import { OLDEST_SQL_PLANNER } from './version.ts';
 import { refusalInJoin } from './plan-join.ts';
 import { contextOf } from './plan-statement.ts';
 import { Refusal, SUBJECT, type RefusalCode, type SqlError, type SqlSource } from './refusal.ts';
@@ -132,8 +131,7 @@ const rowsContext = (
   const declared = withDeclaredMeaning(parsed.select, tables, postgres);
   const select = rewrite ? rewrite(declared.select) : declared.select;
   const report = matchedBy ? { matching: matchingBy(matchedBy, { ...parsed, select }, tables) } : {};
-  // An approval of a fit or an audience knows only one plan.
-  return contextOf({ ...parsed, ...declared, select }, { postgres, tables, planner: OLDEST_SQL_PLANNER }, report);
+  return contextOf({ ...parsed, ...declared, select }, { postgres, tables }, report);
 };
 
 const plannedInVault = (select: SelectStmt, context: Context): Query => {

@@ -4,7 +4,7 @@ import type { CohortAnalysis } from '@scs/client/internal/cohort/analysis.ts';
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { planRows } from '@scs/planner/internal/plan-rows.ts';
-import { OLDEST_SQL_PLANNER, planReport } from '@scs/planner';
+import { planReport } from '@scs/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { withTableFile } from '@scs/client/tables';
 import { snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
@@ -66,7 +66,7 @@ export const openPatients = async () => {
     { sql, read, sumWeights }: Pick<CohortAnalysis<Result>, 'sql' | 'read' | 'sumWeights'>,
     rho = 0.01,
   ) => {
-    const report = planReport({ text: sql, name: 'analysis', planner: OLDEST_SQL_PLANNER }, catalogue, postgres);
+    const report = planReport({ text: sql, name: 'analysis' }, catalogue, postgres);
     expect(report.statements.flatMap(({ warnings }) => warnings)).toEqual([]);
     const runner = group.runner({ seed: 1, noise: 'normal' });
     const preparation = await prepare(

@@ -83,15 +83,14 @@ test("an older approval outweighs two other Vaults' waiting requests for the new
   expect(covers(older, await asked(RATE, await approving(older, waiting, waiting)))).toBe(true);
 });
 
-test("an older answer stays free though the plans differ only after a subquery's answer", async () => {
+test('a report with a preliminary Task gets the newest planner under approvals too', async () => {
   const text = `SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY binned(age * (SELECT count(*) FROM person)))
     FROM person`;
-  group.reset(await approving());
+  const approval = approvalOf(text);
+  group.reset(await approving(approval));
   const { err } = await group.run(['sql', text, '--budget', '5%']);
-  expect(group.created.map(plannerOf), err).toEqual([6, 6]);
-  group.published = {};
-  expect(await group.run(['sql', text, '--budget', '5%'])).toMatchObject({ code: 0 });
-  expect(group.created.map(plannerOf)).toEqual([6, 6]);
+  expect(group.created.map(plannerOf), err).toEqual([PLANNER_VERSION, PLANNER_VERSION]);
+  expect(covers(approval, group.created[0]!)).toBe(true);
 });
 
 test('an older approval keeps its bins where only the number of possible cells has changed', async () => {

@@ -12,11 +12,11 @@
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { usages, type Usage } from '@scs/protocol/governance';
-import { isCovered, partsOf, type Parameter, type StatementRequest } from '@scs/protocol/rules';
+import type { Parameter, StatementRequest } from '@scs/protocol/rules';
 import { ScsError, UsageError } from '@scs/client/core';
 import { SqlError, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import { inOneLine, plannedForApproval, reviewRequest, type ReviewedRequest } from '@scs/client/sql';
+import { inOneLine, plannedForApproval, renewalOf, reviewRequest, type ReviewedRequest } from '@scs/client/sql';
 import { isStudyText } from '@scs/client/study';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
 import { confirm } from '../../shell/confirm.ts';
@@ -143,12 +143,6 @@ const printFile = async (given: Invocation<FileOption | 'catalogue'>, vault: str
   return printEntry(given, { ...heading, sql: asBlock(sql) }, file, group);
 };
 
-/** Whether an approval allows this plan as it is, without the help of its parameters. */
-const coversPlan = (approval: StatementRequest, sqlPlan: PlannedText['sqlPlan']): boolean => {
-  const exact = { ...approval, parameters: [] };
-  return isCovered({ ...exact, sqlPlan }, [{ ...exact, parts: partsOf(exact) }]);
-};
-
 /**
  * Plans an approved text again with this release's planner. Stores the new plan in the Vault if the
  * approval does not cover it. An approval from the manifest (`entry`) only gets a warning.
@@ -159,13 +153,12 @@ const renew = async (
   request: StatementRequest,
   catalogue: Catalogue,
 ): Promise<void> => {
-  const { number, sql: text = '' } = request;
-  const planned = await plannedText({ text, name: `Request ${number}` }, request, catalogue);
-  const { sqlPlan, planner, catalogue: pin } = planned;
-  if (coversPlan(request, sqlPlan)) return invocation.out(`Request ${number} holds as it is.`);
+  const { number } = request;
+  const renewal = renewalOf(request, catalogue, await loadPostgres());
+  if (!renewal) return invocation.out(`Request ${number} holds as it is.`);
   if (request.entry)
     return invocation.err(`Warning: print the entry ${request.entry.name} of spec.approvals again, to renew it.`);
-  await decide(invocation, vault, { kind: 'renew', number, sqlPlan, planner, catalogue: pin });
+  await decide(invocation, vault, renewal);
   invocation.out(`Request ${number} has this release's plan now.`);
 };
 

@@ -62,3 +62,19 @@ test.each([
     err: expect.stringMatching(reason),
   });
 });
+
+test('an audience selects the people whom a report counts, also by NOT IN on a key', async () => {
+  // 3,000 of 4,000 people have a paid sale without a bill, so NOT IN is true only for the other 1,000.
+  const sales = Array.from({ length: 4000 }, (_, i) => `p${i},u${i},false\np${i},${i < 3000 ? '' : `b${i}`},true\n`);
+  const data = written('sale.csv', `person,bill,paid\n${sales.join('')}`);
+  const tables = written('sale.yaml', 'table: shop.sale\nsubject: person\ncolumns: { bill: key, paid: boolean }');
+  const rows = 'FROM sale o WHERE bill NOT IN (SELECT bill FROM sale WHERE subject = o.subject AND paid)';
+  const local = ['--policy', 'consumer', '--data', data, '--catalogue', tables];
+  for (const args of [
+    ['try', `SELECT count(DISTINCT subject) ${rows}`],
+    ['audience', `SELECT DISTINCT subject ${rows}`],
+  ]) {
+    const { out, err } = await symphony([...args, ...local]);
+    expect(out, err).toMatch(/truth\n.* 1,000$/m);
+  }
+});

@@ -194,7 +194,7 @@ const stepOf = (
     ...(question.timeZone !== undefined && { today: dayOfRun(question, signedAtMs) }),
     ...(lender && { lender: { name: lender.name, signature: lender.signature } }),
     chargedBefore: formatSym(proofs.reduce((sum, proof) => sum + chargeOf(proof), 0n)),
-    warnings: answers ? warningsAmong(notesIn('signer', notes)) : [],
+    warnings: warningsAmong(notesIn('signer', notes)).filter(({ code }) => answers || code === 'approval-lacking'),
     unsent: JSON.stringify({ ...task, metadata }),
   };
 };

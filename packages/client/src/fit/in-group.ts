@@ -45,12 +45,13 @@ export const quotePlannedFit = async (
   offers: QuoteContext,
   view: GroupView,
 ): Promise<TrainingQuote> => {
-  const { tables, plan, fit } = planned;
+  const { source, tables, plan, fit } = planned;
   if (fit.kind === 'predictor' && !(await view.has('predictors')))
     throw new UsageError(
       `A predictor needs version ${INTRODUCED_IN.predictors} of the protocol, which this group has not begun. Until then, fit a logistic or linear regression.`,
     );
-  const context = await withRulesOn(offers, { tables, plan: () => plan, terms: JSON.stringify({ fit }) }, view);
+  const asked = { sql: source.text, tables, plan: () => plan, terms: JSON.stringify({ fit }) };
+  const context = await withRulesOn(offers, asked, view);
   return fitQuoteOf(planned, options, context, view.catalogue);
 };
 

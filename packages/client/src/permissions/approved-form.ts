@@ -40,6 +40,7 @@ export const approvedForm = async (
   group: Group,
 ): Promise<Report> => {
   const rules = (await ownRulesIn(vaults, group.keys)).filter(({ rule }) => rule.statements === 'approved');
+  if (rules.length > 0 && approvableForm(report) !== report) return report;
   const has: Group['has'] = (feature) => group.has(feature).catch(withoutFeature);
   /** The newest older form that a note's digests can't tell from this one. */
   const twinOf = (form: Report): Report | undefined => [...form.older].find((older) => differsUnseen(form, older));
@@ -59,7 +60,6 @@ export const approvedForm = async (
   });
   const fits = async (form: Report): Promise<boolean> => {
     if (form.planner === OLDEST_SQL_PLANNER) return true;
-    if (rules.length > 0 && approvableForm(report) !== report) return false;
     const toAsk = rules.filter((_, i) => statesOf(form)[i] === 'new');
     if (toAsk.length === 0) return suitsGroup(form.planner, has);
     // An approval that a note has no room for may hold only older plans.

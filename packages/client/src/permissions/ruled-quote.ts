@@ -18,12 +18,13 @@ import {
   type RowsPlan,
   type Table,
 } from '@scs/protocol/sql';
-import type { Report } from '@scs/planner';
+import { nextToAsk, type Report } from '@scs/planner';
 import { ScsError } from '../errors.ts';
 import type { Setting } from '../sql/asking/bounds/sum-bound.ts';
 import { domainObject, type PublishedOffers, type QuoteContext } from '../sql/asking/quote-context.ts';
 import { inOneLine } from '../one-line.ts';
 import { ownRulesIn, type OwnRule } from './own-rules.ts';
+import { renewalAdvice } from './renewal.ts';
 import { wholePlan } from './whole-plan.ts';
 import { supplyWarnings } from '../result/unsupplied.ts';
 
@@ -66,7 +67,7 @@ export const useIn = (plan: ReportPlan | RowsPlan, known: readonly Table[], doma
 };
 
 /** A planned use, with all that a Vault's rule judges. */
-interface JudgedUse extends Pick<Question, 'usage' | 'terms'> {
+interface JudgedUse extends Pick<Question, 'usage' | 'terms'>, Pick<Asked, 'sql' | 'firstPlan'> {
   readonly plan: ReportPlan | RowsPlan;
   readonly tables: readonly Table[];
   /** Empty unless the plan is a join. */
@@ -110,12 +111,16 @@ const approvalWarning = ({ vault, rule, statements }: OwnRule, question: Questio
 };
 
 const approvalNotesOf = (rules: readonly OwnRule[], question: JudgedUse): Note[] => {
-  const { terms, usage, plan, joined, nowMs } = question;
+  const { terms, usage, sql, plan, firstPlan, joined, nowMs } = question;
   return rules.flatMap((own) => {
     const partners = joined.map(({ vault }) => vault).filter((vault) => vault !== own.vault);
     const asked = { ...(terms !== undefined && { terms }), usage, partners, sqlPlan: encodeSqlPlan(plan) };
     const text = approvalWarning(own, asked, nowMs);
-    return text === undefined ? [] : [noteOf('approval-lacking', text, { sites: [own.vault] })];
+    if (text === undefined) return [];
+    const first = { ...asked, sqlPlan: encodeSqlPlan(firstPlan?.() ?? plan) };
+    const mayRenew = ['new', 'waiting'].includes(standingOf(first, own.statements, nowMs).state);
+    const advice = mayRenew ? renewalAdvice(own, { sql, usage }) : undefined;
+    return [noteOf('approval-lacking', advice === undefined ? text : `${text} ${advice}`, { sites: [own.vault] })];
   });
 };
 
@@ -155,6 +160,9 @@ interface Asked extends Pick<Question, 'terms'> {
   readonly tables: readonly Table[];
   /** It is called only where a Vault has a rule, or does not supply a column. */
   readonly plan: () => ReportPlan | RowsPlan | undefined;
+  /** The text of its first Task, and that Task's plan if it answers a preliminary question. */
+  readonly sql: string;
+  readonly firstPlan?: () => ReportPlan | undefined;
 }
 
 /**
@@ -194,5 +202,8 @@ export const withRulesOn = async (
   };
 };
 
-export const withOwnRules = (context: QuoteContext, report: Report, asker: Asker): Promise<QuoteContext> =>
-  withRulesOn(context, { tables: report.tables, plan: () => wholePlan(report) }, asker);
+export const withOwnRules = (context: QuoteContext, report: Report, asker: Asker): Promise<QuoteContext> => {
+  const first = nextToAsk(report);
+  const asked = { tables: report.tables, sql: first.source.text, plan: () => wholePlan(report) };
+  return withRulesOn(context, first === report ? asked : { ...asked, firstPlan: () => wholePlan(first) }, asker);
+};

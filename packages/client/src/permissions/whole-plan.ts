@@ -116,12 +116,10 @@ export const planToApprove = (
 
 /**
  * Until its preliminary questions are answered, nothing shows in which form a report was approved.
- * So submitters and owners both keep the oldest plans for it.
+ * So submitters and owners both take only the newest plans for it.
  */
-export const approvableForm = (report: Report): Report => {
-  const forms = [...formsOf(report)];
-  return forms.flatMap(preliminariesOf).length > 0 ? forms.at(-1)! : report;
-};
+export const approvableForm = (report: Report): Report =>
+  [...formsOf(report)].flatMap(preliminariesOf).length > 0 ? { ...report, older: [] } : report;
 
 interface PlannedApproval extends PlannedText {
   readonly catalogue: CataloguePin;
@@ -250,7 +248,11 @@ const checkText = (request: StatementRequest, text: string, catalogue: Catalogue
   // First, each sum of the request's plan must occur in the text's plan, under any groups and
   // bounds.
   const requestOfText = { ...request, ...planned, parameters: [], isTextChecked: true };
-  const hasSums = hasSumsOf(requestOfText, request) || isApprovedPlanOfText(request, source, catalogue, postgres);
+  // An owner's planner has made the plan of a checked approval, though a later one may give another.
+  const hasSums =
+    (request.state === 'approved' && request.isTextChecked) ||
+    hasSumsOf(requestOfText, request) ||
+    isApprovedPlanOfText(request, source, catalogue, postgres);
   if (!hasSums) return { problem: PLAN_EXCEEDS_TEXT };
 
   // Second, approving the text must cover the request's plan in full. This is skipped if the

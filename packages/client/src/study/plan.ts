@@ -199,9 +199,7 @@ const planAnalysis = <Kind extends string, Result>(
 ): Asked & Analysed<Kind, Result> => {
   const { sql, weight, need, outputs } = analysis;
   return {
-    // An analysis centres its own sums and states its bins, and reads the sums as they were
-    // released.
-    ...reportOf({ ...cohort, planner: OLDEST_SQL_PLANNER }, sql),
+    ...reportOf(cohort, sql),
     kind,
     analysis,
     weight,

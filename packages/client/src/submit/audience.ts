@@ -39,7 +39,8 @@ export const quoteAudience = async (
   view: GroupView,
 ): Promise<AudienceQuote> => {
   const offers = await readOffers(planned, termsOf(request, undefined, planned, 'audience'), view);
-  const use = { tables: planned.tables, plan: () => planned.plan, terms: JSON.stringify({ audience }) };
+  const { source, tables } = planned;
+  const use = { sql: source.text, tables, plan: () => planned.plan, terms: JSON.stringify({ audience }) };
   const context = await withRulesOn(offers, use, view);
   const { availability, terms, policy } = context;
   const spec = TaskSpec.parse({

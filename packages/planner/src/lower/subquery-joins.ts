@@ -12,6 +12,7 @@ import { joinOnPairs } from './subject-joins.ts';
 import { compare } from './operators.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { meetsFault } from '../known-faults.ts';
+import { asksOnlyIfTrue } from './two-valued.ts';
 import { aggregate, filter, join, type PersonRelation } from '../algebra/relation.ts';
 import { translate, type PrivateQuery, type Scope } from '../bind/scope.ts';
 import {
@@ -118,7 +119,7 @@ const isIn = (
   const { found } = lookUp(scope, rows, [...tested, ...correlated], [], at);
   // A key is a value like any other once the subquery's own conditions choose the person.
   const keyIsValue = tested.length === 1 && tiesPerson(correlated, scope);
-  if (keyIsValue && tested[0]!.left.type === 'key') meetsFault('nullKeysInIn');
+  if (keyIsValue && tested[0]!.left.type === 'key' && !asksOnlyIfTrue(at, scope.context)) meetsFault('nullKeysInIn');
   const values = tested.filter(({ left }) => !identifies(left) || (keyIsValue && left.type === 'key'));
   if (values.length === 0) {
     const known = tested.map(({ left }) => (left.type === 'subject' ? left.expression : isNotNull(left.expression)));
