@@ -20,6 +20,24 @@ export const KNOWN_FAULTS = {
     wrong:
       "A text without a cast in a subquery's select list, as in `'yes' AS clicked`, counted as NULL after a join or an aggregate.",
   },
+  longTexts: {
+    lastPlanner: 8,
+    wrong:
+      'A pattern, a function, a comparison or a grouping on a `long` column saw only the first 128 characters of each text.',
+  },
+  declaredMatches: {
+    lastPlanner: 8,
+    wrong: "A many-to-many join kept 64 matches of a row, although the tables' `maxRows` allow more.",
+  },
+  uncountedPairs: {
+    lastPlanner: 8,
+    wrong:
+      'A many-to-many join cut a person with over 131,072 pairs and did not count them. This needs over 1,024 rows of one person.',
+  },
+  uncountedMatches: {
+    lastPlanner: 8,
+    wrong: 'A many-to-many join in an audience, a fit or a study left out matches of people with many rows.',
+  },
 } as const satisfies Record<string, FaultRow>;
 
 export type KnownFault = keyof typeof KNOWN_FAULTS;

@@ -17,7 +17,7 @@ test.each([
     },
   ],
   [
-    'subject, count(*) FROM sale a JOIN sale b USING (subject) GROUP BY 1',
+    'subject, count(*) FROM sale a JOIN sale(events => 64) b USING (subject) GROUP BY 1',
     { isPerPerson: true, tables: [{ name: 'sale' }], warnings: [{ code: 'join-limit' }] },
   ],
   ['DISTINCT ON (subject) subject, i FROM sale ORDER BY subject, i', { columns: [{ name: 'i' }] }],

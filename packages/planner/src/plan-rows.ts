@@ -20,7 +20,8 @@ import { valuesOf } from './algebra/facts.ts';
 import { hasOneRowEach, isGroupedBySubject } from './algebra/one-row.ts';
 import { aggregate, filter, isPerPerson, project, type PersonRelation } from './algebra/relation.ts';
 import { withColumnsLinkedIn } from './algebra/tables-read.ts';
-import { overflowsIn } from './algebra/product.ts';
+import { longTextsOf } from './algebra/long-texts.ts';
+import { checkUncountedMatches } from './algebra/overflows.ts';
 import type { ValueSet } from './algebra/value-set.ts';
 import { column, identifies, keyOf, misusedIdentity, type Value } from './algebra/value.ts';
 import { assembleRows } from './assemble/assemble.ts';
@@ -200,14 +201,6 @@ const keyWarnings = ({ columns }: People): Note[] =>
     .filter(({ value }) => value.type === 'key')
     .map(({ name }) => noteOf('column-unused', `${name} is a key, so it is left out.`, { columns: [name] }));
 
-const limitWarnings = (relation: PersonRelation): Note[] =>
-  overflowsIn(relation).map(({ limit }) =>
-    noteOf(
-      'join-limit',
-      `A join pairs at most ${limit} rows of a person, the latest, and nothing counts who has more. Raise the limit with events => in FROM.`,
-    ),
-  );
-
 const rowsPlan = (tables: readonly Table[], relation: PersonRelation, integers: readonly Expression[]): RowsPlan => {
   if (integers.length > MAX_ROW_COLUMNS)
     throw new Refusal('SqlTooLarge', `A row has ${MAX_ROW_COLUMNS} numbers at most. Select fewer columns.`, undefined);
@@ -237,13 +230,15 @@ export const planRows = (
     const people = planPeople(select, context);
     const { relation, columns } = people;
     checkOneRowEach(relation, select, options);
+    const longTexts = longTextsOf(context.tables);
+    longTexts?.checkRows(relation);
     const tables = tablesTogether(context.report.reads ?? [], catalogue);
     const choices = choicesWithOwners(parsed, parsed.choices, tables, false);
     return {
       ...signed,
       tables: withColumnsLinkedIn([relation], tables, context.tables),
       vaults: options.matchedBy ? undefined : commonChoice([{ choices, start: errors.statementStart }]),
-      warnings: distinctNotes([...context.warnings, ...keyWarnings(people), ...limitWarnings(relation)]),
+      warnings: distinctNotes([...context.warnings, ...keyWarnings(people), ...checkUncountedMatches(relation)]),
       relation,
       subject: columns.find(({ value }) => value.type === 'subject')!.name,
       isPerPerson: isPerPerson(relation),
@@ -251,6 +246,7 @@ export const planRows = (
       refusal: errors.refusalAt(),
       plan: (integers) =>
         errors.run(() => {
+          for (const value of integers) longTexts?.read(value, relation);
           const plan = rowsPlan(tables, relation, integers);
           checkRows(plan, context.tables);
           return plan;

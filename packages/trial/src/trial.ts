@@ -140,7 +140,7 @@ const truthsOf = async (
  * The planner guesses these notes from the catalogue. A trial on files drops them, because it
  * checks the rows themselves.
  */
-const SEEN_IN_ROWS = new Set<NoteCode>(['currencies-listed', 'pattern-on-long-text']);
+const SEEN_IN_ROWS = new Set<NoteCode>(['currencies-listed']);
 
 const comesFirst = ({ code }: Note): boolean => code === 'differs-from-database';
 

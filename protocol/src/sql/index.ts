@@ -66,6 +66,7 @@ export { noisedVectors, replacementFactor, suppressCells, unitsOf } from './mech
 export {
   givesFreeText,
   isRealFunction,
+  isTextFunction,
   resultType,
   type FunctionName,
   type RealFunction,
@@ -103,6 +104,7 @@ export {
   MAX_RELATION_DEPTH,
   MAX_SQL_TEXT_LENGTH,
   MAX_STATEMENTS,
+  MAX_PRODUCT_LIMIT,
   MAX_SUBJECT_PAIRS,
   MAX_SUMS,
   MAX_TABLES,

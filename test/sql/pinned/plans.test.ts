@@ -12,6 +12,7 @@ import { CATALOGUES, digestsUnder, pinnedFor, presentationDigest, readPins } fro
 const PRESENTATIONS: Readonly<Record<number, string>> = {
   7: 'de16a82c58506191',
   8: 'c8e82f2819b150b9',
+  9: '4c5546105734ad2d',
 };
 
 const pins = readPins();

@@ -35,8 +35,9 @@ const plainRows = (text: string) => {
     const typed = Object.entries(COLUMNS[table]).map((column) => column.join(' '));
     return `${table.split('.')[1]} AS (SELECT * FROM json_to_recordset($${i + 1}) t(subject text, ${typed.join()}))`;
   });
+  const plain = text.replace('(events => 64)', '');
   const records = STUDY.map((table) => JSON.stringify(rows[table]));
-  return postgres.query(`WITH ${tables.join()} SELECT * FROM (${text}) q WHERE subject IS NOT NULL`, records).rows;
+  return postgres.query(`WITH ${tables.join()} SELECT * FROM (${plain}) q WHERE subject IS NOT NULL`, records).rows;
 };
 
 const planOf = (task: TaskBuilder): Plan => {
@@ -67,7 +68,7 @@ test.each([
   'SELECT DISTINCT ON (subject) subject, dose FROM prescription ORDER BY subject, started, dose',
   `SELECT subject, dose FROM (SELECT subject, dose, row_number() OVER (PARTITION BY subject ORDER BY dose) AS n
      FROM prescription) t WHERE n = 1`,
-  'SELECT subject, count(*) FROM diagnosis JOIN prescription USING (subject) WHERE started >= seen GROUP BY subject',
+  'SELECT subject, count(*) FROM diagnosis JOIN prescription(events => 64) USING (subject) WHERE started >= seen GROUP BY subject',
 ])('B7: each person has the clamped row of %s', async (text) => {
   const { plan, columns } = planned(text);
   const truth = plainRows(text).map(

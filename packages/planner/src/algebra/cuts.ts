@@ -4,7 +4,8 @@
  */
 import { remembered } from '@scs/protocol/core';
 import type { CutEffect } from '../formats/presentation.ts';
-import { conjunctsOf, type EventCut } from './product.ts';
+import type { EventCut } from './overflows.ts';
+import { conjunctsOf } from './product.ts';
 import type { PersonRelation } from './relation.ts';
 
 /**

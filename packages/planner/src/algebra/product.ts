@@ -5,34 +5,31 @@
  * The number of pairs needs a public bound. `boundedSides` has three ways to get one:
  * 1. The left rows are unique on the join's keys, so no right row is paired twice.
  * 2. The catalogue declares a key that says so, and the plan enforces it.
- * 3. Each left row gets a limited number of partners. `overflowsIn` finds the people with more.
+ * 3. Each left row gets a limited number of partners. overflows.ts deals with the people who have more.
  */
-import type { Aggregate, Expression } from '@scs/protocol/sql';
+import { MAX_PRODUCT_LIMIT, type Aggregate, type Expression } from '@scs/protocol/sql';
 import { valuesOf } from './facts.ts';
 import { areAmong, keyAmong } from './one-row.ts';
 import {
   aggregate,
-  ANYBODY,
   factsOf,
   filter,
   isGrouped,
   join,
-  joinAny,
   project,
   regrouped,
-  subjectsIn,
   withColumns,
   type Joined,
   type PersonRelation,
 } from './relation.ts';
 import { mostRows } from './row-limits.ts';
-import { isSubjectKey, relationsIn } from './tables-read.ts';
+import { isSubjectKey } from './tables-read.ts';
 import { anyOf, pointsOf } from './value-set.ts';
-import { and, call, column, columnsIn, integer, isNotNull, isTrue, not, or, TRUE, withOrigin } from './value.ts';
+import { and, call, column, columnsIn, integer, isTrue, not, or, TRUE, withOrigin } from './value.ts';
 import { windowed } from './window.ts';
 
-/** Unless the table says otherwise, a row is paired with so many rows at most. */
-const DEFAULT_PAIRED_ROWS = 64;
+/** A row keeps so many matches, unless its tables declare more that all fit, or the statement chooses a limit. */
+export const USUAL_MATCHES = 64;
 
 /** The right side of a product, and the keys that it shares with the left side. */
 export interface Factor {
@@ -104,10 +101,11 @@ export const factorOf = (
   return { left: keyed.relation, factor, carried: relation.columns.slice(equalities.length).map(column) };
 };
 
-const rightKeys = ({ on, computed }: Factor): Expression[] => [...on, ...computed].map((key) => column(key.right));
+export const rightKeys = ({ on, computed }: Factor): Expression[] =>
+  [...on, ...computed].map((key) => column(key.right));
 
 /** The scan that a relation's rows come from. */
-const firstScan = (relation: PersonRelation): PersonRelation =>
+export const firstScan = (relation: PersonRelation): PersonRelation =>
   relation.inputs[0] ? firstScan(relation.inputs[0]) : relation;
 
 /** The most rows that a subject can have for one value of the keys. */
@@ -135,23 +133,39 @@ const leftSide = (rows: PersonRelation, factor: Factor): PersonRelation => {
   return regrouped({ ...rows, uniqueBy: [...new Set(sideOf('left', factor.on))] });
 };
 
-/** A product whose limit may leave rows out. */
-interface Limited {
+/** The limit on a row's matches, and how many it could have. */
+interface MatchLimit {
+  readonly limit: number;
+  /** Whether the statement sets the limit, by `events =>`. */
+  readonly isChosen: boolean;
+  /** The most matches of any person. */
+  readonly possibleMatches: number;
+  /** The most matches of a person within the tables' row limits. */
+  readonly mostMatches: number;
+}
+
+export interface LimitedProduct extends MatchLimit {
   readonly left: PersonRelation;
   readonly factor: Factor;
-  readonly limit: number;
+  /** Whether an equality applies before the limit, beside that of the person. */
+  readonly hasEquality: boolean;
 }
-const limitedProducts = new WeakMap<object, Limited>();
-export const isLimited = ({ operator }: PersonRelation): boolean => limitedProducts.has(operator);
+const limitedProducts = new WeakMap<object, LimitedProduct>();
+export const limitedProductOf = ({ operator }: PersonRelation): LimitedProduct | undefined =>
+  limitedProducts.get(operator);
 
 /** A relation, and its column with a count or a row number. */
-interface Counted {
+export interface Counted {
   readonly relation: PersonRelation;
   readonly value: Expression;
 }
 
 /** Adds a column that numbers or counts a person's rows with equal keys. */
-const overEqualKeys = (rows: PersonRelation, fn: 'rowNumber' | 'count', partition: readonly Expression[]): Counted => {
+export const overEqualKeys = (
+  rows: PersonRelation,
+  fn: 'rowNumber' | 'count',
+  partition: readonly Expression[],
+): Counted => {
   const frame = { start: null, end: null, peers: false };
   const { relation, columns } = windowed(rows, { partition, order: [] }, [{ fn, frame }], undefined);
   return { relation, value: columns[0]! };
@@ -162,9 +176,7 @@ interface BoundedSides {
   readonly left: PersonRelation;
   readonly right: PersonRelation;
   readonly on: Factor['on'];
-  readonly limit?: number;
-  /** Whether the limit may leave pairs out. */
-  readonly cuts?: boolean;
+  readonly matches?: MatchLimit;
 }
 
 /** Only the first left row with a key finds partners, so no right row is paired twice. */
@@ -180,13 +192,17 @@ const withEnforcedKey = (
   return { left, right: project(right, columns), on: [...on, rowNumberIsOne] };
 };
 
-const withLimit = (rows: PersonRelation, factor: Factor, mostPartners: number): BoundedSides => {
+const withLimit = (rows: PersonRelation, factor: Factor, possibleMatches: number): BoundedSides => {
   const { relation: right, on, computed } = factor;
   const values = computed.map((one) => one.left);
   const { relation: left, names } = withColumns(rows, values);
   const computedKeys = computed.map((one, i) => ({ ...one, left: names[i]! }));
-  const limit = Math.min(mostPartners, firstScan(right).events ?? DEFAULT_PAIRED_ROWS);
-  return { left, right, on: [...on, ...computedKeys], limit, cuts: limit < mostPartners };
+  const { events } = firstScan(right);
+  const mostMatches = Math.min(possibleMatches, mostRows(right));
+  const byDefault = mostMatches <= MAX_PRODUCT_LIMIT ? Math.max(mostMatches, USUAL_MATCHES) : USUAL_MATCHES;
+  const limit = Math.min(possibleMatches, events ?? byDefault);
+  const matches = { limit, isChosen: events !== undefined, possibleMatches, mostMatches };
+  return { left, right, on: [...on, ...computedKeys], matches };
 };
 
 const boundedSides = (rows: PersonRelation, factor: Factor): BoundedSides => {
@@ -203,14 +219,14 @@ const boundedSides = (rows: PersonRelation, factor: Factor): BoundedSides => {
  * appears once more, beside NULLs, and the column of that name is false only there.
  */
 export const product = (rows: PersonRelation, factor: Factor, paired?: string): PersonRelation => {
-  const { left, right, on, limit, cuts } = boundedSides(rows, factor);
+  const { left, right, on, matches } = boundedSides(rows, factor);
   const operator = {
     op: 'product' as const,
     on: on.filter((key) => !isSubjectKey(left, key.left)),
-    ...(limit !== undefined && { limit }),
+    ...(matches && { limit: matches.limit }),
     ...(paired !== undefined && { paired }),
   };
-  if (cuts) limitedProducts.set(operator, { left, factor, limit: limit! });
+  if (matches) limitedProducts.set(operator, { ...matches, left, factor, hasEquality: operator.on.length > 0 });
   const isOuter = paired !== undefined;
   const flags = isOuter ? [paired] : [];
   const flagFacts = factsOf(flags.map((name) => [name, anyOf('boolean', false)]));
@@ -244,17 +260,19 @@ const joinAggregatedPairs = (
   const isLeftUnique = isUniqueOn(left, factor);
   const keys = [...new Set([...sideOf('left', on), ...(isLeftUnique ? [] : leftColumnsRead)])];
 
-  let groups: PersonRelation;
-  if (!readsLeft && on.length === keys.length) {
-    // The right side alone decides the outcome, so no product is needed.
-    groups = aggregate(filter(right, condition), sideOf('right', on).map(column), aggregates, location).relation;
-  } else {
-    const distinctLeft = isLeftUnique ? left : aggregate(left, keys.map(column), [], location).relation;
-    const pairs = filter(product(distinctLeft, factor), condition);
-    groups = aggregate(pairs, keys.map(column), aggregates, location).relation;
-  }
   const carried = aggregates.map(({ name }) => column(name));
-  return join('left', left, groups, keys.map(column), carried, readsLeft);
+  const lookUp = (groups: PersonRelation): Joined => join('left', left, groups, keys.map(column), carried, readsLeft);
+
+  // If the right side alone decides the outcome, no product is needed.
+  if (!readsLeft && on.length === keys.length)
+    return lookUp(aggregate(filter(right, condition), sideOf('right', on).map(column), aggregates, location).relation);
+  const byKeys = (rows: PersonRelation, computed: readonly Aggregate[]): PersonRelation => ({
+    ...aggregate(rows, keys.map(column), computed, location).relation,
+    sharesOutcomes: true,
+  });
+  const pairs = filter(product(isLeftUnique ? left : byKeys(left, []), factor), condition);
+  const joined = lookUp(byKeys(pairs, aggregates));
+  return { ...joined, relation: { ...joined.relation, sharesOutcomes: true } };
 };
 
 /**
@@ -285,60 +303,4 @@ export const leftProduct = (left: PersonRelation, factor: Factor, condition: Exp
   const matched = column(paired);
   const kept = or(and(matched, condition), and(not(matched), not(found)));
   return { relation: filter(product(relation, factor, paired), kept), matched };
-};
-
-/** A limit on how many of a person's rows (events) a join keeps from the table `domain`. */
-export interface EventCut {
-  readonly domain: string;
-  readonly limit: number;
-  /** The most events that the tables' row limits allow. */
-  readonly most: number;
-  /** The relation that may lack rows. */
-  readonly rows: PersonRelation;
-}
-
-export interface Overflow extends EventCut {
-  /** It has one row for each subject of whom a product may have left rows out. */
-  readonly relation: PersonRelation;
-}
-
-/**
- * Counts a person's rows with equal keys. A value whose type is not `key` may be computed, and an
- * aggregate can't group by that, so a window counts instead.
- */
-const countedBy = (rows: PersonRelation, keys: readonly Expression[]): Counted => {
-  if (keys.some((key) => valuesOf(key, rows.facts).type !== 'key')) return overEqualKeys(rows, 'count', keys);
-  const { relation } = aggregate(rows, keys, [{ name: '_rows', fn: 'count' }], undefined);
-  return { relation, value: column('_rows') };
-};
-
-const overflowOf = ({ left, factor, limit }: Limited): Overflow => {
-  const keys = rightKeys(factor);
-  const counted = countedBy(factor.relation, keys);
-  const exceedsLimit = and(call('gt', counted.value, integer(limit)), ...keys.map(isNotNull));
-  const subjectsAbove = subjectsIn(filter(counted.relation, exceedsLimit));
-  const { operator } = firstScan(factor.relation);
-  const table = operator.op === 'scan' ? operator.table : undefined;
-  return {
-    relation: join('inner', subjectsAbove, subjectsIn(left), [], []).relation,
-    domain: table || 'the joined rows',
-    most: mostRows(factor.relation),
-    rows: factor.relation,
-    limit,
-  };
-};
-
-/** The overflow of each product under the relation. */
-export const overflowsIn = (relation: PersonRelation): Overflow[] => {
-  const limited = relationsIn([relation]).flatMap(({ operator }) => limitedProducts.get(operator) ?? []);
-  // A left join pairs one factor twice.
-  const byFactor = new Map(limited.map((one) => [one.factor, one]));
-  return [...byFactor.values()].map(overflowOf);
-};
-
-/** The subjects who are in any of the overflows. */
-export const anyOverflow = (overflows: readonly Overflow[]): PersonRelation => {
-  if (overflows.length === 1) return overflows[0]!.relation;
-  const sides = overflows.map(({ relation }) => ({ relation, carried: [] }));
-  return joinAny(ANYBODY, sides).relation;
 };

@@ -83,6 +83,8 @@ export interface PersonRelation extends RelationTree {
   readonly fixed?: ReadonlySet<string> | undefined;
   /** Says for a window in a join if its partition names the Vault, or may have rows of several subjects. */
   readonly reach?: 'vault' | 'person' | undefined;
+  /** Set for an aggregate or a join that only lets rows share one outcome, because they agree in all that it reads. */
+  readonly sharesOutcomes?: true;
   /** Set for the scan of a join. */
   readonly use?: TableUse | undefined;
   /** Set for a scan that says how many of its rows a product pairs. */

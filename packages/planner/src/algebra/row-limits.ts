@@ -1,15 +1,15 @@
 /**
  * Finds the most that a person can add to a sum within the tables' declared row limits. Some people
- * exceed those limits, so nothing here may change a plan's rows or cells. The results serve only
- * contribution bounds and confidence intervals.
+ * exceed those limits, so nothing here may drop a row or a cell. The results serve contribution
+ * bounds, confidence intervals and the room of a join.
  *
  * For example, with at most 20 rows a person and spend in [0, 50], sum(spend) lies in [0, 1000].
  */
-import type { Aggregate, Contribution } from '@scs/protocol/sql';
+import { MAX_SUBJECT_PAIRS, type Aggregate, type Contribution } from '@scs/protocol/sql';
 import { isDoubled } from './copies.ts';
 import { assuming, valuesOf, type Facts } from './facts.ts';
 import { isPerPerson, type PersonRelation } from './relation.ts';
-import { union, within, type ValueSet } from './value-set.ts';
+import { pointsOf, union, within, type ValueSet } from './value-set.ts';
 import { column, keyOf, TRUE } from './value.ts';
 
 /** A person's most rows in a relation, and the facts that hold within the row limits. */
@@ -77,6 +77,33 @@ const limitsOf = (relation: PersonRelation): Limits => {
 
 /** The most rows of a person in one Vault. Infinite if the tables declare no limit. */
 export const mostRows = (relation: PersonRelation): number => limitsOf(relation).rows;
+
+/** The number of values that a column of a table can have, whatever the conditions. Infinite for a computed one. */
+const storedValueCount = ({ operator, inputs, facts }: PersonRelation, name: string): number => {
+  if (operator.op === 'scan') return (pointsOf(valuesOf(column(name), facts))?.length ?? Infinity) + 1;
+  const value = operator.op === 'project' ? operator.columns.find((one) => one.name === name)!.value : column(name);
+  if (value.op !== 'column' || (operator.op === 'aggregate' && !operator.keys.includes(name))) return Infinity;
+  const input = inputs.find(({ columns }) => columns.includes(value.name));
+  return input ? storedValueCount(input, value.name) : Infinity;
+};
+
+/** The most rows of a person, with those that conditions leave out. A table without a limit has `undeclared` rows. */
+export const mostUnfilteredRows = (relation: PersonRelation, undeclared: number): number => {
+  const { operator, inputs } = relation;
+  if (operator.op === 'anybody') return 1;
+  if (operator.op === 'scan') return relation.maxRows ?? undeclared;
+  const left = mostUnfilteredRows(inputs[0]!, undeclared);
+  if (operator.op === 'aggregate') {
+    const groups = operator.keys.reduce((count, key) => count * storedValueCount(inputs[0]!, key), 1);
+    return Math.min(left, groups);
+  }
+  if (operator.op !== 'product') return left;
+  const right = mostUnfilteredRows(inputs[1]!, undeclared);
+  const unpaired = operator.paired === undefined ? 0 : left;
+  if (operator.limit === undefined) return right + unpaired;
+  const pairs = left * Math.min(operator.limit, right);
+  return (operator.limit > 1 && pairs < Infinity ? Math.min(pairs, MAX_SUBJECT_PAIRS) : pairs) + unpaired;
+};
 
 /** The largest L2 norm of one person's contributions to all cells, within the row limits. */
 export const largestNorm = (of: Contribution, relation: PersonRelation): number => {

@@ -12,9 +12,7 @@ columns:
   currency: ${currency}
   amount: integer
   amount_usd: integer
-  quantity: integer
-  page: { type: text, long: true }
-  title: text`;
+  quantity: integer`;
   const catalogue = withTableFile(table, 'shop.yaml', 'CatalogueInvalid');
   const { warnings, notes } = planReport({ text, name: 'it' }, catalogue, postgres).statements[0]!;
   const codes = warnings.map(({ code }) => code);
@@ -44,15 +42,4 @@ test.each([
   ['text', 0],
 ])('a currency of %s gives %d warnings', (currency, count) =>
   expect(codesOf('SELECT sum(amount) FROM sale', currency)).toHaveLength(count),
-);
-
-test.each([
-  ["page LIKE '%cpc%'", true],
-  ["lower(page) NOT ILIKE 'http%.pdf'", true],
-  ["page LIKE ANY (ARRAY['a%', '%b'])", true],
-  ["page LIKE 'https:%'", false],
-  ["page = '%cpc%'", false],
-  ["title LIKE '%cpc%'", false],
-])('%s may miss the end of a text: %s', (condition, warns) =>
-  expect(codesOf(`SELECT count(*) FROM sale WHERE ${condition}`)).toEqual(warns ? ['pattern-on-long-text'] : []),
 );

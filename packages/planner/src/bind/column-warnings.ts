@@ -1,19 +1,15 @@
 /**
- * Warns of two mistakes that don't show in an aggregated answer: a sum over several currencies, and
- * a LIKE pattern on a text of which only the beginning is read. Columns are recognized by their own
- * names, and aliases are not followed.
+ * Warns of a sum over several currencies, which doesn't show in an aggregated answer. Columns are recognized by their
+ * own names, and aliases are not followed.
  */
 import type { A_Expr, SelectStmt } from 'libpg-query';
 import { mayBeMoney, namesCurrency } from '@scs/protocol/catalogue';
 import { noteOf, type Note } from '@scs/protocol/core';
-import { MAX_TEXT_CHARACTERS, type Table, type TableColumn } from '@scs/protocol/sql';
+import type { Table, TableColumn } from '@scs/protocol/sql';
 import { as, findAll, functionName, lastName } from '../postgres/syntax-tree.ts';
 import { tablesNamedIn } from './links.ts';
 
 const OF_AMOUNTS = /^(sum|avg|percentile_\w+|sample_\w+)$/;
-const LIKE_OPERATOR = /^!?~~\*?$/;
-/** Such a pattern reads only a text's beginning. */
-const PREFIX = /^[^%]*%?$/;
 
 const mentions = (tree: unknown, { name }: TableColumn): number =>
   findAll('ColumnRef', tree).filter(({ fields }) => lastName(fields) === name).length;
@@ -58,23 +54,7 @@ const currencyWarnings = (select: SelectStmt, columns: readonly TableColumn[]): 
   return [noteOf('currencies-listed', text, { columns: [amount.name, currency.name] })];
 };
 
-const readsWholeText = ({ name, rexpr }: A_Expr): boolean =>
-  LIKE_OPERATOR.test(lastName(name)) && findAll('A_Const', rexpr).some(({ sval }) => !PREFIX.test(sval?.sval ?? ''));
-
-const patternWarnings = (select: SelectStmt, columns: readonly TableColumn[]): Note[] => {
-  const patterns = findAll('A_Expr', select).filter(readsWholeText);
-  return columns
-    .filter((column) => column.attribute.long && mentions(patterns, column) > 0)
-    .map(({ name }) =>
-      noteOf(
-        'pattern-on-long-text',
-        `A pattern sees only the first ${MAX_TEXT_CHARACTERS} characters of ${name}, and some have more. Ask its owners for a computed column.`,
-        { columns: [name] },
-      ),
-    );
-};
-
 export const columnWarnings = (select: SelectStmt, tables: readonly Table[]): Note[] => {
   const columns = tablesNamedIn(select, tables).flatMap((table) => table.columns);
-  return [...currencyWarnings(select, columns), ...patternWarnings(select, columns)];
+  return currencyWarnings(select, columns);
 };

@@ -4,19 +4,20 @@
  */
 import type { FuncCall, Node, SelectStmt, SubLink } from 'libpg-query';
 import { noteOf } from '@scs/protocol/core';
-import type { Expression, ValueType } from '@scs/protocol/sql';
+import { MAX_PRODUCT_LIMIT, MAX_SUBJECT_PAIRS, type Expression, type ValueType } from '@scs/protocol/sql';
 import { as, binaryOperation, findOwn, locationOf, targetsOf } from '../postgres/syntax-tree.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import {
   factorOf,
-  isLimited,
   leftProduct,
+  limitedProductOf,
   product,
   withMatches,
   type Equality,
   type Factor,
 } from '../algebra/product.ts';
 import { carriedValue, filter, type PersonRelation } from '../algebra/relation.ts';
+import { mostRows } from '../algebra/row-limits.ts';
 import {
   and,
   booleanValue,
@@ -60,8 +61,18 @@ const equalityOf = (pair: Pair, leftScope: Scope, rightScope: Scope, at: object)
 };
 
 /**
+ * Whether a product compares values that are no keys before its limit. Tables without declared keys keep their earlier
+ * plans, unless their declared rows would not fit.
+ */
+const comparesEarly = (left: Scope, right: Scope): boolean => {
+  const [rows, matches] = [mostRows(left.relation), mostRows(right.relation)];
+  const isTooMany = matches > MAX_PRODUCT_LIMIT || (rows < Infinity && rows * matches > MAX_SUBJECT_PAIRS);
+  return left.context.hasDeclaredKeys || (matches < Infinity && isTooMany);
+};
+
+/**
  * The equalities that a product applies before it limits a row's matches. `tying` compare keys.
- * `further` compare other values, and apply that early only if a table declares keys.
+ * `further` compare other values, and apply that early only with `comparesEarly`.
  */
 const earlyEqualities = (
   pairs: readonly Pair[],
@@ -70,7 +81,7 @@ const earlyEqualities = (
   at: object,
 ): { tying: Equality[]; further: Equality[] } => {
   const keyPairs = pairs.filter((pair) => pair.left.type === 'key');
-  const valuePairs = left.context.hasDeclaredKeys ? pairs.filter((pair) => !identifies(pair.left)) : [];
+  const valuePairs = comparesEarly(left, right) ? pairs.filter((pair) => !identifies(pair.left)) : [];
   return {
     tying: keyPairs.map((pair) => ({ left: pair.left.expression, right: pair.right.expression })),
     further: valuePairs.map((pair) => equalityOf(pair, left, right, at)),
@@ -106,7 +117,8 @@ const prepareProduct = (left: Scope, right: Scope, pairs: readonly Pair[], at: o
     relation: product(rows, factor),
     bindings: [...left.bindings, ...bindingsWhere(TRUE)],
   };
-  if (!left.context.hasDeclaredKeys && valuePairs.length > 0 && isLimited(both.relation))
+  const limited = limitedProductOf(both.relation);
+  if (!comparesEarly(left, right) && valuePairs.length > 0 && limited && limited.limit < limited.mostMatches)
     left.context.warnings.push(noteOf('late-equality', LATE_EQUALITY));
   const holds = and(
     ...identityPairs.map((pair) => isPresent(pair.left, left.relation)),
@@ -134,7 +146,7 @@ export const multiplyRows = (
 
 /** Takes the equalities that a product applies out of a subquery's conditions. */
 const tyingPairs = (conditions: readonly Node[], outer: Scope, inner: Scope): { pairs: Pair[]; others: Node[] } => {
-  const takesAnyEquality = outer.context.hasDeclaredKeys;
+  const takesAnyEquality = comparesEarly(outer, inner);
   const isInner = (node: Node): boolean => (takesAnyEquality || 'ColumnRef' in node) && isOver(node, inner.bindings);
   const isOuter = (node: Node): boolean => findOwn('ColumnRef', node).length > 0 && !bindsAny(node, inner.bindings);
   const pairs: Pair[] = [];

@@ -24,7 +24,7 @@ import {
 import { fromScope } from './from-clause.ts';
 import { aggregateCalls } from './per-person-aggregates.ts';
 import { hasOneRowPerSubject } from '../algebra/relation.ts';
-import { overflowsIn } from '../algebra/product.ts';
+import { overflowsIn } from '../algebra/overflows.ts';
 import { answersTo, type Binding, type Context } from '../bind/scope.ts';
 import { isLateral, planSource, type Source } from '../bind/sources.ts';
 import { identifies } from '../algebra/value.ts';
@@ -135,6 +135,8 @@ const MAX_KEPT_COLUMNS = 8;
 
 const mayKeep = (columns: readonly Binding[], kept: KeptColumns): boolean => {
   if (!columns.some(({ value }) => identifies(value))) return false;
+  // A long text can't be grouped by.
+  if (columns.some(({ value }) => value.source?.attribute.long)) return false;
   return kept === 'any' ? columns.length <= MAX_KEPT_COLUMNS : columns.every(({ value }) => identifies(value));
 };
 

@@ -13,7 +13,8 @@ import type { FuncCall, SelectStmt } from 'libpg-query';
 import { cellCount, MAX_DIMENSIONS, MAX_SQL_OUTPUT_VALUES, type Dimension } from '@scs/protocol/sql';
 import { splitFederatedJoin } from './federated/split-join.ts';
 import { functionName, locationOf } from '../postgres/syntax-tree.ts';
-import { anyOverflow, overflowsIn } from '../algebra/product.ts';
+import { longTextsOf } from '../algebra/long-texts.ts';
+import { anyOverflow, checkMatchesFit, overflowsIn } from '../algebra/overflows.ts';
 import {
   commonValuesOf,
   isSearched,
@@ -35,6 +36,14 @@ import { MAX_HISTOGRAM_VALUES } from './percentile-grid.ts';
 import { pooledCells } from './pooled-ends.ts';
 import { selectOverCells } from './cell-table.ts';
 import { dimensionOf, narrowed, withLimitedKeys, type Aggregation, type LimitedAggregation } from './key-cells.ts';
+
+const checkLongTexts = ({ dimensions, sums, location }: Grouping, { relation, context }: Scope): void => {
+  const texts = longTextsOf(context.tables);
+  if (!texts) return;
+  texts.checkRows(relation);
+  for (const { value, cells } of dimensions) texts.read({ op: 'in', value, list: cells }, relation, location);
+  for (const { of } of sums) texts.readPart(of, relation, location);
+};
 
 /** Builds the cells and sums of one grouping set. `keys` has the indices of the set's keys. */
 const groupingOf = (
@@ -68,11 +77,14 @@ const groupingOf = (
     sums: withDeclaredLimits(bounded, scope.relation),
     location: locationOf(at),
   };
+  checkLongTexts(grouping, scope);
+  checkMatchesFit(scope.relation);
   if (scope.context.report.matching) return splitFederatedJoin(grouping, scope.relation);
   // A join may limit a row's matches. `clipped` then counts the people who exceed the limit.
   const overflows = overflowsIn(scope.relation);
   if (overflows.length === 0) return grouping;
-  return { ...grouping, clipped: { relation: anyOverflow(overflows), ...describedCuts(scope.relation, overflows) } };
+  const cuts = overflows.flatMap((overflow) => overflow.cuts);
+  return { ...grouping, clipped: { relation: anyOverflow(overflows), ...describedCuts(scope.relation, cuts) } };
 };
 
 /** Whether the measure counts a cell's people or rows, without a condition of its own. */
@@ -99,6 +111,9 @@ const cellsOfKeys = ({ keys, limits }: LimitedAggregation, select: SelectStmt, s
     isSearched(key, scope) ? undefined : dimensionOf(key, narrowed(scope, limits[i]!)),
   );
   const freeTexts = [...keys.keys()].filter((index) => !listed[index]);
+  // A search would find the beginning of a long text, and show it as the value.
+  for (const key of freeTexts.map((index) => keys[index]!).filter((one) => !commonValuesOf(one)))
+    longTextsOf(scope.context.tables)?.checkWhole(key.value.expression, scope.relation, 'group by them');
   if (scope.context.report.matching) {
     const room = Math.min(MAX_FOUND_KEYS, roomForTexts(listed));
     const dimensions = keys.map((key, i) => listed[i] ?? sideDimension(key, room, select, scope));

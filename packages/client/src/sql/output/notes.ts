@@ -12,7 +12,8 @@ import {
   withAdvice,
   type Note,
 } from '@scs/protocol/core';
-import { isJoin, MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
+import { isJoin, MAX_CARRIED_GROUPS, MAX_SUBJECT_PAIRS } from '@scs/protocol/sql';
+import { formatNumber } from '@scs/statistics/numbers';
 import { personLossText } from '@scs/protocol/privacy';
 import { budgetName, isPilot } from '@scs/protocol/governance';
 import {
@@ -83,10 +84,13 @@ const suppressionNote = ({ statement, answers, result }: AnsweredStatement): Not
  */
 export const carriedText = ({ aggregates }: PrintableStatement): string | undefined => {
   const partials = aggregates.flatMap(({ clipped }) => clipped?.partials ?? []);
+  const ofEvents = partials.filter(({ limit }) => limit !== MAX_SUBJECT_PAIRS);
   const parts = new Set(
-    partials.map(({ domain, limit }) => `${limit} ${limit === 1 ? 'event' : 'events'} of ${domain}`),
+    ofEvents.map(({ domain, limit }) => `${limit} ${limit === 1 ? 'event' : 'events'} of ${domain}`),
   );
-  return parts.size > 0 ? `the latest ${[...parts].join(' and ')}` : undefined;
+  const events = parts.size > 0 ? `the latest ${[...parts].join(' and ')}` : undefined;
+  if (ofEvents.length === partials.length) return events;
+  return `${events ?? 'its matches'}, up to ${formatNumber(MAX_SUBJECT_PAIRS)} pairs a person`;
 };
 
 /** Warns that people may have more events than a row of a join has room for. */

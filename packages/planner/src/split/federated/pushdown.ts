@@ -15,7 +15,7 @@ import {
   type Expression,
   type ValueType,
 } from '@scs/protocol/sql';
-import type { EventCut } from '../../algebra/product.ts';
+import type { EventCut } from '../../algebra/overflows.ts';
 import { textOfCells } from '../../formats/found-keys.ts';
 import { Refusal, SUBJECT } from '../../refusal.ts';
 import type { PartialAggregate, NamedExpression, PersonRelation, RelationTree } from '../../algebra/relation.ts';

@@ -37,7 +37,7 @@ import {
   withOrigin,
 } from '../../algebra/value.ts';
 import { describedCuts } from '../../algebra/cuts.ts';
-import { overflowsIn } from '../../algebra/product.ts';
+import { overflowsIn } from '../../algebra/overflows.ts';
 import { inWholeNumbers } from './whole-numbers.ts';
 import { clippingOf, pushIntoSlice, localUse, subjectLeavesVault } from './partial-aggregate.ts';
 import { withoutWindow } from './windows.ts';
@@ -280,7 +280,7 @@ const clippedPeople = (
  */
 const clippedOf = (splitter: Splitter, relation: PersonRelation, { required }: Parts): Grouping['clipped'] => {
   const overflows = overflowsIn(relation);
-  const cuts = [...splitter.clipping.values(), ...overflows];
+  const cuts = [...splitter.clipping.values(), ...overflows.flatMap((overflow) => overflow.cuts)];
   if (cuts.length === 0) return undefined;
   const carriedOverflows = overflows.map((overflow) => ({
     domain: overflow.domain,
