@@ -1115,7 +1115,7 @@ spec:
                                 maxLength: 1
                                 pattern: ^[^"\r\n]$
                               encoding:
-                                description: The character encoding of files that are neither UTF-8 nor UTF-16, such as windows-1252 or shift_jis.
+                                description: The character encoding of files without a byte order mark, such as windows-1252; absent = UTF-8.
                                 type: string
                                 minLength: 1
                                 maxLength: 40
@@ -1587,7 +1587,7 @@ spec:
                                 maxLength: 1
                                 pattern: ^[^"\r\n]$
                               encoding:
-                                description: The character encoding of files that are neither UTF-8 nor UTF-16, such as windows-1252 or shift_jis.
+                                description: The character encoding of files without a byte order mark, such as windows-1252; absent = UTF-8.
                                 type: string
                                 minLength: 1
                                 maxLength: 40

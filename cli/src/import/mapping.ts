@@ -105,7 +105,7 @@ export const MAPPING_OPTIONS = {
     value: 'MAPPING',
     help: "settings that replace a guess: a file, or YAML such as 'timeZone: UTC';\nFILE=MAPPING is for one file; repeatable",
   },
-  encoding: { value: 'NAME', help: 'of a CSV file that is neither UTF-8 nor UTF-16, such as windows-1252' },
+  encoding: { value: 'NAME', help: 'of a CSV file without a byte order mark, such as windows-1252 (default: UTF-8)' },
   sheet: { value: 'NAME', help: 'the sheet of a workbook' },
 } satisfies Options;
 

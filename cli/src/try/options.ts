@@ -55,7 +55,7 @@ export const FILE_OPTIONS = {
     value: 'FILE',
     help: 'with --data: a description of the tables, in place of the inferred one',
   },
-  encoding: { value: 'NAME', help: 'with --data: of a CSV file that is neither UTF-8 nor UTF-16' },
+  encoding: { value: 'NAME', help: 'with --data: of a CSV file without a byte order mark (default: UTF-8)' },
   sheet: { value: 'NAME', help: 'with --data: the sheet of a workbook' },
   mapping: { value: 'MAPPING', help: 'with --data: settings that replace a guess, as for try' },
 } satisfies Options;

@@ -18,7 +18,7 @@ import type { FirstRows } from './guess/profile.ts';
 import { toYamlFlow, type MappingPreset } from './guess/settings.ts';
 import type { MappingProposal } from './propose.ts';
 import { secondRowFault, sharedKeyFault } from './notes.ts';
-import { readFileHead, readTextChunks, type FileFormat } from './formats/text.ts';
+import type { FileFormat } from './formats/text.ts';
 import type { ImportNote } from './import-note.ts';
 
 export const SAMPLE_ROWS = 1000;
@@ -106,12 +106,6 @@ interface FileSample extends FirstRows {
   readonly questions: readonly string[];
 }
 
-const hasInvalidBytes = async (path: string, encoding: string | undefined, format: TextFormat): Promise<boolean> => {
-  const head = await readFileHead(path, encoding, format);
-  for await (const piece of readTextChunks(path, head.encoding)) if (piece === undefined) return true;
-  return false;
-};
-
 const firstTextRows = async (
   { path, preset }: SampledFile,
   format: TextFormat,
@@ -126,16 +120,11 @@ const firstTextRows = async (
   return { columns, description, rows };
 };
 
-/** Reads the first rows, and guesses the encoding and whether the header is missing. */
+/** Reads the first rows, and guesses whether the header is missing. */
 const sampleText = async (file: SampledFile, format: TextFormat, say: Say): Promise<FileSample> => {
   const csv: CsvOptions = { ...file.preset?.csv };
   if (file.encoding !== undefined) csv.encoding = file.encoding;
   const questions: string[] = [];
-  const isMisencoded = format !== 'xlsx' && (await hasInvalidBytes(file.path, csv.encoding, format));
-  if (isMisencoded && csv.encoding === undefined) {
-    csv.encoding = 'windows-1252';
-    questions.push('The file is not in UTF-8. Is windows-1252 (Latin-1) its encoding?');
-  }
   let sample = await firstTextRows(file, format, csv);
   say(printable(sample.description));
   if (format === 'csv' && !csv.columns && lacksHeader(sample)) {

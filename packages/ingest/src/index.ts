@@ -91,9 +91,9 @@ export {
   ConvertibleFileError,
   formatOfFile,
   isEmptyFile,
+  isGzipFile,
   MAX_FILE_BYTES,
   readFileChunks,
-  readFileStart,
   readTextChunks,
   type FileFormat,
 } from './formats/text.ts';

@@ -31,5 +31,6 @@ export { readAtMost } from './read-at-most.ts';
 export { AGAIN, retry, type RetryOptions } from './retry.ts';
 export { close, listen } from './server.ts';
 export { logIfSlow } from './slow-operations.ts';
+export { strictDecoder } from './strict-decoder.ts';
 export { writeTerminationMessage } from './termination-message.ts';
 export { withoutFormulas } from './spreadsheet.ts';

@@ -156,7 +156,7 @@ const CsvOptions = z.object({
     .min(1)
     .max(40)
     .optional()
-    .describe('The character encoding of files that are neither UTF-8 nor UTF-16, such as windows-1252 or shift_jis.'),
+    .describe('The character encoding of files without a byte order mark, such as windows-1252; absent = UTF-8.'),
   columns: z
     .array(column('Name of a column.'))
     .min(1)

@@ -23,7 +23,8 @@ test('the proposal is an entry of spec.sources', async () => {
   const text =
     'Kasse 3\nBeleg;Pos;Kunde;Datum;Ware;Preis;Notiz\n1;1;Jürgen ;01.03.2024;TEAS;1.012,50;x\n1;2;Jürgen;01.03.2024;NULL;4,99;\n';
   const path = await put('a.csv', Buffer.from(text, 'latin1'));
-  const { out } = await check(path);
+  expect((await check(path)).err).toMatch(/not in the encoding utf-8.*--encoding, such as windows-1252/);
+  const { out } = await check(path, ['--table', 'retail.purchase', '--encoding', 'windows-1252']);
   expect(out).toMatch(
     /keyWith: \[Pos\].*Jürgen +101250 +TEAS +2024-03-01.*499 +\(missing\).*not read: Notiz.*2 of 2 rows map/s,
   );

@@ -34,7 +34,7 @@ const OPTIONS = {
     help: "settings that the proposal keeps: a file, or YAML such as 'sheet: Data'; repeatable",
   },
   source: { value: 'FILE', help: 'a whole mapping or an entry of spec.sources, which is tried in place of a proposal' },
-  encoding: { value: 'NAME', help: 'of a CSV file that is neither UTF-8 nor UTF-16, such as windows-1252' },
+  encoding: { value: 'NAME', help: 'of a CSV file without a byte order mark, such as windows-1252 (default: UTF-8)' },
   ...CATALOGUE_OPTION,
   ...GENESIS_OPTIONS,
   ...KUBE_OPTIONS,

@@ -68,7 +68,7 @@ export const vaultImport = vaultCommand({
       help: "answer without a refused file of consents, an import that a restore lost, or all of a table's",
     },
     format: { value: 'FORMAT', help: 'csv, parquet, jsonl or xlsx (default: what the first bytes say)' },
-    encoding: { value: 'NAME', help: 'encoding of a CSV file, such as latin1' },
+    encoding: { value: 'NAME', help: 'of a CSV file without a byte order mark, such as windows-1252 (default: UTF-8)' },
     'time-zone': {
       value: 'ZONE',
       help: "zone of the records' days and times, or of consent times without an offset, such as America/New_York",

@@ -1,16 +1,12 @@
 /** Reads text files in UTF-8, or in UTF-16 with a byte order mark. Other encodings are rejected. */
 import { readFile, writeFile } from 'node:fs/promises';
+import { strictDecoder } from '@scs/runtime';
 import { messageOf, ScsError } from '../errors.ts';
-
-const encodingOf = ([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' => {
-  if (first === 0xff && second === 0xfe) return 'utf-16le';
-  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
-};
 
 /** Strips the byte order mark. Throws ScsError if the bytes are not text in these encodings. */
 export const decodeText = (bytes: Uint8Array, file: string): string => {
   try {
-    return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
+    return strictDecoder(bytes).decode(bytes);
   } catch (cause) {
     if (!(cause instanceof TypeError)) throw cause;
     throw new ScsError('EncodingUnknown', `${file} is not in UTF-8: save it with that encoding.`);

@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { createGunzip } from 'node:zlib';
 import type { fileFormats } from '@scs/protocol/resources';
+import { strictDecoder } from '@scs/runtime';
 import { CONVERSIONS } from './conversions.ts';
 import { ImportError } from '../import-error.ts';
 
@@ -54,9 +55,12 @@ const SIGNATURES: readonly Signature[] = [
 ];
 const signatureOf = (start: string): Signature | undefined =>
   SIGNATURES.find(([begins]) => (typeof begins === 'string' ? start.startsWith(begins) : begins.test(start)));
+const readFirstBytes = (path: string): Promise<Buffer> => buffer(createReadStream(path, { end: SIGNATURE_BYTES - 1 }));
 /** Returns the file's first 256 bytes, one character for each. */
-export const readFileStart = async (path: string): Promise<string> =>
-  (await buffer(createReadStream(path, { end: SIGNATURE_BYTES - 1 }))).toString('latin1');
+export const readFileStart = async (path: string): Promise<string> => (await readFirstBytes(path)).toString('latin1');
+
+export const isGzip = (start: Uint8Array): boolean => start[0] === 0x1f && start[1] === 0x8b;
+export const isGzipFile = async (path: string): Promise<boolean> => isGzip(await readFirstBytes(path));
 
 /** Its advice has a command for the file. A Vault knows only the path of its own copy. */
 export class ConvertibleFileError extends ImportError {
@@ -86,11 +90,11 @@ const codeOf = (error: unknown): string => (error instanceof Error && 'code' in 
 
 /** Yields the file's bytes, decompressed if it is gzip. Throws ImportError. */
 export const readFileChunks = async function* (path: string, pieceBytes = CHUNK_BYTES): AsyncGenerator<Buffer, void> {
-  const isGzip = (await readFileStart(path)).startsWith('\x1f\x8b');
+  const isPacked = await isGzipFile(path);
   const file = createReadStream(path, { highWaterMark: pieceBytes });
   let size = 0;
   try {
-    const stream = isGzip ? pipeline(file, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined) : file;
+    const stream = isPacked ? pipeline(file, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined) : file;
     for await (const piece of stream as AsyncIterable<Buffer>) {
       size += piece.length;
       if (size > MAX_FILE_BYTES)
@@ -118,24 +122,27 @@ export const formatOfFile = async (path: string): Promise<FileFormat> => {
 };
 /** Checks whether the file has nothing but white space and a byte order mark, packed or not. */
 export const isEmptyFile = async (path: string): Promise<boolean> => {
-  for await (const piece of readFileChunks(path, 4096))
-    if (!/^(\xef\xbb\xbf|\xff\xfe)?[ \r\n]*$/.test(piece.toString('latin1'))) return false;
+  const { encoding } = strictDecoder(await firstChunk(path));
+  for await (const text of readTextChunks(path, encoding))
+    if (text === undefined || /[^ \r\n]/.test(text)) return false;
   return true;
 };
 
-/** A detected encoding overrides the `given` one, because a folder may mix encodings. */
 const encodingOf = (start: Buffer, given: string | undefined): string => {
-  // UTF-16 shows in its byte order mark, or in the zero byte of each ASCII character.
-  const [a, b, c, d] = start;
-  if ((a === 0xff && b === 0xfe) || (a !== 0 && b === 0 && d === 0)) return 'utf-16le';
-  if ((a === 0xfe && b === 0xff) || (a === 0 && b !== 0 && c === 0)) return 'utf-16be';
-  const lines = start.subarray(0, start.lastIndexOf('\n') + 1);
   try {
-    return new TextDecoder(!isAscii(lines) && isUtf8(lines) ? 'utf-8' : given).encoding;
+    return strictDecoder(start, given).encoding;
   } catch {
     throw new ImportError('MappingInvalid', `there is no encoding ${given}; write it as windows-1252`);
   }
 };
+
+/** An encoding such as windows-1252 takes any bytes, so it would silently read UTF-8's "Köln" as "KÃ¶ln". */
+const misreadsUtf8 = (wholeLines: Buffer, encoding: string): boolean =>
+  !encoding.startsWith('utf-') && !isAscii(wholeLines) && isUtf8(wholeLines);
+
+const NO_TEXT =
+  'it is no text, or UTF-16 without a byte order mark; name that in mapping.csv.encoding or by --encoding, as utf-16le or utf-16be';
+
 export interface FileHead {
   readonly encoding: string;
   /** Bytes that are invalid in the encoding appear as U+FFFD. */
@@ -153,9 +160,15 @@ export const readFileHead = async (
   const other = otherFormatError(start.toString('latin1', 0, SIGNATURE_BYTES), format);
   if (other) throw other;
   const encoding = encodingOf(start, given);
+  const isCut = start.length >= CHUNK_BYTES;
+  if (misreadsUtf8(isCut ? start.subarray(0, start.lastIndexOf('\n') + 1) : start, encoding))
+    throw unreadableFileError(
+      format,
+      `it is in UTF-8, not in ${encoding}; leave out mapping.csv.encoding and --encoding`,
+    );
   const text = new TextDecoder(encoding).decode(start, { stream: true });
-  if (text.slice(0, 16).includes('\0')) throw unreadableFileError(format, 'it is no text');
-  return { encoding, text, isCut: start.length >= CHUNK_BYTES };
+  if (text.slice(0, 16).includes('\0')) throw unreadableFileError(format, NO_TEXT);
+  return { encoding, text, isCut };
 };
 
 export const wrongEncodingMessage = (encoding: string): string =>
@@ -174,8 +187,8 @@ export const readTextChunks = async function* (
   path: string,
   encoding: string,
 ): AsyncGenerator<string | undefined, void> {
-  const decoder = new TextDecoder(encoding, { fatal: true });
   let undecoded: Buffer = Buffer.alloc(0);
+  const decoder = strictDecoder(undecoded, encoding);
   try {
     for await (const piece of readFileChunks(path)) {
       undecoded = piece;

@@ -72,7 +72,7 @@ const streamPart = async function* (
 ): AsyncGenerator<void, void> {
   const entry = readableEntry(archive, name, maxBytes);
   const parser = new SaxesParser();
-  const decoder = new TextDecoder();
+  const decoder = new TextDecoder('utf-8', { fatal: true });
   let checksum = 0;
   let bytesSinceTag = 0;
   parser.on('opentag', ({ name: element, attributes }) => {

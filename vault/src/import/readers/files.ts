@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ImportError, isEmptyFile, LOGGED, readFileChunks, readFileStart, type FileFormat } from '@scs/ingest';
+import { ImportError, isEmptyFile, isGzipFile, LOGGED, readFileChunks, type FileFormat } from '@scs/ingest';
 import { sleep } from '@scs/runtime';
 import { dataFiles, mayBeData, tablesOfOtherFormats } from '@scs/ingest/staging';
 import type { Delivery, ImportResult, Progress } from '../import.ts';
@@ -16,7 +16,6 @@ import type { Reading, SourceReader } from './reader.ts';
 
 /** A scheduled read may meet a file on the volume while it is written. It must rest this long. */
 const REST_MS = 5000;
-const GZIP_MAGIC = '\x1f\x8b';
 
 const awaitRest = async (
   files: FileStore,
@@ -38,7 +37,7 @@ const deliverUnpacked = async (
   say: Progress,
   how: Delivery,
 ): Promise<ImportResult> => {
-  const isPacked = (format === 'parquet' || format === 'xlsx') && (await readFileStart(path)).startsWith(GZIP_MAGIC);
+  const isPacked = (format === 'parquet' || format === 'xlsx') && (await isGzipFile(path));
   if (!isPacked) return reading.deliver({ path, format }, say, how);
   const unpacked = join(reading.store.folders.incoming, randomUUID());
   try {

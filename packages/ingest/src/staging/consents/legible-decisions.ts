@@ -90,6 +90,7 @@ const looseRows = async (
   const { path, format } = file;
   if (format !== 'csv' && format !== 'jsonl') return undefined;
   const { encoding } = await readFileHead(path, file.encoding ?? mapping.csv?.encoding, format);
+  // A strict decoder would let one invalid byte hide the decisions of all other lines.
   const decoder = new TextDecoder(encoding);
   let text = '';
   for await (const chunk of readFileChunks(path)) {

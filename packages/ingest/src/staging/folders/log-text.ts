@@ -1,5 +1,7 @@
 /** The small files in which tables and jobs keep their logs. They are read into memory. */
 import { gunzipSync } from 'node:zlib';
+import { strictDecoder } from '@scs/runtime';
+import { isGzip } from '../../formats/text.ts';
 import { ImportError } from '../../import-error.ts';
 
 export const MAX_LOG_BYTES = 64 * 1024 ** 2;
@@ -8,8 +10,8 @@ const unreadable = (name: string): ImportError =>
 
 export const unpackedText = (name: string, bytes: Uint8Array): string => {
   try {
-    const isPacked = bytes[0] === 0x1f && bytes[1] === 0x8b;
-    return new TextDecoder().decode(isPacked ? gunzipSync(bytes, { maxOutputLength: MAX_LOG_BYTES }) : bytes);
+    const unpacked = isGzip(bytes) ? gunzipSync(bytes, { maxOutputLength: MAX_LOG_BYTES }) : bytes;
+    return strictDecoder(unpacked).decode(unpacked);
   } catch {
     throw unreadable(name);
   }
