@@ -38,6 +38,81 @@ export const KNOWN_FAULTS = {
     lastPlanner: 8,
     wrong: 'A many-to-many join in an audience, a fit or a study left out matches of people with many rows.',
   },
+  arrayTests: {
+    lastPlanner: 8,
+    wrong: '`= ANY` and `<> ALL` misread an array that was empty, NULL, or of a wider type than the tested value.',
+  },
+  dayFunctions: {
+    lastPlanner: 8,
+    wrong:
+      'Without dates in WHERE, a test such as `day <@ daterange(...)` took every day for one of the years 2000 to 2027.',
+  },
+  longDecimals: {
+    lastPlanner: 8,
+    wrong:
+      'A constant with a fraction and more than six digits before its point, such as 123456789.12, was slightly off.',
+  },
+  tinyFactors: {
+    lastPlanner: 8,
+    wrong:
+      'A factor or divisor below a millionth, such as 1e-12, was rounded to nine digits after the point, or to zero.',
+  },
+  longIntegers: {
+    lastPlanner: 8,
+    wrong: 'GROUP BY, a distinct count or a function of listed whole numbers above 9 * 10^15 lost their rows.',
+  },
+  absoluteValues: {
+    lastPlanner: 8,
+    wrong: '`abs` of a whole number with a wide range around zero lost the cells of its smaller values.',
+  },
+  collations: {
+    lastPlanner: 8,
+    wrong: '`COLLATE` was ignored within a person.',
+  },
+  setFunctions: {
+    lastPlanner: 8,
+    wrong: "A function that returns rows, such as `generate_series`, could give one row with another value's result.",
+  },
+  intervalUnits: {
+    lastPlanner: 8,
+    wrong:
+      "An interval lost its months or its unit in a lookup, as a join's column or key, or beside the default of `lag`.",
+  },
+  correlatedRows: {
+    lastPlanner: 8,
+    wrong:
+      'A correlated subquery applied `DISTINCT ON` and windows before its WHERE, and an aggregate ignored `LIMIT 0` and `OFFSET`.',
+  },
+  hiddenNames: {
+    lastPlanner: 8,
+    wrong:
+      "A subquery inside a correlated subquery read the outermost row's column where the middle one had the same name.",
+  },
+  optionalSubjects: {
+    lastPlanner: 8,
+    wrong: "GROUP BY the subjects of both sides of an outer join merged a person's matched and unmatched rows.",
+  },
+  mergedColumns: {
+    lastPlanner: 8,
+    wrong: 'After `FULL JOIN ... USING` across Vaults, a merged column lost the values that only the right side has.',
+  },
+  ignoredClauses: {
+    lastPlanner: 8,
+    wrong:
+      "These were ignored: `GROUP BY DISTINCT`, `USING` in a percentile, `ORDER BY` in `any_value`, `ORDER BY vault` in a window, `EXCLUDE` under `max`, a join's column aliases, and a lookup's rows if it has no columns.",
+  },
+  groupingSetKeys: {
+    lastPlanner: 8,
+    wrong: 'Grouping sets did not show NULL for a constant key, and took two columns with the same definition for one.',
+  },
+  ignoredCasts: {
+    lastPlanner: 8,
+    wrong: 'A cast did not round the edges of `width_bucket` to whole numbers, or a number to more than billions.',
+  },
+  pairedExtremes: {
+    lastPlanner: 8,
+    wrong: '`max(DISTINCT subject || x)` and its `min` gave the extreme of `x`.',
+  },
 } as const satisfies Record<string, FaultRow>;
 
 export type KnownFault = keyof typeof KNOWN_FAULTS;

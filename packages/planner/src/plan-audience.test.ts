@@ -28,3 +28,8 @@ test('without a best part, only DISTINCT ON may be ordered', () => {
   expectRefusal('SELECT subject FROM sale LIMIT ^1', 'SqlMixesPeople', '--best', all);
   expect(() => all('SELECT DISTINCT ON (subject) subject FROM sale ORDER BY subject, n')).not.toThrow();
 });
+
+test('ORDER BY prefers the name that a cast keeps in the select list', () =>
+  expect(best('SELECT subject, x::int FROM sale ORDER BY x')).toBe(
+    best('SELECT subject, x::int FROM sale ORDER BY 2'),
+  ));

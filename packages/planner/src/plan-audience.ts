@@ -5,7 +5,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { MAX_AUDIENCE_SCORE, type Audience } from '@scs/protocol/resources';
 import { encodeSqlPlan, type Expression, type RowsPlan } from '@scs/protocol/sql';
 import type { Postgres } from './postgres/postgres.ts';
-import { as, targetsOf } from './postgres/syntax-tree.ts';
+import { as, outputName, targetsOf } from './postgres/syntax-tree.ts';
 import { call, constant, integer, isDay, isNumber } from './algebra/value.ts';
 import { namedTarget } from './bind/scope.ts';
 import { planRows, type PlannedRows, type RowColumn } from './plan-rows.ts';
@@ -35,7 +35,7 @@ const withOrderSelected = (select: SelectStmt): SelectStmt => {
   const [key, second] = sortClause.map((node) => as('SortBy', node));
   if (!key?.node || second || key.useOp || key.sortby_nulls === 'SORTBY_NULLS_FIRST')
     throw new Refusal('SqlInvalid', NEEDS_ONE_KEY, second ?? key);
-  const targets = targetsOf(select).map(({ name = '', val }) => ({ name, node: val! }));
+  const targets = targetsOf(select).map((target) => ({ name: outputName(target), node: target.val! }));
   const hasStar = targets.some(({ node }) => as('ColumnRef', node)?.fields?.some((field) => 'A_Star' in field));
   if (select.larg || hasDistinctOn(select) || hasStar)
     throw new Refusal(

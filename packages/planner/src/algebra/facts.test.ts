@@ -53,6 +53,8 @@ test.each([
   ['i % (i - 1)', '', '0..6 NULL'],
   ['abs(x)', 'x BETWEEN -3 AND 2', '0..3'],
   ['abs(x)', 'x BETWEEN -3 AND -2', '2..3'],
+  ['abs(n)', 'n BETWEEN -50000 AND 50000', '0..50000'],
+  ['x', 'x IN (123456789.12)', '123456789.12'],
   ['round(x)', 'x BETWEEN -2.5 AND 2.5', '-3..3'],
   ['floor(x)', 'x BETWEEN -2.5 AND 2.5', '-3..2'],
   ['least(i, 2)', '', '1 2'],

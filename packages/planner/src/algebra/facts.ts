@@ -18,7 +18,6 @@ import {
   ofConstants,
   pointsOf,
   startOfPeriod,
-  toConstant,
   toPoint,
   union,
   within,
@@ -55,10 +54,10 @@ const lookupValues = ({ type, from, to }: ExpressionOf<'lookup'>, argument: Valu
   const isFreeText = argument.type === 'text' && !argument.points;
   const points = isFreeText ? undefined : pointsOf(argument, argument.points?.length);
   if (!points) return ofConstants(type, [...to, null]);
-  const results = new Map(from.map((input, i) => [input, to[i]!]));
-  const inputs = points.map((point) => toConstant(argument.type, point));
-  if (argument.nullable) inputs.push(null);
-  const outputs = inputs.map((input) => results.get(input) ?? null);
+  // Two long numbers may be one point.
+  const places = Map.groupBy(from.keys(), (i) => (from[i] === null ? null : toPoint(argument.type, from[i]!)));
+  const inputs = argument.nullable ? [...points, null] : points;
+  const outputs = inputs.flatMap((input) => places.get(input)?.map((i) => to[i]!) ?? null);
   return ofConstants(type, outputs);
 };
 

@@ -13,6 +13,7 @@ import {
 } from '@scs/protocol/sql';
 import { realValues } from './real-values.ts';
 import { addMonths, anyOf, listOf, pointsOf, union, within, type ValueSet } from './value-set.ts';
+import { meetsFault } from '../known-faults.ts';
 
 export const MAX_COMBINATIONS = 40_000;
 export const MICROS_A_DAY = Number(DAY_MICROS);
@@ -87,6 +88,15 @@ const remainders = (type: ColumnType, a: ValueSet, b: ValueSet): ValueSet => {
   return within(anyOf(type, nullable), a.low < 0 ? -largest : 0, largest);
 };
 
+const magnitudes = (type: ColumnType, a: ValueSet): ValueSet => {
+  const ofEnds = mapped(type, a, Math.abs);
+  if (!spansZero(a)) return ofEnds;
+  if (ofEnds.points) return union(ofEnds, ZERO);
+  // The ends of [-50000, 50000] have one magnitude, and all smaller ones lie between them.
+  if (pointsOf(ofEnds)) meetsFault('absoluteValues');
+  return { ...ofEnds, low: 0 };
+};
+
 const daysOf = (timestamps: ValueSet): ValueSet =>
   mapped('date', timestamps, (micros) => Math.floor(micros / MICROS_A_DAY));
 
@@ -127,7 +137,7 @@ export const functionValues = (op: Exclude<FunctionName, 'case'>, sets: readonly
     case 'negate':
       return mapped(type, a, (x) => -x);
     case 'abs':
-      return spansZero(a) ? union(mapped(type, a, Math.abs), ZERO) : mapped(type, a, Math.abs);
+      return magnitudes(type, a);
     case 'toDecimal':
       return { ...a, type: 'decimal', points: pointsOf(a) };
     case 'round':

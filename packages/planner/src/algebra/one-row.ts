@@ -13,7 +13,8 @@ import { isDoubled } from './copies.ts';
 import { valuesOf } from './facts.ts';
 import type { PersonRelation } from './relation.ts';
 import { pointsOf } from './value-set.ts';
-import { column, columnsIn } from './value.ts';
+import { column, columnsIn, isTrue } from './value.ts';
+import { relationsIn } from './tables-read.ts';
 
 interface PerPerson {
   readonly hasOneRow: boolean;
@@ -119,4 +120,21 @@ export const areAmong = (names: readonly string[] | undefined, values: readonly 
 export const keyAmong = (relation: PersonRelation, values: readonly Expression[]): readonly string[] | undefined => {
   const key = declaredKey(relation);
   return areAmong(key, values) ? key : undefined;
+};
+
+/** The left keys on which alone it depends whether the outer join with this flag finds a match. */
+const keysBehind = (flag: string, { operator, inputs: [input] }: PersonRelation): readonly string[] | undefined => {
+  if (operator.op === 'pairing') return operator.matched === flag && isTrue(operator.on) ? [] : undefined;
+  if (operator.op === 'join') return operator.matched === flag ? operator.on.map(({ left }) => left) : undefined;
+  // Without a further condition, `leftProduct` keeps every pair by its flag alone.
+  const kept = operator.op === 'filter' && operator.where.op === 'or' ? operator.where.args[0] : undefined;
+  const pairs = input?.operator;
+  if (pairs?.op !== 'product' || pairs.paired !== flag || kept?.op !== 'column') return undefined;
+  return pairs.on.map(({ left }) => left);
+};
+
+/** Whether a person's rows that agree in the values are known to agree in the column. */
+export const isDecidedBy = (values: readonly Expression[], name: string, relation: PersonRelation): boolean => {
+  const isKnown = (one: string): boolean => areAmong([one], values) || perPerson(relation).fixed.includes(one);
+  return isKnown(name) || relationsIn([relation]).some((below) => keysBehind(name, below)?.every(isKnown));
 };

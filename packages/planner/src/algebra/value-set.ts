@@ -15,7 +15,9 @@ import {
   type Period,
   type TableColumn,
 } from '@scs/protocol/sql';
-import { decimalText } from './value.ts';
+import { exactDecimalText } from './value.ts';
+import { meetsFault } from '../known-faults.ts';
+import { Refusal } from '../refusal.ts';
 
 /** Dates are days since 1970, and timestamps microseconds. */
 export type Point = string | number | boolean;
@@ -51,7 +53,17 @@ export const toPoint = (type: ColumnType, value: string | boolean): Point => {
 export const toConstant = (type: ColumnType, point: Point): Constant => {
   if (typeof point !== 'number') return point;
   if (type === 'timestamp') return formatTimestamp(BigInt(point));
-  return type === 'date' ? formatDay(point) : decimalText(point);
+  return type === 'date' ? formatDay(point) : exactDecimalText(String(point));
+};
+
+/** Like `toConstant`, for a value that rows must equal. Throws Refusal if a float may have lost its last digits. */
+export const toExactConstant = (type: ColumnType, point: Point, at: object): Constant => {
+  if (typeof point !== 'number' || type === 'timestamp' || Math.abs(point) <= Number.MAX_SAFE_INTEGER)
+    return toConstant(type, point);
+  meetsFault('longIntegers');
+  const message =
+    'A cell or a case holds a number of at most 15 digits. Group by a text itself, or name each number with CASE.';
+  throw new Refusal('SqlUnsupported', message, at);
 };
 
 export const ofConstants = (type: ColumnType, values: readonly Constant[]): ValueSet =>

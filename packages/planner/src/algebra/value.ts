@@ -9,6 +9,7 @@ import {
   type ValueType,
 } from '@scs/protocol/sql';
 import { Refusal, SUBJECT } from '../refusal.ts';
+import { meetsFault } from '../known-faults.ts';
 
 /** In the order in which PostgreSQL widens them. */
 const NUMBER_TYPES = ['integer', 'bigint', 'numeric', 'float8'] as const;
@@ -56,6 +57,8 @@ export interface Value {
   readonly subjectOf?: string | undefined;
   /** Set for a text that was a string literal or NULL before it became a column. */
   readonly wasLiteral?: boolean | undefined;
+  /** Set for a constant so small that its nine digits are far from what the statement says. */
+  readonly isCoarse?: boolean;
   /** Whether it is the name of a row's Vault. */
   readonly isVault?: boolean;
 }
@@ -143,11 +146,26 @@ const timeLiteral = (text: string, type: SqlType, at: object): Value => {
   return { expression: constant('timestamp', `${day} ${time}`), type: INSTANT, hasZone: type === 'timestamptz' };
 };
 
+/** Like `decimalText`, but keeps a text that needs no rounding. As a float, 123456789.12 would end in 120000005. */
+export const exactDecimalText = (text: string): string => {
+  const rounded = decimalText(Number(text));
+  const [, whole, fraction] = /^(-?\d+)\.(\d{0,9}?)0*$/.exec(text) ?? [];
+  const exact = fraction ? `${whole}.${fraction}` : (whole ?? rounded);
+  if (exact === rounded || exact === '-0') return rounded;
+  meetsFault('longDecimals');
+  return exact;
+};
+
+/** A constant is coarse if rounding it to nine digits changes it by more than this part. */
+const MAX_ROUNDING_ERROR = 0.001;
+
 const numberLiteral = (text: string, type: SqlType, at: object): Value => {
-  const digits = /^-?\d+$/.test(text) ? text : decimalText(Number(text));
+  const digits = /^-?\d+$/.test(text) ? text : exactDecimalText(text);
   if (parseDecimal(digits) === undefined)
     throw new Refusal('SqlUnsupported', 'Write a number between -10^18 and 10^18.', at);
-  return { expression: constant(digits.includes('.') ? 'decimal' : 'integer', digits), type };
+  const isCoarse = Math.abs(Number(digits) / Number(text) - 1) > MAX_ROUNDING_ERROR;
+  const expression = constant(digits.includes('.') ? 'decimal' : 'integer', digits);
+  return { expression, type, ...(isCoarse && { isCoarse }) };
 };
 
 /** Reads a value in PostgreSQL's text format. */

@@ -14,6 +14,8 @@ import { INSTANT, isDay, isNumber, isWhole, type SqlType, type Value } from '../
 import { isOpenValue, textPart } from './free-text.ts';
 import { castListedText, freeTextAsNumber } from './text-casts.ts';
 import { MAX_DIGITS, rounded, toDigits } from './functions.ts';
+import { meetsFault } from '../known-faults.ts';
+import { Refusal } from '../refusal.ts';
 
 const CAST_TYPES = new Map<string, SqlType>([
   ['int2', 'integer'],
@@ -58,7 +60,11 @@ const castNumber = (value: Value, type: SqlType, cast: TypeCast, scope: Scope): 
   const { expression, unit } = value;
   if (isWhole(type) && !isWhole(value.type)) return { expression: rounded(value, scope), type, unit };
   const digits = typeModifier(cast, 1);
-  if (type !== 'numeric' || digits === undefined || Math.abs(digits) > MAX_DIGITS) return { ...value, type };
+  if (type !== 'numeric' || digits === undefined || digits > MAX_DIGITS) return { ...value, type };
+  if (digits < -MAX_DIGITS) {
+    meetsFault('ignoredCasts');
+    throw new Refusal('SqlUnsupported', 'A cast rounds to billions at most. Divide, round and multiply.', cast);
+  }
   return { expression: toDigits('round', expression, digits), type, unit };
 };
 

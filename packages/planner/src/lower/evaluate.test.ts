@@ -13,6 +13,8 @@ test.each(
   to_char(day, 'Q'), to_char(day, 'MM'), to_char(day, 'IW') FROM sale WHERE day IN ('2023-01-04', '2023-12-31', '2024-01-01', '2024-02-29')
   concat(day, size), array_position(ARRAY['ice', kind], 'tea'), concat(size, size::numeric) FROM sale WHERE day IN ('2024-01-31', '2024-02-01')
   sind(size * 90), gcd(size, 2), initcap(kind) IS NULL, sign(size - 2.5) FROM sale
+  day - 10000 <@ daterange('1990-01-01', '1996-09-01') FROM sale WHERE day BETWEEN '2023-01-01' AND '2025-01-01'
+  least(abs(n), 5) FROM sale WHERE n BETWEEN -100000 AND 100000
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text}`));
 
@@ -23,6 +25,10 @@ test.each([
   ['SqlUnsupported', 'make_interval(size::int) FROM sale'],
   ['SqlUnsupported', 'md5(code) FROM sale'],
   ['SqlNamesPerson', 'md5(bill) FROM sale'],
+  ['SqlCellsUnknown', "day <@ daterange('1990-01-01', '1999-01-01') FROM sale"],
+  ['SqlCellsUnknown', "day > ALL (ARRAY[date '1999-01-01']) FROM sale"],
+  ['SqlUnsupported', 'generate_series(2, size) FROM sale WHERE size IS NOT NULL'],
+  ['SqlUnsupported', 'n::text FROM sale WHERE n IN (23851234567890123)'],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text}`)).toThrow(refusal(code)));
 
 test.each([

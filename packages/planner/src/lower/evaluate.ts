@@ -17,7 +17,7 @@ import { isOpenValue, notForFreeText } from './free-text.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { Refusal } from '../refusal.ts';
 import { findBinding, translate, type Scope } from '../bind/scope.ts';
-import { DATE_PARTS, dayOf, pointsOf, startOfPeriod, toConstant } from '../algebra/value-set.ts';
+import { DATE_PARTS, dayOf, pointsOf, startOfPeriod, toExactConstant } from '../algebra/value-set.ts';
 import {
   call,
   constant,
@@ -38,6 +38,7 @@ import {
 } from '../algebra/value.ts';
 import { queryAt } from '../bind/sources.ts';
 import { dated, isTimed, timed } from './timestamps.ts';
+import { meetsFault } from '../known-faults.ts';
 
 const TYPES_BY_OID: Readonly<Record<number, SqlType>> = {
   16: 'boolean',
@@ -116,12 +117,12 @@ interface Variable {
 
 const sqlTypeName = (type: SqlType): string => (type === 'unknown' ? 'text' : type);
 
-/** One result for each combination of samples. The last variable changes fastest. */
+/** One result for each combination of samples. The last variable changes fastest. Throws Refusal. */
 const tabulate = (
   template: Node,
   variables: readonly Pick<Variable, 'type' | 'samples'>[],
   postgres: Postgres,
-  at: object,
+  at: Node,
 ): Value[] => {
   // Parameter $1 holds the samples of v0, and so on. Each becomes a table of values (v0) and their
   // positions (n0). The tables' cross join gives the combinations.
@@ -132,11 +133,26 @@ const tabulate = (
   const order = variables.map((_, i) => `n${i}`);
   const from = variables.length === 0 ? '' : ` FROM ${lists.join(', ')} ORDER BY ${order.join(', ')}`;
   const parameters = variables.map(({ samples }) => JSON.stringify(samples));
-  return evaluateSql(postgres.deparse(template) + from, postgres, at, parameters);
+  const answer = queryAt(
+    postgres,
+    `SELECT ${[postgres.deparse(template), ...order].join(', ')}${from}`,
+    at,
+    parameters,
+  );
+  // A function such as generate_series may give no row for one combination, and two for the next.
+  const combinations = variables.reduce((product, { samples }) => product * samples.length, 1);
+  const answered = new Set(answer.rows.map((row) => row.slice(1).join()));
+  const results = columnValues(answer, 0, postgres, at);
+  if (results.length === combinations && answered.size < combinations) meetsFault('setFunctions');
+  if (results.length !== combinations || answered.size < combinations) throw notComputable(at);
+  return results;
 };
 
 /** The calendar repeats after 28 years. */
 const CALENDAR_CYCLE = Array.from({ length: dayOf(2028, 0) - dayOf(2000, 0) }, (_, i) => dayOf(2000, 0) + i);
+
+/** These read only fields of the calendar, so one cycle shows what decides them. Others may compare with any day. */
+const CALENDAR_FUNCTION = /^(to_char|extract|date_part|date_trunc|date_bin|isfinite)\(/;
 
 /** A way to put days into groups, such as by their month. */
 interface DayGrouping {
@@ -190,7 +206,10 @@ const dayVariable = (template: Node, { expression: value, type }: Value, scope: 
   // Without a list of days, only the parts that repeat, such as the month, have known cases.
   const eachDay: DayGrouping = { selector: value, groupOf: formatDay };
   const groupings = listed ? [...periodGroupings(value), ...partGroupings(value), eachDay] : partGroupings(value);
-  for (const grouping of groupings) {
+  const seemsDecided = (grouping: DayGrouping): boolean => sampleDays(grouping, days, results) !== undefined;
+  const trustsSamples = listed !== undefined || CALENDAR_FUNCTION.test(nameOf(at));
+  if (!trustsSamples && [...groupings, ...periodGroupings(value)].some(seemsDecided)) meetsFault('dayFunctions');
+  for (const grouping of trustsSamples ? groupings : []) {
     const samples = sampleDays(grouping, days, results);
     if (!samples || samples.size >= MAX_BRANCHES) continue;
     return {
@@ -202,7 +221,7 @@ const dayVariable = (template: Node, { expression: value, type }: Value, scope: 
   }
 
   // None of these fits, so the first day of each period, or else each day, becomes a case.
-  const { selector } = periodGroupings(value).find((grouping) => sampleDays(grouping, days, results)) ?? eachDay;
+  const { selector } = periodGroupings(value).find((grouping) => trustsSamples && seemsDecided(grouping)) ?? eachDay;
   const starts = pointsOf(valuesOf(selector, scope.relation.facts));
   if (!starts) throw new UnknownValues(missingRange(scope, at), { ...scope, expression: selector, most: Infinity });
   const cases = [...starts.map((day) => formatDay(Number(day))), ...nulls];
@@ -214,13 +233,14 @@ const listedVariable = (
   { expression, type, source }: Value,
   scope: Scope,
   isCondition: boolean,
+  at: Node,
 ): Variable | undefined => {
   const set = valuesOf(expression, scope.relation.facts);
   const catalogueValues = isCondition ? source?.values : undefined;
   const most = set.type === 'text' ? MAX_LIST_LENGTH : MAX_BRANCHES - 1;
   const points = catalogueValues ?? pointsOf(set, most);
   if (!points) return undefined;
-  const cases = points.map((point) => toConstant(set.type, point));
+  const cases = points.map((point) => toExactConstant(set.type, point, at));
   if (set.nullable || points.length === 0) cases.push(null);
   return { type, selector: expression, cases, samples: cases };
 };
@@ -305,6 +325,8 @@ const printsDayOnly = (node: Node): boolean => {
   return format !== undefined && !TIME_OF_DAY_FIELD.test(format);
 };
 
+const READS_CASE = /^(lower|upper|initcap|casefold)\(|\*$/;
+
 /** Replaces each argument that is no constant by v0, v1 and so on. Equal arguments share a name. */
 const templateOf = (node: Node, scope: Scope): { template: Node; values: Value[] } => {
   const { postgres } = scope.context;
@@ -320,9 +342,11 @@ const templateOf = (node: Node, scope: Scope): { template: Node; values: Value[]
     const known = values.findIndex(
       (other) => other.type === value.type && keyOf(other.expression) === keyOf(value.expression),
     );
-    if (known >= 0) return columnNode(`v${known}`);
-    values.push(value);
-    return columnNode(`v${values.length - 1}`);
+    const arg = columnNode(`v${known >= 0 ? known : values.push(value) - 1}`);
+    if (!('CollateClause' in part)) return arg;
+    // A variable has no collation of its own, and under "C" only ASCII letters have a case.
+    if (READS_CASE.test(nameOf(node))) meetsFault('collations');
+    return { CollateClause: { ...part.CollateClause, arg } };
   });
   return { template, values };
 };
@@ -332,7 +356,9 @@ const variablesOf = (node: Node, template: Node, values: readonly Value[], scope
   const isLike = as('A_Expr', node)?.kind?.endsWith('LIKE') ?? false;
   return values.map((value) => {
     const isSingleDay = values.length === 1 && isDay(value.type) && value.expression.op !== 'constant';
-    const variable = isSingleDay ? dayVariable(template, value, scope, node) : listedVariable(value, scope, isLike);
+    const variable = isSingleDay
+      ? dayVariable(template, value, scope, node)
+      : listedVariable(value, scope, isLike, node);
     if (!variable && makesLabel(node))
       throw new UnknownValues(notComputable(node), { ...scope, expression: value.expression, most: MAX_BRANCHES - 1 });
     if (!variable || variable.cases.length === 0) throw notComputable(node);
@@ -350,6 +376,6 @@ export const evaluate = (node: Node, scope: Scope): Value => {
   if (combinations > MAX_LIST_LENGTH + 1 || hasLongCase) throw notComputable(node);
   const tabulated = tabulate(template, variables, scope.context.postgres, node);
   const results = tabulated.some(isTimed) ? tabulated.map(timed) : tabulated;
-  if (results.length !== combinations || (combinations > 1 && isInterval(results[0]!.type))) throw notComputable(node);
+  if (combinations > 1 && isInterval(results[0]!.type)) throw notComputable(node);
   return { ...results[0]!, expression: branches(variables, results, scope) };
 };

@@ -10,6 +10,7 @@ test.each(
   CASE WHEN n < 0 THEN 'low' WHEN n < 5 THEN n::text END, CASE WHEN paid THEN at::timestamptz ELSE at END
   CASE WHEN paid THEN subject END, coalesce(CASE WHEN paid THEN subject END, subject)
   coalesce(n), coalesce(n, x, 1), least(n, x), greatest(n, 1), coalesce(kind, 'none'), least(day, at)
+  kind COLLATE "unicode" = 'tea', kind COLLATE "C" < 'N', upper((kind || 'é') COLLATE "C")
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text} FROM sale`));
 
@@ -17,6 +18,9 @@ test.each([
   ['SqlNamesPerson', 'coalesce(subject, 1)'],
   ['SqlUnsupported', 'CASE WHEN n < 5 THEN n::text END'],
   ['SqlInvalid', 'CASE WHEN n THEN 1 END'],
+  ['SqlUnsupported', 'kind COLLATE "unicode" < \'N\''],
+  ['SqlUnsupported', 'code < \'a\' COLLATE "unicode"'],
+  ['SqlUnsupported', 'n::numeric(3, -10)'],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text} FROM sale`)).toThrow(refusal(code)));
 
 test('a choice keeps a unit that all its columns share', () =>

@@ -16,10 +16,10 @@
  *
  * A plan has no LIKE. PostgreSQL has tried it on each of the catalogue's categories (evaluate.ts).
  */
-import type { A_Const, BooleanTest, CaseExpr, Node, NullTest } from 'libpg-query';
+import type { A_Const, BooleanTest, CaseExpr, CollateClause, Node, NullTest } from 'libpg-query';
 import { msg } from '@scs/protocol/core';
 import { MAX_EXPRESSION_NODES, type Expression } from '@scs/protocol/sql';
-import { as, findAll, functionName, locationOf } from '../postgres/syntax-tree.ts';
+import { as, findAll, functionName, lastName, locationOf } from '../postgres/syntax-tree.ts';
 import { evaluate, isConstantNode } from './evaluate.ts';
 import { underGuard, warnOfFilledNull } from './filled-nulls.ts';
 import { translateElement } from './array-element.ts';
@@ -54,6 +54,7 @@ import {
   type Value,
 } from '../algebra/value.ts';
 import { isZoned } from './timestamps.ts';
+import { meetsFault } from '../known-faults.ts';
 
 const NULL: Value = { expression: constant('text', null), type: 'unknown' };
 
@@ -153,6 +154,21 @@ const translateBooleanTest = ({ arg, booltesttype }: BooleanTest, scope: Scope):
   return booleanValue(booltesttype!.includes('NOT') ? not(holds) : holds);
 };
 
+const BYTE_ORDERS = /^(default|C|POSIX|C\.utf8|ucs_basic|pg_c_utf8|pg_unicode_fast)$/;
+
+/** A value forgets its collation. Only a test of equality, which all collations answer alike, can do without. */
+const checkCollation = ({ collname, location }: CollateClause, { context }: Scope): void => {
+  const isOperand = (node: Node | undefined): boolean => as('CollateClause', node)?.location === location;
+  const testsEquality = findAll('A_Expr', context.outermost).some(
+    ({ name, lexpr, rexpr }) => /^(=|<>|!?~~)$/.test(lastName(name)) && [lexpr, rexpr].some(isOperand),
+  );
+  if (testsEquality || BYTE_ORDERS.test(lastName(collname))) return;
+  meetsFault('collations');
+  const message =
+    'Before the aggregation, texts are ordered by their bytes. Leave out COLLATE here. The ORDER BY of an aggregated result takes it.';
+  throw new Refusal('SqlUnsupported', message, location);
+};
+
 const translateNode = (node: Node, scope: Scope): Value => {
   const { postgres } = scope.context;
   if ('A_Const' in node) return translateConstant(node, node.A_Const, scope);
@@ -164,6 +180,7 @@ const translateNode = (node: Node, scope: Scope): Value => {
   }
   if ('SubLink' in node)
     return withKnownType(ofNamedValues(node.SubLink, scope) ?? translateSubquery(node.SubLink, scope));
+  if ('CollateClause' in node) checkCollation(node.CollateClause, scope);
   if (isConstantNode(node, postgres)) return evaluate(node, scope);
   if ('A_Expr' in node) return translateOperator(node, node.A_Expr, scope);
   if ('A_Indirection' in node) return translateElement(node.A_Indirection, scope);

@@ -1,5 +1,5 @@
-import { test } from 'vitest';
-import { expectRefusal } from '../testing/few-rows.ts';
+import { expect, test } from 'vitest';
+import { expectRefusal, planned } from '../testing/few-rows.ts';
 
 // The answers of these joins are tested in split-join.test.ts.
 test.each([
@@ -21,6 +21,23 @@ test.each([
     'b.email = a.email',
   ],
   [', LATERAL (SELECT FROM ^contact WHERE email <> s.email LIMIT 1) c', 'SqlMixesPeople', ''],
+  ['WHERE EXISTS (SELECT # AND cost + n > 0 OFFSET 1)', 'SqlUnsupported', 'EXISTS or has ORDER BY'],
+  [
+    'JOIN (SELECT DISTINCT ON (email) * FROM contact ORDER BY email, ^vault) c USING (email)',
+    'SqlUnsupported',
+    'vaults =>',
+  ],
 ])('sale %s gives %s', (rest, code, reason) =>
   expectRefusal(`SELECT count(*) FROM sale s ${rest.replace('#', 'FROM contact WHERE email = s.email')}`, code, reason),
 );
+
+test('the rows of one chosen Vault may be ordered by it', () => {
+  const first = "SELECT DISTINCT ON (email) email FROM contact(vaults => 'alder/main') ORDER BY email, vault";
+  expect(() => planned(`SELECT count(*) FROM sale JOIN (${first}) c USING (email)`)).not.toThrow();
+});
+
+test("the merged column of a FULL JOIN has both sides' values", () => {
+  const from = 'sale FULL JOIN (SELECT email, wave + 5 AS size FROM contact) c USING (email, size)';
+  const { aggregates } = planned(`SELECT count(*) FROM ${from} WHERE size IN (1, 6) GROUP BY size`);
+  expect(aggregates[0]!.dimensions[0]!.cells).toEqual(['1', '6']);
+});

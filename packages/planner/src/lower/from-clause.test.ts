@@ -14,6 +14,9 @@ test.each(
   * FROM person LEFT JOIN (SELECT 7 AS a) c ON a = age
   * FROM person p(who, years) WHERE years > 7
   * FROM (WITH old(who) AS (SELECT * FROM person WHERE age > 7), sale AS (TABLE old) TABLE sale) s
+  age FROM (person JOIN invoice USING (subject)) j(subject, total, b, age)
+  age FROM person, (SELECT) one
+  at + p, at - day < p FROM sale LEFT JOIN (SELECT subject, interval '1 month' AS p FROM person) k USING (subject)
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT ${text}`));
 
@@ -23,4 +26,5 @@ test.each([
   ['SqlUnsupported', 'person, LATERAL (SELECT age) l'],
   ['SqlUnknownName', 'person, sale, absent'],
   ['SqlInvalid', 'sale JOIN invoice USING (subject) WHERE bill IS NULL'],
+  ['SqlUnsupported', 'person, (SELECT FROM generate_series(1, 3)) three'],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT 1 FROM ${text}`)).toThrow(refusal(code)));

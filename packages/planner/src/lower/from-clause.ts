@@ -7,7 +7,7 @@
  * `report.matching` is set in a join across Vaults. `hasDeclaredKeys` allows rewrites that
  * statements over other tables don't get, because they must keep release 5's plans.
  */
-import type { JoinExpr, Node, SelectStmt } from 'libpg-query';
+import type { Alias, JoinExpr, Node, SelectStmt } from 'libpg-query';
 import { msg } from '@scs/protocol/core';
 import { joinLateral } from './federated-joins.ts';
 import { findOwn, namesOf } from '../postgres/syntax-tree.ts';
@@ -22,9 +22,10 @@ import { filter, type PersonRelation } from '../algebra/relation.ts';
 import { withoutPeople } from '../bind/links.ts';
 import { type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { withoutSiteEqualities } from '../bind/site-column.ts';
-import { isLateral, planSource, readsPrivateRows } from '../bind/sources.ts';
-import { and, call, isNumber, onlyIf, or, TRUE, widerType } from '../algebra/value.ts';
+import { isLateral, planSource, readsPrivateRows, renamed } from '../bind/sources.ts';
+import { and, call, isNumber, onlyIf, or, TRUE, widerType, type Value } from '../algebra/value.ts';
 import { applyConditions, joinPrivate, type JoinRequest, type JoinResult } from './subject-joins.ts';
+import { meetsFault } from '../known-faults.ts';
 
 /**
  * One side of a join. Private rows have a `relation`, and a public or linked table has `table`. The
@@ -117,13 +118,24 @@ const earlyEqualities = (where: readonly Node[], first: JoinOperand, second: Joi
   );
 };
 
+/** The merged column of a FULL JOIN. It keeps the left column's list and places only if they cover the right one's. */
+const eitherValue = (left: Value, right: Value): Value => {
+  const { values, places } = left.source ?? {};
+  const listsAll = !values || right.source?.values?.every((value) => values.includes(value));
+  const hasPlaces = places === undefined || (right.source?.places ?? Infinity) <= places;
+  const expression = call('coalesce', left.expression, right.expression);
+  const type = (isNumber(left.type) ? widerType(left.type, right.type) : undefined) ?? left.type;
+  if (listsAll && hasPlaces) return { ...left, type, expression };
+  meetsFault('mergedColumns');
+  return { type, expression, unit: left.unit };
+};
+
 /** The one column into which USING merges the columns of this name on both sides. */
 const usingColumn = (name: string, joined: JoinedSides, { kind, at }: JoinRequest, context: Context): Binding => {
   const left = usedColumn(name, joined.left, at).value;
   const right = usedColumn(name, joined.right, at).value;
   if (kind === 'full') {
-    if (left.type !== 'subject')
-      return { name, value: { ...left, expression: call('coalesce', left.expression, right.expression) } };
+    if (left.type !== 'subject') return { name, value: eitherValue(left, right) };
     // Across Vaults neither side's identifier is NULL, so every row has one.
     const expression = context.report.matching ? TRUE : or(left.expression, right.expression);
     return { name, value: { ...left, expression } };
@@ -142,8 +154,11 @@ const joinedBindings = (joined: JoinedSides, request: JoinRequest, isSwapped: bo
 };
 
 /** The alias of a join hides the names of its tables. */
-const underAlias = (bindings: readonly Binding[], table: string | undefined): Binding[] =>
-  bindings.filter((one) => !one.qualifiedOnly).map((one) => ({ ...one, table }));
+const underAlias = (bindings: readonly Binding[], { aliasname: table, colnames }: Alias): Binding[] => {
+  if (colnames) meetsFault('ignoredClauses');
+  const columns = bindings.filter((one) => !one.qualifiedOnly).map((one) => ({ ...one, table }));
+  return renamed(columns, colnames);
+};
 
 /** Translates a JOIN. `where` has the conditions of WHERE, whose equalities it may apply early. */
 const joinExpression = (join: JoinExpr, context: Context, where: readonly Node[]): JoinOperand => {
@@ -171,7 +186,7 @@ const joinExpression = (join: JoinExpr, context: Context, where: readonly Node[]
   if (!relation && others.length > 0) throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, others[0]);
   return {
     relation: relation && applyConditions({ context, relation, bindings }, others).relation,
-    bindings: alias ? underAlias(bindings, alias.aliasname) : bindings,
+    bindings: alias ? underAlias(bindings, alias) : bindings,
     applied: [...(first.applied ?? []), ...applied],
   };
 };

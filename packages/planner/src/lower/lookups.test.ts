@@ -31,4 +31,7 @@ test.each([
   ['SqlUnknownName', '1 FROM sale JOIN (VALUES (1), (2)) v(k) USING (n)'],
   ['SqlInvalid', '1 FROM sale JOIN (VALUES (1), (2)) v(code) USING (code)'],
   ['SqlInvalid', '(SELECT k, k FROM (VALUES (1)) v(k) WHERE k = n) FROM sale'],
+  ['SqlUnsupported', "1 FROM sale JOIN (VALUES (1, interval '12 hours'), (2, '1 day')) v(n) USING (n)"],
+  ['SqlUnsupported', "1 FROM sale JOIN (VALUES (1, interval '1 month 1 hour')) v(n) USING (n)"],
+  ['SqlUnsupported', "EXISTS (SELECT FROM (VALUES (interval '1 hour'), ('1 day')) v(k) WHERE k = at - day) FROM sale"],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text}`)).toThrow(refusal(code)));

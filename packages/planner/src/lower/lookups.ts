@@ -14,13 +14,14 @@ import {
   conjuncts,
   findOwn,
   functionName,
+  integerNode,
   locationOf,
 } from '../postgres/syntax-tree.ts';
 import { isOnlyOver, usedColumn } from './equalities.ts';
 import { columnType, columnValues } from './evaluate.ts';
 import { besideOuter, isPlainSelect } from './federated-joins.ts';
 import { listedItems } from './listed-values.ts';
-import { condition, unify } from './operators.ts';
+import { checkIntervalKeys, condition, unify } from './operators.ts';
 import { timed } from './timestamps.ts';
 import { Refusal } from '../refusal.ts';
 import { valuesOf } from '../algebra/facts.ts';
@@ -31,6 +32,7 @@ import {
   booleanValue,
   call,
   constantIn,
+  DURATION,
   INSTANT,
   integer,
   isNotNull,
@@ -43,6 +45,7 @@ import {
   type SqlType,
   type Value,
 } from '../algebra/value.ts';
+import { meetsFault } from '../known-faults.ts';
 
 /** A public item of FROM. */
 export interface PublicTable {
@@ -94,7 +97,10 @@ export const publicTable = (item: Node, context: Context): PublicTable => {
     table,
     value: values[0] ?? literal(null, type, item),
   }));
-  return { item, context, bindings, rowCount: columns[0]?.values.length ?? 1 };
+  const [counted] = columns.length > 0 ? columns : columnsOf({ item, context }, [integerNode(1)]);
+  const rowCount = counted!.values.length;
+  if (columns.length === 0 && rowCount !== 1) meetsFault('ignoredClauses');
+  return { item, context, bindings, rowCount };
 };
 
 /**
@@ -128,6 +134,7 @@ const timestampKey = (tested: Value, given: readonly Value[], scope: Scope, at: 
 const keyFrom = (tested: Value, given: readonly Value[], scope: Scope, at: object): Key => {
   checkKeyTypes(tested, given, at);
   unify([tested, ...given.slice(0, 1)], scope, at);
+  checkIntervalKeys([tested, ...given.filter(({ expression }) => constantIn(expression) !== null)], at);
   if ([tested, ...given].some(({ type }) => type === INSTANT)) return timestampKey(tested, given, scope, at);
   const { type } = valuesOf(tested.expression, scope.relation.facts);
   if (type === 'boolean' || type === 'key')
@@ -197,12 +204,16 @@ const checkUnique = (keys: readonly (readonly Value[])[], at: object): void => {
   }
 };
 
+const isInDays = ({ type, expression }: Value): boolean => type === 'interval' && Number(constantIn(expression)) !== 0;
+
 const columnFor = (key: Key, given: readonly Value[], declared: SqlType, at: object): Value => {
   // A midnight is read as a day, and one column needs one type.
   const values = given.some(({ type }) => type === INSTANT) ? given.map(timed) : given;
   const type = values[0]?.type;
   if (!type) return literal(null, declared, at);
-  if (type === 'interval')
+  const mixesUnits = type === DURATION && values.some((one) => one.months || isInDays(one));
+  if (mixesUnits) meetsFault('intervalUnits');
+  if (type === 'interval' || mixesUnits)
     throw new Refusal('SqlUnsupported', 'A lookup holds no intervals. Write numbers of days.', at);
   const hasFractions = values.some(isFraction);
   const results = values.map(({ expression }) => constantIn(expression) ?? null);

@@ -27,14 +27,19 @@ import {
   integer,
   isDay,
   isNumber,
+  isTrue,
+  isWhole,
+  literal,
   misusedIdentity,
   not,
   or,
   planType,
+  withKnownType,
   type Value,
 } from '../algebra/value.ts';
 import { arithmetic, compare, COMPARISONS, membership, unify } from './operators.ts';
 import { warnOfDividedCounts } from './integer-division.ts';
+import { meetsFault } from '../known-faults.ts';
 
 const ARITHMETIC: Readonly<Record<string, FunctionName>> = {
   '+': 'add',
@@ -144,6 +149,22 @@ const between = (node: Node, { kind, lexpr, rexpr }: A_Expr, scope: Scope): Valu
   return booleanValue(kind!.includes('NOT') ? not(inside) : inside);
 };
 
+/** The elements of a constant array that is searched for the value. An array that is NULL acts as one NULL. */
+const elementsOf = (array: Node, tested: Value, { context: { postgres } }: Scope): Value[] => {
+  const written = `(${postgres.deparse(array)})`;
+  const inTestedType = `${written}::${withKnownType(tested).type}[]`;
+  // A cast would round the fractions or the times of an array that has its own type.
+  const keepsType = !('A_Const' in array) && (isNumber(tested.type) || isDay(tested.type));
+  const sql = keepsType ? written : inTestedType;
+  const holds = (test: string): boolean => isTrue(evaluateSql(test, postgres, array)[0]!.expression);
+  const isNull = holds(`${sql} IS NULL`);
+  const elements = isNull ? [literal(null, 'unknown', array)] : evaluateSql(`unnest(${sql})`, postgres, array);
+  const isFiner = ({ expression }: Value): boolean =>
+    expression.op === 'constant' && expression.type === (isWhole(tested.type) ? 'decimal' : 'timestamp');
+  if (isNull || (keepsType && elements.some(isFiner))) meetsFault('arrayTests');
+  return elements;
+};
+
 /** IN, = ANY (array) and <> ALL (array). */
 const inList = ({ kind, name, lexpr, rexpr }: A_Expr, scope: Scope): Value | undefined => {
   const isNegated = lastName(name) === '<>';
@@ -153,10 +174,11 @@ const inList = ({ kind, name, lexpr, rexpr }: A_Expr, scope: Scope): Value | und
   if (!nodes && !isConstantNode(rexpr!, postgres)) return undefined;
   const value = translate(lexpr!, scope);
   if (identifies(value)) throw misusedIdentity(value, lexpr!);
-  const items =
-    nodes?.map((item) => translate(item, scope)) ??
-    evaluateSql(`unnest((${postgres.deparse(rexpr!)})::${value.type}[])`, postgres, rexpr!);
-  const found = membership(value, items, scope, nodes ?? [rexpr!]);
+  const items = nodes?.map((item) => translate(item, scope)) ?? elementsOf(rexpr!, value, scope);
+  // Not even a NULL is among no values.
+  const hasNullAmongNone = items.length === 0 && valuesOf(value.expression, scope.relation.facts).nullable;
+  if (hasNullAmongNone) meetsFault('arrayTests');
+  const found = hasNullAmongNone ? FALSE : membership(value, items, scope, nodes ?? [rexpr!]);
   return booleanValue(isNegated ? not(found) : found);
 };
 

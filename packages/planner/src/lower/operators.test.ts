@@ -18,6 +18,9 @@ test.each(
   day > timestamp '2024-01-31 12:00', day >= timestamp '2024-01-31 12:00', day < at, day = 'Jan 31, 2024'
   day BETWEEN timestamp '2024-01-01 12:00' AND timestamp '2024-01-31 12:00'
   at + '90 minutes', at - '2024-01-01', at - day > '2 months', at::timestamptz < '2024-01-01 02:00+02'
+  n <> ALL ('{}'), kind = ANY (ARRAY[]::text[]), i = ANY ('{}'), n <> ALL (NULL::int[]), n = ANY (NULL)
+  n = ANY ('{1.5}'::numeric[]), day = ANY ('{2024-01-31 12:00}'::timestamp[]), x = ANY ('{2}'::int[])
+  x + 123456789 - 0.13 = 123456789.12, n / 1e9 > 0, x + 1e-12 > 1
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text} FROM sale`));
 
@@ -37,6 +40,8 @@ test.each([
   ['SqlUnknownName', "kind LIKE 'T%'", 'ILIKE'],
   ['SqlUnknownName', "kind IS NOT DISTINCT FROM 'Tea'", "'tea'"],
   ['SqlNamesPerson', "bill IN ('a')", 'bill'],
+  ['SqlUnsupported', 'n * 1e-12', 'reciprocal'],
+  ['SqlUnsupported', 'n / 1.5e-9', 'reciprocal'],
 ])('%s: %s', (code, text, advice) => expect(() => lowered(`SELECT ${text} FROM sale`)).toThrow(refusal(code, advice)));
 
 test('a number beside a text of digits is a code', () =>

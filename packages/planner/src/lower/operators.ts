@@ -119,6 +119,13 @@ export const unify = (values: readonly Value[], scope: Scope, at: object): Value
   return differ ? unify(coerced, scope, at) : coerced;
 };
 
+/** A join compares the numbers of its keys as they are, so days can't meet microseconds. Throws Refusal. */
+export const checkIntervalKeys = (keys: readonly Value[], at: object): void => {
+  if (!keys.some(({ type, months }) => isInterval(type) && (months || type !== keys[0]!.type))) return;
+  meetsFault('intervalUnits');
+  throw new Refusal('SqlUnsupported', 'Compare these intervals as numbers, with extract(epoch FROM ...).', at);
+};
+
 /** Throws Refusal unless the value is a boolean, or a literal that spells one. */
 export const asCondition = (value: Value, scope: Scope, at: object): Value => {
   if (value.type === 'boolean' || value.type === 'unknown') return coerce(value, 'boolean', scope, at);
@@ -224,6 +231,15 @@ const dayArithmetic = (op: FunctionName, day: Value, other: Value): Value | unde
   };
 };
 
+/** Rounding a tiny factor would scale every result, or make it zero. */
+const checkFactors = (factors: readonly Value[], at: object): void => {
+  if (!factors.some(({ isCoarse, expression }) => isCoarse && expression.op === 'constant')) return;
+  meetsFault('tinyFactors');
+  const message =
+    'Within a person, a number has nine digits after the point, and this factor needs more. Use its reciprocal, as in x / 1e12 for x * 1e-12, or scale the aggregated result.';
+  throw new Refusal('SqlUnsupported', message, at);
+};
+
 /** Undefined if the plan has no such operator for these types. */
 export const arithmetic = (
   op: FunctionName,
@@ -233,6 +249,7 @@ export const arithmetic = (
   at: object,
 ): Value | undefined => {
   const types = [left.type, right.type];
+  if (op === 'multiply' || op === 'divide') checkFactors([left, right], at);
   if (op === 'subtract' && types.includes('unknown') && types.some(isDayOrTime)) {
     const [later, earlier] = unify([left, right], scope, at);
     return arithmetic(op, later!, earlier!, scope, at);

@@ -10,6 +10,7 @@ test.each(
   sum(CASE WHEN paid THEN 1 WHEN n = 0 THEN 2 END), count(DISTINCT CASE WHEN paid THEN subject END) FROM sale GROUP BY 1
   count(DISTINCT (subject, i)), count(DISTINCT kind || '-' || subject::text), count(DISTINCT concat(subject, i)) FROM sale GROUP BY 1
   kind, 1, date_trunc('year', day), count(*) FROM sale GROUP BY 1, 2, 3, 4 HAVING min(i) > 1
+  paid, count(*) FROM (SELECT sale.*, p.subject AS known FROM sale LEFT JOIN person p ON p.subject = sale.subject AND i > 1) s GROUP BY 1, 2, known
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT subject, ${text}`));
 
@@ -25,4 +26,6 @@ test.each([
   ['SqlInvalid', 'n'],
   ['SqlNamesPerson', 'sum(subject)'],
   ['SqlNamesPerson', 'max(bill)'],
+  ['SqlUnsupported', 'any_value(n ORDER BY i)'],
+  ['SqlNamesPerson', 'max(DISTINCT subject || kind)'],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text} FROM sale GROUP BY subject`)).toThrow(refusal(code)));

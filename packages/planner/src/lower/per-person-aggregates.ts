@@ -19,6 +19,7 @@ import {
   and,
   call,
   column,
+  columnsIn,
   filterField,
   identifies,
   integer,
@@ -33,6 +34,8 @@ import {
   type Value,
 } from '../algebra/value.ts';
 import { intervalArithmetic } from './timestamps.ts';
+import { meetsFault } from '../known-faults.ts';
+import { isDecidedBy } from '../algebra/one-row.ts';
 
 export const isAggregateCall = (node: object, { functions }: Postgres): boolean => {
   const functionCall = as('FuncCall', node);
@@ -88,7 +91,7 @@ const soleBranchOf = (node: Node | undefined): CaseWhen | undefined => {
  * is the same as `x` with a filter.
  */
 export const aggregateInput = (
-  { agg_filter: where, agg_distinct: isDistinct }: FuncCall,
+  { funcname, agg_filter: where, agg_distinct: isDistinct }: FuncCall,
   argument: Node | undefined,
   scope: Scope,
 ): AggregateInput => {
@@ -96,6 +99,10 @@ export const aggregateInput = (
   const soleBranch = soleBranchOf(argument);
   if (soleBranch) filters.push(condition(soleBranch.expr!, scope));
   const pair = isDistinct && argument ? subjectPair(soleBranch?.result ?? argument, scope) : undefined;
+  if (pair && EXTREMES[lastName(funcname)]) {
+    meetsFault('pairedExtremes');
+    throw misusedIdentity(pair.subject, argument!);
+  }
   if (pair)
     return {
       value: pair.value,
@@ -178,6 +185,11 @@ export const decompose = (functionCall: FuncCall, scope: Scope): Decomposed => {
     throw new Refusal('SqlUnsupported', message, functionCall);
   }
   if (argumentCount(functionCall) !== 1) throw new Refusal('SqlInvalid', `${name}() takes one argument.`, functionCall);
+  if (name === 'any_value' && functionCall.agg_order) {
+    meetsFault('ignoredClauses');
+    const message = msg`any_value() heeds no order here. Write DISTINCT ON (${SUBJECT}) with that ORDER BY.`;
+    throw new Refusal('SqlUnsupported', message, functionCall);
+  }
   const input = aggregateInput(functionCall, functionCall.args?.[0], scope);
   const { value, isSubject, filter } = input;
   const part = (fn: Part['fn'], of = value): Part =>
@@ -249,6 +261,15 @@ export const separatesPeople = (value: Value, scope: Scope): boolean =>
 /** Whether the value is left out of a person's group keys, as a subject or a constant is. */
 const isFixed = ({ type, expression }: Value): boolean => type === 'subject' || expression.op === 'constant';
 
+/** Whether the key is a subject that is NULL in some rows of a group and not in others, as after an outer join. */
+const dividesGroups = ({ value }: GroupKey, keys: readonly GroupKey[], { relation }: Scope): boolean => {
+  if (value.type !== 'subject' || isAlwaysTrue(value.expression, relation.facts)) return false;
+  const others = keys.filter((key) => key.value.type !== 'subject').map((key) => key.value.expression);
+  if (columnsIn(value.expression).every((name) => isDecidedBy(others, name, relation))) return false;
+  meetsFault('optionalSubjects');
+  return true;
+};
+
 /** A column after GROUP BY, and the expression over the ungrouped rows that it holds. */
 interface GroupColumn {
   readonly name: string;
@@ -273,7 +294,7 @@ export const groupPerPerson = (
   calls: readonly FuncCall[],
   dependent: readonly Expression[] = [],
 ): Scope => {
-  const varying = keys.filter(({ value }) => !isFixed(value));
+  const varying = keys.filter((key) => !isFixed(key.value) || dividesGroups(key, keys, scope));
   const expressions = varying.map(({ value }) => value.expression);
   const kept = dependent.map((value, i) => ({
     name: value.op === 'column' ? value.name : `_dependent${scope.relation.depth}_${i}`,

@@ -12,7 +12,7 @@ import { sideOf } from '../algebra/product.ts';
 import { isOnlyOver, isOver, sidesOf, usedColumn } from './equalities.ts';
 import { pairRows } from './federated-joins.ts';
 import { locationOf } from '../postgres/syntax-tree.ts';
-import { compare, condition } from './operators.ts';
+import { checkIntervalKeys, compare, condition } from './operators.ts';
 import { multiplyRows } from './products.ts';
 import { allRowsOf } from './unions.ts';
 import { checkSamePerson, type Pair } from './same-person.ts';
@@ -88,6 +88,7 @@ export const joinOnPairs = (
       "One side of a join must have a single row for each match, or rows would multiply. GROUP BY exactly the join's columns on the joined side, and keep others with max(...), or write IN or EXISTS.";
     throw new Refusal('SqlUnsupported', message, at);
   }
+  for (const key of keys) checkIntervalKeys([key.left, key.right], at);
   const others = pairs.filter((pair) => !keys.includes(pair));
   const wanted = [...values, ...others.map((pair) => pair.right)];
   const ofLeft = expressionsOf(sideOf('left', keys));

@@ -9,7 +9,7 @@ import type { Aggregate, Expression } from '@scs/protocol/sql';
 import { as } from '../postgres/syntax-tree.ts';
 import { checkSamePerson, tiesPerson, type Pair } from './same-person.ts';
 import { joinOnPairs } from './subject-joins.ts';
-import { compare } from './operators.ts';
+import { checkIntervalKeys, compare } from './operators.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { meetsFault } from '../known-faults.ts';
 import { asksOnlyIfTrue } from './two-valued.ts';
@@ -73,6 +73,7 @@ const lookUp = (
   at: SubLink,
 ): { found: Expression; results: readonly Expression[] } => {
   const keys = keyPairs(pairs);
+  for (const { left, right } of keys) checkIntervalKeys([left, right], at);
   const aggregates = parts.map((part, i) => ({ name: `_found${rows.depth}_${i}`, ...part }));
   const keyValues = keys.map(({ right }) => right.expression);
   const grouped = aggregate(filter(rows, subjectsPresent(pairs, 'right')), keyValues, aggregates, at.location);

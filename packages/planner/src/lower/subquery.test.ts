@@ -28,6 +28,11 @@ test.each(
   bill NOT IN (SELECT bill ${OWN} AND i > 2), bill NOT IN (SELECT bill ${OWN} AND i > 5), bill IN (SELECT bill ${OWN} AND i > o.i)
   bill IS NOT NULL AND bill NOT IN (SELECT bill FROM invoice WHERE total > o.n)
   n IN (VALUES (7), (NULL)), n IN (SELECT 1 WHERE false), EXISTS (SELECT 1), EXISTS (SELECT WHERE false), (SELECT 2)
+  (SELECT count(*) ${OWN} LIMIT 1 OFFSET 0), (SELECT count(*) FROM invoice WHERE subject = o.subject GROUP BY ())
+  (SELECT DISTINCT ON (subject, kind) i ${OWN} AND kind = o.kind ORDER BY subject, kind, i)
+  i IN (SELECT max(i) OVER (PARTITION BY subject, kind) ${OWN} AND kind = o.kind)
+  EXISTS (SELECT ${OWN} AND o.i > (SELECT max(i) - 1 FROM sale z WHERE z.subject = o.subject))
+  extract(epoch FROM i * interval '1 day') IN (SELECT extract(epoch FROM at - at::date) ${OWN})
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text} FROM sale o`));
 
@@ -45,4 +50,14 @@ test.each([
   ['SqlMixesPeople', `EXISTS (SELECT ${OWN} LIMIT 0)`],
   ['SqlMixesPeople', 'EXISTS (SELECT FROM sale WHERE n = o.n)'],
   ['SqlNamesPerson', `EXISTS (SELECT ${OWN} AND bill > o.bill)`],
+  ['SqlUnsupported', `(SELECT count(*) ${OWN} LIMIT 0)`],
+  ['SqlUnsupported', `(SELECT count(*) ${OWN} OFFSET 1)`],
+  ['SqlUnsupported', `(SELECT DISTINCT ON (subject) i ${OWN} AND kind = o.kind ORDER BY subject, i)`],
+  ['SqlUnsupported', `EXISTS (SELECT DISTINCT ON (subject) i ${OWN} AND i > o.i ORDER BY subject, i)`],
+  ['SqlUnsupported', `i IN (SELECT max(i) OVER (PARTITION BY subject) ${OWN} AND kind = o.kind)`],
+  [
+    'SqlUnsupported',
+    `EXISTS (SELECT ${OWN} AND o.i > (SELECT count(*) FROM invoice WHERE bill = o.bill AND total > i))`,
+  ],
+  ['SqlUnsupported', `i * interval '1 day' IN (SELECT at - day ${OWN})`],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text} FROM sale o`)).toThrow(refusal(code)));

@@ -24,7 +24,7 @@ import { overPairs } from './products.ts';
 import { checkSamePerson, tiesPerson, type Pair } from './same-person.ts';
 import { fromScope } from './from-clause.ts';
 import { applyConditions } from './subject-joins.ts';
-import { condition, membership } from './operators.ts';
+import { checkIntervalKeys, condition, membership } from './operators.ts';
 import { aggregateCalls, joinAggregates } from './per-person-aggregates.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter } from '../algebra/relation.ts';
@@ -42,6 +42,8 @@ import {
   tooCorrelated,
   type Correlation,
 } from './subquery-joins.ts';
+import { meetsFault } from '../known-faults.ts';
+import { checkKeepsRow, checkPartitions, readsHiddenName } from './correlation-checks.ts';
 
 interface Decorrelated {
   /** The subquery's rows, with its own conditions applied. */
@@ -56,6 +58,11 @@ interface Decorrelated {
 /** The operator that means the same after its operands are swapped. */
 const MIRRORED: Readonly<Record<string, string>> = { '=': '=', '<>': '<>', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
 
+const operandsOf = (node: Node): Node[] => {
+  const operation = binaryOperation(node);
+  return operation ? [operation.left, operation.right] : [];
+};
+
 /** Sorts a subquery's conditions by whether they name its own rows, the outer row, or both. */
 const decorrelate = (select: SelectStmt, outer: Scope, context: Context): Decorrelated => {
   const { scope, conditions } = fromScope(select, context);
@@ -64,6 +71,13 @@ const decorrelate = (select: SelectStmt, outer: Scope, context: Context): Decorr
   const outerColumns = (node: Node): ColumnRef[] => findOwn('ColumnRef', node).filter(isOuterColumn);
   const isInner = (node: Node): boolean => outerColumns(node).length === 0;
   const isOuter = (node: Node): boolean => !isInner(node) && findOwn('ColumnRef', node).every(isOuterColumn);
+  const misread = conditions
+    .flatMap((node) => (isOuter(node) ? [node] : operandsOf(node).filter(isOuter)))
+    .find((node) => readsHiddenName(node, scope, outer));
+  if (misread) {
+    meetsFault('hiddenNames');
+    throw tooCorrelated(misread);
+  }
   const correlations = conditions
     .filter((node) => !isInner(node) && !isOuter(node))
     .map((node): Correlation => {
@@ -124,6 +138,7 @@ const groupKeys = (link: SubLink, pairs: readonly JoinCondition[]): GroupKey[] =
   // A NULL subject must match nothing, but the join would still find the person's group.
   const outerSubjectMayBeNull = subjectsPresent(pairs, 'left') !== TRUE;
   if (outerSubjectMayBeNull) throw tooCorrelated(link);
+  for (const { left, right } of pairs) checkIntervalKeys([left, right], link);
   const keys = keyPairs(pairs).map(({ left, right }) => ({ outer: left.expression, inner: right.expression }));
   // The join compares each inner key with only one outer value.
   const repeatsKey = new Set(keys.map((key) => JSON.stringify(key.inner))).size < keys.length;
@@ -151,6 +166,7 @@ const ofSingleGroup = (
   const isAcrossPeople = equalities.length === pairs.length && !tiesPerson(equalities, scope);
   if (!isAcrossPeople) checkSamePerson(equalities, scope, link);
   const keys = groupKeys(link, pairs);
+  checkKeepsRow(select);
   // Looking up a group applies neither a condition on the outer row alone, nor the test of IN.
   if (outerConditions.length > 0 || link.testexpr) throw tooCorrelated(link);
   checkWidth(link, targetsOf(select).length);
@@ -183,8 +199,12 @@ const withJoinColumns = (select: SelectStmt, correlations: readonly Correlation[
 const ofCorrelated = (link: SubLink, parts: Decorrelated, scope: Scope, context: Context): Value => {
   const { correlations, outerConditions } = parts;
   const { withClause: _, ...select } = parts.select;
-  if (!select.groupClause && aggregateCalls([select.targetList, select.havingClause], context.postgres).length > 0)
-    return ofSingleGroup(link, parts, scope);
+  const hasAggregate = aggregateCalls([select.targetList, select.havingClause], context.postgres).length > 0;
+  // GROUP BY () has its one row even where nothing matches.
+  const isOfAllRows = select.groupClause?.every((item) => as('GroupingSet', item)?.kind === 'GROUPING_SET_EMPTY');
+  if (isOfAllRows) meetsFault('correlatedRows');
+  if (isOfAllRows || (!select.groupClause && hasAggregate)) return ofSingleGroup(link, parts, scope);
+  checkPartitions(link, select, correlations, parts.rows);
   if (select.groupClause && correlations.some(({ operator }) => operator !== '=')) throw tooCorrelated(link);
   const query = context.planQuery(withJoinColumns(select, correlations), context);
   if (query.kind === 'public') {
@@ -271,7 +291,13 @@ export const translateSubquery = (link: SubLink, scope: Scope): Value => {
       return link.subLinkType === 'ALL_SUBLINK' ? booleanValue(not(isIn.expression)) : isIn;
     }
     if (!isAcrossVaults) return overPairs(link, select, scope, fromScope(select, innerContext));
-    if (link.subLinkType !== 'EXISTS_SUBLINK' || select.limitCount || !isPlainSelect(select, outerContext)) {
+    if (select.limitOffset) meetsFault('correlatedRows');
+    if (
+      link.subLinkType !== 'EXISTS_SUBLINK' ||
+      select.limitCount ||
+      select.limitOffset ||
+      !isPlainSelect(select, outerContext)
+    ) {
       const message = msg`With this condition, a subquery is EXISTS or has ORDER BY ... LIMIT 1. For an aggregate, write LEFT JOIN ... ON with the condition, and GROUP BY ${SUBJECT}.`;
       throw new Refusal('SqlUnsupported', message, error.location);
     }

@@ -18,6 +18,7 @@ import {
   type SqlType,
   type Value,
 } from '../algebra/value.ts';
+import { meetsFault } from '../known-faults.ts';
 
 const DAY = Number(DAY_MICROS);
 const MICROS_IN: Readonly<Record<string, number>> = { day: DAY, hour: DAY / 24, minute: 60_000_000, second: 1_000_000 };
@@ -37,7 +38,10 @@ export const timed = (value: Value): Value => {
     return { expression: constant('timestamp', fixed && `${fixed} 00:00:00`), type: INSTANT };
   }
   if (type !== 'interval') return value;
-  if (fixed === undefined) return { expression: call('multiply', expression, integer(DAY)), type: DURATION };
+  if (fixed === undefined) {
+    if (months) meetsFault('intervalUnits');
+    return { expression: call('multiply', expression, integer(DAY)), type: DURATION, months };
+  }
   return { expression: constant('integer', fixed && String(BigInt(fixed) * DAY_MICROS)), type: DURATION, months };
 };
 
@@ -84,8 +88,12 @@ export const withoutMonths = (value: Value): Value => {
   const { expression, type, months } = value;
   if (!months) return value;
   const unitsPerDay = type === DURATION ? DAY_MICROS : 1n;
-  const length = BigInt(constantIn(expression)!) + BigInt(30 * months) * unitsPerDay;
-  return { expression: constant('integer', String(length)), type };
+  const ofMonths = BigInt(30 * months) * unitsPerDay;
+  const fixed = constantIn(expression);
+  // A join makes a column of a constant interval.
+  if (typeof fixed !== 'string')
+    return { expression: call('add', expression, constant('integer', String(ofMonths))), type };
+  return { expression: constant('integer', String(BigInt(fixed) + ofMonths)), type };
 };
 
 /** An interval as a number of days. Other values stay as they are. */

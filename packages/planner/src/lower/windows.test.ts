@@ -12,6 +12,7 @@ test.each(
   sum(x) OVER (p ORDER BY n), avg(n) OVER w, count(*) FILTER (WHERE paid) OVER w, bool_and(paid) OVER w
   sum(i) OVER (w ROWS BETWEEN 2 PRECEDING AND 1 PRECEDING), sum(i) OVER (w ROWS BETWEEN 1 FOLLOWING AND 2 FOLLOWING)
   max(n) OVER p, count(n) OVER (PARTITION BY subject), sum(i) OVER (PARTITION BY subject, kind), count(*) OVER (p ROWS CURRENT ROW)
+  lag(i * interval '1 day', 1, interval '1 hour') OVER w, lead(day, 1, at) OVER w
 `),
 )('as in PostgreSQL: %s', (text) =>
   expectMeaning(`SELECT i, ${text} FROM sale WINDOW p AS (PARTITION BY subject), w AS (p ORDER BY i)`),

@@ -7,7 +7,7 @@ import { unify } from './operators.ts';
 import { decompose, joinAggregates, separatesPeople } from './per-person-aggregates.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter, VAULT, type Ordering, type PersonRelation } from '../algebra/relation.ts';
-import { tablesUnder } from '../algebra/tables-read.ts';
+import { relationsIn, tablesUnder } from '../algebra/tables-read.ts';
 import { hasOneSubjectEach } from '../bind/join-identifier.ts';
 import { plansWith } from '../version.ts';
 import { windowed, type Sorting } from '../algebra/window.ts';
@@ -25,6 +25,8 @@ import {
   withKnownType,
   type Value,
 } from '../algebra/value.ts';
+import { meetsFault } from '../known-faults.ts';
+import { valuesOf } from '../algebra/facts.ts';
 
 type Frame = WindowFunction['frame'];
 type Part = Omit<WindowFunction, 'name'>;
@@ -95,6 +97,15 @@ const warnOfKeyOrder = (key: Node, { context }: Scope): void => {
   context.warnings.push(noteOf('key-has-no-order', text));
 };
 
+/** Whether the rows of a partition may differ in this column with a Vault's name. */
+const maySpanVaults = (vault: Value, keys: readonly Value[], scope: Scope): boolean => {
+  const { context, relation } = scope;
+  if (!context.report.matching || valuesOf(vault.expression, relation.facts).points?.length === 1) return false;
+  const reach = reachOf(keys, scope);
+  const isPaired = relationsIn([relation]).some(({ operator }) => ['pairing', 'union'].includes(operator.op));
+  return reach === 'person' || (reach !== 'vault' && isPaired);
+};
+
 /** `resolved` gives the expression that an item of ORDER BY stands for. */
 const sortingOf = (
   keys: readonly Value[],
@@ -111,6 +122,12 @@ const sortingOf = (
     const { node, sortby_dir: direction } = as('SortBy', item)!;
     if (direction === 'SORTBY_USING') throw new Refusal('SqlUnsupported', 'Write ASC or DESC in place of USING.', item);
     const value = translate(resolved(node!), scope);
+    if (value.isVault && maySpanVaults(value, keys, scope)) {
+      meetsFault('ignoredClauses');
+      const message =
+        "A person's rows can't be ordered by vault. Leave it out, or choose one Vault with vaults => in FROM.";
+      throw new Refusal('SqlUnsupported', message, item);
+    }
     if (!varies(value) || partition.map(keyOf).includes(keyOf(value.expression))) return [];
     if (value.type === 'subject') throw misusedIdentity(value, item);
     if (value.type === 'key' && scope.context.report.matching) warnOfKeyOrder(node!, scope);
@@ -172,10 +189,11 @@ const lagOrLead = (functionCall: FuncCall, sorting: Sorting, scope: Scope): Lowe
   });
   if (!otherwise)
     return { sorting, parts: [atOffset(value.expression)], combine: ([found]) => ({ ...value, expression: found! }) };
-  const fallback = unify([value, translate(otherwise, scope)], scope, otherwise)[1]!;
+  const [widened, fallback] = unify([value, translate(otherwise, scope)], scope, otherwise) as [Value, Value];
+  if (value.type === 'interval' && widened.type !== value.type) meetsFault('intervalUnits');
   return {
     sorting,
-    parts: [atOffset(value.expression), atOffset(TRUE)],
+    parts: [atOffset(widened.expression), atOffset(TRUE)],
     combine: ([found, exists]) => ({
       expression: call('case', exists!, found!, fallback.expression),
       type: fallback.type,
@@ -276,7 +294,7 @@ const definitionOf = (window: WindowDef, name: string | undefined, named: readon
 };
 
 /** The windows of the select list, and of DISTINCT's order, each with its whole definition. */
-const windowsOf = (select: SelectStmt, targets: readonly Target[]): [FuncCall, WindowDef][] => {
+export const windowsOf = (select: SelectStmt, targets: readonly Target[]): [FuncCall, WindowDef][] => {
   const named = (select.windowClause ?? []).flatMap((node) => as('WindowDef', node) ?? []);
   const ordering = select.distinctClause ? [select.distinctClause, select.sortClause] : [];
   return findOwn('FuncCall', [targets.map(({ node }) => node), ordering]).flatMap((one): [FuncCall, WindowDef][] =>

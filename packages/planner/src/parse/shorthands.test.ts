@@ -5,6 +5,7 @@ test.each(
   lines(`
   (n, size) = (7, 2), (n, size) <> (7, 2), (n, size) IN ((7, 1), (0, 3)), (n, size) NOT IN ((7, 1), (0, NULL))
   width_bucket(n, ARRAY[0, 2, 7]), width_bucket(x, ARRAY[2.5]::numeric[])
+  width_bucket(n, ARRAY[2.4]::int[])
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text} FROM sale`));
 

@@ -10,6 +10,7 @@ import {
   rewrite,
   targetsOf,
 } from '../postgres/syntax-tree.ts';
+import { meetsFault } from '../known-faults.ts';
 
 const junction = (boolop: 'AND_EXPR' | 'OR_EXPR' | 'NOT_EXPR', args: readonly Node[]): Node =>
   args.length === 1 && boolop !== 'NOT_EXPR' ? args[0]! : { BoolExpr: { boolop, args: [...args] } };
@@ -46,8 +47,13 @@ const percentiles = (call: FuncCall | undefined): Node[] | undefined =>
 /** `width_bucket(x, ARRAY[5, 20])`, whose edges are in ascending order. */
 const bucketsByEdges = (call: FuncCall): Node | undefined => {
   const [value, list] = call.args ?? [];
-  const edges = functionName(call) === 'width_bucket' ? elementsOf(list) : undefined;
-  if (!value || !edges) return undefined;
+  const elements = functionName(call) === 'width_bucket' ? elementsOf(list) : undefined;
+  if (!value || !elements) return undefined;
+  // A cast of the array to whole numbers rounds its edges.
+  const { arrayBounds: _, ...typeName } = as('TypeCast', list)?.typeName ?? {};
+  const rounds = /^int[248]$/.test(lastName(typeName.names));
+  if (rounds && elements.some((edge) => as('A_Const', edge)?.fval?.fval?.includes('.'))) meetsFault('ignoredCasts');
+  const edges = rounds ? elements.map((arg): Node => ({ TypeCast: { arg, typeName } })) : elements;
   const tests = [...edges.map((edge) => operation('<', value, edge)), operation('>=', value, edges.at(-1)!)];
   const args = tests.map((expr, i) => ({ CaseWhen: { expr, result: integerNode(i) } }));
   return { CaseExpr: { args, location: call.location ?? -1 } };

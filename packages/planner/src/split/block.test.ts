@@ -12,6 +12,7 @@ const CELLS = [
 test.each([
   ['upper(kind), count(*) + 1 FROM sale GROUP BY kind HAVING count(*) > 10 ORDER BY 2', 'ICE,3 TEA,2'],
   ['kind FROM sale GROUP BY 1 ORDER BY count(*) LIMIT 1', 'milk'],
+  ["'tea' FROM sale GROUP BY ROLLUP (1) ORDER BY 1", 'ice milk tea'],
   ['DISTINCT count(*) FROM sale GROUP BY kind ORDER BY count(*)', '1 2'],
   ['grouping(kind, size) FROM sale GROUP BY CUBE (kind, size)', '1 2 3'],
   ['sum(count(*)) OVER w FROM sale GROUP BY kind WINDOW w AS (ORDER BY kind)', '2 4 5'],

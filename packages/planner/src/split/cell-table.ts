@@ -25,6 +25,7 @@ import {
   type Target,
 } from '../bind/scope.ts';
 import { constantIn, identifies, isInterval, misusedIdentity, quotedConstant } from '../algebra/value.ts';
+import { meetsFault } from '../known-faults.ts';
 
 export const CELLS = 'cells';
 
@@ -100,14 +101,21 @@ type Replacer = (node: Node) => Node | undefined;
 
 /** Replaces keys and aggregates by the columns of the table of cells. */
 const overCells = (
-  { keys, labels, measureOf, ofIntervals }: CellTable,
+  { block, keys, labels, measureOf, ofIntervals }: CellTable,
   scope: Scope,
   prefix: 'value' | 'shown',
 ): Replacer => {
   const prints = keys.map(({ node }) => fingerprint(node, scope.bindings));
   const keyIndex = (node: Node): number => prints.indexOf(fingerprint(node, scope.bindings));
   return (node) => {
-    if ('SelectStmt' in node || 'A_Const' in node) return node;
+    if ('SelectStmt' in node) return node;
+    if ('A_Const' in node) {
+      // A constant of GROUP BY is NULL in the grouping sets that leave it out.
+      const index = keys.findIndex((key) => key.node === node);
+      if (index < 0 || block.groupings.every((grouping) => grouping.keys.includes(index))) return node;
+      meetsFault('groupingSetKeys');
+      return columnNode(CELLS, `key${index}`);
+    }
     const call = as('FuncCall', node);
     if (call && measureOf.has(call)) {
       const name = `${prefix}${measureOf.get(call)}`;

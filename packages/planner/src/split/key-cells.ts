@@ -22,7 +22,7 @@ import { MIN_FOUND_KEYS } from './searched-dimensions.ts';
 import { Measures } from './statistics-to-sums.ts';
 import { Refusal } from '../refusal.ts';
 import { fingerprint, type GroupKey, type Scope, type Target } from '../bind/scope.ts';
-import { pointsOf, toConstant, type ValueSet } from '../algebra/value-set.ts';
+import { pointsOf, toExactConstant, type ValueSet } from '../algebra/value-set.ts';
 import { and, identifies, isInterval, keyOf, misusedIdentity, TRUE, withOrigin } from '../algebra/value.ts';
 import { filter } from '../algebra/relation.ts';
 import { axisOf, hasCommonValue, MAX_FOUND_VALUES, type Axis } from './found-values.ts';
@@ -88,9 +88,7 @@ export const dimensionOf = ({ node, value }: GroupKey, scope: Scope): Dimension 
   const set = valuesOf(value.expression, scope.relation.facts);
   const points = pointsOf(set, MAX_LIST_LENGTH);
   if (!points) throw unlistedKey({ node, value }, set, scope);
-  if (set.type === 'integer' && value.expression.op === 'lookup' && !points.every(Number.isSafeInteger))
-    throw new Refusal('SqlUnsupported', 'A cell holds a number of at most 15 digits. Group by the text itself.', node);
-  const cells = [...points.map((point) => toConstant(set.type, point)), ...(set.nullable ? [null] : [])];
+  const cells = [...points.map((point) => toExactConstant(set.type, point, node)), ...(set.nullable ? [null] : [])];
   // A placeholder, or a search that found nothing, may leave no row.
   if (cells.length === 0 && scope.context.preliminary?.notes.length) cells.push(null);
   if (cells.length === 0)

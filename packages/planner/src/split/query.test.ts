@@ -21,6 +21,7 @@ test.each([
   ['ROLLUP (kind, size)', [[0, 1], [0], []]],
   ['CUBE (kind, size)', [[0, 1], [0], [1], []]],
   ['paid, ROLLUP ((kind, size))', [[0, 1, 2], [0]]],
+  ['DISTINCT ROLLUP (kind), ROLLUP (kind)', [[0], []]],
   ['GROUPING SETS (kind, (size, paid), ())', [[0], [1, 2], []]],
 ])('GROUP BY %s has the sets %j', (text, sets) =>
   expect(planned(`SELECT count(*) FROM sale GROUP BY ${text}`).aggregates.map(({ keys }) => keys)).toEqual(sets),
@@ -36,4 +37,10 @@ test.each([
   ['SqlUnknownName', 'i FROM (SELECT i, absent FROM sale) s'],
   ['SqlInvalid', 'i FROM (SELECT i, NOT n FROM sale) s'],
   ['SqlTooManyCells', '1 FROM sale GROUP BY CUBE (i, n, x, size), CUBE (kind, paid, grade)'],
+  ['SqlUnsupported', '1 FROM (SELECT kind a, kind b FROM sale) s GROUP BY GROUPING SETS (a, b)'],
+  ['SqlUnsupported', '1 FROM sale WHERE n IN (23851234567890123) GROUP BY n'],
+  [
+    'SqlMixesPeople',
+    'max(c) FROM (SELECT size, count(*) OVER (ORDER BY size ROWS UNBOUNDED PRECEDING EXCLUDE CURRENT ROW) c FROM sale) s GROUP BY size',
+  ],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text}`)).toThrow(refusal(code)));

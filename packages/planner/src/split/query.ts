@@ -53,6 +53,7 @@ import { enterWith, leaveWith, readsPrivateRows } from '../bind/sources.ts';
 import { expressionsOf, isTrue, not, withKnownType } from '../algebra/value.ts';
 import { translateLabel } from './found-values.ts';
 import { SharedWindows, withWindowsOverCells } from './shared-windows.ts';
+import { meetsFault } from '../known-faults.ts';
 
 /**
  * Resolves an item of GROUP BY to its expression. GROUP BY prefers a column of FROM to a name of
@@ -113,6 +114,14 @@ const setsOfItem = (item: Node): Node[][] => {
   return kind === 'GROUPING_SET_CUBE' ? cubeSets(parts, item) : rollupSets(parts);
 };
 
+/** Two columns with one definition are one key, but a grouping set may show one of them and leave out the other. */
+const checkSameColumn = (node: Node, earlier: Node, { bindings }: Scope): void => {
+  const [name, other] = [node, earlier].map((one) => 'ColumnRef' in one && findBinding(one.ColumnRef, bindings)?.name);
+  if (name === other) return;
+  meetsFault('groupingSetKeys');
+  throw new Refusal('SqlUnsupported', `${name} is the same as ${other}. Group by one of them.`, node);
+};
+
 const aggregationOf = (
   select: SelectStmt,
   targets: readonly Target[],
@@ -120,14 +129,19 @@ const aggregationOf = (
 ): Pick<Aggregation, 'keys' | 'sets'> => {
   const items = select.groupClause ?? [];
   const keys = new Map<string, GroupKey>();
-  const isKeyOfAll = select === scope.context.outermost && groupingSets(items).length === 1;
+  const written = groupingSets(items);
+  const isKeyOfAll = select === scope.context.outermost && written.length === 1;
   const indexOf = (item: Node): number => {
     const node = groupedNode(item, targets, scope);
     const print = fingerprint(node, scope.bindings);
     if (!keys.has(print)) keys.set(print, { node, value: translateLabel(node, scope, isKeyOfAll) });
+    if (written.length > 1) checkSameColumn(node, keys.get(print)!.node, scope);
     return [...keys.keys()].indexOf(print);
   };
-  const sets = groupingSets(items).map((set) => [...new Set(set.map(indexOf))]);
+  const all = written.map((set) => [...new Set(set.map(indexOf))]);
+  const contents = all.map((set) => set.toSorted((a, b) => a - b).join());
+  const sets = select.groupDistinct ? all.filter((_, i) => contents.indexOf(contents[i]!) === i) : all;
+  if (sets.length < all.length) meetsFault('ignoredClauses');
   return { keys: [...keys.values()], sets };
 };
 

@@ -38,6 +38,7 @@ import {
   targetsOf,
 } from '../postgres/syntax-tree.ts';
 import { Refusal } from '../refusal.ts';
+import { meetsFault } from '../known-faults.ts';
 
 /** A SELECT over people's rows that has windows across people. */
 interface Windowed {
@@ -193,6 +194,7 @@ const quotient = (lexpr: Node, rexpr: Node): Node => ({
 });
 
 const hasFrame = ({ frameOptions = 0 }: WindowDef, bits: number): boolean => (frameOptions & bits) === bits;
+const hasExclusion = ({ frameOptions = 0 }: WindowDef): boolean => (frameOptions & FRAME.excludes) !== 0;
 const UP_TO_PEERS = FRAME.startsUnbounded | FRAME.endsHere;
 const withoutFrame = ({ partitionClause = [], orderClause = [] }: WindowDef): WindowDef => ({
   ...(partitionClause.length > 0 && { partitionClause }),
@@ -206,7 +208,7 @@ const keysOf = ({ partitionClause = [], orderClause = [] }: WindowDef): Node[] =
 /** The window over cells that gives the same values. Undefined if rows with the same keys may get different ones. */
 const overCells = ({ over, ...call }: FuncCall, rows: Scope): Node | undefined => {
   const splitsPeers = hasFrame(over!, FRAME.rows) && !hasFrame(over!, FRAME.startsUnbounded | FRAME.endsUnbounded);
-  if (splitsPeers || ((over!.frameOptions ?? 0) & FRAME.excludes) !== 0 || call.agg_distinct) return undefined;
+  if (splitsPeers || hasExclusion(over!) || call.agg_distinct) return undefined;
   const total = (name: string, parts: FuncCall = call, window = over!): Node =>
     callNode('sum', { args: [callNode(name, parts)], over: window, location: call.location ?? -1 });
   switch (functionName(call)) {
@@ -233,7 +235,10 @@ const overCells = ({ over, ...call }: FuncCall, rows: Scope): Node | undefined =
 const lastOfPeers = (call: FuncCall): FuncCall | undefined => {
   const over = withoutFrame(call.over!);
   if (functionName(call) === 'row_number') return { ...call, funcname: nameNodes('count'), agg_star: true, over };
-  return functionName(call) === 'count' && hasFrame(call.over!, UP_TO_PEERS) ? { ...call, over } : undefined;
+  if (functionName(call) !== 'count' || !hasFrame(call.over!, UP_TO_PEERS)) return undefined;
+  if (!hasExclusion(call.over!)) return { ...call, over };
+  meetsFault('ignoredClauses');
+  return undefined;
 };
 
 /** The SELECT that merges the rows, as one over their cells. Throws `refusal` if the cells can't tell its result. */

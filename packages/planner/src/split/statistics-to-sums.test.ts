@@ -56,6 +56,7 @@ test.each<[string, object]>([
     'sum(-age) FILTER (WHERE age < 31) FROM person',
     { possible: { low: -Infinity, high: 0 }, sums: [{ maxNorm: 30, rowLimit: 30 }] },
   ],
+  ['percentile_cont(0.25) WITHIN GROUP (ORDER BY x USING >) FROM sale', { statistic: { fraction: 0.75 } }],
   ['sum(x) FROM sale', { whole: false, sums: [{ scale: 'decimal' }] }],
   ['avg(i) FROM sale', { whole: false, possible: { low: 1, high: 8 }, sums: [{}, { perRow: { count: 2, most: 8 } }] }],
   [

@@ -10,7 +10,7 @@ import type { FuncCall, Node } from 'libpg-query';
 import { msg, noteOf } from '@scs/protocol/core';
 import { MAX_EDGES, MAX_LIST_LENGTH, type Contribution, type Expression } from '@scs/protocol/sql';
 import type { Statistic } from '../formats/presentation.ts';
-import { as, functionName } from '../postgres/syntax-tree.ts';
+import { as, functionName, lastName } from '../postgres/syntax-tree.ts';
 import type { Measure, PrivateSum } from '../model.ts';
 import {
   aggregateInput,
@@ -27,7 +27,7 @@ import { Refusal, SUBJECT } from '../refusal.ts';
 import { MAX_JOINED_PLACES, placesIn } from '../algebra/places.ts';
 import { isPerPerson } from '../algebra/relation.ts';
 import { translate, type Scope } from '../bind/scope.ts';
-import { pointsOf, toConstant, type ValueSet } from '../algebra/value-set.ts';
+import { pointsOf, toExactConstant, type ValueSet } from '../algebra/value-set.ts';
 import {
   and,
   call,
@@ -47,6 +47,7 @@ import {
 import { inDays } from '../lower/timestamps.ts';
 import { labelText, PrivateSums } from './private-sums.ts';
 import { plansWith } from '../version.ts';
+import { meetsFault } from '../known-faults.ts';
 
 const SPREADS: Readonly<Record<string, Statistic>> = {
   stddev: { kind: 'deviation', sample: true },
@@ -193,7 +194,7 @@ export class Measures {
       const of = { fn: 'countDistinct', value: value.expression, ...filterField(filter) } as const;
       return measure(this.#sums.add(of, { label, unit: undefined, scale: 'count', maxNorm: Infinity }));
     }
-    const ofValues = value && this.#distinctValues(value, filter, label);
+    const ofValues = value && this.#distinctValues(value, filter, label, functionCall);
     if (ofValues) return ofValues;
     const message = msg`Across people, a distinct count takes ${SUBJECT}, a key, or up to ${MAX_LIST_LENGTH} values that the catalogue or WHERE lists, because rare values stay hidden. Write count(DISTINCT (${SUBJECT}, x)) to count each value once for each person, or GROUP BY x to see the common ones.`;
     throw new Refusal('SqlMixesPeople', message, functionCall);
@@ -223,10 +224,10 @@ export class Measures {
    * Counts distinct listed values. Each possible value gets a bin. Only its presence matters, so
    * the bound is 1.
    */
-  #distinctValues({ expression, source }: Value, filter: Expression, label: string): Measure | undefined {
+  #distinctValues({ expression, source }: Value, filter: Expression, label: string, at: FuncCall): Measure | undefined {
     const set = this.#sums.valuesWhere({ expression }, filter);
     const { type } = set;
-    const values = pointsOf(set)?.map((point) => toConstant(type, point));
+    const values = pointsOf(set)?.map((point) => toExactConstant(type, point, at));
     if (!values?.length || type === 'key' || source?.groupable === false) return undefined;
     // A histogram has a limited number of edges, so a long list takes several.
     const parts = [...Map.groupBy(values, (_, i) => Math.floor(i / MAX_EDGES)).values()];
@@ -263,8 +264,10 @@ export class Measures {
         'Give a fraction above 0 and below 1, or ARRAY[0.25, 0.75], as in percentile_cont(0.5) WITHIN GROUP (ORDER BY x).',
         functionCall,
       );
+    const operator = lastName(order.useOp);
+    if (operator === '>') meetsFault('ignoredClauses');
     return this.#quantile(functionCall, order.node, {
-      fraction: order.sortby_dir === 'SORTBY_DESC' ? 1 - fraction : fraction,
+      fraction: order.sortby_dir === 'SORTBY_DESC' || operator === '>' ? 1 - fraction : fraction,
     });
   }
 
