@@ -19,6 +19,11 @@ const KINDS = new Map([['configmaps', 'ConfigMap'], ...definitions.map(({ plural
 
 const isTask = (object: Snapshot['objects'][number]): object is Task => object.kind === 'Task';
 
+const snapshotIn = (folder: string): Snapshot =>
+  JSON.parse(zstdDecompressSync(readFileSync(join(folder, 'cluster.json.zst'))).toString()) as Snapshot;
+
+export const releasedTasks = (folder: string): Task[] => snapshotIn(folder).objects.filter(isTask);
+
 const replyToRead = (objects: Snapshot['objects'], { pathname, searchParams }: URL): FakeApiResponse => {
   const [plural = '', name = ''] = pathname.split('/').slice(-2);
   const ofKind = (word: string) => objects.filter(({ kind }) => kind === KINDS.get(word));
@@ -40,8 +45,7 @@ export interface ReleasedCluster {
 
 /** Serves `cluster.json.zst` of a release's folder until the test ends, without the Tasks whose names are `deleted`. */
 export const releasedCluster = async (folder: string, deleted?: RegExp): Promise<ReleasedCluster> => {
-  const json = zstdDecompressSync(readFileSync(join(folder, 'cluster.json.zst'))).toString();
-  const snapshot = JSON.parse(json) as Snapshot;
+  const snapshot = snapshotIn(folder);
   const objects = snapshot.objects.filter((object) => !(isTask(object) && deleted?.test(object.metadata.name)));
   const now = new Date(snapshot.time);
   const created: Task[] = [];

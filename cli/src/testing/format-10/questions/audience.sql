@@ -1,0 +1,1 @@
+SELECT DISTINCT subject FROM retail.purchase WHERE product_group = 'tea'
