@@ -4,6 +4,7 @@ import { parseWithSchema, ScsError } from '@scs/client/core';
 import { canonicalSpec, questionId } from '@scs/client/submit';
 import type { Task } from '@scs/protocol/resources';
 import { isRecord } from '../kube/errors.ts';
+import { formerlyHashed } from './legacy/former-ids.ts';
 
 /** The client checks the spec when it plans it. */
 export type AppliedTask = Omit<Task, 'spec'> & { readonly spec: Readonly<Record<string, unknown>> };
@@ -29,21 +30,13 @@ const withoutTiming = ({ spec }: AppliedTask): AppliedTask['spec'] => ({
 export const idOf = (task: AppliedTask): string =>
   hashOf(task, { ...canonicalSpec(withoutTiming(task)), sql: textOf(task.spec['sql'])?.trim(), maxFee: undefined });
 
-/**
- * Returns a test for the records of the Task's question. Release 9 hashed `maxFee` and the SQL's outer white space, and
- * release 8 a spec that may lack the default quorum. Such a record may be edited before it has its `meaning`, so the
- * usual spellings are tried.
- */
+/** Returns a test for the records of the Task's question. */
 export const recognizerOf = (task: AppliedTask): ((record: Identity) => boolean) => {
   const id = idOf(task);
-  const spec = withoutTiming(task);
-  const sql = textOf(task.spec['sql']);
-  const spellings = sql === undefined ? [sql] : [sql, sql.trim(), `${sql.trim()}\n`];
-  const wasSpeltOtherwise = (record: Identity): boolean =>
-    spellings.some((text) => hashOf(task, { ...canonicalSpec(spec), sql: text, maxFee: record.maxFee }) === record.id);
+  const hasFormerId = (record: Identity): boolean =>
+    formerlyHashed(withoutTiming(task), record.maxFee).some((spec) => hashOf(task, spec) === record.id);
   return (record) =>
-    record.name === task.metadata.name &&
-    ((record.meaning ?? record.id) === id || hashOf(task, spec) === record.id || wasSpeltOtherwise(record));
+    record.name === task.metadata.name && ((record.meaning ?? record.id) === id || hasFormerId(record));
 };
 
 export const timingOf = ({ spec }: AppliedTask): { schedule: string | undefined; timeZone: string | undefined } => ({

@@ -41,8 +41,6 @@ export type Action =
 
 /** A pause is as long as the failures have lasted, so the pauses double from half a minute up to an hour. */
 const RETRY = { firstMs: 30_000, longestMs: 3_600_000 };
-/** Release 9 gave up after so many retries. */
-const RELEASED_RETRIES = 10;
 
 const save = (record: QuestionRecord, before: QuestionRecord | undefined): Action => ({
   type: 'saveRecord',
@@ -55,6 +53,7 @@ const newRecord = (task: AppliedTask): QuestionRecord => ({
   id: idOf(task),
   namespace: task.metadata.namespace!,
   name: task.metadata.name,
+  generation: task.metadata.generation!,
   ...costOf(task),
   steps: [],
 });
@@ -66,8 +65,7 @@ const isPaid = ({ steps }: QuestionRecord): boolean =>
 /** A user who edits a Task, or applies it again, may have removed the cause of its failure. */
 const withRetryNow = (record: QuestionRecord, task: AppliedTask): QuestionRecord => {
   const step = record.steps.at(-1);
-  // Release 8 recorded no budget, and told its users that a rejection is final unless they edit.
-  if (!step?.failure || (!step.budget && record.taskUid !== task.metadata.uid)) return record;
+  if (!step?.failure || (step.failure.needsEdit && record.taskUid !== task.metadata.uid)) return record;
   return withStep(
     { ...record, failingSinceMs: undefined },
     { ...step, failure: { ...step.failure, mayPass: true, atMs: 0 } },
@@ -82,14 +80,14 @@ export const decideRecord = ({ task, record, refusal, failed }: Observed, nowMs:
   const isRecorded = record && isRecordOf(task, record);
   const id = idOf(task);
   const meaning = record?.id === id ? undefined : record && id;
-  const identity = { taskUid: task.metadata.uid, generation: task.metadata.generation, meaning };
+  const identity = { taskUid: task.metadata.uid, generation: task.metadata.generation!, meaning };
   if (!refusal && (!isRecorded || record.isAuthorUnknown)) {
     const asked = withTiming(record ? withRetryNow(record, task) : newRecord(task), timingOf(task), nowMs);
     return save({ ...asked, ...identity, isAuthorUnknown: undefined }, record);
   }
   // A Task from a backup may be older than the restored policy. It gets an answer that is paid for.
   if (record && !isRecorded && isPaid(record)) return save({ ...record, ...identity, isAuthorUnknown: true }, record);
-  // Release 9 wrote no meaning, which an edit would leave no way to compute.
+  // After an edit, nothing could tell any more which question a former id stands for.
   if (isRecorded && record.meaning !== meaning) return save({ ...record, meaning }, record);
   const news = failed.find(({ newFailure }) => newFailure);
   return news && save(withStep(news.record, { ...news.step, failure: news.newFailure }), news.record);
@@ -148,16 +146,9 @@ const afterAnswer = ({ task, last, secret, secretError }: Run): Progress => {
   return answered(task, last);
 };
 
-/** A Task that stalled under an earlier release waits for its next period or an edit. */
-const isTriedAgain = ({ record, last }: Run, { isFree, isPassing, mayPass, atMs }: Failure): boolean => {
-  const isRenewed = mayPass === true && atMs === 0;
-  if (!isFree || (!last.step.budget && !isRenewed)) return false;
-  return mayPass ?? (isPassing && (record.retries ?? 0) < RELEASED_RETRIES);
-};
-
 const afterFailure = (run: Run, failure: Failure): Action | Progress => {
   const { record, last, nowMs } = run;
-  if (!isTriedAgain(run, failure)) return progressOfFailure(last, failure);
+  if (!failure.isFree || !failure.mayPass) return progressOfFailure(last, failure);
   const failingMs = failure.atMs - (record.failingSinceMs ?? failure.atMs);
   const retryAtMs = failure.atMs + Math.min(RETRY.longestMs, RETRY.firstMs + Math.max(0, failingMs));
   const isPausing = failure.atMs <= nowMs && nowMs < retryAtMs;

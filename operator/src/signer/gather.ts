@@ -42,7 +42,7 @@ export interface Observed extends Dependents {
   readonly failed: readonly Sighting[];
 }
 
-export const isRecordOf = ({ metadata }: AppliedTask, { taskUid, generation = 1 }: QuestionRecord): boolean =>
+export const isRecordOf = ({ metadata }: AppliedTask, { taskUid, generation }: QuestionRecord): boolean =>
   taskUid === metadata.uid && generation === metadata.generation;
 
 export const seemsFailed = ({ step, signed, newFailure }: Sighting): boolean =>
@@ -90,7 +90,7 @@ const findGood = async (
 const answeredAtMs = (record: QuestionRecord): number =>
   allSteps(record).findLast(({ answer, failure }) => answer && !failure)?.signedAtMs ?? 0;
 
-/** Release 9 may have left several records with one meaning. The Task keeps its own, or takes the latest answer. */
+/** Records with former ids may share a meaning. The Task keeps its own, or takes the latest answer. */
 export const recordAmong = (task: AppliedTask, records: readonly QuestionRecord[]): QuestionRecord | undefined => {
   const alike = records.filter(recognizerOf(task));
   return (
@@ -102,7 +102,7 @@ export const gather = async (context: SignerContext, task: AppliedTask): Promise
   const all = await context.records.all();
   const records = all
     .filter(({ taskUid }) => taskUid === task.metadata.uid)
-    .toSorted((a, b) => (b.generation ?? 1) - (a.generation ?? 1));
+    .toSorted((a, b) => b.generation - a.generation);
   const record = recordAmong(task, [...records, ...all]);
   const present = record && isRecordOf(task, record) ? record : undefined;
   const refusal = present && !present.isAuthorUnknown ? undefined : await authorRefusal(context, task);

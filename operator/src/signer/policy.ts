@@ -78,7 +78,7 @@ export const probePolicy = ({ cluster, config }: Installation): Promise<void> =>
   return expectDenial(config, 'creating', cluster.create(probe, { dryRun: true }));
 };
 
-/** The policy of release 8 passes the other probe, and lets unlisted users edit. */
+/** A policy can pass the other probe, and still let unlisted users edit. */
 const probeEdit = ({ cluster, config }: Installation, task: AppliedTask): Promise<void> => {
   const spec = { ...task.spec, deadlineSeconds: task.spec['deadlineSeconds'] === 600 ? 601 : 600 };
   return expectDenial(config, 'editing', cluster.replace({ ...task, spec }, { dryRun: true }));

@@ -11,11 +11,20 @@ const STEP = {
   answers: true,
   signature: 'cd',
   signedAtMs: 7,
+  microRho: 125_000,
   chargedBefore: '1',
   warnings: [{ code: 'incomplete-result', severity: 'warning', text: 'Two of three.' }],
   unsent: '{}',
 };
-const RECORD: QuestionRecord = { version: 1, id: 'ab', namespace: 'roastery', name: 'buyers', ...COST, steps: [STEP] };
+const RECORD: QuestionRecord = {
+  version: 1,
+  generation: 1,
+  id: 'ab',
+  namespace: 'roastery',
+  name: 'buyers',
+  ...COST,
+  steps: [STEP],
+};
 const SECRET: Secret = {
   apiVersion: 'v1',
   kind: 'Secret',
@@ -51,4 +60,28 @@ test.each([undefined, { ...RECORD, steps: [] }])('a write from outdated record %
   const records = new Records(new MemoryCluster([SECRET]), 'signer');
   await expect(records.save({ ...RECORD, steps: [] }, before)).rejects.toMatchObject({ code: 'Conflict' });
   expect(await records.all()).toEqual([RECORD]);
+});
+
+const BUDGET = { usage: 'analytics', whole: 1_000_000, left: 1_000_000, leastCharge: 1, renewsAtMs: 9 };
+const OUTAGE = { reason: 'QuorumUnreachable', message: '', isFree: true, isPassing: true, atMs: 8 };
+const read = async (stored: object): Promise<QuestionRecord> => {
+  const secret = { ...SECRET, data: { 'question.json': btoa(JSON.stringify(stored)) } };
+  return (await new Records(new MemoryCluster([secret]), 'signer').all())[0]!;
+};
+
+test("release 8's record gets its generation, and each step the charge of its epsilon", async () => {
+  const steps = [{ ...STEP, microRho: undefined }];
+  expect(await read({ ...RECORD, generation: undefined, steps })).toEqual(RECORD);
+});
+
+test.each([
+  ['release 9, with a retry left', { budget: BUDGET, failure: OUTAGE }, 9, { mayPass: true }],
+  ['release 9, after its last retry', { budget: BUDGET, failure: OUTAGE }, 10, { mayPass: false }],
+  ['release 10', { budget: BUDGET, failure: { ...OUTAGE, mayPass: true } }, 10, { mayPass: true }],
+  ["release 8's step", { failure: { ...OUTAGE, mayPass: true } }, 0, { mayPass: false, needsEdit: true }],
+  ["release 8's step, after an edit", { failure: { ...OUTAGE, mayPass: true, atMs: 0 } }, 0, { needsEdit: true }],
+])('a failure of %s says whether it is tried again, also once it is saved', async (_, step, retries, rule) => {
+  const upgraded = await read({ ...RECORD, retries, steps: [{ ...STEP, ...step }] });
+  expect(upgraded.steps[0]!.failure).toEqual({ ...step.failure, ...rule });
+  expect(await read(upgraded)).toEqual(upgraded);
 });

@@ -3,7 +3,7 @@
  * Secrets, and a record has no owner, so it outlives its Task and the chart's release.
  *
  * A question is the meaning of an unsigned Task's spec. The signer records each Task that it signs for a
- * question before it sends that Task. Fields that release 8 did not write are optional.
+ * question before it sends that Task.
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
@@ -16,6 +16,7 @@ import { ApiError } from '../kube/errors.ts';
 import * as kinds from '../kube/kinds.ts';
 import type { Secret } from '../kube/objects.ts';
 import { Cost, WrittenCost } from './applied-task.ts';
+import { upgradeRecord } from './legacy/upgrade-record.ts';
 
 /** A step whose fate is unknown is never signed again, so its signature must outlast an outage. */
 export const VALID_SECONDS = 86_400;
@@ -46,8 +47,8 @@ export type Budget = z.infer<typeof Budget>;
 const Spending = Cost.extend({
   signedAtMs: z.int(),
   /** The plan's charge. */
-  microRho: z.number().optional(),
-  /** The budget before that charge. */
+  microRho: z.number(),
+  /** The budget before that charge, if it is known. */
   budget: Budget.optional(),
   isScheduled: z.boolean().optional(),
 });
@@ -61,8 +62,10 @@ const Failure = z.object({
   isFree: z.boolean(),
   /** Whether its cause passes without a person. */
   isPassing: z.boolean(),
-  /** Whether another try may ever succeed. Release 9 recorded none. */
-  mayPass: z.boolean().optional(),
+  /** Whether another try may ever succeed. */
+  mayPass: z.boolean(),
+  /** Only an edit tries it again, and applying the Task again does not. */
+  needsEdit: z.boolean().optional(),
   /** The step's certified charge, in SYM. */
   charged: z.string().optional(),
   /** The time at which the signer learned of it. */
@@ -121,14 +124,14 @@ export type Step = z.infer<typeof Step>;
 const QuestionRecord = WrittenCost.extend({
   version: z.literal(1),
   id: z.string(),
-  /** The id that the question has today, if an earlier release gave it another. */
+  /** The id that the question has today, if `id` is a former one. */
   meaning: z.string().optional(),
   namespace: z.string(),
   name: z.string(),
   /** The applied Task. This is absent once that Task is deleted. */
   taskUid: z.string().optional(),
   /** The Task's last generation with this spec, and its schedule. */
-  generation: z.int().optional(),
+  generation: z.int(),
   schedule: z.string().optional(),
   timeZone: z.string().optional(),
   /** The last change of those two, and the first run after it. */
@@ -141,10 +144,8 @@ const QuestionRecord = WrittenCost.extend({
   maxMicroRho: z.number().optional(),
   /** The time of the first free failure since the last run that had none. */
   failingSinceMs: z.number().optional(),
-  /** The failed steps of this run that name a lost Vault in `only`. Release 9 kept all that it tried again. */
+  /** The failed steps of this run that name a lost Vault in `only`. */
   retried: z.array(Step).optional(),
-  /** Only release 9 counted its retries. */
-  retries: z.int().optional(),
   /** Grows with each run and each retry, and keeps the names of their Tasks apart. */
   attempt: z.int().optional(),
   /** The steps of earlier runs and tries until they are pruned, and their cost while a limit counts it. */
@@ -158,10 +159,11 @@ interface Stored {
   readonly resourceVersion: string;
 }
 
+const StoredRecord = z.preprocess(upgradeRecord, QuestionRecord);
 const FILE = 'question.json';
 
 const storedIn = ({ metadata, data }: Secret): Stored => {
-  const question = parseJsonAs(QuestionRecord, Buffer.from(data?.[FILE] ?? '', 'base64').toString());
+  const question = parseJsonAs(StoredRecord, Buffer.from(data?.[FILE] ?? '', 'base64').toString());
   if (!question)
     throw new ScsError(
       'RecordUnreadable',

@@ -55,7 +55,7 @@ export const answerSecret = (
     annotations: {
       ...old?.metadata.annotations,
       [`${GROUP}/asked-at`]: rfc3339(step.signedAtMs),
-      [`${GROUP}/generation`]: String(record.generation ?? 1),
+      [`${GROUP}/generation`]: String(record.generation),
       [SIGNED_TASK]: step.name,
     },
     // Some clusters allow blocking only to those who may change the Task's finalizers.

@@ -13,6 +13,7 @@ import { anAppliedTask } from './testing/test-signer.ts';
 const TASK: AppliedTask = { ...anAppliedTask(), metadata: { name: 'buyers', generation: 1 } };
 const STEP: Step = {
   name: 'buyers-1',
+  microRho: 125_000,
   maxFee: '8',
   epsilon: '0.4',
   answers: true,
@@ -81,7 +82,15 @@ test.each([
   [false, { quoted: '3', charged: '2' }, { charged: '3.5' }],
 ])('the fee is that of all steps, and only the last has a quote: %s, %j', (answers, ofStep, total) => {
   const step = { ...STEP, answers };
-  const record: QuestionRecord = { version: 1, id: 'ab', namespace: '', name: '', maxFee: '10', steps: [step] };
+  const record: QuestionRecord = {
+    version: 1,
+    generation: 1,
+    id: 'ab',
+    namespace: '',
+    name: '',
+    maxFee: '10',
+    steps: [step],
+  };
   const last = { record, step, signed: aSignedTask(step.name, { fee: { maximum: '8', locked: '7', ...ofStep } }) };
   const nothing = { refusal: undefined, good: undefined, secret: undefined, failed: [] };
   expect(accountOf({ task: TASK, record, records: [record], last, ...nothing }, 0).fee).toEqual({

@@ -82,7 +82,6 @@ const superseding = (record: QuestionRecord, steps: readonly Step[]): QuestionRe
     ...record,
     attempt: nextAttempt(record),
     failingSinceMs,
-    retries: undefined,
     retried: undefined,
     superseded,
   };

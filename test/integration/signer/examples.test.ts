@@ -93,6 +93,7 @@ const firstSigned = async (yaml: string, catalogue = 'demo'): Promise<TaskSpec> 
   const { name } = task.metadata;
   const { unsent } = await nextStep(group, task, {
     version: 1,
+    generation: 1,
     id: idOf(task),
     namespace: 'roastery',
     name,

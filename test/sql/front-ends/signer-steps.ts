@@ -29,7 +29,15 @@ export const signerSteps = async (group: Pick<SettlingGroup, 'files'>, spec: obj
   const signer = await signerIn(group);
   const steps: Step[] = [];
   for (;;) {
-    const step = await nextStep(signer, applied, { version: 1, id, name, namespace, ...costOf(applied), steps });
+    const step = await nextStep(signer, applied, {
+      version: 1,
+      generation: 1,
+      id,
+      name,
+      namespace,
+      ...costOf(applied),
+      steps,
+    });
     steps.push(step);
     if (step.answers) return steps;
     await send(signer, step, step.unsent!);

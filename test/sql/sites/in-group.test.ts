@@ -152,9 +152,9 @@ test('under a lower quorum, the signer does without a Vault whose step has faile
   const steps: Step[] = [];
   const retried: Step[] = [];
   while (!steps.at(-1)?.answers) {
-    const record = { version: 1 as const, id: 'a'.repeat(20), ...applied.metadata, steps, retried };
+    const record = { version: 1 as const, generation: 1, id: 'a'.repeat(20), ...applied.metadata, steps, retried };
     const step = await nextStep(signer, applied, { ...record, attempt: retried.length + 1 });
-    const failure = { reason: 'QuorumUnreachable', message: '', isFree: true, isPassing: true, atMs: 0 };
+    const failure = { reason: 'QuorumUnreachable', message: '', isFree: true, isPassing: true, mayPass: true, atMs: 0 };
     if (step.only?.[0] === vaultNames[1]) retried.push({ ...step, failure });
     else steps.push(step);
     if (steps.at(-1) === step) await send(signer, step, step.unsent!);

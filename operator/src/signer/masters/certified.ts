@@ -100,7 +100,7 @@ const failureIn = async (
   const charged = formatSym(record.charge ?? 0n);
   if (!first) return { ...failure, ...causeOf(record), charged, isFree: hadFreshNonce(record) && spentNothing(record) };
   if (later.length > 0 || first.sealedResult || record.training?.interrupted)
-    return { ...failure, isFree: false, isPassing: false };
+    return { ...failure, isFree: false, isPassing: false, mayPass: false };
   // A training spends only through its rounds.
   const round = await readRound(first.name);
   if (round?.uid !== first.uid || !round.rejection) return undefined;

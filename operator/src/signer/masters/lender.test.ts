@@ -48,7 +48,10 @@ test('a count takes its size from the last run, and is asked again though its te
 
 test.each<[string, Partial<Step>]>([
   ['is gone', { name: 'deleted' }],
-  ['was overturned', { failure: { reason: 'Challenged', message: '', isFree: false, isPassing: false, atMs: 0 } }],
+  [
+    'was overturned',
+    { failure: { reason: 'Challenged', message: '', isFree: false, isPassing: false, mayPass: false, atMs: 0 } },
+  ],
 ])('a run finds its own bounds if the last answer %s', async (_, change) => {
   const { sign, last } = await afterFirstRun(WEEKLY_SUM);
   const step = await sign({ attempt: 2, superseded: [{ ...last, ...change }] });

@@ -84,7 +84,7 @@ const verifiedAnswer = async (group: GroupClient, step: Step): Promise<VerifiedA
     // The last Task's counts of Vaults are not those of the answer.
     signed: { ...proof.task, status: { ...proof.task.status, vaults: undefined } },
     coverage: coverageFrom(answered, missing, unsupplied),
-    microRho: step.microRho ?? verified.microRho,
+    microRho: step.microRho,
   };
 };
 

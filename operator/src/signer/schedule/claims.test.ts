@@ -39,7 +39,7 @@ test('a run that gives way to the next claims no rest', () => {
   expect(claim).toMatchObject({ owedSinceMs: day(1), paid: 0, afterMs: day(1) });
 });
 
-const spec = (id: string, generation: number | undefined, more: Partial<QuestionRecord> = {}): QuestionRecord =>
+const spec = (id: string, generation: number, more: Partial<QuestionRecord> = {}): QuestionRecord =>
   aRecord(id, { taskUid: 'task', generation, ...more });
 const RAN = { steps: [aStep()] };
 
@@ -49,8 +49,8 @@ test.each<[string, QuestionRecord[], string[]]>([
   ['no Task of another namespace', [aRecord('a', { namespace: 'other' })], []],
   ['no Task of an unknown author', [aRecord('a', { isAuthorUnknown: true })], []],
   ['no Task without a schedule', [spec('old', 1, RAN), spec('new', 2, { schedule: undefined })], []],
-  ['the newest spec', [spec('new', 3), spec('old', 2), spec('first', undefined)], ['new']],
-  ['the last spec that ran', [spec('ran', 2, RAN), spec('slip', 3), spec('first', undefined, RAN)], ['ran']],
+  ['the newest spec', [spec('new', 3), spec('old', 2), spec('first', 1)], ['new']],
+  ['the last spec that ran', [spec('ran', 2, RAN), spec('slip', 3), spec('first', 1, RAN)], ['ran']],
   ['the quoted spec', [spec('old', 1, RAN), spec('quoted', 2)], ['quoted']],
   ['a spec that adds the schedule', [spec('old', 1, { ...RAN, schedule: undefined }), spec('new', 2)], ['new']],
 ])('%s claims a share', (_, records, ids) => {

@@ -60,7 +60,7 @@ const claimantAmong = (specs: readonly QuestionRecord[], quoted: QuestionRecord)
 export const claimsOf = (records: readonly QuestionRecord[], quoted: QuestionRecord, nowMs: number): Claim[] => {
   const applied = records.filter(({ taskUid, namespace }) => taskUid !== undefined && namespace === quoted.namespace);
   const byTask = Map.groupBy(
-    applied.toSorted((a, b) => (a.generation ?? 1) - (b.generation ?? 1)),
+    applied.toSorted((a, b) => a.generation - b.generation),
     ({ taskUid }) => taskUid,
   );
   return [...byTask.values()].flatMap((oldestFirst) => {

@@ -13,7 +13,7 @@ import type { Secret } from '../../kube/objects.ts';
 const Demand = z.object({
   /** The charge of a run that no share limits. */
   microRho: z.number(),
-  /** A budget that the manifest names is never lowered. This is unknown for a run that release 9 signed. */
+  /** A budget that the manifest names is never lowered. This is unknown for a demand that is taken from a recorded run. */
   isNamed: z.boolean().optional(),
   /** The submitter's whole budget for the question's tables. */
   whole: z.number(),

@@ -43,7 +43,7 @@ interface Bid {
   readonly wanted: number;
 }
 
-/** Release 9 stored no demand. A run whose default it had lowered would have taken more. */
+/** Stands in for a demand that no pool has. A run whose default was lowered would have taken more. */
 const demandOfRun = (record: QuestionRecord, usage: string): Demand | undefined => {
   const { budget, isScheduled, microRho = 0 } = spendingOfRun(record) ?? {};
   if (!isScheduled || budget?.usage !== usage) return undefined;

@@ -53,7 +53,15 @@ test.each([
   [undefined, '01-01T06:00', '01-07T06:01', '0 6 * * 1', '01-14T06:00'],
 ])('"%s", run at %s and changed at %s to "%s", runs next at %s', (schedule, signed, changed, edited, next) => {
   const step = { signedAtMs: at(signed) } as Step;
-  const record: QuestionRecord = { version: 1, id: '', namespace: '', name: '', schedule, steps: [step] };
+  const record: QuestionRecord = {
+    version: 1,
+    generation: 1,
+    id: '',
+    namespace: '',
+    name: '',
+    schedule,
+    steps: [step],
+  };
   const moved = withTiming(record, { schedule: edited }, at(changed));
   expect([0, 30 * DAY_MS].map((ms) => nextRunOf(moved, at(changed) + ms))).toEqual([at(next), at(next)]);
 });
@@ -104,7 +112,7 @@ test('only a schedule that names no time is a problem', () => {
 
 const daily = (signed: string | undefined, more: Partial<QuestionRecord> = {}): QuestionRecord => {
   const steps = signed ? [at(signed), at(signed) + DAY_MS].map((signedAtMs) => ({ signedAtMs }) as Step) : [];
-  return { version: 1, id: '', namespace: '', name: '', schedule: '0 6 * * *', steps, ...more };
+  return { version: 1, generation: 1, id: '', namespace: '', name: '', schedule: '0 6 * * *', steps, ...more };
 };
 
 test.each([

@@ -17,9 +17,8 @@ import { VALID_SECONDS, type Budget, type QuestionRecord, type Spending, type St
 export const microRhoAt = (epsilon: string): number => Number(rhoOfEpsilon(parseEpsilon(epsilon)));
 export const epsilonAt = (microRho: number): string => formatEpsilon(epsilonFor(asRho(microRho)));
 
-/** A step of release 8 has only its epsilon. */
-export const microRhoOf = (charges: readonly Pick<Step, 'microRho' | 'epsilon'>[]): number =>
-  charges.reduce((sum, { microRho, epsilon }) => sum + (microRho ?? microRhoAt(epsilon)), 0);
+export const microRhoOf = (charges: readonly Pick<Step, 'microRho'>[]): number =>
+  charges.reduce((sum, { microRho }) => sum + microRho, 0);
 
 export const feeOf = (costs: readonly Pick<Step, 'maxFee'>[]): bigint =>
   costs.reduce((sum, { maxFee }) => sum + parseSym(maxFee), 0n);

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { parseEpsilon, parseSym } from '@scs/protocol/core';
 import type { Spending } from '../records.ts';
-import { fitsWithin, limitRefusal } from './limits.ts';
+import { microRhoAt } from './ledger.ts';
+import { fitsWithin, limitRefusal, type Charge } from './limits.ts';
 
 const limits = {
   feePerTask: parseSym('10'),
@@ -11,8 +12,9 @@ const limits = {
   scheduledPercent: 50,
 };
 const NOW = Date.parse('2030-01-02T12:00:00Z');
+const run = (maxFee: string, epsilon: string): Charge => ({ maxFee, epsilon, microRho: microRhoAt(epsilon) });
 const signed = (maxFee: string, epsilon: string, ...hoursAgo: number[]): Spending[] =>
-  hoursAgo.map((hours) => ({ maxFee, epsilon, signedAtMs: NOW - hours * 3_600_000 }));
+  hoursAgo.map((hours) => ({ ...run(maxFee, epsilon), signedAtMs: NOW - hours * 3_600_000 }));
 
 test.each([
   ['10', '1', [], undefined],
@@ -24,17 +26,17 @@ test.each([
   ['0', '1', signed('0', '1', 1, 2, 3), undefined],
   ['0', '0.01', signed('0', '1', 1, 2, 3, 4), 'DailyLimitReached'],
 ])('case %#: a fee of %s and an epsilon of %s', (maxFee, epsilon, others, code) => {
-  expect(limitRefusal({ maxFee, epsilon }, others, limits, NOW)?.code).toBe(code);
+  expect(limitRefusal(run(maxFee, epsilon), others, limits, NOW)?.code).toBe(code);
 });
 
 test('a Task that waits is told when enough of the limit is free', () => {
-  const refusal = limitRefusal({ maxFee: '10', epsilon: '1' }, signed('6', '0.1', 1, 20, 5, 23), limits, NOW);
+  const refusal = limitRefusal(run('10', '1'), signed('6', '0.1', 1, 20, 5, 23), limits, NOW);
   expect(refusal?.message).toMatch(/limits.feePerDay.* until 2030-01-02T16:00:00Z/);
 });
 
 test('a Task that would fit into no day does not wait', () => {
   const tight = { ...limits, feePerDay: parseSym('5') };
-  expect(limitRefusal({ maxFee: '6', epsilon: '1' }, [], tight, NOW)?.code).toBe('SignerLimitExceeded');
+  expect(limitRefusal(run('6', '1'), [], tight, NOW)?.code).toBe('SignerLimitExceeded');
 });
 
 test.each([
@@ -49,7 +51,7 @@ test.each([
     "spec.privacy.epsilon comes to 2, and the signer's limit is 1. Ask for less, or raise limits.epsilonPerTask",
   ],
 ])('the refusal of a fee of %s at epsilon %s names the field and the limit', (maxFee, epsilon, words) => {
-  expect(limitRefusal({ maxFee, epsilon }, [], limits, NOW)?.message).toContain(words);
+  expect(limitRefusal(run(maxFee, epsilon), [], limits, NOW)?.message).toContain(words);
 });
 
 test.each([

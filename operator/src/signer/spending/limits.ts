@@ -56,7 +56,7 @@ const feeRule = (name: keyof Limits, limit: Sym, run: Charge): LimitRule => ({
 });
 
 /** The policy's least charge can exceed what the epsilon costs. */
-const countedMicroRho = ({ epsilon, microRho = 0 }: Charge): number => Math.max(microRho, microRhoAt(epsilon));
+const countedMicroRho = ({ epsilon, microRho }: Charge): number => Math.max(microRho, microRhoAt(epsilon));
 
 const epsilonRule = (name: keyof Limits, limit: MicroEpsilon, run: Charge): LimitRule => ({
   name,
@@ -82,7 +82,7 @@ export const limitRefusal = (
 ): ScsError | undefined => {
   const perTask = [
     feeRule('feePerTask', feePerTask, run),
-    epsilonRule('epsilonPerTask', epsilonPerTask, { ...run, microRho: undefined }),
+    epsilonRule('epsilonPerTask', epsilonPerTask, { ...run, microRho: 0 }),
   ];
   const perDay = [feeRule('feePerDay', feePerDay, run)];
   if (epsilonPerDay !== undefined) perDay.push(epsilonRule('epsilonPerDay', epsilonPerDay, run));
@@ -113,7 +113,7 @@ export const quarterRefusal = (
 ): ScsError | undefined => {
   if (epsilonPerDay !== undefined || !budget?.whole) return undefined;
   const { usage, whole } = budget;
-  // Release 8 recorded no usage, so its runs count for each.
+  // A run whose budget is unknown counts for each usage.
   const recent = others.filter((other) => isOfLastDay(other, nowMs) && (other.budget?.usage ?? usage) === usage);
   const isBelowQuarter = (spendings: readonly Spending[]): boolean => 4 * microRhoOf(spendings) < whole;
   if (isBelowQuarter(recent)) return undefined;

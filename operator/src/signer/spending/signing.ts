@@ -59,7 +59,7 @@ const leastOfRest = (
   most: number,
 ): number => {
   const begun = spendingOfRun(record);
-  if (begun) return Math.max(budget.leastCharge, begun.microRho! - microRhoOf(record.steps));
+  if (begun) return Math.max(budget.leastCharge, begun.microRho - microRhoOf(record.steps));
   if (namesBudget(task)) return microRho;
   const lowered = Math.max(budget.leastCharge, Math.min(microRho, most));
   if (record.schedule === undefined) return lowered;
@@ -118,7 +118,7 @@ const signInTurn = async (
     (hasBegun || isScheduled ? undefined : quarterRefusal(run, others, config.limits, clock.now()));
 
   const version = `${id} ${record.taskUid} ${record.generation}`;
-  const knownRefusal = dailyRefusal(waiting.get(version) ?? { maxFee, epsilon });
+  const knownRefusal = dailyRefusal(waiting.get(version) ?? { maxFee, epsilon, microRho: 0 });
   if (knownRefusal) throw knownRefusal;
   waiting.delete(version);
   await probePolicy(context);

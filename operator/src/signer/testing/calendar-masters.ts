@@ -71,10 +71,10 @@ export class CalendarMasters extends FakeMasters {
   }
 
   override async send(step: Step): Promise<string | undefined> {
-    const cause = this.outage ?? (step.microRho! > this.budget().left ? 'budget' : undefined);
+    const cause = this.outage ?? (step.microRho > this.budget().left ? 'budget' : undefined);
     const uid = await super.send(step);
     if (cause) this.fail(FAILURES[cause], step.name);
-    else this.spend(step.microRho!);
+    else this.spend(step.microRho);
     if (cause === 'vault') this.obstacle = new Delay('Retrying', 'birch is away.');
     if (!cause && step.answers && this.unprintable.delete(this.admitted.at(-1)!.task.metadata.name))
       this.#spoilt.add(step.name);

@@ -85,7 +85,7 @@ export class FakeMasters implements Masters {
     const renewsAtMs = Date.UTC(new Date(this.#clock.now()).getUTCFullYear() + 1);
     const spent = this.admitted
       .filter(({ step }) => step.budget!.renewsAtMs === renewsAtMs && !this.certified.get(step.name)?.isFree)
-      .reduce((sum, { step }) => sum + step.microRho!, 0);
+      .reduce((sum, { step }) => sum + step.microRho, 0);
     return {
       usage: 'analytics',
       whole: WHOLE,
@@ -164,7 +164,7 @@ export class FakeMasters implements Masters {
     if (!signed.status?.result || this.lies.has(step.name)) throw new ScsError('ResultUnverified', 'It fails.');
     const answer = { files: { 'result.csv': signed.status.state!, task: step.name }, warnings: this.warnings };
     const isFinal = await this.isFinal(step);
-    return { signed, answer, isFinal, coverage: this.coverage, microRho: step.microRho!, budget: this.budget() };
+    return { signed, answer, isFinal, coverage: this.coverage, microRho: step.microRho, budget: this.budget() };
   }
 
   async isFinal({ name }: Step): Promise<boolean> {

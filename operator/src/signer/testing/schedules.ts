@@ -43,7 +43,7 @@ export const aStep = (more: Partial<Step> = {}): Step => ({
 });
 
 export const failed = (isFree: boolean): Partial<Step> => ({
-  failure: { reason: 'Failed', message: '', isFree, isPassing: true, atMs: 0 },
+  failure: { reason: 'Failed', message: '', isFree, isPassing: true, mayPass: true, atMs: 0 },
 });
 
 export const aRecord = (id: string, more: Partial<QuestionRecord> = {}): QuestionRecord => ({
@@ -52,6 +52,7 @@ export const aRecord = (id: string, more: Partial<QuestionRecord> = {}): Questio
   namespace: 'roastery',
   name: id,
   taskUid: id,
+  generation: 1,
   schedule: DAILY,
   steps: [],
   ...more,

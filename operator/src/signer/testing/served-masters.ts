@@ -148,6 +148,7 @@ export const setUp = async (spec: object = QUERY) => {
   const task = anAppliedTask({ ...TERMS, ...spec });
   const record: QuestionRecord = {
     version: 1,
+    generation: 1,
     id: ID,
     namespace: 'roastery',
     name: 'buyers',
