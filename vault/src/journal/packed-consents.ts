@@ -17,8 +17,6 @@ const PackedConsents = z.object({
 export type PackedConsents = z.infer<typeof PackedConsents>;
 export const JournaledConsents = z.object({
   packed: z.array(PackedConsents).default([]),
-  /** Release 4 and earlier wrote a comma-separated list of `id usage granted time` instead. */
-  said: z.string().default(''),
 });
 export type ConsentRow = readonly [id: bigint, usage: string, granted: boolean, time: bigint];
 
@@ -48,11 +46,7 @@ const unpack = ({ usage, granted, ...packed }: PackedConsents): readonly Consent
   if (times.length !== ids.length * TIME_BYTES) throw new RangeError('malformed consents');
   return Array.from(ids, (id, i) => [BigInt(id), usage, granted, times.readBigInt64LE(i * TIME_BYTES)]);
 };
-const parse = (text: string): ConsentRow => {
-  const match = /^(\d{1,18}) ([a-z]{1,20}) (true|false) (\d{1,18})$/.exec(text);
-  if (!match) throw new RangeError('malformed consent');
-  return [BigInt(match[1]!), match[2]!, match[3] === 'true', BigInt(match[4]!)];
-};
+
 /** Returns an entry's rows of the table `consents`. Throws if they are malformed. */
-export const consentRowsOf = ({ packed, said }: z.infer<typeof JournaledConsents>): readonly ConsentRow[] =>
-  said === '' ? packed.flatMap(unpack) : said.split(',').map(parse);
+export const consentRowsOf = ({ packed }: z.infer<typeof JournaledConsents>): readonly ConsentRow[] =>
+  packed.flatMap(unpack);

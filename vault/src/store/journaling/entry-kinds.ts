@@ -75,7 +75,7 @@ const replayReturns = async (sql: Sql, granting: readonly bigint[]): Promise<voi
   const inSpan = `id BETWEEN ${Math.min(...granting.map(Number))} AND ${Math.max(...granting.map(Number))}`;
   if (await sql.hasRows(`${STILL_ERASED} WHERE ${inSpan}`)) await noteReturns(sql, inSpan);
 };
-const replayConsents = async (sql: Sql, { ground, digest, ...entry }: EntryOf<'consents'>): Promise<void> => {
+const replayConsents = async (sql: Sql, { ground, isCopiedBasis, ...entry }: EntryOf<'consents'>): Promise<void> => {
   const rows = consentRowsOf(entry);
   await sql.append('consents', rows);
   const grants = rows.filter(([, , granted]) => granted);
@@ -84,8 +84,7 @@ const replayConsents = async (sql: Sql, { ground, digest, ...entry }: EntryOf<'c
       sql,
       grants.map(([id]) => id),
     );
-  // Only release 9 wrote a ground without a file: the basis of a source.
-  if (digest === '') await sql.append('copied_bases', [[ground.time]]);
+  if (isCopiedBasis) await sql.append('copied_bases', [[ground.time]]);
   await sql.append(
     'grounds',
     grants.map(([id, usage]) => [id, usage, ground.basis, ground.time]),
@@ -114,18 +113,10 @@ const replayAudience = async (
   audience: NonNullable<EntryOf<'output'>['audience']>,
 ): Promise<void> => {
   const { id, attempt } = await requireReservation(sql, task);
-  let subjects: Uint32Array;
-  let bitmap: Uint8Array;
-  if ('members' in audience) {
-    // The entry lists only the members, so every bit is set.
-    subjects = unpackSubjectIds(audience.members);
-    bitmap = new Uint8Array(Math.ceil(subjects.length / 8)).fill(0xff);
-  } else {
-    subjects = (await membersAt(sql, id, attempt)).ids();
-    bitmap = fromHex(audience.selected);
-  }
+  const { among, selected } = audience;
+  const subjects = among === undefined ? (await membersAt(sql, id, attempt)).ids() : unpackSubjectIds(among);
   await recordAudience(sql, { ...audience, task });
-  await addMembers(sql, task, subjects, bitmap);
+  await addMembers(sql, task, subjects, fromHex(selected));
 };
 
 const replayEvent = async (sql: Sql, entry: EntryOf<'open' | 'output'>): Promise<void> => {
@@ -145,13 +136,12 @@ const replayReserve = async (sql: Sql, entry: EntryOf<'reserve'>): Promise<void>
   const buffer = new AppendBuffer(sql);
   const first = { attempt: 1n, ...(await attemptOf(sql, entry.opening)) };
   buffer.add('reservations', reservationRow({ ...entry, ...first, used: 0n, state: 'reserved', ended: false }));
-  buffer.add('quota_uses', quotaUseRow({ ...entry, time: Number(entry.time ?? 0n) }));
+  buffer.add('quota_uses', quotaUseRow({ ...entry, time: Number(entry.time) }));
   if (entry.study !== undefined) await recordStudyTask(sql, entry.task, entry.study);
   if (entry.event) addEvent(buffer, entry, entry.event);
-  // An entry of release 3 or earlier names no cohort, so its subjects form one of their own.
-  const domain = entry.cohort === undefined ? null : cohortDomainOf(entry);
-  const change = { joined: unpackSubjectIds(entry.subjects), gone: new Uint32Array() };
-  addStep(buffer, { cohort: entry.cohort ?? entry.id, step: entry.id, usage: entry.usage, domain }, change);
+  const domain = entry.ownMembers === undefined ? cohortDomainOf(entry) : null;
+  const change = { joined: unpackSubjectIds(entry.ownMembers ?? ''), gone: new Uint32Array() };
+  addStep(buffer, { cohort: entry.cohort, step: entry.id, usage: entry.usage, domain }, change);
   await buffer.flush();
 };
 
@@ -286,7 +276,7 @@ export const ENTRY_KINDS: { readonly [K in Kind]: EntryDeclaration<EntryOf<K>> }
       await eraseAccount(sql, entry.account, records.domains, entry.hashes);
       await revokeForErasure(sql, entry.account, entry.by);
       await recordErasedUploads(sql, entry.account, entry.uploads);
-      return recordErasure(sql, entry.account, sequence, entry.time ?? 0n);
+      return recordErasure(sql, entry.account, sequence, entry.time);
     },
   },
   'awaited-erasure': {

@@ -1,4 +1,4 @@
-/** The content of each kind of journal entry (rule B8), as this or an earlier release wrote it. */
+/** The content of each kind of journal entry (rule B8). An earlier release's entry gets this form as it is read. */
 import * as z from 'zod';
 import { Hex32 } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
@@ -27,6 +27,7 @@ import { DueReadsEntry } from '../subjects/due-reads.ts';
 import { JoinBinding } from '../tasks/join-bindings.ts';
 import { TaskEvent } from '../tasks/task-events.ts';
 import { UseEntry } from '../uses/use-table.ts';
+import { upgradeEntry } from './legacy/upgrade-entry.ts';
 
 const usage = z.enum(usages);
 const task = z.string();
@@ -35,7 +36,7 @@ const unsigned = z.bigint().min(0n);
 const accounts = z.object({ first: unsigned, hashes: z.string() });
 /** Opens an attempt's commitments. Entries of release 3 and earlier lack it. */
 const opening = z.object({ snapshot: z.string(), consentNonce: z.string(), receipt: z.string() }).optional();
-export const Entry = z.discriminatedUnion('kind', [
+const CurrentEntry = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('lost') }),
   z.object({
     kind: z.literal('records'),
@@ -57,6 +58,8 @@ export const Entry = z.discriminatedUnion('kind', [
     accounts,
     digest: z.string(),
     ground: z.object({ basis: z.string(), time: unsigned }).exactOptional(),
+    /** The ground is a source's basis, and no file's. */
+    isCopiedBasis: z.boolean(),
     more: z.literal(true).exactOptional(),
   }),
   z.object({
@@ -84,14 +87,13 @@ export const Entry = z.discriminatedUnion('kind', [
    * again.
    */
   z.object({ kind: z.literal('document'), account: unsigned, document: z.string(), added: z.boolean() }),
-  /** Older entries have no time, and no hashes of the name's normal forms. */
   z.object({
     kind: z.literal('erase'),
     account: unsigned,
-    time: unsigned.optional(),
+    time: unsigned,
+    /** The hashes of the name's normal forms, if they were noted. */
     hashes: z.array(z.string()).optional(),
-    /** Release 9 and earlier did not note it, and such an erasure counts as the stronger kind. */
-    by: z.enum(['subject', 'operator']).default('subject'),
+    by: z.enum(['subject', 'operator']),
     /** The erasure of an unknown name creates its account. */
     accounts: accounts.exactOptional(),
     keys: z.array(OwnedKey).default([]),
@@ -115,11 +117,10 @@ export const Entry = z.discriminatedUnion('kind', [
     ask: unsigned,
     firstSnapshot: z.string(),
     firstConsent: z.string(),
-    /** Entries that predate quotas have no time. */
-    time: unsigned.optional(),
-    /** Release 3 and earlier list the `subjects` instead. */
-    cohort: unsigned.optional(),
-    subjects: z.string().default(''),
+    time: unsigned,
+    cohort: unsigned,
+    /** Lists the cohort's members, if no other task shares it. */
+    ownMembers: z.string().exactOptional(),
     join: JoinTerms.exactOptional(),
     /** The number of the study's request, if the task counts towards its total. */
     study: z.int().exactOptional(),
@@ -146,12 +147,14 @@ export const Entry = z.discriminatedUnion('kind', [
     evidence: z.string(),
     event: TaskEvent.exactOptional(),
     features: z.object({ name: z.string(), expires: unsigned }).exactOptional(),
-    /** `selected` has a bit for each charged subject. Earlier versions listed only the members. */
+    /** `selected` has a bit for each of the subjects `among`, or else for each charged subject. */
     audience: z
-      .union([
-        z.object({ expires: unsigned, name: z.string().exactOptional(), selected: z.string() }),
-        z.object({ expires: unsigned, members: z.string() }),
-      ])
+      .object({
+        expires: unsigned,
+        name: z.string().exactOptional(),
+        selected: z.string(),
+        among: z.string().exactOptional(),
+      })
       .exactOptional(),
   }),
   JoinBinding.extend({ kind: z.literal('join') }),
@@ -179,5 +182,6 @@ export const Entry = z.discriminatedUnion('kind', [
   WalletsEntry.extend({ kind: z.literal('wallets') }),
   HoldEnd.extend({ kind: z.literal('hold-end') }),
 ]);
+export const Entry = z.preprocess(upgradeEntry, CurrentEntry);
 export type Entry = z.infer<typeof Entry>;
 export type EntryOf<K extends Entry['kind']> = Extract<Entry, { kind: K }>;

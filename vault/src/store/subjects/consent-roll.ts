@@ -8,6 +8,7 @@ import type { SubjectSet } from '@scs/protocol/task';
 import { type Row, type Sql } from '../database/database.ts';
 import type { JournalKind } from '../../journal/chain.ts';
 import { consentRowsOf, JournaledConsents } from '../../journal/packed-consents.ts';
+import { upgradeEntry } from '../journaling/legacy/upgrade-entry.ts';
 import { journalHead, journalWhere } from '../journaling/table.ts';
 import { consentingInPartsSql, consentingSql } from './consents.ts';
 import { readWords, SubjectBits, wordsSql } from './subject-bits.ts';
@@ -118,7 +119,7 @@ const followChanges = async (sql: Sql, usage: string, roll: ConsentRoll): Promis
   if (others.some(({ kind }) => kind !== 'consents')) return undefined;
   const imported = await journalWhere(sql, `sequence > ${roll.sequence} AND kind = 'consents'`);
   const importedIds = imported
-    .flatMap(({ entry }) => consentRowsOf(JournaledConsents.parse(decodeCanonical(entry))))
+    .flatMap(({ entry }) => consentRowsOf(JournaledConsents.parse(upgradeEntry(decodeCanonical(entry)))))
     .map(([id]) => id);
   return withChanges(sql, usage, roll, rows.filter(isDecision), importedIds);
 };

@@ -34,7 +34,7 @@ describe("B8: an import's journal entries", () => {
   const entriesOf = (last: bigint) =>
     Array.fromAsync(addedConsents(sql, 'consents', { first: 1n, last }), ({ accounts, packed }) => ({
       accounts: `${accounts.first}${accounts.hashes}`,
-      rows: consentRowsOf({ packed: [...packed], said: '' }),
+      rows: consentRowsOf({ packed: [...packed] }),
     }));
 
   test.each([
