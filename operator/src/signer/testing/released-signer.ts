@@ -15,7 +15,7 @@ import { allSteps } from '../steps.ts';
 import { replyFrom } from './served-masters.ts';
 import { DENIAL, PROBES, TestSigner } from './test-signer.ts';
 
-const FOLDERS = { 8: 'release-f44df17a', 9: 'release-a9ba7116' };
+const FOLDERS = { 8: 'release-f44df17a', 9: 'release-a9ba7116', 10: 'release-10a6ce59' };
 type Format = keyof typeof FOLDERS;
 
 const at = (format: Format, name: string): string => join(import.meta.dirname, FOLDERS[format], name);
