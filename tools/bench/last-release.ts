@@ -9,7 +9,7 @@ import { say } from '../scripts/host/progress.ts';
 import { run, tryRun } from '../scripts/host/run.ts';
 import { ROOT } from './page.ts';
 
-export const LAST_RELEASE = { name: 'release 8', commit: 'f44df17a' };
+export const LAST_RELEASE = { name: 'release 10', commit: '10a6ce59c' };
 
 const checkOut = async (): Promise<string | undefined> => {
   const { name, commit } = LAST_RELEASE;

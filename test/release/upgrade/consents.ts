@@ -55,17 +55,8 @@ export const untilAlder = (what: string, holds: (status: VaultStatus) => boolean
     return status.sources?.every(({ state }) => state === 'Current') === true && holds(status);
   });
 
-const warningIn = ({ sources }: VaultStatus): string | undefined => sources![1]!.warning;
-
-/** More patients withdraw. Alder then follows the upgrade notes on a source with a single file. */
+/** More patients withdraw. */
 export const deliverConsents = async (): Promise<void> => {
-  await untilAlder('the warning on a single file', (status) => warningIn(status) !== undefined);
   exportConsents(3000);
   assert.match(await as('alder', 'kubectl symphony vault sources hospital -n alder'), /consents\.csv/);
-  await as(
-    'alder',
-    `sed -i 's/path: consents.csv/&\\n      whole: true/' alder/example.yaml alder/vault.yaml
-    kubectl apply -f alder/vault.yaml`,
-  );
-  await untilAlder('the warning to end', (status) => warningIn(status) === undefined);
 };

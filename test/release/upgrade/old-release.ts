@@ -1,2 +1,2 @@
 /** The release that the trials upgrade. No other file of theirs names a release or a protocol version. */
-export const OLD = { name: 'release 9', commit: 'a9ba7116', version: '0.9.0', protocol: 9 };
+export const OLD = { name: 'release 10', commit: '10a6ce59c', version: '0.10.0', protocol: 10 };

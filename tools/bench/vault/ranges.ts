@@ -11,8 +11,6 @@ import type { BenchReport } from '../report.ts';
 type Release = typeof dealing & typeof reading & typeof stores;
 
 const SEGMENTS = 6;
-/** The last release takes minutes for all ranges, and as long for each. */
-const SAMPLED_RANGES = 20;
 
 const lastRelease = async (): Promise<Release | undefined> => {
   const dealer = await importReleased<typeof dealing>('vault/src/tasks/ranges/range-dealer.ts');
@@ -21,8 +19,8 @@ const lastRelease = async (): Promise<Release | undefined> => {
   return dealer && reader && store && { ...dealer, ...reader, ...store };
 };
 
-/** Returns the CPU time for all ranges, from that of the first `timed`. */
-const checkingMs = async (release: Release, ranges: number, timed: number): Promise<number> => {
+/** Returns the CPU time for all ranges. */
+const checkingMs = async (release: Release, ranges: number): Promise<number> => {
   await using cleanup = new AsyncDisposableStack();
   const { folder } = cleanup.adopt(await release.aFolder(), ({ remove }) => remove());
   let store = await release.openStore(folder);
@@ -47,14 +45,14 @@ const checkingMs = async (release: Release, ranges: number, timed: number): Prom
   const dealer = new release.RangeDealer();
 
   const began = processorMs();
-  for (let range = 0; range < timed; range++) {
+  for (let range = 0; range < ranges; range++) {
     const listed = await release.rangesOfTask(store, request);
     const dealt = await dealer.claim({ ...request, sealKey: 'lead', counted: [], waitMs: 0 }, listed!.length);
     const read = await release.readRange(store, { ...request, range });
     if (dealt.range !== range || 'code' in read) throw new Error(`range ${range} was not served`);
     if (await release.rangesOfTask(store, request)) dealer.handIn({ ...request, sum: new Uint8Array(1) });
   }
-  return ((processorMs() - began) * ranges) / timed;
+  return processorMs() - began;
 };
 
 export const checkingRanges = async (
@@ -68,8 +66,8 @@ export const checkingRanges = async (
     const now: number[] = [];
     const before: number[] = [];
     for (let run = 0; run < runs; run++) {
-      now.push(await checkingMs({ ...dealing, ...reading, ...stores }, ranges, ranges));
-      if (released) before.push(await checkingMs(released, ranges, Math.min(ranges, SAMPLED_RANGES)));
+      now.push(await checkingMs({ ...dealing, ...reading, ...stores }, ranges));
+      if (released) before.push(await checkingMs(released, ranges));
     }
     const compared = released ? [seconds(median(before)), times(median(now), median(before))] : [LEFT_OUT, LEFT_OUT];
     rows.push([ranges.toLocaleString('en'), seconds(median(now)), ...compared]);
@@ -78,7 +76,7 @@ export const checkingRanges = async (
     name: 'ranges',
     work: [
       `A real store checks the claim, the read and the sum of each range, without the network or the files' bytes. A range has ${SEGMENTS} segments. ` +
-        `CPU time, the median of ${runs} turns. The time of ${LAST_RELEASE.name} is extrapolated from its first ${SAMPLED_RANGES} ranges.`,
+        `CPU time, the median of ${runs} turns.`,
     ],
     tables: [{ head: ['ranges', 'this release', LAST_RELEASE.name, 'ratio'], rows }],
   };
