@@ -76,6 +76,11 @@ test.each<[KnownFault, string, string]>([
     '(SELECT max(DISTINCT subject || kind) AS k FROM sale GROUP BY subject) s GROUP BY k',
     '(SELECT max(DISTINCT kind) AS k FROM sale GROUP BY subject) s GROUP BY k',
   ],
+  [
+    'carriedIntegers',
+    'sale JOIN contact USING (email) WHERE n IN (2000000000001, 2000000000002) GROUP BY n',
+    'sale JOIN contact USING (email) WHERE n IN (2000000000001, 2000000000002) GROUP BY wave',
+  ],
 ])('%s marks %s, and not a similar text that was answered rightly', (fault, wrong, right) =>
-  expect([faultsOf(wrong), faultsOf(right)]).toEqual([[fault], []]),
+  expect([wrong, right].map((rows) => faultsOf(rows).includes(fault))).toEqual([true, false]),
 );

@@ -76,7 +76,7 @@ export const KNOWN_FAULTS = {
   intervalUnits: {
     lastPlanner: 8,
     wrong:
-      "An interval lost its months or its unit in a lookup, as a join's column or key, or beside the default of `lag`.",
+      "An interval lost its months or its unit in a lookup, as a subquery's column, as a join's key, or beside the default of `lag`.",
   },
   correlatedRows: {
     lastPlanner: 8,
@@ -86,11 +86,12 @@ export const KNOWN_FAULTS = {
   hiddenNames: {
     lastPlanner: 8,
     wrong:
-      "A subquery inside a correlated subquery read the outermost row's column where the middle one had the same name.",
+      "A nested subquery, or one over a lookup, read the outermost row's column where a nearer one had the same name.",
   },
   optionalSubjects: {
     lastPlanner: 8,
-    wrong: "GROUP BY the subjects of both sides of an outer join merged a person's matched and unmatched rows.",
+    wrong:
+      "GROUP BY or PARTITION BY the subjects of both sides of an outer join merged a person's matched and unmatched rows.",
   },
   mergedColumns: {
     lastPlanner: 8,
@@ -107,11 +108,15 @@ export const KNOWN_FAULTS = {
   },
   ignoredCasts: {
     lastPlanner: 8,
-    wrong: 'A cast did not round the edges of `width_bucket` to whole numbers, or a number to more than billions.',
+    wrong: 'A cast of the edges of `width_bucket` was ignored, and so was one that rounds to more than billions.',
   },
   pairedExtremes: {
     lastPlanner: 8,
     wrong: '`max(DISTINCT subject || x)` and its `min` gave the extreme of `x`.',
+  },
+  carriedIntegers: {
+    lastPlanner: 8,
+    wrong: 'Across Vaults, whole numbers that WHERE or the catalogue puts above 10^12 all counted as 10^12.',
   },
 } as const satisfies Record<string, FaultRow>;
 

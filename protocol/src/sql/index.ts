@@ -43,7 +43,7 @@ export {
   SidePlan,
   type JoinMember,
 } from './join/plan.ts';
-export { rowLayout, sidePlan, type RowField } from './join/row.ts';
+export { MAX_CARRIED_INTEGER, rowLayout, sidePlan, type RowField } from './join/row.ts';
 export {
   binCount,
   cellCount,

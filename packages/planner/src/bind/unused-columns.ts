@@ -83,10 +83,10 @@ const isReadOutside = (name: string, first: SelectStmt, statement: SelectStmt): 
 };
 
 /** A function such as `unnest` multiplies the rows, whoever reads its result. */
-const returnsSet = (target: ResTarget, { postgres }: Context): boolean => {
-  const names = JSON.stringify(findOwn('FuncCall', target).map(functionName));
+export const returnsSet = (target: object, { postgres }: Context): boolean => {
+  const names = findOwn('FuncCall', target).map(functionName);
   const sql = 'SELECT 1 FROM pg_proc WHERE proretset AND proname IN (SELECT json_array_elements_text($1))';
-  return postgres.query(sql, [names]).rows.length > 0;
+  return names.length > 0 && postgres.query(sql, [JSON.stringify(names)]).rows.length > 0;
 };
 
 /** The computed items of the select list on which the statement's answer does not depend. */

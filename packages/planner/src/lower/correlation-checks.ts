@@ -19,6 +19,8 @@ import { as, findAll, findOwn, fromItems, namesOf } from '../postgres/syntax-tre
 import { Refusal } from '../refusal.ts';
 import type { Correlation } from './subquery-joins.ts';
 import { windowsOf } from './windows.ts';
+import { returnsSet } from '../bind/unused-columns.ts';
+import { aggregateCalls } from './per-person-aggregates.ts';
 
 const wholeNumberIn = (node: Node | undefined): number | undefined => {
   const number = as('A_Const', node)?.ival;
@@ -89,3 +91,15 @@ export const readsHiddenName = (node: Node, inner: Scope, outer: Scope): boolean
         !isOwnColumn(reference, select, inner.context),
     ),
   );
+
+/** EXISTS over pairs of rows reads neither the select list nor ORDER BY, so those must not change the rows. */
+export const checkPlainRows = ({ targetList = [], sortClause = [] }: SelectStmt, context: Context): void => {
+  const addsRow =
+    aggregateCalls(sortClause, context.postgres).length > 0 &&
+    aggregateCalls(targetList, context.postgres).length === 0;
+  if (!addsRow && !returnsSet([targetList, sortClause], context)) return;
+  meetsFault('correlatedRows');
+  const message =
+    'With this condition, a subquery has no aggregate in ORDER BY, and no function that returns rows. Leave it out.';
+  throw new Refusal('SqlUnsupported', message, [targetList, sortClause]);
+};

@@ -29,6 +29,8 @@ test.each([
   ['SqlCellsUnknown', "day > ALL (ARRAY[date '1999-01-01']) FROM sale"],
   ['SqlUnsupported', 'generate_series(2, size) FROM sale WHERE size IS NOT NULL'],
   ['SqlUnsupported', 'n::text FROM sale WHERE n IN (23851234567890123)'],
+  ['SqlCellsUnknown', "date_bin('36500 days', day::timestamp, '1990-01-01') FROM sale"],
+  ['SqlUnsupported', "extract(epoch FROM p) FROM sale, (SELECT interval '1 month 1 hour' AS p) k"],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text}`)).toThrow(refusal(code)));
 
 test.each([

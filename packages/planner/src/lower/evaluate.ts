@@ -148,11 +148,19 @@ const tabulate = (
   return results;
 };
 
-/** The calendar repeats after 28 years. */
-const CALENDAR_CYCLE = Array.from({ length: dayOf(2028, 0) - dayOf(2000, 0) }, (_, i) => dayOf(2000, 0) + i);
+/** The calendar repeats after so many years. */
+const YEARS_OF_CYCLE = 28;
+const CALENDAR_CYCLE = Array.from(
+  { length: dayOf(2000 + YEARS_OF_CYCLE, 0) - dayOf(2000, 0) },
+  (_, i) => dayOf(2000, 0) + i,
+);
 
 /** These read only fields of the calendar, so one cycle shows what decides them. Others may compare with any day. */
-const CALENDAR_FUNCTION = /^(to_char|extract|date_part|date_trunc|date_bin|isfinite)\(/;
+const CALENDAR_FUNCTION = /^(to_char|extract|date_part|date_trunc|isfinite)\(/;
+
+/** Bins repeat too, but the cycle shows that only if it holds many. */
+const areShortBins = (node: Node, results: readonly Value[]): boolean =>
+  nameOf(node) === 'date_bin()' && new Set(results.map(({ expression }) => keyOf(expression))).size > YEARS_OF_CYCLE;
 
 /** A way to put days into groups, such as by their month. */
 interface DayGrouping {
@@ -207,7 +215,7 @@ const dayVariable = (template: Node, { expression: value, type }: Value, scope: 
   const eachDay: DayGrouping = { selector: value, groupOf: formatDay };
   const groupings = listed ? [...periodGroupings(value), ...partGroupings(value), eachDay] : partGroupings(value);
   const seemsDecided = (grouping: DayGrouping): boolean => sampleDays(grouping, days, results) !== undefined;
-  const trustsSamples = listed !== undefined || CALENDAR_FUNCTION.test(nameOf(at));
+  const trustsSamples = listed !== undefined || CALENDAR_FUNCTION.test(nameOf(at)) || areShortBins(at, results);
   if (!trustsSamples && [...groupings, ...periodGroupings(value)].some(seemsDecided)) meetsFault('dayFunctions');
   for (const grouping of trustsSamples ? groupings : []) {
     const samples = sampleDays(grouping, days, results);

@@ -17,6 +17,7 @@ test.each(
   age FROM (person JOIN invoice USING (subject)) j(subject, total, b, age)
   age FROM person, (SELECT) one
   at + p, at - day < p FROM sale LEFT JOIN (SELECT subject, interval '1 month' AS p FROM person) k USING (subject)
+  count(*) OVER (PARTITION BY s.subject, v.subject) FROM sale s LEFT JOIN invoice v USING (bill)
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT ${text}`));
 

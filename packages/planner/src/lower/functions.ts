@@ -23,6 +23,7 @@ import {
   isNumber,
   isWhole,
   onlyIf,
+  widerType,
   type SqlType,
   type Value,
 } from '../algebra/value.ts';
@@ -128,7 +129,8 @@ const ofNumber =
 
 const square = ofNumber(({ expression, type }, exponent) => {
   if (!exponent || constantIn(exponent.expression) !== '2') return undefined;
-  return { expression: call('multiply', expression, expression), type: isWhole(type) ? 'float8' : type };
+  const wider = widerType(type, exponent.type) ?? type;
+  return { expression: call('multiply', expression, expression), type: isWhole(wider) ? 'float8' : wider };
 });
 
 const sign = ofNumber(({ expression, type }) => {

@@ -18,6 +18,7 @@ test.each(
   k FROM sale JOIN (VALUES (timestamp '2021-03-01 12:00'), ('2024-01-01')) v(k) ON k = day
   r FROM sale JOIN (VALUES (1, timestamp '2024-01-01'), (2, '2021-03-01 12:00'), (3, NULL)) v(size, r) USING (size)
   NOT EXISTS (SELECT FROM (VALUES (7, NULL), (0, 9)) v(k, r) WHERE k = n AND r > i) FROM sale
+  (SELECT n + 1 FROM (VALUES (100, 7), (200, 2)) v(n, k) WHERE k = s.n) FROM sale s GROUP BY subject, i, n, n + 1
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text}`));
 

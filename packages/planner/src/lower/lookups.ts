@@ -25,7 +25,7 @@ import { checkIntervalKeys, condition, unify } from './operators.ts';
 import { timed } from './timestamps.ts';
 import { Refusal } from '../refusal.ts';
 import { valuesOf } from '../algebra/facts.ts';
-import { findBinding, selectList, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
+import { bindsAny, findBinding, selectList, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { constantRows, planSource } from '../bind/sources.ts';
 import {
   and,
@@ -321,7 +321,14 @@ export const lookUpInSubquery = (
   if (references.every((reference) => findBinding(reference, table.bindings))) return undefined;
   const request = { using: [], conditions, at: conditions, isSubquery: true, onlyTests: isExists };
   const { matched, bindings, others } = lookUpRows(scope, table, request);
-  const both: Scope = { ...scope, bindings: besideOuter(bindings, scope) };
+  // An expression of the outer GROUP BY may be spelled like one over the table's own columns.
+  const computed = (node: Node): Value | undefined => {
+    const value = scope.computed?.(node);
+    if (!value || !bindsAny(node, bindings)) return value;
+    meetsFault('hiddenNames');
+    return undefined;
+  };
+  const both: Scope = { ...scope, bindings: besideOuter(bindings, scope), computed };
   const exists = and(matched, ...others.map((node) => call('same', condition(node, both), TRUE)));
   const [target, surplus] = isExists ? [] : selectList(select, bindings);
   if (surplus) throw new Refusal('SqlInvalid', 'The subquery must select one column.', surplus.node);

@@ -4,7 +4,7 @@ import { expectMeaning, lines, lowered, refusal } from '../testing/few-rows.ts';
 test.each(
   lines(`
   n = 7, n <> 7, n < 2, n <= 2, n > 2, n >= 2, n = x, '7' = n, n = NULL
-  n + 1, n - x, n * x, n / 2, n / 2.0, n::numeric / 2, n % 4, -n, +n, n ^ 2, n + '1', n::float / 2
+  n + 1, n - x, n * x, n / 2, n / 2.0, n::numeric / 2, n % 4, -n, +n, n ^ 2, n ^ 2.0, n + '1', n::float / 2
   kind = 'tea', 'tea' <> kind, kind < 'milk', 'milk' <= kind, code = '12', code >= 'E', kind = code
   n IN (7, 0), n NOT IN (7, NULL), n IN (x, 7.5), x IN (2, 2.5), kind NOT IN ('tea', 'ice')
   n = ANY (ARRAY[7, 2]), n <> ALL ('{7,2}'), size > ANY (ARRAY[1, 2]), size = ALL (ARRAY[1, 2])

@@ -20,6 +20,7 @@ import {
   call,
   column,
   columnsIn,
+  expressionsOf,
   filterField,
   identifies,
   integer,
@@ -262,10 +263,10 @@ export const separatesPeople = (value: Value, scope: Scope): boolean =>
 const isFixed = ({ type, expression }: Value): boolean => type === 'subject' || expression.op === 'constant';
 
 /** Whether the key is a subject that is NULL in some rows of a group and not in others, as after an outer join. */
-const dividesGroups = ({ value }: GroupKey, keys: readonly GroupKey[], { relation }: Scope): boolean => {
-  if (value.type !== 'subject' || isAlwaysTrue(value.expression, relation.facts)) return false;
-  const others = keys.filter((key) => key.value.type !== 'subject').map((key) => key.value.expression);
-  if (columnsIn(value.expression).every((name) => isDecidedBy(others, name, relation))) return false;
+export const dividesGroups = (key: Value, keys: readonly Value[], { relation }: Scope): boolean => {
+  if (key.type !== 'subject' || isAlwaysTrue(key.expression, relation.facts)) return false;
+  const others = expressionsOf(keys.filter(({ type }) => type !== 'subject'));
+  if (columnsIn(key.expression).every((name) => isDecidedBy(others, name, relation))) return false;
   meetsFault('optionalSubjects');
   return true;
 };
@@ -294,7 +295,8 @@ export const groupPerPerson = (
   calls: readonly FuncCall[],
   dependent: readonly Expression[] = [],
 ): Scope => {
-  const varying = keys.filter((key) => !isFixed(key.value) || dividesGroups(key, keys, scope));
+  const values = keys.map(({ value }) => value);
+  const varying = keys.filter(({ value }) => !isFixed(value) || dividesGroups(value, values, scope));
   const expressions = varying.map(({ value }) => value.expression);
   const kept = dependent.map((value, i) => ({
     name: value.op === 'column' ? value.name : `_dependent${scope.relation.depth}_${i}`,

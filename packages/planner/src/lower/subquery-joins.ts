@@ -9,7 +9,7 @@ import type { Aggregate, Expression } from '@scs/protocol/sql';
 import { as } from '../postgres/syntax-tree.ts';
 import { checkSamePerson, tiesPerson, type Pair } from './same-person.ts';
 import { joinOnPairs } from './subject-joins.ts';
-import { checkIntervalKeys, compare } from './operators.ts';
+import { checkIntervalKeys, compare, unify } from './operators.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { meetsFault } from '../known-faults.ts';
 import { asksOnlyIfTrue } from './two-valued.ts';
@@ -150,7 +150,11 @@ export const ofPrivateQuery = (
   }));
   const equal = compared.filter(({ operator }) => operator === '=');
   const [unequal, ...surplus] = compared.filter(({ operator }) => operator !== '=');
-  const tested = testedNodes(link).map((node, i) => ({ left: translate(node, scope), right: selected[i]! }));
+  const tested = testedNodes(link).map((node, i): Pair => {
+    const [left, right] = [translate(node, scope), selected[i]!];
+    const takesType = left.type === 'unknown' && !identifies(right);
+    return { left: takesType ? unify([left, right], scope, node)[0]! : left, right };
+  });
   checkSamePerson([...tested, ...equal], scope, link);
   if (surplus.length > 0 || (unequal && link.subLinkType !== 'EXISTS_SUBLINK')) throw tooCorrelated(link);
   if (unequal) return booleanValue(existsComparing(scope, relation, equal, unequal.operator, unequal, link));

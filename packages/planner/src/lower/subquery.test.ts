@@ -33,6 +33,7 @@ test.each(
   i IN (SELECT max(i) OVER (PARTITION BY subject, kind) ${OWN} AND kind = o.kind)
   EXISTS (SELECT ${OWN} AND o.i > (SELECT max(i) - 1 FROM sale z WHERE z.subject = o.subject))
   extract(epoch FROM i * interval '1 day') IN (SELECT extract(epoch FROM at - at::date) ${OWN})
+  '7' IN (SELECT n ${OWN}), '2024-01-31' IN (SELECT day ${OWN}), NULL IN (SELECT n ${OWN}), 'tea' IN (SELECT kind ${OWN})
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text} FROM sale o`));
 
@@ -60,4 +61,6 @@ test.each([
     `EXISTS (SELECT ${OWN} AND o.i > (SELECT count(*) FROM invoice WHERE bill = o.bill AND total > i))`,
   ],
   ['SqlUnsupported', `i * interval '1 day' IN (SELECT at - day ${OWN})`],
+  ['SqlUnsupported', `EXISTS (SELECT ${OWN} AND n + o.n > 0 ORDER BY count(*))`],
+  ['SqlUnsupported', `EXISTS (SELECT generate_series(1, 0) ${OWN} AND n + o.n > 0)`],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text} FROM sale o`)).toThrow(refusal(code)));

@@ -43,7 +43,7 @@ import {
   type Correlation,
 } from './subquery-joins.ts';
 import { meetsFault } from '../known-faults.ts';
-import { checkKeepsRow, checkPartitions, readsHiddenName } from './correlation-checks.ts';
+import { checkKeepsRow, checkPartitions, checkPlainRows, readsHiddenName } from './correlation-checks.ts';
 
 interface Decorrelated {
   /** The subquery's rows, with its own conditions applied. */
@@ -290,6 +290,7 @@ export const translateSubquery = (link: SubLink, scope: Scope): Value => {
       const isIn = inAsExists(link, select, scope);
       return link.subLinkType === 'ALL_SUBLINK' ? booleanValue(not(isIn.expression)) : isIn;
     }
+    checkPlainRows(select, innerContext);
     if (!isAcrossVaults) return overPairs(link, select, scope, fromScope(select, innerContext));
     if (select.limitOffset) meetsFault('correlatedRows');
     if (

@@ -150,7 +150,8 @@ const SECONDS_IN_DAY = 86_400;
 const epochSeconds = ({ expression, type, months }: Value): Expression | undefined => {
   if (type === 'interval' && !months) return call('multiply', expression, integer(SECONDS_IN_DAY));
   if (type === INSTANT) return inSeconds(call('subtract', expression, constant('timestamp', '1970-01-01 00:00:00')));
-  return type === DURATION ? inSeconds(expression) : undefined;
+  if (type === DURATION && months) meetsFault('intervalUnits');
+  return type === DURATION && !months ? inSeconds(expression) : undefined;
 };
 
 /** The fields of `extract` that no date has. Undefined for the others. */

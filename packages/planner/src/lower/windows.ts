@@ -4,7 +4,7 @@ import { msg, noteOf, type Message } from '@scs/protocol/core';
 import { MAX_WINDOW_OFFSET, type Expression, type WindowFunction } from '@scs/protocol/sql';
 import { as, directionOf, findOwn, functionName, locationOf } from '../postgres/syntax-tree.ts';
 import { unify } from './operators.ts';
-import { decompose, joinAggregates, separatesPeople } from './per-person-aggregates.ts';
+import { decompose, dividesGroups, joinAggregates, separatesPeople } from './per-person-aggregates.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter, VAULT, type Ordering, type PersonRelation } from '../algebra/relation.ts';
 import { relationsIn, tablesUnder } from '../algebra/tables-read.ts';
@@ -264,7 +264,9 @@ const isOfAllRows = (functionCall: FuncCall, window: WindowDef, scope: Scope): b
   scope.context.postgres.functions.get(functionName(functionCall)) === 'aggregate' &&
   !window.orderClause &&
   !((window.frameOptions ?? 0) & FRAME.explicit) &&
-  checkedPartition(functionCall, window, { ...scope }).every(({ type }) => type === 'subject');
+  checkedPartition(functionCall, window, { ...scope }).every(
+    (key) => key.type === 'subject' && !dividesGroups(key, [], scope),
+  );
 
 /** Translates a window that `withWindows` has left. Only an aggregate of all rows is accepted. */
 export const translateWindow = (functionCall: FuncCall, scope: Scope): Value => {

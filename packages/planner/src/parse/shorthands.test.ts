@@ -6,6 +6,8 @@ test.each(
   (n, size) = (7, 2), (n, size) <> (7, 2), (n, size) IN ((7, 1), (0, 3)), (n, size) NOT IN ((7, 1), (0, NULL))
   width_bucket(n, ARRAY[0, 2, 7]), width_bucket(x, ARRAY[2.5]::numeric[])
   width_bucket(n, ARRAY[2.4]::int[])
+  width_bucket(n, ARRAY[2.44]::numeric(3, 0)[]), width_bucket(kind, ARRAY['j', 'n']::text[])
+  width_bucket(at, ARRAY['2024-02-29 10:00']::date[]), width_bucket(day, ARRAY['2024-02-29 10:00']::timestamp[])
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text} FROM sale`));
 

@@ -44,16 +44,23 @@ const percentiles = (call: FuncCall | undefined): Node[] | undefined =>
     ? elementsOf(call.args?.[0])?.map((fraction) => ({ FuncCall: { ...call, args: [fraction] } }))
     : undefined;
 
+/** Hands the cast of an array on to an element that it may round, or give a time of day. */
+const withCastOf = (array: Node | undefined, arg: Node): Node => {
+  const { arrayBounds, ...typeName } = as('TypeCast', array)?.typeName ?? {};
+  const { fval, sval } = as('A_Const', arg) ?? {};
+  const type = lastName(typeName.names);
+  if (!arrayBounds || (type === 'text' && !typeName.typmods)) return arg;
+  const rounds = fval?.fval?.includes('.') && /^int[248]$/.test(type);
+  if (typeName.typmods || rounds || sval?.sval?.includes(':')) meetsFault('ignoredCasts');
+  return { TypeCast: { arg, typeName } };
+};
+
 /** `width_bucket(x, ARRAY[5, 20])`, whose edges are in ascending order. */
 const bucketsByEdges = (call: FuncCall): Node | undefined => {
   const [value, list] = call.args ?? [];
   const elements = functionName(call) === 'width_bucket' ? elementsOf(list) : undefined;
   if (!value || !elements) return undefined;
-  // A cast of the array to whole numbers rounds its edges.
-  const { arrayBounds: _, ...typeName } = as('TypeCast', list)?.typeName ?? {};
-  const rounds = /^int[248]$/.test(lastName(typeName.names));
-  if (rounds && elements.some((edge) => as('A_Const', edge)?.fval?.fval?.includes('.'))) meetsFault('ignoredCasts');
-  const edges = rounds ? elements.map((arg): Node => ({ TypeCast: { arg, typeName } })) : elements;
+  const edges = elements.map((edge) => withCastOf(list, edge));
   const tests = [...edges.map((edge) => operation('<', value, edge)), operation('>=', value, edges.at(-1)!)];
   const args = tests.map((expr, i) => ({ CaseWhen: { expr, result: integerNode(i) } }));
   return { CaseExpr: { args, location: call.location ?? -1 } };

@@ -7,7 +7,7 @@
  * computed in parts (pushdown.ts). A subject is a person as one Vault knows them.
  */
 import { msg } from '@scs/protocol/core';
-import { isTime, type Aggregate, type Expression } from '@scs/protocol/sql';
+import { isTime, MAX_CARRIED_INTEGER, type Aggregate, type Expression } from '@scs/protocol/sql';
 import {
   aggregate,
   filter,
@@ -56,6 +56,7 @@ import {
   type Splitter,
   type Term,
 } from './pushdown.ts';
+import { meetsFault } from '../../known-faults.ts';
 
 /** By default, a slice sends all of a person's groups if no more than this many are possible. */
 export const MAX_LISTED_GROUPS = 64;
@@ -208,6 +209,18 @@ const checkTextsStayInVault = (
   }
 };
 
+/** Refuses a whole number that is known to be cut on its way to the joiner. All such numbers would arrive as one. */
+const checkCarriedSize = (value: Expression, { facts }: PersonRelation): void => {
+  const { type, points = [], low, high } = valuesOf(value, facts);
+  const isTooLarge = (number: unknown): boolean => Math.abs(Number(number)) > MAX_CARRIED_INTEGER;
+  const isAllBeyond = low <= high && (low > MAX_CARRIED_INTEGER || high < -MAX_CARRIED_INTEGER);
+  if (type !== 'integer' || !(isAllBeyond || points.some(isTooLarge))) return;
+  meetsFault('carriedIntegers');
+  const message =
+    'Across Vaults, a whole number is at most 10^12, and this one is larger. Count each value with a FILTER of its own table. Import Unix times as timestamps.';
+  throw new Refusal('SqlUnsupported', message, origins.get(value));
+};
+
 const readsSubject = (value: Expression | undefined, relation: PersonRelation): boolean =>
   value !== undefined && columnsIn(value).some((name) => isSubjectKey(relation, name));
 
@@ -274,6 +287,8 @@ export const pushIntoSlice = (
   checkKeysStayInVault(keys, asked.terms, relation, splitter);
   const rows = filter(relation, and(...sliceConditions));
   checkTextsStayInVault(joinerExpressions, asked.terms, rows);
+  const amounts = asked.terms.flatMap(({ fn, value }) => (value && !fn.startsWith('count') ? value : []));
+  for (const value of [...keys, ...amounts]) checkCarriedSize(value, rows);
 
   const { partial, names, mayClip } = partialAggregateOf(rows, use, keys, asked.terms);
   if (mayClip) splitter.clipping.set(partial, { ...partial, most: mostGroups(relation, use), rows: relation });
