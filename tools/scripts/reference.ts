@@ -15,6 +15,7 @@ import {
   tableProblems,
   troubleshootingPage,
 } from './reference/error-codes.ts';
+import { withKnownFaults } from './reference/known-faults.ts';
 import { resourcesPage } from './reference/resources.ts';
 
 const errorTable = readErrorTable();
@@ -23,15 +24,19 @@ for (const problem of tableProblems(errorTable, readSources())) {
   process.exitCode = 1;
 }
 
+const inRepository = (name: string): string => join(import.meta.dirname, '../..', name);
+const UPGRADE_NOTES = 'docs/operate/upgrade-notes.md';
+
 const pages = {
   'docs/troubleshooting.md': troubleshootingPage(errorTable),
   'protocol/src/core/gen/error-code.ts': errorCodeType(errorTable),
   'docs/reference/commands.md': commandsPage(await loadAll(commands)),
   'docs/reference/resources.md': resourcesPage(definitions),
+  [UPGRADE_NOTES]: withKnownFaults(readFileSync(inRepository(UPGRADE_NOTES), 'utf8')),
 };
 
 for (const [name, text] of Object.entries(pages)) {
-  const file = join(import.meta.dirname, '../..', name);
+  const file = inRepository(name);
   if (!process.argv.includes('--check')) {
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);

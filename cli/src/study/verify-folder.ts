@@ -83,7 +83,8 @@ const mergeChecks = (sameName: readonly TaskCheck[]): ProofCheck => {
     sameName.find(({ check }) => check.problem) ?? sameName.find(({ check }) => check.skipped) ?? sameName[0]!;
   const { round: _round, ...withoutRound } = worst.check;
   const problem = worst.check.problem && `task/${worst.task}: ${worst.check.problem}`;
-  const merged = { ...withoutRound, problem };
+  const wrong = sameName.flatMap(({ check }) => check.wrong ?? []).join(' ');
+  const merged = { ...withoutRound, problem, ...(wrong && { wrong }) };
   if (sameName.every(({ check }) => check.proves === merged.proves)) return merged;
   const taskCount = new Set(sameName.map(({ task }) => task)).size;
   return { ...merged, proves: `holds in all ${taskCount} Tasks that have this check` };

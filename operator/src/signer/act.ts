@@ -1,4 +1,6 @@
 /** Carries out the actions of `decide.ts`. */
+import { PLANNER_VERSION } from '@scs/client/planner';
+import { saysWrong } from '@scs/client/sql';
 import { refOf } from '../kube/kinds.ts';
 import { sameJson } from '../kube/same-json.ts';
 import type { SignerContext } from './context.ts';
@@ -13,16 +15,23 @@ import { markedSent, withStep } from './steps.ts';
 /** The record comes first, so that the signer knows every answer that the Secret may hold. */
 const writeAnswer = async (
   { cluster, masters, records, events }: SignerContext,
-  { task, source, replaced }: Extract<Action, { type: 'writeAnswer' }>,
+  { task, source, replaced, onlyIfWrong }: Extract<Action, { type: 'writeAnswer' }>,
 ): Promise<void> => {
   const { record, step } = source;
   const verified = await masters.answer(step);
   const { files, warnings } = verified.answer;
+  // A right answer keeps its bytes, because a changed Secret restarts the programs that read it.
+  if (onlyIfWrong && !warnings.some(saysWrong)) {
+    const checked = { ...step.answer!, checkedBy: PLANNER_VERSION };
+    await records.save(withStep(record, { ...step, answer: checked }), record);
+    return;
+  }
   const data = dataOf(files);
   const answer = {
     digest: digestOf(data),
     isFinal: verified.isFinal,
     critical: [...new Set(warnings.filter(({ severity }) => severity === 'critical').map(({ code }) => code))],
+    checkedBy: PLANNER_VERSION,
     status: answerFields(source, verified),
   };
   if (!sameJson(step.answer, answer)) await records.save(withStep(record, { ...step, answer }), record);

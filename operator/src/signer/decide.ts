@@ -12,6 +12,7 @@
  * bounds. Only a run's last step, which has `answers` set, gives the answer.
  */
 import { ScsError } from '@scs/client/core';
+import { PLANNER_VERSION } from '@scs/client/planner';
 import type { Task } from '@scs/protocol/resources';
 import { isApiError } from '../kube/errors.ts';
 import type { Secret } from '../kube/objects.ts';
@@ -28,7 +29,7 @@ import { isShownReady } from './status.ts';
 import { beforeCancelling, forNextPeriod, forRetry, isStale, STALE_RUN_MS, withStep } from './steps.ts';
 
 export type SecretAction =
-  | { type: 'writeAnswer'; task: AppliedTask; source: Source; replaced: Secret | undefined }
+  | { type: 'writeAnswer'; task: AppliedTask; source: Source; replaced: Secret | undefined; onlyIfWrong?: true }
   | { type: 'labelAnswer'; secret: Secret }
   | { type: 'deleteAnswer'; secret: Secret };
 
@@ -100,6 +101,10 @@ const isSecretForeign = ({ task, records, secret }: Observed): boolean =>
 
 const hasResult = (sighting: Sighting): boolean => !seemsFailed(sighting) && !!sighting.signed?.status?.result;
 
+/** An upgrade may bring a known fault that touches a delivered answer. Only SQL has such faults. */
+const mayBeWrong = ({ record, step }: Source, { task, record: present }: Observed): boolean =>
+  (step.answer?.checkedBy ?? 0) < PLANNER_VERSION && (record !== present || task.spec['sql'] !== undefined);
+
 /** Lists what would bring the last good answer into the Secret, the most urgent first. */
 export const decideSecret = (observed: Observed): SecretAction[] => {
   const { task, secret, last, good, failed } = observed;
@@ -110,6 +115,8 @@ export const decideSecret = (observed: Observed): SecretAction[] => {
   if (last?.step.answers && !last.step.answer && hasResult(last)) write(last);
   const holdsGood = good && holdsAnswerOf(good.step, secret);
   if (good && (!holdsGood || good.signed?.status?.state === 'completed')) write(good);
+  else if (good && mayBeWrong(good, observed))
+    actions.push({ type: 'writeAnswer', task, source: good, replaced: secret, onlyIfWrong: true });
   if (holdsGood && secret) {
     // Without a new owner, the garbage collector would take the answer of a restored Task.
     const labelled = answerSecret(task, good, secret.data ?? {}, secret);

@@ -1,7 +1,7 @@
 /** Words where a Task stands, and what a person can do about it. */
 import { ServerFailure } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
-import { renewalIn } from '@scs/client/sql';
+import { renewalIn, saysWrong } from '@scs/client/sql';
 import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { coverageWarning } from '@scs/protocol/task';
 import { errorCode } from '@scs/runtime';
@@ -44,6 +44,8 @@ export const answered = ({ metadata }: AppliedTask, { step, signed }: Sighting):
   const incomplete = coverageWarning(status.coverage);
   const warned =
     critical.length > 0 && `Critical warnings: ${critical.join(', ')}. Read signer.warnings in result.json first.`;
+  const isWrong = critical.some((code) => saysWrong({ code }));
+  const wrong = isWrong && `Don't use this answer: a known fault of an earlier release makes it wrong. ${ASK_AGAIN}`;
   const place = `The verified answer is in Secret ${answerName(metadata.name)}. It was asked at ${rfc3339(step.signedAtMs)}.`;
   const outside = outsideWindow(step.warnings);
   const cause = outside && (outside.isWhole || warned) && outside.text;
@@ -51,7 +53,7 @@ export const answered = ({ metadata }: AppliedTask, { step, signed }: Sighting):
   return {
     phase: 'Ready',
     reason: incomplete ? 'AnsweredInPart' : reasonIfComplete,
-    message: [incomplete, cause, warned, place].filter(Boolean).join(' '),
+    message: [wrong, incomplete, cause, warned, place].filter(Boolean).join(' '),
     fields: signed?.status?.state === 'challenged' ? { ...status, state: 'challenged' } : status,
   };
 };

@@ -79,6 +79,8 @@ const RecordedAnswer = z.object({
   isFinal: z.boolean(),
   /** The codes of its critical warnings. */
   critical: z.array(z.string()),
+  /** The planner of the release that last checked it for known faults. */
+  checkedBy: z.int().optional(),
   status: TaskStatus,
 });
 

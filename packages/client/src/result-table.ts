@@ -7,9 +7,7 @@ import { releaseOf } from './sql/asking/cluster-runner.ts';
 import { uncheckedWarning, withPlanForText } from './sql/foreign-answer.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { answerOfProof, foundBoundsOnly, presentationOfTask } from './sql/task-answer.ts';
-
-/** Finds the catalogue that resolved the Task. It is called only if the answer needs it. */
-type CatalogueSource = () => Promise<Catalogue | undefined>;
+import type { CatalogueSource } from './sql/wrong-answers.ts';
 
 export const noTableError = (task: string, content: string): ScsError =>
   new ScsError('NoResult', `task/${task} holds ${content}. kubectl symphony result shows it.`);

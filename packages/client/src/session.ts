@@ -40,7 +40,9 @@ import { withOwnColumns } from './permissions/ruled-table.ts';
 import { queryAnswer } from './spec-query/answer.ts';
 import { noTableError, sqlResultTable } from './result-table.ts';
 import { findProof } from './result/find-proof.ts';
-import { openProof } from './result/open-proof.ts';
+import type { OpenedProof } from './result/open-proof.ts';
+import { openJudged } from './sql/wrong-answers.ts';
+import { tryFindGenesis } from './genesis/optional-cluster.ts';
 import { decodeSavedResult, type TaskProof } from './result/proof.ts';
 import { readSavedResult } from './result/saved-result.ts';
 import { RulesCache, type Rules, type RulesReader } from './session-rules.ts';
@@ -61,7 +63,7 @@ import { lookupsOfObjects } from './sql/lookup-rows.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { shownTable, type ShownTable } from './sql/output/tables.ts';
 import { holderOfName, nameTakenBy } from './submit/reuse-name.ts';
-import { catalogueOf } from './verify/bundle.ts';
+import { catalogueOf, findCatalogueOf } from './verify/bundle.ts';
 import { verifyProof, type VerifiedProof } from './verify-proof.ts';
 import { readReportContext, viewOf, type GroupView } from './offers/group-view.ts';
 import { lastingNotes, type Quote } from './sql/quote/quote.ts';
@@ -129,6 +131,9 @@ const askQuoted = async (quote: ReportQuote, runner: TaskRunner, { answer }: Quo
   const engine = answer ?? (await loadPostgres());
   return withLasting(await ask(quote.preparation, { ...runner, run }, engine), lastingNotes(quote));
 };
+
+const openStored = (proof: TaskProof, settings: Settings): Promise<OpenedProof> =>
+  openJudged(proof, keysOf(settings), () => findCatalogueOf(proof.bundle, () => tryFindGenesis(settings)));
 
 export class Session {
   readonly #settings: Settings;
@@ -358,7 +363,7 @@ export class Session {
   async openFit(task: TaskReference, scope: Scope = {}): Promise<FitAnswer> {
     const settings = this.#settingsIn(scope);
     const proof = await this.#readProof(task, settings);
-    return fitOfProof(proof, await openProof(proof, keysOf(settings)));
+    return fitOfProof(proof, await openStored(proof, settings));
   }
 
   async #readProof(task: TaskReference, settings: Settings): Promise<TaskProof> {
@@ -375,7 +380,7 @@ export class Session {
     if (typeof task === 'string')
       await waitForResult(await kube.task(taskName(task)), { ...settings, kube, onProgress: scope.onProgress });
     const proof = await this.#readProof(task, settings);
-    const opened = await openProof(proof, keys);
+    const opened = await openStored(proof, settings);
     const { metadata, spec } = proof.task;
     const findCatalogue = async (): Promise<Catalogue | undefined> => {
       const { genesis } = await this.rules();
@@ -384,7 +389,7 @@ export class Session {
     if (spec.class === 'train') throw noTableError(metadata.name, 'a model');
     if (spec.sql !== undefined && !spec.audience) return sqlResultTable(proof, opened, keys, findCatalogue);
     const catalogue = opened.result.measures ? await findCatalogue() : undefined;
-    return queryAnswer(proof.task, opened.record, opened.result, catalogue);
+    return queryAnswer(proof.task, opened.record, opened.result, catalogue, opened.faultNotes);
   }
 
   async verify(task: TaskReference, scope: Scope = {}): Promise<VerifiedProof> {

@@ -1,5 +1,5 @@
 /** Gathers what the checks of a proof need from keys, cluster and chain, and runs them. */
-import { fromHex, unlessMalformed } from '@scs/protocol/core';
+import { fromHex, textsOf, unlessMalformed } from '@scs/protocol/core';
 import { decodeBatch } from '@scs/protocol/economy';
 import { isPilot, type Genesis } from '@scs/protocol/governance';
 import { Ledger } from './chain/ledger.ts';
@@ -15,6 +15,7 @@ import type { ChainFacts, ResultOpening, VerifyInput } from './verify/context.ts
 import { verifyTraining } from './verify/rounds.ts';
 import { buildsOf, SOURCE, sourceNamed, sourceRebuilt, sourceUnknown, type AttestedBuild } from './verify/source.ts';
 import { sqlCheck } from './sql/text-check.ts';
+import { faultNotesOfProof, saysWrong } from './sql/wrong-answers.ts';
 import { verifyTask } from './verify/verify-task.ts';
 
 export interface VerifiedProof {
@@ -63,9 +64,10 @@ const withMastersOfProof = async (settings: Settings, known: Genesis, proof: Tas
  */
 const withSqlCheck = async (
   checks: readonly ProofCheck[],
-  { task, bundle, training }: TaskProof,
+  proof: TaskProof,
   genesis: Genesis,
 ): Promise<readonly ProofCheck[]> => {
+  const { task, bundle, training } = proof;
   if (task.spec.sql === undefined) return checks;
   const hasBadManifest = failedChecks(checks).some(({ name }) => name === 'manifest');
   if (hasBadManifest) return checks;
@@ -74,7 +76,9 @@ const withSqlCheck = async (
   // A fit needs two Tasks here. Its parent has the annotation that says how to print the result,
   // and its last round has the certified spec.
   const { metadata } = training?.parent ?? task;
-  return checks.toSpliced(place, 0, await sqlCheck({ metadata, spec: task.spec }, catalogue));
+  const check = await sqlCheck({ metadata, spec: task.spec }, catalogue);
+  const faults = (await faultNotesOfProof(proof, () => Promise.resolve(catalogue))).filter(saysWrong);
+  return checks.toSpliced(place, 0, faults.length > 0 ? { ...check, wrong: textsOf(faults).join(' ') } : check);
 };
 
 /** Opens the result if there is a key folder, and asks the chain about its settlement. */

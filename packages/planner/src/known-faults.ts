@@ -6,7 +6,7 @@
 interface FaultRow {
   /** The last planner that had the fault. For a fault of the executor, it is the planner of the same release. */
   readonly lastPlanner: number;
-  /** One sentence for users, which says which statements were wrong. The upgrade notes repeat it. */
+  /** One sentence for users, which says which statements were wrong. `make generate` copies it into the upgrade notes. */
   readonly wrong: string;
 }
 

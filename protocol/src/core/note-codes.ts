@@ -87,6 +87,7 @@ const OF_ANSWERS = {
   'distinct-lower-limit': 'warning',
   'dominant-cell': 'info',
   'faint-cells': 'warning',
+  'faults-unchecked': 'warning',
   'few-matches': 'warning',
   'foreign-task': 'warning',
   'hidden-outliers': 'warning',
@@ -122,6 +123,7 @@ const OF_ANSWERS = {
   'filter-uncertain': 'warning',
   'unconfirmed-result': 'warning',
   'vector-clipped': 'warning',
+  'wrong-answer': 'critical',
 } as const;
 
 const OF_STATEMENTS = {
@@ -249,6 +251,7 @@ const OF_STUDIES = {
   'outcome-capped': 'warning',
   'people-left-out': 'warning',
   'rough-median': 'warning',
+  'steps-repeated': 'warning',
   'steps-replaced': 'warning',
   'study-overspent': 'warning',
   'variable-omitted': 'warning',

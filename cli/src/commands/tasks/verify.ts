@@ -66,6 +66,7 @@ In a study's folder it checks every step, and computes the report again. Exit co
         'VerificationFailed',
         `${problems.length} of ${checks.length} checks failed: ${namesOf(problems)}.`,
       );
+    for (const { wrong } of checks) if (wrong !== undefined) invocation.err(`Warning: ${wrong}`);
     // Fail if a study's report files were not compared with the proven results. Anybody can edit
     // those files, so valid proofs beside them say nothing about their numbers.
     const unchecked = isFolder && checks.find(({ name }) => name === 'files')?.skipped;
@@ -135,8 +136,9 @@ const genesisLine = ({ found, genesis }: VerifiedProof): string => {
 
 const namesOf = (checks: readonly ProofCheck[]): string => [...new Set(checks.map((check) => check.name))].join(', ');
 
-const statusMarkOf = ({ problem, skipped }: ProofCheck): string => {
+const statusMarkOf = ({ problem, skipped, wrong }: ProofCheck): string => {
   if (problem !== undefined) return 'FAIL';
+  if (wrong !== undefined) return 'WARN';
   return skipped === undefined ? 'ok  ' : '-   ';
 };
 
@@ -151,7 +153,7 @@ const checkLines = (checks: readonly ProofCheck[]): string[] => {
     const { name, basis, round } = check;
     if (round !== previousRound) lines.push(round === undefined ? 'the training' : `round ${round}`);
     previousRound = round;
-    const outcome = check.problem ?? check.skipped ?? check.proves;
+    const outcome = check.problem ?? check.wrong ?? check.skipped ?? check.proves;
     lines.push(`${statusMarkOf(check)} ${name.padEnd(nameWidth)}  ${basis.padEnd(BASIS_WIDTH)}  ${outcome}`);
   }
   return lines;

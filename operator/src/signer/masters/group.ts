@@ -4,6 +4,7 @@
  */
 import { connect, Kubeconfig, loadGenesis, taskFrom, type KubeAccess } from '@scs/client/cluster';
 import { ignoring, readPublicFile, readSeed, ScsError, type SettingName, type Settings } from '@scs/client/core';
+import { catalogueOf, faultNotesOfProof, saysWrong } from '@scs/client/sql';
 import { checkResultKey, failedChecks, readProof, verifyProof, type TaskProof } from '@scs/client/tasks';
 import type { Genesis } from '@scs/protocol/governance';
 import type { Task } from '@scs/protocol/resources';
@@ -108,3 +109,7 @@ export const verifiedProof = async (group: GroupClient, step: Step): Promise<Tas
     await clock.sleep(REREAD_MS, settings.signal);
   }
 };
+
+/** Whether a known fault has touched a verified result. */
+export const isWrongProof = async ({ genesis }: GroupClient, proof: TaskProof): Promise<boolean> =>
+  (await faultNotesOfProof(proof, () => Promise.resolve(catalogueOf(proof.bundle, genesis)))).some(saysWrong);

@@ -2,7 +2,7 @@
 import { ScsError } from '@scs/client/core';
 import type { TaskProof } from '@scs/client/tasks';
 import type { QuestionRecord, Step } from '../records.ts';
-import { verifiedProof, type GroupClient } from './group.ts';
+import { isWrongProof, verifiedProof, type GroupClient } from './group.ts';
 
 export interface Lender extends Pick<Step, 'name' | 'signature'> {
   readonly proof: TaskProof;
@@ -13,7 +13,7 @@ const mayLend = ({ answer, failure, planner, parts }: Step): boolean =>
   answer !== undefined && !failure && planner !== undefined && !parts;
 
 /**
- * A new run takes the last good answer, and does without one that it can't read. A run that has
+ * A new run takes the last good answer, and does without one that it can't read or that is wrong. A run that has
  * begun keeps the lender of its first step, unless that Task is gone. Throws ScsError.
  */
 export const lenderOf = async (
@@ -23,7 +23,9 @@ export const lenderOf = async (
   const step = first ? superseded.find(({ name }) => name === first.lender?.name) : superseded.findLast(mayLend);
   if (!step) return undefined;
   try {
-    return { name: step.name, signature: step.signature, proof: await verifiedProof(group, step) };
+    const proof = await verifiedProof(group, step);
+    if (!first && (await isWrongProof(group, proof))) return undefined;
+    return { name: step.name, signature: step.signature, proof };
   } catch (error) {
     if (error instanceof ScsError && (!first || error.code === 'SignedTaskGone')) return undefined;
     throw error;

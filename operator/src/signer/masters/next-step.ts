@@ -16,7 +16,7 @@ import { messageIn, notesIn, rethrowIn, type Quote } from '@scs/client/sql';
 import { warningsAmong } from './answer.ts';
 import { outsideWindow } from '../outside-window.ts';
 import { ASK_AGAIN, Delay, type AppliedTask } from '../applied-task.ts';
-import { verifiedProof, type GroupClient } from './group.ts';
+import { isWrongProof, verifiedProof, type GroupClient } from './group.ts';
 import { budgetOfQuote, readBudget, withAwaited } from './budget.ts';
 import { lenderOf, type Lender } from './lender.ts';
 import { addedMicroRho, epsilonOf, lostIn, onlyOf, partsBefore } from './parts.ts';
@@ -288,6 +288,8 @@ export const nextStep = async (group: GroupClient, applied: AppliedTask, questio
     );
   const signedAtMs = group.settings.now().getTime();
   const proofs = await Promise.all(question.steps.map((step) => verifiedProof(group, step)));
+  // Keys or a subquery's answer that are wrong would make an unmarked answer wrong.
+  for (const proof of proofs) if (await isWrongProof(group, proof)) throw planChanged();
   const lender = await lenderOf(group, question);
   const stepBy = remembered(async (choice: PlanChoice) => {
     const planning: Planning = { question, proofs, lender, signedAtMs, notes: [] };

@@ -18,6 +18,8 @@ export interface ProofCheck {
   readonly problem?: string | undefined;
   /** The reason why the check could not run, such as a missing key. It neither passes nor fails. */
   readonly skipped?: string | undefined;
+  /** Set on the check `sql` if a known fault has made the answer wrong, though its proof holds. */
+  readonly wrong?: string | undefined;
 }
 
 export interface Verification {

@@ -11,6 +11,7 @@ export {
   overOf,
   planAudience,
   planMismatch,
+  PLANNER_VERSION,
   plannersFrom,
   planReport,
   planRows,

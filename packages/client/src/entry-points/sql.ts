@@ -85,4 +85,5 @@ export { sitesIn } from '../sql/asking/sites/context.ts';
 export { holdsPart } from '../sql/parts-answer.ts';
 export { placedReport, placementOf } from '../sql/asking/placed-report.ts';
 export { withoutFactor } from '@scs/planner/formats';
+export { faultNotesOfProof, saysWrong } from '../sql/wrong-answers.ts';
 export { renewalIn, renewalOf } from '../permissions/renewal.ts';

@@ -185,3 +185,7 @@ export const plainFit = (answer: FitAnswer, now: Date): PlainFit => {
     ...(runs && { runs }),
   };
 };
+
+/** Withdraws the trust in a fit if there are problems beside those of its own numbers. */
+export const withProblems = (statistics: ModelStatistics, problems: readonly Note[]): ModelStatistics =>
+  problems.length > 0 ? { ...statistics, trusted: false, problems: [...problems, ...statistics.problems] } : statistics;

@@ -31,6 +31,7 @@ import { readProof } from '../result/proof.ts';
 import { runTask, type Connection } from '../sql/asking/cluster-runner.ts';
 import { waitForResult } from '../sql/asking/waiting.ts';
 import type { QuoteContext } from '../sql/asking/quote-context.ts';
+import { isWrong } from '../sql/wrong-answers.ts';
 import type { FitAnswer } from './answer.ts';
 import { listFits } from './listed-fits.ts';
 import { fitQuoteOf, fitTerms, vaultNamesOf, type TrainingQuote } from './quote.ts';
@@ -115,7 +116,10 @@ export const quoteInGroup = async (rows: PlannedRows, options: FitOptions, view:
   const earlierTasks = remembered(async (sqlPlan: string): Promise<Task[]> => {
     if (!view.kube || view.keys === undefined || options.fresh) return [];
     const { address, resultKey } = await readPublicFile(view.keys);
-    return (await listFits(view.kube, address, sqlPlan)).filter(({ spec }) => spec.resultKey === resultKey);
+    const usable: Task[] = [];
+    for (const task of await listFits(view.kube, address, sqlPlan))
+      if (task.spec.resultKey === resultKey && !(await isWrong(task, view.catalogue))) usable.push(task);
+    return usable;
   });
   const methodOf = (spec: FitSpec): Method => {
     const planned = once(() => fitOfRows(rows, spec, vaultNamesOf(offers)));

@@ -1,4 +1,4 @@
-/** Reads a fit from its Task's proof, and finds one that is stored. Neither needs the planner. */
+/** Reads a fit from its Task's proof, and finds one that is stored. */
 import { isDeepStrictEqual } from 'node:util';
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import { fromHex, noteOf, parseEpsilon, rhoOfEpsilon, unlessMalformed, type Note } from '@scs/protocol/core';
@@ -12,7 +12,8 @@ import { taskFactsOf } from '../result/facts.ts';
 import type { OpenedProof } from '../result/open-proof.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { coverageOfRounds, outageWarning, recordsOfRounds, roundsSpentInVain } from '../result/rounds.ts';
-import { notesOn, type FitAnswer } from './answer.ts';
+import { saysWrong } from '../sql/wrong-answers.ts';
+import { notesOn, withProblems, type FitAnswer } from './answer.ts';
 import type { TrainingQuote } from './quote.ts';
 import { isSuppliedSince, storedWithGaps } from '../result/unsupplied.ts';
 import { incompleteNotes, unconfirmedNotes } from '../result/notes.ts';
@@ -71,7 +72,11 @@ const warningsOf = (proof: TaskProof, rounds: readonly TaskRecord[], stored: boo
 };
 
 /** Computes a fit's statistics and privacy loss from its opened proof. Throws ScsError. */
-export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, stored = false): FitAnswer => {
+export const fitOfProof = (
+  proof: TaskProof,
+  { record, result, faultNotes = [] }: OpenedProof,
+  stored = false,
+): FitAnswer => {
   const { fit, sql = '', round } = record?.spec ?? {};
   const plan = record?.plan;
   const training = trainingOf(plan?.compute);
@@ -88,13 +93,14 @@ export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, st
   const noise = { vaults: result.vaults, noiseShares: result.noiseShares, microRho, threshold };
   const design = { columns: fit.columns, training, hasLegacyCurves: hasLegacyCurves(proof) };
   const statistics = statisticsUnder(design, noise, result.model);
-  const change = changeBetween(rounds, result.vaults);
+  const { wrong = [], other = [] } = Object.groupBy(faultNotes, (note) => (saysWrong(note) ? 'wrong' : 'other'));
+  const problems = [wrong, changeBetween(rounds, result.vaults) ?? []].flat();
   return {
     sql,
     fit,
-    statistics: change ? { ...statistics, trusted: false, problems: [change, ...statistics.problems] } : statistics,
+    statistics: withProblems(statistics, problems),
     notes: notesOn(fit, statistics),
-    warnings: warningsOf(proof, rounds, stored),
+    warnings: [...other, ...warningsOf(proof, rounds, stored)],
     tasks: [
       {
         ...taskFactsOf(parentTask(proof), record, result),

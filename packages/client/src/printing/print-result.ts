@@ -5,7 +5,8 @@ import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import type { Note } from '@scs/protocol/core';
 import { isPilot, type Genesis } from '@scs/protocol/governance';
 import { UsageError } from '../errors.ts';
-import { openProof } from '../result/open-proof.ts';
+import { openJudged } from '../sql/wrong-answers.ts';
+import { findCatalogueOf } from '../verify/bundle.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { fitOfProof } from '../fit/task-fit.ts';
@@ -49,10 +50,10 @@ const catalogueFor = async ({ bundle }: TaskProof, { findGenesis }: ResultOption
 export const printResult = async (printer: Printer, proof: TaskProof, options: ResultOptions): Promise<void> => {
   const { format, keys } = options;
   if (options.parts && format !== 'model' && format !== 'onnx')
-    return printAnswer(printer, format, await answerOfParts(options.parts, keys));
+    return printAnswer(printer, format, await answerOfParts(options.parts, keys, options.findGenesis));
   const record = tryDecodeTaskRecord(proof.bundle.task);
   const { task } = proof;
-  const openedProof = await openProof(proof, keys);
+  const openedProof = await openJudged(proof, keys, () => findCatalogueOf(proof.bundle, options.findGenesis));
   const opened = openedProof.result;
   if (task.spec.fit) return printFit(printer, format, fitOfProof(proof, openedProof));
   if (task.spec.sql !== undefined && task.spec.class === 'query') {
@@ -61,7 +62,7 @@ export const printResult = async (printer: Printer, proof: TaskProof, options: R
   }
   if (!task.spec.train && format !== 'model' && format !== 'onnx') {
     const catalogue = opened.measures && (await catalogueFor(proof, options));
-    return printAnswer(printer, format, queryAnswer(task, record, opened, catalogue));
+    return printAnswer(printer, format, queryAnswer(task, record, opened, catalogue, openedProof.faultNotes));
   }
   if (format === 'csv') throw new UsageError('A model is no table. Use -o text, json, model or onnx.');
   if (record && isPilot(record)) {

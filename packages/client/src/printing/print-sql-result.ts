@@ -77,10 +77,9 @@ export const printSqlResult = async (
   // match the plan that ran. The answer then shows the plan in place of the text.
   const warning = await uncheckedWarning(task, keys, findCatalogue);
   if (foundBoundsOnly(release)) {
-    if (warning) {
-      printer.onNotes?.([warning]);
-      printer.err(warning.text);
-    }
+    const notes = [...(release.faultNotes ?? []), ...(warning ? [warning] : [])];
+    if (notes.length > 0) printer.onNotes?.(notes);
+    for (const { text } of notes) printer.err(text);
     if (release.plan.statements.some(searchesKeys)) return printKeys(printer, tableFormat(given), release);
     return printNorms(printer, tableFormat(given), release, presentation.histogramLabels);
   }

@@ -2,7 +2,7 @@
  * Opens the sealed result of a proof with the submitter's key, and checks it against the certified
  * record.
  */
-import { explain } from '@scs/protocol/core';
+import { explain, type Note } from '@scs/protocol/core';
 import { blobDigest, type TaskRecord, type TaskResult } from '@scs/protocol/task';
 import { readSeed } from '../keys/key-folder.ts';
 import { ScsError } from '../errors.ts';
@@ -18,6 +18,8 @@ export interface OpenedProof {
   readonly result: TaskResult;
   /** Set for an answer to SQL whose bounds came from histograms. */
   readonly histograms?: PlanHistograms | undefined;
+  /** Say that a known fault has touched it. Only `openJudged` sets them. */
+  readonly faultNotes?: readonly Note[];
 }
 
 /** `keys` is the submitter's key folder. Throws ScsError. */

@@ -245,8 +245,9 @@ export const queryAnswer = (
   record: TaskRecord | undefined,
   result: TaskResult,
   catalogue?: Catalogue,
+  faultNotes: readonly Note[] = [],
 ): PrintableAnswer => {
-  const facts = { ...factsOf(record, result), notes: carriedNotes(task) };
+  const facts = { ...factsOf(record, result), notes: [...faultNotes, ...carriedNotes(task)] };
   const opened: OpenedResult = { ...facts, spec: task.spec, result, catalogue };
   const domain = (task.spec.query ?? task.spec.compute ?? record?.plan)?.domain;
   const tasks: PrintableTask[] = [

@@ -6,6 +6,7 @@
  * is absent if it only found bounds or keys. Runs with the same `attempt` work towards one answer.
  */
 import * as z from 'zod';
+import type { Catalogue } from '@scs/protocol/catalogue';
 import { asRho, distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import { isPilot } from '@scs/protocol/governance';
 import { withKeysOf, type Report } from '@scs/planner';
@@ -23,6 +24,7 @@ import { OF_PILOT, PROVISIONAL } from '../result/notes.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import { answerIn, notesIn } from '../sql/output/tools.ts';
 import { answerOfTask, presentationOfTask } from '../sql/task-answer.ts';
+import { openJudged } from '../sql/wrong-answers.ts';
 import { BudgetUnits, spendingOf } from './budget.ts';
 import { errorAt, percentOf, percentText } from './file.ts';
 import { requireFolderFor, type KeyFolders } from './old-keys.ts';
@@ -64,6 +66,9 @@ export const runsAnswering = (study: PlannedStudy, step: PlannedStep, runs: read
 export const openRun = async (proof: TaskProof, folders: KeyFolders): Promise<OpenedProof> =>
   openProof(proof, await requireFolderFor(proof.task, folders));
 
+const openShown = async (proof: TaskProof, folders: KeyFolders, catalogue: Catalogue): Promise<OpenedProof> =>
+  openJudged(proof, await requireFolderFor(proof.task, folders), () => Promise.resolve(catalogue));
+
 /**
  * Opens a step's report. If its text was edited in a way that needs no other sums, such as a new
  * ORDER BY, the Task's sums are presented by the new text.
@@ -74,7 +79,7 @@ const reportAnswerOf = async (
   proof: TaskProof,
   folders: KeyFolders,
 ): Promise<ReportAnswer> => {
-  const release = releaseOf(proof.task, await openRun(proof, folders));
+  const release = releaseOf(proof.task, await openShown(proof, folders, catalogue));
   const presentation =
     proof.task.spec.sql === report.source.text
       ? await presentationOfTask(proof.task, () => Promise.resolve(catalogue))
@@ -97,7 +102,7 @@ export const openStep = async (
 ): Promise<OpenedStep> => {
   const proofs = await Promise.all(runsAnswering(study, step, runs).map(({ task }) => proofOf(task)));
   if (step.kind === 'fit') {
-    const answer = fitOfProof(proofs[0]!, await openRun(proofs[0]!, folders));
+    const answer = fitOfProof(proofs[0]!, await openShown(proofs[0]!, folders, study.catalogue));
     return { stepAnswer: { kind: step.kind, answer }, sources: [answer] };
   }
   const sources = await Promise.all(proofs.map((proof) => reportAnswerOf(study, step.report, proof, folders)));
@@ -195,16 +200,17 @@ export const vaultsIn = (runs: readonly Run[]): string[] =>
 const runsUsedBy = (study: PlannedStudy, step: PlannedStep, runs: readonly Run[]): Run[] => {
   const answering = runsAnswering(study, step, runs);
   const preparing = runs.filter(
-    (run) => !run.answers && run.state === 'done' && answering.some(({ attempt }) => attempt === run.attempt),
+    (run) =>
+      !run.answers && run.state === 'done' && !run.isWrong && answering.some(({ attempt }) => attempt === run.attempt),
   );
   return [...preparing, ...answering];
 };
 
-const paidRun = ({ step, task, microRho, state }: Run, steps: readonly StepResult[]): PaidRun => {
+const paidRun = ({ step, task, microRho, state, isWrong }: Run, steps: readonly StepResult[]): PaidRun => {
   const rho = asRho(microRho);
   const usedBy = steps.find(({ tasks }) => tasks.includes(task));
   if (usedBy) return { step: usedBy.name, task, rho, outcome: 'used' };
-  return { step, task, rho, outcome: state === 'failed' ? 'failed' : 'replaced' };
+  return { step, task, rho, outcome: state === 'failed' || isWrong ? 'failed' : 'replaced' };
 };
 
 const spentOn = (runs: readonly Run[], units: BudgetUnits): Spending =>

@@ -23,6 +23,7 @@ import { readProof, type TaskProof } from '../result/proof.ts';
 import { Session } from '../session.ts';
 import { chainUrlOf, keysIfGiven, keysOf, withTexts, type Settings } from '../settings.ts';
 import { waitForResult } from '../sql/asking/waiting.ts';
+import { isWrong } from '../sql/wrong-answers.ts';
 import { lockedBy } from '../task/locked-fees.ts';
 import { tasksInAny } from '../task/rows-label.ts';
 import { openRun, openStep, resultOfRuns, runsAnswering, type Proofs, type StudyRecord } from './answers.ts';
@@ -96,6 +97,8 @@ export class GroupStudy {
   readonly #session: Session;
   readonly #kube: KubeAccess | undefined;
   readonly #proofs = new Map<string, TaskProof>();
+  /** By a Task's name. The runs are read after each payment, and judging one plans its text. */
+  readonly #isWrong = new Map<string, boolean>();
 
   constructor(file: StudyFile, settings: Settings, options: StudyOptions = {}) {
     const { offline = false } = options;
@@ -182,12 +185,19 @@ export class GroupStudy {
   /** The study's runs, oldest first: those in the cluster, and saved ones whose Task is deleted. */
   async #runs(): Promise<Run[]> {
     const { saved } = this.#options;
-    const [{ policy }, tasks] = await Promise.all([this.#session.rules(), this.#ownTasks()]);
+    const [{ policy, catalogue }, tasks] = await Promise.all([this.#session.rules(), this.#ownTasks()]);
     const listed = runsIn(tasks, this.#file.spec.name, policy.privacy.leastMicroRhoPerTask ?? 0n);
     const deleted = (saved?.runs ?? [])
       .filter(({ task }) => listed.every((run) => run.task !== task))
       .map((run): Run => (run.answers && !saved?.proofs.has(run.task) ? { ...run, isLost: true } : run));
-    return [...deleted, ...listed].toSorted((a, b) => Date.parse(a.created) - Date.parse(b.created));
+    const runs: Run[] = [];
+    for (const run of [...deleted, ...listed]) {
+      const proof = saved?.proofs.get(run.task);
+      const task = tasks.find(({ metadata }) => metadata.name === run.task) ?? proof?.training?.parent ?? proof?.task;
+      if (task && !this.#isWrong.has(run.task)) this.#isWrong.set(run.task, await isWrong(task, catalogue));
+      runs.push(this.#isWrong.get(run.task) ? { ...run, isWrong: true } : run);
+    }
+    return runs.toSorted((a, b) => Date.parse(a.created) - Date.parse(b.created));
   }
 
   /** Plans the study, and reads its Vaults and earlier runs. */
@@ -303,7 +313,7 @@ export class GroupStudy {
       ...this.#unservedObstacles(quote),
       ...this.#feeObstacles(price),
     ];
-    return { ...quote, obstacles, warnings };
+    return { ...quote, obstacles, warnings: [...quote.warnings, ...warnings] };
   }
 
   /**

@@ -5,7 +5,7 @@
  * already, and a `RunNote` is the annotation that ties a Task to its step. `site` names one Vault
  * for a step that asks each Vault alone, and is undefined otherwise.
  */
-import { asMicroRho, asRho, epsilonFor, formatEpsilon, type Note } from '@scs/protocol/core';
+import { asMicroRho, asRho, epsilonFor, formatEpsilon, noteOf, type Note } from '@scs/protocol/core';
 import { budgetName } from '@scs/protocol/governance';
 import type { SqlSource } from '@scs/planner';
 import type { AskOptions, FitOptions } from '../api/options.ts';
@@ -93,7 +93,7 @@ const attemptOf = (study: PlannedStudy, step: PlannedStep, site: string | undefi
 
 /** The bounds and keys that an interrupted step has found count towards its share. */
 const paidTowards = (attempt: string, runs: readonly Run[]): number =>
-  microRhoOf(runs.filter((run) => run.attempt === attempt && run.state !== 'failed' && !run.answers));
+  microRhoOf(runs.filter((run) => run.attempt === attempt && run.state !== 'failed' && !run.isWrong && !run.answers));
 
 const weightsOf = ({ file, steps }: PlannedStudy): number[] => {
   if (!statesExpectations(file.spec)) return steps.map(({ weight }) => weight);
@@ -237,7 +237,7 @@ const stateOf = ({ study, runs }: Standing, step: PlannedStep, orders: readonly 
     return 'running';
   if (orders.length === 0) return 'done';
   const last = runs.findLast((run) => run.step === step.name);
-  if (!last) return 'new';
+  if (!last || last.isWrong) return 'new';
   return last.attempt === attemptOf(study, step, last.site, shareOf(orders[0]!.note)) ? 'interrupted' : 'changed';
 };
 
@@ -291,6 +291,14 @@ const obstaclesTo = (orders: readonly Order[], { study: { file }, context, runs 
   ].filter((obstacle) => obstacle !== undefined);
 };
 
+const repeatedSteps = (steps: readonly StepQuote[], runs: readonly Run[]): Note[] => {
+  const names = steps
+    .filter(({ step, orders }) => orders.length > 0 && runs.some((run) => run.step === step.name && run.isWrong))
+    .map(({ step }) => step.name);
+  const text = `These steps are asked and paid for again, because a known fault of an earlier release makes their stored answers wrong: ${names.join(', ')}.`;
+  return names.length > 0 ? [noteOf('steps-repeated', text)] : [];
+};
+
 /** Prices an order for each missing answer. A lost site hides other obstacles. Throws ScsError. */
 export const quoteStudy = async (standing: Standing, quoterFor: (note: RunNote) => Quoter): Promise<StudyQuote> => {
   const { study, runs, lost = [] } = standing;
@@ -314,7 +322,7 @@ export const quoteStudy = async (standing: Standing, quoterFor: (note: RunNote) 
     steps.push({ step, percent, orders, state: stateOf(standing, step, orders) });
   }
   const obstacles = firstLostSite ? [firstLostSite] : obstaclesTo(ordersOf({ steps }), standing);
-  return { ...standing, steps, obstacles, warnings: [] };
+  return { ...standing, steps, obstacles, warnings: repeatedSteps(steps, runs) };
 };
 
 /** Throws all obstacles as one ScsError. */

@@ -51,6 +51,8 @@ export const Run = RunNote.extend({
   state: z.enum(['running', 'done', 'failed']),
   /** Set if its Task was deleted, and no folder has its result. */
   isLost: z.boolean().optional(),
+  /** Set if a known fault has touched it, so that its step was or is to be asked again. */
+  isWrong: z.boolean().optional(),
   /** The most that it took from each Vault's budget, or may still take. */
   microRho: z.int().min(0),
   vaults: z.array(z.string()),
@@ -246,7 +248,7 @@ export const answeringRun = (
   const isJoin = step.kind === 'sql' && step.report.join !== undefined;
   return runs.findLast((run) => {
     const { state, answers, sites } = run;
-    if (state === 'failed' || run.isLost || !answers) return false;
+    if (state === 'failed' || run.isLost || run.isWrong || !answers) return false;
     if (answers.usage !== usage || shareOf(run) < leastShare) return false;
     if (isJoin) return answers.text === digests.text;
     if (needsAllSites && sites.join() !== study.sites.join()) return false;

@@ -108,6 +108,17 @@ export const unverifiedPresentation = (text: string): Presentation | undefined =
 export const plannerOf = ({ metadata }: Pick<Task, 'metadata'>): number | undefined =>
   parseJsonAs(Annotation, metadata.annotations?.[PRESENTATION] ?? '')?.plannedBy;
 
+/** From this planner on, a fix holds for the plans of older planners too. */
+const FIRST_FIXING_ALL = 9;
+/** Until then, this planner gave the rows of audiences and fits, and any report that names no planner may have it. */
+const PLANNER_OF_ROWS = 6;
+
+/** The newest planner whose fixes the Task's plan surely has. It is 0 for a Task without an annotation. */
+export const plannerOfFixes = ({ metadata }: Pick<Task, 'metadata'>): number => {
+  const { planner = 0, plannedBy } = parseJsonAs(Annotation, metadata.annotations?.[PRESENTATION] ?? '') ?? {};
+  return planner >= FIRST_FIXING_ALL ? planner : Math.min(planner, plannedBy ?? PLANNER_OF_ROWS);
+};
+
 /** The parts that follow from text and plan, as JSON stores them. */
 export const plannedParts = (presentation: Presentation): unknown =>
   JSON.parse(presentationJson({ ...presentation, sealedHistograms: undefined }));

@@ -173,8 +173,18 @@ const withOwnAttributes = (catalogue: Catalogue, { own, task }: ProofBundle): Ca
  * Returns the catalogue of the Task's semantic version, or of `wanted`. A proof carries the
  * catalogue that its Task was resolved by, unless that is the genesis'.
  */
-export const catalogueOf = (bundle: ProofBundle, genesis: Genesis, wanted?: string): Catalogue | undefined => {
+export const catalogueOf = (
+  bundle: ProofBundle,
+  genesis: Genesis | undefined,
+  wanted?: string,
+): Catalogue | undefined => {
   const version = wanted ?? tryDecodeTaskRecord(bundle.task)?.semanticVersion;
-  const catalogue = [genesis.catalogue, bundle.catalogue].find((one) => one && semanticVersion(one) === version);
+  const catalogue = [genesis?.catalogue, bundle.catalogue].find((one) => one && semanticVersion(one) === version);
   return catalogue && withOwnAttributes(catalogue, bundle);
 };
+
+/** Like `catalogueOf`, but looks for the genesis only if the proof has no catalogue. */
+export const findCatalogueOf = async (
+  bundle: ProofBundle,
+  findGenesis: () => Promise<Genesis | undefined>,
+): Promise<Catalogue | undefined> => catalogueOf(bundle, undefined) ?? catalogueOf(bundle, await findGenesis());

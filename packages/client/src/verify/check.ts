@@ -7,7 +7,7 @@ export type CheckBasis = ProofCheck['basis'];
 export const failedChecks = (checks: readonly ProofCheck[]): readonly ProofCheck[] =>
   checks.filter((c) => c.problem !== undefined);
 export const passedChecks = (checks: readonly ProofCheck[]): readonly ProofCheck[] =>
-  checks.filter((c) => c.problem === undefined && c.skipped === undefined);
+  checks.filter((c) => (c.problem ?? c.skipped ?? c.wrong) === undefined);
 
 /** Runs one check. A thrown error counts as a failure. */
 export const check = (name: string, basis: CheckBasis, proves: string, find: () => string | undefined): ProofCheck => {

@@ -26,7 +26,8 @@ import {
 } from '@scs/statistics/fit';
 import { designInComment } from '../../sql/legacy/release-5.ts';
 import type { PrintableAnswer } from '../../sql/output/printable-answer.ts';
-import type { FitAnswer } from '../answer.ts';
+import { saysWrong } from '../../sql/wrong-answers.ts';
+import { withProblems, type FitAnswer } from '../answer.ts';
 
 const NOTES = [
   noteOf(
@@ -111,11 +112,11 @@ export const lookalikeOf = ({ tables: [table], warnings, tasks, trial }: Printab
   if (!design) return undefined;
   const { sql, result, notes } = table;
   return {
-    warnings,
+    warnings: warnings.filter((note) => !saysWrong(note)),
     tasks,
     sql,
     fit: { kind: 'logistic', label: design.label },
-    statistics: statisticsOf(design, momentsIn(result, design, asAnswered)),
+    statistics: withProblems(statisticsOf(design, momentsIn(result, design, asAnswered)), warnings.filter(saysWrong)),
     notes: [...NOTES, ...notes],
     ...(trial && { trial, withoutNoise: statisticsOf(design, momentsIn(result, design, asTruth)) }),
   };

@@ -26,6 +26,7 @@ import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
 import { readProof } from '../../result/proof.ts';
 import { longestDeadline, signTask, type CompletedSpec, type SigningInput } from '../../task/sign-task.ts';
+import { isWrong } from '../wrong-answers.ts';
 import { specOf, withOnly, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 import { hasFailed, labelTasks, listTasks, reportPlanOf } from './stored/listed-tasks.ts';
@@ -74,7 +75,7 @@ const OUT_OF_REACH = new Set(['Interrupted', 'ClusterUnreachable', 'Forbidden', 
 const SIGNATURE_SECONDS = 900;
 const MAX_NAME_LENGTH = 200;
 
-export const releaseOf = (task: Task, { record, result, histograms }: OpenedProof): ReleasedTask => {
+export const releaseOf = (task: Task, { record, result, histograms, faultNotes }: OpenedProof): ReleasedTask => {
   const { metadata, spec } = task;
   const plan = record?.plan;
   if (!plan || !result.numbers || spec.sqlPlan === undefined)
@@ -90,6 +91,7 @@ export const releaseOf = (task: Task, { record, result, histograms }: OpenedProo
     numbers: result.numbers,
     recordCap: plan.recordCap,
     histograms,
+    faultNotes,
     notes: carriedNotes(task),
     threshold: plan.minimumResultCardinality * plan.overlapBound,
   };
@@ -153,6 +155,7 @@ const openStored = async (
   tables: readonly Table[],
 ): Promise<ReleasedTask | undefined> => {
   try {
+    if (await isWrong(task, connection.catalogue)) return undefined;
     const opened = await waitAndOpen(task, connection);
     if (!isStillValid(opened, quoteContext, tables)) return undefined;
     return withOutdatedNote(opened.release, task, quoteContext);

@@ -38,6 +38,8 @@ export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'his
   readonly noiseShares?: NoiseShares | undefined;
   /** Set on a stored result: the warning that a Vault has announced a later period since. */
   readonly outdated?: Note | undefined;
+  /** Say that a known fault has touched a stored result. */
+  readonly faultNotes?: readonly Note[] | undefined;
   readonly numbers: readonly (bigint | null)[];
   /** With a cap, the last number counts the people above it. */
   readonly recordCap?: number | undefined;
@@ -50,8 +52,8 @@ export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
   /** Set if it only lends its histograms and sizes, and must not answer. */
   readonly onlyLends?: boolean;
   /**
-   * Waits if the Task is still running. Undefined if its result is invalid, of other Vaults, or of
-   * fewer than the quorum. Throws ScsError if it is out of reach.
+   * Waits if the Task is still running. Undefined if its result is invalid or wrong, of other Vaults,
+   * or of fewer than the quorum. Throws ScsError if it is out of reach.
    */
   readonly open: () => Promise<ReleasedTask | undefined>;
 }

@@ -282,6 +282,7 @@ const guessedSumsWarning = (guessed: readonly GuessedSum[]): Note[] => {
 
 /** A reader must see these before any number. */
 export const warningsOf = ({ statements }: { readonly statements: readonly AnsweredStatement[] }): Note[] => [
+  ...releasesOf(statements).flatMap(({ faultNotes = [] }) => faultNotes),
   ...distinctNotes(
     releasesOf(statements).flatMap(({ coverage, warning, outdated }) =>
       [incompleteNotes(coverage), unconfirmedNotes(warning), outdated ?? []].flat(),
