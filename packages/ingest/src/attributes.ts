@@ -43,6 +43,8 @@ export interface ImportAttribute {
   readonly limits?: readonly ValueLimit[];
   /** The columns that read it and are never NULL. */
   readonly notNull?: readonly string[];
+  /** A column that reads it as free text, and is not declared long. */
+  readonly shortText?: string | undefined;
 }
 
 /** Returns the range or the list of values to which a column is limited, if it has one. */
@@ -71,6 +73,20 @@ const limitsOf = ({ name: column, derivation: rule }: QueryAttribute): readonly 
 const isServed = ({ state }: QueryAttribute): boolean => state === 'active' || state === 'deprecated';
 const hasLeftTable = ({ state }: QueryAttribute): boolean => state === 'retired' || state === 'superseded';
 
+/** A field that statements name directly has no settings of its own, so it is long if a column of it is. */
+const shortTextOf = (attribute: CanonicalAttribute, { queryAttributes }: Catalogue): string | undefined => {
+  const { name, domain, type, field = name, directlyQueryable } = attribute;
+  const texts = queryAttributes.filter(
+    (column) => isServed(column) && column.derivation.kind === 'text' && column.derivation.from === name,
+  );
+  const isShortField = directlyQueryable && type === 'string' && !texts.some((column) => column.domain === domain);
+  return texts.find(({ long }) => !long)?.name ?? (isShortField ? field : undefined);
+};
+
+/** The line of a table file that declares a column of the attribute as long. */
+export const longColumnLine = ({ name, field = name }: ImportAttribute, column: string): string =>
+  `${column}: { type: text, ${field === column ? '' : `from: ${field}, `}long: true }`;
+
 /** Returns the attributes that a table's records store, each with the limits of its columns. */
 export const importAttributesOf = (catalogue: Catalogue, domain: string): readonly ImportAttribute[] => {
   const lineage = lineageOf(catalogue, domain);
@@ -79,7 +95,8 @@ export const importAttributesOf = (catalogue: Catalogue, domain: string): readon
   // An identifier gets a short name such as `email` only if the table has short names. In an older
   // table without them, a file's column `email` stays unread until a mapping names it.
   const hasShortNames = attributes.some(({ field }) => field !== undefined);
-  return attributes.map(({ name, type, places, field, identifier, tables, state, directlyQueryable }) => {
+  return attributes.map((attribute) => {
+    const { name, type, places, field, identifier, tables, state, directlyQueryable } = attribute;
     const columns = allColumns.filter(({ derivation }) => derivation.from === name);
     const served = columns.filter(isServed);
     const getsShortName = hasShortNames && tables?.some((table) => lineage.includes(table));
@@ -94,6 +111,7 @@ export const importAttributesOf = (catalogue: Catalogue, domain: string): readon
       isDropped: !directlyQueryable && columns.length > 0 && columns.every(hasLeftTable),
       limits: served.flatMap(limitsOf),
       notNull: served.filter((column) => column.nullable === false).map((column) => column.name),
+      shortText: shortTextOf(attribute, catalogue),
     };
   });
 };

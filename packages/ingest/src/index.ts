@@ -2,7 +2,13 @@
  * Reading of files and of their cells, for the Vault's imports and the plugin's `import
  * --check`.
  */
-export { hasOneRowPerSubject, importAttributesOf, tableOfFile, type ImportAttribute } from './attributes.ts';
+export {
+  hasOneRowPerSubject,
+  importAttributesOf,
+  longColumnLine,
+  tableOfFile,
+  type ImportAttribute,
+} from './attributes.ts';
 export { findingKinds, findingLine, foldValue, printable, type Finding, type Tally } from './findings.ts';
 export { assertLossesAllowed, describeLoss, refusalForLosses, sourceLines, type DryRunResult } from './check.ts';
 export {

@@ -45,6 +45,7 @@ import { BackupError } from '../backup/storage.ts';
 import { ImportError } from '@scs/ingest';
 import type { Dividends } from '../dividends/dividends.ts';
 import { lostReports, waiveImports } from '../import/missing.ts';
+import { cutTextNotices } from '../import/long-texts.ts';
 import { importReports } from '../import/report.ts';
 import { JournalError } from '../journal/copy.ts';
 import { KeyError } from '../keys/key-source.ts';
@@ -328,7 +329,8 @@ const reportRoutes: Routes = async (
     case 'POST /summary': {
       if (!uses) return NO_LOG;
       const summary = await uses.summary(sources?.report?.sources ?? []);
-      say(JSON.stringify({ ...summary, tableNotices: await noticesOf({ store, tables }) }));
+      const tableNotices = [...(await noticesOf({ store, tables })), ...(await cutTextNotices(store))];
+      say(JSON.stringify({ ...summary, tableNotices }));
       return { ok: true };
     }
     case 'POST /payouts':

@@ -13,6 +13,7 @@ import type { VaultStore } from '../store/vault-store.ts';
 import type { ImportResult } from './delivery/delivery.ts';
 import type { Supersedes } from '../store/imports/lost-imports.ts';
 import type { ImportShape } from '../store/imports/shapes.ts';
+import { cutTextsIn } from './long-texts.ts';
 
 export interface ImportReport {
   /** The number by which the import is taken back. The oldest imports have none. */
@@ -161,12 +162,15 @@ export const importReports = (store: VaultStore): Promise<readonly ImportReport[
       `FROM (FROM import_reports ORDER BY time DESC, id DESC LIMIT ${MAX_LISTED_REPORTS}) ORDER BY time, id`,
     );
     const quality = await qualityByImport(sql, store);
+    const cutTexts = await cutTextsIn(sql, store);
     const reports: ImportReport[] = [];
     for (const [i, row] of rows.entries()) {
       const isRecent = i >= rows.length - MAX_QUOTING_REPORTS;
       const findings = await findingsOf(sql, store, row, isRecent);
       const producers = quality.get(row['id'] as bigint | null) ?? [];
-      reports.push(reportOf(row, findings, producers));
+      const report = reportOf(row, findings, producers);
+      const notices = cutTexts.filter(({ imports }) => imports.includes(report.id ?? '0')).map(({ notice }) => notice);
+      reports.push(report.kind === 'records' ? { ...report, notes: [...report.notes, ...notices] } : report);
     }
     return reports;
   });

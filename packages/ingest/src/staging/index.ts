@@ -52,6 +52,7 @@ export { exportNotes, withExportNotes } from './rows/export-notes.ts';
 export { partialKeyNotes } from './rows/merged-people.ts';
 export { nameFormNotes } from './rows/name-forms.ts';
 export { stagedPlaceholderNotes } from './rows/placeholders.ts';
+export { isTooLongSql } from './rows/long-texts.ts';
 export { rowLimitNotes } from './rows/row-limit.ts';
 export { secondRowIn } from './rows/second-row.ts';
 export { attributesOf, columnOf, keyPartsOf, namesPeople, stagedRowsSql, wholeKeySql } from './rows/staged-rows.ts';

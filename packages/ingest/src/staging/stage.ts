@@ -21,6 +21,7 @@ import type { Computing } from './computed/columns.ts';
 import { findingsOf } from './findings.ts';
 import { assertNoSharedIdentifier, digestReaders, type IdentifierInput } from './identifiers.ts';
 import { countLocal, type LocalCount } from './local-counts.ts';
+import { assertNoLongTexts } from './rows/long-texts.ts';
 import { partialKeyNotes } from './rows/merged-people.ts';
 import { withFormatErrors, type FileTable, type TableColumn } from './table.ts';
 
@@ -223,6 +224,7 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
     const producer = fields.some(({ name }) => name === 'producer') ? undefined : rules.producer;
     await sql.run(stagedViewSql(checked, producer));
     await assertNoSharedIdentifier(sql, fields);
+    await assertNoLongTexts(sql, fields);
 
     if (!rules.skipsFindings) notes.push(...(await mergedPeopleNotes(sql, table, use)));
     const attributes = fields.flatMap(({ of }) => of ?? []);

@@ -10,9 +10,10 @@ const catalogue = withTableFile(
 subject: patient
 maxRows: 5
 links: { ward: ward }
+fields: { url: { type: text, directlyQueryable: true } }
 columns:
   note: { type: text, long: true }
-  page: { type: text, long: true, common: [home, cart] }
+  page: { type: text, from: url, long: true, common: [home, cart] }
   code: text
   kind: [tea, milk]
   day: integer
@@ -111,6 +112,9 @@ test.each([
   SELECT count(DISTINCT a.subject) FROM ${PAIRS} AND (a.note LIKE 'a%' OR a.day > b.day)
 `),
 ])('%s reads only the stored part', (text) => expect(plan(text).statements).toHaveLength(1));
+
+test('a field that is named directly is as long as its column', () =>
+  expect(() => plan(where("url LIKE '%a'"))).toThrow(refusal('SqlUnsupported', 'left("visit.url", 128)')));
 
 test('the refusal points at the operation, also on a linked column', () =>
   expectRefusal(

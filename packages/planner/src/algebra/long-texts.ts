@@ -13,6 +13,7 @@ import {
   type Constant,
   type Expression,
   type Table,
+  type TableColumn,
   type TextFunction,
 } from '@scs/protocol/sql';
 import { quoteIdentifier } from '@scs/protocol/core';
@@ -187,10 +188,15 @@ export class LongTexts {
   }
 
   #scanned(tableName: string, name: string): Reading {
-    const own = this.#tables.find((table) => table.name === tableName)?.columns.find((one) => one.name === name);
-    const { attribute, values } = own ?? linkedColumn(this.#tables, tableName, name) ?? {};
-    if (attribute?.long) return { from: name.split('>').at(-1)!, seen: MAX_TEXT_CHARACTERS };
-    return values ? ofConstants(values) : { longest: MAX_TEXT_CHARACTERS };
+    const columns = this.#tables.find((table) => table.name === tableName)?.columns ?? [];
+    const { attribute, values } =
+      columns.find((one) => one.name === name) ?? linkedColumn(this.#tables, tableName, name) ?? {};
+    if (values) return ofConstants(values);
+    // A field that is named directly can't be declared long, so it follows its columns.
+    const sharesField = (other: TableColumn): boolean => other.attribute.derivation.from === attribute?.derivation.from;
+    const isText = attribute?.derivation.kind === 'text';
+    const isLong = isText && (attribute.long ?? columns.some((other) => other.attribute.long && sharesField(other)));
+    return isLong ? { from: name.split('>').at(-1)!, seen: MAX_TEXT_CHARACTERS } : { longest: MAX_TEXT_CHARACTERS };
   }
 }
 

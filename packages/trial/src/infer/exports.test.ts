@@ -143,5 +143,5 @@ test.each([
   ["seen >= date '2023-07-01'", 'seen is text. To compare days'],
   ['snomed > 41234011000001105', 'Write snomed::bigint'],
   ['snomed::int > 5', 'out of range'],
-  ['true GROUP BY snomed::bigint', 'Group by the text itself'],
+  ['true GROUP BY snomed::bigint', 'Group by a text itself'],
 ])('WHERE %s is refused', (condition, advice) => expect(planWhere(condition)).rejects.toThrow(advice));

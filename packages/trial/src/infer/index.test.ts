@@ -140,6 +140,14 @@ describe('a column gets the type that its cells have', () => {
     ]);
   });
 
+  test('a proposal declares a column long for one text that its sample misses', async () => {
+    const columns = ['id', 'note'].map((name) => ({ name, type: 'VARCHAR', sql: name }));
+    const source = `(SELECT i::VARCHAR AS id, 'n' || i || repeat('x', if(i = 7, 200, 0)) AS note FROM range(1000000) t(i))`;
+    const given = [{ name: 'visit', files: [sourceOf(source, columns)] }];
+    const [table] = await inferTables(scratch.sql, given, { subject: 'id', isProposal: true });
+    expect(linesOf(table!)).toEqual([expect.stringContaining('long: true')]);
+  });
+
   test('a proposal samples long files from end to end, and has one note on that', async () => {
     const columns = ['id', 'part'].map((name) => ({ name, type: 'VARCHAR', sql: name }));
     const given = [260_000, 280_000].map((rows) => {

@@ -4,6 +4,7 @@
  * local, or a proposal (`table new`), which becomes public.
  */
 import { prefixedNote, type Note } from '@scs/protocol/core';
+import { MAX_TEXT_CHARACTERS } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
 import { placeholderNotes, placeholdersAmong, type CountedName, type Habits } from '@scs/ingest';
 import { keptRows, partialKeyNotes, Sample, type Profiled, type SourceFile, type Sql } from '@scs/ingest/staging';
@@ -74,6 +75,20 @@ const checkNoFileIsEmpty = (sample: Sample, files: readonly SourceFile[]): void 
     );
 };
 
+/** A sample can miss a rare long text, for which an import would then refuse the file. */
+const withLongTexts = async (
+  sample: Sample,
+  subject: TableColumn,
+  columns: Profiles['columns'],
+): Promise<Profiles['columns']> => {
+  if (sample.isWhole) return columns;
+  const lengths = await sample.longestAbove(MAX_TEXT_CHARACTERS, subject, columns);
+  return columns.map(({ profile, ...column }, i) => ({
+    ...column,
+    profile: { ...profile, longest: Math.max(profile.longest, lengths[i]!) },
+  }));
+};
+
 /** Profiles the needed columns, and finds the people with the most rows. */
 const profileColumns = async (
   sample: Sample,
@@ -88,7 +103,7 @@ const profileColumns = async (
 
   const countsAllRows = !sample.isWhole && !isProposal;
   if (countsAllRows) await sample.countAllRows(subject, others, minimumPeople);
-  const columns = [...identifiers, ...(await sample.profiled(others))];
+  const columns = await withLongTexts(sample, subject, [...identifiers, ...(await sample.profiled(others))]);
   if (hasOneRowEach && !countsAllRows) return { columns, heaviest: [] };
   return { columns, heaviest: await sample.mostRowsBy(subject, minimumPeople) };
 };

@@ -80,10 +80,11 @@ test.each([
   expect(codes).not.toContain('currencies-listed');
 });
 
-test('a pattern that misses the end of a long text names the cause', async () => {
+test('a pattern that would miss the end of a long text is refused, and the advice works', async () => {
   expect(records.notes.filter(({ code }) => code === 'text-cut').map(({ about }) => about.columns)).toEqual([['page']]);
-  const { said } = await ask("SELECT count(*) FROM lines WHERE page LIKE '%cpc%'");
-  expect(said).toContain('SCS sees the first 128 characters of page');
+  await expect(ask("SELECT count(*) FROM lines WHERE page LIKE '%cpc%'")).rejects.toThrow('Write left(page, 128)');
+  const { codes } = await ask("SELECT count(*) FROM lines WHERE left(page, 128) LIKE '%cpc%'");
+  expect(codes).not.toContain('differs-without-noise');
 });
 
 test('a proposal has the hints, and no rare value', async () => {

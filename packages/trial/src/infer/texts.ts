@@ -82,13 +82,13 @@ export const asFreeText = (column: Evidence, cause: string): InferredColumn => {
   return { rule, hints: { common }, notes: column.isProposal ? [note] : [] };
 };
 
-/** Marks a free text that is longer than a plan reads, and warns of that. */
+/** Marks a free text that is longer than a plan reads, and says what follows. */
 export const withCutNote = ({ name, heading, longest }: Evidence, inferred: InferredColumn): InferredColumn => {
   if (inferred.rule?.kind !== 'text' || longest <= MAX_TEXT_CHARACTERS) return inferred;
   const computed = toYamlFlow([{ column: `${name}_matches`, sql: `contains(${quoteIdentifier(heading)}, $$TEXT$$)` }]);
   const note = noteOf(
     'text-cut',
-    `has up to ${longest} characters, and a pattern or comparison sees only the first ${MAX_TEXT_CHARACTERS}; to search all of it, give the mapping computed: ${computed}`,
+    `has up to ${longest} characters, so it is declared long, and a statement may read only the first ${MAX_TEXT_CHARACTERS}; to search all of it, give the mapping computed: ${computed}`,
   );
   return { ...inferred, hints: { ...inferred.hints, long: true }, notes: [...inferred.notes, note] };
 };

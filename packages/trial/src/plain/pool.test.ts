@@ -39,8 +39,7 @@ test.each([
   ['[a, b]', "'a' 'c' NULL", 'a,c,null', ['In 1 of the rows, x is not listed']],
   ['[1, 2]', '1 3 4', '1,3,4', ['In 2 of the rows, x is not listed']],
   ['{ type: integer, range: [1, 2] }', '0 1 2 3', '0,1,2,3', ['In 2 of the rows, x is outside of 1 to 2']],
-  ['text', "repeat('a',128)", 'a'.repeat(128), []],
-  ['text', "repeat('a',129)", 'a'.repeat(129), ['first 128 characters']],
+  ['{ type: text, long: true }', "repeat('a',129)", 'a'.repeat(129), []],
   ['{ type: date, period: month }', "'2024-02-01'::DATE", '2024-02-01', []],
   ['{ type: date, period: month }', "'2024-02-02'::DATE", '2024-02-02', ['first of its month']],
 ])('a column %s with the cells %s', async (definition, stored, cells, causes) => {

@@ -6,7 +6,7 @@
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { RECORD_CAP } from '@scs/protocol/plan';
 import { matchingVaults } from '@scs/protocol/resources';
-import { MAX_TEXT_CHARACTERS, type ColumnType, type TableColumn } from '@scs/protocol/sql';
+import { type ColumnType, type TableColumn } from '@scs/protocol/sql';
 import { formatNumber } from '@scs/client/sql';
 import { type Sql } from '@scs/ingest/staging';
 import type { StoredTable } from '../records.ts';
@@ -94,15 +94,13 @@ const limitCause = async (sql: Sql, rows: string, column: TableColumn): Promise<
   return count > 0 ? [`In ${formatNumber(count)} of the rows, ${column.name} is ${limit.fate}.`] : [];
 };
 
-/** Finds texts that a plan cuts, and values that belie a column's hints. */
+/** Finds values that belie a column's hints. */
 const readingCauses = async (sql: Sql, rows: string, column: TableColumn): Promise<string[]> => {
-  const { name, derivation, period, key } = column.attribute;
+  const { name, period, key } = column.attribute;
   const stored = storedSql(column);
   const has = async (clauses: string): Promise<boolean> =>
     (await countOf(sql, `SELECT 1 FROM (${rows}) ${clauses}`)) > 0;
   const causes = [];
-  if (derivation.kind === 'text' && (await has(`WHERE length(${stored}) > ${MAX_TEXT_CHARACTERS}`)))
-    causes.push(`SCS sees the first ${MAX_TEXT_CHARACTERS} characters of ${name}, and some values are longer.`);
   if (period && (await has(`WHERE ${stored} <> date_trunc('${period}', ${stored})`)))
     causes.push(`Each day of ${name} counts as the first of its ${period}.`);
   if (key && (await has(`GROUP BY ${stored} HAVING count(DISTINCT (vault, subject)) > 1`)))

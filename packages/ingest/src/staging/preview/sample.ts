@@ -231,6 +231,18 @@ export class Sample implements AsyncDisposable {
     return values.map((row) => ({ ...row, ...exact.find(({ digest }) => digest === row['digest']) }));
   }
 
+  /** The length of each column's longest text in the whole files, or 0 if none has more than `least` characters. */
+  async longestAbove(least: number, subject: SampledColumn, columns: readonly SampledColumn[]): Promise<number[]> {
+    const texts = columns.filter(({ inFiles }) => inFiles.some((column) => column?.type === 'VARCHAR'));
+    if (texts.length === 0) return columns.map(() => 0);
+    const cells = this.#files.map((_, file) => this.#allCells(file, subject, texts)).join(' UNION ALL ');
+    const rows = await this.#sql.rows(
+      `SELECT place, max(length(value)) AS longest FROM (SELECT place, ${this.#valueColumns} FROM (${cells})
+         WHERE strlen(cell) > ${least}) GROUP BY place HAVING longest > ${least}`,
+    );
+    return columns.map((column) => Number(rows.find(({ place }) => place === this.#place(column))?.['longest'] ?? 0));
+  }
+
   /** Returns the `people` names with the most rows in the whole files, in falling order. */
   async mostRowsBy(subject: SampledColumn, people: number): Promise<CountedName[]> {
     const counts = this.#tallied
