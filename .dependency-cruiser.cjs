@@ -226,7 +226,7 @@ module.exports = {
     },
     {
       name: 'spec-query-gets-no-new-user',
-      comment: '`spec.query` is the older way to ask. New features build on SQL.',
+      comment: 'The code of `spec.query` serves only that form. New features build on SQL.',
       severity: 'error',
       from: { pathNot: [tests, '/spec-query/', ...usersOfSpecQuery] },
       to: { path: '/spec-query/|^packages/client/src/entry-points/query\\.ts$' },

@@ -392,7 +392,7 @@ topics:
           - epsilon is too small for the bounds, or to be shared among count and measures;
           - the answer would have too many numbers.
         fix: |-
-          [Queries](older/queries.md) has the rules.
+          [Queries](reference/queries.md) has the rules.
       UsageNotOffered:
         cause: No Vault offers this usage for the domain. The message lists what is offered.
         fix: Ask the Vaults' owners to offer your usage.
@@ -543,7 +543,7 @@ topics:
         fix: |-
           If the message names [more pods](operate/vault-operations.md#large-vaults) or a longer time, set that.
           Otherwise split it, compute less for each record, or sort by fewer free texts.
-          [Below protocol version 6](older/releases.md#from-release-5), far less fits.
+          [Below protocol version 6](older/data.md#until-the-vote), far less fits.
       JoinTooLarge:
         cause: |-
           In the Vault's size band, the rows for this join may exceed 1 GiB. On a Slice, the rows exceed the memory of
@@ -1389,7 +1389,7 @@ topics:
       SnapshotTooLarge:
         cause: |-
           The Vault's records do not fit one snapshot. Only
-          [an older release](older/releases.md#programs-of-older-releases) reports this.
+          [an older release](older/data.md#until-the-vote) reports this.
         fix: Upgrade the Vault.
       NotAllowed:
         cause: |-
@@ -2496,7 +2496,7 @@ topics:
         fix: Stop, and compare both. If the masters never decided the chain's, two of their keys are stolen.
       TransactionTooLarge:
         cause: The chain's limits for one transaction are lower than those for which batches are made.
-        fix: See whether [an older protocol version made the batch](older/releases.md#from-release-4).
+        fix: See whether [an older protocol version made the batch](older/data.md#until-the-vote).
       ChainMisbehaves:
         cause: The node's answers make no sense.
         fix: Give the master another node.
@@ -2616,7 +2616,7 @@ topics:
           - For a new group, run `kubectl symphony group publish`, which also begins the order, or call
             `order::start` as the publisher.
           - A group that ran under a version with trusted counters begins its order with a new generation of masters.
-            Follow [Moving off trusted counters](older/releases.md#moving-off-trusted-counters).
+            Follow [Moving off trusted counters](older/data.md#moving-off-trusted-counters).
       Fork:
         cause: |-
           Two blocks are certified at one height: two masters signed twice, or this master's program computes another
