@@ -83,7 +83,7 @@ test('H5: a Vault that withholds its inputs is not paid, all others are, and nob
   expect(rewardOf('roastery')).toBe(parseSym('0.2'));
 });
 
-test('P1, X4: a task of version 3 that pays 254 enterprises settles under version 4, and so does the task behind it', () => {
+test('P1, X4: a task of version 3 that pays 254 enterprises settles after the step up, and so does the task behind it', () => {
   const world = aWorldOfEnterprises(254, { protocolVersion: 3 });
   const few = ['shop-0000/shoppers', 'shop-0001/shoppers'];
   world.block(
@@ -99,7 +99,7 @@ test('P1, X4: a task of version 3 that pays 254 enterprises settles under versio
   world.time += 60_000;
   expect(() => world.try({ type: 'settlement.batch', number: 1n })).toThrow('TooMany');
 
-  approveVersion(world, 4);
+  approveVersion(world, 11);
   world.time += aPolicy().epoch.lengthMs;
   world.block({ type: 'tick' });
   world.settle();

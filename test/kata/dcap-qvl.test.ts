@@ -6,8 +6,8 @@ import { X509Certificate } from 'node:crypto';
 import { QuoteVerifier, type Collateral } from '@phala/dcap-qvl';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { guestOf, parseTdxQuote, type Attestation } from '@scs/protocol/attestation';
-import { fromHex, NEWEST_PROTOCOL } from '@scs/protocol/core';
+import { guestOf, STRICT, parseTdxQuote, type Attestation } from '@scs/protocol/attestation';
+import { fromHex } from '@scs/protocol/core';
 import { AN_HOUR } from '@scs/protocol/testing/enclaves/hardware.ts';
 import { attestTdx, intel, TDX_ROOT, type TdxChanges } from '@scs/protocol/testing/enclaves/tdx.ts';
 import { FOR_YEARS } from '@scs/protocol/testing/enclaves/x509.ts';
@@ -16,8 +16,8 @@ import { soak } from '@scs/protocol/testing/long-run.ts';
 type Verdict = 'UpToDate' | 'OutOfDate' | 'refused';
 const NOW = AN_HOUR.from;
 
-const verdictOfScs = (attestation: Attestation, protocolVersion: number | undefined): Verdict => {
-  const guest = guestOf(attestation, { from: NOW, until: NOW }, protocolVersion);
+const verdictOfScs = (attestation: Attestation, isStrict: boolean): Verdict => {
+  const guest = guestOf(attestation, { from: NOW, until: NOW }, isStrict);
   if (typeof guest === 'string') return 'refused';
   const holds = (tolerate: 'OutOfDate'[]): boolean => {
     const policy = { minimumTcb: 0n, tdx: { tolerate } };
@@ -67,7 +67,7 @@ const verdictOfLibrary = (attestation: Attestation): string => {
 /** Returns the verdicts of SCS and of the library. */
 const verdicts = (changes: TdxChanges): readonly string[] => {
   const attestation = attestTdx('00', changes);
-  return [verdictOfScs(attestation, NEWEST_PROTOCOL), verdictOfLibrary(attestation)];
+  return [verdictOfScs(attestation, STRICT), verdictOfLibrary(attestation)];
 };
 
 /** A body of version 5 has the TDX module's versions twice: at the guest's launch, and at present. */
@@ -134,9 +134,9 @@ test.each<[string, TdxChanges]>([
   ['an unlisted module at present', { version: 5, body: { 584: '010105' } }],
   ['a revoked module at present', { version: 5, body: { 584: '020105' } }],
   ['an unlisted platform at present', { version: 5, body: { 584: '050101' } }],
-])('X4: both verifiers refuse %s, which protocol version 9 accepts', (_, changes) => {
+])('X4: both verifiers refuse %s, which a saved proof may hold', (_, changes) => {
   expect(verdicts(changes)).toEqual(['refused', 'refused']);
-  for (const version of [9, undefined]) expect(verdictOfScs(attestTdx('00', changes), version)).toBe('UpToDate');
+  expect(verdictOfScs(attestTdx('00', changes), !STRICT)).toBe('UpToDate');
 });
 
 /** Intel allows this attribute, and SCS checks the service TDs that it shows. */

@@ -267,8 +267,7 @@ export class Site {
         return call;
       },
       eventsOf: () => Promise.resolve(this.#events),
-      rules: () =>
-        Promise.resolve({ genesis, policy: this.#policy, member: this.#member, protocolVersion: NEWEST_PROTOCOL }),
+      rules: () => Promise.resolve({ genesis, policy: this.#policy, member: this.#member }),
       now,
       onNews: () => undefined,
     });

@@ -27,12 +27,12 @@ beforeAll(async () => {
 });
 afterAll(() => ending.dispose());
 
-const resolved = (of: KeyBits, length = '1', cells: Parameters<typeof planOf>[1] = [], version?: number) => {
+const resolved = (of: KeyBits, length = '1', cells: Parameters<typeof planOf>[1] = []) => {
   const plan = {
     ...planOf([scan('code', 'ward', 'cost')], cells, [sum(of, length, { weight: 1000 })]),
     domain: DIAGNOSIS,
   };
-  return resolveTerms(aTask().sql(plan).signed(genesis).spec, catalogue, genesis.policy, 0, undefined, version);
+  return resolveTerms(aTask().sql(plan).signed(genesis).spec, catalogue, genesis.policy, 0);
 };
 
 const code = column('code');
@@ -71,7 +71,6 @@ test.each<[string, ReturnType<typeof resolved>]>([
   ['ascending order', resolved({ fn: 'spelling', value: code, fingerprints: [2, 2] })],
   ['one byte at least', resolved({ fn: 'spelling', value: code, fingerprints: [0] })],
   ['sum of one cell', resolved(sketch(code, 3), '1', [{ value: column('ward'), cells: ['east'] }])],
-  ['not a plan in canonical JSON', resolved(sketch(firstWord, 3), '1', [], 5)],
   ['these constants', resolved(sketch(call('splitPart', code, literal(''), integer(1)), 3))],
   ['these constants', resolved(sketch(call('replace', code, literal('a'), literal('aa')), 3))],
   ['these constants', resolved(sketch(call('replace', code, literal('a'), code), 3))],

@@ -9,8 +9,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { guestOf, issuedBy, type Attestation } from '@scs/protocol/attestation';
-import { NEWEST_PROTOCOL } from '@scs/protocol/core';
+import { guestOf, STRICT, issuedBy, type Attestation } from '@scs/protocol/attestation';
 import { assembleAttestation, certificatesIn, filesIn, parseGuestEvidence } from '@scs/proto';
 
 const [folder, at] = process.argv.slice(2);
@@ -26,7 +25,7 @@ const roots = files
   .map(String);
 
 const problemOf = (attestation: Attestation, check: 'genuine' | 'upToDate' | 'isolated'): string | undefined => {
-  const guest = guestOf(attestation, { from: time, until: time }, NEWEST_PROTOCOL);
+  const guest = guestOf(attestation, { from: time, until: time }, STRICT);
   return typeof guest === 'string' ? guest : guest[check]({ kind: 'hardware', roots, minimumTcb: 0n });
 };
 const flips = function* (text: string, encoding: 'hex' | 'latin1'): Generator<string> {

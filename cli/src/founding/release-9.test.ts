@@ -15,6 +15,6 @@ const names = readdirSync(FOLDER).flatMap((file) => /^(.*)\.bin$/.exec(file)?.[1
 test.each(names)('%s gives the same bytes, if it begins with the same protocol version', async (name) => {
   const file = join(FOLDER, `${name}.yaml`);
   const { config } = await readGroupFile(file, FOLDER);
-  const genesis = await buildGenesis({ ...config, protocolVersion: 9 }, file, [], ALLOWED, new Date(), () => {});
+  const genesis = await buildGenesis({ ...config, protocolVersion: 9 }, file, [], ALLOWED, new Date());
   expect(fromUtf8(encodeGenesis(genesis))).toBe(readFileSync(join(FOLDER, `${name}.bin`), 'utf8'));
 });

@@ -13,7 +13,6 @@ import {
 } from '@scs/protocol/governance';
 import { parseWithSchema, parseYamlWithSchema, readText, type PublicFile } from '@scs/client/core';
 import { readCatalogue } from './catalogue-file.ts';
-import { adapterForVersion } from './older-tables.ts';
 import { DEFAULT_ECONOMY } from '@scs/protocol/economy';
 import type { AllowedBuilds } from '../source/allowed.ts';
 import { invalidGenesis } from './certificates.ts';
@@ -105,7 +104,6 @@ export const buildGenesis = async (
   measurements: readonly string[],
   more: AllowedBuilds,
   now: Date,
-  warn: (line: string) => void,
 ): Promise<Genesis> => {
   const resolvePath = (path: string): string => resolve(dirname(file), path);
   const { masters, recovery, publisher, actors } = await readIdentities(config, resolvePath);
@@ -132,12 +130,7 @@ export const buildGenesis = async (
     recoveryKeys: recovery.map((r) => r.publicKey),
     policy: withSources(policy, more),
     actors,
-    catalogue: readCatalogue(
-      tables,
-      config.catalogue,
-      CODE,
-      await adapterForVersion(tables, config.protocolVersion, warn),
-    ),
+    catalogue: readCatalogue(tables, config.catalogue, CODE),
     ...(config.chain && publisher && { chain: chainTermsOf(config.chain, publisher) }),
     enclave,
   };

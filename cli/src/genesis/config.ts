@@ -3,7 +3,7 @@
  * SYM, epsilon is a decimal, and durations look like 5s, 10m or 2h.
  */
 import * as z from 'zod';
-import { FIRST_PROTOCOL, NEWEST_PROTOCOL, parseEpsilon, parseSym } from '@scs/protocol/core';
+import { OLDEST_SERVED_PROTOCOL, NEWEST_PROTOCOL, parseEpsilon, parseSym } from '@scs/protocol/core';
 import { AMD_PROCESSOR_FORM, Homes, parseAmdProcessor, Policy, usages } from '@scs/protocol/governance';
 import { asChip, cloudAsChip } from '@scs/protocol/attestation';
 
@@ -109,7 +109,14 @@ export const GenesisConfig = z.strictObject({
   profile: z.literal('pilot').exactOptional(),
   time: z.iso.datetime({ offset: true, error: 'a time is written as 2026-01-01T12:00:00Z' }).optional(),
   /** The default is version 1, so that the same file always gives the same genesis. */
-  protocolVersion: z.int().min(FIRST_PROTOCOL).max(NEWEST_PROTOCOL).default(FIRST_PROTOCOL),
+  protocolVersion: z
+    .int()
+    .min(
+      OLDEST_SERVED_PROTOCOL,
+      `a new group begins with version ${OLDEST_SERVED_PROTOCOL} or later, so write ${NEWEST_PROTOCOL}. A running group keeps its genesis.bin`,
+    )
+    .max(NEWEST_PROTOCOL)
+    .default(NEWEST_PROTOCOL),
   masters: z.array(path).length(3),
   /** The masters' clusters, unless all share one. The actors below belong to the first. */
   homes: Homes.optional(),

@@ -6,7 +6,6 @@
  * hardware it also attests host data: the digest of an initdata file, which pins its images. Milan
  * and Turin are generations of AMD's processors, and TDX is Intel's kind of enclave.
  */
-import { INTRODUCED_IN, versionHas } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { readText } from '@scs/client/core';
 import { DEFAULT_AMD_PROCESSORS } from '../hardware/amd-processors.ts';
@@ -19,30 +18,8 @@ import { readKeyOfKind, type ResolvePath } from './identities.ts';
 
 type EnclaveConfig = GenesisConfig['policy']['enclave'];
 
-/** Refuses enclave settings that the protocol version lacks: it would reject such enclaves. */
-const checkVersion = ({ protocolVersion, policy, enterprises }: GenesisConfig): void => {
-  const { tdx, minimumTurinTcb, azure, amdRevocationLists } = policy.enclave;
-  if (!versionHas(protocolVersion, 'azureAndRevocations') && (azure || amdRevocationLists.length > 0))
-    throw invalidGenesis(`azure and amdRevocationLists need protocolVersion: ${INTRODUCED_IN.azureAndRevocations}.`);
-  if (
-    !versionHas(protocolVersion, 'moreHardware') &&
-    (tdx || minimumTurinTcb !== undefined || enterprises.some(({ clouds }) => clouds))
-  )
-    throw invalidGenesis(`tdx, minimumTurinTcb and clouds need protocolVersion: ${INTRODUCED_IN.moreHardware}.`);
-};
-
-/**
- * From this protocol version on, a config that trusts Milan must set `allowMilan`. Earlier versions
- * are exempt, so that an existing group's config still builds its genesis.
- */
-const MILAN_ON_REQUEST_FROM = 6;
-const checkMilan = ({ protocolVersion, enclave: configured }: GenesisConfig, enclave: Genesis['enclave']): void => {
-  if (
-    configured.kind === 'hardware' &&
-    !configured.allowMilan &&
-    protocolVersion >= MILAN_ON_REQUEST_FROM &&
-    trustsMilan(enclave)
-  )
+const checkMilan = ({ enclave: configured }: GenesisConfig, enclave: Genesis['enclave']): void => {
+  if (configured.kind === 'hardware' && !configured.allowMilan && trustsMilan(enclave))
     throw invalidGenesis(`${MILAN_IS_BROKEN} Leave it out, or accept that with enclave.allowMilan: true.`);
 };
 
@@ -61,7 +38,6 @@ export const readTrustedRoots = async (
   config: GenesisConfig,
   resolvePath: ResolvePath,
 ): Promise<Genesis['enclave']> => {
-  checkVersion(config);
   const enclave = await readRoots(config, resolvePath);
   checkMilan(config, enclave);
   return enclave;
@@ -73,9 +49,9 @@ type AmdFirmware = Pick<Policy['enclave'], 'minimumTcb' | 'amdProcessors'>;
  * Returns the policy's limits on AMD firmware. Firmware with a known vulnerability still attests
  * successfully, so the policy must exclude it.
  */
-const amdFirmwareOf = ({ protocolVersion, policy }: GenesisConfig, enclave: Genesis['enclave']): AmdFirmware => {
+const amdFirmwareOf = ({ policy }: GenesisConfig, enclave: Genesis['enclave']): AmdFirmware => {
   const trustsAmd = enclave.kind === 'hardware' && !enclave.roots.every(isIntelRoot);
-  const byDefault = trustsAmd && versionHas(protocolVersion, 'amdProcessors') ? DEFAULT_AMD_PROCESSORS : [];
+  const byDefault = trustsAmd ? DEFAULT_AMD_PROCESSORS : [];
   const { minimumTcb, amdProcessors = byDefault } = policy.enclave;
   if (amdProcessors.length > 0) return { minimumTcb, amdProcessors };
   if (trustsAmd && minimumTcb === 0n)

@@ -3,7 +3,7 @@
  * the warnings appear when it is built.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { FIRST_PROTOCOL, INTRODUCED_IN, NEWEST_PROTOCOL, versionHas } from '@scs/protocol/core';
+import { NEWEST_PROTOCOL } from '@scs/protocol/core';
 import { noYearlyLimitWarning, type Genesis } from '@scs/protocol/governance';
 import { shareProblem } from '@scs/protocol/rules';
 import { MILAN_IS_BROKEN, trustsMilan } from './certificates.ts';
@@ -50,28 +50,17 @@ export const catalogueWarnings = ({ queryAttributes }: Catalogue): readonly stri
 
 const oldProtocol = ({ protocolVersion }: Genesis): readonly string[] => {
   if (protocolVersion >= NEWEST_PROTOCOL) return [];
-  const why = protocolVersion === FIRST_PROTOCOL ? ', as every genesis without protocolVersion does' : '';
-  const lacks = versionHas(protocolVersion, 'maskedSums')
-    ? ''
-    : ' That version has no masked sums, no challenges, and no compute or train tasks.';
   return [
-    `The genesis begins with version ${protocolVersion} of the protocol${why}.${lacks} For a new group, write protocolVersion: ${NEWEST_PROTOCOL}. A running group moves on by vote.`,
+    `The genesis begins with version ${protocolVersion} of the protocol. For a new group, write protocolVersion: ${NEWEST_PROTOCOL}. A running group moves on by vote.`,
   ];
 };
 
-/**
- * Warns if one submitter can spend the whole budget. Before `lastingShares`, a submitter gets its
- * share again in each epoch (B2, B4).
- */
-const greedySubmitter = ({ policy: { privacy }, actors, protocolVersion }: Genesis): readonly string[] => {
-  if (actors.filter(({ role }) => role === 'submitter').length < 2) return [];
-  const sharesPerPeriod = versionHas(protocolVersion, 'lastingShares') ? 1 : (privacy.replenishEpochs ?? Infinity);
-  if (privacy.actorShareBasisPoints * sharesPerPeriod < 10_000) return [];
-  const advice =
-    sharesPerPeriod === 1
-      ? 'Set policy.privacy.actorShareBasisPoints below 10000.'
-      : `From protocolVersion: ${INTRODUCED_IN.lastingShares} on, its share lasts as long as the budget.`;
-  return [`One submitter can use up everybody's privacy budget before it comes back. ${advice}`];
+/** Warns if one submitter can spend the whole budget (B2, B4). */
+const greedySubmitter = ({ policy: { privacy }, actors }: Genesis): readonly string[] => {
+  if (actors.filter(({ role }) => role === 'submitter').length < 2 || privacy.actorShareBasisPoints < 10_000) return [];
+  return [
+    "One submitter can use up everybody's privacy budget before it comes back. Set policy.privacy.actorShareBasisPoints below 10000.",
+  ];
 };
 
 const privacyWarnings = ({ policy }: Genesis): readonly string[] => {

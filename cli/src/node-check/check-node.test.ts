@@ -212,11 +212,10 @@ test.each([
   const api = await testApiServer(() => reply);
   onTestFinished(async () => api[Symbol.asyncDispose]());
   const given = { genesis: 'file', ...(reply && { kubeconfig: join(aFolder({ config: api.kubeconfig }), 'config') }) };
-  const { policy, protocolVersion, actors } = TURINS_GENESIS;
+  const { policy, actors } = TURINS_GENESIS;
   expect(await readGroupRules(anInvocation(given), TURINS_GENESIS)).toEqual({
     genesis: TURINS_GENESIS,
     policy,
-    protocolVersion,
     enterprises: actors.filter(({ role }) => role === 'enterprise'),
     fallback: expect.stringContaining(why),
   });

@@ -8,7 +8,6 @@ import type { Invocation } from '../shell/command.ts';
 export interface GroupRules {
   readonly genesis: Genesis;
   readonly policy: Policy;
-  readonly protocolVersion: number;
   readonly enterprises: readonly Actor[];
   /** Why these are only the rules of the genesis. Undefined if they are in force. */
   readonly fallback?: string;
@@ -19,8 +18,8 @@ const enterprisesAmong = (actors: readonly Actor[]): Actor[] => actors.filter(({
 /** `invocation` names the masters' cluster. Throws ScsError only if the user interrupts. */
 export const readGroupRules = async (invocation: Invocation, genesis: Genesis): Promise<GroupRules> => {
   const ofGenesis = (fallback: string): GroupRules => {
-    const { policy, protocolVersion, actors } = genesis;
-    return { genesis, policy, protocolVersion, enterprises: enterprisesAmong(actors), fallback };
+    const { policy, actors } = genesis;
+    return { genesis, policy, enterprises: enterprisesAmong(actors), fallback };
   };
   if (isOffline(invocation)) return ofGenesis("Name the masters' cluster with --context.");
   try {
@@ -28,9 +27,9 @@ export const readGroupRules = async (invocation: Invocation, genesis: Genesis): 
     // A member's own cluster has the definitions of these resources, and none of the objects.
     if (actors.length === 0)
       return ofGenesis("This cluster has no masters. Choose the group's folder with kubectl symphony group use.");
-    const { policyVersion, protocolVersion } = await versionsInForce(invocation, genesis);
+    const { policyVersion } = await versionsInForce(invocation, genesis);
     const { policy } = await certifiedPolicy(invocation, genesis, policyVersion);
-    return { genesis, policy, protocolVersion, enterprises: enterprisesAmong(actors) };
+    return { genesis, policy, enterprises: enterprisesAmong(actors) };
   } catch (cause) {
     if (!(cause instanceof ScsError) || invocation.signal.aborted) throw cause;
     return ofGenesis(cause.message);

@@ -9,7 +9,7 @@ import type { GroupRules } from './group-rules.ts';
 import { judgeMachine, needsGroup, type Judgement, type Machine } from './judge-machine.ts';
 
 const enterprises = genesis.actors.filter(({ enterprise }) => enterprise);
-const group: GroupRules = { genesis, policy: genesis.policy, protocolVersion: 10, enterprises };
+const group: GroupRules = { genesis, policy: genesis.policy, enterprises };
 const chipless = enterprises.map((one) => ({ ...one, enterprise: { ...one.enterprise!, chips: [] } }));
 const [DATA, ZEROS] = ['ab'.repeat(64), '00'.repeat(32)];
 const milan = testChip('c5'.repeat(64), 0xde1b_0000_0000_0004n, { bits: 1536, root: 'ARK-Milan' });
@@ -69,17 +69,15 @@ test.each<[string, Partial<Machine>, string, string | undefined]>([
   ['registered', { group: { ...group, enterprises: chipless }, namespace: 'alder' }, 'not registered', '--add-chip'],
   ['registered', { group: { ...group, enterprises: chipless } }, 'lists it in chips', 'A new member gives it to join'],
   ['registered', { group, attestation: OF_CLOUD }, 'lists it in clouds', '--add-chip cloud:'],
-  ['readable', { group: { ...group, protocolVersion: 9 }, attestation: ofVersion6 }, 'version 9 does not', 'activate'],
   ['not revoked', { files: [utf8(TURIN.root), TURIN.revocation] }, 'AMD has revoked', undefined],
 ])('A2: the check "%s" fails with its remedy: %#', (check, more, problem, remedy) => {
   expect(findingOf(check, more)).toEqual({ check, problem: containing(problem), remedy: remedy && containing(remedy) });
 });
 
 test('the rules of a genesis refuse nothing that a vote may have allowed', () => {
-  const stale = { ...group, enterprises: [], protocolVersion: 9, fallback: '' };
-  expect(judge({ group: stale, attestation: ofVersion6 }).findings.slice(-2)).toEqual([
+  const stale = { ...group, enterprises: [], fallback: '' };
+  expect(judge({ group: stale, attestation: ofVersion6 }).findings.slice(-1)).toEqual([
     { check: 'registered', unchecked: containing('only the founders') },
-    { check: 'readable', unchecked: containing('may have activated a later one') },
   ]);
 });
 

@@ -15,7 +15,6 @@ import {
   type Rehearsal,
   type RevocationList,
 } from '@scs/protocol/attestation';
-import { NEWEST_PROTOCOL } from '@scs/protocol/core';
 import type { Actor } from '@scs/protocol/governance';
 import { ANY_TIME, certificatesIn, isOfCollateral, remedyFor } from '@scs/proto';
 import { trustsMilan } from '../genesis/certificates.ts';
@@ -68,14 +67,13 @@ const ownerOf = ({ group, namespace }: Machine, { chip = '' }: Guest): Actor | u
     namespace === undefined ? enterprise?.chips?.includes(chip) : enterprise?.namespace === namespace,
   );
 
-type Rules = Pick<Rehearsal, 'genesis' | 'policy' | 'protocolVersion'>;
+type Rules = Pick<Rehearsal, 'genesis' | 'policy'>;
 
 const defaultRules = ({ files, hostData }: Machine): Rules => ({
   genesis: { enclave: { kind: 'hardware', roots: selfSignedIn(files) }, actors: [] },
   policy: {
     enclave: { measurements: [], hostData: [hostData ?? ''], minimumTcb: 0n, amdProcessors: DEFAULT_AMD_PROCESSORS },
   },
-  protocolVersion: NEWEST_PROTOCOL,
 });
 
 /** A founder copies measurement, paravisor and chip from this check, so only a group can refuse them. */
@@ -108,13 +106,6 @@ const ownerlessChip = ({ group, namespace }: Machine, guest: Guest): Finding => 
   return { check, problem, remedy: `${remedyFor(check, problem, guest)} A new member gives it to join.` };
 };
 
-const laterProtocol = ({ protocolVersion, fallback }: GroupRules): Finding => {
-  const check = 'readable';
-  const problem = `protocol version ${protocolVersion} does not read this layout of report`;
-  if (fallback !== undefined) return { check, unchecked: `${problem}, and the masters may have activated a later one` };
-  return { check, problem, remedy: 'Have the group activate a later version (docs/operate/upgrading.md).' };
-};
-
 const MILAN: Finding = {
   check: 'genuine',
   problem: "a published attack forges EPYC Milan's reports, so a genesis refuses its root",
@@ -141,10 +132,8 @@ export const judgeMachine = (machine: Machine): Judgement | string => {
   const unjudged = guestOf(attestation, ANY_TIME);
   if (typeof unjudged === 'string') return unjudged;
   const member = ownerOf(machine, unjudged);
-  const { genesis, policy, protocolVersion } = group ?? defaultRules(machine);
-  const claim = { attestation, expected, member, genesis, policy, time };
-  const today = rehearse({ ...claim, protocolVersion });
-  const result = typeof today === 'string' ? rehearse({ ...claim, protocolVersion: NEWEST_PROTOCOL }) : today;
+  const { genesis, policy } = group ?? defaultRules(machine);
+  const result = rehearse({ attestation, expected, member, genesis, policy, time });
   if (typeof result === 'string') return result;
 
   const { guest, problems } = result;
@@ -160,7 +149,6 @@ export const judgeMachine = (machine: Machine): Judgement | string => {
     return { check, problem, remedy: (!group && DEFAULT_REMEDIES[check]) || remedyFor(check, problem, guest) };
   };
   const findings = checksFor(machine, guest).map(findingOf);
-  if (group && result !== today) findings.push(laterProtocol(group));
 
   const revocationLists = attestation.kind === 'sev-snp' ? files.flatMap((file) => amdListIn(file, roots) ?? []) : [];
   if (revocationLists.length > 0) {

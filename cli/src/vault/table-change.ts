@@ -66,7 +66,7 @@ export const tableChangeLines = (before: Catalogue, after: Catalogue): string[] 
   const changed = changedDefinitions(before, after);
   const sentences = after.domains
     .filter(({ name }) => changed.some(({ table }) => table === name))
-    .flatMap(({ name }) => tableDifference(before, after, name, true));
+    .flatMap(({ name }) => tableDifference(before, after, name));
   const indented = (line: string): string => `  ${inOneLine(line)}`;
   return [
     'The change in words:',

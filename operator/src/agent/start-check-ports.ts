@@ -37,7 +37,7 @@ const rulesInForce = async (agent: Agent, signal: AbortSignal): Promise<MastersR
     if (!meta || !member) return undefined;
     await policies.learn(meta.policyVersion);
     const policy = policies.of(meta.policyVersion);
-    return policy && { genesis: identity.genesis, policy, member, protocolVersion: meta.protocolVersion };
+    return policy && { genesis: identity.genesis, policy, member };
   } catch (thrown) {
     if (thrown instanceof MastersUnavailable) return undefined;
     throw thrown;

@@ -17,7 +17,7 @@ export { isTcbSigner } from './tdx-collateral.ts';
 export { readQeIdentity, readTcbInfo } from './tdx-documents.ts';
 export { platformOf, type TdxPlatform } from './tdx-platform.ts';
 export { encodeTdxQuote, parseTdxQuote } from './tdx-quote.ts';
-export { attestationFault, guestOf, rehearse, type CheckName, type Rehearsal } from './verify-attestation.ts';
+export { attestationFault, guestOf, rehearse, STRICT, type CheckName, type Rehearsal } from './verify-attestation.ts';
 export {
   anyCertificate,
   issuedBy,

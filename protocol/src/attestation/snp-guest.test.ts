@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
-import { attestationFault, guestOf } from './verify-attestation.ts';
-import { counterAttestationFault } from './legacy/counter.ts';
+import { attestationFault, guestOf, STRICT } from './verify-attestation.ts';
 import { type Attestation } from './attestation.ts';
-import { counterReportData } from './legacy/counter.ts';
 import { encodeSnpReport, snpReport, type SnpReport } from './snp-report.ts';
 import { hex } from '../core/encoding/bytes.ts';
 import { MEASUREMENT } from '../testing/genesis.ts';
@@ -71,11 +69,6 @@ test('A2: a VLEK counts only for an enterprise that registered its provider, and
     /provider CN=cloud.example is not registered/,
   );
   expect(problem(by(cloud, VLEK), group, { from: FOR_YEARS.until, until: FOR_YEARS.until })).toMatch(/VLEK expired/);
-  const counter = { genesis: A_SLICE.genesis, master: 0, key: A_SLICE.signKey, height: 0n, block: A_SLICE.genesis };
-  const ofCounter = by(cloud, { ...VLEK, reportData: counterReportData(counter) });
-  expect(counterAttestationFault(ofCounter, counter, group, group.policy, AN_HOUR)?.problem).toMatch(
-    /not signed by a VCEK/,
-  );
 });
 
 const patched = { version: 5, cpuid: '191101', launchMitigations: 0xbn, currentMitigations: 0xfn, platformInfo: 0x25n };
@@ -109,8 +102,8 @@ test('a machine is shown with the lowest of each component and the fixes that it
   });
 });
 
-const under = (version: number | undefined, attestation: Attestation, genesis = group) =>
-  attestationFault(attestation, A_SLICE, genesis, genesis.policy, AN_HOUR, undefined, version)?.problem;
+const under = (isStrict: boolean, attestation: Attestation, genesis = group) =>
+  attestationFault(attestation, A_SLICE, genesis, genesis.policy, AN_HOUR, undefined, isStrict)?.problem;
 
 test.each([
   ['Milan', milan, '190101'],
@@ -118,20 +111,18 @@ test.each([
   ['Bergamo', milan, '19a002'],
   ['Turin', turin, '1a0201'],
   ['Turin Dense', turin, '1a1100'],
-])('X4: a report of version 6 from %s holds from protocol version 10 on', (_, chip, cpuid) => {
+])('A5: a report of version 6 from %s holds', (_, chip, cpuid) => {
   const report = by(chip, { version: 6, cpuid, currentMitigations: 3n });
-  expect(under(10, report)).toBeUndefined();
-  expect(under(9, report)).toContain('once the masters have activated protocol version 10');
+  expect(under(STRICT, report)).toBeUndefined();
 });
 
-test('X4: a Venice is refused by name from version 10 on, also where the policy lists it', () => {
+test('A5: a new enclave on a Venice is refused by name, also where the policy lists it', () => {
   const amdProcessors = [{ cpuid: '00b50f00', minimumTcb: 0n, mitigations: 0n, platformInfo: 0n }];
   const naming = onHardware(roots, chips, { amdProcessors });
   const report = by(turin, { version: 5, cpuid: '1a5000' });
-  expect(under(9, report, naming)).toBeUndefined();
-  // Vaults, enclaves and clients name no version, and also check what the masters accepted under 9.
-  expect(under(undefined, report, naming)).toBeUndefined();
-  expect(under(10, report, naming)).toContain('EPYC Venice, which is not supported');
+  // Vaults, enclaves and clients also check what the masters accepted under protocol version 9.
+  expect(under(!STRICT, report, naming)).toBeUndefined();
+  expect(under(STRICT, report, naming)).toContain('EPYC Venice, which is not supported');
 });
 
 test.each([
@@ -143,5 +134,5 @@ test.each([
 ])('A5: a report of version %i from %s is refused, with the reason', (version, cpuid, extendedTcbAt, reason) => {
   const raw = encodeSnpReport(snpReport({ version, cpuid }));
   if (extendedTcbAt) raw[extendedTcbAt] = 1;
-  expect(under(10, { ...lower, report: hex(raw) })).toContain(reason);
+  expect(under(STRICT, { ...lower, report: hex(raw) })).toContain(reason);
 });

@@ -1,7 +1,6 @@
 /** A guest whose report has AMD's layout: SEV-SNP, or the simulated enclave (rules A2, A4, A5). */
 import type { Attestation } from './attestation.ts';
 import { fromHex } from '../core/encoding/bytes.ts';
-import { INTRODUCED_IN, versionHas } from '../core/protocol-version.ts';
 import { isPublicKey, verifySignature } from '../core/keys.ts';
 import { formatAmdProcessor } from '../governance/policy-parameters.ts';
 import type { AmdProcessor } from '../governance/policy.ts';
@@ -121,15 +120,6 @@ const simulatedProblem = (
 const chipOf = ({ chipId, keyFlags }: SnpReport): string | undefined =>
   /^0*$/.test(chipId) || (keyFlags & 2) !== 0 ? undefined : chipId;
 
-/** Earlier versions judge a Venice as a Turin, and must go on doing so for their logs to replay. */
-const versionProblem = (report: SnpReport, protocolVersion: number): string | undefined => {
-  if (versionHas(protocolVersion, 'reportsOfVersion6'))
-    return isVenice(report) ? `the report is ${VENICE_REFUSED}` : undefined;
-  return report.version === 6
-    ? `a report of version 6 counts once the masters have activated protocol version ${INTRODUCED_IN.reportsOfVersion6}`
-    : undefined;
-};
-
 /**
  * Returns the guest, or a sentence if the report can't be read. Versions 1 and 2 of the protocol
  * pass no `period`, and recognize neither Turin processors nor cloud keys (VLEK). Never throws.
@@ -137,15 +127,14 @@ const versionProblem = (report: SnpReport, protocolVersion: number): string | un
 export const snpGuest = (
   { kind, report: digits, collateral }: Attestation,
   period: ValidityPeriod | undefined,
-  protocolVersion: number | undefined,
+  isStrict: boolean,
 ): Guest | string => {
   if (!/^[0-9a-f]{2368}$/.test(digits)) return 'the report is not 1184 bytes of lowercase hex';
   const raw = fromHex(digits);
   const report = parseSnpReport(raw);
   if (!report)
     return `the report is ${unsupportedSnpReport(raw) ?? 'not in the SEV-SNP layout (versions 2 to 6, reserved bytes zero)'}`;
-  const problem = protocolVersion === undefined ? undefined : versionProblem(report, protocolVersion);
-  if (problem) return problem;
+  if (isStrict && isVenice(report)) return `the report is ${VENICE_REFUSED}`;
   const turin = period !== undefined && isTurin(report);
   const cloud = period && isByVlek(report) ? cloudOf(collateral[0] ?? '') : undefined;
   return {

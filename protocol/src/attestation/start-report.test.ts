@@ -2,7 +2,6 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { hex } from '../core/encoding/bytes.ts';
-import { NEWEST_PROTOCOL } from '../core/protocol-version.ts';
 import { A_SLICE, AN_HOUR, onHardware } from '../testing/enclaves/hardware.ts';
 import { attestSnp, testChip } from '../testing/enclaves/snp-certificates.ts';
 import { MEASUREMENT } from '../testing/genesis.ts';
@@ -35,7 +34,7 @@ test("A2: a rehearsal's first problem is the masters' verdict on the same guest"
     { requiredKeys: [] },
   );
   const policy = { ...genesis.policy, enclave: { ...genesis.policy.enclave, minimumTcb: 1n } };
-  const rules = { genesis, policy, member, time: AN_HOUR.from, protocolVersion: NEWEST_PROTOCOL };
+  const rules = { genesis, policy, member, time: AN_HOUR.from };
   const agrees = fc.property(fc.constantFrom(chip, stranger), fields, (machine, changed) => {
     const expected = startReportData(NONCE);
     const attestation = attestSnp(machine, A_SLICE, MEASUREMENT, { ...changed, reportData: expected });

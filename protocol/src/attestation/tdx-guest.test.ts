@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LONG_RUN } from '../testing/long-run.ts';
-import { attestationFault, guestOf } from './verify-attestation.ts';
+import { STRICT, attestationFault, guestOf } from './verify-attestation.ts';
 import { reportData, type Attestation } from './attestation.ts';
 import { fromHex, hex } from '../core/encoding/bytes.ts';
 import { A_SLICE, AN_HOUR, onHardware } from '../testing/enclaves/hardware.ts';
@@ -26,12 +26,9 @@ test.each<[string, TdxChanges]>([
 
 const extended = (body: TdxChanges['body'] = {}) => quoted({ version: 5, isExtended: true, body });
 
-test('X4: a body of type 4 holds from version 8 on, whatever its ID and first platform', () => {
+test('A5: a body of type 4 holds, whatever its ID and first platform', () => {
   const quote = extended({ 649: 'ff'.repeat(80), 785: 'ff'.repeat(44) });
-  const under = (version: number, one = quote) =>
-    attestationFault(one, A_SLICE, group, group.policy, AN_HOUR, undefined, version)?.problem;
-  const unread = 'the report is no TDX quote of version 4 or 5 with its PCK chain';
-  expect([under(8), under(7), under(7, good)]).toEqual([undefined, unread, undefined]);
+  expect(attestationFault(quote, A_SLICE, group, group.policy, AN_HOUR, undefined, STRICT)).toBeUndefined();
 });
 
 test.each([

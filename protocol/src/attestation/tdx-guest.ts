@@ -9,19 +9,10 @@
 import type { Attestation } from './attestation.ts';
 import { concat, hex } from '../core/encoding/bytes.ts';
 import { sha256Hex, sha384Hex } from '../core/encoding/hash.ts';
-import { versionHas } from '../core/protocol-version.ts';
 import { asChip, type Guest, type ValidityPeriod } from './guest.ts';
 import { collateralProblem } from './tdx-collateral.ts';
 import { platformOf, type TdxPlatform } from './tdx-platform.ts';
-import {
-  bodyField,
-  encodeTdxQuote,
-  isExtended,
-  littleEndian,
-  parseTdxQuote,
-  qeField,
-  type TdxQuote,
-} from './tdx-quote.ts';
+import { bodyField, encodeTdxQuote, littleEndian, parseTdxQuote, qeField, type TdxQuote } from './tdx-quote.ts';
 import { verifyEcdsa, issuedBy, keyOf, P256, p256Key } from './x509.ts';
 
 /**
@@ -105,13 +96,10 @@ const signatureProblem = (
 export const tdxGuest = (
   { report, collateral, tpm }: Attestation,
   period: ValidityPeriod,
-  protocolVersion: number | undefined,
+  isStrict: boolean,
 ): Guest | string => {
-  const extendedQuotes = protocolVersion === undefined || versionHas(protocolVersion, 'extendedQuotes');
-  const isStrict = protocolVersion !== undefined && versionHas(protocolVersion, 'strictQuotes');
   const quote = parseTdxQuote(Buffer.from(report, 'hex'));
-  if (!quote || (isExtended(quote) && !extendedQuotes))
-    return 'the report is no TDX quote of version 4 or 5 with its PCK chain';
+  if (!quote) return 'the report is no TDX quote of version 4 or 5 with its PCK chain';
   if (hex(encodeTdxQuote(quote)) !== report)
     return 'the quote is not in its one spelling (the lower s, nothing after the chain)';
   const platform = platformOf(quote);

@@ -19,6 +19,12 @@ export interface AttestationFault {
   readonly subject: string;
   readonly problem: string;
 }
+/**
+ * A new enclave gets the strict checks, which refuse AMD's Venice and doubtful TDX quotes. A second check of what the
+ * masters accepted is not strict, because a saved proof may be of a version that lacked them.
+ */
+export const STRICT = true;
+
 /** The input of a check. A check that fails returns a sentence. */
 interface Claim {
   readonly attestation: Attestation;
@@ -31,8 +37,7 @@ interface Claim {
   readonly policy: Pick<Policy, 'enclave'>;
   /** When the vendor's certificates must be valid. Undefined before protocol version 3. */
   readonly period: ValidityPeriod | undefined;
-  /** It decides which reports count. Undefined for all that any version accepts. */
-  readonly protocolVersion: number | undefined;
+  readonly isStrict: boolean;
   readonly guest: Guest;
 }
 type Check = (claim: Claim) => string | undefined;
@@ -45,27 +50,20 @@ const enclaveKindProblem = ({ kind }: Attestation, genesis: Claim['genesis']): s
 };
 
 /** Reads the processor's own report. `guestOf` adds the evidence of Azure's virtual TPM to it. */
-const machineOf = (
-  attestation: Attestation,
-  period: ValidityPeriod | undefined,
-  protocolVersion: number | undefined,
-): Guest | string => {
-  if (attestation.kind !== 'tdx') return snpGuest(attestation, period, protocolVersion);
+const machineOf = (attestation: Attestation, period: ValidityPeriod | undefined, isStrict: boolean): Guest | string => {
+  if (attestation.kind !== 'tdx') return snpGuest(attestation, period, isStrict);
   return period
-    ? tdxGuest(attestation, period, protocolVersion)
+    ? tdxGuest(attestation, period, isStrict)
     : 'TDX quotes are not verified by this protocol version; use SEV-SNP';
 };
 
-/**
- * Returns the guest, or a sentence if the report can't be read. Without `protocolVersion`, it reads
- * every report that any version has accepted.
- */
+/** Returns the guest, or a sentence if the report can't be read. */
 export const guestOf = (
   attestation: Attestation,
   period: ValidityPeriod | undefined,
-  protocolVersion?: number,
+  isStrict = false,
 ): Guest | string => {
-  const machine = machineOf(attestation, period, protocolVersion);
+  const machine = machineOf(attestation, period, isStrict);
   return attestation.tpm && typeof machine !== 'string'
     ? azureGuest(machine, attestation.kind, attestation.tpm)
     : machine;
@@ -145,9 +143,7 @@ export type CheckName = keyof typeof checks;
 /**
  * Returns undefined if the attestation proves `identity`. `policy` is the version at the task's
  * admission, `period` comes from `periodOf`, and `member` is the state's record of the enclave's
- * enterprise. The masters give the `protocolVersion` in force, so that their log replays. A
- * second check of what they accepted names none, because they may have done so under an earlier one.
- * Never throws.
+ * enterprise. Never throws.
  */
 export const attestationFault = (
   attestation: Attestation,
@@ -156,10 +152,10 @@ export const attestationFault = (
   policy: Policy,
   period?: ValidityPeriod,
   member?: Actor,
-  protocolVersion?: number,
+  isStrict = false,
 ): AttestationFault | undefined => {
   const expected = reportData(identity);
-  const claim = { attestation, expected, identity, member, period, genesis, policy, protocolVersion };
+  const claim = { attestation, expected, identity, member, period, genesis, policy, isStrict };
   return claimFault(claim, identity.subject);
 };
 
@@ -174,13 +170,13 @@ type RawClaim = Omit<Claim, 'guest'>;
 
 /** Lists the inputs of the checks as values that `===` can compare. */
 const checkInputsOf = (claim: RawClaim): readonly unknown[] => {
-  const { attestation, identity, member, period, genesis, policy, protocolVersion } = claim;
+  const { attestation, identity, member, period, genesis, policy, isStrict } = claim;
   return [
     genesis,
     policy,
     JSON.stringify(identity?.signedChips),
     member,
-    protocolVersion,
+    isStrict,
     period?.from,
     period?.until,
     attestation.kind,
@@ -192,10 +188,10 @@ const checkInputsOf = (claim: RawClaim): readonly unknown[] => {
 
 /** Parses the report. Returns a sentence if it is of the wrong kind or can't be read. */
 const parseClaim = (raw: RawClaim): Claim | string => {
-  const { attestation, period, genesis, protocolVersion } = raw;
+  const { attestation, period, genesis, isStrict } = raw;
   const wrongKind = enclaveKindProblem(attestation, genesis);
   if (wrongKind) return wrongKind;
-  const guest = guestOf(attestation, period, protocolVersion);
+  const guest = guestOf(attestation, period, isStrict);
   return typeof guest === 'string' ? guest : { ...raw, guest };
 };
 
@@ -213,7 +209,6 @@ const firstProblem = (raw: RawClaim): string | undefined => {
 export interface Rehearsal extends Pick<Claim, 'attestation' | 'expected' | 'member' | 'genesis' | 'policy'> {
   /** In milliseconds. */
   readonly time: number;
-  readonly protocolVersion: number;
 }
 export interface RehearsalResult {
   readonly guest: Guest;
@@ -228,6 +223,7 @@ export interface RehearsalResult {
 export const rehearse = ({ time, ...given }: Rehearsal): RehearsalResult | string => {
   const claim = parseClaim({
     ...given,
+    isStrict: STRICT,
     // The identity only selects the check for an enterprise's chips, which `member` lists.
     identity: { genesis: '', subject: '' },
     period: { from: time, until: time },
@@ -238,7 +234,7 @@ export const rehearse = ({ time, ...given }: Rehearsal): RehearsalResult | strin
 };
 
 /** Runs every check against the expected report_data, unless the same inputs passed recently. */
-export const claimFault = (claim: RawClaim, subject: string): AttestationFault | undefined => {
+const claimFault = (claim: RawClaim, subject: string): AttestationFault | undefined => {
   const inputs = checkInputsOf(claim);
   const verified = verifiedAttestations.get(claim.expected);
   if (verified?.length === inputs.length && verified.every((value, i) => value === inputs[i])) return undefined;

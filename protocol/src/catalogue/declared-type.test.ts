@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import type { Catalogue } from './catalogue.ts';
 import { withTable } from './tables/change.ts';
 import type { ColumnDefinition } from './tables/definition.ts';
-import { changeNeedsDeclaredTypes } from './tables/version.ts';
 
 const EMPTY: Catalogue = { domains: [], canonicalAttributes: [], queryAttributes: [] };
 const TIME: ColumnDefinition = { name: 'x', derivation: { kind: 'timestamp', from: 'x' } };
@@ -18,12 +17,8 @@ test.each<[ColumnDefinition, Partial<ColumnDefinition>, RegExp]>([
   [TIME, { timeZone: 'UTC' }, /has no timeZone; keep that, or write from:/],
   [TIME, { timeZone: 'UTC', derivation: { kind: 'timestamp', from: 'x_2' } }, /^$/],
   [TEXT, { derivation: { kind: 'values', from: 'x', values: [''] } }, /^$/],
-])('a vote gives %j the settings %j only from version 8 on, and if they fit', (old, settings, fault) => {
+])('a vote gives %j the settings %j only if they fit', (old, settings, fault) => {
   const table = tableOf({ ...old, ...settings });
   const { faults } = withTable(withTable(EMPTY, tableOf(old)).catalogue, table);
   expect(faults.map(({ message }) => message).join()).toMatch(fault);
-  expect([tableOf(old), table].map((one) => changeNeedsDeclaredTypes({ kind: 'setTable', table: one }))).toEqual([
-    false,
-    true,
-  ]);
 });

@@ -95,9 +95,9 @@ export {
   wordingOf,
 } from './notes.ts';
 export {
-  FIRST_PROTOCOL,
   INTRODUCED_IN,
   NEWEST_PROTOCOL,
+  OLDEST_SERVED_PROTOCOL,
   versionHas,
   type ProtocolFeature,
 } from './protocol-version.ts';

@@ -237,7 +237,8 @@ export const INTRODUCED_IN = {
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 
-export const FIRST_PROTOCOL = 1;
+/** A group below this version starts no Task until it has stepped up. */
+export const OLDEST_SERVED_PROTOCOL = 10;
 /** The rules of this and all earlier versions are the generated module in `rules/legacy`. */
 export const LAST_FROZEN_PROTOCOL = 10;
 /**

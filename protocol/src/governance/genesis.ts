@@ -6,14 +6,6 @@
 import * as z from 'zod';
 import { U64_MAX } from '../core/amounts.ts';
 import { Catalogue } from '../catalogue/catalogue.ts';
-import {
-  hasDeclaredType,
-  hasHints,
-  isBridge,
-  needsLinks,
-  needsNotNull,
-  needsTables,
-} from '../catalogue/tables/version.ts';
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
 import { INFLATION, mintedBy, YEAR_SECONDS } from '../economy/inflation.ts';
@@ -25,7 +17,6 @@ import {
   SHARES_WITHOUT_OVERLAP_PROBLEM,
   sharesWithoutOverlap,
 } from './policy.ts';
-import { INTRODUCED_IN, versionHas, type ProtocolFeature } from '../core/protocol-version.ts';
 import { Sym } from '../core/schemas.ts';
 import { isPilot, pilotPolicyProblem } from './pilot.ts';
 import { hasChain } from './chain.ts';
@@ -142,14 +133,6 @@ const GenesisFields = z.strictObject({
 });
 
 export type Genesis = z.infer<typeof GenesisFields>;
-type GenesisCheck = z.core.$ZodCheck<Genesis>;
-
-/** Refuses a genesis that uses a feature which its protocol version lacks. */
-const needs = (feature: ProtocolFeature, where: string, uses: (genesis: Genesis) => unknown): GenesisCheck =>
-  z.refine<Genesis>((genesis) => versionHas(genesis.protocolVersion, feature) || !uses(genesis), {
-    path: ['protocolVersion'],
-    message: `must be at least ${INTRODUCED_IN[feature]} where ${where}`,
-  });
 
 const escrowOutlastsTasks = z.refine<Genesis>(
   ({ chain, policy }) =>
@@ -158,10 +141,6 @@ const escrowOutlastsTasks = z.refine<Genesis>(
     path: ['chain', 'escrowDelaySeconds'],
     message: 'must be longer than the longest task plus its challenge window (K2)',
   },
-);
-
-const agentKeysSupported = needs('agentKeys', "an enterprise's agent has a key of its own", ({ actors }) =>
-  actors.some(({ agentKey }) => agentKey !== undefined),
 );
 
 const policyChecks = [
@@ -173,45 +152,11 @@ const policyChecks = [
     path: ['policy'],
     message: SHARES_WITHOUT_OVERLAP_PROBLEM,
   }),
-  needs('amdProcessors', 'the policy has enclave.amdProcessors', ({ policy }) => policy.enclave.amdProcessors),
-  needs('vaultsPerPerson', 'the policy has privacy.vaultsPerPerson', ({ policy }) => policy.privacy.vaultsPerPerson),
-  needs(
-    'yearlyLimits',
-    'the policy has privacy.yearlyLimit or privacy.demo',
-    ({ policy: { privacy } }) => (privacy.yearlyLimit ?? privacy.demo) !== undefined,
-  ),
-  needs(
-    'budgetSchedules',
-    'the policy has privacy.yearlyLimit.schedule',
-    ({ policy }) => policy.privacy.yearlyLimit?.schedule,
-  ),
-  needs('payoutPeriods', 'the policy has economy.dividends.payout', ({ policy }) => policy.economy?.dividends.payoutMs),
-  needs(
-    'weeklyRewards',
-    'the policy has economy.quality.receiptsPerWeek',
-    ({ policy }) => policy.economy?.quality.receiptsPerWeek,
-  ),
-];
-
-const tableChecks = [
-  needs('tables', 'the catalogue has the types, names or joins of table files', ({ catalogue }) =>
-    needsTables(catalogue),
-  ),
-  needs('rowLimits', 'a table has maxRows', ({ catalogue }) => catalogue.domains.some(({ maxRows }) => maxRows)),
-  needs('unsharedIdentifiers', 'a table has unshared', ({ catalogue }) =>
-    catalogue.domains.some(({ unshared }) => unshared),
-  ),
-  needs('columnHints', 'a column has common, long, period or key', ({ catalogue }) =>
-    catalogue.queryAttributes.some(hasHints),
-  ),
-  needs('bridges', 'a link has maxMatches', ({ catalogue }) => catalogue.domains.some(isBridge)),
-  needs('links', 'a table has subject, key or links, or a name beyond ASCII', ({ catalogue }) => needsLinks(catalogue)),
 ];
 
 const pilotProblem = (genesis: Genesis): string | undefined => {
   if (!isPilot(genesis)) return undefined;
-  if (!versionHas(genesis.protocolVersion, 'pilots') || genesis.enclave.kind !== 'simulated')
-    return `a pilot needs protocolVersion ${INTRODUCED_IN.pilots} or later, and enclave.kind simulated`;
+  if (genesis.enclave.kind !== 'simulated') return 'a pilot needs enclave.kind simulated';
   return pilotPolicyProblem(genesis.policy);
 };
 const pilotIsValid = z.superRefine<Genesis>((genesis, context) => {
@@ -220,7 +165,6 @@ const pilotIsValid = z.superRefine<Genesis>((genesis, context) => {
 });
 
 const chainlessChecks = [
-  needs('chainless', 'the group has no chain', ({ chain }) => !chain),
   z.refine<Genesis>((genesis) => hasChain(genesis) || isPilot(genesis), {
     path: ['chain'],
     message: 'only a pilot can do without a chain',
@@ -232,7 +176,6 @@ const chainlessChecks = [
 ];
 
 const homeChecks = [
-  needs('homes', 'the group has homes', ({ homes }) => homes),
   z.refine<Genesis>((genesis) => hasChain(genesis) || !genesis.homes, {
     path: ['homes'],
     message: 'only a group with a chain can run its masters in separate clusters',
@@ -243,13 +186,6 @@ const homeChecks = [
   }),
 ];
 
-const columnTypeChecks = [
-  needs('declaredTypes', 'a column has sqlType, collation, timeZone or "" in its list', ({ catalogue }) =>
-    catalogue.queryAttributes.some(hasDeclaredType),
-  ),
-  needs('notNull', 'a column has nullable: false', ({ catalogue }) => needsNotNull(catalogue.queryAttributes)),
-];
-
 const supplyFits64Bits = z.refine<Genesis>((genesis) => supplyAfterSchedule(genesis) <= U64_MAX, {
   path: ['actors'],
   message:
@@ -258,13 +194,10 @@ const supplyFits64Bits = z.refine<Genesis>((genesis) => supplyAfterSchedule(gene
 
 export const Genesis = GenesisFields.check(
   escrowOutlastsTasks,
-  agentKeysSupported,
   ...policyChecks,
-  ...tableChecks,
   pilotIsValid,
   ...chainlessChecks,
   ...homeChecks,
-  ...columnTypeChecks,
   supplyFits64Bits,
 );
 

@@ -23,7 +23,7 @@ describe('B9: honest Vaults', () => {
 
   test.each([
     [4, { honest: 5 }],
-    [5, undefined],
+    [11, undefined],
   ])("version %i: asking four of one's parent's Vaults and one other gives %j", (version, sharedNoise) => {
     const world = shops([4, 1], version);
     const record = world.task(world.submit(aTask().maxFee('100').epsilon('0.1').quorum(5)));
@@ -33,8 +33,8 @@ describe('B9: honest Vaults', () => {
 
   test.each([
     [4, [1, 4, 1], { honest: 6 }],
-    [5, [1, 4, 1], undefined],
-    [5, [1, 2, 1, 1, 1], { honest: 3 }],
+    [11, [1, 4, 1], undefined],
+    [11, [1, 2, 1, 1, 1], { honest: 3 }],
   ])('version %i: the operators of %j Vaults observe a training, which gives %j', (version, counts, sharedNoise) => {
     const world = shops(counts, version);
     const parent = world.submit(aTrainTask().quorum(6).maxFee('1000'));
@@ -73,7 +73,7 @@ describe('B9: honest Vaults', () => {
 
 test.each([
   [4, ['alder', 'birch', 'cedar']],
-  [5, ['birch', 'cedar']],
+  [11, ['birch', 'cedar']],
 ])("M2, J2: under version %i, a task of alder's submitter ends at %j", (version, names) => {
   const changes = affiliated(aGenesis(), 'alder', version);
   const sums = World.ready(aGenesis(changes));

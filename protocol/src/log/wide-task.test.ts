@@ -21,11 +21,10 @@ const dispatched = (): { world: World; uid: string } => {
 };
 
 test.each([
-  [8, 4, false],
-  [9, 4, true],
-  [9, 3, false],
-])('N6: a task over %i Vaults under version %i lies in pieces: %s', (count, protocolVersion, isWide) => {
-  const world = aWorldOfEnterprises(count, { protocolVersion });
+  [8, false],
+  [9, true],
+])('N6: a task over %i Vaults lies in pieces: %s', (count, isWide) => {
+  const world = aWorldOfEnterprises(count);
   const uid = world.submit(aWideTask());
   expect(world.state.pieceKeys(uid)).toHaveLength(isWide ? count + 1 : 0);
   expect(isWideLeaf({ value: hex(world.state.map.get(`task/${uid}`)!) })).toBe(isWide);

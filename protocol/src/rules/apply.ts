@@ -14,7 +14,6 @@ import { admit, NEXT_BLOCK_QUEUE } from './admission/admission.ts';
 import { appointAgent } from './members/agents.ts';
 import { aggregateEvidence } from './execution/aggregation.ts';
 import { replaceAggregator } from './execution/aggregator-turns.ts';
-import { admitCounter } from './legacy/admit-counter.ts';
 import { cancelTask } from './admission/cancel.ts';
 import { chainObserved } from './settlement/chain-observed.ts';
 import { fault, type Fault, type Rule, type RuleContext } from './common/context.ts';
@@ -76,7 +75,7 @@ const rules: { readonly [T in CommandType]: Rule<T> } = {
   'set.report': reportOnSet,
   'aggregator.replace': (draft, { uid, failed }, ctx) => replaceAggregator(draft, uid, failed, ctx),
   'aggregate.evidence': aggregateEvidence,
-  'counter.admit': admitCounter,
+  'counter.admit': () => fault('Conflicts', 'only the logs of earlier versions admit counters'),
   'budget.replenish': approveReplenishment,
   'catalogue.change': changeCatalogue,
   'proposal.vote': castVote,

@@ -34,6 +34,7 @@ export { initialState } from './genesis-state.ts';
 export { catalogueInForce } from './governance/catalogue-versions.ts';
 export { shareProblem } from './governance/lockout.ts';
 export { countedVotes, isPending, nameTaken, proposalNames, voterProblem } from './governance/proposals.ts';
+export { frozenPlans } from './legacy/frozen-rules.ts';
 export { isActiveEnterprise } from './members/active-enterprise.ts';
 export { revokedTlsKeys } from './members/agents.ts';
 export { nameIndex, REGISTRATION_RATE } from './members/joining.ts';

@@ -104,7 +104,7 @@ const onReleaseDeadline = (draft: Draft, task: DispatchedTask, ctx: RuleContext)
   const possible = task.parts.filter(isReleased).length;
   const { quorum } = task.spec.coordination;
   if (possible >= quorum) return saveTask(draft, fixSurvivors(draft, passTurnIfDown(task, ctx), ctx));
-  if (waitsForPods(task, ctx)) return keepWaiting(draft, task, ctx);
+  if (waitsForPods(task)) return keepWaiting(draft, task, ctx);
   const why = `no output by the deadline from ${vaultsNotDone(task, isReleased)}`;
   return endTask(draft, task, 'rejected', { code: 'QuorumUnreachable', quorum, possible, why }, ctx);
 };
@@ -114,7 +114,7 @@ const onFinalDeadline: OnDeadline<DispatchedTask> = (draft, task, ctx) => {
   if (task.survivors && task.plan.join)
     return timeOut(draft, task, `the joiner at ${aggregatorOf(task)}, or a slice's rows for it`, ctx);
   if (task.survivors) return timeOut(draft, task, `the aggregator ${aggregatorOf(task)}`, ctx);
-  if (waitsForPods(task, ctx)) return timeOutWithoutPods(draft, task, ctx);
+  if (waitsForPods(task)) return timeOutWithoutPods(draft, task, ctx);
   return timeOut(draft, task, `output of ${vaultsNotDone(task, isReleased)}`, ctx);
 };
 
@@ -224,7 +224,7 @@ const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
   rewardNodes(draft, ending.epoch, ctx);
   const vaultsWithPots = closePots(draft, ending.epoch);
   advancePeriods(draft, ending.epoch, vaultsWithPots, ctx);
-  adoptPolicy(draft, ctx, ending.protocolVersion);
+  adoptPolicy(draft, ctx);
   if (hasChain(ctx.genesis)) recordEpoch(draft, ending.epoch, ctx);
   handOver(draft, ctx);
   return true;

@@ -45,7 +45,7 @@ test.each([
 ])('S2: %s can be asked', (_, plan) => expect(() => checkPlan(plan, table)).not.toThrow());
 
 test('X4: the masters of version 4 accept such a plan, and a Vault does not', () => {
-  const [old, current] = [4, 5].map((protocolVersion) => {
+  const [old, current] = [4, 11].map((protocolVersion) => {
     const world = World.ready(aGenesis({ catalogue, protocolVersion }));
     return world.task(world.submit(aTask().sql(ONE_DAY)));
   });

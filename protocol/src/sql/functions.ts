@@ -1,9 +1,7 @@
 /**
- * Every function that a plan may call. The schema, the type rules, the price and the check of the
- * protocol's version all read this table. Stored logs depend on it, so a released row never changes
- * (rule X4). docs/internals/sql-functions.md says how to add one.
+ * Every function that a plan may call. The schema, the type rules and the price all read this table. Stored plans
+ * depend on it, so a released row never changes (rule X4). docs/internals/sql-functions.md says how to add one.
  */
-import type { ProtocolFeature } from '../core/protocol-version.ts';
 import {
   booleans,
   branches,
@@ -18,12 +16,7 @@ import {
 } from './signatures.ts';
 import { commonType, type ColumnType, type ValueType } from './types.ts';
 
-interface Versioned {
-  /** Masters reject a plan with this function until their version has that feature. */
-  readonly since: ProtocolFeature;
-}
-
-interface OfValues extends Versioned {
+interface OfValues {
   /**
    *   logic, comparison   give a boolean
    *   arithmetic          computes a number or a time exactly, and gives NULL for any NULL
@@ -39,7 +32,7 @@ interface OfValues extends Versioned {
 }
 
 /** The first argument is a free text, and NULL gives NULL. */
-interface OfFreeText extends Versioned {
+interface OfFreeText {
   readonly kind: 'text';
   /** The other arguments. check/text.ts limits their values. */
   readonly constants: readonly ('integer' | 'text')[];
@@ -49,87 +42,87 @@ interface OfFreeText extends Versioned {
 }
 
 export const FUNCTIONS = {
-  and: { kind: 'logic', since: 'sqlReports', signature: booleans, cost: [2, 2] },
-  or: { kind: 'logic', since: 'sqlReports', signature: booleans, cost: [2, 2] },
-  not: { kind: 'logic', since: 'sqlReports', signature: exactly(['boolean'], 'boolean'), cost: [2, 2] },
-  isNull: { kind: 'logic', since: 'sqlReports', signature: valueOrKey, cost: [1, 1] },
+  and: { kind: 'logic', signature: booleans, cost: [2, 2] },
+  or: { kind: 'logic', signature: booleans, cost: [2, 2] },
+  not: { kind: 'logic', signature: exactly(['boolean'], 'boolean'), cost: [2, 2] },
+  isNull: { kind: 'logic', signature: valueOrKey, cost: [1, 1] },
 
-  eq: { kind: 'comparison', since: 'sqlReports', signature: comparable, cost: [2, 9] },
-  ne: { kind: 'comparison', since: 'sqlReports', signature: comparable, cost: [2, 9] },
-  lt: { kind: 'comparison', since: 'sqlReports', signature: comparable, cost: [2, 9] },
-  le: { kind: 'comparison', since: 'sqlReports', signature: comparable, cost: [2, 9] },
-  gt: { kind: 'comparison', since: 'sqlReports', signature: comparable, cost: [2, 9] },
-  ge: { kind: 'comparison', since: 'sqlReports', signature: comparable, cost: [2, 9] },
+  eq: { kind: 'comparison', signature: comparable, cost: [2, 9] },
+  ne: { kind: 'comparison', signature: comparable, cost: [2, 9] },
+  lt: { kind: 'comparison', signature: comparable, cost: [2, 9] },
+  le: { kind: 'comparison', signature: comparable, cost: [2, 9] },
+  gt: { kind: 'comparison', signature: comparable, cost: [2, 9] },
+  ge: { kind: 'comparison', signature: comparable, cost: [2, 9] },
   /** IS NOT DISTINCT FROM. */
-  same: { kind: 'comparison', since: 'sqlReports', signature: comparable, cost: [4, 12] },
+  same: { kind: 'comparison', signature: comparable, cost: [4, 12] },
 
   /** An integer counts days beside a date, and microseconds beside a timestamp. */
   add: {
     kind: 'arithmetic',
-    since: 'sqlReports',
+
     signature: oneOf(numbers(2), movedTime, exactly(['integer', 'date'], 'date')),
     cost: [20, 20],
   },
   subtract: {
     kind: 'arithmetic',
-    since: 'sqlReports',
+
     signature: oneOf(numbers(2), movedTime, twoDates, exactly(['timestamp', 'timestamp'], 'integer')),
     cost: [20, 20],
   },
-  multiply: { kind: 'arithmetic', since: 'sqlReports', signature: numbers(2), cost: [35, 450] },
+  multiply: { kind: 'arithmetic', signature: numbers(2), cost: [35, 450] },
   /** Integers divide toward zero. A divisor of zero gives NULL, also in `modulo`. */
-  divide: { kind: 'arithmetic', since: 'sqlReports', signature: numbers(2), cost: [220, 320] },
-  modulo: { kind: 'arithmetic', since: 'sqlReports', signature: numbers(2), cost: [200, 220] },
-  negate: { kind: 'arithmetic', since: 'sqlReports', signature: numbers(1), cost: [30, 30] },
-  abs: { kind: 'arithmetic', since: 'sqlReports', signature: numbers(1), cost: [30, 30] },
-  toDecimal: { kind: 'arithmetic', since: 'sqlReports', signature: numbers(1, 'decimal'), cost: [0, 0] },
+  divide: { kind: 'arithmetic', signature: numbers(2), cost: [220, 320] },
+  modulo: { kind: 'arithmetic', signature: numbers(2), cost: [200, 220] },
+  negate: { kind: 'arithmetic', signature: numbers(1), cost: [30, 30] },
+  abs: { kind: 'arithmetic', signature: numbers(1), cost: [30, 30] },
+  toDecimal: { kind: 'arithmetic', signature: numbers(1, 'decimal'), cost: [0, 0] },
   /** The day's midnight. */
-  toTimestamp: { kind: 'arithmetic', since: 'widerPlans', signature: exactly(['date'], 'timestamp'), cost: [35, 35] },
-  toDate: { kind: 'arithmetic', since: 'widerPlans', signature: exactly(['timestamp'], 'date'), cost: [40, 40] },
+  toTimestamp: { kind: 'arithmetic', signature: exactly(['date'], 'timestamp'), cost: [35, 35] },
+  toDate: { kind: 'arithmetic', signature: exactly(['timestamp'], 'date'), cost: [40, 40] },
   /** In microseconds. */
-  timeOfDay: { kind: 'arithmetic', since: 'widerPlans', signature: exactly(['timestamp'], 'integer'), cost: [40, 40] },
-  addMonths: { kind: 'arithmetic', since: 'sqlReports', signature: movedTime, cost: [220, 220] },
+  timeOfDay: { kind: 'arithmetic', signature: exactly(['timestamp'], 'integer'), cost: [40, 40] },
+  addMonths: { kind: 'arithmetic', signature: movedTime, cost: [220, 220] },
   // The whole months or years of age(first, second).
-  monthsBetween: { kind: 'arithmetic', since: 'widerPlans', signature: twoDates, cost: [220, 220] },
-  yearsBetween: { kind: 'arithmetic', since: 'widerPlans', signature: twoDates, cost: [220, 220] },
+  monthsBetween: { kind: 'arithmetic', signature: twoDates, cost: [220, 220] },
+  yearsBetween: { kind: 'arithmetic', signature: twoDates, cost: [220, 220] },
 
-  round: { kind: 'rounding', since: 'sqlReports', signature: numbers(1, 'integer'), cost: [0, 400] },
-  floor: { kind: 'rounding', since: 'sqlReports', signature: numbers(1, 'integer'), cost: [0, 400] },
-  ceil: { kind: 'rounding', since: 'sqlReports', signature: numbers(1, 'integer'), cost: [0, 400] },
-  trunc: { kind: 'rounding', since: 'sqlReports', signature: numbers(1, 'integer'), cost: [0, 400] },
+  round: { kind: 'rounding', signature: numbers(1, 'integer'), cost: [0, 400] },
+  floor: { kind: 'rounding', signature: numbers(1, 'integer'), cost: [0, 400] },
+  ceil: { kind: 'rounding', signature: numbers(1, 'integer'), cost: [0, 400] },
+  trunc: { kind: 'rounding', signature: numbers(1, 'integer'), cost: [0, 400] },
 
-  exp: { kind: 'real', since: 'widerPlans', signature: numbers(1, 'decimal'), cost: [400, 400] },
-  ln: { kind: 'real', since: 'widerPlans', signature: numbers(1, 'decimal'), cost: [450, 450] },
-  sqrt: { kind: 'real', since: 'widerPlans', signature: numbers(1, 'decimal'), cost: [200, 200] },
+  exp: { kind: 'real', signature: numbers(1, 'decimal'), cost: [400, 400] },
+  ln: { kind: 'real', signature: numbers(1, 'decimal'), cost: [450, 450] },
+  sqrt: { kind: 'real', signature: numbers(1, 'decimal'), cost: [200, 200] },
   /** The base comes first, also in `power`. */
-  log: { kind: 'real', since: 'widerPlans', signature: numbers(2, 'decimal'), cost: [400, 400] },
-  power: { kind: 'real', since: 'widerPlans', signature: numbers(2, 'decimal'), cost: [450, 450] },
+  log: { kind: 'real', signature: numbers(2, 'decimal'), cost: [400, 400] },
+  power: { kind: 'real', signature: numbers(2, 'decimal'), cost: [450, 450] },
 
   // These three skip NULLs.
-  least: { kind: 'selection', since: 'sqlReports', signature: commonType, cost: [30, 50] },
-  greatest: { kind: 'selection', since: 'sqlReports', signature: commonType, cost: [30, 50] },
-  coalesce: { kind: 'selection', since: 'sqlReports', signature: commonType, cost: [22, 40] },
+  least: { kind: 'selection', signature: commonType, cost: [30, 50] },
+  greatest: { kind: 'selection', signature: commonType, cost: [30, 50] },
+  coalesce: { kind: 'selection', signature: commonType, cost: [22, 40] },
   /** Condition, result, ..., condition, result, and the result of ELSE. */
-  case: { kind: 'selection', since: 'sqlReports', signature: branches, cost: [17, 30] },
+  case: { kind: 'selection', signature: branches, cost: [17, 30] },
 
   // These two map each character by Unicode.
-  lower: { kind: 'text', since: 'widerPlans', constants: [], result: 'text', cost: 3000 },
-  upper: { kind: 'text', since: 'widerPlans', constants: [], result: 'text', cost: 3000 },
+  lower: { kind: 'text', constants: [], result: 'text', cost: 3000 },
+  upper: { kind: 'text', constants: [], result: 'text', cost: 3000 },
   /** Takes spaces off both ends. */
-  trim: { kind: 'text', since: 'widerPlans', constants: [], result: 'text', cost: 1500 },
+  trim: { kind: 'text', constants: [], result: 'text', cost: 1500 },
   /** Counts characters. */
-  length: { kind: 'text', since: 'widerPlans', constants: [], result: 'integer', cost: 200 },
+  length: { kind: 'text', constants: [], result: 'integer', cost: 200 },
   /** Takes the place of the first character from 1 on, and a count. */
-  substring: { kind: 'text', since: 'widerPlans', constants: ['integer', 'integer'], result: 'text', cost: 100 },
-  right: { kind: 'text', since: 'widerPlans', constants: ['integer'], result: 'text', cost: 1200 },
+  substring: { kind: 'text', constants: ['integer', 'integer'], result: 'text', cost: 100 },
+  right: { kind: 'text', constants: ['integer'], result: 'text', cost: 1200 },
   /** A backslash in the pattern escapes the next character. */
-  like: { kind: 'text', since: 'widerPlans', constants: ['text'], result: 'boolean', cost: 1500 },
+  like: { kind: 'text', constants: ['text'], result: 'boolean', cost: 1500 },
   /** Takes a delimiter, and the number of a part from 1 on. A missing part is ''. */
-  splitPart: { kind: 'text', since: 'textEdits', constants: ['text', 'integer'], result: 'text', cost: 4000 },
+  splitPart: { kind: 'text', constants: ['text', 'integer'], result: 'text', cost: 4000 },
   /** Takes a text to seek, and one of no more characters to put in its place. */
-  replace: { kind: 'text', since: 'textEdits', constants: ['text', 'text'], result: 'text', cost: 4500 },
+  replace: { kind: 'text', constants: ['text', 'text'], result: 'text', cost: 4500 },
   /** The decimal that the text spells, or NULL. */
-  toNumber: { kind: 'text', since: 'textNumbers', constants: [], result: 'decimal', cost: 6000 },
+  toNumber: { kind: 'text', constants: [], result: 'decimal', cost: 6000 },
 } as const satisfies Record<string, OfValues | OfFreeText>;
 
 export type FunctionName = keyof typeof FUNCTIONS;

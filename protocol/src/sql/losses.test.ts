@@ -2,8 +2,6 @@
 import { expect, test } from 'vitest';
 import { joinCatalogue, liftPlan } from '../testing/sql/sql-join.ts';
 import { column, planOf, scan, sqlCatalogue, sum } from '../testing/sql/sql.ts';
-import { checkFunctionVersions } from './check/version.ts';
-import { NO_PLAN } from './encoding.ts';
 import { checkPlan, readAnswers, resolveJoin, suppressCells, tablesOf } from './index.ts';
 
 const value = column('spend');
@@ -13,11 +11,6 @@ const planWith = (...indices: number[]) =>
     losses: indices.map((index) => ({ sum: index, weight: 1 })),
   });
 
-test('X4: version 7 refuses losses as a master of that release does', () => {
-  expect(() => checkFunctionVersions(planWith(1), 7)).toThrow(NO_PLAN);
-  expect(() => checkFunctionVersions(planWith(1), 8)).not.toThrow();
-});
-
 test.each([
   [[2], 'one number in each cell'],
   [[3], 'one number in each cell'],
@@ -26,17 +19,15 @@ test.each([
   expect(() => checkPlan(planWith(...indices), tablesOf(sqlCatalogue()))).toThrow(problem),
 );
 
-test('X4, J5: a join has losses from version 10 on, with the noise of a vector that can turn around', () => {
+test("J5: a join's losses have the noise of a vector that can turn around", () => {
   const plan = liftPlan();
   const statements = plan.statements.map((statement) => ({ ...statement, losses: [{ sum: 0, weight: 1 }] }));
-  const resolved = (version: number) =>
-    resolveJoin({ ...plan, statements }, tablesOf(joinCatalogue()), () => '', version);
-  expect(() => resolved(9)).toThrow('measures no losses');
+  const resolved = resolveJoin({ ...plan, statements }, tablesOf(joinCatalogue()), () => '');
   // The count of people has the same bound and weight, and no negative entry.
   const {
     sums: [people],
     losses: [loss] = [],
-  } = readAnswers(resolved(10), { epsilon: 1_000_000n, vaults: 2 })[0]!;
+  } = readAnswers(resolved, { epsilon: 1_000_000n, vaults: 2 })[0]!;
   expect(loss!.deviation / people!.deviation).toBeCloseTo(Math.SQRT2);
 });
 

@@ -134,14 +134,14 @@ export const Relation = z.discriminatedUnion('op', [
   z.strictObject({ op: z.literal('anybody') }),
   /**
    * Each row of `left` beside each row of `right` that has the same subject and equal values of
-   * `on`, which names columns of one type: before version 6, keys of tables. A filter states any
+   * `on`, which names columns of one type. A filter states any
    * other condition.
    *
    * The pairs must have a public bound. So either `left` comes from an aggregate whose keys `on`
    * names, or only `limit` rows of `right` count for each subject and value of `on`. These are the
    * greatest rows, with dates compared first. Fewer count if the subject has so many rows in
    * `left`, filtered or not, that the pairs could exceed `MAX_SUBJECT_PAIRS`.
-   * From version 6, `on` may name a window's partition and row number in the place of such keys.
+   * `on` may name a window's partition and row number in the place of such keys.
    *
    * With `paired`, each row of `left` stands once more, beside NULLs. The boolean of that name is
    * false in this row alone. A left join keeps the row where no pair meets its condition.

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { coverageOf, coverageWarning } from './coverage.ts';
 import { explain } from '../core/rejection.ts';
-import { aCatalogueOfNumbers, aGenesis, vaultNames } from '../testing/genesis.ts';
+import { vaultNames } from '../testing/genesis.ts';
 import { aTrainTask, aWorldForTraining, roundCommand } from '../testing/rounds.ts';
 import { anOffer, registerCommand } from '../testing/statements.ts';
 import { aTask } from '../testing/task.ts';
@@ -52,26 +52,6 @@ test('I2: a training keeps the Vault that its first round lost, and so do its la
   finished(world, first);
   expect(finished(world, world.submit(roundCommand(world, parent)))).toEqual(without('NotInTraining'));
   expect(coverageOf(world.task(parent))).toEqual(without('Refused'));
-});
-
-test('X4: version 3 records nothing new, and takes no offer that names programs', () => {
-  const quantile = aTask().asking({ measures: [{ kind: 'quantile', attribute: 'spend', rank: '0.5' }] });
-  const seen = [3, 4].map((protocolVersion) => {
-    const world = offering(
-      { actors: [] },
-      World.ready(aGenesis({ protocolVersion, catalogue: aCatalogueOfNumbers() })),
-    );
-    const { leftOut, quantileRanges } = world.task(world.submit(quantile));
-    return [
-      leftOut?.length,
-      quantileRanges,
-      world.faultOf(registerCommand(world, anOffer(alder, { revision: 9, programs: 'all' }))),
-    ];
-  });
-  expect(seen).toEqual([
-    [undefined, undefined, 'OfferInvalid'],
-    [1, true, undefined],
-  ]);
 });
 
 test('S2: the advice on two conditions of one source does not turn AND into OR', () => {

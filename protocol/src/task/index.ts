@@ -87,7 +87,6 @@ export {
   dayOf,
   isListOfMarks,
   PARSE_BATCH_LIMITS,
-  parseBatchLimits,
   tasksOfBatch,
   type ParseBatchLimits,
   type ReaderTasks,

@@ -4,7 +4,6 @@
  */
 import * as z from 'zod';
 import { Attestation, type EnclaveIdentity } from '../attestation/attestation.ts';
-import { versionHas } from '../core/protocol-version.ts';
 import { Hex32, Signature } from '../core/schemas.ts';
 import type { Policy } from '../governance/policy.ts';
 
@@ -12,8 +11,6 @@ export { RECEIPT_DOMAIN } from '../catalogue/catalogue.ts';
 /** Ten minutes' receipts of a million people, who upload two a week, fit into one batch. */
 export const PARSE_BATCH_LIMITS = { tasks: 2048, readers: 64 } as const;
 export type ParseBatchLimits = Readonly<Record<keyof typeof PARSE_BATCH_LIMITS, number>>;
-export const parseBatchLimits = (protocolVersion: number): ParseBatchLimits =>
-  versionHas(protocolVersion, 'largeParseBatches') ? PARSE_BATCH_LIMITS : { tasks: 256, readers: 1 };
 /** Whether an entry of the masters' state is a list of receipts' marks. */
 export const isListOfMarks = (key: string): boolean => key.startsWith('index/marks/');
 /** An older receipt earns nothing, so the masters may forget that they saw it. */

@@ -76,7 +76,7 @@ test.each(SEEDS)(
     vi.useFakeTimers({ toFake: ['Date'], now: GENESIS_TIME });
     onTestFinished(() => void vi.useRealTimers());
     const { payoutEpochs, rounds } = fc.sample(fc.noBias(history), { seed, numRuns: 1 })[0]!;
-    const vault = await aPayingVault({ payoutEpochs, protocolVersion: 8 + (seed % 2) });
+    const vault = await aPayingVault({ payoutEpochs });
     using chain = new Chain(vault.world);
     const people = NAMES.map((name) => new Person(name, vault, chain));
     const allLook = async (mayHaveEarned: boolean) => {

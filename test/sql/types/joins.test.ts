@@ -1,8 +1,7 @@
 /** The types of a table in a join across Vaults. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { assemble, overOf, sumsStatement } from '@scs/client/planner';
 import { withTableFile } from '@scs/client/tables';
-import { JoinPlan, parseTimestamp, resolveJoin } from '@scs/protocol/sql';
+import { parseTimestamp } from '@scs/protocol/sql';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { LocalGroup } from '@scs/trial';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
@@ -113,13 +112,6 @@ test('a percentile of decimals lies among them', async () => {
 test.each(['stddev(spent / 2)', 'sum(sqrt(spent))'])('%s has no last digit', (select) =>
   expect(rowsOf(select, '', PEOPLE)).rejects.toThrow(/whole numbers only/),
 );
-
-test('X4: under protocol version 6, a timestamp stays in its Vault', async () => {
-  const text = `SELECT count(*) FROM ${JOINED} WHERE sold > mailed`;
-  const report = planReport({ text, name: 'statement' }, catalogue, await loadPostgres());
-  const plan = JoinPlan.parse(assemble(overOf(report), [sumsStatement(report.statements[0]!.aggregates[0]!)]));
-  expect(() => resolveJoin(plan, report.tables, () => '', 6)).toThrow(/cast the timestamp/);
-});
 
 test('a join keeps to the finest period of a timestamp', () =>
   expect(rowsOf('count(*)', 'WHERE shipped > mailed OR extract(hour FROM shipped) = 9')).rejects.toThrow(

@@ -51,8 +51,8 @@ const apiOf = async ({ folder, store, dividends }: PayingVault, sponsor?: Sponso
   };
 };
 
-test('K4, K6: a person with many accounts has one share and one cap, also under version 7', async () => {
-  const vault = await aPayingVault({ protocolVersion: 7 });
+test('K4, K6: a person with many accounts has one share and one cap', async () => {
+  const vault = await aPayingVault({});
   await vault.join('ann', 'ben');
   const accounts = [0, 1, 2].map((i) => testKey(`ann ${i}`).address);
   for (const account of accounts) {

@@ -6,15 +6,7 @@
  * `taskRefusal` lists the checks in order. Each returns a refusal, or undefined if the task passes.
  */
 import { identifiersOf, ownOfManifest, parseOwnName, type Catalogue } from '@scs/protocol/catalogue';
-import {
-  addressOf,
-  equalBytes,
-  instantMs,
-  INTRODUCED_IN,
-  NEWEST_PROTOCOL,
-  verifySignature,
-  versionHas,
-} from '@scs/protocol/core';
+import { addressOf, equalBytes, instantMs, INTRODUCED_IN, verifySignature, versionHas } from '@scs/protocol/core';
 import { chainIdOf, isPilot, type Genesis, type Policy } from '@scs/protocol/governance';
 import {
   domainsRead,
@@ -358,8 +350,7 @@ export const heldTaskRefusal = (record: TaskRecord, plan: Plan, context: TaskChe
 export const taskRefusal = (record: TaskRecord, context: TaskCheckContext): Refusal | undefined => {
   const { plan, spec } = record;
   if (!plan) return refusal('PlanMissing', 'the task is not resolved');
-  if (!isServed(spec.class, NEWEST_PROTOCOL))
-    return refusal('ClassNotOffered', `this Vault serves no tasks of class ${spec.class}`);
+  if (!isServed(spec.class)) return refusal('ClassNotOffered', `this Vault serves no tasks of class ${spec.class}`);
   return (
     context.enforcement?.refusal ??
     offerRefusal(record, plan, context) ??

@@ -7,10 +7,10 @@ import { aCannedReader, aReadingVault } from '../testing/a-reading-vault.ts';
 
 const MINUTE_MS = 60_000;
 
-const aVault = async (protocolVersion = 9) => {
+const aVault = async () => {
   const { policy, ...genesis } = aReadingGenesis();
   const settlement = { ...policy.settlement, maxDelayMs: 10 * MINUTE_MS };
-  const vault = await aReadingVault({ ...genesis, protocolVersion, policy: { ...policy, settlement } });
+  const vault = await aReadingVault({ ...genesis, policy: { ...policy, settlement } });
   /** Each picture meets another reader. */
   const upload = async (): Promise<void> => {
     const reader = await aCannedReader(vault, () => ({
@@ -26,11 +26,8 @@ const aVault = async (protocolVersion = 9) => {
   return { ...vault, upload, logged: () => vault.world.state.get('parse', OURS) };
 };
 
-test.each([
-  [9, 2],
-  [8, 4],
-])('under version %i, four readers in twenty minutes make %i batches', async (version, batches) => {
-  const { receipts, clock, upload, logged } = await aVault(version);
+test('four readers in twenty minutes make two batches', async () => {
+  const { receipts, clock, upload, logged } = await aVault();
   await receipts.poll();
   const tasks = [];
   for (let minute = 5; minute <= 20; minute += 5) {
@@ -39,7 +36,7 @@ test.each([
     await receipts.poll();
     tasks.push(logged()?.tasksInEpoch);
   }
-  expect([tasks, logged()?.batches]).toEqual([[undefined, 2, 2, 4], batches]);
+  expect([tasks, logged()?.batches]).toEqual([[undefined, 2, 2, 4], 2]);
 });
 
 test('a reader that the masters refuse costs only its own tasks, and the others wait no interval', async () => {

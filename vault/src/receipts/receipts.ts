@@ -7,14 +7,14 @@
  * (stored as records that tasks can use), or `document` (not a receipt).
  */
 import { readFile } from 'node:fs/promises';
-import { attestationFault, guestOf } from '@scs/protocol/attestation';
-import { sha256Hex, INTRODUCED_IN, versionHas } from '@scs/protocol/core';
+import { attestationFault, guestOf, STRICT } from '@scs/protocol/attestation';
+import { sha256Hex } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { decodeRecord, type Records } from '@scs/protocol/log';
 import type { VaultSpec } from '@scs/protocol/resources';
 import {
   dayOf,
-  parseBatchLimits,
+  PARSE_BATCH_LIMITS,
   parseQuota,
   readerIdentity,
   RECEIPT_DOMAIN,
@@ -64,7 +64,6 @@ interface ParseTerms {
    * verifies readers itself, because they get pictures before any master sees them.
    */
   readonly member: Records['actor'];
-  readonly protocolVersion: number;
   /** The number of tasks that the log still accepts in this epoch. */
   readonly room: number;
   readonly nextBatch: number;
@@ -142,7 +141,7 @@ export class Receipts {
     const dueAt = this.#options.now();
     let terms = await this.#refreshTerms();
     for (;;) {
-      const { tasks, readers } = parseBatchLimits(terms.protocolVersion);
+      const { tasks, readers } = PARSE_BATCH_LIMITS;
       const limits = { readers, tasks: Math.max(0, Math.min(terms.room, tasks)) };
       const outcome = await sendBatch(this.#options, terms.nextBatch, limits, dueAt);
       if (!outcome) return true;
@@ -166,7 +165,7 @@ export class Receipts {
     const { masters, genesis } = this.#options;
     const leaf = await masters.getLeaf('meta/', { timeoutMs: 10_000 });
     if (!leaf) throw new RequestRefused('Unavailable');
-    const { epoch, policyVersion, protocolVersion } = decodeRecord('meta', leaf.value);
+    const { epoch, policyVersion } = decodeRecord('meta', leaf.value);
     const policy = await policyAt(masters, genesis, policyVersion);
     const record = await saveVerdicts(this.#options);
     const room = parseQuota(policy) - (record?.epoch === epoch ? record.tasksInEpoch : 0);
@@ -174,7 +173,6 @@ export class Receipts {
     this.#terms = {
       policy,
       member,
-      protocolVersion,
       room,
       nextBatch: (record?.batches ?? 0) + 1,
     };
@@ -195,7 +193,7 @@ export class Receipts {
   /** Says why a reader's enclave is not trusted, or returns undefined. */
   async #problemOf(enclave: ReaderEnclave): Promise<string | undefined> {
     const { store, genesis, genesisDigest, manifest, now } = this.#options;
-    const { policy, member, protocolVersion } = this.#terms ?? (await this.#refreshTerms());
+    const { policy, member } = this.#terms ?? (await this.#refreshTerms());
     const period = { from: now(), until: now() };
     const fault = attestationFault(
       enclave.attestation,
@@ -204,8 +202,8 @@ export class Receipts {
       policy,
       period,
       member,
-      // A reader gets pictures before any master has judged it. Extended quotes count under any version.
-      Math.max(protocolVersion, INTRODUCED_IN.extendedQuotes),
+      // A reader gets pictures before any master has judged it.
+      STRICT,
     );
     if (fault) return fault.problem;
     const guest = guestOf(enclave.attestation, period);
@@ -232,7 +230,6 @@ export class Receipts {
     if (this.#options.manifest.retired) throw new RequestRefused('VaultRetired');
     if (content.length === 0) throw new RequestRefused('PictureUnreadable', 'The file is empty.');
     const terms = this.#terms ?? (await this.#refreshTerms());
-    if (!versionHas(terms.protocolVersion, 'allTaskClasses')) throw new RequestRefused('ClassNotSupported');
 
     const document = documentHash(store, content);
     const known = await store.database.read(async (sql) => {

@@ -24,10 +24,9 @@ import { aRestorableStore } from './restorable-store.ts';
 interface Terms {
   readonly payoutEpochs?: number;
   readonly receiptsPerWeek?: number;
-  readonly protocolVersion?: number;
 }
 
-const genesisWith = ({ payoutEpochs, receiptsPerWeek, protocolVersion = 8 }: Terms) => {
+const genesisWith = ({ payoutEpochs, receiptsPerWeek }: Terms) => {
   const { policy, ...genesis } = aReadingGenesis();
   const { dividends, quality, ...rest } = economyOf(policy);
   const economy = {
@@ -35,7 +34,7 @@ const genesisWith = ({ payoutEpochs, receiptsPerWeek, protocolVersion = 8 }: Ter
     dividends: { ...dividends, ...(payoutEpochs && { payoutMs: payoutEpochs * policy.epoch.lengthMs }) },
     quality: { ...quality, ...(receiptsPerWeek && { receiptsPerWeek }) },
   };
-  return { ...genesis, protocolVersion, policy: { ...policy, economy } };
+  return { ...genesis, policy: { ...policy, economy } };
 };
 
 export const aPayingVault = async (terms: Terms = {}) => {

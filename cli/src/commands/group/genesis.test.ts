@@ -12,7 +12,6 @@ import { parseTableFile } from '@scs/client/tables';
 import { NOW, symphony } from '../../testing/cli.ts';
 import { genesisOf, keyGroup, MEASUREMENT } from '../../testing/key-group.ts';
 
-const SINCE_VERSION_4 = /^ *(vaultsPerPerson|colludingEnterprises|demo):.*$/gm;
 let folder: string;
 let config: string;
 beforeAll(async () => {
@@ -118,11 +117,10 @@ test('G7: an enterprise may name the key that its agent begins with', async () =
   expect(await build(named('agent-alder'))).toMatchObject({ code: 0 });
   const { actors } = decodeGenesis(readFileSync(join(folder, 'changed.bin')));
   expect(actors.map(({ agentKey }) => agentKey)).toEqual([publicKey, undefined, undefined, undefined, undefined]);
-  const old = named('agent-alder')
-    .replace(/^protocolVersion: .*$/m, 'protocolVersion: 2')
-    .replaceAll(SINCE_VERSION_4, '');
-  expect((await build(old)).err).toContain("must be at least 3 where an enterprise's agent has a key of its own");
   expect((await build(named('enterprise-alder'))).err).toContain('it must be that of an agent');
+});
+test('X4: a file that names no protocol version gets the newest', async () => {
+  expect((await build(text().replace(/^protocolVersion: .*$/m, ''))).out).toContain('(protocol version 11)');
 });
 test('the same files and time give the same digest; show says it', async () => {
   const built = await build(text(), '--measurement', MEASUREMENT);
@@ -155,7 +153,7 @@ describe('B1: the example for production', () => {
     ['deltaExponent: 6', 'replenishEpochs: 1', 'leave out privacy.subjectLimitMicroRho and privacy.replenishEpochs'],
     ['marketing: 4000', 'marketing: 400', 'shares must sum to 10000'],
     ['yearlyLimit:', '# ', 'policy.privacy.yearlyLimit is missing'],
-    ['protocolVersion: 11', 'protocolVersion: 4', 'must be at least 5 where the policy has privacy.yearlyLimit'],
+    ['protocolVersion: 11', 'protocolVersion: 9', 'a new group begins with version 10 or later, so write 11'],
   ])('with "%s" replaced by "%s" is refused', async (old, replacement, sentence) => {
     const { code, err } = await build(production().replace(old, replacement));
     expect([code, err]).toEqual([1, expect.stringContaining(sentence)]);
@@ -335,25 +333,14 @@ describe('what nobody is likely to mean is said when the file is built, and the 
       'No enterprise has contributesCompute: true',
     ],
     [
-      'it names no version of the protocol',
-      (t) => t.replace(/^protocolVersion: .*$/m, '').replaceAll(SINCE_VERSION_4, ''),
-      `begins with version 1 of the protocol, as every genesis without protocolVersion does. That version has no masked sums`,
-    ],
-    [
       'it names an old version',
-      (t) => t.replace(/^protocolVersion: .*$/m, 'protocolVersion: 3').replaceAll(SINCE_VERSION_4, ''),
-      'For a new group, write protocolVersion: ',
+      (t) => t.replace(/^protocolVersion: .*$/m, 'protocolVersion: 10'),
+      'begins with version 10 of the protocol. For a new group, write protocolVersion: 11',
     ],
     [
       'B4: a share is the whole budget',
       (t) => t.replace('actorShareBasisPoints: 5000', 'actorShareBasisPoints: 10000'),
       "One submitter can use up everybody's privacy budget before it comes back. Set policy.privacy.actorShareBasisPoints below 10000.",
-    ],
-    [
-      'B4: under version 4, its budgets never come back and its shares do',
-      (t) =>
-        t.replace(/^protocolVersion: .*$/m, 'protocolVersion: 4').replaceAll(/^ *(demo|replenishEpochs):.*$/gm, ''),
-      "One submitter can use up everybody's privacy budget before it comes back. From protocolVersion: 5 on",
     ],
     [
       'B4: a share pays for no task',

@@ -29,7 +29,6 @@ bytes. Its digest is in every certificate. Both charts take the file.`,
       invocation.texts('measurement'),
       parseAllowOption(invocation.texts('allow')),
       invocation.now(),
-      invocation.err,
     );
     await writeOutput(out, encodeGenesis(genesis));
     printGenesis(genesis, invocation);

@@ -108,7 +108,7 @@ const ensureGenesis = async (
   const existing = await folder.genesis();
   if (!group.homes) await ensureAllKeys(folder, group, invocation.now());
   const foundingTime = existing ? new Date(existing.time) : invocation.now();
-  const genesis = await buildGenesis(config, file, [], allowed, foundingTime, invocation.err);
+  const genesis = await buildGenesis(config, file, [], allowed, foundingTime);
   if (existing && genesisDigest(existing) !== genesisDigest(genesis))
     throw new ScsError(
       'WrongGenesis',

@@ -3,7 +3,6 @@ import { setImmediate } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
 import { startReportData, type StartReport } from '@scs/protocol/attestation';
-import { NEWEST_PROTOCOL } from '@scs/protocol/core';
 import { A_SLICE, AN_HOUR, onHardware } from '@scs/protocol/testing/enclaves/hardware.ts';
 import { attestSnp, testChip } from '@scs/protocol/testing/enclaves/snp-certificates.ts';
 import { MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
@@ -16,7 +15,7 @@ const chip = testChip('c1'.repeat(64), 1n, { bits: 1536 });
 const cloud = testChip('', 1n, { bits: 1536, cloud: 'CN=cloud.example' });
 const genesis = onHardware([chip.root], [chip.chipId]);
 const member = genesis.actors.find(({ enterprise }) => enterprise);
-const RULES = { genesis, policy: genesis.policy, member, protocolVersion: NEWEST_PROTOCOL };
+const RULES = { genesis, policy: genesis.policy, member };
 const reportOf = (nonce: string, machine = chip, fields = {}) => ({
   attestation: attestSnp(machine, A_SLICE, MEASUREMENT, { reportData: startReportData(nonce), ...fields }),
 });

@@ -7,7 +7,7 @@ export interface Verdict extends Diagnosis {
   readonly status: 'True' | 'False' | 'Unknown';
 }
 /** The rules by which the masters would judge a task of this enterprise. */
-export type MastersRules = Pick<Rehearsal, 'genesis' | 'policy' | 'member' | 'protocolVersion'>;
+export type MastersRules = Pick<Rehearsal, 'genesis' | 'policy' | 'member'>;
 
 export const checking = (message: string): Verdict => ({ status: 'Unknown', reason: 'Checking', message });
 

@@ -7,7 +7,6 @@ import {
   explain,
   formatEpsilon,
   formatSym,
-  NEWEST_PROTOCOL,
   noteOf,
   parseEpsilon,
   parseSym,
@@ -123,7 +122,7 @@ const ANY_EPOCH = 0;
 
 const checkSpec = (spec: TaskSpec, genesis: Genesis): void => {
   const { policy } = genesis;
-  if (!isServed(spec.class, NEWEST_PROTOCOL)) refuse({ code: 'ClassNotSupported', class: spec.class });
+  if (!isServed(spec.class)) refuse({ code: 'ClassNotSupported', class: spec.class });
   const problem = specProblem(spec, policy, { isFree: isPilot(genesis) });
   if (problem !== undefined) refuse({ code: 'SpecInvalid', problem });
   const asked = parseEpsilon(spec.privacy.epsilon);

@@ -2,9 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { connectedTables, semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import { definitionOf } from '@scs/protocol/testing/definition-of.ts';
-import { Genesis } from '@scs/protocol/governance';
 import { linkedColumn, tablesOf } from '@scs/protocol/sql';
-import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { tableFileText } from './print.ts';
 import { withTableFile } from './table-file.ts';
 
@@ -26,13 +24,11 @@ test.each([
   ['the person as a key', 'table: t\nsubject: id\nkey: id\ncolumns: { x: text }'],
   ['the person in a key', 'table: t\nsubject: id\nkey: [id, x]\ncolumns: { x: text }'],
   ['names in other scripts', 'table: t\ncolumns: { 年齢: integer, Возраст: integer, größe_cm: integer, आयु: text }'],
-])('a file with %s is printed as it was meant, and needs version 6', (_, text) => {
+])('a file with %s is printed as it was meant', (_, text) => {
   const catalogue = read(text);
   const printed = tableFileText(catalogue.domains.flatMap(({ name }) => definitionOf(catalogue, name) ?? []));
   expect(semanticVersion(read(printed))).toBe(semanticVersion(catalogue));
   expect(semanticVersion(read(printed, catalogue))).toBe(semanticVersion(catalogue));
-  const isValid = (protocolVersion: number) => Genesis.safeParse({ ...aGenesis(), catalogue, protocolVersion }).success;
-  expect([5, 6].map(isValid)).toEqual([false, true]);
 });
 
 test('links let tables of people go together', () =>

@@ -10,9 +10,7 @@ import {
   explain,
   hex,
   instantMs,
-  INTRODUCED_IN,
   isCanonicallyEqual,
-  NEWEST_PROTOCOL,
   leafFault,
   parseSym,
   verifySignature,
@@ -20,11 +18,12 @@ import {
   type CertifiedLeaf,
 } from '@scs/protocol/core';
 import { decodeRecord } from '@scs/protocol/log';
-import { encodePlan } from '@scs/protocol/plan';
+import { encodePlan, type Plan } from '@scs/protocol/plan';
 import {
   asCertified,
   canTransition,
   envelopeOf,
+  frozenPlans,
   policyOf,
   resolveTerms,
   sharedNoiseProblem,
@@ -242,15 +241,14 @@ const resolutionProblem = (
   const attributesOf = (vault: string): typeof ownAttributes =>
     vault === certified.plan?.vault ? ownAttributes : undefined;
   const policy = policyOf(context, Number(envelope().policyVersion));
-  // Protocol versions differ in which plans they allow. The masters accepted this plan, so it is
-  // enough that one of these two versions resolves it.
-  for (const protocol of [INTRODUCED_IN.sqlReports, NEWEST_PROTOCOL]) {
-    const resolved = resolveTerms(task.spec, catalogue, policy, certified.epoch, attributesOf, protocol);
-    if (!resolved.ok) continue;
-    const plan = asCertified(resolved.value.plan, certified.plan);
-    return mismatchProblem('the plan', hex(encodePlan(plan)) === envelope().plan);
-  }
-  return 'the manifest does not resolve';
+  const terms = [task.spec, catalogue, policy, certified.epoch, attributesOf] as const;
+  const isCertified = (plan: Plan): boolean => hex(encodePlan(asCertified(plan, certified.plan))) === envelope().plan;
+  const resolved = resolveTerms(...terms);
+  if (resolved.ok && isCertified(resolved.value.plan)) return undefined;
+  // The record does not say under which version it was resolved, so one that fits is enough.
+  const earlier = [...frozenPlans(...terms)];
+  if (!resolved.ok && earlier.length === 0) return 'the manifest does not resolve';
+  return mismatchProblem('the plan', earlier.some(isCertified));
 };
 
 export const planCheck = (verifying: VerifyContext): ProofCheck =>

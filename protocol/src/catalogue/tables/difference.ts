@@ -30,11 +30,11 @@ function* linkStatements({ links = [], joins = [] }: Domain): Generator<string> 
   for (const other of joins) yield `joins ${other}`;
 }
 
-function* fieldStatements(catalogue: Catalogue, table: string, saysInherited: boolean): Generator<string> {
+function* fieldStatements(catalogue: Catalogue, table: string): Generator<string> {
   const fields = catalogue.canonicalAttributes.filter(isServed);
   const ownFields = new Set(fields.filter((field) => homesOf(field).includes(table)).map(({ name }) => name));
   for (const { column, kind } of identifiersOf(catalogue, table)) {
-    const verb = saysInherited && !ownFields.has(column) ? 'inherits' : 'has';
+    const verb = ownFields.has(column) ? 'has' : 'inherits';
     yield `${verb} the identifier ${column} (${kind})`;
   }
   for (const { name, joins = [] } of fields)
@@ -51,14 +51,10 @@ function* fieldStatements(catalogue: Catalogue, table: string, saysInherited: bo
  * Describes a table's settings. Each statement continues a sentence that begins with the table's
  * name.
  */
-const statementsOn = (catalogue: Catalogue, table: string, saysInherited: boolean): readonly string[] => {
+const statementsOn = (catalogue: Catalogue, table: string): readonly string[] => {
   const domain = catalogue.domains.find(({ name }) => name === table);
   if (!domain) return [];
-  return [
-    ...rowStatements(catalogue, domain),
-    ...linkStatements(domain),
-    ...fieldStatements(catalogue, table, saysInherited),
-  ];
+  return [...rowStatements(catalogue, domain), ...linkStatements(domain), ...fieldStatements(catalogue, table)];
 };
 
 /** Returns the line "heading: a, b", or no line for an empty list. */
@@ -112,24 +108,16 @@ function* newFieldLines(before: Catalogue, after: Catalogue, table: string): Gen
   yield* listing(`${table} gains fields that no column reads`, unread);
 }
 
-/**
- * Describes the changes to one table. `saysInherited` is the protocol feature
- * `inheritedIdentifiers`. Without it, the lines say "has" for an inherited identifier too.
- */
-export const tableDifference = (
-  before: Catalogue,
-  after: Catalogue,
-  table: string,
-  saysInherited: boolean,
-): string[] => {
+/** Describes the changes to one table. */
+export const tableDifference = (before: Catalogue, after: Catalogue, table: string): string[] => {
   const old = before.domains.find(({ name }) => name === table);
   const { parent, overlapBound } = after.domains.find(({ name }) => name === table)!;
   const lines: string[] = [];
   if (!old) lines.push(parent ? `adds the table ${table} below ${parent}` : `adds the table ${table}`);
   if (old?.overlapBound !== overlapBound) lines.push(`${table} has places for ${overlapBound} Vaults`);
 
-  const statedBefore = new Set(statementsOn(before, table, saysInherited));
-  const statedAfter = new Set(statementsOn(after, table, saysInherited));
+  const statedBefore = new Set(statementsOn(before, table));
+  const statedAfter = new Set(statementsOn(after, table));
   for (const statement of statedAfter) if (!statedBefore.has(statement)) lines.push(`${table} ${statement}`);
   for (const statement of statedBefore) if (!statedAfter.has(statement)) lines.push(`${table} no longer ${statement}`);
 

@@ -206,36 +206,11 @@ describe('at the limits', () => {
     expect(recordOf(aTask(), rekeyed).rejection?.code).toBe('SignatureInvalid');
   });
 
-  test.each([
-    [5, 'PresenterNotAllowed'],
-    [6, undefined],
-  ])('X4: under version %i, a user who matches a wildcard gets %s', (protocolVersion, code) => {
-    const listed = draftOf(world, { protocolVersion });
+  test('N5: a user who matches a wildcard may present', () => {
+    const listed = draftOf(world);
     const actor = world.state.must('actor', world.address('roastery'));
     listed.draft.put('actor', actor.address, { ...actor, kubernetesUsers: ['team:*'] });
-    expect(recordOf(aTask().presentedBy('team:ann'), listed).rejection?.code).toBe(code);
-  });
-
-  test.each<[string, number, object]>([
-    ['spec.sql', 4, { sql: 'SELECT' }],
-    ['spec.sql', 4, { sqlPlan: '{}' }],
-    ['spec.join', 4, { join: { vaults: [] } }],
-    ['spec.coordination.vaults', 4, { coordination: { quorum: 1, vaults: {} } }],
-    ['spec.audience', 5, { audience: {} }],
-    ['spec.fit', 5, { fit: { kind: 'linear' } }],
-    ['spec.fit.kind cox', 6, { fit: { kind: 'cox' } }],
-    ['spec.fit.revision', 8, { fit: { kind: 'poisson', revision: 2 } }],
-    ['spec.fit.kind predictor', 9, { fit: { kind: 'predictor' } }],
-    ['spec.fit.kind predictor', 9, { fit: { kind: 'linear', columns: [{ name: 'x', values: ['one'] }] } }],
-    ['spec.fit.method', 7, { fit: { kind: 'poisson' } }],
-    ['spec.round.repeat', 7, { round: { parent: 'ab', number: 1, repeat: 1 } }],
-  ])('X4: no block holds %s before version %i', (field, version, fields) => {
-    const faultUnder = (protocolVersion: number) => {
-      const { draft, ctx } = draftOf(world, { protocolVersion });
-      return admit(draft, altered(fields), ctx);
-    };
-    expect(faultUnder(version - 1)?.message).toContain(`${field} comes with version ${version}`);
-    expect(faultUnder(version)).toBeUndefined();
+    expect(recordOf(aTask().presentedBy('team:ann'), listed).rejection).toBeUndefined();
   });
 
   test('I1: a running round is not admitted again under another uid', () => {
@@ -255,11 +230,10 @@ describe('at the limits', () => {
 });
 
 test.each([
-  [9, SINGLE_TRY_PREFIX, 'NonceReused'],
-  [9, '', undefined],
-  [8, SINGLE_TRY_PREFIX, undefined],
-])('N5: version %i, a nonce that begins with "%s", sent again after a deposit: %s', (protocolVersion, prefix, code) => {
-  const world = new World(aGenesis({ protocolVersion }));
+  [SINGLE_TRY_PREFIX, 'NonceReused'],
+  ['', undefined],
+])('N5: a nonce that begins with "%s", sent again after a deposit: %s', (prefix, code) => {
+  const world = new World();
   const nonce = prefix.padEnd(32, 'a');
   world.observe();
   expect(admitted(aTask().nonce(nonce), world).rejection?.code).toBe('EscrowInsufficient');

@@ -7,7 +7,6 @@
  * the Kubernetes user who created the Task. A task that must wait for the approval of a Vault's
  * owners gives up its lock, and is admitted again afterwards.
  */
-import { needsPredictors, needsWeightedFits } from '../../plan/fits/spec.ts';
 import { parseEpsilon, parseSym } from '../../core/amounts.ts';
 import { firstFound } from '../../core/lists.ts';
 import { authorizationMessage, SINGLE_TRY_PREFIX } from '../../task/authorization.ts';
@@ -15,7 +14,6 @@ import type { CommandOf } from '../../log/commands.ts';
 import { isCanonicallyEqual } from '../../core/encoding/canonical.ts';
 import type { Actor } from '../../governance/genesis.ts';
 import { isListedUser } from '../../governance/membership.ts';
-import { versionHas } from '../../core/protocol-version.ts';
 import { verifySignature } from '../../core/keys.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { Rejection } from '../../core/rejection.ts';
@@ -31,9 +29,8 @@ import { changeLock, freeBalanceOf } from './escrow.ts';
 import { deadlineOf, transitioned, saveTask } from '../common/lifecycle.ts';
 import { instantMs } from '../../core/dates.ts';
 import { keepModule, withoutModule } from './modules.ts';
-import { has, featureInactiveFault } from '../common/versions.ts';
 import { enqueue } from '../common/queue.ts';
-import { isServed, rowsSectionOf, rulesOfClass } from '../classes/task-classes.ts';
+import { isServed, rulesOfClass } from '../classes/task-classes.ts';
 import { specProblem } from './task-spec.ts';
 import { beginRound, nextRound, parentOf } from '../execution/training.ts';
 import { isPilot } from '../../governance/pilot.ts';
@@ -58,8 +55,8 @@ export interface AdmissionInput {
 }
 type AdmissionCheck = (input: AdmissionInput) => Rejection | undefined;
 
-const classSupported: AdmissionCheck = ({ task: { spec }, meta }) =>
-  isServed(spec.class, meta.protocolVersion) ? undefined : { code: 'ClassNotSupported', class: spec.class };
+const classSupported: AdmissionCheck = ({ task: { spec } }) =>
+  isServed(spec.class) ? undefined : { code: 'ClassNotSupported', class: spec.class };
 const specValid: AdmissionCheck = ({ task: { spec, name }, policy, ctx }) => {
   const problem =
     specProblem(spec, policy, { isFree: isPilot(ctx.genesis) }) ?? rulesOfClass(spec.class)?.validateName?.(name);
@@ -79,17 +76,9 @@ const homeChosen = ({ task, actor, ctx }: Pick<AdmissionInput, 'task' | 'actor' 
   return chosen.includes(master) ? undefined : { code: 'HomeNotChosen', master, chosen };
 };
 /** The Kubernetes identity only restricts who may present a task (rule N5). */
-const presenterRejection = (
-  user: string,
-  { address, kubernetesUsers }: Actor,
-  meta: MetaRecord,
-): Rejection | undefined => {
-  const isListed = versionHas(meta.protocolVersion, 'amendments')
-    ? isListedUser(kubernetesUsers, user)
-    : kubernetesUsers.includes(user);
-  return isListed ? undefined : { code: 'PresenterNotAllowed', user, submitter: address };
-};
-const presenterAllowed: AdmissionCheck = ({ task, actor, meta }) => presenterRejection(task.user, actor!, meta);
+const presenterRejection = (user: string, { address, kubernetesUsers }: Actor): Rejection | undefined =>
+  isListedUser(kubernetesUsers, user) ? undefined : { code: 'PresenterNotAllowed', user, submitter: address };
+const presenterAllowed: AdmissionCheck = ({ task, actor }) => presenterRejection(task.user, actor!);
 /**
  * The actor's signature keeps the API server's administrator from spending its escrow (rule N5).
  */
@@ -195,28 +184,6 @@ const rememberNonce = (draft: Draft, task: Admit): void => {
   addDue(draft, expiry, `nonce/${nonceName(task)}`);
 };
 
-/** A master of an older release can't read these fields, so not even a rejection may hold them. */
-const inactiveFieldFault = (draft: Draft, spec: Admit['spec']): Fault | undefined => {
-  const { sql, sqlPlan, fit, join, coordination, round } = spec;
-  if ((sql ?? sqlPlan) !== undefined && !has(draft, 'sqlReports'))
-    return featureInactiveFault('spec.sql', 'sqlReports');
-  const rowsSection = rowsSectionOf(spec);
-  if (rowsSection && !has(draft, 'sqlRows')) return featureInactiveFault(`spec.${rowsSection}`, 'sqlRows');
-  if (fit?.kind === 'cox' && !has(draft, 'coxModels')) return featureInactiveFault('spec.fit.kind cox', 'coxModels');
-  if (fit && needsWeightedFits(fit) && !has(draft, 'weightedFits'))
-    return featureInactiveFault('spec.fit.method', 'weightedFits');
-  if (fit?.revision !== undefined && !has(draft, 'revisedFits'))
-    return featureInactiveFault('spec.fit.revision', 'revisedFits');
-  if (fit && needsPredictors(fit) && !has(draft, 'predictors'))
-    return featureInactiveFault('spec.fit.kind predictor', 'predictors');
-  if (join && !has(draft, 'joins')) return featureInactiveFault('spec.join', 'joins');
-  if (coordination.vaults && !has(draft, 'chosenVaults'))
-    return featureInactiveFault('spec.coordination.vaults', 'chosenVaults');
-  if (round?.repeat !== undefined && !has(draft, 'repeatedRounds'))
-    return featureInactiveFault('spec.round.repeat', 'repeatedRounds');
-  return undefined;
-};
-
 /**
  * Applies `task.admit`. A rejected task can be submitted again once the cause is fixed, unless its
  * nonce allows a single try. A task that has waited for owners is admitted a second time,
@@ -225,8 +192,6 @@ const inactiveFieldFault = (draft: Draft, spec: Admit['spec']): Fault | undefine
 export const admit: Rule<'task.admit'> = (draft, task, ctx) => {
   const known = draft.get('task', task.uid);
   if (known && !(awaitsReadmission(known) && isSameTask(known, task))) return duplicateFault(known, task);
-  const fieldFault = inactiveFieldFault(draft, task.spec);
-  if (fieldFault) return fieldFault;
   const parent = parentOf(draft, task);
   if (parent && isNextRound(parent, task)) admitRound(draft, parent, task, ctx);
   else acceptOrReject(draft, task, known, ctx);
@@ -256,10 +221,9 @@ const asReadmitted = (record: TaskRecord, earlier: TaskRecord, { height, time }:
 });
 
 /** Both rejections come after the checks of signature and nonce, so no stranger can cause them. */
-const usesUpNonce = (draft: Draft, { spec }: Admit, { code }: Rejection): boolean =>
+const usesUpNonce = ({ spec }: Admit, { code }: Rejection): boolean =>
   (code === 'EscrowInsufficient' || code === 'EscrowReadingStale') &&
-  spec.authorization!.nonce.startsWith(SINGLE_TRY_PREFIX) &&
-  has(draft, 'singleTryNonces');
+  spec.authorization!.nonce.startsWith(SINGLE_TRY_PREFIX);
 
 /** `earlier` is the record of a task that has waited for owners, and is admitted again. */
 const acceptOrReject = (draft: Draft, task: Admit, earlier: TaskRecord | undefined, ctx: RuleContext): void => {
@@ -267,7 +231,7 @@ const acceptOrReject = (draft: Draft, task: Admit, earlier: TaskRecord | undefin
   const rejection = admissionRejection(input, earlier ? readmissionChecks : admissionChecks);
   const fresh = newRecord(task, input.meta, input.policy, ctx);
   const record = earlier ? asReadmitted(fresh, earlier, ctx) : fresh;
-  if (rejection && !earlier && usesUpNonce(draft, task, rejection)) rememberNonce(draft, task);
+  if (rejection && !earlier && usesUpNonce(task, rejection)) rememberNonce(draft, task);
   if (rejection) saveTask(draft, { ...transitioned(record, 'rejected', ctx, rejection.code), rejection, charge: 0n });
   else accept(draft, task, record);
 };
@@ -276,7 +240,7 @@ const accept = (draft: Draft, task: Admit, record: TaskRecord): void => {
   if (record.resumedAt === undefined) rememberNonce(draft, task);
   keepModule(draft, task.spec, record.finalDeadline);
   changeLock(draft, task.spec.submitter, record.maxFee);
-  const keepsPresenter = task.spec.class === 'train' && has(draft, 'amendments');
+  const keepsPresenter = task.spec.class === 'train';
   saveTask(draft, { ...record, locked: record.maxFee, ...(keepsPresenter && { presenter: task.user }) });
   enqueue(draft, NEXT_BLOCK_QUEUE, ['resolve', task.uid]);
 };
@@ -295,7 +259,7 @@ const admitRound = (draft: Draft, parent: ParentTask, task: Admit, ctx: RuleCont
   beginRound(draft, parent, newRecord(task, draft.must('meta'), policyOf(ctx, parent.policyVersion), ctx));
   const actor = draft.must('actor', task.spec.submitter);
   let rejection = actorMaySubmit({ task, actor }) ?? homeChosen({ task, actor, ctx });
-  if (!rejection && parent.presenter) rejection = presenterRejection(parent.presenter, actor, draft.must('meta'));
+  if (!rejection && parent.presenter) rejection = presenterRejection(parent.presenter, actor);
   if (rejection) endTask(draft, draft.must('task', task.uid), 'rejected', rejection, ctx);
   else enqueue(draft, NEXT_BLOCK_QUEUE, ['resolve', task.uid]);
 };

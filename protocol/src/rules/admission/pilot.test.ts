@@ -13,7 +13,6 @@ import { World } from '../../testing/world.ts';
 const { policy } = aPilot();
 
 test.each<[string, Partial<Genesis>]>([
-  ['protocolVersion 6', { protocolVersion: 5 }],
   ['kind simulated', { enclave: { kind: 'hardware', roots: [''] } }],
   ['needs privacy.yearlyLimit', { policy: aPolicy() }],
   ['privacy.demo', { policy: { ...policy, privacy: { ...policy.privacy, demo: true } } }],

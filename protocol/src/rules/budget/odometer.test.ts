@@ -1,13 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { OdometerRecord } from '../../log/state.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { aPolicy } from '../../testing/genesis.ts';
 import { BudgetState, DOMAIN } from '../../testing/privacy/budget-state.ts';
 import { aPolicyWith } from '../../testing/privacy/shared-noise.ts';
 import {
   headroomFor,
   lossSinceReplenishment,
-  minHeadroom,
   odometerOf,
   reserveOdometers,
   settleOdometers,
@@ -64,24 +62,30 @@ test("C5: a Vault's own limit narrows only its usage, and the share of it rounds
   expect(odometerOf(state, { ...KEY, usage: 'analytics' }, 100n, HALVES)).toMatchObject({ limit: 31n, share: 15n });
 });
 
-test.each([
-  { protocolVersion: 2, counted: { reserved: 1n, spent: 2n, byActor: { ann: 3n } } },
-  { protocolVersion: 3, counted: { reserved: 11n, spent: 22n, byActor: { ann: 28n, bob: 5n } } },
-])('B1: domains add up from version 3 on: version $protocolVersion', ({ protocolVersion, counted }) => {
-  const state = new BudgetState({ protocolVersion })
-    .odometer(VAULT, { reserved: 1n, spent: 2n, byActor: { ann: 3n } })
-    .odometer(VAULT, { reserved: 10n, spent: 20n, byActor: { ann: 25n, bob: 5n } }, 'marketing', 'retail');
-  expect(odometerOf(state, KEY, 100n, HALVES)).toMatchObject(counted);
+test('B1: domains add up', () => {
+  const state = new BudgetState()
+    .odometer(VAULT, { reserved: 1n, spent: 2n, byActor: { ann: 3n }, reservedBy: {} })
+    .odometer(
+      VAULT,
+      { reserved: 10n, spent: 20n, byActor: { ann: 25n, bob: 5n }, reservedBy: {} },
+      'marketing',
+      'retail',
+    );
+  expect(odometerOf(state, KEY, 100n, HALVES)).toMatchObject({
+    reserved: 11n,
+    spent: 22n,
+    byActor: { ann: 28n, bob: 5n },
+  });
 });
 
-describe.each([4, 5])('B4: under version %i, with 60 of 100 taken', (protocolVersion) => {
+describe('B4: with 60 of 100 taken', () => {
   test.each([
     { own: 9n, limit: 100n, left: 40n },
     { own: 10n, limit: 100n, left: 40n },
     { own: 11n, limit: 50n, left: 39n },
   ])('an actor who took $own has $left of $limit', ({ own, limit, left }) => {
     const record = { reserved: 15n, spent: 45n, byActor: { ann: own, bob: 60n - own }, reservedBy: { bob: 15n } };
-    const state = new BudgetState({ protocolVersion }).odometer(VAULT, record);
+    const state = new BudgetState().odometer(VAULT, record);
     expect(headroomFor(state, KEY, 'ann', 100n, HALVES)).toEqual({ limit, left });
   });
 });
@@ -91,21 +95,6 @@ describe('S4: a task that reads a second domain', () => {
     ...USE,
     plan: { ...USE.plan, crossed: [{ domain: 'retail', column: 'household.age' }] },
   };
-  test.each([
-    [70n, 20n],
-    [20n, 70n],
-  ])('has the smaller rest under version 2, after %i and %i', (own, other) => {
-    const state = new BudgetState({ protocolVersion: 2 })
-      .odometer(VAULT, { spent: own })
-      .odometer(VAULT, { spent: other }, 'marketing', 'retail');
-    expect(minHeadroom(state, crossing, 'ann', 100n, aPolicy())).toEqual({ limit: 100n, left: 30n });
-  });
-  test("is told its own domain's limit if the rests are equal", () => {
-    const state = new BudgetState({ protocolVersion: 2 })
-      .odometer(VAULT, { spent: 70n })
-      .odometer(VAULT, { spent: 20n, byActor: { ann: 20n } }, 'marketing', 'retail');
-    expect(minHeadroom(state, crossing, 'ann', 100n, HALVES)).toEqual({ limit: 100n, left: 30n });
-  });
   test.each([
     { name: 'in both if it was admitted before version 3', task: {}, reserved: [10n, 10n] },
     { name: 'in its own alone', task: { vaultPart: 100n }, reserved: [10n, undefined] },
@@ -136,29 +125,16 @@ describe('X2: the stored record', () => {
     expect(stored(state)).toStrictEqual({ reserved: 15n, reservedBy: { ann: 15n }, epoch: 2, ...after });
   });
 
-  test.each([
-    { protocolVersion: 1, epoch: 0, spent: 4n, after: { byActor: { ann: 4n } } },
-    { protocolVersion: 4, epoch: 0, spent: 4n, after: { byActor: { ann: 4n }, spentIn: 0 } },
-    { protocolVersion: 4, epoch: 0, spent: 0n, after: { byActor: { ann: 0n } } },
-    { protocolVersion: 4, epoch: 1, spent: 4n, after: { byActor: {}, spentIn: 0 } },
-    { protocolVersion: 5, epoch: 1, spent: 4n, after: { byActor: { ann: 4n }, reservedBy: {}, spentIn: 0 } },
-  ])(
-    'of an old reservation that spends $spent in epoch $epoch, under version $protocolVersion',
-    ({ spent, after, ...meta }) => {
-      const state = new BudgetState(meta).odometer(VAULT, { reserved: 10n, byActor: { ann: 10n } });
-      settleOdometers(state, USE, { actor: 'ann', epoch: 0, reserved: 10n, spent });
-      expect(stored(state)).toStrictEqual({ reserved: 0n, spent, epoch: meta.epoch, ...after });
-    },
-  );
-
-  test.each([
-    { held: 25n, after: { byActor: { ann: 24n, bob: 7n }, reservedBy: { ann: 15n, bob: 7n } } },
-    { held: 10n, after: { byActor: { ann: 24n, bob: 7n }, reservedBy: { bob: 7n } } },
-    { held: 3n, after: { byActor: { ann: 31n, bob: 7n }, reservedBy: { bob: 7n } } },
-  ])('of an actor who holds $held, and spends 4 of a reservation of 10', ({ held, after }) => {
-    const before = { reserved: 32n, spent: 5n, byActor: { ann: 30n, bob: 7n }, reservedBy: { ann: held, bob: 7n } };
-    const state = new BudgetState().odometer(VAULT, before);
-    settleOdometers(state, USE, { actor: 'ann', epoch: 0, reserved: 10n, spent: 4n });
-    expect(stored(state)).toStrictEqual({ reserved: 22n, spent: 9n, spentIn: 0, epoch: 0, ...after });
+  test('of a reservation from before version 5 counts only what it spent', () => {
+    const state = new BudgetState({ epoch: 1 }).odometer(VAULT, { reserved: 10n, byActor: { ann: 10n } });
+    settleOdometers(state, USE, { actor: 'ann', reserved: 10n, spent: 4n });
+    expect(stored(state)).toStrictEqual({
+      reserved: 0n,
+      spent: 4n,
+      epoch: 1,
+      byActor: { ann: 4n },
+      reservedBy: {},
+      spentIn: 0,
+    });
   });
 });

@@ -9,7 +9,6 @@
  *
  * A task first reserves its cost, and later settles what it has spent. Each actor may take only a
  * share of the limit: `byActor` counts its use, and `reservedBy` the part that is only reserved.
- * Old logs must replay, so `has(state, feature)` keeps the rules of earlier protocol versions.
  */
 import { planOfVault } from '../../plan/join.ts';
 import { domainsRead, type Plan } from '../../plan/plan.ts';
@@ -21,7 +20,6 @@ import type { ResolvedTask } from '../../task/task-stages.ts';
 import { domainNames } from '../common/domain-index.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
 import { ownReplenishments, replenishments } from './replenishment.ts';
-import { has } from '../common/versions.ts';
 
 export interface OdometerKey {
   readonly vault: string;
@@ -64,14 +62,9 @@ type ActorUse = Pick<OdometerRecord, 'byActor' | 'reservedBy'>;
 
 /**
  * Returns the actors' use, brought up to date. A reservation outlives a replenishment, and so it
- * counts against the next share. Before `lastingShares`, each epoch resets the shares.
+ * counts against the next share.
  */
-const currentShares = (
-  state: ReadableState,
-  { byActor, reservedBy, epoch }: OdometerRecord,
-  isReplenished: boolean,
-): ActorUse => {
-  if (!has(state, 'lastingShares')) return { byActor: epoch === state.must('meta').epoch ? byActor : {} };
+const currentShares = ({ byActor, reservedBy }: OdometerRecord, isReplenished: boolean): ActorUse => {
   if (!reservedBy) return { byActor: {}, reservedBy: {} };
   return { byActor: isReplenished ? reservedBy : byActor, reservedBy };
 };
@@ -97,13 +90,13 @@ const currentOdometer = (state: ReadableState, key: OdometerKey): OdometerRecord
   // `appliedCount` can't tell that once `every` has changed: after eight replenishments, following
   // every second would wait for the eighteenth.
   const isReplenished =
-    has(state, 'followedReplenishments') && record.spentIn !== undefined
+    record.spentIn !== undefined
       ? vaultCount > ownReplenishments(record.spentIn, every)
       : vaultCount > appliedCount && record.spentIn !== mastersCount;
   const current: OdometerRecord = {
     reserved: record.reserved,
     spent: record.spent,
-    ...currentShares(state, record, isReplenished),
+    ...currentShares(record, isReplenished),
     epoch,
   };
   if (isReplenished) return { ...current, spent: 0n, replenished: vaultCount };
@@ -138,7 +131,6 @@ const countedAmounts = (
   state: ReadableState,
   key: OdometerKey,
 ): Pick<OdometerRecord, 'reserved' | 'spent' | 'byActor'> => {
-  if (!has(state, 'limitAcrossDomains')) return currentOdometer(state, key);
   const keys = domainNames(state).map((domain) => ({ ...key, domain }));
   const records = keys
     .filter((one) => state.get('odometer', nameOf(one)))
@@ -180,7 +172,6 @@ export const odometerOf = (
  * affiliation is only its own claim, the side's use counts against that actor, but not the reverse.
  */
 const takenBySide = (state: ReadableState, byActor: OdometerView['byActor'], actor: string): bigint => {
-  if (!has(state, 'lastingShares')) return byActor[actor] ?? 0n;
   const side = sideOf(actor, state.get('actor', actor));
   let takenByAll = 0n;
   for (const [other, taken] of Object.entries(byActor)) {
@@ -213,7 +204,7 @@ export interface OdometerUse {
   readonly plan: Pick<Plan, 'usage' | 'domain' | 'crossed' | 'join' | 'microRho'>;
   /**
    * A subject's limit in each Vault. Only its presence matters here: a task from before
-   * `limitAcrossDomains` lacks it, and is charged in each domain that it reads (rule S4).
+   * protocol version 3 lacks it, and is charged in each domain that it reads (rule S4).
    */
   readonly vaultPart?: TaskRecord['vaultPart'];
 }
@@ -250,32 +241,24 @@ export const reserveOdometers = (draft: Draft, use: OdometerUse, actor: string):
     draft.put('odometer', nameOf(key), {
       ...record,
       byActor: addForActor(record.byActor, actor, microRho),
-      ...(record.reservedBy && { reservedBy: addForActor(record.reservedBy, actor, microRho) }),
+      reservedBy: addForActor(record.reservedBy ?? {}, actor, microRho),
       reserved: record.reserved + microRho,
     });
   }
 };
 
-/** The end of a reservation that was made in `epoch`. */
+/** The end of a reservation. */
 interface Settling {
   readonly actor: string;
-  readonly epoch: number;
   readonly reserved: bigint;
   readonly spent: bigint;
 }
 
-/** Before `lastingShares`, the unspent part returns only within the epoch of its reservation. */
-const settledEpochShares = ({ byActor, epoch }: OdometerRecord, settling: Settling): ActorUse => {
-  const refund = settling.epoch === epoch ? settling.reserved - settling.spent : 0n;
-  return { byActor: refund === 0n ? byActor : addForActor(byActor, settling.actor, -refund) };
-};
-
 /** Replaces the reservation in the actor's use by the amount that was spent. */
 const settledShares = (record: OdometerRecord, settling: Settling): ActorUse => {
-  if (!record.reservedBy) return settledEpochShares(record, settling);
   const { actor, reserved, spent } = settling;
-  // A reservation from before `lastingShares` is not in `reservedBy`, so less may be held.
-  const { [actor]: held = 0n, ...heldByOthers } = record.reservedBy;
+  // A reservation from before protocol version 5 is not in `reservedBy`, so less may be held.
+  const { [actor]: held = 0n, ...heldByOthers } = record.reservedBy ?? {};
   const released = held > reserved ? reserved : held;
   const stillHeld = held - released;
   return {
@@ -293,7 +276,7 @@ export const settleOdometers = (draft: Draft, use: OdometerUse, settling: Settli
       ...settledShares(record, settling),
       reserved: record.reserved - settling.reserved,
       spent: record.spent + settling.spent,
-      ...(settling.spent > 0n && has(draft, 'failedSlicesPay') && { spentIn: replenishments(draft, key.usage) }),
+      ...(settling.spent > 0n && { spentIn: replenishments(draft, key.usage) }),
     });
   }
 };

@@ -30,7 +30,7 @@ const ACTORS = aGenesis().actors.map((one) => ({
 }));
 /** These register later, and only they say that they belong to alder. */
 const CLAIMANTS = ['claimant', 'second-claimant'];
-const aWorld = (privacy: Partial<Policy['privacy']> = {}, protocolVersion = 5): World => {
+const aWorld = (privacy: Partial<Policy['privacy']> = {}, protocolVersion = 11): World => {
   const world = World.ready(
     aGenesis({ protocolVersion, actors: ACTORS, policy: aPolicyWith({ ...HALVES, ...privacy }) }),
   );
@@ -62,34 +62,28 @@ describe('B4: a share', () => {
   });
 
   test.each([
-    [5, 'roastery', 'alder', 'BudgetExhausted'],
-    [5, 'alder', 'roastery', 'BudgetExhausted'],
-    [5, 'roastery', 'stranger', undefined],
-    [5, 'claimant', 'alder', undefined],
-    [5, 'claimant', 'roastery', undefined],
-    [5, 'claimant', 'second-claimant', undefined],
-    [5, 'claimant', 'claimant', 'BudgetExhausted'],
-    [5, 'alder', 'claimant', 'BudgetExhausted'],
-    [5, 'roastery', 'claimant', 'BudgetExhausted'],
-    [4, 'roastery', 'alder', undefined],
-    [4, 'alder', 'claimant', undefined],
-  ])(
-    'is one for a company, and a claim binds only its maker: under version %i, after %s, %s gets %s',
-    (version, first, second, code) => {
-      const world = aWorld({}, version);
-      for (const name of ['alder', ...CLAIMANTS]) world.fund(name, '100');
-      world.observe();
-      withEnclave(world, wholeShare().by(first));
-      expect(refusalOf(world, wholeShare().by(second))).toBe(code);
-    },
-  );
+    ['roastery', 'alder', 'BudgetExhausted'],
+    ['alder', 'roastery', 'BudgetExhausted'],
+    ['roastery', 'stranger', undefined],
+    ['claimant', 'alder', undefined],
+    ['claimant', 'roastery', undefined],
+    ['claimant', 'second-claimant', undefined],
+    ['claimant', 'claimant', 'BudgetExhausted'],
+    ['alder', 'claimant', 'BudgetExhausted'],
+    ['roastery', 'claimant', 'BudgetExhausted'],
+  ])('is one for a company, and a claim binds only its maker: after %s, %s gets %s', (first, second, code) => {
+    const world = aWorld();
+    for (const name of ['alder', ...CLAIMANTS]) world.fund(name, '100');
+    world.observe();
+    withEnclave(world, wholeShare().by(first));
+    expect(refusalOf(world, wholeShare().by(second))).toBe(code);
+  });
 
   test.each([
-    [7, 'roastery', undefined],
-    [8, 'roastery', 'BudgetExhausted'],
-    [8, 'claimant', undefined],
-  ])('under version %i, after %s has amended its users and spent, alder gets %s', (version, first, code) => {
-    const world = aWorld({}, version);
+    ['roastery', 'BudgetExhausted'],
+    ['claimant', undefined],
+  ])('after %s has amended its users and spent, alder gets %s', (first, code) => {
+    const world = aWorld();
     for (const name of ['alder', ...CLAIMANTS]) world.fund(name, '100');
     world.observe();
     for (const colleague of ['ada', 'bea']) world.block(anAmendment(world, [first, colleague], {}, first));
@@ -140,7 +134,7 @@ describe('B4: a share', () => {
     expect(cancel(world, withEnclave(world)).charge).toBe(0n);
     closeEpoch(world);
     const uid = withEnclave(world);
-    approveVersion(world, 5);
+    approveVersion(world, 11);
     closeEpoch(world);
     world.release(uid);
     expect(world.state.must('odometer', `${BIRCH}/marketing/retail.purchase`)).toMatchObject({
@@ -172,23 +166,19 @@ describe('K10: a task whose enclave has spent a budget', () => {
     'is removed': (world: World, vault: string) => world.block(removeCommand(world, vault)),
   };
   test.each([
-    [5, ALDER, 'withdraws', true],
-    [5, ALDER, 'is removed', true],
-    [5, BIRCH, 'withdraws', false],
-    [5, BIRCH, 'is removed', false],
-    [4, ALDER, 'withdraws', false],
-  ] as const)(
-    "under version %i, if %s %s, a join of alder's submitter pays: %s",
-    (protocolVersion, vault, how, pays) => {
-      const world = joiningWorld({ protocolVersion, actors: ACTORS });
-      const uid = withEnclave(world, aJoin());
-      endings[how](world, vault);
-      expect([world.task(uid).state, world.task(uid).charge! > 0n]).toEqual(['rejected', pays]);
-      if (!pays) return;
-      world.settle();
-      expect(world.task(uid).locked).toBe(0n);
-    },
-  );
+    [ALDER, 'withdraws', true],
+    [ALDER, 'is removed', true],
+    [BIRCH, 'withdraws', false],
+    [BIRCH, 'is removed', false],
+  ] as const)("if %s %s, a join of alder's submitter pays: %s", (vault, how, pays) => {
+    const world = joiningWorld({ actors: ACTORS });
+    const uid = withEnclave(world, aJoin());
+    endings[how](world, vault);
+    expect([world.task(uid).state, world.task(uid).charge! > 0n]).toEqual(['rejected', pays]);
+    if (!pays) return;
+    world.settle();
+    expect(world.task(uid).locked).toBe(0n);
+  });
 
   test.each([
     ['pays if its own deadline cut the slice short', 10, WORK],

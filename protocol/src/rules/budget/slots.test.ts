@@ -1,4 +1,4 @@
-/** Tests the slots of a domain (rule B1), from protocol version 2 on. */
+/** Tests the slots of a domain (rule B1). */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { VaultOffer } from '../../log/commands.ts';
@@ -158,11 +158,6 @@ describe('B1: a raised bound', () => {
     const world = World.ready(genesis);
     expect(world.faultOf(aCatalogueChange(world, [{ kind: 'raiseBound', domain, overlapBound }]))).toBe(code);
   });
-  test('X4: there is none in the first version of the protocol', () => {
-    const world = World.ready(aGenesis({ protocolVersion: 1 }));
-    const change = aCatalogueChange(world, [{ kind: 'raiseBound', domain: DOMAIN, overlapBound: 4 }]);
-    expect(world.faultOf(change)).toBe('ProtocolVersionOld');
-  });
 });
 
 test('C5, B1: a Vault that comes to follow more replenishments gets nothing back that was spent since the last', () => {
@@ -221,17 +216,13 @@ describe('B1: slots, by what each Vault has spent', () => {
     expect(refusal(state, places, NEWCOMER, { vaultsPerPerson: 1 })).toBe(message);
   });
 
-  test.each([
-    { protocolVersion: 1, idle: [{ vault: cedar, serves: false, lostIn: [] }] },
-    { protocolVersion: 2, idle: [] },
-  ])('only version 1 lists a removed Vault that spent nothing: $protocolVersion', ({ protocolVersion, idle }) => {
-    const state = new BudgetState({ protocolVersion });
+  test('a removed Vault is listed only if it spent something', () => {
+    const state = new BudgetState();
     expect(slotsIn(state, DOMAIN)).toEqual([]);
     state.vault(alder).vault(birch, REMOVED).vault(cedar, REMOVED).odometer(birch, { spent: 1n }, 'analytics');
     expect(slotsIn(state, DOMAIN)).toEqual([
       { vault: alder, serves: true, lostIn: [] },
       { vault: birch, serves: false, lostIn: ['analytics'] },
-      ...idle,
     ]);
   });
 });

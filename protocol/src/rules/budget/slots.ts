@@ -16,7 +16,6 @@ import { fault, type Fault } from '../common/context.ts';
 import type { ReadableState } from '../common/draft.ts';
 import { lossSinceReplenishment, vaultLimit } from './odometer.ts';
 import { joinedIndex, offeringIndex } from '../common/domain-index.ts';
-import { has } from '../common/versions.ts';
 
 export interface DomainSlot {
   readonly vault: string;
@@ -34,16 +33,12 @@ const usagesSpent = (state: ReadableState, vault: string, domain: string): reado
 
 type Holder = Pick<DomainSlot, 'vault' | 'serves'>;
 
-/**
- * Lists the Vaults that hold a slot, without reading the spending of those that serve. Before
- * `vaultRemoval`, no slot is ever freed.
- */
+/** Lists the Vaults that hold a slot, without reading the spending of those that serve. */
 const holdersIn = (state: ReadableState, domain: string): readonly Holder[] => {
   const serving = new Set(state.get('index', offeringIndex(domain)));
-  const neverFreesSlots = !has(state, 'vaultRemoval');
   return (state.get('index', joinedIndex(domain)) ?? [])
     .map((vault) => ({ vault, serves: serving.has(vault) }))
-    .filter(({ vault, serves }) => neverFreesSlots || serves || usagesSpent(state, vault, domain).length > 0);
+    .filter(({ vault, serves }) => serves || usagesSpent(state, vault, domain).length > 0);
 };
 
 /** Lists the domain's occupied slots, sorted by Vault. */

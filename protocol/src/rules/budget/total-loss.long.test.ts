@@ -4,13 +4,13 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { FIRST_PROTOCOL } from '../../core/index.ts';
+import { NEWEST_PROTOCOL } from '../../core/index.ts';
 import { LIMIT, maxPrivacyLoss, steps, type BudgetStep } from '../../testing/total-loss.ts';
 
 const histories = fc.sample(steps, { seed: 2026, numRuns: 10 });
 
 test('B1, B2: nobody loses more than the limit, whatever Vaults serve and however often budgets come back there', () => {
-  for (const history of histories) expect(maxPrivacyLoss(history, 3)).toBeLessThanOrEqual(LIMIT);
+  for (const history of histories) expect(maxPrivacyLoss(history, NEWEST_PROTOCOL)).toBeLessThanOrEqual(LIMIT);
 });
 
 /** Asks for more than a Vault's budget allows. Each submitter has its own share. */
@@ -23,10 +23,10 @@ test.each<[string, number, readonly BudgetStep[]]>([
   ['each domain has a limit of its own', 2, [...asks(0), ...offers(1, 1), ...asks(1, 1)]],
   [
     'budgets come back when a Vault follows more often',
-    FIRST_PROTOCOL,
+    1,
     [...offers(0, 12), ...epochs, ...asks(0), ...offers(0, 5), ...asks(0, 1)],
   ],
 ])('rules by which %s are found out', (_, version, history) => {
   expect(maxPrivacyLoss(history, version)).toBeGreaterThan(LIMIT);
-  expect(maxPrivacyLoss(history, 3)).toBeLessThanOrEqual(LIMIT);
+  expect(maxPrivacyLoss(history, NEWEST_PROTOCOL)).toBeLessThanOrEqual(LIMIT);
 });

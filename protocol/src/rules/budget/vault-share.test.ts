@@ -1,4 +1,4 @@
-/** From version 3 on, a person's limit for a usage holds over all Vaults and domains (rule B1). */
+/** A person's limit for a usage holds over all Vaults and domains (rule B1). */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Catalogue } from '../../catalogue/catalogue.ts';
@@ -27,7 +27,7 @@ const others = ['alder/receipts', 'birch/receipts', 'cedar/receipts'];
 const serving = (...names: readonly string[]): Partial<VaultOffer> => ({
   domains: names.map((name) => ({ name, usages: ['marketing', 'analytics'], classes: ['query'] })),
 });
-const worldOf = (protocolVersion: number = 3): World => World.ready(aGenesis({ protocolVersion, catalogue }));
+const worldOf = (protocolVersion = 11): World => World.ready(aGenesis({ protocolVersion, catalogue }));
 const register = (world: World, vault: string, changes: Partial<VaultOffer>): void => {
   const known = world.state.get('vault', vault);
   const journal = world.state.get('journal', vault);
@@ -53,13 +53,10 @@ const exhausted = (world: World, domains: readonly string[]): bigint => {
   return lost;
 };
 
-test.each<[number, bigint]>([
-  [2, 2n * LIMIT],
-  [3, LIMIT],
-])('B1: in version %i, a person in two domains of three Vaults each loses at most %i', (version, most) => {
-  const world = worldOf(version);
+test('B1: a person in two domains of three Vaults each loses at most the limit', () => {
+  const world = worldOf();
   for (const vault of others) register(world, vault, serving(RECEIPTS));
-  expect(exhausted(world, [SHOPS, RECEIPTS])).toBe(most);
+  expect(exhausted(world, [SHOPS, RECEIPTS])).toBe(LIMIT);
 });
 
 describe('B1: what one Vault may take', () => {
@@ -127,12 +124,9 @@ describe("B1: a Vault's share of a limit of 120", () => {
     expect(budgetShareOfVault(state, 'marketing', 1, policyWith(privacy))).toBe(share);
   });
 
-  test.each([
-    [2, 120n],
-    [3, 60n],
-  ])('beside one more Vault than the bound, under version %i, is %i', (protocolVersion, share) => {
-    const state = new BudgetState({ protocolVersion }).vault('alder/a').vault('birch/b');
-    expect(budgetShareOfVault(state, 'marketing', 1, policyWith())).toBe(share);
+  test('beside one more Vault than the bound is half', () => {
+    const state = new BudgetState().vault('alder/a').vault('birch/b');
+    expect(budgetShareOfVault(state, 'marketing', 1, policyWith())).toBe(60n);
   });
 
   test('leaves a part for each free slot', () =>
@@ -197,11 +191,11 @@ test('B1: a Vault that comes to serve another domain finds what the others have 
   expect(ask(world, SHOPS, '0.1').vaultPart).toBe((LIMIT - 5_000n) / 3n);
 });
 
-test('X4, B1: a running group forgets nothing that it spent when it goes on to version 3', () => {
+test('X4, B1: a running group forgets nothing that it spent when it steps up from version 2', () => {
   const world = worldOf(2);
   for (const vault of vaultNames) register(world, vault, serving(SHOPS, RECEIPTS));
   for (const domain of [SHOPS, SHOPS, RECEIPTS]) ask(world, domain);
-  moveToVersion(world, 3);
+  moveToVersion(world, 11);
   const key = { vault: vaultNames[0]!, usage: 'marketing', domain: RECEIPTS } as const;
   expect(odometerOf(world.state, key, LIMIT / 3n, aPolicy()).spent).toBe(375_000n);
   expect(exhausted(world, [SHOPS, RECEIPTS])).toBe(LIMIT - 3n * 375_000n);

@@ -18,7 +18,6 @@ import type { ReadableState } from '../common/draft.ts';
 import { domainNames, joinedIndex } from '../common/domain-index.ts';
 import { lossSinceReplenishment, sumOf, vaultLimit } from './odometer.ts';
 import { hasSchedule, withOpenLimits } from './schedule.ts';
-import { has } from '../common/versions.ts';
 
 const largestFirst = (losses: Iterable<bigint>): bigint[] => [...losses].toSorted((a, b) => (a > b ? -1 : 1));
 const smallerOf = (a: bigint, b: bigint): bigint => (a < b ? a : b);
@@ -92,11 +91,8 @@ const shareOverAllDomains = (state: ReadableState, usage: Usage, policy: Policy)
   return largestShare(limit, servingLosses, otherLoss);
 };
 
-const shareUnderPolicy = (state: ReadableState, usage: Usage, overlapBound: number, policy: Policy): bigint => {
-  const ofDomain = vaultLimit(policy, usage, overlapBound);
-  if (!has(state, 'limitAcrossDomains')) return ofDomain;
-  return smallerOf(shareOverAllDomains(state, usage, policy), ofDomain);
-};
+const shareUnderPolicy = (state: ReadableState, usage: Usage, overlapBound: number, policy: Policy): bigint =>
+  smallerOf(shareOverAllDomains(state, usage, policy), vaultLimit(policy, usage, overlapBound));
 
 /**
  * Returns the micro-rho that a subject may spend on the usage in each Vault of a domain. The

@@ -3,11 +3,10 @@
  * treasury in a batch of their own, which the settlement contract treats like any other.
  */
 import type { ChallengeRecord } from '../../task/challenge.ts';
-import { BATCH_LIMITS, type SettledTask } from '../../economy/settlement.ts';
+import { BATCH_LIMITS, MAX_TRANSFERS, type SettledTask } from '../../economy/settlement.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
 import { changeLock } from '../admission/escrow.ts';
 import { dequeue, enqueue, firstItems } from '../common/queue.ts';
-import { mostTransfers } from '../settlement/chain-leaves.ts';
 
 type Bond = NonNullable<ChallengeRecord['bond']>;
 const FORFEITS = 'forfeits';
@@ -41,7 +40,7 @@ export const forfeitedSince = (state: ReadableState): number | undefined =>
  * digests.
  */
 export const takeForfeits = (draft: Draft): readonly SettledTask[] => {
-  const most = Math.min(BATCH_LIMITS.debits, mostTransfers(draft));
+  const most = Math.min(BATCH_LIMITS.debits, MAX_TRANSFERS);
   const records = firstItems(draft, FORFEITS, most).map(([id]) => draft.must('challenge', id));
   dequeue(draft, FORFEITS, records.length);
   return records.map(({ id, bond }) => {

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { parseSym } from '../../core/amounts.ts';
-import { runningReview } from '../../task/challenge.ts';
 import { signStatement } from '../../core/statements.ts';
 import type { ChallengeSpec } from '../../resources/challenge.ts';
 import { batchKey, decodeBatch } from '../../economy/settlement-layout.ts';
@@ -243,13 +242,10 @@ describe('H2, H4: a challenge is refused at no cost', () => {
     expect([world.task(uid), escrow(world, by).locked]).toEqual([before, 0n]);
   });
 
-  test.each([
-    [9, 'kubectl symphony fund.'],
-    [10, 'kubectl symphony account deposit AMOUNT.'],
-  ])('BondMissing: the state of version %i keeps the advice %s', (protocolVersion, advice) => {
-    const { world, uid } = scenario(World.ready(aGenesis({ protocolVersion })));
+  test('BondMissing names the command that funds the escrow', () => {
+    const { world, uid } = scenario();
     const id = challenge(world, uid, SLICE, 'birch');
-    expect(world.state.must('challenge', id).history[0]?.message).toContain(advice);
+    expect(world.state.must('challenge', id).history[0]?.message).toContain('kubectl symphony account deposit AMOUNT.');
   });
 
   test('NoResult: of a task that never released', () => {
@@ -325,28 +321,5 @@ describe('a review', () => {
     const ripe = world.task(parent).history[0]!.time + Number(chain.escrowDelaySeconds) * 1000;
     const deadline = slotTime(ripe - policy.settlement.maxDelayMs - 3 * executionMs);
     expect(world.task(rounds[1]!).reviews).toMatchObject([{ stage: 'waiting', deadline }]);
-  });
-
-  test('H4: waits for its turn, and under version 3 lapses without blame if no enclave is free in time', () => {
-    const genesis = aGenesis({ protocolVersion: 3 });
-    const world = World.ready({
-      ...genesis,
-      chain: { ...chainOf(genesis), escrowDelaySeconds: BigInt((5 * executionMs) / 1000) },
-    });
-    const uids = ['one', 'two', 'three'].map((name) => verified(world, name));
-    const ids = uids.map((uid) => challenge(world, uid, SLICE, 'stranger'));
-    expect(uids.map((uid) => runningReview(world.task(uid), VAULT) !== undefined)).toEqual([true, false, false]);
-    for (const uid of uids.slice(0, 2)) {
-      world.advance(1.5 * executionMs);
-      replay(world, uid, VAULT, 'ReplayMatches');
-    }
-    world.settle();
-    expect(steps(world, ids[2]!).slice(1)).toEqual([
-      'reviewing NoEnclaveFree',
-      'not_confirmed ReviewLapsed',
-      'closed_without_penalty BondReturned',
-    ]);
-    expect(uids.map((uid) => world.task(uid).state)).toEqual(['completed', 'completed', 'completed']);
-    expect([...slashes(world), ...under(world, 'queue/')]).toEqual([]);
   });
 });

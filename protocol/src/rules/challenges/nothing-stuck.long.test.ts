@@ -31,13 +31,13 @@ const names = ({ state }: World, kind: string) =>
   [...state.map.keys()].filter((key) => key.startsWith(`${kind}/`)).map((key) => key.slice(kind.length + 1));
 const sum = (amounts: readonly bigint[]): bigint => amounts.reduce((total, amount) => total + amount, 0n);
 
-/** Every fourth walk begins under version 3, and goes on to version 4 when an epoch ends. */
+/** Every fourth walk begins under version 3, and steps up when an epoch ends. */
 const walk = (seed: number): World => {
   let random = 7919 * seed;
   const pick = <T>(of: readonly T[]): T => of[(random = (random * 48_271) % 2_147_483_647) % of.length]!;
   const chain = { ...chainOf(aGenesis()), escrowDelaySeconds: 3600n };
   const world = aWorldForTraining(aGenesis({ chain, ...(seed % 4 === 0 && { protocolVersion: 3 }) }));
-  if (seed % 4 === 0) approveVersion(world, 4);
+  if (seed % 4 === 0) approveVersion(world, 11);
   const live = () => names(world, 'task').filter((uid) => !isTerminal(world.task(uid).state));
   const go = (uid: string) =>
     world.task(uid).training || world.runTo(uid, pick([1, 2, 3, 4]) > 1 ? 'awaiting_settlement' : 'dispatched');

@@ -25,7 +25,6 @@ import type { Draft, ReadableState } from '../common/draft.ts';
 import { decideLeaf } from '../settlement/chain-leaves.ts';
 import { addPoints } from '../../task/masked-sums/curve.ts';
 import { approvePenalty, beginChallenge, moveChallenge } from './lifecycle.ts';
-import { has } from '../common/versions.ts';
 
 type OffenceReportCommand = CommandOf<'offence.report'>;
 /** The challenger's address when there is none, so that nobody gets a share of the penalty. */
@@ -182,7 +181,7 @@ export const reportOffence: Rule<'offence.report'> = (draft, { proof }, ctx) => 
     ctx,
   );
   draft.put('offence', name, { offender, number: penalty.number });
-  if (has(draft, 'challenges')) challengeByMasters(draft, task, proof, penalty, ctx);
+  challengeByMasters(draft, task, proof, penalty, ctx);
   return undefined;
 };
 

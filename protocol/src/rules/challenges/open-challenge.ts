@@ -22,7 +22,6 @@ import { changeLock, freeBalanceOf } from '../admission/escrow.ts';
 import { isReplayable } from './review-inputs.ts';
 import { askForReviews, type ChallengedStep } from './reviews.ts';
 import { joinStep } from '../joins/join-reviews.ts';
-import { has, featureInactiveFault } from '../common/versions.ts';
 import { isPilot } from '../../governance/pilot.ts';
 
 type Open = CommandOf<'challenge.open'>;
@@ -143,13 +142,11 @@ const bondFor = (
     return no('BondAboveMaximum', `The bond is ${formatSym(bond)} SYM, above maxBond ${maxBond}.`);
   const escrow = state.get('escrow', account);
   const free = escrow ? freeBalanceOf(escrow) : 0n;
-  // The state keeps this sentence, so an older version's must not change.
-  const deposit = has(state, 'accountAdvice') ? 'account deposit AMOUNT' : 'fund';
   return bond <= free
     ? bond
     : no(
         'BondMissing',
-        `The bond is ${formatSym(bond)} SYM, and the escrow has ${formatSym(free)} SYM free. Fund it: kubectl symphony ${deposit}.`,
+        `The bond is ${formatSym(bond)} SYM, and the escrow has ${formatSym(free)} SYM free. Fund it: kubectl symphony account deposit AMOUNT.`,
       );
 };
 
@@ -208,7 +205,6 @@ const refuse = (
 };
 
 export const openChallenge: Rule<'challenge.open'> = (draft, command, ctx) => {
-  if (!has(draft, 'challenges')) return featureInactiveFault('a challenge', 'challenges');
   const { name, spec } = command;
   const { challenger, signature } = spec;
   if (challenger === undefined || signature === undefined)

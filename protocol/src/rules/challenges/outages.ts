@@ -11,7 +11,6 @@ import { isVaultAbsent } from '../execution/absent-vaults.ts';
 import { policyOf, type RuleContext } from '../common/context.ts';
 import { domainNames, offeringIndex } from '../common/domain-index.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
-import { has } from '../common/versions.ts';
 
 type Role = 'slice' | 'aggregator';
 const ROLES: readonly Role[] = ['slice', 'aggregator'];
@@ -23,7 +22,6 @@ export const recordMissingPod = (
   enterprise: string,
   ctx: RuleContext,
 ): void => {
-  if (!has(draft, 'liveAggregators')) return;
   draft.put('outage', `${role}/${enterprise}`, {
     until: ctx.time + policyOf(ctx, task.policyVersion).windows.maxTaskMs,
   });
@@ -55,7 +53,6 @@ export const enterprisesDown = (
   candidates: readonly string[],
   { state, time }: RuleContext,
 ): readonly string[] => {
-  if (!has(state, 'liveAggregators')) return [];
   const silent = silentEnterprises(state, task);
   const missedPod = (enterprise: string): boolean =>
     ROLES.some((role) => time < (state.get('outage', `${role}/${enterprise}`)?.until ?? 0));

@@ -9,7 +9,6 @@ import { fault, type Rule } from '../common/context.ts';
 import { hasProgram } from './review-inputs.ts';
 import { endReview, saveReview } from './reviews.ts';
 import { joinFinding } from '../joins/join-reviews.ts';
-import { has } from '../common/versions.ts';
 
 /** The statement's `vault` names the replayed step: a Vault, or the constant `JOIN`. */
 export const sliceReplayed: Rule<'review.replayed'> = (draft, { statement, signature }, ctx) => {
@@ -29,7 +28,7 @@ export const sliceReplayed: Rule<'review.replayed'> = (draft, { statement, signa
   }
   // The masters keep the task's program. If they no longer have it, missing inputs are not the
   // enterprise's fault, and the review ends as ReviewLapsed, which has no penalty.
-  const isExcused = finding === 'InputsWithheld' && has(draft, 'reviewClock') && !hasProgram(draft, task);
+  const isExcused = finding === 'InputsWithheld' && !hasProgram(draft, task);
   const judged = vault === JOIN ? joinFinding(task, review, finding) : finding;
   endReview(draft, task, vault, isExcused ? 'ReviewLapsed' : judged, ctx);
   return undefined;

@@ -23,7 +23,6 @@ import { dequeue, enqueue, firstItems } from '../common/queue.ts';
 import { hasProgram, keepProgram } from './review-inputs.ts';
 import { concludeChallenge, concludeTask } from './verdicts.ts';
 import { isJoinReviewMissed, reviewsEndingWith } from '../joins/join-reviews.ts';
-import { has } from '../common/versions.ts';
 import { chainOf } from '../../governance/chain.ts';
 
 export type ChallengedStep = Pick<Review, 'step' | 'enterprise' | 'host'>;
@@ -58,16 +57,9 @@ const markReviewing = (draft: Draft, id: string, reason: string, message: string
     moveChallenge(draft, id, { state: 'reviewing', reason, message }, ctx);
 };
 
-/**
- * Runs the review's clock for one interval of its remaining `leftMs`. Before `reviewClock`, an
- * interval is a whole period.
- */
+/** Runs the review's clock for one interval of its remaining `leftMs`. */
 const runClock = (draft: Draft, task: TaskRecord, review: Review, leftMs: number, ctx: RuleContext): void => {
   const stage = leftMs > periodMs(task, ctx) ? 'running' : 'overdue';
-  if (!has(draft, 'reviewClock')) {
-    saveReview(draft, task, { ...review, stage, deadline: slotTime(ctx.time + periodMs(task, ctx)) });
-    return;
-  }
   const nextMs = Math.min(leftMs, intervalMs(task, ctx));
   keepProgram(draft, task, slotTime(ctx.time + leftMs + nextMs));
   saveReview(draft, task, { ...review, stage, deadline: slotTime(ctx.time + nextMs), remainingMs: leftMs - nextMs });
@@ -77,7 +69,7 @@ const runClock = (draft: Draft, task: TaskRecord, review: Review, leftMs: number
 const timeLeftMs = (task: TaskRecord, { stage, deadline, remainingMs }: Review, ctx: RuleContext): number => {
   const leftMs = remainingMs ?? (stage === 'running' ? periodMs(task, ctx) : 0);
   // A tick this late shows that the masters were halted, so the interval does not count.
-  const wereMastersHalted = has(ctx.state, 'reviewClock') && ctx.time - deadline > intervalMs(task, ctx);
+  const wereMastersHalted = ctx.time - deadline > intervalMs(task, ctx);
   return wereMastersHalted ? leftMs + intervalMs(task, ctx) : leftMs;
 };
 
@@ -181,8 +173,7 @@ const isEnterpriseToBlame = (draft: Draft, task: TaskRecord, review: Review): bo
 
 const passDeadline = (draft: Draft, task: TaskRecord, review: Review, ctx: RuleContext): void => {
   if (review.stage === 'waiting') {
-    if (has(draft, 'reviewsOutOfTurn')) startReview(draft, task, review.step, ctx);
-    else endReview(draft, task, review.step, 'ReviewLapsed', ctx);
+    startReview(draft, task, review.step, ctx);
     return;
   }
   const leftMs = timeLeftMs(task, review, ctx);

@@ -29,7 +29,6 @@ import { forgetWork } from '../settlement/node-rewards.ts';
 import { penalize, type DecidedPenalty } from './offences.ts';
 import { dropModel } from './review-inputs.ts';
 import { roundInvalid } from '../execution/training.ts';
-import { has } from '../common/versions.ts';
 
 type FindingSeverity = Extract<Offence, 'confirmed_challenge' | 'liveness'> | 'undecided' | 'unfounded';
 
@@ -109,8 +108,7 @@ export const REPAIR_TIME_MS = 7 * 86_400_000;
  * Whether a finding of this severity voids the result. Without proof of a wrong result, only the
  * offender's share is refunded (ADR 0060).
  */
-const invalidates = (draft: Draft, severity: FindingSeverity): boolean =>
-  severity === 'confirmed_challenge' || (severity === 'liveness' && !has(draft, 'forfeitedShares'));
+const invalidates = (severity: FindingSeverity): boolean => severity === 'confirmed_challenge';
 
 /**
  * Returns the challenger's share of the penalty. A join's replay includes the steps of the
@@ -151,8 +149,7 @@ const penalizeOnce = (
   const challenger = draft.must('challenge', id).bond!.account;
   const share = challengerBasisPoints(draft, task, challenger, offender, ctx);
   const penalty = penalize(draft, { offender, offence, case: id, challenger, share }, ctx);
-  const record = { offender, number: penalty.number, height: ctx.height };
-  draft.put('offence', caseName, has(draft, 'timeToRepairReviewers') ? { ...record, time: ctx.time } : record);
+  draft.put('offence', caseName, { offender, number: penalty.number, height: ctx.height, time: ctx.time });
   return penalty;
 };
 
@@ -166,7 +163,7 @@ const confirm = (draft: Draft, task: TaskRecord, id: string, reviews: readonly R
   }
   const lastNumber = penalties.reduce((most, { number }) => (number > most ? number : most), 0n);
   const texts = penalties.slice(0, MAX_NAMED).map(({ text }) => text);
-  const refund = invalidates(draft, verdictOf(reviews).severity)
+  const refund = invalidates(verdictOf(reviews).severity)
     ? 'the submitter pays nothing'
     : 'the submitter does not pay the share of an enterprise at fault. Nothing shows that the result is wrong, or right';
   approvePenalty(draft, id, lastNumber, `${texts.join(' ')} The bond is returned, and ${refund}.`, ctx);
@@ -236,8 +233,7 @@ const forfeitShare = (
  */
 export const concludeTask = (draft: Draft, task: TaskRecord, ctx: RuleContext): void => {
   const { severity, reason, message } = verdictOf(task.reviews!);
-  if (invalidates(draft, severity))
-    return invalidate(draft, task, { code: 'ChallengeConfirmed', problem: message }, ctx);
+  if (invalidates(severity)) return invalidate(draft, task, { code: 'ChallengeConfirmed', problem: message }, ctx);
   const shareOf = sharesOfEnterprises(task, policyOf(ctx, task.policyVersion).fees.shares, ctx.genesis);
   let charged = task;
   for (const review of task.reviews!.filter(isUnanswered))

@@ -13,7 +13,6 @@ const conditionsProblem = (compute: Compute): string | undefined => {
 };
 
 export const computeClass: TaskClassRules = {
-  servedFrom: 'allTaskClasses',
   sections: ['compute', 'audience'],
   rowsSection: 'audience',
   validate: (spec) =>

@@ -1,11 +1,9 @@
 /** The interface of a class of task (rule T1), and the checks that several classes share. */
-import type { ProtocolFeature } from '../../core/protocol-version.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { Predicate, TaskSpec } from '../../resources/task.ts';
 import type { Price, PricedPlan, PricedVault } from '../admission/fees.ts';
 import type { Resolved } from '../resolution/outcome.ts';
-import type { Resolution } from '../resolution/semantics.ts';
-import type { Checking } from '../resolution/sql-plan.ts';
+import type { Resolution, Semantics } from '../resolution/semantics.ts';
 
 export interface TaskDescription {
   /** One word for what the task computes, such as "count" or "scoring". */
@@ -16,8 +14,6 @@ export interface TaskDescription {
 }
 
 export interface TaskClassRules {
-  /** The protocol feature that introduced the class. Without one, every version serves it. */
-  readonly servedFrom?: ProtocolFeature;
   /** The fields of the spec that belong to this class. Its tasks need one, and others have none. */
   readonly sections: readonly (keyof TaskSpec)[];
   /** The one of its sections that takes its people from `spec.sql` (ADR 0124). */
@@ -30,7 +26,7 @@ export interface TaskClassRules {
   /** Checks the Task's name, for a class that restricts it further than Kubernetes does. */
   validateName?(name: string): string | undefined;
   /** Builds the plan of a spec that has passed `validate`. */
-  resolve(spec: TaskSpec, semantics: Checking, policy: Policy): Resolved<Resolution>;
+  resolve(spec: TaskSpec, semantics: Semantics, policy: Policy): Resolved<Resolution>;
   price(policy: Policy, vaults: readonly PricedVault[], plan: PricedPlan): Price;
   /** Summarizes a task for lists and bills. The spec may be that of a rejected task. */
   describe(spec: TaskSpec): TaskDescription;

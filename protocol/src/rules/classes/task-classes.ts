@@ -6,7 +6,6 @@
  */
 import type { Catalogue } from '../../catalogue/catalogue.ts';
 import { ownIn, type OwnAttributesOf } from '../../catalogue/own-attributes.ts';
-import { NEWEST_PROTOCOL, versionHas } from '../../core/protocol-version.ts';
 import type { Policy, TaskClass } from '../../governance/policy.ts';
 import { trainingOf } from '../../plan/compute-plan.ts';
 import type { TaskSpec } from '../../resources/task.ts';
@@ -34,10 +33,7 @@ export const rulesOfPlan = ({ compute }: PricedPlan): TaskClassRules => {
   return compute.round || trainingOf(compute) ? classes.train : classes.compute;
 };
 
-export const isServed = (name: TaskClass, protocolVersion: number): boolean => {
-  const rules = rulesOfClass(name);
-  return rules !== undefined && (rules.servedFrom === undefined || versionHas(protocolVersion, rules.servedFrom));
-};
+export const isServed = (name: TaskClass): boolean => classes[name] !== undefined;
 
 /** Returns the name of the spec's section that takes its people from `spec.sql`, if it has one. */
 export const rowsSectionOf = (spec: TaskSpec): keyof TaskSpec | undefined =>
@@ -78,11 +74,10 @@ export const resolveTerms = (
   policy: Policy,
   epoch: number,
   own: OwnAttributesOf = ownIn(catalogue),
-  version = NEWEST_PROTOCOL,
 ): Resolved<Resolution> => {
   const rules = rulesOfClass(spec.class);
   if (!rules) return refused({ code: 'ClassNotSupported', class: spec.class });
   const problem = sectionProblem(spec);
   if (problem !== undefined) return refused({ code: 'SpecInvalid', problem });
-  return rules.resolve(spec, { ...semanticsOf(catalogue, epoch, own), version }, policy);
+  return rules.resolve(spec, semanticsOf(catalogue, epoch, own), policy);
 };

@@ -42,7 +42,6 @@ const roundPrice: TaskClassRules['price'] = (policy, vaults, plan) => {
 };
 
 export const trainClass: TaskClassRules = {
-  servedFrom: 'allTaskClasses',
   sections: ['train', 'fit'],
   rowsSection: 'fit',
   validate: (spec) =>

@@ -6,7 +6,7 @@
  */
 import { MASTERS } from '../../core/certificate.ts';
 import { verifyStatement } from '../../core/statements.ts';
-import { INTRODUCED_IN, NEWEST_PROTOCOL, versionHas, type ProtocolFeature } from '../../core/protocol-version.ts';
+import { NEWEST_PROTOCOL, versionHas, type ProtocolFeature } from '../../core/protocol-version.ts';
 import { approvalFault } from './approvals.ts';
 import { fault, type Fault, type Rule, type RuleContext } from './context.ts';
 import type { Draft, ReadableState } from './draft.ts';
@@ -14,12 +14,6 @@ import type { Draft, ReadableState } from './draft.ts';
 /** Whether the version in force has the feature. */
 export const has = (state: ReadableState, feature: ProtocolFeature): boolean =>
   versionHas(state.must('meta').protocolVersion, feature);
-/** Refuses `what` because the version in force lacks the feature. */
-export const featureInactiveFault = (what: string, feature: ProtocolFeature): Fault =>
-  fault(
-    'ProtocolVersionOld',
-    `${what} comes with version ${INTRODUCED_IN[feature]} of the protocol: two masters activate it first`,
-  );
 
 /** Returns undefined if this build supports the active version. */
 export const versionFault = (
@@ -52,7 +46,7 @@ export const announceVersion: Rule<'version.announce'> = (draft, { statement, si
 };
 
 /** Lists the masters that have not announced support for the version. */
-export const mastersLacking = (state: ReadableState, version: number): readonly number[] =>
+const mastersLacking = (state: ReadableState, version: number): readonly number[] =>
   Array.from({ length: MASTERS }, (_, master) => master).filter(
     (master) => (state.get('version', String(master))?.newest ?? 0) < version,
   );

@@ -24,12 +24,6 @@ const without = (...missing: string[]): World => {
   return world;
 };
 
-test('X4: in the first version of the protocol every task waits for it', () => {
-  const world = World.ready(aGenesis({ protocolVersion: 1 }));
-  missedBy(world, [alder, birch]);
-  expect(away(world)).toEqual([]);
-});
-
 describe('a Vault that let the answer window of a task pass', () => {
   test('is away: the next task asks it, and goes on as soon as the others have answered', () => {
     const world = without(cedar);
@@ -111,12 +105,5 @@ describe('M4: a report that the Vault is back', () => {
     world.block(report);
     missedBy(world, [alder, birch]);
     expect([world.faultOf(report), away(world)]).toEqual(['AlreadyDecided', [cedar]]);
-  });
-
-  test('X4: changes nothing under version 6', () => {
-    const world = World.ready(aGenesis({ protocolVersion: 6 }));
-    missedBy(world, [alder, birch]);
-    expect(world.propose(returnCommand(world, cedar))).toHaveLength(1);
-    expect(away(world)).toEqual([cedar]);
   });
 });

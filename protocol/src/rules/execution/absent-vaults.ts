@@ -12,7 +12,6 @@ import type { VaultRecord } from '../../log/state.ts';
 import type { HistoryEntry, TaskRecord, VaultPart } from '../../task/task-record.ts';
 import { policyOf, type RuleContext } from '../common/context.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
-import { has } from '../common/versions.ts';
 
 export const isVaultAbsent = ({ away }: Pick<VaultRecord, 'away'>): boolean =>
   away !== undefined && away.until === undefined;
@@ -45,8 +44,8 @@ export const waitsForAnswers = (state: ReadableState, task: TaskRecord): boolean
  * shorter marks none.
  */
 export const recordAbsentVaults = (draft: Draft, task: TaskRecord, ctx: RuleContext): void => {
-  const isGraceOver = has(draft, 'graceBeyondQuorum') && task.deadline <= ctx.time && ctx.time < task.finalDeadline;
-  if (!has(draft, 'absentVaults') || (ctx.time < answersEnd(task, ctx) && !isGraceOver)) return;
+  const isGraceOver = task.deadline <= ctx.time && ctx.time < task.finalDeadline;
+  if (ctx.time < answersEnd(task, ctx) && !isGraceOver) return;
   for (const { vault, state } of task.parts) if (state === 'asked') recordVaultAbsent(draft, vault, ctx);
 };
 

@@ -36,7 +36,6 @@ import { isAttestedBy } from '../common/enclave-record.ts';
 import { enqueue } from '../common/queue.ts';
 import { roundVerified } from './training.ts';
 import { keepModel, keepProgram } from '../challenges/review-inputs.ts';
-import { has } from '../common/versions.ts';
 import { returnTaskUnits } from '../homes/limits.ts';
 
 /** The queue of tasks with verified evidence, which the next tick processes. */
@@ -70,8 +69,8 @@ const enclaveFault = (
   // A stricter version must not refuse a report that the masters accepted: its task has spent budget.
   const wasAccepted = decided !== undefined && isAttestedBy(decided, attestation);
   // Aggregators and clients run this rule without the masters' state, and read every format.
-  const protocolVersion = wasAccepted ? undefined : ctx.state.get('meta', '')?.protocolVersion;
-  const bad = attestationFault(attestation, identity, ctx.genesis, policy, periodOf(task), undefined, protocolVersion);
+  const isStrict = !wasAccepted && ctx.state.get('meta', '') !== undefined;
+  const bad = attestationFault(attestation, identity, ctx.genesis, policy, periodOf(task), undefined, isStrict);
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
 
@@ -84,7 +83,6 @@ export const sliceFault = (
   part: VaultPart,
   signed: SignedSliceEvidence | undefined,
   ctx: RuleContext,
-  isKeptInVault = task.plan !== undefined && keepsInVault(task.plan),
 ): Fault | undefined => {
   if (!signed) return invalid(`evidence of ${part.vault} is missing`);
   if (!part.release) return invalid(`${part.vault} has released nothing`);
@@ -95,6 +93,7 @@ export const sliceFault = (
     return invalid(`evidence of ${part.vault} is for another slice`);
   if (evidence.outputCommitment !== part.release.outputCommitment)
     return invalid(`evidence and receipt of ${part.vault} commit to different outputs`);
+  const isKeptInVault = task.plan !== undefined && keepsInVault(task.plan);
   if ((evidence.audienceCommitment !== undefined) !== isKeptInVault)
     return invalid(`evidence of ${part.vault} has not the audience of the plan`);
   if (!verifyStatement(evidence.signKey, 'slice.evidence', ctx.genesisDigest, evidence, signature))
@@ -148,10 +147,7 @@ const slicesFault = (
   if (task.wide) return slices.length === 0 ? undefined : invalid("the slices' evidence came with their releases");
   const parts = survivingParts(task);
   if (slices.length !== parts.length) return invalid(`${slices.length} slices' evidence for ${parts.length} survivors`);
-  const isKeptInVault = has(ctx.state, 'keptFeatureEvidence')
-    ? keepsInVault(task.plan)
-    : task.plan.audience !== undefined;
-  return firstFound(parts, (part, i) => sliceFault(task, part, slices[i], ctx, isKeptInVault));
+  return firstFound(parts, (part, i) => sliceFault(task, part, slices[i], ctx));
 };
 
 /**

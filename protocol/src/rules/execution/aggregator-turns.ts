@@ -17,7 +17,6 @@ import { saveTask } from '../common/lifecycle.ts';
 import { isClosed, withNewSet } from './mask-set.ts';
 import { enterprisesDown, recordMissingPod } from '../challenges/outages.ts';
 import { bandSubjects } from '../resolution/compute-load.ts';
-import { has } from '../common/versions.ts';
 
 /**
  * A join's aggregator reads a row for each subject. If a Vault's size band allows more subjects
@@ -57,8 +56,7 @@ const passTurn = (task: DispatchedTask, ctx: RuleContext): DispatchedTask => {
   const formerAggregatorEnclaves = withRetiredEnclave(task.formerAggregatorEnclaves ?? [], aggregatorEnclave);
   const passed = { ...rest, aggregator, formerAggregatorEnclaves };
 
-  const staysOnStandby = !aggregatorEnclave && has(ctx.state, 'waitingForPods');
-  if (!staysOnStandby) return passed;
+  if (aggregatorEnclave) return passed;
   const waitingForPods = [...standbyAggregators, aggregatorOf(task)];
   const successor = aggregators[aggregator];
   return { ...passed, standbyAggregators: waitingForPods.filter((enterprise) => enterprise !== successor) };
@@ -86,7 +84,7 @@ export const nextAggregator = (draft: Draft, task: DispatchedTask, ctx: RuleCont
 
 /** Gives the turn to the enterprise whose enclave came first. Its time counts from this moment. */
 export const takeTurn = (task: DispatchedTask, enterprise: string, ctx: RuleContext): DispatchedTask => {
-  if (task.aggregatorEnclave || !has(ctx.state, 'waitingForPods')) return task;
+  if (task.aggregatorEnclave) return task;
   const { standbyAggregators: _, ...rest } = task;
   return {
     ...rest,

@@ -32,7 +32,6 @@ import { AGGREGATORS } from '../common/members.ts';
 import { transitioned, saveTask } from '../common/lifecycle.ts';
 import { priceOf } from '../admission/pricing.ts';
 import { quorumRejection } from './vault-answer.ts';
-import { has } from '../common/versions.ts';
 
 const MAX_AGGREGATORS = 16;
 
@@ -129,7 +128,7 @@ const dispatch = (draft: Draft, task: ResolvedTask, aggregators: readonly string
     locked: quote,
     aggregators,
     aggregator: firstAggregator(task, aggregators, ctx),
-    ...(has(draft, 'maskedSums') && { masked: true }),
+    masked: true,
   };
   const envelope = envelopeOf(quoted, BigInt(draft.must('meta').protocolVersion), ctx);
   draft.putRaw(envelopeKey(task.uid), encodeEnvelope(envelope));

@@ -8,7 +8,7 @@
  * its `sealKey`.
  */
 import type { EnclaveIdentity } from '../../attestation/attestation.ts';
-import { attestationFault } from '../../attestation/verify-attestation.ts';
+import { STRICT, attestationFault } from '../../attestation/verify-attestation.ts';
 import { isCanonicallyEqual } from '../../core/encoding/canonical.ts';
 import { aggregatorOf, isIn, mayAggregate, periodOf, type DispatchedTask } from '../../task/task-stages.ts';
 import type { CommandOf } from '../../log/commands.ts';
@@ -79,8 +79,7 @@ const proofFault = (
   const policy = policyOf(ctx, task.policyVersion);
   const member = enterpriseOf(ctx.state, statement.subject);
   const identity = identityOf(statement, ctx.genesisDigest);
-  const { protocolVersion } = ctx.state.must('meta');
-  const bad = attestationFault(statement.attestation, identity, ctx.genesis, policy, period, member, protocolVersion);
+  const bad = attestationFault(statement.attestation, identity, ctx.genesis, policy, period, member, STRICT);
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
 

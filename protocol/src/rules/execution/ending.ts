@@ -19,7 +19,6 @@ import { failedPrice } from '../admission/pricing.ts';
 import { readyToSettle } from '../settlement/settlement-queue.ts';
 import { linkMissed } from '../uses/missed-tasks.ts';
 import { roundFailed } from './training.ts';
-import { has } from '../common/versions.ts';
 
 /** Whether the odometer still holds a reservation for this part. */
 const holdsReservation = ({ state }: VaultPart): boolean =>
@@ -38,10 +37,9 @@ export const withoutReservation = (
 ): VaultPart => {
   if (!holdsReservation(part)) return part;
   const { plan } = task;
-  const spent = part.enclave && has(draft, 'failedSlicesPay') ? plan.microRho : 0n;
+  const spent = part.enclave ? plan.microRho : 0n;
   settleOdometers(draft, useOf(task, part.vault), {
     actor: task.spec.submitter,
-    epoch: task.reservedEpoch,
     reserved: plan.microRho,
     spent,
   });
@@ -72,7 +70,7 @@ export const endTask = (
   endedBy?: string,
 ): void => {
   const policy = policyOf(ctx, task.policyVersion);
-  const paysForEnclaves = has(draft, 'paidCancellation') && isCutShort(task, rejection, policy, endedBy);
+  const paysForEnclaves = isCutShort(task, rejection, policy, endedBy);
   const charged = task.parts.filter((part) => isReleased(part) || (paysForEnclaves && part.state === 'ready'));
   const charge = task.plan ? failedPrice(policy, charged, task.plan) : 0n;
   // An unresolved task has reserved nothing. `linkMissed` lets a Vault find the task later.

@@ -26,7 +26,6 @@ test.each([
   { when: 'it is smaller', sizeBand: 0, seconds: 10 },
   { when: 'the policy says so', genesis: withGraceOf(45_000), seconds: 45 },
   { when: 'the quorum needs it', quorum: 3, seconds: 180 },
-  { when: 'the group runs version 3', genesis: aGenesis({ protocolVersion: 3 }), seconds: 180 },
 ])(
   'M4: a Vault that never releases costs $seconds s if $when',
   ({ genesis, sizeBand, quorum = 2, tookMs = 0, seconds }) => {

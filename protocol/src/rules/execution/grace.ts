@@ -9,7 +9,6 @@ import { isReleased, isReserved, isUnreleased } from '../../task/task-stages.ts'
 import { policyOf, type RuleContext } from '../common/context.ts';
 import { slotTime } from '../common/due-index.ts';
 import { deadlineOf } from '../common/lifecycle.ts';
-import { has } from '../common/versions.ts';
 
 type PartTest = (part: VaultPart) => boolean;
 const stages: Readonly<Record<'resolving' | 'dispatched', { isDone: PartTest; isAwaited: PartTest }>> = {
@@ -55,7 +54,6 @@ const scaledGraceMs = (leastMs: number, elapsedMs: number, progress: Progress): 
 
 /** Returns the task with the deadline of its grace, or unchanged if it still needs more Vaults. */
 export const withGrace = <T extends TaskRecord>(task: T, stage: keyof typeof stages, ctx: RuleContext): T => {
-  if (!has(ctx.state, 'graceBeyondQuorum')) return task;
   const progress = progressOf(task, stage);
   if (progress.done < task.spec.coordination.quorum || progress.largestAwaitedBand === NO_BAND) return task;
   const policy = policyOf(ctx, task.policyVersion);

@@ -169,7 +169,6 @@ describe('I2: a round is not repeated', () => {
 
   test.each([
     ['if it is the first', () => begun()],
-    ['under version 6', () => afterOneRound(aPilot({ protocolVersion: 6 }))],
     ['beyond maxFee', () => afterOneRound(aGenesis(), formatSym(begun(aGenesis()).parent().quote!))],
   ])('%s', (_, begin) => {
     const { parent, miss } = begin();

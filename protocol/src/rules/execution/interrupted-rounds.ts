@@ -19,7 +19,6 @@ import { policyOf, type RuleContext } from '../common/context.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
 import { slotTime } from '../common/due-index.ts';
 import { saveTask } from '../common/lifecycle.ts';
-import { has } from '../common/versions.ts';
 import { recordVaultAbsent } from './absent-vaults.ts';
 import { hasStarted } from './slice-window.ts';
 
@@ -81,8 +80,8 @@ const silentVaults = (round: TaskRecord): string[] => {
  * Extends a training's deadline, so that it can wait out an outage. This applies only in a pilot
  * group, which locks no fees. Elsewhere, the submitter could withdraw its escrow meanwhile (K2).
  */
-export const withTimeToWait = (parent: ParentTask, ctx: RuleContext): ParentTask => {
-  if (!has(ctx.state, 'repeatedRounds') || !isPilot(parent)) return parent;
+export const withTimeToWait = (parent: ParentTask): ParentTask => {
+  if (!isPilot(parent)) return parent;
   const began = parent.history.findLast(({ state }) => state === 'dispatched')!.time;
   const finalDeadline = slotTime(began + MAX_OUTAGE_MS);
   return { ...parent, deadline: finalDeadline, finalDeadline };
@@ -138,8 +137,8 @@ export const waitToRepeat = (
   rejection: Rejection,
   ctx: RuleContext,
 ): boolean => {
-  if (!has(draft, 'repeatedRounds') || !isOutage(round, rejection, ctx)) return false;
-  const parent = withTimeToWait(failed, ctx);
+  if (!isOutage(round, rejection, ctx)) return false;
+  const parent = withTimeToWait(failed);
   if (!hasRepeatsLeft(parent, round) || ctx.time >= parent.finalDeadline || !canPayAgain(draft, parent)) return false;
 
   const silent = silentVaults(round);

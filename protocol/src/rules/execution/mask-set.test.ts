@@ -6,6 +6,7 @@ import { signStatement } from '../../core/statements.ts';
 import { commitTo } from '../../task/masked-sums/curve.ts';
 import type { DropCode, SetReport, SumProof } from '../../task/masked-sums/statements.ts';
 import { aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
+import { stepUp } from '../../testing/governance/version-change.ts';
 import { aggregateCommand, enclaveKey, reportCommand, sliceReadyCommand, sumProof } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
@@ -179,8 +180,9 @@ describe('M2, M3: the masters check the proof that an attested aggregator has si
       fault: { code: 'EvidenceInvalid', message: expect.stringContaining(problem) as string },
     });
   });
-  test('X4: a task of the second version has no set and takes no proof', () => {
+  test('X4: a task of the second version has no set and takes no proof, also after the step up', () => {
     const old = summing(2, aGenesis({ protocolVersion: 2 }));
+    stepUp(old.world);
     expect([old.task().masked, old.task().maskSet]).toEqual([undefined, undefined]);
     expect(old.world.propose(signedWith(old, proof), old.evidence())).toEqual(['EvidenceInvalid']);
   });

@@ -4,8 +4,7 @@ import { reportData, type Attestation, type EnclaveIdentity } from '../../attest
 import { MEASUREMENT } from '../../testing/genesis.ts';
 import { onHardware } from '../../testing/enclaves/hardware.ts';
 import { attestSnp, testChip, withOtherS } from '../../testing/enclaves/snp-certificates.ts';
-import { closeEpoch } from '../../testing/governance/proposals.ts';
-import { approveVersion } from '../../testing/governance/version-change.ts';
+import { stepUp } from '../../testing/governance/version-change.ts';
 import { sliceReadyCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { attestTdx, PPID, TDX_ROOT } from '../../testing/enclaves/tdx.ts';
@@ -35,50 +34,40 @@ const higherS: Attest = (identity) => {
   return { ...lower, report: withOtherS(lower.report) };
 };
 
-test.each([
-  ['TDX whose collateral expires while it runs', 3, expiringIn(1)],
-  ['the higher s', 1, higherS],
-  ['the higher s', 2, higherS],
-])('A5: a task on %s completes under version %i', (_, version, attest) => {
-  const { world, uid } = dispatched(version, attest);
+test('A5: a task on TDX whose collateral expires while it runs completes', () => {
+  const { world, uid } = dispatched(11, expiringIn(1));
   world.advance(100);
   expect(world.runTo(uid, 'completed').state).toBe('completed');
 });
 
 test.each([
-  ['TDX whose collateral had expired at dispatch', 3, expiringIn(0)],
-  ['TDX', 2, expiringIn(3_600_000)],
-  ['the higher s', 3, higherS],
-])('A5: an enclave on %s is refused under version %i', (_, version, attest) => {
-  const { world, uid } = dispatched(version, attest);
+  ['TDX whose collateral had expired at dispatch', expiringIn(0)],
+  ['the higher s', higherS],
+])('A5: an enclave on %s is refused', (_, attest) => {
+  const { world, uid } = dispatched(11, attest);
   expect(world.faultOf(sliceReadyCommand(world, world.task(uid), 'alder/shoppers'))).toBe('AttestationInvalid');
 });
 
 const onVenice: Attest = (identity) => attestSnp(venice, identity, MEASUREMENT, { version: 5, cpuid: '1a5000' });
-const activate = (world: World, version: number): void => {
-  approveVersion(world, version);
-  closeEpoch(world);
-  expect(world.state.must('meta').protocolVersion).toBe(version);
-};
 
 test('X4: enclaves that the masters accepted finish their task, although the next version refuses their kind', () => {
   const { world, uid } = dispatched(9, onVenice);
   world.ready(uid);
   world.release(uid);
   world.aggregatorReady(uid);
-  activate(world, 10);
+  stepUp(world);
   world.aggregate(uid);
   expect(world.runTo(uid, 'completed').state).toBe('completed');
 });
 
 test('X4: a new enclave of a running task is judged by the version in force', () => {
   const { world, uid } = dispatched(9, onVenice);
-  activate(world, 10);
+  stepUp(world);
   expect(world.faultOf(sliceReadyCommand(world, world.task(uid), 'alder/shoppers'))).toBe('AttestationInvalid');
 });
 
 test('X4: evidence with another report than the accepted one is judged by the version in force', () => {
-  const { world, uid } = dispatched(10, (identity) => attestSnp(chip, identity, MEASUREMENT));
+  const { world, uid } = dispatched(11, (identity) => attestSnp(chip, identity, MEASUREMENT));
   world.ready(uid);
   world.aggregatorReady(uid);
   const made: Record<string, Attestation> = {};

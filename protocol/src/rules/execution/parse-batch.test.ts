@@ -98,15 +98,6 @@ describe('parse.batch', () => {
     log(world, alder, [at('08:00'), at('08:00')]);
     expect(points(1)).toBe(1n);
   });
-  test('X4: under version 3 a receipt scores once, in whichever Vault it comes again', () => {
-    const genesis = { ...aReadingGenesis(), protocolVersion: 3 };
-    const world = aWorld({ ...genesis, policy: { ...genesis.policy, epoch: { lengthMs: 90 * 86_400_000 } } });
-    const old = aReceipt({ date: sure('2020-01-01') });
-    expect(log(world, alder, [at('08:00'), at('08:00'), old])).toEqual(['Scored 9000', 'Duplicate 0', 'Unclaimed 0']);
-    expect(log(world, birch, [at('08:00'), at('09:00')])).toEqual(['Duplicate 0', 'Scored 9000']);
-    world.advance(91 * 86_400_000);
-    expect(log(world, birch, [at('08:00')], { ...ORDER, day: ORDER.day + 89 })).toEqual(['Duplicate 0']);
-  });
   test.each([{ digestKey: 'ab' }, { day: ORDER.day + 3 }])('K4: a Vault that orders with %o earns nothing', (change) =>
     expect(log(aWorld(), alder, [aReceipt()], { ...ORDER, ...change })).toEqual(['Lapsed 0']),
   );
@@ -162,14 +153,11 @@ describe('parse.batch', () => {
     expect(world.faultOf(commandOf(world, batchOf(world, alder, [aReceipt()])))).toBe(code);
   });
   test.each([
-    [8, [256], undefined],
-    [8, [257], 'Conflicts'],
-    [8, [1, 1], 'Conflicts'],
-    [9, [257, 1], undefined],
-    [9, [2048, 1], 'Conflicts'],
-    [9, [1000, 1], 'NotDue'],
-  ])('X4, K1: under version %i, a batch whose readers have %j tasks gives %s', (protocolVersion, sizes, code) => {
-    const world = aWorld({ ...aReadingGenesis(), protocolVersion });
+    [[257, 1], undefined],
+    [[2048, 1], 'Conflicts'],
+    [[1000, 1], 'NotDue'],
+  ])('K1: a batch whose readers have %j tasks gives %s', (sizes, code) => {
+    const world = aWorld(aReadingGenesis());
     const { enclave, tasks, ...head } = batchOf(world, alder, [aReceipt()]);
     const [first, second] = sizes.map((length) => ({ enclave, tasks: Array.from({ length }, () => tasks[0]!) }));
     expect(world.faultOf(signed(world, { ...head, ...first!, ...(second && { otherReaders: [second] }) }))).toBe(code);
@@ -185,10 +173,6 @@ describe('parse.batch', () => {
     world.state = world.state.putRaw(key, encodeCanonical([expired, ...kept]));
     claim();
     expect(world.state.map.get(key)).toEqual(encodeCanonical([...kept, entry]));
-  });
-  test('X4: the second version does not know it', () => {
-    const world = aWorld({ ...aReadingGenesis(), protocolVersion: 2 });
-    expect(world.faultOf(signed(world, batchOf(world, alder, [aReceipt()])))).toBe('ProtocolVersionOld');
   });
 });
 

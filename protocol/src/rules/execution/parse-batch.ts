@@ -5,7 +5,7 @@
  * In a parse task, an enclave reads one receipt. Its claim for a reward carries a mark, which is a
  * digest by which the masters recognise a receipt that is handed in twice.
  */
-import { attestationFault } from '../../attestation/verify-attestation.ts';
+import { STRICT, attestationFault } from '../../attestation/verify-attestation.ts';
 import type { CommandOf } from '../../log/commands.ts';
 import { economyOf, type Economy } from '../../economy/parameters.ts';
 import { fromUtf8, utf8 } from '../../core/encoding/bytes.ts';
@@ -13,7 +13,7 @@ import { digest } from '../../core/encoding/hash.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import {
   dayOf,
-  parseBatchLimits,
+  PARSE_BATCH_LIMITS,
   parseQuota,
   readerIdentity,
   readersOfBatch,
@@ -31,7 +31,6 @@ import { fault, policyInForce, type Fault, type Rule, type RuleContext } from '.
 import { addPoints } from '../settlement/dividend-pots.ts';
 import type { Draft } from '../common/draft.ts';
 import { enterpriseOf } from '../common/members.ts';
-import { has, featureInactiveFault } from '../common/versions.ts';
 
 type Batch = CommandOf<'parse.batch'>;
 type Judgement = Omit<ParseRecord['last'][number], 'task'>;
@@ -95,16 +94,7 @@ const evidenceFault = (vault: string, { enclave, tasks }: ReaderTasks, ctx: Rule
   const period = { from: ctx.time - CLAIM_DAYS * DAY_MS, until: ctx.time };
   const identity = readerIdentity(enclave, vault, ctx.genesisDigest);
   const member = enterpriseOf(ctx.state, vault);
-  const { protocolVersion } = ctx.state.must('meta');
-  const bad = attestationFault(
-    enclave.attestation,
-    identity,
-    ctx.genesis,
-    policyInForce(ctx),
-    period,
-    member,
-    protocolVersion,
-  );
+  const bad = attestationFault(enclave.attestation, identity, ctx.genesis, policyInForce(ctx), period, member, STRICT);
   if (bad) return fault(bad.code, bad.problem);
   const forged = tasks.find(
     ({ signature, ...evidence }) =>
@@ -122,8 +112,6 @@ interface Scoring {
   readonly today: number;
   readonly demand: number;
   readonly enterprise: string;
-  /** Whether a receipt is a duplicate only within one enterprise. */
-  readonly isPerEnterprise: boolean;
 }
 
 const scoringFor = (draft: Draft, vault: string, ctx: RuleContext): Scoring => {
@@ -134,19 +122,17 @@ const scoringFor = (draft: Draft, vault: string, ctx: RuleContext): Scoring => {
     today: dayOf(ctx.time),
     demand: isInDemand(draft, vault, draft.must('meta').epoch) ? MAX_SCORE : 0,
     enterprise: draft.must('vault', vault).enterprise,
-    isPerEnterprise: has(draft, 'duplicatesPerEnterprise'),
   };
 };
 
 /** Scores a claim, and remembers its mark. */
 const judgeClaim = (draft: Draft, claim: QualityClaim | undefined, scoring: Scoring): Judgement => {
-  const { digestKey, quality, today, demand, enterprise, isPerEnterprise } = scoring;
+  const { digestKey, quality, today, demand, enterprise } = scoring;
   if (!claim) return { verdict: 'Unclaimed', score: 0 };
   if (claim.key !== digestKey || Math.abs(claim.day - today) > CLAIM_DAYS) return { verdict: 'Lapsed', score: 0 };
   const score = recordScore({ ...claim, nonDuplication: MAX_SCORE, demand }, quality.weights);
-  const mark = isPerEnterprise ? markWithin(enterprise, claim.mark) : claim.mark;
-  if (rememberIfNew(draft, mark, today)) return { verdict: 'Scored', score };
-  return { verdict: 'Duplicate', score: isPerEnterprise ? score : 0 };
+  const isNew = rememberIfNew(draft, markWithin(enterprise, claim.mark), today);
+  return { verdict: isNew ? 'Scored' : 'Duplicate', score };
 };
 
 const awardPoints = (draft: Draft, vault: string, judgements: readonly Judgement[], { quality }: Scoring): void => {
@@ -159,14 +145,13 @@ const awardPoints = (draft: Draft, vault: string, judgements: readonly Judgement
 };
 
 export const takeParseBatch: Rule<'parse.batch'> = (draft, command, ctx) => {
-  if (!has(draft, 'allTaskClasses')) return featureInactiveFault('parse.batch', 'allTaskClasses');
   const senderRefusal = senderFault(draft, command, ctx);
   if (senderRefusal) return senderRefusal;
   const { vault, number } = command.statement;
   const readers = readersOfBatch(command.statement);
   const tasks = tasksOfBatch(command.statement);
-  const { epoch, protocolVersion } = draft.must('meta');
-  const limits = parseBatchLimits(protocolVersion);
+  const { epoch } = draft.must('meta');
+  const limits = PARSE_BATCH_LIMITS;
   if (tasks.length > limits.tasks || readers.length > limits.readers)
     return fault(
       'Conflicts',

@@ -113,7 +113,6 @@ export const releaseSlice: Rule<'slice.release'> = (draft, command, ctx) => {
   recordJournalHead(draft, receipt.vault, receipt.journal);
   settleOdometers(draft, useOf(task, part.vault), {
     actor: task.spec.submitter,
-    epoch: task.reservedEpoch,
     reserved: part.reservedMicroRho,
     spent: receipt.committedMicroRho,
   });

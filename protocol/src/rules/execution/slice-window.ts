@@ -8,7 +8,6 @@ import { isReleased, isReserved, type DispatchedTask } from '../../task/task-sta
 import { policyOf, type RuleContext } from '../common/context.ts';
 import { slotTime } from '../common/due-index.ts';
 import { withGrace } from './grace.ts';
-import { has } from '../common/versions.ts';
 
 /** In a dispatched task, a part stays `reserved` until its slice has an enclave. */
 export const partsWithoutPod = ({ parts }: DispatchedTask): readonly VaultPart[] => parts.filter(isReserved);
@@ -30,23 +29,19 @@ const windowEnd = (task: DispatchedTask, ctx: RuleContext): number =>
  */
 export const withTimeToAggregate = (waiting: DispatchedTask, ctx: RuleContext): DispatchedTask => {
   const task = withGrace(waiting, 'dispatched', ctx);
-  if (!has(ctx.state, 'waitingForPods') || task.deadline < task.finalDeadline) return task;
+  if (task.deadline < task.finalDeadline) return task;
   if (task.parts.filter(isReleased).length < task.spec.coordination.quorum) return task;
   return { ...task, deadline: Math.min(slotTime(Math.floor((ctx.time + task.finalDeadline) / 2)), task.finalDeadline) };
 };
 
 /** Restarts the window when a slice gets its first enclave. */
 export const withFreshWindow = (task: DispatchedTask, ctx: RuleContext): DispatchedTask =>
-  has(ctx.state, 'waitingForPods') ? withTimeToAggregate({ ...task, deadline: windowEnd(task, ctx) }, ctx) : task;
+  withTimeToAggregate({ ...task, deadline: windowEnd(task, ctx) }, ctx);
 
 /** Whether the slices that still wait for a pod could complete the quorum. */
-export const waitsForPods = (task: DispatchedTask, ctx: RuleContext): boolean => {
+export const waitsForPods = (task: DispatchedTask): boolean => {
   const waiting = partsWithoutPod(task).length;
-  return (
-    has(ctx.state, 'waitingForPods') &&
-    waiting > 0 &&
-    waiting + task.parts.filter(isReleased).length >= task.spec.coordination.quorum
-  );
+  return waiting > 0 && waiting + task.parts.filter(isReleased).length >= task.spec.coordination.quorum;
 };
 
 /**

@@ -60,16 +60,13 @@ describe('M4: the Vaults answer', () => {
     expect(locked(world)).toBe(0n);
   });
 
-  test.each([
-    [6, true],
-    [7, false],
-  ])('under version %d, an early rejection names a Vault that still had time: %s', (protocolVersion, isNamed) => {
-    const world = World.ready({ ...aGenesis(), protocolVersion });
+  test('an early rejection names no Vault that still had time', () => {
+    const world = World.ready();
     const uid = world.submit(aTask().quorum(3));
     world.refuse(uid, birch);
     const message = explain(world.task(uid).rejection!);
     expect(message).toContain(`${birch} refused`);
-    expect(message.includes(`${alder} has not answered`)).toBe(isNamed);
+    expect(message).not.toContain(`${alder} has not answered`);
   });
 
   test('when every Vault refuses, the reason is VaultRefused (T6)', () => {

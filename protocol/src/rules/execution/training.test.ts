@@ -136,10 +136,6 @@ describe('before the first round', () => {
       left: 95_000n,
     });
   });
-
-  test('X4: the second version of the protocol serves no training', () => {
-    expect(begun(aTrainTask(), aGenesis({ protocolVersion: 2 })).parent().rejection?.code).toBe('ClassNotSupported');
-  });
 });
 
 describe('N5: what is not the round that the parent waits for is refused, and the parent goes on', () => {

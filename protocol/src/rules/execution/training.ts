@@ -19,7 +19,6 @@ import type { RuleContext } from '../common/context.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
 import { changeLock } from '../admission/escrow.ts';
 import { isTerminal, transitioned, saveTask } from '../common/lifecycle.ts';
-import { has } from '../common/versions.ts';
 import { awaitedVaults, waitToRepeat, wereMastersHalted, withTimeToWait } from './interrupted-rounds.ts';
 import { MAX_UNSUPPLIED, mergedUnsupplied } from '../../task/unsupplied.ts';
 import { returnTaskUnits } from '../homes/limits.ts';
@@ -91,7 +90,7 @@ export const beginRound = (draft: Draft, parent: ParentTask, round: TaskRecord):
   const { policyVersion, semanticVersion, epoch } = parent;
   const { outage, ...training } = parent.training;
   // A parent that has waited out an outage has days left, which no single round may take.
-  const finalDeadline = Math.min(parent.finalDeadline, has(draft, 'repeatedRounds') ? round.finalDeadline : Infinity);
+  const finalDeadline = Math.min(parent.finalDeadline, round.finalDeadline);
   const maxFee = training.quotes[training.rounds.length]!;
   const deadline = Math.min(round.deadline, finalDeadline);
   saveTask(draft, {
@@ -155,7 +154,7 @@ const waitOrEnd = (draft: Draft, parent: ParentTask, ctx: RuleContext): void => 
 export const endUnlessRunning = (draft: Draft, parent: ParentTask, ctx: RuleContext): void => {
   if (!isBetweenRounds(parent)) return;
   const wasHalted = hasModel(parent) && wereMastersHalted(parent, ctx);
-  waitOrEnd(draft, wasHalted ? withTimeToWait(parent, ctx) : parent, ctx);
+  waitOrEnd(draft, wasHalted ? withTimeToWait(parent) : parent, ctx);
 };
 
 /** Returns the parent, updated with the outcome of its running round. */

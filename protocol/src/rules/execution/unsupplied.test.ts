@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { Command } from '../../log/commands.ts';
 import { coverageOf, coverageWarning } from '../../task/coverage.ts';
-import { aGenesis } from '../../testing/genesis.ts';
 import { aTrainTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
 import { anOffer, answerCommand, registerCommand, signedAnswer } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
@@ -35,14 +34,11 @@ test('S1: a training keeps what any of its rounds lacked', () => {
   expect(coverageOf(world.task(uid))?.unsupplied).toEqual([{ vault, columns }]);
 });
 
-test.each([
-  [6, 'ProtocolVersionOld', 'OfferInvalid'],
-  [7, undefined, undefined],
-])('X4: under version %i, such an answer has the fault %s, and such an offer %s', (protocolVersion, ...faults) => {
-  const world = World.ready(aGenesis({ protocolVersion }));
+test('S1: an answer and an offer may name unsupplied columns', () => {
+  const world = World.ready();
   const domains = anOffer(vault).domains.map((domain) => ({ ...domain, unsupplied: columns }));
   const offer = registerCommand(world, anOffer(vault, { domains, revision: 1 }));
-  expect([world.faultOf(lacking(world, world.submit(aTask()))), world.faultOf(offer)]).toEqual(faults);
+  expect([world.faultOf(lacking(world, world.submit(aTask()))), world.faultOf(offer)]).toEqual([undefined, undefined]);
 });
 
 test.each([

@@ -20,7 +20,6 @@ import { listedFor } from '../resolution/width.ts';
 import { journalFault, recordJournalHead } from './journal.ts';
 import { saveTask, withPart } from '../common/lifecycle.ts';
 import { enqueue } from '../common/queue.ts';
-import { featureInactiveFault, has } from '../common/versions.ts';
 
 type AnswerCommand = CommandOf<'vault.answer'>;
 
@@ -102,10 +101,8 @@ export const afterAnswer = (draft: Draft, task: TaskRecord, ctx: RuleContext): v
   const open = task.parts.filter(({ state }) => state === 'asked').length;
   const possible = open + task.parts.filter(isReserved).length;
   if (possible < task.spec.coordination.quorum) {
-    // With this feature, the message does not blame Vaults that still had time to answer.
-    const rejection = has(draft, 'pendingVaultsUnnamed')
-      ? quorumRejection(task, possible, ['absent'])
-      : quorumRejection(task, possible);
+    // The message must not blame Vaults that still had time to answer.
+    const rejection = quorumRejection(task, possible, ['absent']);
     return endTask(draft, task, 'rejected', rejection, ctx);
   }
   saveTask(draft, withGrace(task, 'resolving', ctx));
@@ -141,8 +138,6 @@ const answerResolvedTask = (
 
 export const applyVaultAnswer: Rule<'vault.answer'> = (draft, command, ctx) => {
   const { task: uid, vault, answer } = command.statement;
-  if ('unsupplied' in answer && !has(draft, 'unsuppliedColumns'))
-    return featureInactiveFault('an answer with unsupplied columns', 'unsuppliedColumns');
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
   const part = task.parts.find((p) => p.vault === vault);

@@ -2,7 +2,6 @@
 import { verifyStatement } from '../../core/statements.ts';
 import { fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
-import { featureInactiveFault, has } from '../common/versions.ts';
 import { isVaultAbsent } from './absent-vaults.ts';
 import { stopWaitingFor } from './interrupted-rounds.ts';
 
@@ -14,7 +13,6 @@ export const recordVaultPresent = (draft: Draft, vault: string, ctx: RuleContext
 };
 
 export const applyVaultReturn: Rule<'vault.return'> = (draft, { statement, signature }, ctx) => {
-  if (!has(draft, 'returningVaults')) return featureInactiveFault('vault.return', 'returningVaults');
   const { vault, since } = statement;
   const known = draft.get('vault', vault);
   if (!known) return fault('VaultUnknown', `there is no Vault ${vault}`);

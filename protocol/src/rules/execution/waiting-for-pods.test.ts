@@ -203,18 +203,11 @@ describe('M4: an enterprise that is down is not chosen as aggregator', () => {
 describe('X4: under version 3', () => {
   const third = () => World.ready(aGenesis({ protocolVersion: 3 }));
 
-  test('the window counts from the dispatch', () => {
-    const world = third();
-    const uid = dispatched(world);
-    world.advance(executionMs);
-    expect(world.task(uid).rejection?.code).toBe('QuorumUnreachable');
-  });
-
-  test('a task that waits when version 4 begins goes on waiting, and completes', () => {
+  test('a task that waits at the step up goes on waiting, and completes', () => {
     const world = third();
     world.advance(world.genesis.policy.epoch.lengthMs - 10_000);
     const uid = dispatched(world, patient().expiring(new Date(world.time + maxTaskMs).toISOString()));
-    moveToVersion(world, 4);
+    moveToVersion(world, 11);
     world.advance(2 * executionMs);
     expect(world.runTo(uid, 'completed').state).toBe('completed');
   });

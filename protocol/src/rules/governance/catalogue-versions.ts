@@ -6,24 +6,12 @@
  */
 import { fullName, semanticVersion, sortedCatalogue, type Catalogue } from '../../catalogue/catalogue.ts';
 import { applyCatalogueChanges, type CatalogueChange } from '../../catalogue/catalogue-change.ts';
-import {
-  changeNeedsBridges,
-  changeNeedsDeclaredTypes,
-  changeNeedsHints,
-  changeNeedsLinks,
-  changeNeedsNotNull,
-  changeNeedsRowLimits,
-  changeNeedsTables,
-  changeNeedsUnshared,
-} from '../../catalogue/tables/version.ts';
 import type { CommandOf } from '../../log/commands.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
-import type { ProtocolFeature } from '../../core/protocol-version.ts';
 import type { State, VaultRecord } from '../../log/state.ts';
 import { approvalFault } from '../common/approvals.ts';
 import { fault, policyInForce, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import { Draft, type ReadableState } from '../common/draft.ts';
-import { has, featureInactiveFault } from '../common/versions.ts';
 import { offeringIndex } from '../common/domain-index.ts';
 
 type Change = CommandOf<'catalogue.change'>;
@@ -98,54 +86,12 @@ const promotionFault = (draft: Draft, { local, attribute }: Promotion, ctx: Rule
 export const changeCatalogue: Rule<'catalogue.change'> = (draft, command, ctx) =>
   approvalFault('catalogue.change', command, ctx) ?? stageCatalogue(draft, command.statement, ctx);
 
-const needsSql = (change: CatalogueChange): boolean =>
-  change.kind === 'addQuery' &&
-  (change.attribute.unit !== undefined || ['values', 'key'].includes(change.attribute.derivation.kind));
-
-const needsJoins = (change: CatalogueChange): boolean =>
-  change.kind === 'approveJoin' ||
-  change.kind === 'withdrawJoin' ||
-  ((change.kind === 'addCanonical' || change.kind === 'promote') && change.attribute.type === 'identifier');
-
-interface FeatureGate {
-  readonly feature: ProtocolFeature;
-  readonly isNeededBy: (change: CatalogueChange) => boolean;
-  /** The subject of the sentence "... comes with version n of the protocol". */
-  readonly what: string;
-}
-
-/** The changes that came with later versions of the protocol, in the order of their checks. */
-const FEATURE_GATES: readonly FeatureGate[] = [
-  { feature: 'tables', isNeededBy: changeNeedsTables, what: 'a table file, and each type that came with it,' },
-  {
-    feature: 'links',
-    isNeededBy: changeNeedsLinks,
-    what: 'a table with subject, key or links, or a name beyond ASCII,',
-  },
-  { feature: 'unsharedIdentifiers', isNeededBy: changeNeedsUnshared, what: 'a table with unshared' },
-  { feature: 'rowLimits', isNeededBy: changeNeedsRowLimits, what: 'a table with maxRows' },
-  {
-    feature: 'declaredTypes',
-    isNeededBy: changeNeedsDeclaredTypes,
-    what: 'a column with sqlType, collation, timeZone or "" in its list',
-  },
-  { feature: 'columnHints', isNeededBy: changeNeedsHints, what: 'a column with common, long, period or key' },
-  { feature: 'bridges', isNeededBy: changeNeedsBridges, what: 'a link with maxMatches' },
-  { feature: 'notNull', isNeededBy: changeNeedsNotNull, what: 'a column with nullable: false' },
-  { feature: 'raisedBounds', isNeededBy: ({ kind }) => kind === 'raiseBound', what: 'raiseBound' },
-  { feature: 'sqlReports', isNeededBy: needsSql, what: 'an attribute with a unit, or of kind values or key,' },
-  { feature: 'joins', isNeededBy: needsJoins, what: 'an identifier' },
-];
-
 /** Checks the changes, and stages the resulting catalogue for the end of the epoch. */
 export const stageCatalogue = (
   draft: Draft,
   { number, base, changes }: Change['statement'],
   ctx: RuleContext,
 ): Fault | undefined => {
-  for (const { feature, isNeededBy, what } of FEATURE_GATES)
-    if (changes.some(isNeededBy) && !has(draft, feature)) return featureInactiveFault(what, feature);
-
   const { first, changes: decided } = draft.must('semantics');
   if (number !== decided + 1)
     return fault(number <= decided ? 'AlreadyDecided' : 'Conflicts', `change ${decided + 1} of the catalogue is next`);

@@ -19,7 +19,6 @@ import { isActiveEnterprise } from '../members/active-enterprise.ts';
 import type { GroupState } from '../common/context.ts';
 import { bondedBy, economyIn } from '../settlement/chain-leaves.ts';
 import { vaultLimit } from '../budget/odometer.ts';
-import { has } from '../common/versions.ts';
 import { AGGREGATORS } from '../common/members.ts';
 import { isPilot, pilotPolicyProblem } from '../../governance/pilot.ts';
 
@@ -104,7 +103,7 @@ export const shareProblem = (policy: Policy): string | undefined => {
     : "a submitter's share of a Vault's budget is below privacy.leastMicroRhoPerTask, so nobody could ask anything";
 };
 
-const privacyProblems: Check = (policy, { state }) => {
+const privacyProblems: Check = (policy) => {
   const { actorShareBasisPoints, subjectLimitMicroRho, leastMicroRhoPerTask = 1n } = policy.privacy;
   const problems: string[] = [];
   if (actorShareBasisPoints === 0) problems.push('with privacy.actorShareBasisPoints at 0 nobody could ask anything');
@@ -112,7 +111,7 @@ const privacyProblems: Check = (policy, { state }) => {
     problems.push(
       'every limit of privacy.subjectLimitMicroRho is below what one task costs at least, so nobody could ask anything',
     );
-  const tooSmallShare = has(state, 'lastingShares') ? shareProblem(policy) : undefined;
+  const tooSmallShare = shareProblem(policy);
   if (tooSmallShare !== undefined) problems.push(tooSmallShare);
   if (canForceReplenishment(policy)) problems.push(FORCED_REPLENISHMENT_PROBLEM);
   if (sharesWithoutOverlap(policy)) problems.push(SHARES_WITHOUT_OVERLAP_PROBLEM);

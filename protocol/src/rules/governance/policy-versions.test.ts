@@ -186,11 +186,9 @@ test('A2: on hardware a commit stands beside host data, and goes when that goes'
   );
 });
 
-test("X4: AMD's processors can be listed from version 8 on, each once", () => {
+test("G1: AMD's processors can be listed, each once", () => {
   const genoa = '00A10F11:0x56:0x2:0x20';
   const listing = (text: string) => ({ kind: 'policy', set: { 'enclave.amdProcessors': text } }) as const;
-  const older = World.ready({ ...onHardware([TDX_ROOT], [PPID]), protocolVersion: 7 });
-  expect(() => enact(older, listing(genoa))).toThrow('comes with version 8');
   expect(changedPolicy(aPolicy(), listing(genoa))).toHaveProperty('enclave.amdProcessors', [
     { cpuid: '00a10f11', minimumTcb: 0x56n, mitigations: 2n, platformInfo: 0x20n },
   ]);

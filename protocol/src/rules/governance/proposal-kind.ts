@@ -7,7 +7,7 @@ export interface ProposalKindRules<C> {
   /** Names the things that it decides. Two proposals in one epoch may not decide the same thing. */
   about(change: C): readonly string[];
   /** Whether the second yes makes the change. By default it is made just before the epoch closes. */
-  appliesAtOnce?(state: ReadableState, change: C): boolean;
+  appliesAtOnce?(change: C): boolean;
   /**
    * Makes the change, or says why it can't be made. It is tried on a copy of the state first, so it
    * need not undo what it wrote.

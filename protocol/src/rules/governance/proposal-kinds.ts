@@ -5,7 +5,6 @@
  */
 import { tryChanges, type CatalogueChange } from '../../catalogue/catalogue-change.ts';
 import { connectionDifference, tableDifference } from '../../catalogue/tables/difference.ts';
-import { INTRODUCED_IN } from '../../core/protocol-version.ts';
 import { fromUtf8 } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { Policy } from '../../governance/policy.ts';
@@ -20,7 +19,7 @@ import { stageReplenishment } from '../budget/replenishment.ts';
 import { catalogueOf, latestCatalogueVersion, stageCatalogue } from './catalogue-versions.ts';
 import { policyInForce } from '../common/context.ts';
 import type { ReadableState } from '../common/draft.ts';
-import { has, stageVersion } from '../common/versions.ts';
+import { stageVersion } from '../common/versions.ts';
 import { actorHomesKind, homesKind } from '../members/home-votes.ts';
 
 const catalogueLine = (change: Exclude<CatalogueChange, { kind: 'setTable' }>, { privacy }: Policy): string => {
@@ -53,13 +52,11 @@ const catalogueLine = (change: Exclude<CatalogueChange, { kind: 'setTable' }>, {
 
 const catalogueLines = (state: ReadableState, changes: readonly CatalogueChange[], policy: Policy): string[] => {
   const before = catalogueOf(state, latestCatalogueVersion(state));
-  const after = has(state, 'tables') ? tryChanges(before, changes).catalogue : before;
+  const after = tryChanges(before, changes).catalogue;
   return [
     ...connectionDifference(before, after),
     ...changes.flatMap((change) =>
-      change.kind === 'setTable'
-        ? tableDifference(before, after, change.table.name, has(state, 'inheritedIdentifiers'))
-        : catalogueLine(change, policy),
+      change.kind === 'setTable' ? tableDifference(before, after, change.table.name) : catalogueLine(change, policy),
     ),
   ];
 };
@@ -119,18 +116,12 @@ const closingKind = {
   difference: (state: ReadableState) => [`epoch ${state.must('meta').epoch} closes at once`],
 };
 
-/**
- * Lets a kind of proposal also close the epoch. Release 4 can't read `closeEpoch` in a change, so
- * no block of version 4 may hold it (X4).
- */
+/** Lets a kind of proposal also close the epoch. */
 const withClosing = <C extends { readonly closeEpoch?: true }>(kind: ProposalKindRules<C>): ProposalKindRules<C> => ({
   about: (change) => [...kind.about(change), ...(change.closeEpoch ? closingKind.about() : [])],
   // Only a proposal that stays accepted closes the epoch, which then enacts it.
-  appliesAtOnce: (state, change) => !change.closeEpoch && kind.appliesAtOnce?.(state, change) === true,
-  enact: (draft, change, ctx, record) =>
-    change.closeEpoch && !has(draft, 'closingProposals')
-      ? `until version ${INTRODUCED_IN.closingProposals} of the protocol is in force, closing the epoch takes a proposal of its own: propose this without --close-epoch, and then --close-epoch alone`
-      : kind.enact(draft, change, ctx, record),
+  appliesAtOnce: (change) => !change.closeEpoch && kind.appliesAtOnce?.(change) === true,
+  enact: (draft, change, ctx, record) => kind.enact(draft, change, ctx, record),
   difference: (state, change, ctx) => [
     ...kind.difference(state, change, ctx),
     ...(change.closeEpoch ? closingKind.difference(state) : []),

@@ -19,7 +19,7 @@ const HOUR = 3_600_000;
 const NEXT_IMAGE = 'ab'.repeat(48);
 const setting = (set: NonNullable<ChangeOf<'policy'>['set']>): Change => ({ kind: 'policy', set });
 const cheaper = aProposal(setting({ 'fees.query.base': '0.5' }), 'cheaper');
-const aWorld = (protocolVersion = 3): World => World.ready(aGenesis({ protocolVersion }));
+const aWorld = (protocolVersion = 11): World => World.ready(aGenesis({ protocolVersion }));
 const refusal = (world: World, command: Command): string | undefined => {
   const applied = world.try(command);
   return applied.ok ? undefined : applied.fault.message;
@@ -113,9 +113,7 @@ describe('G5: votes', () => {
 });
 
 describe('G5: refusals', () => {
-  const world = World.ready(
-    aGenesis({ protocolVersion: 3, chain: { ...chainOf(aGenesis()), escrowDelaySeconds: 86_400n } }),
-  );
+  const world = World.ready(aGenesis({ chain: { ...chainOf(aGenesis()), escrowDelaySeconds: 86_400n } }));
   test.each<[Change, string]>([
     [setting({ 'fees.query.bse': 1 }), 'there is no parameter fees.query.bse; the nearest is fees.query.base'],
     [setting({ version: 9 }), 'group policy --parameters lists them'],
@@ -142,7 +140,7 @@ describe('G5: refusals', () => {
     [setting({ 'epoch.maxTasks': 5, 'privacy.replenishEpochs': 2 }), 'bring privacy budgets back early'],
     [{ kind: 'policy', retire: [MEASUREMENT] }, 'no enclave could run'],
     [{ kind: 'policy', retire: [NEXT_IMAGE] }, "can't be retired"],
-    [{ kind: 'protocol', version: 4 }, 'has not announced version 4'],
+    [{ kind: 'protocol', version: 12 }, 'has not announced version 12'],
     [
       { kind: 'catalogue', changes: [{ kind: 'approveCrossDomain', name: 'x', from: 'retail', why: 'w' }] },
       'no query attribute x',
@@ -249,47 +247,31 @@ test('G2: epochs close by governance, by capacity and by time; a task too many r
   ]);
 });
 
-test.each([1, 2])(
-  'X4: a group of version %i allows the next image once all masters are upgraded, and goes on to version 3',
-  (first) => {
-    const world = aWorld(first);
-    const allow: Change = { kind: 'policy', allow: [{ measurement: NEXT_IMAGE }] };
+test.each([3, 10, 11])(
+  'X4: under version %i, one proposal allows the next image and activates a version, or does neither',
+  (present) => {
+    const world = aWorld(present);
+    const protocol = Math.max(present + 1, 11);
+    const upgrade: Change = { kind: 'policy', allow: [{ measurement: NEXT_IMAGE }], protocol };
     for (const master of [0, 1, 2]) {
-      expect(problem(world, allow)).toContain('2 runs a release without proposals');
-      const statement = { master, newest: 3, sequence: 1 };
+      expect(problem(world, upgrade)).toContain(`has not announced version ${protocol}`);
+      const statement = { master, newest: protocol, sequence: 1 };
       const signature = signStatement(masterKey(master).seed, 'version.announce', world.genesisDigest, statement);
       world.block({ type: 'version.announce', statement, signature });
     }
-    expect(problem(world, cheaper.change)).toContain('comes with version 3');
+    expect(problem(world, { ...upgrade, retire: [MEASUREMENT, NEXT_IMAGE] })).toContain("can't be retired");
     const running = world.submit(aTask());
-    enact(world, allow);
-    expect(policyInForce(world).enclave.measurements).toEqual([MEASUREMENT, NEXT_IMAGE]);
-    for (let version = first + 1; version <= 3; version++) enact(world, { kind: 'protocol', version });
-    expect(problem(world, cheaper.change)).toBeUndefined();
-    expect(world.runTo(running, 'completed').state).toBe('completed');
+    accept(world, upgrade, 'upgrade');
+    expect(recordOf(world, 'upgrade').difference.at(-1)).toBe(`protocol version: ${present} -> ${protocol}`);
+    closeEpoch(world);
+    expect([policyInForce(world).enclave.measurements, world.state.must('meta').protocolVersion]).toEqual([
+      [MEASUREMENT, NEXT_IMAGE],
+      protocol,
+    ]);
+    // This build has no rules beyond version 11.
+    if (protocol === 11) expect(world.runTo(running, 'completed').state).toBe('completed');
   },
 );
-
-test('X4: one proposal allows the next image and activates version 4, or does neither', () => {
-  const world = aWorld();
-  const upgrade: Change = { kind: 'policy', allow: [{ measurement: NEXT_IMAGE }], protocol: 4 };
-  for (const master of [0, 1, 2]) {
-    expect(problem(world, upgrade)).toContain('has not announced version 4');
-    const statement = { master, newest: 4, sequence: 1 };
-    const signature = signStatement(masterKey(master).seed, 'version.announce', world.genesisDigest, statement);
-    world.block({ type: 'version.announce', statement, signature });
-  }
-  expect(problem(world, { ...upgrade, retire: [MEASUREMENT, NEXT_IMAGE] })).toContain("can't be retired");
-  const running = world.submit(aTask());
-  accept(world, upgrade, 'upgrade');
-  expect(recordOf(world, 'upgrade').difference.at(-1)).toBe('protocol version: 3 -> 4');
-  closeEpoch(world);
-  expect([policyInForce(world).enclave.measurements, world.state.must('meta').protocolVersion]).toEqual([
-    [MEASUREMENT, NEXT_IMAGE],
-    4,
-  ]);
-  expect(world.runTo(running, 'completed').state).toBe('completed');
-});
 
 test('G6: votes and the boundary at which they act leave a running task as it is', () => {
   const world = aWorld();
@@ -303,27 +285,10 @@ test('G6: votes and the boundary at which they act leave a running task as it is
 });
 
 test('G5: one proposal changes the policy and closes the epoch', () => {
-  const world = aWorld(5);
+  const world = aWorld();
   const { epoch } = world.state.must('meta');
   accept(world, { kind: 'policy', allow: [{ measurement: NEXT_IMAGE }], closeEpoch: true });
   world.followUp();
   expect(world.state.must('meta').epoch).toBe(epoch + 1);
   expect(policyInForce(world).enclave.measurements).toContain(NEXT_IMAGE);
-});
-
-test("X4: the vote for version 5 holds nothing that release 4 can't replay", () => {
-  const world = aWorld(4);
-  for (const master of [0, 1, 2]) {
-    const statement = { master, newest: 5, sequence: 1 };
-    const signature = signStatement(masterKey(master).seed, 'version.announce', world.genesisDigest, statement);
-    world.block({ type: 'version.announce', statement, signature });
-  }
-  const upgrade = { kind: 'policy', allow: [{ measurement: NEXT_IMAGE }], protocol: 5 } satisfies Change;
-  const yearly = { 'privacy.yearlyLimit.epsilon': '5', 'privacy.yearlyLimit.shares.analytics': '10000' };
-  expect(problem(world, { ...upgrade, closeEpoch: true })).toContain('and then --close-epoch alone');
-  for (const set of [yearly, { 'privacy.demo': 'true' }, { 'privacy.demo': 'none' }])
-    expect(problem(world, { ...upgrade, set })).toContain('comes with version 5');
-  enact(world, upgrade);
-  expect(world.state.must('meta').protocolVersion).toBe(5);
-  expect(world.state.must('policy', '2')).not.toHaveProperty('granted');
 });

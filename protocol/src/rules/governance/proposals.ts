@@ -16,7 +16,6 @@ import { committeeOf } from '../../log/succession.ts';
 import { fault, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import { Draft, type ReadableState } from '../common/draft.ts';
 import { kindOf } from './proposal-kinds.ts';
-import { buildsProblem } from '../legacy/proposal-support.ts';
 
 type Context = Omit<RuleContext, 'state'>;
 
@@ -88,7 +87,7 @@ export const proposalOutcome = (state: State, proposal: Proposal, ctx: Context):
       return `proposal ${name} is accepted and decides ${sharedTopic} already; wait for the next epoch, or vote no on it`;
     enact(copy, earlier, ctx);
   }
-  return buildsProblem(state) ?? enact(copy, newRecord(proposal, ctx), ctx);
+  return enact(copy, newRecord(proposal, ctx), ctx);
 };
 
 export const nameTaken = ({ name }: Proposal): string => `another proposal has had the name ${name}; choose a new one`;
@@ -160,7 +159,7 @@ const withVote = (votes: readonly ProposalVote[], vote: ProposalVote): ProposalV
  */
 const enactedIfUrgent = (draft: Draft, record: ProposalRecord, ctx: Context): ProposalRecord => {
   const { change } = record.proposal;
-  if (record.state !== 'accepted' || !kindOf(change).appliesAtOnce?.(draft, change)) return record;
+  if (record.state !== 'accepted' || !kindOf(change).appliesAtOnce?.(change)) return record;
   const outcome = enact(draft, record, ctx);
   if (typeof outcome === 'string') return record;
   return { ...record, state: 'enacted', difference: outcome, epoch: draft.must('meta').epoch };

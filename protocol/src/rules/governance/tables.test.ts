@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest';
 import type { CatalogueChange } from '../../catalogue/catalogue-change.ts';
 import type { ColumnDefinition } from '../../catalogue/tables/definition.ts';
-import { Genesis } from '../../governance/genesis.ts';
 import { aCatalogueChange } from '../../testing/governance/catalogue-change.ts';
-import { aGenesis } from '../../testing/genesis.ts';
-import { aProposal, aVote, enact } from '../../testing/governance/proposals.ts';
-import { anOffer, registerCommand } from '../../testing/statements.ts';
+import { enact } from '../../testing/governance/proposals.ts';
 import { World } from '../../testing/world.ts';
 import { predicateOf } from '../resolution/derivation.ts';
 import { derive, semanticsOf } from '../resolution/semantics.ts';
@@ -100,46 +97,16 @@ test('S4, G5: voters read all tables that go together, also those that no change
   ]);
 });
 
-test('X4: neither a block nor a genesis of version 4 holds what came with tables', () => {
-  const world = new World(aGenesis({ protocolVersion: 4 }));
-  const domain = { name: 'bank', parent: 'global', overlapBound: 1, rows: 'one-per-subject', description: '' } as const;
-  for (const change of [setTable(), { kind: 'addDomain', domain } as const])
-    expect(world.faultOf(aCatalogueChange(world, [change]))).toBe('ProtocolVersionOld');
-  const { catalogue } = world.genesis;
-  const genesis = { ...world.genesis, catalogue: { ...catalogue, domains: [...catalogue.domains, domain] } };
-  expect(Genesis.safeParse(genesis).error?.message).toContain('table files');
-});
-
-test.each([
-  [4, 'OfferInvalid', 'ChangeInvalid'],
-  [5, undefined, undefined],
-])("X4: an offer's fields and a change that closes the epoch, under version %i", (protocolVersion, ...faults) => {
-  const world = new World(aGenesis({ protocolVersion }));
-  const offer = anOffer('alder/shoppers');
-  const domains = offer.domains.map((domain) => ({ ...domain, fields: ['purchase.day'] }));
-  const changes: CatalogueChange[] = [{ kind: 'raiseBound', domain: 'retail.purchase', overlapBound: 4 }];
-  const commands = [
-    registerCommand(world, { ...offer, domains }),
-    aVote(world, aProposal({ kind: 'catalogue', changes, closeEpoch: true }), 0),
-  ];
-  expect(commands.map((command) => world.faultOf(command))).toEqual(faults);
-});
-
-test('X4, G5: a row limit needs version 7, and voters read it', () => {
+test('G5: voters read a row limit', () => {
   const change: CatalogueChange = {
     kind: 'setTable',
     table: { name: 'visit', maxRows: 20, columns: [decimal('dose')] },
   };
   const world = new World();
   expect(enacted(world, change).difference).toContain('visit counts at most 20 rows of each subject');
-  const old = new World(aGenesis({ protocolVersion: 6 }));
-  expect(old.faultOf(aCatalogueChange(old, [change]))).toBe('ProtocolVersionOld');
-  expect(Genesis.safeParse({ ...old.genesis, catalogue: catalogueInForce(world.state) }).error?.message).toContain(
-    'maxRows',
-  );
 });
 
-test('X4, G5: unshared needs version 10 and an identifier, and voters read it', () => {
+test('G5: unshared needs an identifier, and voters read it', () => {
   const change = (unshared: string): CatalogueChange => ({
     kind: 'setTable',
     table: {
@@ -152,17 +119,13 @@ test('X4, G5: unshared needs version 10 and an identifier, and voters read it', 
   const world = new World();
   expect(world.faultOf(aCatalogueChange(world, [change('dose')]))).toBe('ChangeInvalid');
   expect(enacted(world, change('email')).difference).toContain('visit has no two subjects with the same email');
-  const old = new World(aGenesis({ protocolVersion: 9 }));
-  expect(old.faultOf(aCatalogueChange(old, [change('email')]))).toBe('ProtocolVersionOld');
-  const genesis = Genesis.safeParse({ ...old.genesis, catalogue: catalogueInForce(world.state) });
-  expect(genesis.error?.message).toContain('unshared');
 });
 
 test.each<[Partial<ColumnDefinition>, ColumnDefinition['derivation'], string]>([
   [{ common: ['tea'] }, { kind: 'text', from: 'x' }, 'also lists tea'],
   [{ key: true }, { kind: 'text', from: 'x' }, 'becomes a key'],
   [{ period: 'month' }, { kind: 'aggregate', from: 'x', unit: 'day' }, 'period: day -> month'],
-])('X4, G5: the hint %j needs version 8, and voters read it', (hint, derivation, difference) => {
+])('G5: voters read the hint %j', (hint, derivation, difference) => {
   const change = (more: typeof hint): CatalogueChange => ({
     kind: 'setTable',
     table: { name: 'visit', columns: [{ name: 'x', derivation, ...more }] },
@@ -170,13 +133,9 @@ test.each<[Partial<ColumnDefinition>, ColumnDefinition['derivation'], string]>([
   const world = new World();
   enacted(world, change({}));
   expect(String(enacted(world, change(hint)).difference)).toContain(difference);
-  const old = new World(aGenesis({ protocolVersion: 7 }));
-  expect(old.faultOf(aCatalogueChange(old, [change(hint)]))).toBe('ProtocolVersionOld');
-  const genesis = Genesis.safeParse({ ...old.genesis, catalogue: catalogueInForce(world.state) });
-  expect(genesis.error?.message).toContain('common, long, period or key');
 });
 
-test('X4, G5: maxMatches needs version 7, and voters read it', () => {
+test('G5: voters read maxMatches', () => {
   const columns = ['id', 'parent'].map((name) => ({ name, derivation: { kind: 'text' as const, from: name } }));
   const links = [{ columns: ['parent'], table: 'concept', maxMatches: 4 }];
   const change: CatalogueChange = {
@@ -186,10 +145,5 @@ test('X4, G5: maxMatches needs version 7, and voters read it', () => {
   const world = new World();
   expect(enacted(world, change).difference).toContain(
     'concept has at most 4 rows for each parent, and can be joined on that',
-  );
-  const old = new World(aGenesis({ protocolVersion: 6 }));
-  expect(old.faultOf(aCatalogueChange(old, [change]))).toBe('ProtocolVersionOld');
-  expect(Genesis.safeParse({ ...old.genesis, catalogue: catalogueInForce(world.state) }).error?.message).toContain(
-    'maxMatches',
   );
 });

@@ -151,14 +151,6 @@ describe("N11: a submitter's homes", () => {
     expect([world.state.must('meta').epoch, outcomes(world)]).toEqual([epoch + 1, MOVED]);
   });
 
-  test("X4: under version 9 a move waits for the epoch's end", () => {
-    const world = anOpenWorld(withHomes(aGenesis({ protocolVersion: 9 }), {}));
-    accept(world, aMove(world));
-    expect(outcomes(world)).toEqual(AT_FIRST);
-    closeEpoch(world);
-    expect(outcomes(world)).toEqual(MOVED);
-  });
-
   test("G5: a list of homes waits for the epoch's end, and so does a move that needs it", () => {
     const world = World.ready(oneCluster);
     const names = [accept(world, { kind: 'homes', homes: genesis.homes! }), accept(world, aMove(world))];
@@ -194,10 +186,8 @@ describe('N11: a group in one cluster', () => {
     expect(world.faultOf(aRegistration(world, 'mill', { homes: [0] }))).toBe('RegistrationInvalid');
   });
 
-  test.each([
-    ['version 8', aGenesis({ protocolVersion: 8 })],
-    ['no chain', { ...aChainlessGenesis(), protocolVersion: NEWEST_PROTOCOL }],
-  ])('with %s has no homes', (_, group) => {
+  test('with no chain has no homes', () => {
+    const group = aChainlessGenesis();
     const world = World.ready(group);
     expect(world.faultOf(aVote(world, aProposal({ kind: 'homes', homes: threeHomes }), 0))).toBe('ChangeInvalid');
     expect(Genesis.safeParse(withHomes(group)).success).toBe(false);

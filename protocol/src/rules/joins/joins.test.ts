@@ -96,12 +96,6 @@ describe('a join that may not run is rejected before it costs anything', () => {
     const uid = world.submit(aJoin(vaultNames, attributionPlan(64)).deadline(10));
     expect(reasonOf(world, uid)).toMatch(/^SpecInvalid.*the joiner would take \d+ s/);
   });
-
-  test('X4: version 3 takes no join into its log', () => {
-    const world = World.ready(aGenesis({ protocolVersion: 3 }));
-    const task = aTask().with({ join: aJoin().spec().join });
-    expect(world.faultOf(task.signed(world.genesis))).toBe('ProtocolVersionOld');
-  });
 });
 
 test('J2, M2: only a host that every Vault lists gets a turn, and never the submitter', () => {
@@ -200,11 +194,10 @@ test('J4: the evidence of a join commits to its result, and that of a sum does n
   expect(world.faultOf(command)).toBe('EvidenceInvalid');
 });
 
-test('J2: a Vault that asks for a neutral host keeps the other parties from hosting, from version 6 on', () => {
+test('J2: a Vault that asks for a neutral host keeps the other parties from hosting', () => {
   const neutral = { matching: matchingOf({ hosts: ['birch', 'cedar'], neutralHost: true }) };
   const world = joiningWorld();
   offer(world, ALDER, neutral);
   expect(world.task(world.submit(aJoin([ALDER, BIRCH]))).joinHosts).toEqual(['cedar']);
   expect(reasonOf(world, world.submit(aJoin()))).toMatch(/^NoJoinHost.*only a neutral host/);
-  expect(() => offer(joiningWorld({ protocolVersion: 5 }), ALDER, neutral)).toThrow('version 6');
 });

@@ -4,7 +4,9 @@
  * today's code, so that no later change of a rule or an encoding can alter an old block.
  */
 // The plugin unpacks a package only at its first use, and knows packages by name.
-import { load, type Release10 } from '@scs/protocol/release-10-rules';
+import { load, type Release10, type Terms } from '@scs/protocol/release-10-rules';
+import { LAST_FROZEN_PROTOCOL } from '../../core/protocol-version.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { State } from '../../log/state.ts';
 import type { RuleSet } from '../common/rule-set.ts';
 
@@ -20,3 +22,14 @@ export const frozenRules: RuleSet = {
   nextCommands: (state, now, genesis) => release10().nextCommands(frozen(state), now, genesis),
   simulateProposal: (state, proposal, ctx) => release10().simulateProposal(frozen(state), proposal, ctx),
 };
+
+/** Version 4 took some plans that version 5 refuses. Every other version takes no more than the last. */
+const VERSIONS_OF_PLANS = [LAST_FROZEN_PROTOCOL, 4];
+
+/** Yields the plans that the frozen versions give a spec, so that a saved result verifies without today's rules. */
+export function* frozenPlans(...terms: Terms): Generator<Plan> {
+  for (const version of VERSIONS_OF_PLANS) {
+    const resolved = release10().resolveTerms(...terms, version);
+    if (resolved.ok) yield resolved.value.plan;
+  }
+}

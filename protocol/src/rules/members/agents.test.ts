@@ -86,10 +86,6 @@ describe('appointments', () => {
     const world = appointed(first, second);
     expect(world.faultOf(appointCommand(world, 'alder', first.publicKey, 1))).toBe('Conflicts');
   });
-  test('X4: in the second version of the protocol there are none', () => {
-    const world = new World(aGenesis({ protocolVersion: 2 }));
-    expect(world.faultOf(appointCommand(world, 'alder', first.publicKey, 1))).toBe('ProtocolVersionOld');
-  });
 });
 
 describe('G7: a genesis that names the key', () => {
@@ -101,9 +97,8 @@ describe('G7: a genesis that names the key', () => {
     world.block(appointCommand(world, 'alder', second.publicKey, 1));
     expect(world.faultOf(registering(world, first.seed))).toBe('SignatureInvalid');
   });
-  test('is one of the third version of the protocol', () => {
+  test('is valid', () => {
     expect(Genesis.safeParse(aGenesis(named)).success).toBe(true);
-    expect(Genesis.safeParse(aGenesis({ ...named, protocolVersion: 2 })).success).toBe(false);
   });
 });
 
@@ -133,12 +128,5 @@ describe('N10: revoked certificates', () => {
   test('are not reported as decided under the number of an appointment that lacked them', () => {
     const world = appointed(first);
     expect(world.try(revoking(world, 1, [ONE]))).toMatchObject({ fault: { code: 'Conflicts' } });
-  });
-
-  test('X4: need version 7', () => {
-    const world = new World(aGenesis({ protocolVersion: 6 }));
-    expect(world.try(revoking(world, 1, [ONE]))).toMatchObject({
-      fault: { message: expect.stringContaining('version 7') },
-    });
   });
 });

@@ -6,7 +6,6 @@
 import { verifyStatement, type StatementKind } from '../../core/statements.ts';
 import { fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { ReadableState } from '../common/draft.ts';
-import { has, featureInactiveFault } from '../common/versions.ts';
 
 const MAX_REVOKED = 1000;
 const revokedIndex = (enterprise: string): string => `revoked/${enterprise}`;
@@ -16,10 +15,7 @@ export const revokedTlsKeys = (state: ReadableState, enterprise: string): readon
   state.get('index', revokedIndex(enterprise)) ?? [];
 
 export const appointAgent: Rule<'agent.appoint'> = (draft, { statement, signature }, ctx) => {
-  if (!has(draft, 'agentKeys')) return featureInactiveFault('agent.appoint', 'agentKeys');
   const { enterprise, key, number, revoked } = statement;
-  if (revoked && !has(draft, 'revokedCertificates'))
-    return featureInactiveFault('revoking a certificate', 'revokedCertificates');
   const actor = draft.get('actor', enterprise);
   if (!actor?.enterprise) return fault('ActorUnknown', `${enterprise} is no registered enterprise`);
   if (!verifyStatement(actor.publicKey, 'agent.appoint', ctx.genesisDigest, statement, signature))

@@ -71,13 +71,6 @@ describe('N5: amended users', () => {
     expect(refusal(world, anAmendment(world, ['bob'], presenter ? { presenter } : {}))).toContain(expected);
   });
 
-  test('X4: version 6 knows no presenter, and remembers no removal', () => {
-    const world = World.ready(aGenesis({ protocolVersion: 6 }));
-    world.block(anAmendment(world, ['ann']));
-    expect(refusal(world, anAmendment(world, [], { presenter: 'ann' }))).toContain('version 7');
-    expect(refusal(world, anAmendment(world, ['roastery']))).toBe('none');
-  });
-
   test("a removed user's training finishes its round, and starts no other", () => {
     const world = aWorldForTraining();
     const uid = world.submit(aTrainTask());
@@ -145,12 +138,4 @@ describe('A2: amended chips', () => {
     );
     expect(world.state.must('actor', change.enterprise).signedChips).toEqual(change.signedChips);
   });
-});
-
-test('X4: version 5 takes no amendment, and compares names exactly', () => {
-  const actors = aGenesis().actors.map((actor) => ({ ...actor, kubernetesUsers: [`${ROLE}/*`] }));
-  const world = World.ready(aGenesis({ protocolVersion: 5, actors }));
-  expect(admits(world, `${ROLE}/ann`)).toBe(false);
-  expect(refusal(world, anAmendment(world, []))).toContain('ProtocolVersionOld');
-  expect(refusal(world, aVote(world, aProposal(aChipsChange(world, 'alder', [OLD_CHIP])), 0))).toContain('version 6');
 });

@@ -3,7 +3,6 @@ import { verifyStatement } from '../../core/statements.ts';
 import { areChipsSignedBy, isListedUser, type ChipsChange } from '../../governance/membership.ts';
 import type { Records } from '../../log/state.ts';
 import { fault, type Rule } from '../common/context.ts';
-import { featureInactiveFault, has } from '../common/versions.ts';
 import type { ProposalKindRules } from '../governance/proposal-kind.ts';
 import { endedKeyProblem, isEndedSubmitter, numberFault, sharedChipLines } from './joining.ts';
 
@@ -38,10 +37,7 @@ const withRemovals = (actor: Actor, kept: readonly string[]): Actor => {
 };
 
 export const amendUsers: Rule<'actor.amend'> = (draft, { statement, signature }, ctx) => {
-  if (!has(draft, 'amendments')) return featureInactiveFault('actor.amend', 'amendments');
   const { number, expiry, kubernetesUsers, homes, presenter } = statement;
-  if (presenter !== undefined && !has(draft, 'removedUsers'))
-    return featureInactiveFault('a presenter', 'removedUsers');
   const actor = draft.get('actor', statement.actor);
   if (!actor) return fault('ActorUnknown', `${statement.actor} is not registered`);
   if (!verifyStatement(actor.publicKey, 'actor.amend', ctx.genesisDigest, statement, signature))
@@ -55,12 +51,11 @@ export const amendUsers: Rule<'actor.amend'> = (draft, { statement, signature },
     return fault('RegistrationInvalid', `${actor.name} is an applicant: it changes its terms by joining again`);
   const problem = isEndedSubmitter(actor) ? endedKeyProblem(actor) : presenterProblem(actor, presenter);
   if (problem !== undefined) return fault('RegistrationInvalid', problem);
-  const amended = has(draft, 'removedUsers') ? withRemovals(actor, kubernetesUsers) : actor;
   // Only an actor of the genesis has signed nothing yet. Setting `signed` would turn its agreed
   // affiliation into a mere claim (`confirmedSideOf`), so a flag records where it came from.
-  const keepsAffiliation = has(draft, 'lastingAffiliations') && !actor.signed && actor.affiliation !== undefined;
+  const keepsAffiliation = !actor.signed && actor.affiliation !== undefined;
   draft.put('actor', actor.address, {
-    ...amended,
+    ...withRemovals(actor, kubernetesUsers),
     kubernetesUsers,
     ...(homes && { homes }),
     signed: { number, signature },
@@ -73,7 +68,6 @@ export const amendUsers: Rule<'actor.amend'> = (draft, { statement, signature },
 export const chipsKind: ProposalKindRules<ChipsChange> = {
   about: ({ enterprise }) => [`the chips of ${enterprise}`],
   enact: (draft, { enterprise, signedChips }, ctx) => {
-    if (!has(draft, 'amendments')) return featureInactiveFault('a change of chips', 'amendments').message;
     const actor = draft.get('actor', enterprise);
     if (!actor?.enterprise || actor.state === 'applied') return `${enterprise} is no enterprise that was admitted`;
     if (!areChipsSignedBy(actor.publicKey, ctx.genesisDigest, signedChips))

@@ -2,7 +2,6 @@
 import { hasChain } from '../../governance/chain.ts';
 import { homeOfNamespace, mastersChosenBy, type Homes } from '../../governance/homes.ts';
 import type { ChangeOf } from '../../governance/proposal.ts';
-import { featureInactiveFault, has } from '../common/versions.ts';
 import { ONE_CLUSTER } from '../homes/vouchers.ts';
 import type { ProposalKindRules } from '../governance/proposal-kind.ts';
 
@@ -39,7 +38,6 @@ const homesDifference = (before: Homes, after: Homes): string[] => {
 export const homesKind: ProposalKindRules<ChangeOf<'homes'>> = {
   about: () => ['the homes'],
   enact: (draft, { homes }, { genesis }) => {
-    if (!has(draft, 'homes')) return featureInactiveFault('a vote on homes', 'homes').message;
     if (!hasChain(genesis)) return 'without a chain, one cluster orders the blocks, so all masters must run there';
     draft.put('homes', '', homes);
     return undefined;
@@ -51,7 +49,7 @@ export const homesKind: ProposalKindRules<ChangeOf<'homes'>> = {
 export const actorHomesKind: ProposalKindRules<ChangeOf<'actorHomes'>> = {
   about: ({ actor }) => [`the homes of ${actor}`],
   // The actor can ask nothing meanwhile, and its own amendment would apply at once too.
-  appliesAtOnce: (state) => has(state, 'immediateActorHomes'),
+  appliesAtOnce: () => true,
   enact: (draft, { actor: address, homes }) => {
     if (!draft.get('homes')) return ONE_CLUSTER;
     const actor = draft.get('actor', address);

@@ -83,14 +83,6 @@ describe('registering', () => {
     expect(refusal(world, command(world))).toContain(sentence);
   });
 
-  test('X4: needs the third version', () => {
-    const world = new World(aGenesis({ protocolVersion: 2 }));
-    expect(world.propose(aRegistration(world, 'new'), aDeparture(world, 'alder'))).toEqual([
-      'ProtocolVersionOld',
-      'ProtocolVersionOld',
-    ]);
-  });
-
   test('N4: has a rate for each role, of which a repeat takes nothing', () => {
     const world = founded();
     const { atOnce, everyMs } = REGISTRATION_RATE;
@@ -127,13 +119,12 @@ describe('an applicant', () => {
     expect([after.state, after.aggregators]).toEqual(['completed', expect.arrayContaining([world.address('dogwood')])]);
   });
 
-  test.each([
-    [9, /symphony stake$/],
-    [10, /symphony account stake AMOUNT$/],
-  ])('N3: without a stake, version %i advises %s', (protocolVersion, advice) => {
-    const world = founded(aGenesis({ policy, protocolVersion }));
+  test('N3: without a stake, the refusal names the command that adds one', () => {
+    const world = founded(aGenesis({ policy }));
     world.block(anApplication(world, 'dogwood'));
-    expect(refusal(world, aVote(world, aProposal(anAdmission(world, 'dogwood')), 0))).toMatch(advice);
+    expect(refusal(world, aVote(world, aProposal(anAdmission(world, 'dogwood')), 0))).toMatch(
+      /symphony account stake AMOUNT$/,
+    );
   });
 
   test.each<[string, (world: World) => unknown, string]>([

@@ -18,7 +18,6 @@ import type { Draft, ReadableState } from '../common/draft.ts';
 import { bondedBy } from '../settlement/chain-leaves.ts';
 import { ADMITTED, AGGREGATORS, enterprisesIn, REGISTERED } from '../common/members.ts';
 import { enqueue, queueLength } from '../common/queue.ts';
-import { has, featureInactiveFault } from '../common/versions.ts';
 import { takeUnits } from '../common/rate-limit.ts';
 
 type Register = CommandOf<'actor.register'>;
@@ -156,7 +155,6 @@ const setAgentKey = (draft: Draft, enterprise: string, key: string): void => {
 };
 
 export const registerActor: Rule<'actor.register'> = (draft, command, ctx) => {
-  if (!has(draft, 'membership')) return featureInactiveFault('actor.register', 'membership');
   const { statement, signature } = command;
   if (!verifyStatement(statement.publicKey, 'actor.register', ctx.genesisDigest, statement, signature))
     return fault('SignatureInvalid', `the registration of ${statement.name} is not signed by its key, for this group`);
@@ -198,10 +196,8 @@ export const admitEnterprise = (
     return `the application of ${actor.name} has number ${actor.signed?.number}, not ${application}`;
   const bonded = bondedBy(draft, 'enterprise', enterprise);
   const needed = economyOf(policyInForce(ctx)).stakes.enterprise;
-  // The state may keep this sentence, so an older version's must not change.
-  const stake = has(draft, 'accountAdvice') ? 'account stake AMOUNT' : 'stake';
   if (bonded < needed)
-    return `${actor.name} has bonded ${formatSym(bonded)} of ${formatSym(needed)} SYM: it adds the rest with kubectl symphony ${stake}`;
+    return `${actor.name} has bonded ${formatSym(bonded)} of ${formatSym(needed)} SYM: it adds the rest with kubectl symphony account stake AMOUNT`;
   draft.put('actor', enterprise, { ...actor, state: 'active' });
   addToIndex(draft, ADMITTED, enterprise);
   if (actor.enterprise.contributesCompute) addToIndex(draft, AGGREGATORS, enterprise);

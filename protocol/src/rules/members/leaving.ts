@@ -16,7 +16,6 @@ import { AGGREGATORS } from '../common/members.ts';
 import { addToIndex, numberFault } from './joining.ts';
 import { isTerminal } from '../common/lifecycle.ts';
 import { withdrawOffer } from './register-vault.ts';
-import { has, featureInactiveFault } from '../common/versions.ts';
 
 /** The index of the enterprises whose departure has begun. */
 const LEAVING = 'leaving';
@@ -36,7 +35,6 @@ const beginToLeave = (draft: Draft, actor: Records['actor']): string | undefined
 };
 
 export const leave: Rule<'enterprise.leave'> = (draft, { statement, signature }, ctx) => {
-  if (!has(draft, 'membership')) return featureInactiveFault('enterprise.leave', 'membership');
   const { enterprise, number } = statement;
   const actor = draft.get('actor', enterprise);
   if (!actor?.enterprise) return fault('ActorUnknown', `${enterprise} is no registered enterprise`);
@@ -50,7 +48,6 @@ export const leave: Rule<'enterprise.leave'> = (draft, { statement, signature },
 
 /** Enacts a `dismiss` proposal, or returns the reason why it can't. */
 export const dismissEnterprise = (draft: Draft, { enterprise }: Dismissal, ctx: RuleContext): string | undefined => {
-  if (!has(draft, 'membership')) return featureInactiveFault('dismiss', 'membership').message;
   const actor = draft.get('actor', enterprise);
   if (!actor?.enterprise) return `${enterprise} is no enterprise: kubectl get actors lists them`;
   const aggregators = draft

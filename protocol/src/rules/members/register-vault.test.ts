@@ -5,7 +5,7 @@ import { aCatalogue, aGenesis, vaultNames } from '../../testing/genesis.ts';
 import { actorKey, digestOf } from '../../testing/keys.ts';
 import { anOffer, registerCommand } from '../../testing/statements.ts';
 import { World } from '../../testing/world.ts';
-import { joinedIndex, offeringIndex } from '../common/domain-index.ts';
+import { offeringIndex } from '../common/domain-index.ts';
 
 const [alder] = vaultNames as [string];
 const register = (world: World, changes: Partial<VaultOffer> = {}) => registerCommand(world, anOffer(alder, changes));
@@ -68,21 +68,18 @@ describe('registering again', () => {
 describe('B1: the overlap bound', () => {
   const one = aCatalogue();
   const narrow = aGenesis({
-    protocolVersion: 1,
     catalogue: {
       ...one,
       domains: one.domains.map((d) => (d.name === 'retail.purchase' ? { ...d, overlapBound: 1 } : d)),
     },
   });
-  test('no Vault beyond it joins; in the first version of the protocol one that left keeps its place', () => {
+  test('no Vault beyond it joins, until one that spent nothing leaves', () => {
     const world = new World(narrow);
     world.block(register(world));
     const other = registerCommand(world, anOffer('birch/shoppers'));
     expect(world.faultOf(other)).toBe('DomainFull');
     world.block(register(world, { revision: 1, domains: [{ ...domain, name: 'retail' }] }));
     expect(world.state.must('index', offeringIndex('retail.purchase'))).toEqual([]);
-    expect(world.state.must('index', joinedIndex('retail.purchase'))).toEqual([alder]);
-    expect(world.faultOf(other)).toBe('DomainFull');
-    expect(world.faultOf(register(world, { revision: 2 }))).toBeUndefined();
+    expect(world.faultOf(other)).toBeUndefined();
   });
 });

@@ -4,8 +4,6 @@
  * key's commitment never change.
  */
 import { firstFound } from '../../core/lists.ts';
-import { INTRODUCED_IN, type ProtocolFeature } from '../../core/protocol-version.ts';
-import { permanentSlotFault } from '../legacy/permanent-slots.ts';
 import { MAX_OFFERED_FIELDS, type CommandOf, type VaultOffer } from '../../log/commands.ts';
 import { equalBytes } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
@@ -22,7 +20,6 @@ import { catalogueInForce } from '../governance/catalogue-versions.ts';
 import { joinedIndex, offeringIndex } from '../common/domain-index.ts';
 import { endWithdrawnJoins } from '../joins/withdrawal.ts';
 import { limitOffers } from '../homes/limits.ts';
-import { has } from '../common/versions.ts';
 
 type Register = CommandOf<'vault.register'>;
 
@@ -77,42 +74,27 @@ const revisionFault = (known: VaultRecord, offer: VaultOffer): Fault | undefined
 const domainFault = (draft: Draft, vault: string, name: string, policy: Policy): Fault | undefined => {
   const domain = catalogueInForce(draft).domains.find((d) => d.name === name);
   if (!domain) return fault('DomainUnknown', `there is no domain ${name}`);
-  if (!has(draft, 'vaultRemoval')) return permanentSlotFault(draft, vault, domain);
   return slotFault(draft, vault, domain, policy);
 };
 
 const hasDuplicates = (names: readonly string[]): boolean => new Set(names).size !== names.length;
 
-const tooNew = (feature: ProtocolFeature, what: string): string =>
-  `${what}, which takes version ${INTRODUCED_IN[feature]} of the protocol`;
-
-/** Finds a duplicate, an overlong list, or a field that the protocol version in force lacks. */
-const formProblem = (draft: Draft, offer: VaultOffer): string | undefined => {
+/** Finds a duplicate or an overlong list. */
+const formProblem = (offer: VaultOffer): string | undefined => {
   if (hasDuplicates(domainNames(offer))) return 'names a domain twice';
-  if (offer.programs && !has(draft, 'offeredPrograms')) return tooNew('offeredPrograms', 'names its programs');
-  if (offer.period && !has(draft, 'offeredPeriod')) return tooNew('offeredPeriod', 'names its period');
-  if (offer.matching && !has(draft, 'joins')) return tooNew('joins', 'names partners for joins');
-  if (offer.matching?.neutralHost !== undefined && !has(draft, 'neutralHosts'))
-    return tooNew('neutralHosts', 'asks for a neutral host');
-  if (offer.labels && !has(draft, 'chosenVaults')) return tooNew('chosenVaults', 'has labels');
-  if (offer.sharedNoise && !has(draft, 'sharedNoise')) return tooNew('sharedNoise', 'shares noise');
 
   const fields = offer.domains.flatMap((domain) => domain.fields ?? []);
-  if (fields.length > 0 && !has(draft, 'offeredFields')) return tooNew('offeredFields', 'names its fields');
   if (fields.length > MAX_OFFERED_FIELDS) return `names more than ${MAX_OFFERED_FIELDS} fields`;
 
   const unsupplied = offer.domains.flatMap((domain) => domain.unsupplied ?? []);
-  if (unsupplied.length > 0 && !has(draft, 'unsuppliedColumns'))
-    return tooNew('unsuppliedColumns', 'names unsupplied columns');
   if (unsupplied.length > MAX_OFFERED_FIELDS) return `names more than ${MAX_OFFERED_FIELDS} unsupplied columns`;
 
-  if (offer.rules && !has(draft, 'sealedRules')) return tooNew('sealedRules', 'shows its rules');
   const limitedUsages = (offer.limits ?? []).map(({ usage }) => usage);
   return hasDuplicates(limitedUsages) ? 'limits a usage twice' : undefined;
 };
 
 const offerFault = (draft: Draft, offer: VaultOffer, ctx: RuleContext): Fault | undefined => {
-  const problem = formProblem(draft, offer);
+  const problem = formProblem(offer);
   if (problem) return fault('OfferInvalid', `${offer.vault} ${problem}`);
   const policy = policyInForce(ctx);
   if (offer.sizeBand >= policy.fees.query.perSizeBand.length)

@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { signStatement } from '../../core/statements.ts';
-import { aGenesis, vaultNames } from '../../testing/genesis.ts';
+import { vaultNames } from '../../testing/genesis.ts';
 import { actorKey } from '../../testing/keys.ts';
 import { anOffer, registerCommand, removeCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
@@ -12,11 +12,6 @@ import { World } from '../../testing/world.ts';
 const [alder, birch, cedar] = vaultNames as [string, string, string];
 const again = (world: World, vault: string) =>
   registerCommand(world, anOffer(vault, { revision: 1, uid: 'ab', journal: world.state.must('journal', vault) }));
-
-test('X4: in the first version of the protocol there is no such command', () => {
-  const world = World.ready(aGenesis({ protocolVersion: 1 }));
-  expect(world.faultOf(removeCommand(world, alder))).toBe('ProtocolVersionOld');
-});
 
 test('tasks stop asking it; registered again, it is asked again', () => {
   const world = World.ready();

@@ -16,7 +16,6 @@ import { stopWaitingFor } from '../execution/interrupted-rounds.ts';
 import { fixSurvivors } from '../execution/release.ts';
 import { afterAnswer } from '../execution/vault-answer.ts';
 import { closePeriods } from '../settlement/payout-periods.ts';
-import { has, featureInactiveFault } from '../common/versions.ts';
 
 const REFUSAL = { code: 'VaultRemoved', message: 'its enterprise removed this Vault' };
 
@@ -50,7 +49,6 @@ const goOnWithout = (draft: Draft, vault: string, uid: string, ctx: RuleContext)
 };
 
 export const removeVault: Rule<'vault.remove'> = (draft, { statement, signature }, ctx) => {
-  if (!has(draft, 'vaultRemoval')) return featureInactiveFault('vault.remove', 'vaultRemoval');
   const { vault, revision } = statement;
   const known = draft.get('vault', vault);
   if (!known) return fault('VaultUnknown', `there is no Vault ${vault}`);

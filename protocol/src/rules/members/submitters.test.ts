@@ -105,9 +105,3 @@ describe("N4: a submitter's new key", () => {
     expect(problemOf(world, aKeyChange(world, 'roastery', 'second'))).toContain('decides the membership');
   });
 });
-
-test('X4: version 6 takes neither vote', () => {
-  const world = World.ready(aGenesis({ protocolVersion: 6 }));
-  expect(problemOf(world, DISMISSAL)).toContain('is no enterprise');
-  expect(problemOf(world, aKeyChange(world, 'roastery', 'second'))).toContain('version 7');
-});

@@ -7,7 +7,6 @@ import { addressOf } from '../../core/keys.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import type { Dismissal, SubmitterKeyChange } from '../../governance/membership.ts';
 import type { ReadableState } from '../common/draft.ts';
-import { featureInactiveFault, has } from '../common/versions.ts';
 import type { ProposalKindRules } from '../governance/proposal-kind.ts';
 import { capacityProblem, endedKeyProblem, enrol, isEndedSubmitter } from './joining.ts';
 import { dismissalLines, dismissEnterprise } from './leaving.ts';
@@ -16,7 +15,7 @@ export const membershipOf = (address: string): string[] => [`the membership of $
 
 const submitterAt = (state: ReadableState, address: string) => {
   const actor = state.get('actor', address);
-  return has(state, 'submitterChanges') && actor?.role === 'submitter' ? actor : undefined;
+  return actor?.role === 'submitter' ? actor : undefined;
 };
 
 export const dismissalKind: ProposalKindRules<Dismissal> = {
@@ -38,8 +37,6 @@ export const dismissalKind: ProposalKindRules<Dismissal> = {
 export const submitterKeyKind: ProposalKindRules<SubmitterKeyChange> = {
   about: ({ submitter }) => membershipOf(submitter),
   enact: (draft, { signature, ...terms }, ctx) => {
-    if (!has(draft, 'submitterChanges'))
-      return featureInactiveFault("a submitter's new key", 'submitterChanges').message;
     const { publicKey, kubernetesUsers } = terms;
     const former = submitterAt(draft, terms.submitter);
     if (!former) return `${terms.submitter} is no submitter: kubectl get actors lists them`;

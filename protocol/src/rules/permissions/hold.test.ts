@@ -185,11 +185,11 @@ test('N5: a task is rejected if its presenter was removed while it waited', () =
   expect(world.task(uid).rejection?.code).toBe('PresenterNotAllowed');
 });
 
-test('a task is held from version 5 on, by 64 Vaults at most, and only under rules for its submitter', () => {
+test('a task is held by 64 Vaults at most, and only under rules for its submitter', () => {
   const { world, uid } = aHeldTask();
   const task = world.task(uid);
-  const neededOf = (count: number, actors: string[], protocolVersion = 5) => {
-    const { draft } = draftOf(world, { protocolVersion });
+  const neededOf = (count: number, actors: string[]) => {
+    const { draft } = draftOf(world);
     const rules = actors.map((name) => ({ actor: world.address(name), sealed: '' }));
     draft.put('vault', ALDER, { ...draft.must('vault', ALDER), rules });
     const asked = Array.from({ length: count }, () => task.parts[0]!);
@@ -198,7 +198,6 @@ test('a task is held from version 5 on, by 64 Vaults at most, and only under rul
   expect(neededOf(64, ['stranger', 'roastery'])).toBe(3);
   expect(neededOf(65, ['roastery'])).toBeUndefined();
   expect(neededOf(3, ['stranger'])).toBeUndefined();
-  expect(neededOf(3, ['roastery'], 4)).toBeUndefined();
 });
 
 test('I1: a round does not wait for owners', () => {

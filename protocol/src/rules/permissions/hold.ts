@@ -23,7 +23,6 @@ import type { Draft, ReadableState } from '../common/draft.ts';
 import { slotTime } from '../common/due-index.ts';
 import { deadlineOf, saveTask } from '../common/lifecycle.ts';
 import { enqueue } from '../common/queue.ts';
-import { has } from '../common/versions.ts';
 import { endTask } from '../execution/ending.ts';
 
 /** A held task is stored in one leaf of the state, which is rewritten for each Vault's answer. */
@@ -43,7 +42,7 @@ export const heldTask = (
   terms: Pick<Hold, 'price' | 'vaultPart'>,
 ): HeldTask | undefined => {
   const { submitter, coordination, round } = task.spec;
-  if (!has(state, 'waitingForOwners') || task.resumedAt !== undefined || round) return undefined;
+  if (task.resumedAt !== undefined || round) return undefined;
   const parts = asked.filter(({ vault }) => state.must('vault', vault).rules?.some(({ actor }) => actor === submitter));
   const needed = coordination.quorum - (asked.length - parts.length);
   if (needed <= 0 || parts.length > MAX_HELD_PARTS) return undefined;

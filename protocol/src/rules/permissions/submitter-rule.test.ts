@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { aGenesis } from '../../testing/genesis.ts';
 import { actorKey } from '../../testing/keys.ts';
 import { anOffer, registerCommand } from '../../testing/statements.ts';
 import { World } from '../../testing/world.ts';
@@ -20,15 +19,11 @@ test('C5: only a rule without tables allows kept features', () => {
   expect(ruleRefusal({ tables: [{ name: 'retail.purchase' }] }, kept)?.message).toContain('kept features');
 });
 
-test('X4: an offer shows sealed rules from version 5 on', () => {
+test('an offer shows sealed rules', () => {
   const offer = anOffer('alder/shoppers', { rules: [{ actor: actorKey('roastery').address, sealed: 'AA==' }] });
-  const register = (protocolVersion: number): unknown => {
-    const world = new World(aGenesis({ protocolVersion }));
-    world.block(registerCommand(world, offer));
-    return world.state.must('vault', offer.vault).rules;
-  };
-  expect(() => register(4)).toThrow(/takes version 5/);
-  expect(register(5)).toEqual(offer.rules);
+  const world = new World();
+  world.block(registerCommand(world, offer));
+  expect(world.state.must('vault', offer.vault).rules).toEqual(offer.rules);
 });
 
 const tables = [{ name: 'visit' }, { name: 'ward' }, { name: 'patient', columns: ['age'] }];

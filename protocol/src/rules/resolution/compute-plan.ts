@@ -18,7 +18,7 @@ import type { TaskTerms } from '../../resources/task.ts';
 import { invalid, type Derived, type Resolved } from './outcome.ts';
 import { MAX_INPUT } from './program-inputs.ts';
 import { ALL, resolutionOf, type Resolution, type Semantics } from './semantics.ts';
-import { resolveRows, type Checking } from './sql-plan.ts';
+import { resolveRows } from './sql-plan.ts';
 
 /** Returns the names and bounds of the numbers that a built-in program outputs. */
 const builtInRow = (program: PlanProgram): readonly Pick<PlanFeature, 'name' | 'most'>[] => {
@@ -137,7 +137,7 @@ export const resolveCompute = (
 export const resolveAudience = (
   terms: TaskTerms,
   audience: Audience,
-  semantics: Checking,
+  semantics: Semantics,
   policy: Policy,
 ): Resolved<Resolution> => {
   const score: PlanFeature = { name: 'score', kind: 'column', where: [], most: MAX_AUDIENCE_SCORE, scale: 'linear' };

@@ -88,8 +88,6 @@ describe('T1: a compute task', () => {
     ).toContain('2 features at most'));
   test('C1: is told when Vaults do not offer its class', () =>
     expect(refusalOf(computing(own), World.ready(genesis))).toContain('class compute'));
-  test('X4: is not served by the second version of the protocol', () =>
-    expect(refusalOf(computing(own), World.ready({ ...genesis, protocolVersion: 2 }))).toContain('not served'));
 
   test('S2: shows a module buckets, whole weeks and clipped numbers', () => {
     const inputs = ['product_group', 'purchase_day', 'spend'];

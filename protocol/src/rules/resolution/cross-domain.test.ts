@@ -242,13 +242,13 @@ describe('S4, G5: in the log', () => {
     world.followUp();
     expect([reserved(world, HOME), reserved(world, OTHER)]).toEqual([0n, 0n]);
   });
-  test('X4: a task of version 2 gives back what it reserved in both domains, though version 3 is active', () => {
+  test('X4: a task of version 2 gives back what it reserved in both domains, also after the step up', () => {
     const world = approved(vaultNames, 2);
     const { lengthMs } = aPolicy().epoch;
     world.time = world.state.must('meta').epochStart + lengthMs - 1_000;
     world.observe();
     const { uid, plan } = submit(world);
-    moveToVersion(world, 3);
+    moveToVersion(world, 11);
     expect(reserved(world, HOME)).toBe(2n * plan!.microRho);
     world.block({ type: 'task.cancel', uid });
     world.followUp();

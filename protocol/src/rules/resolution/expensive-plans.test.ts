@@ -30,7 +30,7 @@ const ended = (protocolVersion: number, plan: SqlPlan) => {
   return world.runTo(world.submit(aTask().sql(plan).with({ maxFee: '100' })), 'completed');
 };
 
-// The costs are a rule of protocol version 5. Other costs need another version.
+// The costs are a rule of the protocol. Other costs need another version.
 test('K1: the costs of some plans', () => {
   const plans = [planOf([scan()]), dividing(1), dividing(5), attributionPlan(128)];
   expect(plans.map(standardSeconds)).toEqual([1, 14, 66, 3]);
@@ -46,22 +46,18 @@ test.each([
 });
 
 test("K1: an expensive plan pays the Vaults' fees several times, and an ordinary one once", () => {
-  const [ordinary, expensive] = [1, 5].map((statements) => ended(5, dividing(statements)));
+  const [ordinary, expensive] = [1, 5].map((statements) => ended(11, dividing(statements)));
   expect([ordinary!.plan!.priceFactor, expensive!.plan!.priceFactor]).toEqual([undefined, 3]);
   expect(expensive!.charge! - ordinary!.charge!).toBe(2n * vaultsPrice(aPolicy(), expensive!.parts, ordinary!.plan!));
 });
 
 test('K1: a plan beyond the limit is rejected for free, with the way that works', () => {
-  const { rejection, charge = 0n } = ended(5, dividing(30));
+  const { rejection, charge = 0n } = ended(11, dividing(30));
   expect(charge).toBe(0n);
   expect(explain(rejection!)).toMatch(/could take 3\d\d s for a million records, and the limit is 300 s; split it/);
 });
 
-test('X4: version 4 neither prices nor refuses a plan by its cost', () => {
-  expect(ended(4, dividing(30)).charge).toBe(ended(4, dividing(1)).charge);
-});
-
-test.each([4, 5, 6])(
+test.each([4, 5, 11])(
   'S6: a Vault arrives at the certified plan of version %i, and at no other factor or cap',
   (version) => {
     const { spec, plan } = ended(version, dividing(5));
@@ -69,7 +65,7 @@ test.each([4, 5, 6])(
     if (!resolution.ok) throw new Error(explain(resolution.rejection));
     expect(encodePlan(asCertified(resolution.value.plan, plan))).toEqual(encodePlan(plan!));
     expect(asCertified(resolution.value.plan, { ...plan!, priceFactor: 9 }).priceFactor).toBe(3);
-    expect(plan!.recordCap).toBe(version === 6 ? 100_000 : undefined);
+    expect(plan!.recordCap).toBe(version === 11 ? 100_000 : undefined);
     expect(asCertified(resolution.value.plan, { ...plan!, recordCap: 9 }).recordCap).toBe(100_000);
   },
 );

@@ -25,10 +25,8 @@ import { replenishments } from '../budget/replenishment.ts';
 import { catalogueOf } from '../governance/catalogue-versions.ts';
 import { beginTraining } from '../execution/training.ts';
 import { selectJoinedVaults } from '../joins/join-vaults.ts';
-import { laterWordsRejection } from '../legacy/plan-words.ts';
 import { heldTask } from '../permissions/hold.ts';
 import { selectVaults, type VaultSelectionResult } from './vault-selection.ts';
-import { has } from '../common/versions.ts';
 
 type Selection = Extract<VaultSelectionResult, { ok: true }>;
 
@@ -58,53 +56,42 @@ const planForVaults = (plan: Plan, task: TaskRecord, asked: readonly VaultRecord
   const vaults = asked.map((offer) => ({ ...offer, sharesNoise: sharesNoise(offer, policy) }));
   const { submitter, coordination } = task.spec;
   const asking = { vaults, quorum: coordination.quorum, submitter, affiliation: task.affiliation };
-  return withSharedNoise(plan, sharedNoiseOf(plan, asking, policy, ctx.state.must('meta').protocolVersion));
+  return withSharedNoise(plan, sharedNoiseOf(plan, asking, policy));
 };
 
 /**
  * Adds the submitter's enterprise to the task's record, which is all that Vaults and `verify` see.
  */
 const withAffiliation = (draft: Draft, task: TaskRecord): TaskRecord => {
-  const affiliation = has(draft, 'submittersSide') ? draft.get('actor', task.spec.submitter)?.affiliation : undefined;
+  const affiliation = draft.get('actor', task.spec.submitter)?.affiliation;
   return affiliation === undefined ? task : { ...task, affiliation };
 };
 
 /** Reserves the budget on each selected Vault's odometer, and returns the task with its parts. */
 const askVaults = (draft: Draft, task: TaskRecord, plan: Plan, { vaults, part }: Selection): ResolvedTask => {
-  const planned = { ...task, plan, ...(has(draft, 'limitAcrossDomains') && { vaultPart: part }) };
+  const planned = { ...task, plan, vaultPart: part };
   for (const { vault } of vaults) reserveOdometers(draft, useOf(planned, vault), task.spec.submitter);
   const replenished = replenishments(draft, plan.usage);
   return {
     ...planned,
     parts: vaults.map(askedPart),
-    ...(isWide(draft, vaults) && { wide: true }),
+    ...(isWide(vaults) && { wide: true }),
     reservedEpoch: draft.must('meta').epoch,
     ...(replenished > 0 && { replenished }),
   };
 };
 
-/** Builds the plan, with the checks and fields that the protocol version in force adds. */
+/** Builds the plan, with its price factor and its cap on a person's records. */
 const buildPlan = (draft: Draft, task: TaskRecord, policy: Policy): Resolved<Resolution> => {
-  const tooNew = has(draft, 'widerPlans') ? undefined : laterWordsRejection(task.spec.sqlPlan);
-  if (tooNew) return refused(tooNew);
   // A task keeps the catalogue under which it was admitted (rules S6, S7).
-  const resolution = resolveTerms(
-    task.spec,
-    catalogueOf(draft, task.semanticVersion),
-    policy,
-    task.epoch,
-    (vault) => draft.get('own', vault),
-    draft.must('meta').protocolVersion,
+  const resolution = resolveTerms(task.spec, catalogueOf(draft, task.semanticVersion), policy, task.epoch, (vault) =>
+    draft.get('own', vault),
   );
   if (!resolution.ok) return resolution;
-  let { plan } = resolution.value;
-  if (has(draft, 'expensivePlans')) {
-    const tooExpensive = costRejection(plan);
-    if (tooExpensive) return refused(tooExpensive);
-    plan = withPriceFactor(plan);
-  }
-  if (has(draft, 'recordCap')) plan = withRecordCap(plan);
-  return resolved({ ...resolution.value, plan });
+  const { plan } = resolution.value;
+  const tooExpensive = costRejection(plan);
+  if (tooExpensive) return refused(tooExpensive);
+  return resolved({ ...resolution.value, plan: withRecordCap(withPriceFactor(plan)) });
 };
 
 /** Selects the Vaults, and checks that the work and its price are within the limits. */
@@ -116,7 +103,7 @@ const selectWithinLimits = (draft: Draft, task: TaskRecord, plan: Plan, ctx: Rul
   if (!selection.ok) return selection;
   const bands = selection.vaults.map(({ sizeBand }) => sizeBand);
   const rejection =
-    widthRejection(selection.vaults, ctx) ??
+    widthRejection(selection.vaults) ??
     loadRejection(plan, bands, task.spec.deadlineSeconds, policy) ??
     feeRejection(priceOf(policy, selection.vaults, plan), task.maxFee);
   return rejection ? { ok: false, rejection } : selection;
@@ -145,11 +132,11 @@ const prepare = (draft: Draft, task: TaskRecord, ctx: RuleContext): Resolved<Pre
 };
 
 /** Returns the task's record with the findings of its resolution. */
-const annotatedTask = (draft: Draft, { task, plan, warnings, selection, roundQuotes }: PreparedTask): TaskRecord => {
+const annotatedTask = ({ task, plan, warnings, selection, roundQuotes }: PreparedTask): TaskRecord => {
   const { leftOut, joinHosts } = selection;
   // A training keeps an empty list too, because its rounds add to it.
-  const listsLeftOut = has(draft, 'leftOutVaults') && (leftOut.length > 0 || roundQuotes.length > 0);
-  const hasQuantileRanges = has(draft, 'quantileRanges') && plan.measures?.some(({ kind }) => kind === 'quantile');
+  const listsLeftOut = leftOut.length > 0 || roundQuotes.length > 0;
+  const hasQuantileRanges = plan.measures?.some(({ kind }) => kind === 'quantile');
   return {
     ...task,
     ...(warnings.length > 0 && { warnings }),
@@ -162,7 +149,7 @@ const annotatedTask = (draft: Draft, { task, plan, warnings, selection, roundQuo
 /** Begins a training, or asks the Vaults of any other task. */
 const start = (draft: Draft, prepared: PreparedTask, ctx: RuleContext): void => {
   const { plan, selection, roundQuotes } = prepared;
-  const task = annotatedTask(draft, prepared);
+  const task = annotatedTask(prepared);
   if (roundQuotes.length > 0) {
     beginTraining(draft, task, { quotes: roundQuotes, vaults: selection.vaults.map(({ vault }) => vault) }, ctx);
     return;

@@ -4,10 +4,9 @@ import type { Catalogue } from '../../catalogue/catalogue.ts';
 import { explain } from '../../core/rejection.ts';
 import { standardSeconds } from '../../sql/cost/expensive-plans.ts';
 import type { Relation, SqlPlan } from '../../sql/plan.ts';
-import { aCatalogue, aGenesis, aPolicy } from '../../testing/genesis.ts';
+import { aCatalogue, aPolicy } from '../../testing/genesis.ts';
 import { call, column, date, planOf, project, scan, sqlCatalogue } from '../../testing/sql/sql.ts';
 import { aTask } from '../../testing/task.ts';
-import { World } from '../../testing/world.ts';
 import { resolveTerms } from '../classes/task-classes.ts';
 
 const VISIT = 'retail.visit';
@@ -53,16 +52,4 @@ test.each<[string, SqlPlan, string]>([
 test("K1: a product's cost grows with its limit", () => {
   const [few = 0, many = 0] = [1, 128].map((limit) => standardSeconds(paired({ limit })));
   expect(many).toBeGreaterThan(few);
-});
-
-test.each<[string, SqlPlan]>([
-  ['further tables', visits],
-  ['a product', paired({ limit: 4 })],
-  ['everybody', planOf([{ op: 'anybody' }])],
-])('X4: version 4 takes a plan with %s for no plan at all', (_, plan) => {
-  const world = World.ready(aGenesis({ catalogue: oneTable, protocolVersion: 4 }));
-  const ours = world.task(world.submit(aTask().sql(plan)));
-  const garbled = world.task(world.submit(aTask().named('garbled').sql(plan).with({ sqlPlan: '{}' })));
-  expect(ours.rejection).toMatchObject({ code: 'SpecInvalid' });
-  expect(ours.rejection).toEqual(garbled.rejection);
 });

@@ -44,21 +44,15 @@ describe('B1: the policy says how many Vaults hold one person', () => {
     expect(world.faultOf(joining)).toBeUndefined();
   });
 
-  test('X4: neither number comes before version 4, and t needs m', () => {
+  test('t needs m', () => {
     const faultOf = (world: World, set: Record<string, string>) => {
       const applied = world.try(aVote(world, aProposal(setting(set)), 0));
       return applied.ok ? undefined : applied.fault.message;
     };
-    const old = new World(aGenesis({ protocolVersion: 3 }));
-    expect(faultOf(old, { 'privacy.vaultsPerPerson': '3' })).toContain('comes with version 4');
     expect(faultOf(new World(), { 'privacy.colludingEnterprises': '1' })).toContain('needs privacy.vaultsPerPerson');
     const isValid = (more: Partial<Genesis>): boolean => Genesis.safeParse(aGenesis(more)).success;
     const policy = aPolicyWith({ vaultsPerPerson: 3 });
-    expect([
-      isValid({ policy }),
-      isValid({ policy, protocolVersion: 3 }),
-      isValid({ policy: aPolicyWith({ colludingEnterprises: 1 }) }),
-    ]).toEqual([true, false, false]);
+    expect([isValid({ policy }), isValid({ policy: aPolicyWith({ colludingEnterprises: 1 }) })]).toEqual([true, false]);
   });
 
   // The call in opendp-losses.ts converts rho 12 and 24 to 36.405 and 58.826.

@@ -4,7 +4,6 @@ import { OwnAttribute } from '../../catalogue/own-attribute-spec.ts';
 import { ownOfManifest } from '../../catalogue/own-attributes.ts';
 import { explain } from '../../core/rejection.ts';
 import { Plan } from '../../plan/plan.ts';
-import { aCatalogueChange } from '../../testing/governance/catalogue-change.ts';
 import { aCatalogue, aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import {
   call,
@@ -19,12 +18,11 @@ import {
   sum,
 } from '../../testing/sql/sql.ts';
 import { aTask, type TaskBuilder } from '../../testing/task.ts';
-import { moveToVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
 import { resolveTerms } from '../classes/task-classes.ts';
 
 const catalogue = { ...sqlCatalogue(7), domains: aCatalogue().domains };
-const aWorld = (protocolVersion = 4): World => World.ready(aGenesis({ catalogue, protocolVersion }));
+const aWorld = (): World => World.ready(aGenesis({ catalogue }));
 const spendByAge = planOf(
   [scan('age', 'spend', 'store')],
   [{ value: column('age'), cells: ['young', 'old'] }],
@@ -104,39 +102,19 @@ test("S3: a Vault's own attribute is a column of reports to that Vault", () => {
 });
 
 test.each([
-  ['string', true, 10, true],
-  ['date', true, 10, true],
-  ['string', true, 9, false],
-  ['integer', true, 10, false],
-  ['string', false, 10, false],
-] as const)(
-  'S1: a canonical %s, directly queryable: %s, is a column under version %i: %s',
-  (type, directlyQueryable, version, isColumn) => {
-    const name = 'purchase.note';
-    const note = { name, domain: DOMAIN, type, state: 'active' as const, directlyQueryable, description: '' };
-    const withNote = { ...catalogue, canonicalAttributes: [...catalogue.canonicalAttributes, note] };
-    const spec = aTask()
-      .sql(planOf([scan(name)]))
-      .spec();
-    const resolution = resolveTerms(spec, withNote, aPolicy(), 0, undefined, version);
-    expect(resolution.ok && resolution.value.reads).toEqual(isColumn && [{ table: DOMAIN, column: name }]);
-  },
-);
-
-test('X4: reports and their attributes enter the log from the fourth version on', () => {
-  const world = aWorld(3);
-  const attribute = {
-    ...catalogue.queryAttributes.find(({ name }) => name === 'basket')!,
-    name: 'trip',
-    state: 'proposed' as const,
-  };
-  const faults = () =>
-    [aTask().sql(spendByAge).signed(world.genesis), aCatalogueChange(world, [{ kind: 'addQuery', attribute }])].map(
-      (command) => world.faultOf(command),
-    );
-  expect(faults()).toEqual(['ProtocolVersionOld', 'ProtocolVersionOld']);
-  moveToVersion(world, 4);
-  expect(faults()).toEqual([undefined, undefined]);
+  ['string', true, true],
+  ['date', true, true],
+  ['integer', true, false],
+  ['string', false, false],
+] as const)('S1: a canonical %s, directly queryable: %s, is a column: %s', (type, directlyQueryable, isColumn) => {
+  const name = 'purchase.note';
+  const note = { name, domain: DOMAIN, type, state: 'active' as const, directlyQueryable, description: '' };
+  const withNote = { ...catalogue, canonicalAttributes: [...catalogue.canonicalAttributes, note] };
+  const spec = aTask()
+    .sql(planOf([scan(name)]))
+    .spec();
+  const resolution = resolveTerms(spec, withNote, aPolicy(), 0);
+  expect(resolution.ok && resolution.value.reads).toEqual(isColumn && [{ table: DOMAIN, column: name }]);
 });
 
 describe('spec.query over the attributes of SQL', () => {

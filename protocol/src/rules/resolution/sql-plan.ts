@@ -24,8 +24,6 @@ import { columnOf, directColumnOf, tablesOf } from '../../sql/tables.ts';
 import { withJoin } from '../joins/join-plan.ts';
 import { all, invalid, resolved, type Derived, type Resolved } from './outcome.ts';
 import { ALL, derive, resolutionOf, resolveWhere, type Resolution, type Semantics } from './semantics.ts';
-import { versionHas } from '../../core/protocol-version.ts';
-import { checkFunctionVersions } from '../../sql/check/version.ts';
 
 /** A result's ConfigMap holds the task's record in hex, and a proof for each suppressed number. */
 const MAX_RESULT_BYTES = 850 * 1024;
@@ -50,26 +48,17 @@ const checkProofSize = (terms: object, plan: object, numbers: number): void => {
 export const checkResultSize = (terms: Pick<TaskTerms, 'sql' | 'sqlPlan'>, sql: ResolvedSql | ResolvedJoin): void =>
   checkProofSize(terms, sql, outputSize(sql));
 
-export interface Checking extends Semantics {
-  /** The version of the protocol whose checks apply. */
-  readonly version: number;
-}
-
-const checkedReport = (plan: SqlPlan, tables: readonly Columns[], { keyOf, version }: Checking): ResolvedSql => {
-  checkPlan(plan, tables, version);
+const checkedReport = (plan: SqlPlan, tables: readonly Columns[], { keyOf }: Semantics): ResolvedSql => {
+  checkPlan(plan, tables);
   return withSources(plan, tables, keyOf);
 };
 
-const checkedJoin = (
-  plan: JoinPlan,
-  tables: readonly Columns[],
-  { catalogue, keyOf, version }: Checking,
-): ResolvedJoin => {
+const checkedJoin = (plan: JoinPlan, tables: readonly Columns[], { catalogue, keyOf }: Semantics): ResolvedJoin => {
   const lacking = plan.sides.find(
     ({ domain }) => !identifiersOf(catalogue, domain).some(({ column }) => column === plan.identifier),
   );
   if (lacking) throw new PlanError('UnknownColumn', `${lacking.domain} has no identifier ${plan.identifier}`);
-  return resolveJoin(plan, tables, keyOf, version);
+  return resolveJoin(plan, tables, keyOf);
 };
 
 interface ScannedTable {
@@ -82,7 +71,7 @@ interface ScannedTable {
  * Looks up the named columns of one table. A column is the table's own, or is reached by a link to
  * another table. Throws PlanError.
  */
-const resolveTable = (domain: string, names: readonly string[], semantics: Checking): Resolved<ScannedTable> => {
+const resolveTable = (domain: string, names: readonly string[], semantics: Semantics): Resolved<ScannedTable> => {
   // Without conditions, this checks only that the table exists and has people.
   const domainCheck = resolveWhere(semantics, { domain, where: [] });
   if (!domainCheck.ok) return domainCheck;
@@ -100,12 +89,8 @@ const resolveTable = (domain: string, names: readonly string[], semantics: Check
   const readByLinks = all(linkReads.map(({ table, column }) => derive(semantics, table, column)));
   if (!readByLinks.ok) return readByLinks;
 
-  const hasDirect = versionHas(semantics.version, 'directColumns');
   const directColumns = direct.value
-    .map(({ attribute, canonical, crosses }) => {
-      if (attribute) return columnOf(attribute, crosses);
-      return hasDirect ? directColumnOf(canonical) : undefined;
-    })
+    .map(({ attribute, canonical, crosses }) => (attribute ? columnOf(attribute, crosses) : directColumnOf(canonical)))
     .filter((column) => column !== undefined);
   return resolved({
     table: { name: domain, columns: [...directColumns, ...linked] },
@@ -116,7 +101,7 @@ const resolveTable = (domain: string, names: readonly string[], semantics: Check
 /** Looks up the columns that the parts scan. Each part lies in one Vault. Throws PlanError. */
 const resolveScans = (
   parts: readonly Scanning[],
-  semantics: Checking,
+  semantics: Semantics,
 ): Resolved<{ readonly used: readonly Derived[]; readonly tables: readonly Columns[] }> => {
   const used: Derived[] = [];
   const tables: Columns[] = [];
@@ -135,9 +120,8 @@ const resolveScans = (
   return resolved({ used, tables });
 };
 
-const resolveReport = (terms: TaskTerms, text: string, semantics: Checking, policy: Policy): Resolved<Resolution> => {
+const resolveReport = (terms: TaskTerms, text: string, semantics: Semantics, policy: Policy): Resolved<Resolution> => {
   const plan = decodeReportPlan(text);
-  checkFunctionVersions(plan, semantics.version);
   const parts = isJoin(plan) ? plan.sides : [plan];
   const scans = resolveScans(parts, semantics);
   if (!scans.ok) return scans;
@@ -168,8 +152,12 @@ const rejectingPlanErrors = (resolve: () => Resolved<Resolution>): Resolved<Reso
 };
 
 /** Resolves a report. `text` is `spec.sqlPlan`. */
-export const resolveSql = (terms: TaskTerms, text: string, semantics: Checking, policy: Policy): Resolved<Resolution> =>
-  rejectingPlanErrors(() => resolveReport(terms, text, semantics, policy));
+export const resolveSql = (
+  terms: TaskTerms,
+  text: string,
+  semantics: Semantics,
+  policy: Policy,
+): Resolved<Resolution> => rejectingPlanErrors(() => resolveReport(terms, text, semantics, policy));
 
 /**
  * Builds the plan that runs `compute` over the rows of `spec.sqlPlan`. The program's features are
@@ -177,14 +165,13 @@ export const resolveSql = (terms: TaskTerms, text: string, semantics: Checking, 
  */
 export const resolveRows = (
   terms: TaskTerms,
-  semantics: Checking,
+  semantics: Semantics,
   policy: Policy,
   compute: PlanCompute,
   cost: Pick<Plan, 'epsilon' | 'microRho' | 'audience'>,
 ): Resolved<Resolution> =>
   rejectingPlanErrors(() => {
     const plan = decodeSignedPlan(terms.sqlPlan ?? '');
-    checkFunctionVersions(plan, semantics.version);
     if (!givesRows(plan)) throw malformed('it is a report, and this task takes a row for each person');
     const given = plan.rows.columns.length;
     const taken = compute.program.kind === 'module' ? 0 : featuresOf(compute.program).length;
@@ -192,7 +179,7 @@ export const resolveRows = (
     const scans = resolveScans([plan], semantics);
     if (!scans.ok) return scans;
     const { used, tables } = scans.value;
-    checkRowsPlan(plan, tables, semantics.version);
+    checkRowsPlan(plan, tables);
     const sql = withSources(plan, tables, semantics.keyOf);
     // The rounds of a training differ in length, and all of them must fit.
     checkProofSize(terms, { sql, compute }, compute.output.kind === 'vector' ? MAX_SQL_OUTPUT_VALUES : 1);

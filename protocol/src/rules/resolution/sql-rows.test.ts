@@ -7,12 +7,11 @@ import { offerCompute } from '../../testing/compute.ts';
 import { aCatalogue, aGenesis } from '../../testing/genesis.ts';
 import { call, column, date, DOMAIN, integer, planOf, scan, sqlCatalogue } from '../../testing/sql/sql.ts';
 import { aTask, type TaskBuilder } from '../../testing/task.ts';
-import { moveToVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
 import { isCovered, partsOf, questionOf } from '../permissions/requests.ts';
 
 const catalogue = { ...sqlCatalogue(7), domains: aCatalogue().domains };
-const aWorld = (protocolVersion = 5): World => World.ready(aGenesis({ catalogue, protocolVersion }));
+const aWorld = (): World => World.ready(aGenesis({ catalogue }));
 const rowsOf = (columns: Expression[], keys: string[] = []): RowsPlan => ({
   domain: DOMAIN,
   relations: [
@@ -56,14 +55,6 @@ test.each<[string, TaskBuilder, RegExp]>([
   const { state, rejection, charge } = world.task(world.submit(task));
   expect([state, charge]).toEqual(['rejected', 0n]);
   expect(explain(rejection!)).toMatch(reason);
-});
-
-test('X4: an audience in SQL enters the log from the fifth version on', () => {
-  const world = aWorld(4);
-  const fault = () => world.faultOf(aTask().audience(spenders).signed(world.genesis));
-  expect(fault()).toBe('ProtocolVersionOld');
-  moveToVersion(world, 5);
-  expect(fault()).toBeUndefined();
 });
 
 test('C5: an approval covers the same rows for the same use, and no others do together', () => {

@@ -17,7 +17,7 @@ import { featureResolverOf, resolveModule, resolveRecords } from './compute-prog
 import { fitTraining } from './fit-plan.ts';
 import { invalid, resolved, type Resolved } from './outcome.ts';
 import type { Resolution, Semantics } from './semantics.ts';
-import { resolveRows, type Checking } from './sql-plan.ts';
+import { resolveRows } from './sql-plan.ts';
 
 const tooManyRounds = (rounds: number): Resolved<Resolution> =>
   invalid(`privacy.epsilon is too small to be shared among ${rounds} rounds`);
@@ -57,7 +57,7 @@ const resolveTrainSection = (
 const resolveFitSection = (
   terms: TaskTerms,
   fit: FitSpec,
-  semantics: Checking,
+  semantics: Semantics,
   policy: Policy,
 ): Resolved<Resolution> => {
   const training = fitTraining(fit);
@@ -75,7 +75,7 @@ const resolveFitSection = (
  */
 export const resolveTrain = (
   terms: TaskTerms,
-  semantics: Checking,
+  semantics: Semantics,
   policy: Policy,
   round?: TrainingRound,
 ): Resolved<Resolution> => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { explain } from '../../core/rejection.ts';
-import { aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
+import { aGenesis, vaultNames } from '../../testing/genesis.ts';
 import { actorKey } from '../../testing/keys.ts';
 import { anOffer, registerCommand } from '../../testing/statements.ts';
 import { aTask, type TaskBuilder } from '../../testing/task.ts';
@@ -44,10 +44,6 @@ describe('C1: which Vaults are asked', () => {
 
 const inactive = aGenesis({
   actors: aGenesis().actors.map((a) => (a.name === 'cedar' ? { ...a, state: 'active' } : a)),
-});
-const shares = aGenesis({
-  protocolVersion: 4,
-  policy: { ...aPolicy(), privacy: { ...aPolicy().privacy, actorShareBasisPoints: 5000 } },
 });
 
 describe('T6: each reason why too few Vaults can serve', () => {
@@ -96,23 +92,6 @@ describe('B1, B4: the odometer', () => {
       left: 0n,
     });
     expect(resolved(world, aTask().usage('analytics').maxFee('6')).state).toBe('resolving');
-  });
-
-  test("B4, X4: under version 4 an actor's share comes back with the next epoch, and the odometer does not", () => {
-    const world = worldWith(all, shares);
-    for (let i = 0; i < 2; i++) world.runTo(world.submit(aTask().maxFee('6')), 'completed');
-    expect(resolved(world, aTask().maxFee('6')).rejection).toMatchObject({
-      code: 'BudgetExhausted',
-      limit: 250_000n,
-      left: 0n,
-    });
-    world.advance(3_600_000);
-    world.observe();
-    expect(world.state.must('meta').epoch).toBe(1);
-    for (let i = 0; i < 2; i++) world.runTo(world.submit(aTask().maxFee('6')), 'completed');
-    expect(resolved(world, aTask().maxFee('6')).rejection?.code).toBe('BudgetExhausted');
-    const odometer = world.state.must('odometer', `${alder}/marketing/retail.purchase`);
-    expect(odometer).toMatchObject({ reserved: 0n, spent: 500_000n, epoch: 1 });
   });
 
   test('B2: a task that ends before execution gives its reservation back', () => {
@@ -187,11 +166,5 @@ describe('C1: the submitter chooses Vaults', () => {
     expect(spent).toEqual([125_000n, undefined, 125_000n]);
     // The base, two Vaults, their size bands, and epsilon.
     expect(task.charge).toBe(100_000_000n + 100_000_000n + 75_000_000n + 200_000_000n);
-  });
-
-  test('X4: a group at version 3 takes neither a choice nor labels', () => {
-    const world = worldWith({ [alder]: {} }, aGenesis({ protocolVersion: 3 }));
-    expect(world.faultOf(aTask().choosing('largest 1').signed(world.genesis))).toBe('ProtocolVersionOld');
-    expect(world.faultOf(registerCommand(world, anOffer(birch, labelled[birch])))).toBe('OfferInvalid');
   });
 });

@@ -15,7 +15,7 @@ import { widthRejection } from './width.ts';
 test.each([
   [61, 'sev-snp'],
   [21, 'tdx'],
-] as const)('A5: a task over %i Vaults on %s completes, which version 3 rejects', (count, kind) => {
+] as const)('A5: a task over %i Vaults on %s completes', (count, kind) => {
   const world = aWorldOfEnterprises(count, { kind });
   const uid = world.submit(aWideTask());
   releaseAll(world, uid);
@@ -45,9 +45,8 @@ test('H5: each enterprise of a wide task that misses its review loses its own sh
 test('A5: a task takes a thousand Vaults and no more', () => {
   const world = World.ready();
   const vaults = (length: number) => Array.from({ length }, () => world.state.must('vault', 'alder/shoppers'));
-  const ctx = { genesis: world.genesis, genesisDigest: world.genesisDigest, state: world.state, time: 0, height: 0n };
-  expect(widthRejection(vaults(1000), ctx)).toBeUndefined();
-  expect(widthRejection(vaults(1001), ctx)).toMatchObject({
+  expect(widthRejection(vaults(1000))).toBeUndefined();
+  expect(widthRejection(vaults(1001))).toMatchObject({
     problem: expect.stringContaining('1001 Vaults') as unknown,
   });
 });

@@ -4,22 +4,13 @@ import type { Rejection } from '../../core/rejection.ts';
 import type { VaultRecord } from '../../log/state.ts';
 import { MAX_MEMBERS } from '../../task/masked-sums/masking.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
-import type { RuleContext } from '../common/context.ts';
-import type { ReadableState } from '../common/draft.ts';
-import { has } from '../common/versions.ts';
-import { evidenceSizeRejection } from '../legacy/evidence-size.ts';
 
 /** Up to so many Vaults, one leaf is faster than several, and one command holds all evidence. */
 export const MAX_NARROW = 8;
 
-export const isWide = (state: ReadableState, vaults: readonly VaultRecord[]): boolean =>
-  has(state, 'wideTasks') && vaults.length > MAX_NARROW;
+export const isWide = (vaults: readonly VaultRecord[]): boolean => vaults.length > MAX_NARROW;
 
-export const widthRejection = (
-  vaults: readonly VaultRecord[],
-  { state, genesis }: RuleContext,
-): Rejection | undefined => {
-  if (!has(state, 'wideTasks')) return evidenceSizeRejection(state, vaults, genesis);
+export const widthRejection = (vaults: readonly VaultRecord[]): Rejection | undefined => {
   const problem = `it would ask ${vaults.length} Vaults, and a task takes ${MAX_MEMBERS}; choose some in spec.coordination.vaults`;
   return vaults.length <= MAX_MEMBERS ? undefined : { code: 'SpecInvalid', problem };
 };

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { explain } from '../../core/rejection.ts';
 import type { Expression } from '../../sql/plan-expressions.ts';
 import type { Relation } from '../../sql/plan.ts';
 import { aCatalogue, aGenesis } from '../../testing/genesis.ts';
@@ -18,12 +17,8 @@ test.each<[string, Relation]>([
     'a lookup by number',
     computing({ op: 'lookup', value: column('spend'), keys: 'integer', from: ['1'], to: ['2'], type: 'integer' }),
   ],
-])('X4: version 5 answers %s, and version 4 rejects it as its release does', (_, relation) => {
+])('S6: the masters answer %s', (_, relation) => {
   const plan = planOf([scan('spend'), relation], [], [sum({ fn: 'sum', value: column('value') })]);
-  const ended = (protocolVersion: number) => {
-    const world = World.ready(aGenesis({ catalogue, protocolVersion }));
-    return world.runTo(world.submit(aTask().sql(plan).with({ maxFee: '100' })), 'completed');
-  };
-  expect(ended(5).state).toBe('completed');
-  expect(explain(ended(4).rejection!)).toContain('it is not a plan in canonical JSON');
+  const world = World.ready(aGenesis({ catalogue }));
+  expect(world.runTo(world.submit(aTask().sql(plan).with({ maxFee: '100' })), 'completed').state).toBe('completed');
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Command } from '../../log/commands.ts';
 import { aGenesis, aPolicy } from '../../testing/genesis.ts';
-import { aProposal, aVote, closeEpoch, enact } from '../../testing/governance/proposals.ts';
+import { closeEpoch, enact } from '../../testing/governance/proposals.ts';
 import { aTrainTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
@@ -95,13 +95,6 @@ describe('T9: an item is forgotten', () => {
     const { world, item } = withCompletedTask();
     retain(world);
     expect(() => world.block(aTask().signed(world.genesis), forgetting(item))).toThrow('first command');
-  });
-
-  test('not under version 3, which has no such parameter either', () => {
-    const world = World.ready(aGenesis({ protocolVersion: 3 }));
-    expect(world.faultOf(forgetting('task/0123'))).toBe('ProtocolVersionOld');
-    const vote = world.try(aVote(world, aProposal({ kind: 'policy', set: { 'epoch.retention': '3d' } }), 0));
-    expect(vote).toMatchObject({ fault: { message: expect.stringContaining('comes with version 4') } });
   });
 
   test('after seven days, or the time that a vote sets', () => {

@@ -10,7 +10,6 @@ import { MAX_ARCHIVE_BATCH_ITEMS, type CommandOf } from '../../log/commands.ts';
 import type { ForgottenRecord } from '../../log/state.ts';
 import { fault, type Rule } from '../common/context.ts';
 import { Draft, type ReadableState } from '../common/draft.ts';
-import { featureInactiveFault, has } from '../common/versions.ts';
 import { entriesOfItem, isForgettable, type RetentionContext } from './finished.ts';
 
 type Forget = CommandOf<'records.forget'>;
@@ -67,12 +66,11 @@ const dropItems = (draft: Draft, items: Iterable<string>, ctx: Omit<RetentionCon
  * any.
  */
 export const nextArchiveBatch = (candidates: Iterable<string>, ctx: RetentionContext): Forget | undefined => {
-  const items = has(ctx.state, 'forgetting') ? dropItems(new Draft(ctx.state), candidates, ctx) : [];
+  const items = dropItems(new Draft(ctx.state), candidates, ctx);
   return items.length > 0 ? { type: 'records.forget', items } : undefined;
 };
 
 export const forget: Rule<'records.forget'> = (draft, { items }, ctx) => {
-  if (!has(draft, 'forgetting')) return featureInactiveFault('records.forget', 'forgetting');
   const dropped = dropItems(draft, items, ctx);
   const firstKept = items.find((item, i) => item !== dropped[i]);
   return firstKept === undefined ? undefined : fault('NotDue', `${firstKept} can't be forgotten with this fold`);

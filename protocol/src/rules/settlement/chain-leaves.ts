@@ -11,14 +11,12 @@
  * covers, and `earmarked` is the amount owed to Vaults. The roots numbered from `rolledOver.from`
  * to just below `rolledOver.to` have nothing left to claim.
  */
-import { MAX_TRANSFERS } from '../../economy/settlement.ts';
 import type { EconomyReading } from '../../log/commands.ts';
 import { decodeDividendRoot } from '../../economy/dividends.ts';
 import { leafKinds, type LeafKind } from '../../core/leaf-kinds.ts';
 import type { EconomyRecord, SettlementRecord } from '../../log/state.ts';
 import { fault, type Fault } from '../common/context.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
-import { has } from '../common/versions.ts';
 
 const NOTHING: EconomyRecord = {
   minted: 0n,
@@ -130,7 +128,3 @@ export const readEconomy = (
     ...(rolledOver && { rolledOver }),
   });
 };
-
-/** Bounds one transaction (P1, ADR 0108). Before version 5, only the contract's bounds apply. */
-export const mostTransfers = (state: ReadableState): number =>
-  has(state, 'batchesFitAptos') ? MAX_TRANSFERS : Infinity;

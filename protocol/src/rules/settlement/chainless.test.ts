@@ -20,7 +20,6 @@ import { chainlessFault } from './chainless.ts';
 const genesis = aChainlessGenesis();
 
 test.each<[string, Genesis]>([
-  ['must be at least 7', { ...genesis, protocolVersion: 6 }],
   ['only a pilot', withoutChain(aGenesis())],
   ['leave out every allocation', { ...genesis, actors: aGenesis().actors }],
 ])('A4: a genesis without a chain is refused: %s', (problem, unfit) => {

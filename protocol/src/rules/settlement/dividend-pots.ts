@@ -16,7 +16,6 @@ import { distribute } from '../../economy/settlement.ts';
 import type { PotRecord } from '../../log/state.ts';
 import { fault, policyOf, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
-import { has } from '../common/versions.ts';
 import { decideLeaf, economyIn } from './chain-leaves.ts';
 
 type Publish = CommandOf<'vault.dividends'>;
@@ -202,7 +201,7 @@ export const publishDividends: Rule<'vault.dividends'> = (draft, { statement, si
   if (!pot) return fault('NotDue', `${vault} has no pot of epoch ${epoch}`);
   const total = payableTotal(pot, statement);
   if (typeof total !== 'bigint') return total;
-  if (has(draft, 'rootsFollowBatches') && awaitsBatch(draft, pot))
+  if (awaitsBatch(draft, pot))
     return fault('NotDue', `the dividends of ${vault} for epoch ${epoch} wait for a batch to land`);
 
   const number = decideRootLeaf(draft, statement, total, ctx);
@@ -211,8 +210,8 @@ export const publishDividends: Rule<'vault.dividends'> = (draft, { statement, si
     draft.put('pot', name, { ...draft.must('pot', name), root, number });
   }
   // `rolledOver` is the range of roots, by number, that have nothing left to claim. It starts as an
-  // empty range at the first root that is published with the feature `rollOvers`.
-  if (has(draft, 'rollOvers') && !economyIn(draft).rolledOver)
+  // empty range at the first root that is published without one.
+  if (!economyIn(draft).rolledOver)
     draft.put('economy', '', { ...economyIn(draft), rolledOver: { from: number, to: number } });
   return undefined;
 };

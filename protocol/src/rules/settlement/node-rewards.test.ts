@@ -179,8 +179,8 @@ describe("K7: the enterprises' 60 %, where no master has its stake", () => {
     verifiedEpoch: 0,
     parts: workers.map((n) => ({ ...resolved.parts[0]!, enterprise: address(n), state: 'released' as const })),
   });
-  const anEpoch = (tasks: readonly number[][], protocolVersion = 7) => {
-    const { draft, ctx } = draftOf(world, { protocolVersion });
+  const anEpoch = (tasks: readonly number[][]) => {
+    const { draft, ctx } = draftOf(world);
     draft.put('economy', '', { ...economyIn(draft), minted: 1_000n });
     for (const n of tasks.flat()) draft.put('bond', `enterprise/${address(n)}`, { bonded: 5n });
     for (const workers of tasks) recordWork(draft, taskOf(workers), 0, ctx);
@@ -216,11 +216,8 @@ describe("K7: the enterprises' 60 %, where no master has its stake", () => {
     expect(close()).toEqual(leaves);
   });
 
-  test.each([
-    [4, [256, 1]],
-    [5, [200, 57]],
-  ])('take under version %i leaves of %j transfers', (version, lengths) => {
-    const { close } = anEpoch([Array.from({ length: 257 }, (_, n) => n)], version);
-    expect(close().map(({ length }) => length)).toEqual(lengths);
+  test('take leaves of at most 200 transfers', () => {
+    const { close } = anEpoch([Array.from({ length: 257 }, (_, n) => n)]);
+    expect(close().map(({ length }) => length)).toEqual([200, 57]);
   });
 });

@@ -7,11 +7,11 @@
 import { U64_MAX } from '../../core/amounts.ts';
 import { economyOf } from '../../economy/parameters.ts';
 import { encodeNodeRewards } from '../../economy/inflation.ts';
-import { BATCH_LIMITS, distribute, mergeTransfers } from '../../economy/settlement.ts';
+import { BATCH_LIMITS, MAX_TRANSFERS, distribute, mergeTransfers } from '../../economy/settlement.ts';
 import type { Transfer } from '../../economy/settlement-layout.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import { policyInForce, type RuleContext } from '../common/context.ts';
-import { bondedBy, decideLeaf, economyIn, mostTransfers } from './chain-leaves.ts';
+import { bondedBy, decideLeaf, economyIn } from './chain-leaves.ts';
 import type { Draft } from '../common/draft.ts';
 import { contributorsOf } from './fee-split.ts';
 
@@ -78,7 +78,7 @@ export const rewardNodes = (draft: Draft, epoch: number, ctx: RuleContext): void
     ...distributeIfAny(toMasters, masters),
     ...distributeIfAny(available - toMasters, work),
   ]);
-  const size = Math.min(BATCH_LIMITS.credits, mostTransfers(draft));
+  const size = Math.min(BATCH_LIMITS.credits, MAX_TRANSFERS);
   for (let from = 0; from < transfers.length; from += size) {
     const part = transfers.slice(from, from + size);
     decideLeaf(draft, 'node-rewards', epoch, (number) => encodeNodeRewards({ number, transfers: part }));

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { signStatement } from '../../core/statements.ts';
 import { decodeDividendRoot, dividendKey } from '../../economy/dividends.ts';
 import { DEFAULT_ECONOMY } from '../../economy/parameters.ts';
-import { Genesis } from '../../governance/genesis.ts';
 import { aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import { digestOf, vaultKey } from '../../testing/keys.ts';
 import { removeCommand } from '../../testing/statements.ts';
@@ -20,7 +19,7 @@ const policyOf = (epochs: number | undefined, producer = 0n) => {
   const dividends = { ...DEFAULT_ECONOMY.dividends, ...(epochs && { payoutMs: epochs * LENGTH }) };
   return { ...aPolicy(), economy: { ...DEFAULT_ECONOMY, dividends, stakes: { ...DEFAULT_ECONOMY.stakes, producer } } };
 };
-const aWorld = (policy = policyOf(3), protocolVersion = 8): World => World.ready(aGenesis({ policy, protocolVersion }));
+const aWorld = (policy = policyOf(3)): World => World.ready(aGenesis({ policy }));
 /** Closes an epoch for each amount, which both Vaults have in their pots. */
 const earn = (world: World, ...amounts: readonly number[]): void => {
   for (const amount of amounts.map(BigInt)) {
@@ -59,13 +58,12 @@ test.each([
 
 /** Each step is an epoch with one task, whose batch the chain takes at once, or `late`. */
 test.each([
-  { version: 9, period: undefined, steps: ['late'], roots: [0, 1] },
-  { version: 9, period: undefined, steps: ['landed', 'late'], roots: [1, 1] },
-  { version: 9, period: 2, steps: ['landed', 'late'], roots: [0, 1] },
-  { version: 9, period: 2, steps: ['landed', 'landed', 'late'], roots: [1, 0] },
-  { version: 8, period: undefined, steps: ['late'], roots: [1, 0] },
-])('version $version, period $period, $steps: $roots roots before and after all batches land', (row) => {
-  const world = aWorld(policyOf(row.period), row.version);
+  { period: undefined, steps: ['late'], roots: [0, 1] },
+  { period: undefined, steps: ['landed', 'late'], roots: [1, 1] },
+  { period: 2, steps: ['landed', 'late'], roots: [0, 1] },
+  { period: 2, steps: ['landed', 'landed', 'late'], roots: [1, 0] },
+])('period $period, $steps: $roots roots before and after all batches land', (row) => {
+  const world = aWorld(policyOf(row.period));
   for (const step of row.steps) {
     world.observe();
     const uid = world.submit(aTask().expiring(new Date(world.time + LENGTH).toISOString()));
@@ -97,19 +95,12 @@ test('a stake that a vote brings does not reach back into the open period', () =
   expect([1n, 2n].map((n) => decodeDividendRoot(world.state.map.get(dividendKey(n))!).least)).toEqual([5n, 0n]);
 });
 
-test('X4: a genesis of version 7 has no payout period', () => {
-  expect(
-    [7, 8].map((protocolVersion) => Genesis.safeParse({ ...aGenesis(), policy: policyOf(3), protocolVersion }).success),
-  ).toEqual([false, true]);
-});
-
 test.each([
-  [8, [2n, 3n], [], { from: 1n, to: 3n }],
-  [8, [4n], ['BatchMismatch'], { from: 1n, to: 1n }],
-  [8, [3n, 2n], ['ReadingBehind'], { from: 1n, to: 3n }],
-  [7, [2n], ['BatchMismatch'], undefined],
-])('under version %i, readings of two roots rolled over up to %s', (version, readings, faults, rolledOver) => {
-  const world = aWorld(policyOf(undefined), version);
+  [[2n, 3n], [], { from: 1n, to: 3n }],
+  [[4n], ['BatchMismatch'], { from: 1n, to: 1n }],
+  [[3n, 2n], ['ReadingBehind'], { from: 1n, to: 3n }],
+])('readings of two roots rolled over up to %s', (readings, faults, rolledOver) => {
+  const world = aWorld(policyOf(undefined));
   earn(world, 1, 2);
   publishAll(world);
   const landed = { ...economyIn(world.state).landed, dividends: 2n };

@@ -61,11 +61,10 @@ describe('P1: when a task enters a batch', () => {
   });
 
   test.each([
-    [9, '100', [1n, 2n]],
-    [9, '94', [1n, 1n]],
-    [8, '100', [1n, 1n]],
-  ])('P3: in version %i, while one of two submitters withdraws %s of 100', (protocolVersion, amount, batches) => {
-    const world = World.ready(aGenesis({ protocolVersion }));
+    ['100', [1n, 2n]],
+    ['94', [1n, 1n]],
+  ])('P3: while one of two submitters withdraws %s of 100', (amount, batches) => {
+    const world = World.ready();
     const actors = submitters.map((name) => world.address(name)).toSorted();
     world.block(...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { revision: 1, actors }))));
     const uids = submitters.map((name) => world.submit(aTask().by(name).maxFee('6')));

@@ -7,6 +7,7 @@ import {
   BATCH_LIMITS,
   buildBatch,
   buildInstallments,
+  MAX_TRANSFERS,
   tasksThatFit,
   type SettledTask,
 } from '../../economy/settlement.ts';
@@ -26,11 +27,10 @@ import { fault, policyOf, type Fault, type RuleContext } from '../common/context
 import { applyCredits, creditsOfBatch, paidOf } from './credits.ts';
 import { fillPots, shareOfVault } from './dividend-pots.ts';
 import type { Draft } from '../common/draft.ts';
-import { mostTransfers, pendingLeafState } from './chain-leaves.ts';
+import { pendingLeafState } from './chain-leaves.ts';
 import { contributorsOf, feeSplitOf, hasForfeited } from './fee-split.ts';
 import { openNextBatch, nextPendingBatch, takeReady, waitingTasks } from './settlement-queue.ts';
 import { takeForfeits } from '../challenges/bonds.ts';
-import { has } from '../common/versions.ts';
 
 /** A failed task has no aggregate, so its evidence is that of the Vaults' releases (rule K10). */
 const evidenceOf = (task: TaskRecord): string =>
@@ -117,7 +117,6 @@ interface DecidedBatches {
  * shares no batch with another (P3). Returns the first tasks that may go together.
  */
 const withDebtorsApart = (draft: Draft, tasks: readonly TaskRecord[]): readonly TaskRecord[] => {
-  if (!has(draft, 'debtorsSettleApart')) return tasks;
   const debtors = tasks.map(({ spec: { submitter } }) => {
     const escrow = draft.get('escrow', submitter);
     return escrow && escrow.balance - escrow.withdrawing < escrow.locked ? submitter : undefined;
@@ -133,17 +132,16 @@ const withDebtorsApart = (draft: Draft, tasks: readonly TaskRecord[]): readonly 
 const takeTasks = (draft: Draft, number: bigint, epoch: number, maxTasks: number, ctx: RuleContext): DecidedBatches => {
   const waiting = waitingTasks(draft, epoch, Math.min(maxTasks, BATCH_LIMITS.tasks));
   const candidates = entriesOf(draft, withDebtorsApart(draft, waiting), ctx);
-  const maxTransfers = mostTransfers(draft);
   const count = tasksThatFit(
     candidates.map(({ settled }) => settled),
-    maxTransfers,
+    MAX_TRANSFERS,
   );
-  const isTooWide = count === 0 && has(draft, 'settlementInInstallments');
+  const isTooWide = count === 0;
   const entries = candidates.slice(0, isTooWide ? 1 : count);
   const place = { number, epoch: BigInt(epoch) };
   const tasks = entries.map(({ settled }) => settled);
   const batches = isTooWide
-    ? buildInstallments({ ...place, task: tasks[0]!, mostTransfers: maxTransfers })
+    ? buildInstallments({ ...place, task: tasks[0]!, mostTransfers: MAX_TRANSFERS })
     : [buildBatch({ ...place, tasks })];
   takeReady(draft, epoch, entries.length);
   assignToBatch(draft, batches.at(-1)!.number, entries);

@@ -4,12 +4,10 @@
  */
 import type { VaultPart } from '../../task/task-record.ts';
 import type { Draft } from '../common/draft.ts';
-import { has } from '../common/versions.ts';
 
 export const lastMissedIndex = (vault: string): string => `missed/${vault}`;
 
 export const linkMissed = (draft: Draft, uid: string, part: VaultPart): VaultPart => {
-  if (!has(draft, 'missedTasks')) return part;
   const missedBefore = draft.get('index', lastMissedIndex(part.vault))?.[0];
   draft.put('index', lastMissedIndex(part.vault), [uid]);
   return missedBefore === undefined ? part : { ...part, missedBefore };

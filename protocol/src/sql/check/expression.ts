@@ -6,7 +6,6 @@
  * allows. A trace says how a value follows from an attribute, as `day + 7` does, so that a
  * comparison of the value can be turned into cuts of the attribute (`lineage.ts`).
  */
-import { versionHas } from '../../core/protocol-version.ts';
 import { checkTextCall } from './text.ts';
 import { constantNumber } from '../constants.ts';
 import type { Cut } from '../granularity.ts';
@@ -54,13 +53,6 @@ interface PlanSize {
   /** The checker's work so far (`countSteps`). */
   steps: number;
   readonly hasTimestamps: boolean;
-  /**
-   * Whether a comparison of two of a person's dates passes bounds between them (ADR 0111). For
-   * example, if `a < b`, then a lower bound on `a` also bounds `b`.
-   */
-  readonly followsGaps: boolean;
-  /** A product may compare values of any type, and not only keys (ADR 0110). */
-  readonly pairsValues: boolean;
 }
 
 export interface Scope {
@@ -68,12 +60,10 @@ export interface Scope {
   readonly size: PlanSize;
 }
 
-export const emptySize = (tables: readonly Pick<Table, 'columns'>[], version: number): PlanSize => ({
+export const emptySize = (tables: readonly Pick<Table, 'columns'>[]): PlanSize => ({
   nodes: 0,
   steps: 0,
   hasTimestamps: tables.some(({ columns }) => columns.some(({ type }) => type === 'timestamp')),
-  followsGaps: versionHas(version, 'dayGaps'),
-  pairsValues: versionHas(version, 'productsOnValues'),
 });
 
 /** Cuts and traces can multiply with each operator, so the work of following them has a limit. */
@@ -87,7 +77,6 @@ const MAX_TYPES_IN_MESSAGE = 8;
 export const countSteps = ({ size }: Pick<Scope, 'size'>, { cuts, traces, reads }: Checked, path: PlanPath): void => {
   size.steps += traces.length + reads.size / READS_PER_STEP;
   for (const { kind, origin } of cuts) {
-    if (kind === 'gap' && !size.followsGaps) continue;
     const listedValues = kind === 'texts' ? (origin.column.values?.length ?? 0) : 0;
     size.steps += 1 + listedValues / LISTED_VALUES_PER_STEP;
   }

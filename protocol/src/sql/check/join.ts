@@ -10,7 +10,6 @@
  */
 import { checkComparison, columnIn, countSteps, derived, union, type Checked, type Scope } from './expression.ts';
 import {
-  areKeysOfOneThing,
   copiedCuts,
   cutsWhere,
   MAX_JOINED_COLUMNS,
@@ -45,7 +44,7 @@ const isSameAttribute = (a: Checked, b: Checked): boolean =>
   a.isAttribute && b.isAttribute && [...a.shows].some((column) => b.shows.has(column));
 
 /** Checks that the two columns can be compared, and returns their equality as a condition. */
-export const checkKeyPair = ({ leftKey, rightKey }: KeyPair, { size }: Scope, path: PlanPath): Checked => {
+export const checkKeyPair = ({ leftKey, rightKey }: KeyPair, path: PlanPath): Checked => {
   if (leftKey.type !== 'key' && rightKey.type !== 'key') {
     if (!commonType([leftKey.type, rightKey.type]))
       throw malformed(`${leftKey.type} can't be joined with ${rightKey.type}`, path);
@@ -53,8 +52,8 @@ export const checkKeyPair = ({ leftKey, rightKey }: KeyPair, { size }: Scope, pa
     return checkComparison('eq', leftKey, rightKey, path);
   }
   // A table may link to itself, as in visit.id = visit.previous.
-  const mayMeet = leftKey.type === rightKey.type && (size.pairsValues || areKeysOfOneThing(leftKey, rightKey));
-  if (!mayMeet) throw new PlanError('KeyMisused', 'a key can only be joined with the same key', path);
+  if (leftKey.type !== rightKey.type)
+    throw new PlanError('KeyMisused', 'a key can only be joined with the same key', path);
   return derived('boolean', [leftKey, rightKey]);
 };
 
@@ -90,7 +89,7 @@ export const checkJoin = (
   const pairs = keyPairsOf(on, left, right, path);
   checkAtMostOneMatch(pairs, right, path);
   checkWidth(left, right, path);
-  const equalities = pairs.map((pair, i) => checkKeyPair(pair, left, [...path, 'on', i]));
+  const equalities = pairs.map((pair, i) => checkKeyPair(pair, [...path, 'on', i]));
 
   // The right side has other rows, so its cuts and traces (granularity.ts) get their own origins.
   const copy = originCopier({});

@@ -428,9 +428,8 @@ describe('products on values', () => {
   test.each([
     ['equal numbers', paired({ spend: 'n' }, 1)],
     ['a row number in place of a limit', paired({ basket: 'b', place: 'one' })],
-  ])('X4: version 6 brings %s', (_, plan) => {
+  ])('a product may join on %s', (_, plan) => {
     expect(refusalOf(plan)).toBeUndefined();
-    expect(() => checkPlan(plan, table, 5)).toThrow(/this key comes out of another join/);
   });
 
   test.each([

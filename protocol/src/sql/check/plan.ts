@@ -7,7 +7,6 @@
  * granularity (granularity.ts). A value's traces say how it depends on such attributes. In a plan,
  * a "length" is the L2 norm of a person's contribution, or the bound on that norm.
  */
-import { NEWEST_PROTOCOL } from '../../core/protocol-version.ts';
 import {
   checkCondition,
   checkConstant,
@@ -158,7 +157,7 @@ const checkTogether = (
   for (const condition of conditions) countSteps(input, condition, path);
   const cuts = cutsWhere(conditions);
   checkCuts(cuts);
-  if (input.size.followsGaps) checkGaps(cuts);
+  checkGaps(cuts);
   checkSources(union(conditions.map(({ reads }) => reads)), valuesPath);
 };
 
@@ -196,13 +195,13 @@ export const checkSize = (plan: Pick<SqlPlan, 'statements'>): void => {
  * Throws a PlanError for the first rule that the plan breaks. The plan must fit the schema
  * `SqlPlan`.
  */
-export const checkPlan = (plan: SqlPlan, tables: KnownTables, version = NEWEST_PROTOCOL): void => {
+export const checkPlan = (plan: SqlPlan, tables: KnownTables): void => {
   // Only a product can drop rows at a limit, so only then may a statement count who lost rows.
   const mayClip = plan.relations.some(({ op }) => op === 'product');
   const readers = mayClip ? [...plan.statements, ...clippedCounts(plan)] : plan.statements;
   checkGraph(plan.relations, readers, []);
   checkSize(plan);
-  const relations = checkRelations(plan, tables, emptySize([tables].flat(), version), []);
+  const relations = checkRelations(plan, tables, emptySize([tables].flat()), []);
   for (const [index, statement] of plan.statements.entries()) {
     if ('clipped' in statement && !mayClip) throw malformed('only a join clips events', ['statements', index]);
     checkStatement(statement, relations[statement.input]!, ['statements', index]);
@@ -214,9 +213,9 @@ export const checkPlan = (plan: SqlPlan, tables: KnownTables, version = NEWEST_P
 /**
  * As `checkPlan`, for a plan of rows. A model combines the columns, so their cuts count together.
  */
-export const checkRowsPlan = (plan: RowsPlan, tables: KnownTables, version = NEWEST_PROTOCOL): void => {
+export const checkRowsPlan = (plan: RowsPlan, tables: KnownTables): void => {
   checkGraph(plan.relations, [plan.rows], []);
-  const relations = checkRelations(plan, tables, emptySize([tables].flat(), version), []);
+  const relations = checkRelations(plan, tables, emptySize([tables].flat()), []);
   const input = relations[plan.rows.input]!;
   if (input.uniqueBy?.length !== 0)
     throw malformed('a person could have several rows; group them by subject alone', ['rows']);

@@ -20,20 +20,6 @@ import {
 import type { Relation } from '../plan.ts';
 import { malformed, PlanError, type PlanPath } from '../problem.ts';
 
-const isTableKey = ({ type, isAttribute }: Checked): boolean => type === 'key' && isAttribute;
-
-/** A protocol version with `pairsValues` joins on any values. Others take only keys of tables. */
-const checkKeyTypes = (pairs: readonly KeyPair[], pairsValues: boolean, path: PlanPath): void => {
-  for (const { leftKey, rightKey } of pairs) {
-    if (pairsValues) {
-      if (leftKey.type !== rightKey.type) throw malformed('a product compares values of one type', path);
-    } else if (!isTableKey(leftKey) || !isTableKey(rightKey)) {
-      const problem = 'this key comes out of another join; join on the key of the table that has the single rows';
-      throw new PlanError('WorkDependsOnData', problem, path);
-    }
-  }
-};
-
 /**
  * Whether each row of the right side meets one row of the left side at most.
  *
@@ -43,7 +29,7 @@ const checkKeyTypes = (pairs: readonly KeyPair[], pairsValues: boolean, path: Pl
 const isOneToMany = (pairs: readonly KeyPair[], left: CheckedRelation): boolean => {
   const isJoinedOn = (key: Checked): boolean => pairs.some(({ leftKey }) => leftKey === key);
   if (left.uniqueBy?.every(isJoinedOn)) return true;
-  return left.size.pairsValues && left.numberedBy !== undefined && left.numberedBy.every(isJoinedOn);
+  return left.numberedBy !== undefined && left.numberedBy.every(isJoinedOn);
 };
 
 export const checkProduct = (
@@ -52,24 +38,23 @@ export const checkProduct = (
   right: CheckedRelation,
   path: PlanPath,
 ): CheckedRelation => {
-  const { pairsValues } = left.size;
   const pairs = keyPairsOf(on, left, right, path);
-  checkKeyTypes(pairs, pairsValues, path);
+  if (pairs.some(({ leftKey, rightKey }) => leftKey.type !== rightKey.type))
+    throw malformed('a product compares values of one type', path);
   if (limit === undefined && !isOneToMany(pairs, left))
     throw new PlanError('WorkDependsOnData', 'this product has no bound; give it a limit', path);
   checkWidth(left, right, path);
-  const equalities = pairs.map((pair, i) => checkKeyPair(pair, left, [...path, 'on', i]));
+  const equalities = pairs.map((pair, i) => checkKeyPair(pair, [...path, 'on', i]));
 
   // The right side's cuts get their own origins, because they apply to other rows. But if rows with
   // the same key may all be of one day (`isTied`), these cuts also count with the left side's.
   const copy = originCopier({});
   const isTied = pairs.some(({ leftKey, rightKey }) => tiesRows(leftKey) || tiesRows(rightKey));
   const rightCuts = copiedCuts(cutsWhere(right.conditions), copy, isTied);
-  const keyCuts = pairsValues ? cutsWhere(equalities) : [];
   const match: Checked = {
     ...derived('boolean', [...equalities, ...right.conditions]),
     perSubject: false,
-    cuts: new Set([...rightCuts, ...keyCuts]),
+    cuts: new Set([...rightCuts, ...cutsWhere(equalities)]),
   };
 
   // No row is left where a condition of the right side fails, so its attributes stay attributes.

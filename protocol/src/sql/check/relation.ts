@@ -55,18 +55,6 @@ const scannedOrigins = new WeakMap<TableColumn, Origin>();
 const scannedTables = new WeakMap<TableColumn, string>();
 
 /**
- * Whether the two keys are the same column, or columns of different tables. Two tables may name one
- * thing differently, as in visit.id = result.visit.
- */
-export const areKeysOfOneThing = (left: Checked, right: Checked): boolean => {
-  const [leftColumn] = left.reads;
-  const [rightColumn] = right.reads;
-  if (leftColumn === rightColumn) return true;
-  if (!leftColumn || !rightColumn) return false;
-  return scannedTables.get(leftColumn) !== scannedTables.get(rightColumn);
-};
-
-/**
  * Returns the traces of a scanned column. If the tables have timestamps, every date is traced too,
  * so that comparing a date with a timestamp is known to fix no day.
  */

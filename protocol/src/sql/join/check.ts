@@ -8,7 +8,6 @@
  * attribute. Cuts with the same origin must together keep the catalogue's granularity
  * (granularity.ts).
  */
-import { NEWEST_PROTOCOL, versionHas } from '../../core/protocol-version.ts';
 import {
   checkCondition,
   columnIn,
@@ -47,13 +46,12 @@ import { MAX_ROW_FIELDS } from './row.ts';
 const HAS_FRACTIONS =
   'across Vaults, a person has whole numbers only; divide after the aggregate, as in sum(spend) / 100.0, or compare products, as in sum(spend) > 500 * count(*)';
 
-const HAS_TIMES = 'across Vaults, a person has whole days only; cast the timestamp, as in seen::date';
 const notInJoins = (problem: string, path: PlanPath): PlanError => new PlanError('NotInJoins', problem, path);
 
 /** The checked relations of one side, in the plan's order. */
 type CheckedSide = readonly CheckedRelation[];
 
-const checkCarriedTypes = (columns: readonly Checked[], path: PlanPath, takesTimes: boolean): void => {
+const checkCarriedTypes = (columns: readonly Checked[], path: PlanPath): void => {
   const key = columns.find(({ type }) => type === 'key');
   if (key) {
     const { name } = [...key.reads][0]!;
@@ -61,26 +59,20 @@ const checkCarriedTypes = (columns: readonly Checked[], path: PlanPath, takesTim
     throw notInJoins(problem, path);
   }
   if (columns.some(({ type }) => type === 'decimal')) throw notInJoins(HAS_FRACTIONS, path);
-  if (!takesTimes && columns.some(({ type }) => type === 'timestamp')) throw notInJoins(HAS_TIMES, path);
 };
 
 const isKeyColumn = (value: Expression | undefined, { columns }: Scope): boolean =>
   value?.op === 'column' && columns.get(value.name)!.type === 'key';
 
 /** Checks that a side sends only types that the joiner takes, and that they fit into one row. */
-const checkPartialAggregates = (
-  { relations, carries }: SidePlan,
-  checked: CheckedSide,
-  path: PlanPath,
-  takesTimes: boolean,
-): void => {
+const checkPartialAggregates = ({ relations, carries }: SidePlan, checked: CheckedSide, path: PlanPath): void => {
   let fields = 0;
   for (const [i, { input, limit }] of carries.entries()) {
     const relation = relations[input]!;
     const at = [...path, 'relations', input];
     if (relation.op !== 'aggregate') throw malformed('a carry reads an aggregate', [...path, 'carries', i]);
     const { columns } = checked[input]!;
-    checkCarriedTypes([...columns.values()], at, takesTimes);
+    checkCarriedTypes([...columns.values()], at);
     for (const { fn, value } of relation.aggregates)
       if (fn === 'countDistinct' && !isKeyColumn(value, checked[relation.input]!))
         throw malformed('a carried distinct count is one of a key', at);
@@ -213,12 +205,10 @@ const checkJoinerRelations = (
 };
 
 /** Refuses the types and functions for which the joiner has no gates. */
-const checkJoinerExpressions = ({ relations, statements }: JoinPlan, takesTimes: boolean): void => {
+const checkJoinerExpressions = ({ relations, statements }: JoinPlan): void => {
   for (const [node, path] of nodesIn({ relations, statements })) {
     if (node.op === 'toDecimal' || isRealFunction(node.op) || ('type' in node && node.type === 'decimal'))
       throw notInJoins(HAS_FRACTIONS, path);
-    if (!takesTimes && (node.op === 'toTimestamp' || ('type' in node && node.type === 'timestamp')))
-      throw notInJoins(HAS_TIMES, path);
   }
   for (const [{ op }, path] of nodesIn({ relations, statements }))
     if (isTextFunction(op))
@@ -229,7 +219,7 @@ const checkJoinerExpressions = ({ relations, statements }: JoinPlan, takesTimes:
 };
 
 /** Makes the checks that need no catalogue. */
-const checkShape = (plan: JoinPlan, takesTimes: boolean): void => {
+const checkShape = (plan: JoinPlan): void => {
   const { sides, relations, statements } = plan;
   const tables = sides.flatMap(tablesIn);
   if (new Set(tables).size < tables.length) throw malformed('two sides have one domain', ['sides']);
@@ -238,14 +228,12 @@ const checkShape = (plan: JoinPlan, takesTimes: boolean): void => {
     if (statement.kind === 'sums' && statement.clipped) readers.push(statement.clipped);
   checkGraph(relations, readers, []);
   for (const [index, side] of sides.entries()) checkGraph(side.relations, side.carries, ['sides', index]);
-  checkJoinerExpressions(plan, takesTimes);
+  checkJoinerExpressions(plan);
   checkSize(plan);
 };
 
-const checkStatements = ({ statements }: JoinPlan, relations: readonly CheckedRelation[], version: number): void => {
+const checkStatements = ({ statements }: JoinPlan, relations: readonly CheckedRelation[]): void => {
   for (const [index, statement] of statements.entries()) {
-    if ('losses' in statement && !versionHas(version, 'joinedLosses'))
-      throw malformed('a join measures no losses', ['statements', index]);
     checkStatement(statement, relations[statement.input]!, ['statements', index]);
     if (statement.kind === 'sums' && statement.clipped)
       checkCuts(cutsWhere(relations[statement.clipped.input]!.conditions));
@@ -274,17 +262,15 @@ export const resolveJoin = (
   plan: JoinPlan,
   tables: readonly Columns[],
   hashKeyOf: (attribute: string) => string,
-  version = NEWEST_PROTOCOL,
 ): ResolvedJoin => {
-  const takesTimes = versionHas(version, 'joinedTimestamps');
-  checkShape(plan, takesTimes);
-  const size = emptySize(tables.flat(), version);
+  checkShape(plan);
+  const size = emptySize(tables.flat());
   const checkedSides = plan.sides.map((side, index) => {
     const checked = checkRelations(side, tables, size, ['sides', index]);
-    checkPartialAggregates(side, checked, ['sides', index], takesTimes);
+    checkPartialAggregates(side, checked, ['sides', index]);
     return checked;
   });
-  checkStatements(plan, checkJoinerRelations(plan, checkedSides, size), version);
+  checkStatements(plan, checkJoinerRelations(plan, checkedSides, size));
   checkCutsOfAnybody(plan, checkedSides);
 
   const sides = plan.sides.map((side, index) => ({

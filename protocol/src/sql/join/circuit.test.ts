@@ -14,9 +14,8 @@ import {
   type Group,
 } from '../../testing/sql/sql-join.ts';
 import { call, column, constant, date, DOMAIN, scan, sum } from '../../testing/sql/sql.ts';
-import { checkFunctionVersions } from '../check/version.ts';
 import { MAX_DAY, MIN_DAY } from '../constants.ts';
-import { decodeReportPlan, decodeSqlPlan, encodeSqlPlan, NO_PLAN } from '../encoding.ts';
+import { decodeReportPlan, decodeSqlPlan, encodeSqlPlan } from '../encoding.ts';
 import { noisedVectors } from '../mechanism.ts';
 import type { Expression } from '../plan-expressions.ts';
 import { PlanError } from '../problem.ts';
@@ -175,11 +174,6 @@ describe('the checker', () => {
     for (let input = 6; input < 14; input++) plan.relations.push({ op: 'union', left: input, right: input, columns });
     plan.statements[0]!.input = 14;
     expect(() => circuitOf(resolvedJoin(plan), membersOf(plan, 2))).toThrow(/the joiner would need more/);
-  });
-
-  test('X4: version 9 refuses a union as a master of that release does', () => {
-    expect(() => checkFunctionVersions(united('2017-03-08', '2017-03-01'), 9)).toThrow(NO_PLAN);
-    expect(() => checkFunctionVersions(united('2017-03-08', '2017-03-01'), 10)).not.toThrow();
   });
 
   test('refuses fractions, and a key that would leave its Vault', () => {

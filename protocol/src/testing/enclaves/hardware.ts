@@ -23,7 +23,7 @@ export const onHardware = (
   chips: readonly string[],
   changes: Partial<Policy['enclave']> = {},
 ): Genesis => {
-  const genesis = aGenesis({ protocolVersion: 3, enclave: { kind: 'hardware', roots } });
+  const genesis = aGenesis({ enclave: { kind: 'hardware', roots } });
   const enclave = {
     measurements: [MEASUREMENT, TDX_MEASUREMENT],
     minimumTcb: 0n,

@@ -11,15 +11,12 @@ interface State {
   readonly map: MerkleMap;
 }
 
+export type Terms = [spec: TaskSpec, catalogue: Catalogue, policy: Policy, epoch: number, own: OwnAttributesOf];
+
 export interface Release10 extends RuleSet<State> {
   readonly State: new (map: MerkleMap) => State;
   readonly resolveTerms: (
-    spec: TaskSpec,
-    catalogue: Catalogue,
-    policy: Policy,
-    epoch: number,
-    own: OwnAttributesOf,
-    version: number,
+    ...terms: [...Terms, version: number]
   ) => { readonly ok: true; readonly value: { readonly plan: Plan } } | { readonly ok: false };
 }
 
