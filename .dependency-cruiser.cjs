@@ -78,7 +78,7 @@ const usersOfOlderPredictors = [
 ];
 /** These files meet the logs, stores or results of older releases, and hand them to a folder `legacy`. */
 const usersOfLegacy = [
-  'cli/src/commands/group/admit.ts',
+  'cli/src/genesis/catalogue-file.ts',
   'cli/src/masters/status-table.ts',
   'cli/src/vault/exec.ts',
   'enclave-sidecar/src/aggregator/aggregator.ts',

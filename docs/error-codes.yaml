@@ -322,9 +322,9 @@ topics:
         fix: Ask the masters to [activate a later version](operate/upgrading.md#protocol-versions).
       WaitingForProtocol:
         cause: |-
-          The spec uses a field of a version that the group has not [activated](operate/upgrading.md#protocol-versions).
-          The task runs and is charged after that vote, unless you delete it.
-        fix: Ask the masters to activate it, or delete the Task.
+          The group runs a protocol version below 10, under which no Task starts.
+          The task runs and is charged once the group has stepped up, unless you delete it.
+        fix: Ask the masters to [step up](operate/upgrading.md#protocol-versions), or delete the Task.
       SpecInvalid:
         cause: The spec has a fault that the CRD's schema can't see. The message says which.
         fix: Correct it, and submit again.
@@ -556,8 +556,8 @@ topics:
         cause: The Vault does not allow the Task's module.
         fix: Ask the owner to add it to `spec.programs`.
       ProtocolVersionOld:
-        cause: The Task or command needs a later protocol version than the group runs.
-        fix: Ask the masters to [activate it](operate/upgrading.md#protocol-versions).
+        cause: The command needs a later protocol version than the group runs.
+        fix: Ask the masters to [step up](operate/upgrading.md#protocol-versions).
       FeaturesUnknown:
         cause: The Vault lacks the [kept features](guides/compute.md#kept-features) that the Task reads.
         fix: Compute them again.

@@ -1,7 +1,7 @@
 /**
- * G1, G2, G5, X4: a group of version 2 votes its way to new images, version 3 and other fees. The
+ * G1, G2, G5, X4: a group of version 10 votes its way to new images, version 11 and other fees. The
  * plugin, an API server, three masters, and Vaults whose enclaves the genesis does not allow.
- * Under version 4 it then forgets the tasks that it ran before (T9).
+ * It then forgets the tasks that it ran before (T9).
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -75,7 +75,7 @@ const run = async (name: string): Promise<VerifyInput> => {
 beforeAll(async () => {
   const made = await aFolder();
   folder = made.folder;
-  group = await InProcessGroup.start('governance', undefined, 2);
+  group = await InProcessGroup.start('governance', undefined, 10);
   stops.push(made.remove, () => group.stop());
   const masters = await Promise.all([0, 1, 2].map((i) => group.startMaster(i)));
   kubeconfig = group.plane.user('roastery', ['system:masters']);
@@ -142,7 +142,7 @@ test('G7: a manifest with a change that is none gets its reason', async () => {
   );
 });
 
-test('X4, G2: from the next epoch on the new image serves, still under version 2', async () => {
+test('X4, G2: from the next epoch on the new image serves, still under version 10', async () => {
   await accept('close-0', '--close-epoch');
   const words = await untilSaid('Version 2 of the policy', 'group', 'policy');
   expect(words).toMatch(
@@ -152,8 +152,8 @@ test('X4, G2: from the next epoch on the new image serves, still under version 2
   expect([proof.task.status?.policyVersion, failedChecks(verifyTask(proof))]).toEqual([2, []]);
 });
 
-test('G1: under version 3 fees and thresholds change, and resolve, Vaults and verify follow', async () => {
-  await accept('third', '--protocol', '3');
+test('G1: under version 11 fees and thresholds change, and resolve, Vaults and verify follow', async () => {
+  await accept('third', '--protocol', '11');
   await accept('close-1', '--close-epoch');
   await untilSaid('it holds since epoch 2', 'group', 'proposals', 'third');
   await accept(

@@ -89,22 +89,10 @@ const OLDER = written(
   `table: sale
 columns: { coupon: [SPRING], paid: timestamp, month: date, product: text, invoice_no: key, name: text, shop: [north] }`,
 );
-const genesisAt = (protocolVersion: number, catalogue = demo): string =>
-  written('versioned.bin', encodeGenesis(aGenesis({ catalogue, protocolVersion })));
-const proposed = (file: string, version: number) =>
-  symphony(['group', 'propose', 'p', '--reason', 'Why', '--dry-run', '-f', file, '--genesis', genesisAt(version)]);
+const genesisAt = (protocolVersion: number): string =>
+  written('versioned.bin', encodeGenesis(aGenesis({ catalogue: demo, protocolVersion })));
 
-test("a proposal leaves out the settings that its group's version lacks, and says so", async () => {
-  const { out, err } = await proposed(NEWER, 7);
-  expect(out).toContain('kind: setTable');
-  expect(await proposed(OLDER, 7)).toMatchObject({ out, err: '' });
-  expect(err).toMatch(/left out of sale\.coupon, .*sale\.name, so/);
-  expect(await proposed(NEWER, 8)).toMatchObject({ out: expect.stringContaining('timeZone: Asia/Tokyo'), err: '' });
-});
-
-test('after such a vote, the same file still fits the table and tells its digest', async () => {
-  const voted = readCatalogue(readFileSync(OLDER, 'utf8'), OLDER, 'CatalogueInvalid');
-  expect((await symphony(['tables', '--catalogue', NEWER, '--genesis', genesisAt(7, voted)])).out).toContain('sale');
+test('a file that was voted below version 8 tells the digest that it got then', async () => {
   const shown = (file: string) => symphony(['group', 'genesis', 'show', genesisAt(7), '--catalogue', file]);
   expect((await shown(NEWER)).err).toContain(`the semantic version is ${(await shown(OLDER)).out.trim()}.`);
 });

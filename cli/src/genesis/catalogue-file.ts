@@ -32,7 +32,7 @@ import { rulesInForce, tryFindGenesis, type RulesInForce } from '@scs/client/clu
 import { isTableFile, parseTableFile, withTableFile, type TableAdapter } from '@scs/client/tables';
 import type { Invocation, Options } from '../shell/command.ts';
 import { describeFaults, entriesOf, wellFormed } from './catalogue-entries.ts';
-import { adapterForGroup, olderTables } from './older-tables.ts';
+import { olderTables } from './legacy/older-tables.ts';
 import { catalogueWarnings } from './warnings.ts';
 
 const ChangeFile = z.strictObject({ kind: z.literal('catalogue'), changes: z.array(CatalogueChange).min(1) });
@@ -59,10 +59,8 @@ const parseFullCatalogue = (yaml: ParsedYaml, file: string, code: ErrorCode): Ca
   return catalogue;
 };
 /** Throws a ScsError with `code` that lists all faults of the file. */
-export const readCatalogue = (text: string, file: string, code: ErrorCode, adapt?: TableAdapter): Catalogue =>
-  isTableFile(text)
-    ? withTableFile(text, file, code, undefined, adapt)
-    : parseFullCatalogue(parseYaml(text, file, code), file, code);
+export const readCatalogue = (text: string, file: string, code: ErrorCode): Catalogue =>
+  isTableFile(text) ? withTableFile(text, file, code) : parseFullCatalogue(parseYaml(text, file, code), file, code);
 
 /**
  * The rules require a new attribute to start as proposed. An attribute that is written with a later
@@ -136,9 +134,7 @@ export const catalogueOption = async (
   if (isTableFile(text)) {
     const isWhole = parseTableFile(text).changes.some(({ table }) => table.name === ROOT_DOMAIN);
     const changesGroup = !isWhole && (await tryFindGenesis(invocation)) !== undefined;
-    return changesGroup
-      ? withTableFile(text, file, code, await base(), await adapterForGroup(invocation, text))
-      : withTableFile(text, file, code);
+    return changesGroup ? withTableFile(text, file, code, await base()) : withTableFile(text, file, code);
   }
   const yaml = parseYaml(text, file, code);
   if (!isCatalogueChange(yaml.value)) return parseFullCatalogue(yaml, file, code);
@@ -196,21 +192,11 @@ const afterVotesOfUnknownVersion = async (
   return asWritten.value;
 };
 
-/**
- * Applies the files of `--catalogue` to the genesis' catalogue, as votes would. No cluster is
- * asked, so the caller sets `isOlder` if the group's protocol version lacks the files' settings.
- * Throws ScsError.
- */
-export const votedCatalogue = async (
-  { texts, err }: Invocation<'catalogue'>,
-  genesis: Genesis,
-  isOlder = false,
-): Promise<Catalogue> => {
+/** Applies the files of `--catalogue` to the genesis' catalogue, as votes would. Throws ScsError. */
+export const votedCatalogue = async ({ texts, err }: Invocation<'catalogue'>, genesis: Genesis): Promise<Catalogue> => {
   const files = texts('catalogue');
   if (versionHas(genesis.protocolVersion, 'declaredTypes')) return afterVotes(genesis, files);
-  const adapt = await olderTables();
-  if (isOlder) return afterVotes(genesis, files, adapt);
-  return afterVotesOfUnknownVersion(genesis, files, adapt, err);
+  return afterVotesOfUnknownVersion(genesis, files, await olderTables(), err);
 };
 
 /**

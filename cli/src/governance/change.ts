@@ -13,7 +13,6 @@ import {
   readChanges,
   type ParsedCatalogueChanges,
 } from '../genesis/catalogue-file.ts';
-import { adapterForGroup } from '../genesis/older-tables.ts';
 import { optionsHelp, type Invocation, type InvocationOf, type Options } from '../shell/command.ts';
 import { readManifestFile } from '../shell/manifest-file.ts';
 import { ALLOW_OPTION, parseAllowOption, parseRetireOption } from '../source/allowed.ts';
@@ -144,8 +143,7 @@ const catalogueChange = async (
 
 const fromFile = async (invocation: Invocation<'file', 'close-epoch'>): Promise<ProposedChange> => {
   const { file, yaml: text } = await readManifestFile(invocation);
-  if (isTableFile(text))
-    return catalogueChange(invocation, file, parseTableFile(text, await adapterForGroup(invocation, text)));
+  if (isTableFile(text)) return catalogueChange(invocation, file, parseTableFile(text));
   const yaml = parseYaml(text, file, 'ProposalInvalid');
   const content = yaml.value;
   if (isCatalogueChange(content)) return catalogueChange(invocation, file, readChanges(yaml));

@@ -106,11 +106,3 @@ test('two lying masters certify another plan under the same envelope, and no res
   const joiner = await group.aggregator();
   expect([await outcome(joiner, joiner), results(group)]).toEqual(['refused', []]);
 });
-
-if (LONG_RUN)
-  test('X4: under version 4 a join runs unbound, with the messages of release 4', async () => {
-    await using group = await startJoin(plan, { protocolVersion: 4 });
-    await answered(group);
-    const exchanged = new Set(group.masters.put.filter((name) => /(key|digest)$/.test(name)));
-    expect([...exchanged]).toEqual([expect.stringMatching(`^slice/${alder}/.*/key$`)]);
-  });

@@ -26,15 +26,13 @@ export const putBlob = ({ session, set }: Joining, part: JoinPart, blob: Uint8Ar
 };
 
 /**
- * Sends `ownValue` to all members if this enclave is among the first `senders` of them, and returns
- * those senders' values in order. A sender seals its value for each member in turn. Two members
- * share one key, so the sender's index serves as the nonce.
+ * Sends `ownValue` to all members, and returns all members' values in order. A sender seals its value for each member
+ * in turn. Two members share one key, so the sender's index serves as the nonce.
  */
 export const exchange = (
   joining: Joining,
   topic: keyof typeof PURPOSES,
   ownValue: Uint8Array,
-  senders = joining.set.members.length,
 ): Promise<Uint8Array[]> => {
   const { session, set } = joining;
   const { masters, task, keys, signal } = session;
@@ -51,8 +49,6 @@ export const exchange = (
       const ownCopy = copies.subarray(ownIndex * SEALED_VALUE_BYTES, (ownIndex + 1) * SEALED_VALUE_BYTES);
       return openPart(pairKeys[sender]!, sender, ownCopy);
     });
-  const values = set.members
-    .slice(0, senders)
-    .map(({ vault }, sender) => (sender === ownIndex ? send() : receive(vault, sender)));
+  const values = set.members.map(({ vault }, sender) => (sender === ownIndex ? send() : receive(vault, sender)));
   return Promise.all(values);
 };

@@ -118,11 +118,8 @@ const JoinHead = z.strictObject({
   sizeClass: z.int().min(1).max(SUBJECT_ID_LIMIT),
   /** The key that decrypts the parts of the rows. */
   key: hex32,
-  /**
-   * A hash of the only inputs to which the noise in `output` may be added. Protocol version 4 has
-   * no binding (J6).
-   */
-  binding: hex32.exactOptional(),
+  /** A hash of the only inputs to which the noise in `output` may be added (J6). */
+  binding: hex32,
   /** The URL of each part, unless the masters hold the parts. */
   urls: z.array(z.url({ protocol: /^https?$/ })).max(MAX_BUCKET_PARTS),
 });

@@ -115,7 +115,7 @@ const join = async (joining: Joining): Promise<JoinOutcome | undefined> => {
     record,
     sides.map(({ hash }) => hash.digest()),
   );
-  if (heads.some((head) => (head.binding ?? binding) !== binding)) {
+  if (heads.some((head) => head.binding !== binding)) {
     session.log.warn({ code: 'JoinChanged' }, 'a Vault has bound its noise to other inputs; nothing is joined');
     return undefined;
   }

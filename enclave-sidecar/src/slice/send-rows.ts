@@ -28,7 +28,7 @@ import { VaultFault } from './sealed-input.ts';
 import { VaultLink, type SliceSession } from './vault-link.ts';
 import { bindingOf, hashedInto, sideHash } from '../join/binding.ts';
 import { putObject } from '../join/bucket.ts';
-import { exchange, keyWith, putBlob } from '../join/exchange.ts';
+import { exchange, putBlob } from '../join/exchange.ts';
 import { encodeHead, isAttested, persist, sizeOf, type Joining, type JoinHead } from '../join/join-set.ts';
 import { pseudonymousRanges } from '../join/pseudonyms.ts';
 import { partCount, sealedParts } from '../join/sealed-parts.ts';
@@ -39,7 +39,7 @@ import type { SubjectRows } from '../join/subject-rows.ts';
 const HEAD_PART = 0;
 
 type Sending = Joining<SliceSession>;
-type JoinInput = Pick<SnapshotInput, 'envelope' | 'plan' | 'noiseSeed' | 'joinerMeasurements' | 'bindsJoin'>;
+type JoinInput = Pick<SnapshotInput, 'envelope' | 'plan' | 'noiseSeed' | 'joinerMeasurements'>;
 export interface ReleasedRows extends Pick<SlicePayload, 'output' | 'evidence'> {
   readonly rows: SubjectRows;
   readonly input: JoinInput;
@@ -59,18 +59,12 @@ const mustBeAccepted = ({ set: { joiner } }: Sending, measurements: readonly str
 };
 
 /**
- * Agrees with the other members on the key of the pseudonyms. If the Vault binds the join, the key
- * must stay the same in every set, or the rows' digests would change. Each Vault's seed gives one
- * share of that key, so no single Vault knows it. Protocol version 4 has no binding, and there the
- * first member makes a key for each set.
+ * Agrees with the other members on the key of the pseudonyms. The key must stay the same in every set, or the rows'
+ * digests would change. Each Vault's seed gives one share of that key, so no single Vault knows it.
  */
-const pseudonymKey = async (sending: Sending, { bindsJoin, noiseSeed }: JoinInput): Promise<Uint8Array> => {
-  if (bindsJoin) {
-    const shares = await exchange(sending, 'key', taggedHash('SCS::join::key-share', fromHex(noiseSeed)));
-    return taggedHash('SCS::join::key', ...shares);
-  }
-  const ownKey = keyWith(sending, sending.session.keys.sealKey, 'SCS::join::pseudonyms');
-  return (await exchange(sending, 'key', ownKey, 1))[0]!;
+const pseudonymKey = async (sending: Sending, { noiseSeed }: JoinInput): Promise<Uint8Array> => {
+  const shares = await exchange(sending, 'key', taggedHash('SCS::join::key-share', fromHex(noiseSeed)));
+  return taggedHash('SCS::join::key', ...shares);
 };
 
 /**
@@ -145,14 +139,10 @@ const send = async (sending: Sending, { rows, output, evidence, input }: Release
   if (passesThroughMasters(size)) await putAtMasters(sending, parts);
   else urls = await putIntoBucket(sending, parts, partCount(size));
 
-  const head: JoinHead = { output, evidence, sizeClass: size.sizeClass, key: hex(key), urls };
   // The parts may be stored before the binding, because only the head has their key.
-  if (input.bindsJoin) {
-    const binding = await bindAtVault(sending, hash.digest());
-    if (!binding) return;
-    head.binding = binding;
-  }
-  await putHead(sending, head);
+  const binding = await bindAtVault(sending, hash.digest());
+  if (!binding) return;
+  await putHead(sending, { output, evidence, sizeClass: size.sizeClass, key: hex(key), urls, binding });
   session.log.info({ parts: partCount(size), bucket: urls.length > 0 }, 'rows sealed to the joiner');
 };
 

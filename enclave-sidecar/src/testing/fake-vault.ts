@@ -14,7 +14,6 @@ import {
   signStatement,
   utf8,
   verifyStatement,
-  versionHas,
 } from '@scs/protocol/core';
 import {
   audienceCommitment,
@@ -150,8 +149,7 @@ export class FakeVault implements ListeningVault, Disposable {
       fileBytes: this.#eligible.bytes.length,
       vaultSealKey: this.#seal.publicKey,
       ...(this.joinerMeasurements && { joinerMeasurements: this.joinerMeasurements }),
-      ...(record.plan!.join &&
-        versionHas(this.masters.world.genesis.protocolVersion, 'boundJoins') && { bindsJoin: true }),
+      ...(record.plan!.join && { bindsJoin: true }),
       ...(this.stored && { released: this.stored.evidence }),
     };
   }

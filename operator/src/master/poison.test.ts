@@ -3,9 +3,7 @@ import { expect, test } from 'vitest';
 import { genesisDigest } from '@scs/protocol/governance';
 import { decodeCommand, encodeCommand, State } from '@scs/protocol/log';
 import { SUBMITTED_BY } from '@scs/protocol/resources';
-import { computing } from '@scs/protocol/testing/compute.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
-import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock, type FakeClock } from '@scs/runtime/testing/fake-clock.ts';
@@ -13,7 +11,7 @@ import { silent } from '@scs/runtime/testing/loggers.ts';
 import { rulesOf } from './rules.ts';
 import type { ChainReading } from './settlement/chain.ts';
 import { ChainReader } from './settlement/chain-reader.ts';
-import { parseTaskObject, whyUnjudged } from './task-objects.ts';
+import { parseTaskObject } from './task-objects.ts';
 
 const genesis = aGenesis();
 const rules = rulesOf(genesis, genesisDigest(genesis));
@@ -44,25 +42,6 @@ test('a Task that fits no command, such as one by a user with a very long name, 
   expect(parseTaskObject({ metadata: { uid, namespace, name }, spec: { ...spec, compute } }, state)).toMatch(
     /bytes, and may have 524288/,
   );
-});
-
-test.each([
-  ['compute', computing({ output: {} }).spec()],
-  ['train', aTrainTask().spec()],
-  ['module', { ...aTask().spec(), module: 'YWJj' }],
-  ['round', { ...aTask().spec(), round: { of: 'ab', number: 1 } }],
-])('X4: spec.%s stays out of the log while a master of an earlier release may have to read it', (field, spec) => {
-  const object = {
-    metadata: { uid: 'ab', namespace: 'roastery', name: 'early', annotations: { [SUBMITTED_BY]: 'roastery' } },
-    spec,
-  };
-  const seenIn = (protocolVersion: number) =>
-    parseTaskObject(object, World.ready({ ...genesis, protocolVersion }).state);
-  expect(seenIn(2)).toContain(`spec.${field} needs version 3`);
-  expect(seenIn(3)).toMatchObject({ spec });
-  const { state } = World.ready({ ...genesis, protocolVersion: 2 });
-  const reasons = [object, { ...object, spec: {} as typeof spec }].map((one) => whyUnjudged(one, state, 'why').reason);
-  expect(reasons).toEqual(['WaitingForProtocol', 'SpecInvalid']);
 });
 
 const readerOf = (told: ChainReading, state: () => State, clock: FakeClock, onReading: () => void): ChainReader => {

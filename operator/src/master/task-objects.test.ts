@@ -2,8 +2,9 @@ import { expect, test } from 'vitest';
 import { API_VERSION, type TaskState } from '@scs/protocol/resources';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { stepUp } from '@scs/protocol/testing/governance/version-change.ts';
 import { World } from '@scs/protocol/testing/world.ts';
-import { compactIfFinished, parseTaskObject, type TaskObject } from './task-objects.ts';
+import { compactIfFinished, parseTaskObject, whyUnjudged, type TaskObject } from './task-objects.ts';
 
 const identity = {
   name: 'coffee',
@@ -30,35 +31,20 @@ test.each([
   expect(compactIfFinished(object, isAdmitted)).toBe(object);
 });
 
-test('X4: under version 4, an audience in SQL is told which version it waits for', () => {
-  const spec = aTask()
-    .with({ audience: { expiresSeconds: 60 } })
-    .spec();
-  const metadata = { uid: 'early', namespace: 'roastery', name: 'early' };
-  const { state } = new World(aGenesis({ protocolVersion: 4 }));
-  expect(parseTaskObject({ apiVersion: API_VERSION, kind: 'Task', metadata, spec }, state)).toContain(
-    'spec.audience needs version 5',
-  );
-});
+test('X4: below version 10, a Task waits for the vote that its message names, and is then judged', () => {
+  const spec = aTask().spec();
+  const metadata = { uid: 'ab', namespace: 'roastery', name: 'early' };
+  const object = { apiVersion: API_VERSION, kind: 'Task', metadata, spec };
+  const world = new World(aGenesis({ protocolVersion: 9 }));
+  const problem = parseTaskObject(object, world.state);
+  expect.assert(typeof problem === 'string');
+  expect(whyUnjudged(object, world.state, problem)).toEqual({
+    reason: 'WaitingForProtocol',
+    message: expect.stringMatching(/version 9.*group propose step-up .*--protocol 11/),
+  });
+  expect(whyUnjudged({ ...object, spec: {} as typeof spec }, world.state, 'why').reason).toBe('SpecInvalid');
 
-test('X4: under version 5, a Cox model is told which version it waits for', () => {
-  const spec = aTask()
-    .with({ fit: { kind: 'cox' } })
-    .spec();
-  const metadata = { uid: 'early', namespace: 'roastery', name: 'early' };
-  const { state } = new World(aGenesis({ protocolVersion: 5 }));
-  expect(parseTaskObject({ apiVersion: API_VERSION, kind: 'Task', metadata, spec }, state)).toContain(
-    'cox needs version 6',
-  );
-});
-
-test('X4: under version 6, a weighted fit is told which version it waits for', () => {
-  const spec = aTask()
-    .with({ fit: { kind: 'linear', label: 'y', method: 'weighted' } })
-    .spec();
-  const metadata = { uid: 'early', namespace: 'roastery', name: 'early' };
-  const { state } = new World(aGenesis({ protocolVersion: 6 }));
-  expect(parseTaskObject({ apiVersion: API_VERSION, kind: 'Task', metadata, spec }, state)).toContain(
-    'spec.fit.method needs version 7',
-  );
+  stepUp(world);
+  expect(parseTaskObject(object, world.state)).toMatchObject({ spec });
+  expect(parseTaskObject(object, new World(aGenesis({ protocolVersion: 10 })).state)).toMatchObject({ spec });
 });

@@ -3,11 +3,10 @@
  * informers leave out forgotten Tasks, whose records have moved into the archive (T9).
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { encodeCanonical, INTRODUCED_IN, versionHas, type ProtocolFeature } from '@scs/protocol/core';
-import { needsPredictors, needsWeightedFits } from '@scs/protocol/plan';
+import { encodeCanonical, NEWEST_PROTOCOL, OLDEST_SERVED_PROTOCOL } from '@scs/protocol/core';
 import { Command, MAX_TASK_BYTES, type State } from '@scs/protocol/log';
 import { isUnsigned, SUBMITTED_BY, TaskSpec, type Task, type TaskStatus } from '@scs/protocol/resources';
-import { isTerminal, rowsSectionOf } from '@scs/protocol/rules';
+import { isTerminal } from '@scs/protocol/rules';
 import type { Clock, Logger } from '@scs/runtime';
 import type { z } from 'zod';
 import { objectUidOf } from '@scs/protocol/task';
@@ -31,43 +30,15 @@ export interface ObservedTask {
 
 /**
  * Whether the Task still waits for the signer, the submitter's controller that signs Tasks. Only
- * the signer may write its status, even if an older master has rejected it.
+ * the signer may write its status.
  */
 export const isLeftToSigner = ({ spec }: TaskObject): boolean => spec !== undefined && isUnsigned(spec);
 
-interface VersionedField {
-  readonly field: string;
-  readonly feature: ProtocolFeature;
-}
-
-/**
- * Lists the spec's fields that need a later version of the protocol than the first. An older master
- * cannot parse a block with one of them, even to reject the task (X4).
- */
-const versionedFieldsOf = (spec: TaskSpec): VersionedField[] => {
-  const fields: VersionedField[] = [];
-  const rowsSection = rowsSectionOf(spec);
-  if (rowsSection) fields.push({ field: rowsSection, feature: 'sqlRows' });
-  if (spec.fit?.kind === 'cox') fields.push({ field: 'fit.kind cox', feature: 'coxModels' });
-  if (spec.round?.repeat) fields.push({ field: 'round.repeat', feature: 'repeatedRounds' });
-  if (spec.fit && needsWeightedFits(spec.fit)) fields.push({ field: 'fit.method', feature: 'weightedFits' });
-  if (spec.fit && needsPredictors(spec.fit)) fields.push({ field: 'fit.kind predictor', feature: 'predictors' });
-  if (spec.fit?.revision) fields.push({ field: 'fit.revision', feature: 'revisedFits' });
-  for (const field of ['compute', 'train', 'module', 'round'] as const)
-    if (spec[field] !== undefined) fields.push({ field, feature: 'allTaskClasses' });
-  for (const field of ['sql', 'sqlPlan'] as const)
-    if (spec[field] !== undefined) fields.push({ field, feature: 'sqlReports' });
-  if (spec.coordination.vaults) fields.push({ field: 'coordination.vaults', feature: 'chosenVaults' });
-  return fields;
-};
-
-/** Names the field of a valid spec that the group's version of the protocol lacks, if any. */
-const versionProblem = (spec: TaskSpec, state: State): string | undefined => {
-  const lacking = versionedFieldsOf(spec).find(
-    ({ feature }) => !versionHas(state.must('meta').protocolVersion, feature),
-  );
-  if (!lacking) return undefined;
-  return `spec.${lacking.field} needs version ${INTRODUCED_IN[lacking.feature]} of the protocol, which this group has not begun`;
+/** Only the masters can still run the rules of an earlier version, so no Task may start under them (X4). */
+const versionProblem = (state: State): string | undefined => {
+  const { protocolVersion } = state.must('meta');
+  if (protocolVersion >= OLDEST_SERVED_PROTOCOL) return undefined;
+  return `The group runs protocol version ${protocolVersion}, under which no Task starts. Its operators step up with: kubectl symphony group propose step-up --reason Upgrade --protocol ${NEWEST_PROTOCOL}, and a second master's vote`;
 };
 
 /**
@@ -79,7 +50,7 @@ export const parseTaskObject = (object: TaskObject, state: State): ObservedTask 
   if (uid === undefined || namespace === undefined) return 'the object has no uid';
   const spec = TaskSpec.safeParse(object.spec);
   if (!spec.success) return describeIssues(spec.error);
-  const early = versionProblem(spec.data, state);
+  const early = versionProblem(state);
   if (early) return early;
   const seen: ObservedTask = { uid, namespace, name, spec: spec.data, user: annotations?.[SUBMITTED_BY] ?? '' };
   // A command that no block can hold would also block the commands behind it.
@@ -91,8 +62,8 @@ export const parseTaskObject = (object: TaskObject, state: State): ObservedTask 
 /** Explains a message of `parseTaskObject`. A valid spec that comes too early waits for a vote. */
 export const whyUnjudged = (object: TaskObject, state: State, problem: string): { reason: string; message: string } => {
   const { data: spec } = TaskSpec.safeParse(object.spec);
-  return spec && versionProblem(spec, state)
-    ? { reason: 'WaitingForProtocol', message: `${problem}. The task then runs, unless you delete it.` }
+  return spec && versionProblem(state)
+    ? { reason: 'WaitingForProtocol', message: `${problem}. The task runs once that applies, unless you delete it.` }
     : { reason: 'SpecInvalid', message: `The masters can not judge this spec: ${problem}` };
 };
 const describeIssues = ({ issues }: z.ZodError): string =>

@@ -19,7 +19,6 @@ export { Draft } from './common/draft.ts';
 export { addDue, SLOT_MS } from './common/due-index.ts';
 export { canTransition, isTerminal } from './common/lifecycle.ts';
 export { actorsIn, ADMITTED, enterprisesIn, payersIn } from './common/members.ts';
-export { has } from './common/versions.ts';
 export { plannedEnd } from './epoch-end.ts';
 export { isVaultAbsent } from './execution/absent-vaults.ts';
 export { aggregateFault, sliceFault, taskEvidenceDigest } from './execution/aggregation.ts';

@@ -77,7 +77,6 @@ export const forgettingScenarios = ({ group, store, tasks: [name, other], plugin
     afterAll(() => seaweed?.stop());
 
     test('the tasks leave the state and the caches, and their results still open and verify', async () => {
-      await enact('fourth', '--protocol', '4');
       await enact('forget', '--set', 'epoch.retention=10s');
       const cached = () => group().admin.list(scpKind('Task'), { namespace, fieldSelector: 'status.forgotten!=true' });
       await until('both are forgotten', async () => (await cached()).items.length === 0);

@@ -2,16 +2,13 @@
 import { rm } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
-import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
-import { World } from '@scs/protocol/testing/world.ts';
 import { hopFiles, ROW_FIELD, rowField, tablesOf, valueFile, withLinkedColumns, withSources } from '@scs/protocol/sql';
 import { recordsTable } from '@scs/vault/internal/store/database/schema.ts';
 import { encodeReadSet } from '@scs/vault/internal/store/snapshots/read-set.ts';
 import { currentBases, snapshotById, type DataSnapshot } from '@scs/vault/internal/store/snapshots/segment-rows.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
-import { linkFormOf, numberedLinks } from '@scs/vault/internal/tasks/link-form.ts';
-import { mastersOf } from '@scs/vault/testing/a-group.ts';
+import { numberedLinks } from '@scs/vault/internal/tasks/link-form.ts';
 import { segmentRows, snapshotRows } from '@scs/vault/testing/store-contents.ts';
 import { aStore } from '@scs/vault/testing/store-for-test.ts';
 import { bring, REPLACE, SHOP } from './shop-vault.ts';
@@ -111,18 +108,9 @@ test('A2: rows that move without a new version, and a lost file, lead to no wron
   expect((await asked(store, COUNTRY)).values).toBe(values);
 });
 
-test('columns are joined in for a large table, and for a slice that may be older', async () => {
+test('columns are joined in for a large table', async () => {
   const store = await aShop();
   expect(await numberedLinks(store, COUNTRY, { rows: 2, bytes: 55 })).toBeDefined();
   expect(await numberedLinks(store, COUNTRY, { rows: 1, bytes: 55 })).toBeUndefined();
   expect(await numberedLinks(store, COUNTRY, { rows: 2, bytes: 54 })).toBeUndefined();
-
-  const formUnder = (protocolVersion: number, policiesAgo: number) => {
-    const world = new World(aGenesis({ protocolVersion }));
-    const policyVersion = world.state.must('meta').policyVersion - policiesAgo;
-    return linkFormOf({ policyVersion }, PRICE, { store, masters: mastersOf(world) });
-  };
-  expect(await formUnder(7, 0)).toBeDefined();
-  expect(await formUnder(7, 1)).toBeUndefined();
-  expect(await formUnder(6, 0)).toBeUndefined();
 });

@@ -1,5 +1,5 @@
 /** Linked columns through the masters' rules, a real Vault, and a real sidecar and executor. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { VaultSpec } from '@scs/protocol/resources';
 import { unitsOf, type SqlPlan } from '@scs/protocol/sql';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
@@ -136,18 +136,6 @@ test('A2, C4: a Task keeps its prices, and later ones follow prices, orders, rev
   await store.erase('ann');
   await bring(store, 'orders', 'D,cem');
   expect(await summed(submit('third'))).toEqual([3, 2, 1, 7]);
-});
-
-test('a Task that may have a slice of release 6 gets its columns joined in', async () => {
-  const uid = submit('older');
-  const vault = contextOf();
-  vi.spyOn(vault.masters, 'getLeaf').mockImplementation((key) =>
-    mastersOf(key === 'meta/' ? new World(aGenesis({ protocolVersion: 6 })) : world).getLeaf(key),
-  );
-  await new TaskFollower({ ...vault, log: silent }).reconcile(world.task(uid));
-  const joinedIn = await summed(uid);
-  expect(linkedFiles).toBe(0);
-  expect(await summed(submit('newer'))).toEqual(joinedIn);
 });
 
 test("a line counts once for each of its product's tags, and a Vault stores none beyond the limit", async () => {

@@ -41,12 +41,3 @@ export const certifiedActor = async (masters: CertifiedLeafReader, address: stri
   const leaf = await masters.getLeaf(`actor/${address}`, READ_OPTIONS);
   return leaf && decodeRecord('actor', leaf.value);
 };
-/** Returns the versions in force. Throws MastersUnavailable. */
-export const certifiedVersions = async (
-  masters: CertifiedLeafReader,
-): Promise<{ readonly protocolVersion: number; readonly policyVersion: number } | undefined> => {
-  const leaf = await masters.getLeaf('meta/', READ_OPTIONS);
-  return leaf && decodeRecord('meta', leaf.value);
-};
-export const certifiedProtocolVersion = async (masters: CertifiedLeafReader): Promise<number | undefined> =>
-  (await certifiedVersions(masters))?.protocolVersion;

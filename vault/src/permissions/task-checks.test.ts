@@ -14,7 +14,7 @@ import { BRAND, EMAIL } from '@scs/protocol/testing/sql/sql-join.ts';
 import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
-import { manifestOf, mastersOf, OURS, ROASTERY } from '../testing/a-group.ts';
+import { manifestOf, OURS, ROASTERY } from '../testing/a-group.ts';
 import {
   authorizationRefusal,
   heldTaskRefusal,
@@ -25,7 +25,6 @@ import {
   readsOf,
   taskRefusal,
   vaultBudgetLimit,
-  versionRefusal,
 } from './task-checks.ts';
 
 const offered = (name: string) => ({
@@ -220,20 +219,6 @@ test.each([
   const domains = [BRAND, DOMAIN, 'bank.account'].map(offered);
   const context = under({ domains, matching: matchingOf({ identifiersIn }) }, joining);
   expect([readingOf(join.plan!, context).crossed, taskRefusal(join, context)?.code]).toEqual([crossed, code]);
-});
-
-test.each([
-  [3, 'ProtocolVersionOld'],
-  [4, undefined],
-])('X4: under version %i, a task that keeps features gets %s', async (protocolVersion, code) => {
-  const { plan } = withPlan({ compute: { output: { kind: 'features' } } });
-  const masters = mastersOf(World.ready(aGenesis({ protocolVersion })));
-  expect((await versionRefusal(plan!, masters))?.code).toBe(code);
-});
-
-test('X4: no features are kept while the masters show no version', async () => {
-  const { plan } = withPlan({ compute: { output: { kind: 'features' } } });
-  expect((await versionRefusal(plan!, { getLeaf: () => Promise.resolve(undefined) }))?.code).toBe('ProtocolVersionOld');
 });
 
 test.each([

@@ -6,12 +6,11 @@
  * `taskRefusal` lists the checks in order. Each returns a refusal, or undefined if the task passes.
  */
 import { identifiersOf, ownOfManifest, parseOwnName, type Catalogue } from '@scs/protocol/catalogue';
-import { addressOf, equalBytes, instantMs, INTRODUCED_IN, verifySignature, versionHas } from '@scs/protocol/core';
+import { addressOf, equalBytes, instantMs, verifySignature } from '@scs/protocol/core';
 import { chainIdOf, isPilot, type Genesis, type Policy } from '@scs/protocol/governance';
 import {
   domainsRead,
   encodePlan,
-  featuresToKeep,
   planOfVault,
   sharesNoise,
   tablesLinked,
@@ -37,7 +36,6 @@ import type { PolicyCache } from '@scs/proto';
 import { NOT_APPROVED, type Approvals } from './approvals.ts';
 import type { LiveManifest } from './live-manifest.ts';
 import { acceptedVersion, NOT_ACCEPTED, type Catalogues } from '../masters/catalogues.ts';
-import { certifiedProtocolVersion, type CertifiedLeafReader } from '../masters/certified.ts';
 import { refusal, type Refusal } from '../refusal.ts';
 import { ownersLimit, pilotRefusal } from './pilot.ts';
 
@@ -360,21 +358,6 @@ export const taskRefusal = (record: TaskRecord, context: TaskCheckContext): Refu
     joinRefusal(record, context) ??
     planRefusal(record, plan, context) ??
     submitterRefusal(record, plan, context)
-  );
-};
-
-/**
- * Refuses to keep features under an old protocol version. Under earlier versions, the masters
- * reject the evidence of kept features only after the Vaults have released their outputs, which
- * costs fee and budget. A refusal costs neither. Throws MastersUnavailable.
- */
-export const versionRefusal = async (plan: Plan, masters: CertifiedLeafReader): Promise<Refusal | undefined> => {
-  if (!featuresToKeep(plan)) return undefined;
-  const version = await certifiedProtocolVersion(masters);
-  if (version !== undefined && versionHas(version, 'keptFeatureEvidence')) return undefined;
-  return refusal(
-    'ProtocolVersionOld',
-    `keeping features needs version ${INTRODUCED_IN.keptFeatureEvidence} of the protocol: two masters activate it first`,
   );
 };
 

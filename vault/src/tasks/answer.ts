@@ -22,7 +22,6 @@ import {
   taskPolicy,
   taskRefusal,
   vaultBudgetLimit,
-  versionRefusal,
 } from '../permissions/task-checks.ts';
 import { MANIFEST_PENDING, refusal, type Refusal } from '../refusal.ts';
 import { joinTermsOf } from '../store/budget/reservations.ts';
@@ -34,7 +33,7 @@ import { missingRecordsRefusal } from './checks/records-check.ts';
 import { refuseChanged } from './checks/reservation-check.ts';
 import { signatureAgeRefusal } from './checks/signature-age.ts';
 import { timeProblem } from './checks/time-check.ts';
-import { linkFormOf } from './link-form.ts';
+import { numberedLinks } from './link-form.ts';
 import { rowsRefusal } from './ranges/join-rows.ts';
 import type { ReleaseContext } from './release.ts';
 import { unsuppliedFor } from './supply.ts';
@@ -101,7 +100,6 @@ const firstRefusal = async (record: TaskRecord, context: AnswerContext): Promise
     incidentRefusal(store, { task: record.uid, submitter: record.spec.submitter, nonce: nonceOf(record) }) ??
     (await refusalOrRequest(record, context)) ??
     (await context.sources?.refusal()) ??
-    (await versionRefusal(record.plan!, context.masters)) ??
     rowsRefusal(record, store.vault, taskPolicy(record, context)!, manifest.segments !== undefined) ??
     (await cachedRollbackRefusal(context));
   if (refused) return refused;
@@ -139,7 +137,7 @@ const reserveRequestOf = async (
   const study = context.approvals?.totalFor(record.spec.submitter, questionOf(record.spec, store.vault), record.name);
   if (study && 'code' in study) return study;
   const reading = readingOf(plan, context);
-  const links = await linkFormOf(record, reading, context);
+  const links = await numberedLinks(context.store, reading);
   return {
     task: record.uid,
     submitter: record.spec.submitter,

@@ -17,8 +17,6 @@ import { parquetOf, PRODUCER } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { bindJoin } from './bind-join.ts';
-import { reservationOfTask } from '../store/budget/reservations.ts';
-import { mustBind } from '../store/tasks/join-bindings.ts';
 import { TaskFollower } from './follower.ts';
 import { openSlice } from './open-slice.ts';
 import { storeAndRelease } from './release.ts';
@@ -35,12 +33,12 @@ const aClub = async (): Promise<VaultStore> => {
 };
 
 /** Its enterprises have named their chips. `opened` begins a join, and opens our slice. */
-const aJoiningGroup = (store: VaultStore, protocolVersion: number) => {
+const aJoiningGroup = (store: VaultStore) => {
   const actors = aGenesis().actors.map(({ enterprise, ...actor }) => ({
     ...actor,
     ...(enterprise && { enterprise: { ...enterprise, chips: [chipOf(actor.name).chipId] } }),
   }));
-  const world = joiningWorld({ actors, protocolVersion }, [BIRCH, CEDAR]);
+  const world = joiningWorld({ actors }, [BIRCH, CEDAR]);
   const { publicKey, noiseKeyCommitment } = store.keys;
   const matching = matchingOf({ hosts: HOSTS });
   offer(world, ALDER, { publicKey, noiseKeyCommitment, matching });
@@ -62,7 +60,7 @@ const aJoiningGroup = (store: VaultStore, protocolVersion: number) => {
 };
 
 test('J2, J6: a Vault accepts one binding, for a joiner on a machine of a host that it lists', async () => {
-  const { world, context, opened } = aJoiningGroup(await aClub(), 5);
+  const { world, context, opened } = aJoiningGroup(await aClub());
   const { uid, enclave, input } = await opened();
   expect(input.bindsJoin).toBe(true);
   const zeros = Array.from({ length: outputLength(input.plan) }, () => 0n);
@@ -117,26 +115,4 @@ test('J2, J6: a Vault accepts one binding, for a joiner on a machine of a host t
   );
   const withdrawn = { ...context, manifest: manifestFor(undefined) };
   expect([await bind('other rows', withdrawn), await bind('rows', withdrawn)]).toEqual(['JoinChanged', 'bound']);
-});
-
-test('J6, X4: under version 4 a Vault binds a join only if it had bound one when it agreed to it', async () => {
-  const store = await aClub();
-  const { world, context, opened } = aJoiningGroup(store, 4);
-  const { uid, enclave, input } = await opened();
-  const bindsEarlier = async () => {
-    const slice = await openSlice(uid, enclave.sealKey, context);
-    if (!slice.ok) throw new Error(slice.refusal.code);
-    return 'bindsJoin' in (await enclave.receive(slice.parts, world.task(uid).envelope!)).input;
-  };
-  expect(input.bindsJoin).toBeUndefined();
-  await store.bindJoin({ task: 'another', binding: digestOf('rows'), hosts: HOSTS });
-  const later = await opened();
-  expect(later.input.bindsJoin).toBe(true);
-  // Its partners may have bound none, and all sides of a replay must agree.
-  expect(await bindsEarlier()).toBe(false);
-  await store.bindJoin({ task: uid, binding: digestOf('rows'), hosts: HOSTS });
-  expect(await bindsEarlier()).toBe(true);
-  expect(await store.database.read(async (sql) => mustBind(sql, (await reservationOfTask(sql, later.uid))!))).toBe(
-    true,
-  );
 });

@@ -6,17 +6,14 @@
  * product. A step is one link, and a path is the steps that lead to a column. With row numbers, a
  * record holds only the number of the linked row, and each linked column is a separate file.
  */
-import { quoteIdentifier, versionHas } from '@scs/protocol/core';
+import { quoteIdentifier } from '@scs/protocol/core';
 import { linkedSources, sourcesRead, tablesRead, type Plan } from '@scs/protocol/plan';
 import { linkedFiles, type LinkedFile, type LinkedSize, type LinkStep } from '@scs/protocol/sql';
-import type { TaskRecord } from '@scs/protocol/task';
 import { declaredSteps, distinctSteps, ROW } from '@scs/ingest/staging';
 import { type Sql } from '../store/database/database.ts';
 import { recordsTable } from '../store/database/schema.ts';
 import { numberedRecords } from '../store/links/numberings.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { certifiedVersions } from '../masters/certified.ts';
-import type { ReleaseContext } from './release.ts';
 
 /**
  * The most rows of a linked table, and bytes of all files. A slice keeps the files in scratch, and
@@ -100,21 +97,4 @@ export const numberedLinks = async (
     const cheapSteps = declared.filter((step) => rowsOf(step) <= mostRows);
     return { steps: distinctSteps([...firstSteps, ...cheapSteps]), sizes };
   });
-};
-
-/**
- * Like `numberedLinks`, if the task's slice can read row numbers. A slice of release 6 reads no row
- * numbers. It runs under an earlier protocol version, and for a task that began under an earlier
- * policy. Throws MastersUnavailable.
- */
-export const linkFormOf = async (
-  { policyVersion }: Pick<TaskRecord, 'policyVersion'>,
-  plan: Pick<Plan, 'domain' | 'sql'>,
-  { store, masters }: Pick<ReleaseContext, 'store' | 'masters'>,
-): Promise<NumberedLinks | undefined> => {
-  if (linkedSources(plan).length === 0) return undefined;
-  const inForce = await certifiedVersions(masters);
-  const readsRowNumbers =
-    inForce?.policyVersion === policyVersion && versionHas(inForce.protocolVersion, 'numberedLinks');
-  return readsRowNumbers ? numberedLinks(store, plan) : undefined;
 };

@@ -7,7 +7,7 @@
  * A slice is this Vault's part of a task. The envelope is the masters' record of everything that
  * the run may rely on. A review repeats the run of a challenged task.
  */
-import { decodeCanonical, hex, versionHas } from '@scs/protocol/core';
+import { decodeCanonical, hex } from '@scs/protocol/core';
 import { encodePlan, planOfVault, tablesRead, type Plan } from '@scs/protocol/plan';
 import {
   consentCommitment,
@@ -37,7 +37,6 @@ import { cachedRollbackRefusal } from '../masters/rollback-check.ts';
 import { decodeReadSet, encodeReadSet, withoutKept, withoutSteps } from '../store/snapshots/read-set.ts';
 import type { Contents, DataSnapshot } from '../store/snapshots/segment-rows.ts';
 import type { Reservation, StoredOutput } from '../store/budget/reservations.ts';
-import { mustBind } from '../store/tasks/join-bindings.ts';
 import { NOT_IN_PILOT } from '../permissions/pilot.ts';
 import { bindingRefusal, journalOpening, NOT_RESERVED, runRefusal } from './checks/reservation-check.ts';
 
@@ -273,21 +272,6 @@ const contentsToSend = ({ ranges, linked }: Contents): Pick<SnapshotInput['snaps
   ...(linked.length > 0 && { linked: linked.map(({ name, bytes, key, digest }) => ({ name, bytes, key, digest })) }),
 });
 
-/**
- * Whether the slice must bind its join, which ties the Vault's noise to one set of inputs (J6).
- * Under protocol version 4, a partner's software may be unable to. Lying masters could claim that
- * version, so their word counts only if neither the genesis nor the Vault's earlier joins demand a
- * binding.
- */
-const bindsJoin = async (
-  record: TaskRecord,
-  reservation: Reservation,
-  { genesis, store, masters }: ReleaseContext,
-): Promise<boolean> =>
-  versionHas(genesis.protocolVersion, 'boundJoins') ||
-  (await store.database.read((sql) => mustBind(sql, reservation))) ||
-  versionHas((await certifiedEnvelope(masters, record))?.protocolVersion ?? Infinity, 'boundJoins');
-
 /** Describes a snapshot, without its contents if the enclave holds them already. */
 const snapshotToSend = (snapshot: DataSnapshot, held: string | undefined): SnapshotInput['snapshot'] => {
   const { commitment, nonce } = snapshot;
@@ -337,7 +321,8 @@ const sealSnapshot = async (
   };
   if (record.plan!.join) {
     if (measurements.length > 0) input.joinerMeasurements = measurements;
-    if (await bindsJoin(record, reservation, context)) input.bindsJoin = true;
+    // Release 10's sidecar binds a join only if it is told to.
+    input.bindsJoin = true;
   }
   if (released) input.released = released;
   return readsRanges

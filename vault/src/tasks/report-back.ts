@@ -1,9 +1,8 @@
 /** Tells the masters that this Vault serves again, after they have marked it absent (rule M4). */
-import { signStatement, versionHas } from '@scs/protocol/core';
+import { signStatement } from '@scs/protocol/core';
 import { decodeRecord } from '@scs/protocol/log';
 import { isVaultAbsent } from '@scs/protocol/rules';
 import { missingImports } from '../store/imports/lost-imports.ts';
-import { certifiedProtocolVersion } from '../masters/certified.ts';
 import { cachedRollbackRefusal } from '../masters/rollback-check.ts';
 import type { StatementSender } from '../masters/statements.ts';
 
@@ -15,8 +14,6 @@ export const reportBackIfAbsent = async (sender: StatementSender): Promise<void>
   const leaf = await masters.getLeaf(`vault/${store.vault}`, { timeoutMs: TIMEOUT_MS });
   const record = leaf && decodeRecord('vault', leaf.value);
   if (!record?.away || !isVaultAbsent(record)) return;
-  const version = await certifiedProtocolVersion(masters);
-  if (version === undefined || !versionHas(version, 'returningVaults')) return;
   // A refusal would end the trainings that wait for this Vault.
   const refused = await cachedRollbackRefusal(sender);
   if (refused) return;

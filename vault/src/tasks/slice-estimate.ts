@@ -15,7 +15,7 @@ import { taskPolicy } from '../permissions/task-checks.ts';
 import { sizeClassOf, type SizeClass } from '../store/snapshots/size-class.ts';
 import { lacksSnapshot } from '../store/tasks/attempts.ts';
 import { withinCpuLimit } from './cpu-limit.ts';
-import { linkFormOf } from './link-form.ts';
+import { numberedLinks } from './link-form.ts';
 import type { ReleaseContext } from './release.ts';
 
 /** The Vault does not know its slices' machines. It takes them to be so many times as slow. */
@@ -107,6 +107,6 @@ export const podsOfTask = async (task: string, context: ReleaseContext): Promise
   if (!record?.plan) return 1;
   await context.policies?.learn(record.policyVersion);
   const policy = taskPolicy(record, context) ?? context.genesis.policy;
-  const links = await linkFormOf(record, record.plan, context);
+  const links = await numberedLinks(context.store, record.plan);
   return estimateSlice({ record, vault: store.vault, policy, size, linked: links?.sizes, mostPods }).pods;
 };

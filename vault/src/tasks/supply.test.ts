@@ -98,17 +98,16 @@ test("S1: an owner's list supplies its fields, and ends the reminder of the othe
 const withoutAge = file('subject,purchase.day,purchase.commodity\nann,2017-11-01,COFFEE', {}, DOMAIN);
 const AGE = ['retail.purchase.age_group'];
 
-test.each<[string, number, Step[], string | undefined, string[] | undefined]>([
-  ['names a column that the Task reads', 7, [withoutAge], 'age_group', AGE],
-  ['names no other column', 7, [withoutAge], undefined, undefined],
-  ['names a table without an import', 7, [], undefined, ['retail.purchase.*']],
-  ['names nothing under version 6', 6, [withoutAge], 'age_group', undefined],
-])("S1: the Vault's answer %s", async (_, protocolVersion, steps, groupBy, unsupplied) => {
+test.each<[string, Step[], string | undefined, string[] | undefined]>([
+  ['names a column that the Task reads', [withoutAge], 'age_group', AGE],
+  ['names no other column', [withoutAge], undefined, undefined],
+  ['names a table without an import', [], undefined, ['retail.purchase.*']],
+])("S1: the Vault's answer %s", async (_, steps, groupBy, unsupplied) => {
   for (const step of steps) await step();
   const {
     masters: { world },
     context,
-  } = aGroup(store, aGenesis({ protocolVersion }));
+  } = aGroup(store, aGenesis());
   const uid = world.submit(aTask().asking({ groupBy }));
   await new TaskFollower({ ...context, log }).reconcile(world.task(uid));
   const [part] = world.task(uid).parts;

@@ -5,7 +5,6 @@
  * here reads a record.
  */
 import { isServed, lineageOf, recordAttributesOf, type Catalogue } from '@scs/protocol/catalogue';
-import { versionHas } from '@scs/protocol/core';
 import { tablesUsed } from '@scs/protocol/plan';
 import type { TablesReport, VaultSpec } from '@scs/protocol/resources';
 import type { ColumnRead } from '@scs/protocol/rules';
@@ -16,8 +15,6 @@ import { laterFields, standingImports, type StandingImport } from '../store/impo
 import { eventsOf } from '../store/tasks/task-events.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { Catalogues } from '../masters/catalogues.ts';
-import { certifiedProtocolVersion } from '../masters/certified.ts';
-import type { ReleaseContext } from './release.ts';
 
 export interface SupplyContext {
   readonly store: VaultStore;
@@ -143,9 +140,9 @@ export const tablesReport = (context: SupplyContext): Promise<TablesReport> =>
 export const unsuppliedFor = async (
   record: TaskRecord,
   reads: readonly ColumnRead[],
-  context: SupplyContext & Pick<ReleaseContext, 'masters'>,
+  context: SupplyContext,
 ): Promise<{ unsupplied?: string[] }> => {
-  const { store, masters } = context;
+  const { store } = context;
   const read = new Set(reads.map(({ table, column }) => `${table}.${column}`));
   const earlier = await store.reservation(record.uid);
   const byTable = new Map<string, string[]>();
@@ -159,8 +156,6 @@ export const unsuppliedFor = async (
     }
   });
   if (byTable.size === 0) return {};
-  const version = (await certifiedProtocolVersion(masters)) ?? 0;
-  if (!versionHas(version, 'unsuppliedColumns')) return {};
   const columns = [...byTable.values()].flat();
   return { unsupplied: columns.length <= MAX_UNSUPPLIED ? columns : [...byTable.keys()].map(wholeTable) };
 };

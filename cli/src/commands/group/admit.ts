@@ -5,7 +5,6 @@ import { ScsError, UsageError } from '@scs/client/core';
 import { OPERATOR_OPTIONS } from '../../founding/group-folder.ts';
 import { openProposal } from '../../governance/objects.ts';
 import { endAccess } from '../../joining/access.ts';
-import { dismissesOnlyEnterprises } from '../../joining/legacy/dismissal.ts';
 import { acceptKeyCommand } from '../../joining/new-key.ts';
 import { actorCalled, waitForActor, type Actor } from '../../joining/objects.ts';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
@@ -154,13 +153,7 @@ const openDismissal = async (invocation: Invocation, { spec }: Actor): Promise<P
     reason: `The operator dismisses ${spec.displayName}.`,
     change: { kind: 'dismiss', enterprise: spec.address },
   };
-  await openProposal(invocation, proposal).catch((cause: unknown) => {
-    if (!dismissesOnlyEnterprises(cause)) throw cause;
-    throw new ScsError(
-      'ProtocolVersionOld',
-      'Dismissing a submitter needs protocol version 7. Vote for that with group propose --protocol, and run this again.',
-    );
-  });
+  await openProposal(invocation, proposal);
   return [proposal];
 };
 

@@ -79,15 +79,11 @@ const amendUsers = async (
   };
   const amend = parseWithSchema(Amendment, statement, 'the amendment', 'RegistrationInvalid');
   const signature = signStatement(seed, 'actor.amend', genesisDigest(genesis), amend);
-  const { proof } = await declareRegistration(invocation, actor.address, { amend, signature });
+  await declareRegistration(invocation, actor.address, { amend, signature });
   if (invocation.texts('add-user').length > 0)
     invocation.out("Ask the operator to give a new user the role scs-submitter, and a place in the chart's readers.");
   if (invocation.texts('remove-user').length > 0)
-    invocation.out(
-      proof && decodeRecord('actor', proof.value).removedUsers
-        ? "Have the removed user's roles unbound too: with them and this key, it can still open results."
-        : "Have the removed user's roles unbound: before protocol version 7, it could add itself again with this key.",
-    );
+    invocation.out("Have the removed user's roles unbound too: with them and this key, it can still open results.");
 };
 
 const proposeChips = async (invocation: Invocation, { seed, genesis }: Signer, actor: Actor, chips: string[]) => {

@@ -288,22 +288,16 @@ describe('what nobody is likely to mean is said when the file is built, and the 
     expect(genesis.enclave).toEqual({ kind: 'hardware', roots: [snp.root] });
     expect(genesis.actors[0]?.enterprise?.chips).toEqual([snp.chipId]);
   });
-  test("A5: a new group takes Milan's root only on request, and an older group's file still builds", async () => {
+  test("A5: a new group takes Milan's root only on request", async () => {
     writeFileSync(join(folder, 'milan.pem'), testChip('c1'.repeat(64), 0n, { root: 'ARK-Milan' }).root);
     const milan = hardware('ark.pem, milan.pem');
     expect(await build(milan)).toMatchObject({ code: 1, err: expect.stringContaining('allowMilan') });
-    for (const given of [
-      milan.replace('roots:', 'allowMilan: true, roots:'),
-      milan.replace(/Version: \d+/, 'Version: 5'),
-    ])
-      expect(await build(given)).toMatchObject({ code: 0, err: expect.stringContaining('root of EPYC Milan') });
+    const given = milan.replace('roots:', 'allowMilan: true, roots:');
+    expect(await build(given)).toMatchObject({ code: 0, err: expect.stringContaining('root of EPYC Milan') });
   });
-  test('X4: a genesis of version 7 lists no processors', async () => {
-    const older = hardware('ark.pem').replace(/Version: \d+/, 'Version: 7');
-    expect(await build(older)).toMatchObject({ code: 0 });
-    const listing = (entry: string) => build(older.replace('minimumTcb:', `amdProcessors: ["${entry}"], minimumTcb:`));
-    expect((await listing('00a10f11:0x1:0x0:0x0')).err).toContain('at least 8');
-    expect((await listing('Genoa')).err).toContain('CPUID:TCB');
+  test('A5: a processor that is not in its form is refused', async () => {
+    const listing = hardware('ark.pem').replace('minimumTcb:', 'amdProcessors: [Genoa], minimumTcb:');
+    expect((await build(listing)).err).toContain('CPUID:TCB');
   });
   test('A5: hardware without the least firmware that counts is refused', async () => {
     const { code, err } = await build(hardware('ark.pem').replace(/minimumTcb: "0x\w+"/, 'amdProcessors: []'));

@@ -6,7 +6,7 @@
  * submitter or a producer only registers. An enterprise also bonds any stake on the chain, and
  * needs a vote. It goes through `applied`, `active`, `leaving` and `left`.
  */
-import { parseSym, signStatement, versionHas } from '@scs/protocol/core';
+import { parseSym, signStatement } from '@scs/protocol/core';
 import { economyOf, stakeRoles } from '@scs/protocol/economy';
 import { genesisDigest, isPilot, Registration, type Genesis } from '@scs/protocol/governance';
 import { asChip, cloudAsChip } from '@scs/protocol/attestation';
@@ -134,18 +134,13 @@ const openLedger = async (invocation: Invocation): Promise<Ledger> =>
 const bondOf = async (ledger: Ledger, address: string): Promise<Bond> =>
   readBond(ledger, stakeRoles.enterprise, address, await ledger.check());
 
-/**
- * Returns the Kubernetes user names to register for the caller. A group that was founded before
- * version 6 may still compare names exactly.
- */
-const ownUserNames = async (invocation: Invocation, { protocolVersion }: Genesis): Promise<string[]> => {
+/** Returns the Kubernetes user names to register for the caller. */
+const ownUserNames = async (invocation: Invocation): Promise<string[]> => {
   const user = await currentUserName(invocation);
   const lasting = lastingUserName(user);
   if (lasting === user) return [user];
-  invocation.err(
-    `Your user name changes with each AWS session. From protocol version 6 on, ${lasting} matches everybody with that role.`,
-  );
-  return versionHas(protocolVersion, 'amendments') ? [lasting] : [user, lasting];
+  invocation.err(`Your user name changes with each AWS session. ${lasting} matches everybody with that role.`);
+  return [lasting];
 };
 
 const registerKey = async (
@@ -154,8 +149,7 @@ const registerKey = async (
   const signer = renamed(await signerOf(invocation, 'submitter', 'producer'), invocation);
   const given = invocation.texts('user');
   const affiliation = invocation.text('affiliation');
-  const kubernetesUsers =
-    given.length > 0 || signer.kind === 'producer' ? given : await ownUserNames(invocation, signer.genesis);
+  const kubernetesUsers = given.length > 0 || signer.kind === 'producer' ? given : await ownUserNames(invocation);
   if (invocation.flag('new-key')) {
     if (affiliation) throw new UsageError("A new key keeps the old one's affiliation. Leave out --affiliation.");
     await folderOf(keysOf(invocation), 'submitter');

@@ -1,5 +1,5 @@
 /** Finds the tables and the policy by which a manifest is written, without asking its Vault. */
-import { besideVault, connect, findGenesis, groupHas, rulesInForce, type RulesInForce } from '@scs/client/cluster';
+import { besideVault, connect, findGenesis, rulesInForce, type RulesInForce } from '@scs/client/cluster';
 import { votedCatalogue } from '../../genesis/catalogue-file.ts';
 import type { Invocation, Options } from '../../shell/command.ts';
 import type { GroupRules } from './plan-entry.ts';
@@ -17,7 +17,6 @@ export const votedRules = async (given: Invocation<'catalogue'>): Promise<GroupR
   const { genesis } = await findGenesis(invocation, () => connect(invocation));
   const rules = { genesis, ...(await rulesInForce(invocation, genesis)) };
   if (invocation.texts('catalogue').length === 0) return rules;
-  const isOlder = rules.isCurrent && !(await groupHas(invocation, genesis, 'declaredTypes'));
-  const catalogue = await votedCatalogue(invocation, genesis, isOlder);
+  const catalogue = await votedCatalogue(invocation, genesis);
   return { ...rules, catalogue, isCurrent: true };
 };

@@ -314,21 +314,10 @@ test.each([
   expect(decide({ vault: { ...vault, status: { lastHeartbeatTime } } }).status.lastHeartbeatTime).toBe(next);
 });
 
-test('C5: the offer names the allowed programs and the period where the version of the protocol takes them', () => {
+test('C5: the offer names the allowed programs and the period', () => {
   const stated = { programs: { allow: 'all' as const }, period: { first: '2017-01-01', last: '2017-12-31' } };
-  const offered = (protocolVersion: number) => {
-    const { register } = decide({
-      vault: { ...vault, spec: { ...vault.spec, ...stated } },
-      health,
-      certified,
-      protocolVersion,
-    });
-    return [register?.programs, register?.period];
-  };
-  expect([offered(3), offered(4)]).toEqual([
-    [undefined, undefined],
-    ['all', stated.period],
-  ]);
+  const { register } = decide({ vault: { ...vault, spec: { ...vault.spec, ...stated } }, health, certified });
+  expect([register?.programs, register?.period]).toEqual(['all', stated.period]);
 });
 
 test('a Vault that runs and is not heard leads to DNS', () => {
@@ -347,7 +336,6 @@ test('C5: a rule permits its actor, and news for it are offered while the Vault 
     health: { ...health, rules: { waiting: 2, rules } },
     certified: { ...certified, actors: [actor] },
     mastersReachable: true,
-    protocolVersion: 5,
     refusal: undefined,
     subjectRights: false,
     hasCertificate: false,
@@ -358,22 +346,18 @@ test('C5: a rule permits its actor, and news for it are offered while the Vault 
   expect(status).toMatchObject({ state: 'Ready', waitingRequests: 2 });
   expect(status.conditions).toContainEqual(expect.objectContaining({ status: 'False', reason: 'ApprovalRequested' }));
   expect(decideVault({ ...input, certified: { ...register!, registeredAt: 8n } }, 0).register).toBeUndefined();
-  expect(decideVault({ ...input, protocolVersion: 4 }, 0).register).toBeUndefined();
 });
 
-test.each([6, 7])(
-  'S1: under version %i, a Vault with changed tables stays Ready and tells its owner',
-  (protocolVersion) => {
-    const awaited = ['retail.purchase.store'];
-    const tables = { isChangeWaiting: true, unsupplied: { 'retail.purchase': awaited }, awaited };
-    const { status, register } = decide({ certified, protocolVersion, health: { ...health, tables } });
-    const messageOf = (type: string) => status.conditions?.find((one) => one.type === type)?.message;
-    expect(status.state).toBe('Ready');
-    expect(messageOf('TablesAccepted')).toContain('vault accept-tables shoppers -n alder');
-    expect(messageOf('ColumnsSupplied')).toContain('does not supply retail.purchase.store');
-    expect(register?.domains[0]?.unsupplied).toEqual(protocolVersion === 7 ? awaited : undefined);
-  },
-);
+test('S1: a Vault with changed tables stays Ready and tells its owner', () => {
+  const awaited = ['retail.purchase.store'];
+  const tables = { isChangeWaiting: true, unsupplied: { 'retail.purchase': awaited }, awaited };
+  const { status, register } = decide({ certified, health: { ...health, tables } });
+  const messageOf = (type: string) => status.conditions?.find((one) => one.type === type)?.message;
+  expect(status.state).toBe('Ready');
+  expect(messageOf('TablesAccepted')).toContain('vault accept-tables shoppers -n alder');
+  expect(messageOf('ColumnsSupplied')).toContain('does not supply retail.purchase.store');
+  expect(register?.domains[0]?.unsupplied).toEqual(awaited);
+});
 
 const permitting = { ...vault, spec: VaultSpec.parse({ ...vault.spec, actors: [enterprise] }) };
 const unapplied = { reason: 'ObjectRefused', message: 'A label is missing.' };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { hex, type CertifiedLeaf } from '@scs/protocol/core';
-import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
@@ -36,13 +36,12 @@ const removed = (world: World): string[] =>
   vaultNames.filter((vault) => world.state.must('vault', vault).removedAt !== undefined);
 const { signal } = new AbortController();
 
-test.each<[string, number, readonly string[], readonly string[], readonly string[]]>([
-  ['an object that is there', 2, ['shoppers'], [], []],
-  ['one that was deleted', 2, [], [], ['alder/shoppers']],
-  ['one that is being deleted', 2, ['shoppers'], ['shoppers'], ['alder/shoppers']],
-  ['one that was deleted, to masters of the first version of the protocol', 1, [], [], []],
-])('B1: %s', async (_, protocolVersion, objects, deleting, expected) => {
-  const world = World.ready(aGenesis({ protocolVersion }));
+test.each<[string, readonly string[], readonly string[], readonly string[]]>([
+  ['an object that is there', ['shoppers'], [], []],
+  ['one that was deleted', [], [], ['alder/shoppers']],
+  ['one that is being deleted', ['shoppers'], ['shoppers'], ['alder/shoppers']],
+])('B1: %s', async (_, objects, deleting, expected) => {
+  const world = World.ready();
   await deregisterDeletedVaults(agentOf(world, objects, deleting), signal);
   expect(removed(world)).toEqual(expected);
   const { height } = world;

@@ -2,7 +2,7 @@
  * Reports deleted Vaults to the masters (rules B1, M4). It compares the masters' registrations with
  * the cluster, so it also finds deletions that happened while no agent ran.
  */
-import { signStatement, versionHas } from '@scs/protocol/core';
+import { signStatement } from '@scs/protocol/core';
 import { offeringIndex } from '@scs/protocol/rules';
 import type { Cluster } from '../../kube/client.ts';
 import { readRecord, type MastersPort } from '@scs/proto';
@@ -17,13 +17,13 @@ export interface DeletedVaultsContext {
   readonly enterprise: { readonly seed: string };
   readonly genesisDigest: string;
 }
-/** The periodic check covers missed events and a later activation of protocol version 2. */
+/** The periodic check covers missed events. */
 const RECHECK_MS = 5 * 60_000;
 
-/** Returns this namespace's registered Vaults, or none under protocol version 1. */
+/** Returns this namespace's registered Vaults. */
 const registeredHere = async (context: DeletedVaultsContext, signal: AbortSignal): Promise<readonly string[]> => {
   const meta = await readRecord(context.masters, 'meta', '', { signal });
-  if (!meta || !versionHas(meta.protocolVersion, 'vaultRemoval')) return [];
+  if (!meta) return [];
   const catalogue = await readRecord(context.masters, 'catalogue', meta.semanticVersion, { signal });
   const vaultsByDomain = await Promise.all(
     (catalogue?.domains ?? []).map(({ name }) => readRecord(context.masters, 'index', offeringIndex(name), { signal })),

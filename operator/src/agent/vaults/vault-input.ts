@@ -50,8 +50,6 @@ export interface VaultInput {
   readonly mastersReadOnly?: boolean | undefined;
   /** Present while a master reports an open recovery. It is in seconds. */
   readonly recoveryRipensAt?: number | undefined;
-  /** The group's protocol version, which decides what an offer may say. */
-  readonly protocolVersion?: number | undefined;
   /** The masters' last refusal of the registration, if any. */
   readonly refusal: { readonly code: string; readonly message: string } | undefined;
   /** The reason why the masters will refuse the Vault, if it is known in advance. */

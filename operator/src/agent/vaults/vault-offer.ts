@@ -1,20 +1,19 @@
 /** A Vault's offer: the part of its manifest that it registers with the masters (rules C5, N3). */
-import { versionHas } from '@scs/protocol/core';
 import type { VaultOffer } from '@scs/protocol/log';
 import { permittedActors, VaultSpec, type Matching } from '@scs/protocol/resources';
 import { sameOffer, wholeMicroRho } from '@scs/protocol/rules';
-import { withFields, withoutFields, withUnsupplied, type UnsuppliedByTable } from './offered-fields.ts';
+import { withFields, withUnsupplied, type UnsuppliedByTable } from './offered-fields.ts';
 import type { JudgedInput, VaultHealth, VaultInput } from './vault-input.ts';
 
 const MAX_OFFERED_ACTORS = 1000;
 
 /**
  * Returns the encrypted rules that the Vault has reported, for the actors who still have a rule in
- * the manifest. Returns undefined if there are none, or if the protocol version can't offer them.
+ * the manifest. Returns undefined if there are none.
  */
-export const sealedRules = ({ vault, health, protocolVersion = 1 }: VaultInput): VaultOffer['rules'] => {
+export const sealedRules = ({ vault, health }: VaultInput): VaultOffer['rules'] => {
   const rules = health?.rules?.rules.filter(({ actor }) => vault.spec.rules?.some((rule) => rule.actor === actor));
-  return versionHas(protocolVersion, 'sealedRules') && rules?.length ? rules : undefined;
+  return rules?.length ? rules : undefined;
 };
 
 /**
@@ -27,13 +26,12 @@ export const sealedRules = ({ vault, health, protocolVersion = 1 }: VaultInput):
  * - somebody registered the Vault with a stolen key.
  */
 export const offerOf = (
-  { vault, enterprise, certified, unenforced, protocolVersion = 1 }: JudgedInput,
+  { vault, enterprise, certified, unenforced }: JudgedInput,
   health: VaultHealth,
   rules: VaultOffer['rules'],
   unsupplied: UnsuppliedByTable = {},
 ): VaultOffer => {
   const spec = VaultSpec.parse(vault.spec);
-  const domains = versionHas(protocolVersion, 'offeredFields') ? withFields(spec) : withoutFields(spec);
   const isOutdated = unenforced?.reason === 'VaultOutdated';
   const limits = publicLimits(spec);
   const offer = {
@@ -42,7 +40,7 @@ export const offerOf = (
     enterprise,
     publicKey: health.publicKey,
     noiseKeyCommitment: health.noiseKeyCommitment,
-    domains: versionHas(protocolVersion, 'unsuppliedColumns') ? withUnsupplied(domains, unsupplied) : domains,
+    domains: withUnsupplied(withFields(spec), unsupplied),
     // An outdated Vault can't be told to stop, so the masters must stop asking it.
     actors: isOutdated ? [] : permittedActors(spec).slice(0, MAX_OFFERED_ACTORS),
     sizeBand: spec.sizeBand,
@@ -50,21 +48,20 @@ export const offerOf = (
     journal: health.journal,
     ...(limits.length > 0 && { limits }),
     ...(spec.attributes.length > 0 && { attributes: spec.attributes }),
-    ...(versionHas(protocolVersion, 'offeredPrograms') && publicPrograms(spec)),
-    ...(versionHas(protocolVersion, 'offeredPeriod') && spec.period && { period: spec.period }),
-    ...(versionHas(protocolVersion, 'joins') &&
-      spec.matching && { matching: publicMatching(spec.matching, protocolVersion) }),
-    ...(versionHas(protocolVersion, 'chosenVaults') && spec.labels && { labels: spec.labels }),
-    ...(versionHas(protocolVersion, 'sharedNoise') && spec.sharedNoise && { sharedNoise: spec.sharedNoise }),
+    ...publicPrograms(spec),
+    ...(spec.period && { period: spec.period }),
+    ...(spec.matching && { matching: publicMatching(spec.matching) }),
+    ...(spec.labels && { labels: spec.labels }),
+    ...(spec.sharedNoise && { sharedNoise: spec.sharedNoise }),
     ...(rules && !isOutdated && { rules }),
     ...(health.localAttributes?.length && { localAttributes: [...health.localAttributes] }),
   };
   const keepsRevision = certified === undefined || (certified.removedAt === undefined && sameOffer(certified, offer));
   return { ...offer, revision: Math.max(vault.metadata.generation ?? 0, offer.revision + (keepsRevision ? 0 : 1)) };
 };
-/** Under an older version the masters don't know of `neutralHost`, and the Vault alone refuses. */
-const publicMatching = ({ neutralHost, ...lists }: Matching, version: number): Matching =>
-  neutralHost && versionHas(version, 'neutralHosts') ? { ...lists, neutralHost } : lists;
+/** An offer names `neutralHost` only if it is set. */
+const publicMatching = ({ neutralHost, ...lists }: Matching): Matching =>
+  neutralHost ? { ...lists, neutralHost } : lists;
 const publicPrograms = ({ programs }: VaultSpec): Pick<VaultOffer, 'programs'> => {
   if (programs?.allow === 'all') return { programs: 'all' };
   return programs?.allow === 'listed' ? { programs: programs.digests ?? [] } : {};

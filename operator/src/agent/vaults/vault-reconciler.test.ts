@@ -191,8 +191,8 @@ test.each([
 });
 
 /** Reconciles a new or a running Vault whose rule allows `table`. */
-const withRuleOn = async (table: object, { protocolVersion = 6, isRunning = false } = {}) => {
-  const genesis = aGenesis({ protocolVersion });
+const withRuleOn = async (table: object, { isRunning = false } = {}) => {
+  const genesis = aGenesis();
   const world = isRunning ? World.ready(genesis) : new World(genesis);
   world.observe();
   const cluster = new MemoryCluster();
@@ -219,7 +219,6 @@ test.each([
     isMade: true,
     said: { type: 'ManifestApplied', message },
   });
-  expect(await withRuleOn(table, { protocolVersion: 5 })).toMatchObject({ isMade: true });
 });
 
 test("C5: a rule may name the person's column, a column and a canonical attribute", async () => {

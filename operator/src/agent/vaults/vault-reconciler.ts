@@ -52,8 +52,6 @@ const READY_MS = 30_000;
  * submitters then wait for each other.
  */
 const APPROVING_MS = 5_000;
-/** Under earlier protocol versions, a new Vault starts even if its rules have unknown names. */
-const STRICT_RULES_FROM = 6;
 
 interface ResolvedManifest {
   /** The Vault as its owner wrote it, which may refer to actors by name. */
@@ -119,7 +117,7 @@ const applyAndObserve = async (
   let refusalAhead: Diagnosis | undefined;
   if (isOurs && !vault.spec.retired && isKnownUnregistered(mastersView)) {
     refusalAhead = await predictRegistrationFailure(context, vault, signal);
-    if (!pod && hasStrictRules(mastersView)) refusalAhead ??= ruleProblem;
+    if (!pod) refusalAhead ??= ruleProblem;
   }
   // Do not start a Vault that cannot be registered.
   if (isOurs && !pod && !refusalAhead) unapplied = await ensureObjects(context, vault, pod, signal);
@@ -151,8 +149,6 @@ const applyAndObserve = async (
 const isKnownUnregistered = ({ mastersReachable, certified }: MastersView): boolean =>
   mastersReachable && (!certified || certified.removedAt !== undefined);
 
-const hasStrictRules = ({ protocolVersion = 0 }: MastersView): boolean => protocolVersion >= STRICT_RULES_FROM;
-
 const declareSpec = (context: VaultContext, vault: Vault, signal: AbortSignal): Promise<VaultHealth | undefined> => {
   const { config, enterprise, genesisDigest } = context;
   const declared = signedDeclaration(withAllowedRights(vault, config), enterprise.seed, genesisDigest);
@@ -183,15 +179,13 @@ const readMastersView = async ({ masters }: VaultContext, key: string, signal: A
   try {
     const certified = await readRecord(masters, 'vault', key, { signal, timeoutMs: 5_000 });
     const meta = await readRecord(masters, 'meta', '', { signal, timeoutMs: 5_000 });
-    const { protocolVersion, semanticVersion } = meta ?? {};
     const mastersReadOnly = await masters.isReadOnly?.(signal);
     return {
       mastersReachable: true,
       mastersReadOnly,
       recoveryRipensAt: await recovery,
       certified,
-      protocolVersion,
-      semanticVersion,
+      semanticVersion: meta?.semanticVersion,
     };
   } catch (thrown) {
     if (thrown instanceof MastersUnavailable)
@@ -201,7 +195,7 @@ const readMastersView = async ({ masters }: VaultContext, key: string, signal: A
 };
 interface MastersView extends Pick<
   VaultInput,
-  'mastersReachable' | 'mastersReadOnly' | 'recoveryRipensAt' | 'certified' | 'protocolVersion'
+  'mastersReachable' | 'mastersReadOnly' | 'recoveryRipensAt' | 'certified'
 > {
   readonly semanticVersion?: string | undefined;
 }

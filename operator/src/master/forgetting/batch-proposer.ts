@@ -6,7 +6,7 @@
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { retentionMs, type Genesis } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
-import { epochOfFinished, has, isEpochPastRetention, nextArchiveBatch, policyInForce } from '@scs/protocol/rules';
+import { epochOfFinished, isEpochPastRetention, nextArchiveBatch, policyInForce } from '@scs/protocol/rules';
 import { errorFields, type Clock, type Logger } from '@scs/runtime';
 import type { Log } from '../log/log.ts';
 import { isSettlementShown } from '../projection/settlement-object.ts';
@@ -89,7 +89,6 @@ export class BatchProposer {
   /** Proposes one archive batch after the other, until nothing is due or a proposal fails. */
   async proposeDue(signal: AbortSignal): Promise<void> {
     const { log, genesis, clock } = this.#options;
-    if (!has(log.state(), 'forgetting')) return;
     const retryAfterMs = Math.min(PATIENCE_MS, retentionMs(policyInForce({ genesis, state: log.state() })));
     const oldestFirst = [...this.#byEpoch].toSorted(([a], [b]) => a - b);
     for (const [epoch, items] of oldestFirst) {

@@ -10,7 +10,7 @@
 import { MASTERS } from '@scs/protocol/core';
 import { MAX_TRANSFERS } from '@scs/protocol/economy';
 import type { Genesis } from '@scs/protocol/governance';
-import { has, isForgettable, policyOf } from '@scs/protocol/rules';
+import { isForgettable, policyOf } from '@scs/protocol/rules';
 import { blobDigest, isTaskIdOf, objectUidOf, signedName, type TaskRecord } from '@scs/protocol/task';
 import { errorFields, type Logger } from '@scs/runtime';
 import { ConfigMap, refOf, scpKind } from '../../kube/kinds.ts';
@@ -112,8 +112,7 @@ export class ForgottenTasks {
     const isForgotten = !state.map.has(item);
     // The task is due to be forgotten, and another master may have got there a moment earlier.
     // Wait, so as not to undo a true `status.forgotten`.
-    if (has(state, 'forgetting') && isForgettable(item, { genesis, state, time: clock.now() }))
-      return clock.now() + LATER_MS;
+    if (isForgettable(item, { genesis, state, time: clock.now() })) return clock.now() + LATER_MS;
     const view = await archiveBatches.recall(liveView, [item]);
     const record = view.state().get('task', uid);
     if (record && this.#options.home?.serves(record.namespace) === false) {

@@ -1,7 +1,6 @@
 /**
  * Tells the submitter of a task that ran out of budget when it is replenished (rules B2, B4, C5).
  */
-import { versionHas } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
 import type { TaskRecord } from '@scs/protocol/task';
@@ -12,13 +11,10 @@ type Exhausted = Extract<NonNullable<TaskRecord['rejection']>, { readonly code: 
 const adviceFor = ({ usage, vault }: Exhausted, epoch: number, state: State, policy: Policy): string => {
   const record = state.get('epoch', String(epoch));
   const end = record && replenishmentTime(record, policy);
-  const isShareOfEpoch =
-    policy.privacy.actorShareBasisPoints < 10_000 && !versionHas(state.must('meta').protocolVersion, 'lastingShares');
   const every = state.get('vault', vault)?.limits?.find((own) => own.usage === usage)?.replenishEvery ?? 1;
   return [
     `Lower epsilon, or wait: budgets for ${usage} ${replenishmentText(epoch, policy)}${end ? `, at about ${new Date(end).toISOString().slice(0, 16)}Z` : ''}.`,
     ...(every > 1 ? [`Vault ${vault} follows only every ${every} times.`] : []),
-    ...(isShareOfEpoch ? ["An actor's share of them comes back with each epoch."] : []),
   ].join(' ');
 };
 

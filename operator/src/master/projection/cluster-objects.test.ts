@@ -184,7 +184,7 @@ describe('G7: cluster-scoped objects', () => {
 });
 
 test('X4: the active policy shows a version of the protocol that came after the genesis', () => {
-  const world = World.ready(aGenesis({ protocolVersion: 6 }));
+  const world = World.ready(aGenesis({ protocolVersion: 10 }));
   const decide = world.block.bind(world);
   let shown: object | undefined;
   world.block = (...commands) => {
@@ -194,6 +194,6 @@ test('X4: the active policy shows a version of the protocol that came after the 
         shown = desiredObject({ genesis: world.genesis, state: world.state, leaf: () => undefined }, kind, name);
     return touched;
   };
-  moveToVersion(world, 7);
-  expect(shown).toMatchObject({ status: { protocolVersion: 7 } });
+  moveToVersion(world, 11);
+  expect(shown).toMatchObject({ status: { protocolVersion: 11 } });
 });

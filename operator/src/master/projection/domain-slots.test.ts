@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { DomainStatus } from '@scs/protocol/resources';
-import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { anOffer, registerCommand, removeCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
@@ -34,11 +34,9 @@ test('B1: a domain shows who holds its places, who is away, and when the place o
   });
 });
 
-test('X4: from version 4 on, a domain shows the period that a Vault states', () => {
+test('a domain shows the period that a Vault states', () => {
   const period = { first: '2017-01-01', last: '2017-12-31' };
   const stating = (world: World) => registerCommand(world, anOffer(alder, { revision: 9, period }));
-  const older = World.ready(aGenesis({ protocolVersion: 3 }));
-  expect(older.faultOf(stating(older))).toBe('OfferInvalid');
   const world = World.ready();
   world.block(stating(world));
   const log = { genesis: world.genesis, state: world.state, leaf: () => undefined };

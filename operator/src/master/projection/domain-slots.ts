@@ -9,7 +9,7 @@ import type { Policy } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
 import type { DomainStatus } from '@scs/protocol/resources';
 import { sharesNoise } from '@scs/protocol/plan';
-import { has, isActiveEnterprise, isVaultAbsent, slotsIn, type DomainSlot } from '@scs/protocol/rules';
+import { isActiveEnterprise, isVaultAbsent, slotsIn, type DomainSlot } from '@scs/protocol/rules';
 import { wholeTable } from '@scs/protocol/task';
 
 /** The printer column shows this many names. The field `places` has all of them. */
@@ -42,7 +42,7 @@ const rowOf = (state: State, domain: string, policy: Policy, { vault, serves, lo
     ...(unsupplied && { unsupplied }),
     active: isActiveEnterprise(state, offer.enterprise, policy),
     actors: offer.actors,
-    ...(has(state, 'offeredPrograms') && { programs: [offer.programs ?? []].flat() }),
+    programs: [offer.programs ?? []].flat(),
     ...(offer.period && { period: offer.period }),
     ...(offer.matching && { matching: offer.matching }),
     ...(offer.rules && { rules: offer.rules }),

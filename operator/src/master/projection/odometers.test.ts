@@ -34,15 +34,13 @@ test('B4: each Vault and usage it offers, with what each actor took in the epoch
   expect(DomainStatus.parse(wanted?.status).odometers).toEqual(rows);
 });
 
-test.each([
-  [4, ['roastery']],
-  [5, ['roastery', 'alder', 'stranger']],
-])('B4: under version %i, what a submitter took shows in the share of %j', (protocolVersion, names) => {
+test('B4: what a submitter took shows in the share of its whole side', () => {
+  const names = ['roastery', 'alder', 'stranger'];
   const actors = genesis.actors.map((one) => ({
     ...one,
     ...(['roastery', 'stranger'].includes(one.name) && { affiliation: actorKey('alder').address }),
   }));
-  const world = World.ready(aGenesis({ protocolVersion, actors }));
+  const world = World.ready(aGenesis({ actors }));
   world.submit(aTask());
   const row = odometersOf(world, domain, aPolicy()).find(({ usage }) => usage === 'marketing')!;
   expect(new Set(row.actors)).toEqual(new Set(names.map((name) => ({ actor: world.address(name), taken: '125000' }))));
@@ -50,7 +48,7 @@ test.each([
 
 test('B4: a claimed affiliation shows in the share of the claimant alone', () => {
   const founders = genesis.actors.map((one) => ({ ...one, kubernetesUsers: [one.name] }));
-  const world = World.ready(aGenesis({ protocolVersion: 5, actors: founders }));
+  const world = World.ready(aGenesis({ actors: founders }));
   const actors = ['alder', 'claimant'].map((name) => world.address(name));
   world.block(aRegistration(world, 'claimant', { affiliation: world.address('alder') }));
   world.block(...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { revision: 1, actors }))));

@@ -7,7 +7,7 @@ import type { Domain } from '@scs/protocol/catalogue';
 import { confirmedSideOf, sideOf, usages, type Genesis, type Policy, type Usage } from '@scs/protocol/governance';
 import type { State, VaultRecord } from '@scs/protocol/log';
 import type { DomainStatus } from '@scs/protocol/resources';
-import { actorsIn, budgetShareOfVault, has, odometerOf, offeringIndex, type OdometerKey } from '@scs/protocol/rules';
+import { actorsIn, budgetShareOfVault, odometerOf, offeringIndex, type OdometerKey } from '@scs/protocol/rules';
 
 /** The size of an object is limited, but the size of the state is not. */
 const MAX_ROWS = 4000;
@@ -27,8 +27,6 @@ const usagesOf = ({ domains }: VaultRecord, domain: string): readonly Usage[] =>
  */
 type Allies = (taker: string) => readonly string[];
 const alliesIn = (state: State, genesis: Genesis): Allies => {
-  // Allies share a limit only from the protocol version that has the feature `lastingShares`.
-  if (!has(state, 'lastingShares')) return (taker) => [taker];
   // An actor's side is its own address, its former ones, and that of its enterprise.
   const actorsBySide = new Map<string, string[]>();
   for (const { address, role } of actorsIn(state, genesis)) {

@@ -3,7 +3,7 @@
  */
 import type { Genesis } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
-import { has, policyInForce } from '@scs/protocol/rules';
+import { policyInForce } from '@scs/protocol/rules';
 import type { ConditionReason } from '../projection/conditions.ts';
 import { IDLE_MS } from './chain-reader.ts';
 
@@ -30,7 +30,7 @@ export const staleReadingReason = (
  * the debtor settles apart (P3). Even an idle group renews a reading of this age.
  */
 export const batchesAwaitReading = (state: State, nowMs: number, genesis: Genesis): boolean => {
-  if (!genesis.chain || !has(state, 'debtorsSettleApart')) return false;
+  if (!genesis.chain) return false;
   const withdrawalMs = Number(genesis.chain.escrowDelaySeconds) * 1000;
   const { maxEscrowAgeMs } = policyInForce({ genesis, state }).settlement;
   return !isChainReadingFresh(state, nowMs, Math.max(withdrawalMs / 2, maxEscrowAgeMs, IDLE_MS.decided));

@@ -5,7 +5,7 @@
  * A question is one spec of an unsigned Task. Its steps are signed Tasks: first those that find
  * keys or bounds, if any are needed, and then the one that answers.
  */
-import { groupHas, openEpochStartMs, rulesInForce } from '@scs/client/cluster';
+import { openEpochStartMs, rulesInForce } from '@scs/client/cluster';
 import { ignoring, ScsError } from '@scs/client/core';
 import { plannerOf, signManifest, type EarlierTasks, type PlanOptions } from '@scs/client/submit';
 import { checkQuorum, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
@@ -207,14 +207,8 @@ const preparingStep = (planning: Planning, task: Task): Step => {
   return stepOf(planning, task, { answers: false, microRho, budget, quote });
 };
 
-/** Under an older protocol only a Task finds that a Vault is back, so its absence is no reason to wait. */
-const absence = async (
-  { settings, genesis }: GroupClient,
-  vaults: Vaults | undefined,
-  quorum: number,
-): Promise<Delay | undefined> => {
+const absence = (vaults: Vaults | undefined, quorum: number): Delay | undefined => {
   if (!vaults?.away.length || vaults.able.length - vaults.away.length >= quorum) return undefined;
-  if (!(await groupHas(settings, genesis, 'returningVaults'))) return undefined;
   const away = vaults.away.join(', ');
   return new Delay('Retrying', `The last try cost nothing. The next follows once these Vaults are back: ${away}.`);
 };
@@ -234,7 +228,7 @@ export const quoteOf = async (
     withAwaited(budget, policy, signedAtMs, () => openEpochStartMs(group.settings));
   if (!quote) {
     const { microRho, budget, policy, vaults, task } = signed!;
-    const obstacle = await absence(group, vaults, task.spec.coordination.quorum);
+    const obstacle = absence(vaults, task.spec.coordination.quorum);
     return { microRho, budget: await current(budget, policy), obstacle };
   }
   const { availability, quorum, policy } = quote.quoteContext;
@@ -246,7 +240,7 @@ export const quoteOf = async (
   return {
     microRho: asMicroRho(quote.cost.rho),
     budget: await current(budgetOfQuote(quote, signedAtMs), policy),
-    obstacle: obstacle ?? (await absence(group, availability, quorum)),
+    obstacle: obstacle ?? absence(availability, quorum),
   };
 };
 

@@ -6,14 +6,10 @@
  */
 import { MASTERS } from '../../core/certificate.ts';
 import { verifyStatement } from '../../core/statements.ts';
-import { NEWEST_PROTOCOL, versionHas, type ProtocolFeature } from '../../core/protocol-version.ts';
+import { NEWEST_PROTOCOL } from '../../core/protocol-version.ts';
 import { approvalFault } from './approvals.ts';
 import { fault, type Fault, type Rule, type RuleContext } from './context.ts';
 import type { Draft, ReadableState } from './draft.ts';
-
-/** Whether the version in force has the feature. */
-export const has = (state: ReadableState, feature: ProtocolFeature): boolean =>
-  versionHas(state.must('meta').protocolVersion, feature);
 
 /** Returns undefined if this build supports the active version. */
 export const versionFault = (

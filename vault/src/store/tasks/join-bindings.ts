@@ -4,7 +4,6 @@
  */
 import * as z from 'zod';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
-import type { Reservation } from '../budget/reservations.ts';
 import type { Sql } from '../database/database.ts';
 
 export const JoinBinding = z.object({
@@ -20,27 +19,10 @@ export const bindingOfTask = async (sql: Sql, task: string): Promise<JoinBinding
   return row && JoinBinding.parse(decodeCanonical(Uint8Array.from(row['value'] as Uint8Array)));
 };
 
-/** Holds the ID of the Vault's last reservation when it first bound a join. */
-const BOUND_AFTER = 'joins/bound-after';
-
-/**
- * Whether the Vault has bound this join, or had bound another before it agreed to this one.
- *
- * Old protocol versions bind no join. Once the Vault has bound one, masters can't avoid the binding
- * of later joins by claiming such a version.
- */
-export const mustBind = async (sql: Sql, { id, task }: Pick<Reservation, 'id' | 'task'>): Promise<boolean> => {
-  const [row] = await sql.rows('SELECT decode(value)::BIGINT AS id FROM meta WHERE key = $key', { key: BOUND_AFTER });
-  return row !== undefined && (id > (row['id'] as bigint) || (await bindingOfTask(sql, task)) !== undefined);
-};
-
 export const recordBinding = async (sql: Sql, { task, binding, hosts }: JoinBinding): Promise<void> => {
   await sql.run('INSERT INTO meta VALUES ($key, $value)', {
     key: `join/${task}`,
     value: encodeCanonical({ task, binding, hosts }),
-  });
-  await sql.run('INSERT OR IGNORE INTO meta SELECT $key, encode(coalesce(max(id), 0)::VARCHAR) FROM reservations', {
-    key: BOUND_AFTER,
   });
 };
 

@@ -9,13 +9,12 @@ import { aFilledStore } from '../../testing/store-for-test.ts';
 import { TaskFollower } from '../follower.ts';
 
 test.each([
-  [1, DOMAIN, 'RecordsMissing'],
-  [7, DOMAIN, 'RecordsMissing'],
-  [7, 'retail.other', 'reserved'],
-])('B8: under version %i, with a lost import of %s, the answer is %s', async (protocolVersion, domain, answer) => {
+  [DOMAIN, 'RecordsMissing'],
+  ['retail.other', 'reserved'],
+])('B8: with a lost import of %s, the answer is %s', async (domain, answer) => {
   const { store } = await aFilledStore([bought('ann')], [granted('ann')], OURS);
   await store.database.write((sql) => noteLostImport(sql, { domain, digest: 'ab' }, 100n, undefined));
-  const { masters, context } = aGroup(store, aGenesis({ protocolVersion }));
+  const { masters, context } = aGroup(store, aGenesis());
   const uid = masters.world.submit(aTask());
   await new TaskFollower({ ...context, log }).reconcile(masters.world.task(uid));
   const [part] = masters.world.task(uid).parts;

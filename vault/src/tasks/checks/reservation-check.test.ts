@@ -26,7 +26,7 @@ const asSecondRound = ({ context }: VaultUnderLiars, first: TaskRecord, model: s
 
 test.each([
   ['a pilot', undefined],
-  ['a group of version 5', { ...genesisFor(4), protocolVersion: 5 }],
+  ['a group with fees', genesisFor(4)],
 ])('B4: in %s, a reservation serves no other signed question of the same cost', async (_, genesis) => {
   const vault = await aVaultUnderLiars({}, genesis);
   const { world } = vault;

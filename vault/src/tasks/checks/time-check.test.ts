@@ -39,7 +39,7 @@ test('B4: a report that the window is too short for reserves nothing, and is tol
     timeProblem({ record: { ...record, plan }, vault: OURS, policy, size: { records, ranges: 1 } });
   expect(problemWith(2 ** 24)).toBeUndefined();
   const { recordCap: _, ...uncapped } = record.plan!;
-  expect(problemWith(2 ** 27, uncapped)).toMatch(/memory.*activate protocol version 6/);
+  expect(problemWith(2 ** 27, uncapped)).toMatch(/memory.*split the report/);
   expect(problemWith(2 ** 27)).toBeUndefined();
   expect(problemWith(2 ** 34)).toMatch(/outlast/);
 });

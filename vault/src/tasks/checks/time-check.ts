@@ -39,10 +39,8 @@ export const timeProblem = (facts: SliceFacts): string | undefined => {
     return `the report can't be compiled (${String(thrown).slice(0, 100)}): split it`;
   }
   const { rangeMs, mostMs, allowedMs, pods, isTooLong } = estimate;
-  if (rangeMs === Infinity) {
-    const remedy = plan.recordCap ? 'sort or join fewer columns' : `activate protocol version 6; ${SMALLER_RANGES}`;
-    return `one person's rows might not fit into a slice's memory: split the report, or ${remedy}`;
-  }
+  if (rangeMs === Infinity)
+    return "one person's rows might not fit into a slice's memory: split the report, or sort or join fewer columns";
   // The masters have checked the time of one range for the other plans.
   if (plan.sql && rangeMs >= facts.policy.windows.executionMs)
     return `the report could outlast the policy's window: split it, or compute less for each record; ${SMALLER_RANGES}`;
