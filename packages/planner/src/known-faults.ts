@@ -108,7 +108,8 @@ export const KNOWN_FAULTS = {
   },
   ignoredCasts: {
     lastPlanner: 8,
-    wrong: 'A cast of the edges of `width_bucket` was ignored, and so was one that rounds to more than billions.',
+    wrong:
+      'A cast of the edges of `width_bucket` was ignored, as were a quoted scale and one that rounds to more than billions.',
   },
   pairedExtremes: {
     lastPlanner: 8,

@@ -53,7 +53,14 @@ const withDigits = (time: Value, digits: number, { context }: Scope): Value => {
 /** One of the numbers behind a type's name, as in numeric(10, 2). Undefined if it has no list. */
 const typeModifier = ({ typeName }: TypeCast, index: number): number | undefined => {
   if (!typeName?.typmods) return undefined;
-  return as('A_Const', typeName.typmods[index])?.ival?.ival ?? 0;
+  const modifier = typeName.typmods[index];
+  const ival = as('A_Const', modifier)?.ival;
+  if (modifier && !ival) {
+    meetsFault('ignoredCasts');
+    throw new Refusal('SqlUnsupported', 'Write a plain number here, as in numeric(10, 2).', modifier);
+  }
+  // The parser leaves out a number that is zero.
+  return ival?.ival ?? 0;
 };
 
 const castNumber = (value: Value, type: SqlType, cast: TypeCast, scope: Scope): Value => {

@@ -21,6 +21,7 @@ test.each([
   ['SqlUnsupported', 'kind COLLATE "unicode" < \'N\''],
   ['SqlUnsupported', 'code < \'a\' COLLATE "unicode"'],
   ['SqlUnsupported', 'n::numeric(3, -10)'],
+  ['SqlUnsupported', "x::numeric(5, '1')"],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text} FROM sale`)).toThrow(refusal(code)));
 
 test('a choice keeps a unit that all its columns share', () =>
