@@ -72,8 +72,13 @@ afterAll(async () => {
 const as =
   (name: string, environment: Readonly<Record<string, string>> = {}) =>
   (...args: string[]): Promise<CliRun> =>
-    symphony([...args, '--chain-url', `${devnet.url}/v1`], {
-      environment: { SCS_GENESIS: join(folder, 'genesis.bin'), SCS_KEYS: join(folder, name), ...environment },
+    symphony(args, {
+      environment: {
+        SCS_GENESIS: join(folder, 'genesis.bin'),
+        SCS_KEYS: join(folder, name),
+        SCS_CHAIN_URL: `${devnet.url}/v1`,
+        ...environment,
+      },
     });
 
 describe('account', () => {
