@@ -109,6 +109,14 @@ def test_a_trial_explains_a_refusal_and_adds_up_its_charges() -> None:
     assert trial.spent == {"analytics": 7}
 
 
+def test_a_trial_takes_its_table_from_a_file(tmp_path: Path) -> None:
+    table = tmp_path / "person.yaml"
+    table.write_text("table: shop.person\nrows: one-per-subject\ncolumns:\n  age: { type: integer, range: [0, 100] }\n")
+    people = pd.DataFrame({"id": range(3000), "age": 40})
+    with warnings.catch_warnings(action="ignore"), scs.trial(people, subject="id", table=table) as trial:
+        assert trial.ask("SELECT avg(age) FROM shop.person", budget=90).avg_truth[0] == 40
+
+
 def test_a_trial_keeps_the_types_of_frames_and_lookups() -> None:
     level = pd.Categorical(["low", "high"] * 1000, ["low", "high"], ordered=True)
     people = pd.DataFrame({"id": range(2000), "level": level, "ward": ["7", "12"] * 1000})

@@ -39,7 +39,7 @@ export const eventually = (what: string, holds: () => Promise<boolean>): Promise
 export const untilUpgraded = (program: string): Promise<true> =>
   eventually(`new pods of ${program}`, () => podsOf(program).then(({ old, upgraded }) => old === 0 && upgraded > 0));
 
-export const helmUpgrade = (chart: string, namespace: string, flags: string): Promise<string> =>
+const helmUpgrade = (chart: string, namespace: string, flags: string): Promise<string> =>
   operate(`helm upgrade ${chart} '${repository}/charts/${chart}' -n ${namespace} --reset-then-reuse-values ${flags}`);
 
 export const upgradeMastersChart = (flags: string): Promise<string> =>
