@@ -79,7 +79,6 @@ const usersOfOlderPredictors = [
 /** These files meet the logs, stores or results of older releases, and hand them to a folder `legacy`. */
 const usersOfLegacy = [
   'cli/src/genesis/catalogue-file.ts',
-  'cli/src/masters/status-table.ts',
   'cli/src/vault/exec.ts',
   'enclave-sidecar/src/aggregator/aggregator.ts',
   'operator/src/signer/applied-task.ts',
@@ -102,9 +101,6 @@ const usersOfLegacy = [
   'vault/src/import/delivery/records.ts',
   'vault/src/store/journaling/entry-schema.ts',
   'vault/src/store/subjects/consent-roll.ts',
-  'vault/src/tasks/open-slice.ts',
-  'vault/src/tasks/ranges/read-range.ts',
-  'vault/src/tasks/release.ts',
 ];
 
 module.exports = {

@@ -1386,11 +1386,6 @@ topics:
         fix: |-
           With `StorageFull`, raise `spec.storage.size`, or `spec.resources.scratchMiB` if the message
           names the scratch. For other codes, read the Vault's log.
-      SnapshotTooLarge:
-        cause: |-
-          The Vault's records do not fit one snapshot. Only
-          [an older release](older/data.md#until-the-vote) reports this.
-        fix: Upgrade the Vault.
       NotAllowed:
         cause: |-
           Condition `SubjectsServed`: the Vault's manifest has `rights`, but the agent may make no Service for it.
@@ -1459,9 +1454,6 @@ topics:
       Checking:
         cause: Condition `EnclavesAccepted` is Unknown, because no pod of the Vault has attested yet.
         fix: Wait five minutes. If it stays, see the conditions `Ready` and `EnclavesStart`.
-      NoStartReport:
-        cause: Condition `EnclavesAccepted` is Unknown, because the enclaves of release 0.9 or earlier still run.
-        fix: Have the masters [allow this release's enclaves](operate/upgrading.md).
       SandboxFailed:
         cause: The node does not start an enclave's confidential guest. The message has the kubelet's words.
         fix: Give the node [all that it needs](operate/hardware.md#where-enclaves-run). Kata's own log is in the node's journal.

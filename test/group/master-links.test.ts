@@ -192,7 +192,7 @@ const expectTruthIn = async (
       SEATS.filter((master) => !othersGoOn(master, reported)),
       where,
     ).toEqual([]);
-    expect(verdict.includes('judged as in release 9'), where).toBe(release9.length > 0);
+    expect(verdict.includes('Not all links are checked'), where).toBe(release9.length > 0);
   }
   if (looksWell && reported.length === 0) expect(verdict, where).toContain('One of three may fail.');
   expect(isDoctorContent, where).toBe(mayFail);

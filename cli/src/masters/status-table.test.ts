@@ -55,7 +55,7 @@ test('for scripts: the same as figures, and what a master does not tell is not t
     { master: 2, condition: 'MasterAway', primary: false },
   ]);
   expect(notes[0]).toBe(
-    'Two of three take part: one more lost, and nothing is decided. This is judged as in release 9, because masters 0 and 1 report no links.',
+    'Two of three take part: one more lost, and nothing is decided. Not all links are checked, because masters 0 and 1 report none.',
   );
 });
 test('G4: a proof of two votes is told', () => {

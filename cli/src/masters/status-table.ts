@@ -8,13 +8,12 @@
 import { alignColumns, brokenLinks, describeLink, linkTableOf, type MasterLink } from '@scs/runtime';
 import { admissionProblems } from './admission.ts';
 import { contractProblems, contractsOf, rotationNotes } from './contracts.ts';
-import { counterSummaryOf, type CounterSummary } from './legacy/counter-metrics.ts';
 import { type MasterMetricValues, labelOf, figure } from './metrics.ts';
 import { clockDifferences, isRemote, reportOf } from './peers.ts';
 import { AWAY, verdictOn } from './verdict.ts';
 
 /** One master's status. A field is absent if the master doesn't report it. */
-export interface MasterSummary extends CounterSummary {
+export interface MasterSummary {
   readonly master: number;
   /** `fine`, or a heading of docs/troubleshooting.md. */
   readonly condition: string;
@@ -67,7 +66,6 @@ const summarizeMaster = (
     ...figure(metrics, 'archiveBytes', 'scs_archive_bytes'),
     ...figure(metrics, 'chainHeight', 'scs_register_height'),
     ...(metrics.has('scs_agreement_turn') && { proposes: metrics.get('scs_agreement_turn') === master }),
-    ...counterSummaryOf(metrics),
   };
 };
 

@@ -20,7 +20,7 @@ const uncheckedNote = (masters: Masters, links: readonly MasterLink[]): string =
   if (silent.length === 0) return '';
   const named = new Intl.ListFormat('en-GB').format(silent.map(String));
   const subject = silent.length > 1 ? `masters ${named} report` : `master ${named} reports`;
-  return ` This is judged as in release 9, because ${subject} no links.`;
+  return ` Not all links are checked, because ${subject} none.`;
 };
 
 /** A NetworkPolicy can keep the API server from a master that works. */

@@ -42,7 +42,6 @@ const reporting =
   (fields = {}, more = {}) =>
   (nonce: string): string =>
     JSON.stringify({ attestation: { ...ofTurin({ reportData: startReportData(nonce), ...fields }), ...more } });
-const ofEarlierSidecar = (): string => attestationAgentReply(ofTurin());
 
 interface Given {
   readonly objects?: typeof INSTALLED;
@@ -108,17 +107,10 @@ const UNINSTALLED: Given = {
   options: (at) => ({ initdata: at('initdata'), 'runtime-class': 'kata-qemu-snp' }),
 };
 const hostData = hash('sha256', INITDATA);
-const EARLIER = '? the sidecar is of release 0.9 or earlier';
 
 test.each<[string, Given, unknown[]]>([
   ['an installed agent', {}, []],
   ['no ready Vault', { objects: { vaults: { items: [] } } }, ['vault ? the namespace has no Vault that is ready']],
-  ['an earlier sidecar', { answer: ofEarlierSidecar }, [`fresh ${EARLIER}`, `vault ${EARLIER}`]],
-  [
-    'an earlier sidecar that the Vault does not list',
-    { answer: ofEarlierSidecar, objects: { vaults: vaultsWith(['cd'.repeat(48)]) } },
-    [`fresh ${EARLIER}`, expect.stringMatching(/^vault NO .*spec.measurements/)],
-  ],
   ['an answer that is no report', { answer: () => 'hello' }, ['attested NO its answer is no report']],
   ['an unreadable report', { answer: reporting({}, { report: '00' }) }, [expect.stringMatching(/^attested NO .*1184/)]],
   ['another genesis', { options: (at) => ({ genesis: at('other') }) }, [expect.stringMatching(/^initdata NO/)]],

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { startReportData, type Attestation, type Guest } from '@scs/protocol/attestation';
 import { bandSubjects } from '@scs/protocol/rules';
 import { checkPod } from '@scs/operator/check-pod';
-import { assembleAttestation, CollateralFetcher, parseGuestEvidence, sourcesFor, unlistedByVault } from '@scs/proto';
+import { assembleAttestation, CollateralFetcher, sourcesFor, unlistedByVault } from '@scs/proto';
 import { fileWriteError, UsageError, writeOutput } from '@scs/client/core';
 import { besideVault, connect, ownKubeConfig } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
@@ -74,21 +74,13 @@ const fetchCollateral = async (invocation: NodeInvocation, attestation: Attestat
   for (const problem of problems) invocation.err(`Warning: ${problem}.`);
 };
 
-const attestationOf = ({ report, evidence }: GuestRun): Attestation | undefined => {
-  if (report) return report.attestation;
-  const parsed = parseGuestEvidence(evidence ?? '');
-  return parsed && assembleAttestation(parsed, []);
-};
-
-const EARLIER_SIDECAR = 'the sidecar is of release 0.9 or earlier';
-
 const vaultFinding = ({ agent }: Setting, { report }: GuestRun, guest: Guest): Finding => {
   const check = 'vault';
   if (!agent)
     return { check, unchecked: "neither are the chart's placement and NetworkPolicies, until it is installed" };
   if (!agent.vault) return { check, unchecked: 'the namespace has no Vault that is ready' };
   const problem = report?.fault?.message ?? unlistedByVault(agent.vault.measurements, guest);
-  return report || problem ? { check, problem } : { check, unchecked: EARLIER_SIDECAR };
+  return { check, problem };
 };
 
 interface Outcome {
@@ -115,7 +107,7 @@ const judgeRun = async (
     });
   const started = { check: 'started' };
   const unattested = (problem: string): Finding[] => [started, { check: 'attested', problem }];
-  const sent = attestationOf(run);
+  const sent = run.report?.attestation;
   if (!sent)
     return printed(invocation, { findings: unattested(run.report?.fault?.message ?? 'its answer is no report') });
 
@@ -128,18 +120,17 @@ const judgeRun = async (
     folder,
     files,
     group,
-    expected: run.report && startReportData(nonce),
+    expected: startReportData(nonce),
     hostData: group ? undefined : initdata && hostDataIn(initdata, 'the initdata'),
     namespace: agent && namespace,
   };
   // An installed slice has only the collateral of its ConfigMap, and the masters fetch none.
-  const machine = agent && run.report ? { ...withFolder, attestation: sent } : withFolder;
+  const machine = agent ? { ...withFolder, attestation: sent } : withFolder;
   const { attestation } = machine;
   const judgement = judgeMachine(machine);
   if (typeof judgement === 'string') return printed(invocation, { findings: unattested(judgement), attestation });
 
-  const stale = run.report ? [] : [{ check: 'fresh', unchecked: EARLIER_SIDECAR }];
-  const findings = [started, ...stale, ...judgement.findings, vaultFinding(setting, run, judgement.guest)];
+  const findings = [started, ...judgement.findings, vaultFinding(setting, run, judgement.guest)];
   printGuest(invocation, machine, judgement);
   printFindings(invocation, findings);
   const byFolder = machine === withFolder ? judgement : judgeMachine(withFolder);

@@ -89,7 +89,7 @@ const askForReport = async ({ invocation, core, callApi, ref, what }: Session, r
     const answer = await get(`report-${nonce}`);
     const report = parseJsonAs(StartReport, answer);
     if (report?.attestation ?? report?.fault) run.report = report;
-    // A sidecar up to release 0.9 answers every path with its evidence.
+    // The record keeps an answer that is no report, for a bug report.
     else run.evidence = answer;
   } catch (cause) {
     if (!(cause instanceof ScsError) || invocation.signal.aborted) throw cause;

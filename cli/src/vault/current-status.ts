@@ -4,10 +4,7 @@ import type { VaultStatus } from '@scs/protocol/resources';
 /** The agent renews the heartbeat every 90 seconds at most. The rest allows for clock skew. */
 const MAX_HEARTBEAT_AGE_MS = 180_000;
 
-/**
- * Returns the status with the state `Unknown` if its heartbeat is stale. An agent of release 3
- * writes no heartbeat, and its status is returned unchanged.
- */
+/** Returns the status with the state `Unknown` if its heartbeat is stale. */
 export const currentVaultStatus = (status: VaultStatus, now: number): VaultStatus => {
   const { lastHeartbeatTime, conditions = [] } = status;
   if (lastHeartbeatTime === undefined || now - Date.parse(lastHeartbeatTime) <= MAX_HEARTBEAT_AGE_MS) return status;

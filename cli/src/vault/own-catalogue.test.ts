@@ -3,12 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { OwnAttribute, ownOfManifest } from '@scs/protocol/catalogue';
-import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import type { Invocation } from '../shell/command.ts';
 import { catalogueOfVault } from './own-catalogue.ts';
 
 const served = { domains: [], canonicalAttributes: [], queryAttributes: [] };
-const TOO_OLD = 'Usage: unknown command\ncommand terminated with exit code 2';
 
 /** A fake kubectl answers one verb, and fails with `failure` for any other. */
 const askVault = (verb: string, failure: string, more: object = {}) => {
@@ -18,12 +16,11 @@ const askVault = (verb: string, failure: string, more: object = {}) => {
   writeFileSync(join(folder, 'kubectl'), script, { mode: 0o755 });
   const { signal } = new AbortController();
   const invocation: Partial<Invocation> = { signal, text: () => undefined, flag: () => false, variable: () => folder };
-  return catalogueOfVault(invocation as Invocation, 'patients', aGenesis());
+  return catalogueOfVault(invocation as Invocation, 'patients');
 };
 
-test.each(['catalogue', 'tables'])('C5: an owner plans with what the Vault answers to %s', async (verb) =>
-  expect(await askVault(verb, TOO_OLD)).toEqual(served),
-);
+test('C5: an owner plans with what the Vault answers', async () =>
+  expect(await askVault('catalogue', '')).toEqual(served));
 
 test("C5: the masters' catalogue does not replace that of a Vault that is away", () =>
   expect(askVault('none', 'unexpected EOF')).rejects.toMatchObject({ code: 'VaultUnreachable' }));
@@ -31,7 +28,7 @@ test("C5: the masters' catalogue does not replace that of a Vault that is away",
 test("S3: an owner plans with the Vault's own attributes too", async () => {
   const points = { name: 'points', domain: 'sale', local: 'P', type: 'integer', kind: 'aggregate', unit: 'number' };
   const attributes = [OwnAttribute.parse(points)];
-  expect(await askVault('catalogue', TOO_OLD, { own: { vault: 'alder/main', attributes } })).toEqual({
+  expect(await askVault('catalogue', '', { own: { vault: 'alder/main', attributes } })).toEqual({
     ...served,
     own: { 'alder/main': ownOfManifest(attributes) },
   });

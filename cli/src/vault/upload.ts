@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
-import { onErrorCode } from '../shell/errors.ts';
 import { fileInput, type VaultCommandInput } from './input.ts';
 import { awaitContainer, mayBeStarting } from './starting.ts';
 import { eachLine, type Reached } from './verb.ts';
@@ -34,8 +33,7 @@ const send = async (whole: VaultCommandInput, vault: Reached, print: (line: stri
     if (offset === undefined) print(line);
     else start.resolve(Number(offset));
   });
-  // A Vault of release 4 takes only whole files.
-  await vault.call([remainder], read).catch(onErrorCode('VaultTooOld', () => vault.call([whole], eachLine(print))));
+  await vault.call([remainder], read);
 };
 
 /** `args` go to the Vault beside the command's own. */

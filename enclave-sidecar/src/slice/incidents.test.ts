@@ -29,7 +29,6 @@ test.each<[string, string[], Circumstances]>([
   ['in a review', [], { role: 'review' }],
   ['that the masters caused', [], { error: new MastersUnavailable('a leaf', undefined) }],
   ['in a cancelled task whose Vault is away', [], { ...cancelled, failures: [status.UNAVAILABLE] }],
-  ['beside an older Vault', [], { failures: [status.UNIMPLEMENTED] }],
 ])('B4: of a failure %s, the Vault hears %j', async (_, codes, circumstances) => {
   const { error = faulty, hasRead = true, cancelsInCall, failures = [], ...changes } = circumstances;
   const { session } = await LoneSlice.start();

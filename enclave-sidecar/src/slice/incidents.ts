@@ -4,7 +4,6 @@
  * goes out before the slice ends or releases, and so before the submitter can act on the incident.
  */
 import { hostname } from 'node:os';
-import { status } from '@grpc/grpc-js';
 import { CPU_OVERRUN } from '@scs/protocol/rules';
 import { MastersUnavailable, type GrpcClient, type VaultNode } from '@scs/proto';
 import { AGAIN, errorCode, retry } from '@scs/runtime';
@@ -80,8 +79,7 @@ export class IncidentReporter implements WorkObserver {
         return undefined;
       } catch (error) {
         log.warn({ incident: code, code: errorCode(error) }, 'the Vault did not take the report of an incident');
-        const isOlderVault = error instanceof Error && 'code' in error && error.code === status.UNIMPLEMENTED;
-        if (isOlderVault || signal.aborted) return undefined;
+        if (signal.aborted) return undefined;
       }
       return AGAIN;
     });

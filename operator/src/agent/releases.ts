@@ -37,7 +37,7 @@ export const configUnder = (releases: Releases, policy: Pick<Policy, 'enclave'>)
   if (releases.length === 1 || newest.identity === undefined) return newest.config;
   const allowed = [...policy.enclave.measurements, ...(policy.enclave.hostData ?? [])];
   const allowedRelease = releases.find(({ identity }) => identity !== undefined && allowed.includes(identity));
-  // Release 3 and earlier did not say their measurement.
+  // A chart with images of one's own may name no measurement.
   const unidentified = releases.find(({ identity }) => identity === undefined);
   return (allowedRelease ?? unidentified ?? newest).config;
 };
@@ -60,7 +60,6 @@ const releaseOf = (
   const earlier = {
     ...config,
     images: { ...config.images, sidecar, executor, reader: env.get('SCS_IMAGE_READER') ?? config.images.reader },
-    // A sidecar of release 3 can't be a helper.
     helpers: { ...config.helpers, mostPods: Number(env.get('SCS_MOST_PODS') ?? 1) },
   };
   if (!config.guest) {

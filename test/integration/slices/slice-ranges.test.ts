@@ -2,12 +2,11 @@
  * Slices over a real Vault of several ranges, while people revoke and pods die. Sidecars, executors
  * and the Vault are the real ones, and talk over gRPC.
  */
-import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { decodeCanonical, fromHex, sha3, stripPadding } from '@scs/protocol/core';
+import { fromHex } from '@scs/protocol/core';
 import { noiseOutput } from '@scs/protocol/plan';
-import { decodeSliceOutput, wholeFileCommitment, type SnapshotInput } from '@scs/protocol/task';
+import { decodeSliceOutput } from '@scs/protocol/task';
 import { S3Bucket } from '@scs/runtime/cloud';
 import { challenge } from '@scs/protocol/testing/challenges.ts';
 import { aCatalogueOfNumbers } from '@scs/protocol/testing/genesis.ts';
@@ -24,7 +23,6 @@ import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { noiseSeed } from '@scs/vault/internal/tasks/noise-seed.ts';
 import { openSlice } from '@scs/vault/internal/tasks/open-slice.ts';
 import { SegmentBucket } from '@scs/vault/internal/tasks/ranges/segment-bucket.ts';
-import { storeAndRelease } from '@scs/vault/internal/tasks/release.ts';
 import { genesisFor, OURS } from '@scs/vault/testing/a-group.ts';
 import { SliceEnclave } from '@scs/vault/testing/a-slice.ts';
 import { aFolder, DOMAIN, openStore, parquetOf, PRODUCER } from '@scs/vault/testing/a-store.ts';
@@ -290,34 +288,4 @@ test('A2: slices read from the bucket what earlier ones have read, and from the 
   await objects.put((await names())[0]!, [Uint8Array.of(1)]);
   await (await counted()).says('reading from the Vault');
   bucket = undefined;
-});
-
-test('X4, H3: a sidecar of release 3 gets the segments as one file, and a review replays its output', async () => {
-  const uid = await dispatched();
-  const { world, context, memory } = vault;
-  const enclave = await SliceEnclave.signingAs(enclaveKey(uid, OURS, 0).seed, world.genesisDigest);
-  world.block(enclave.ready(uid));
-  const opened = await openSlice(uid, enclave.sealKey, context, { readsRanges: false });
-  if (!opened.ok) throw new Error(opened.refusal.code);
-  const [header, ...chunks] = await enclave.decrypt(opened.parts, world.task(uid).envelope!);
-  const input = decodeCanonical(stripPadding(header!)) as SnapshotInput & {
-    snapshot: { bytes: number };
-    eligibleBytes: number;
-  };
-  expect(Object.keys(input).toSorted().join()).toBe(
-    'consent,eligibleBytes,envelope,kind,noiseSeed,plan,snapshot,vault,vaultSealKey',
-  );
-  const bytes = Buffer.concat(chunks);
-  const { nonce, commitment, bytes: length } = input.snapshot;
-  expect(wholeFileCommitment(nonce, sha3(bytes.subarray(0, length)))).toBe(commitment);
-  const files = { snapshot: join(memory, 'whole.parquet'), eligible: join(memory, 'eligible.parquet') };
-  await writeFile(files.snapshot, bytes.subarray(0, length));
-  await writeFile(files.eligible, bytes.subarray(length, length + input.eligibleBytes));
-  const found = await runPlan(input.plan, files, { memoryBytes: 200_000_000, threads: 1, timeoutMs: 600_000 });
-  if (!found.ok) throw new Error(found.fault.code);
-  expect(await storeAndRelease(await enclave.compute(uid, input, found.value.cells), context)).toMatchObject({
-    ok: true,
-  });
-  await expectTrueCount(uid);
-  expect(await reviewOf(uid, () => pod(uid, 'review'))).toBe('ReplayMatches');
 });

@@ -26,7 +26,6 @@ import { isPilot } from '@scs/protocol/governance';
 import { stoppedRefusal } from '../permissions/incident-reports.ts';
 import { certifiedEnvelope, certifiedTask } from '../masters/certified.ts';
 import { enclaveRefusal, reviewerRefusal } from './checks/enclave-check.ts';
-import { sealForOldSidecar, wholeFileSnapshot } from './legacy/whole-file.ts';
 import { joinRefusal, taskRefusal } from '../permissions/task-checks.ts';
 import { modelKeyOf, noiseSeed } from './noise-seed.ts';
 import { sealInput, type SealedPart } from './ranges/sealed-stream.ts';
@@ -52,8 +51,6 @@ export interface OpenOptions {
   readonly held?: string;
   /** Asks the Vault to hold revocations back until the release, for a second at most (C2). */
   readonly hold?: boolean;
-  /** False for a sidecar of release 3 or earlier, which takes the snapshot as one file. */
-  readonly readsRanges?: boolean;
   /** Set if a helper of the certified enclave asks. The reply is then sealed to the helper. */
   readonly helper?: HelperEnclave | undefined;
 }
@@ -288,7 +285,7 @@ const consentToSend = (reservation: Reservation): SnapshotInput['consent'] => {
 const sealSnapshot = async (
   { record, reservation, stored }: Admitted,
   eligible: SubjectSet,
-  { sealKey, held, helper, readsRanges = true }: SliceRequest,
+  { sealKey, held, helper }: SliceRequest,
   context: ReleaseContext,
 ): Promise<AsyncGenerator<SealedPart, void>> => {
   const { store } = context;
@@ -299,13 +296,11 @@ const sealSnapshot = async (
   const envelope = record.envelope!;
   const vault = store.vault;
   const released = stored && SignedSliceEvidence.parse(decodeCanonical(stored.evidence));
-  // An old sidecar got the snapshot merged into one file, which has a commitment of its own.
-  const wasMerged = released !== undefined && released.evidence.snapshotCommitment !== commitment;
   const countable = {
     envelope,
     vault,
     plan: record.plan!,
-    snapshot: wasMerged ? await wholeFileSnapshot(store, snapshot) : snapshotToSend(snapshot, held),
+    snapshot: snapshotToSend(snapshot, held),
     consent,
     fileBytes: eligible.bytes.length,
     ...modelKeyOf(store.keys.noiseKey, record.spec),
@@ -325,7 +320,5 @@ const sealSnapshot = async (
     input.bindsJoin = true;
   }
   if (released) input.released = released;
-  return readsRanges
-    ? sealInput(sealKey, input, eligible.bytes)
-    : sealForOldSidecar(store, snapshot, sealKey, input, eligible);
+  return sealInput(sealKey, input, eligible.bytes);
 };

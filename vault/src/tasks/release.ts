@@ -24,7 +24,6 @@ import { certifiedTask } from '../masters/certified.ts';
 import { dutyOf, partOf } from '../masters/duty.ts';
 import { enclaveRefusal } from './checks/enclave-check.ts';
 import { bindingRefusal, NOT_RESERVED, runRefusal } from './checks/reservation-check.ts';
-import { storedCommitmentOf } from './legacy/whole-file.ts';
 import { taskRefusal, type TaskCheckContext } from '../permissions/task-checks.ts';
 import type { ReplyDelay } from './reply-timing.ts';
 import { refusal, type Refusal } from '../refusal.ts';
@@ -174,7 +173,7 @@ const releaseSealedOutput = async (
   const outcome = await store.storeOutput({
     task: request.task,
     envelope: record.envelope,
-    snapshotCommitment: storedCommitmentOf(store, signed.evidence.snapshotCommitment),
+    snapshotCommitment: signed.evidence.snapshotCommitment,
     consentCommitment: signed.evidence.consentCommitment,
     output: encodeSliceOutput(output),
     evidence: request.evidence,

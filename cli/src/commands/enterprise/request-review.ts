@@ -27,7 +27,7 @@ export const readGroup = async (given: Invocation, vault: string): Promise<Group
   const invocation = besideVault(given);
   const { genesis } = await findGenesis(invocation, () => connect(invocation));
   const [catalogue, policy, members] = await Promise.all([
-    catalogueOfVault(given, vault, genesis),
+    catalogueOfVault(given, vault),
     policyInForce(invocation, genesis),
     membersOf(invocation, genesis),
   ]);

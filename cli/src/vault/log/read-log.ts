@@ -35,7 +35,7 @@ export const ownersView = async (given: Invocation, vault: string): Promise<Owne
   const found = await findGenesis(invocation, () => kube);
   const [genesis, catalogue, policy, members] = await Promise.all([
     withCurrentMasters(invocation, found.genesis),
-    catalogueOfVault(given, vault, found.genesis),
+    catalogueOfVault(given, vault),
     policyInForce(invocation, found.genesis),
     membersOf(invocation, found.genesis),
   ]);

@@ -33,7 +33,6 @@ const afterOneLook = async (attest: StartCheckContext['attest']) => {
 const failing = (code: number) => () => Promise.reject(Object.assign(new Error('failed'), { code }));
 
 test.each<[string, StartCheckContext['attest'], string, boolean]>([
-  ['a sidecar of release 9', failing(status.UNIMPLEMENTED), 'NoStartReport', false],
   ['a silent pod', failing(status.UNAVAILABLE), 'Checking', true],
   ['a malformed answer', () => Promise.resolve('{"fault":{"code":"no code","message":""}}'), 'Checking', true],
   ['a report while no master answers', () => Promise.resolve('{}'), 'Checking', true],

@@ -4,7 +4,6 @@
  * takes tasks whatever it says.
  */
 import { randomBytes } from 'node:crypto';
-import { status as grpcStatus } from '@grpc/grpc-js';
 import { StartReport, type Attestation } from '@scs/protocol/attestation';
 import { errorCode } from '@scs/runtime';
 import type { Pod } from '../../kube/objects.ts';
@@ -41,11 +40,6 @@ const FRESH_FOR_MS = 24 * 3_600_000;
 /** If no new pod has come by then, the old verdict says nothing. */
 const VALID_FOR_MS = FRESH_FOR_MS + 3_600_000;
 
-const EARLIER_SIDECAR: Verdict = {
-  status: 'Unknown',
-  reason: 'NoStartReport',
-  message: 'The enclaves of release 0.9 or earlier still run, and they attest only for a Task.',
-};
 const UNJUDGED = checking('The pod has attested, and the policy in force is not known yet.');
 
 interface Outcome {
@@ -56,7 +50,7 @@ interface Outcome {
   verdict: Verdict;
 }
 
-const isSettled = ({ verdict }: Outcome): boolean => verdict.status === 'True' || verdict === EARLIER_SIDECAR;
+const isSettled = ({ verdict }: Outcome): boolean => verdict.status === 'True';
 
 export class StartChecks {
   readonly #context: StartCheckContext;
@@ -124,7 +118,6 @@ export class StartChecks {
   #look(vault: string, pod: Pod): void {
     const { now, eventsOf } = this.#context;
     const known = this.#outcomesOf(vault).get(pod.metadata.name);
-    if (known?.verdict === EARLIER_SIDECAR) return;
     if (isReady(pod)) {
       const isDue = !known?.attested || now() - known.at >= (isSettled(known) ? CONFIRM_MS : RETRY_MS);
       if (isDue) this.#inBackground(pod, () => this.#attest(vault, pod));
@@ -151,9 +144,8 @@ export class StartChecks {
       // The last verdict stands until the next, so that the condition does not flicker.
       this.#record(vault, pod, known?.attested ? known.verdict : UNJUDGED, { report, nonce });
     } catch (error) {
-      const isEarlier = error instanceof Error && 'code' in error && error.code === grpcStatus.UNIMPLEMENTED;
       const silent = checking(`The pod is ready, and has given its agent no report (${errorCode(error)}).`);
-      if (!known?.attested) this.#record(vault, pod, isEarlier ? EARLIER_SIDECAR : silent);
+      if (!known?.attested) this.#record(vault, pod, silent);
     }
   }
 

@@ -163,14 +163,11 @@ test('a pod that has attested keeps its verdict if it falls silent or ends', asy
   expect([await look([A], HOUR_MS), await look([UNSCHEDULED])]).toEqual(['Accepted', 'Accepted']);
 });
 
-test.each([
-  [status.UNIMPLEMENTED, 1],
-  [status.UNAVAILABLE, 3],
-])('a pod that fails with the status %i is asked %i times, and that is news once', async (code, attested) => {
+test('a pod that fails is asked again, and that is news once', async () => {
   const { state, counts, look } = anAgent();
-  state.answer = () => Promise.reject(Object.assign(new Error('failed'), { code }));
+  state.answer = () => Promise.reject(Object.assign(new Error('failed'), { code: status.UNAVAILABLE }));
   for (const ms of [0, 0, HOUR_MS]) await look([A], ms);
-  expect(counts).toMatchObject({ attested, news: 1 });
+  expect(counts).toMatchObject({ attested: 3, news: 1 });
 });
 
 test('a pod that does not start is judged without its events, which only a placed one needs', async () => {

@@ -27,8 +27,8 @@ const sliceOf = (taskUid: string, vault = 'shoppers'): Slice => ({
 const shoppers = { metadata: { name: 'shoppers' }, status: { registeredAtHeight: 1 } } as Vault;
 const never = new AbortController().signal;
 
-/** A cluster whose pods run as soon as they are made. Without `places` they are of release 3. */
-const setUp = (places = 0) => {
+/** A cluster whose pods run as soon as they are made. */
+const setUp = (places = 1) => {
   const workers = new Map<string, { tasks: Map<string, string>; away: boolean }>();
   const time = { now: 0 };
   const line = new Set(['u1', 'u2', 'u3']);
@@ -63,11 +63,11 @@ const setUp = (places = 0) => {
       const answer = async () => {
         if (worker.away) throw new Error('away');
         const tasks = [...worker.tasks].map(([task, code]) => ({ task, code, message: code && 'It failed.' }));
-        return { task: tasks[0]?.task ?? '', tasks: places > 0 ? tasks : [], places };
+        return { task: tasks[0]?.task ?? '', tasks, places };
       };
       return {
         serve: ({ task }) => {
-          if (task !== '' && worker.tasks.size < (places || 1)) worker.tasks.set(task, '');
+          if (task !== '' && worker.tasks.size < places) worker.tasks.set(task, '');
           return answer();
         },
         leave: ({ task }) => {

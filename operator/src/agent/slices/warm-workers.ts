@@ -36,10 +36,6 @@ interface WarmWorker {
   isChecking?: boolean;
 }
 
-/** A sidecar of release 3 has one place, and names only its task. */
-const tasksIn = ({ task, tasks, places }: ServeReply): readonly string[] =>
-  places > 0 ? tasks.map((served) => served.task) : [task].filter(Boolean);
-
 export class WarmWorkers {
   readonly #connect: (podIp: string) => WorkerPort;
   readonly #workers = new Map<string, WarmWorker>();
@@ -65,10 +61,10 @@ export class WarmWorkers {
     const worker = this.#workerOf(pod);
     if (task !== '') worker.tasks.set(task, undefined); // Reserve the place before the pod replies.
     const reply = await worker.port.serve({ task }, { timeoutMs: SERVE_MS, signal });
-    const served = tasksIn(reply);
+    const served = reply.tasks.map((one) => one.task);
     // Later replies may name a task that has left since, so only the first one is taken over.
     if (worker.places === undefined) for (const one of served) worker.tasks.set(one, undefined);
-    worker.places = Math.max(reply.places, 1);
+    worker.places = reply.places;
     if (!served.includes(task)) worker.tasks.delete(task);
     return served.includes(task);
   }

@@ -1,12 +1,10 @@
-import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { OwnAttribute } from '@scs/protocol/catalogue';
 import type { VaultRecord } from '@scs/protocol/log';
-import { restartDigest, specDigest, VaultSpec, type Vault } from '@scs/protocol/resources';
+import { specDigest, VaultSpec, type Vault } from '@scs/protocol/resources';
 import { decideVault } from './decide-vault.ts';
 import type { VaultHealth, VaultInput } from './vault-input.ts';
 import { sourcesDigest } from './objects/source-objects.ts';
-import { RESTART_DIGEST } from './objects/vault-objects.ts';
 
 const enterprise = `0x${'a'.repeat(64)}`;
 const head = { sequence: 3n, head: '1'.repeat(64) };
@@ -361,12 +359,7 @@ test('S1: a Vault with changed tables stays Ready and tells its owner', () => {
 
 const permitting = { ...vault, spec: VaultSpec.parse({ ...vault.spec, actors: [enterprise] }) };
 const unapplied = { reason: 'ObjectRefused', message: 'A label is missing.' };
-const startedFor = (digest: string) => ({
-  pod: { metadata: { name: 'vault-shoppers-0', annotations: { [RESTART_DIGEST]: digest } } },
-});
-const byRelease7 = ({ spec }: Vault) => startedFor(hash('sha256', JSON.stringify(VaultSpec.parse(spec))));
 const ENFORCING = { specDigest: specDigest(permitting.spec) };
-const RELEASE_7 = { specDigest: undefined };
 const OLD_SOURCES = { ...ENFORCING, sources: { digest: '0'.repeat(64), sources: [] } };
 
 test.each<[string, Partial<VaultHealth>, Partial<VaultInput>, string]>([
@@ -376,10 +369,7 @@ test.each<[string, Partial<VaultHealth>, Partial<VaultInput>, string]>([
   ['refuses Tasks', { specDigest: '', specProblem: 'x' }, {}, 'ManifestNotApplied'],
   ['has other sources', OLD_SOURCES, {}, 'Importing'],
   ['will not get its sources', OLD_SOURCES, { unapplied }, 'ObjectRefused'],
-  ['is of release 7, and started with this spec', RELEASE_7, { ...byRelease7(permitting), unapplied }, 'Registered'],
-  ['is of release 7, and is being replaced', RELEASE_7, byRelease7(vault), 'ApplyingManifest'],
-  ['is of release 7, and may not restart', RELEASE_7, { ...byRelease7(vault), unapplied }, 'VaultOutdated'],
-  ['is pinned to release 7', RELEASE_7, startedFor(restartDigest(permitting.spec)), 'VaultOutdated'],
+  ['reports no digest', { specDigest: undefined }, {}, 'VaultOutdated'],
 ])('C5: the status of a registered Vault that %s', (_, report, input, reason) => {
   const { status, register } = decide({
     vault: permitting,

@@ -27,8 +27,6 @@ export interface VaultDecision {
 
 /** Reasons for which a Vault keeps serving but needs attention. */
 const DEGRADED_REASONS: ReadonlySet<string> = new Set([
-  // A Vault of release 3 reports this until it is upgraded.
-  'SnapshotTooLarge',
   'CatalogueNotAccepted',
   'ApprovalEntryInvalid',
   'KeyReplaced',

@@ -1,12 +1,10 @@
 /** Declares a Vault's spec to its process, and judges whether the process enforces it (rule C5). */
-import { hash } from 'node:crypto';
 import { signStatement } from '@scs/protocol/core';
-import { restartDigest, specDigest, VaultSpec, type SpecDeclaration, type Vault } from '@scs/protocol/resources';
+import { specDigest, VaultSpec, type SpecDeclaration, type Vault } from '@scs/protocol/resources';
 import type { NewCondition } from '../../kube/conditions.ts';
-import type { Pod } from '../../kube/objects.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 import { withAllowedRights } from './objects/rights-objects.ts';
-import { RESTART_DIGEST, vaultObjectName, vaultSpecJson } from './objects/vault-objects.ts';
+import { vaultObjectName, vaultSpecJson } from './objects/vault-objects.ts';
 
 export interface SignedDeclaration {
   /** A SpecDeclaration as JSON. */
@@ -15,8 +13,8 @@ export interface SignedDeclaration {
 }
 export interface EnforcementReport {
   /**
-   * The digest of the spec that the Vault enforces. It is empty while the Vault answers no Task. A
-   * Vault of release 7 or earlier reports none.
+   * The digest of the spec that the Vault enforces. It is empty while the Vault answers no Task.
+   * A Vault that is too old for its agent reports none.
    */
   readonly specDigest?: string | undefined;
   /** Why the Vault refuses every Task, if its manifest is the cause. */
@@ -25,7 +23,6 @@ export interface EnforcementReport {
 interface EnforcementFacts {
   readonly vault: Vault;
   readonly subjectRights: boolean;
-  readonly pod: Pod | undefined;
   /** The part of the manifest that did not take effect. */
   readonly unapplied?: Diagnosis | undefined;
   /** The names in the manifest that the masters have yet to resolve. */
@@ -38,9 +35,6 @@ export const signedDeclaration = (vault: Vault, seed: string, genesisDigest: str
   const signature = signStatement(seed, 'vault.declare', genesisDigest, declaration);
   return { declaration: JSON.stringify(declaration), signature };
 };
-
-/** Agents up to release 7 put this digest on the pod, and so restarted it for every change. */
-const formerRestartDigest = (spec: VaultSpec): string => hash('sha256', JSON.stringify({ ...spec, sources: [] }));
 
 /** With these reasons, the agent could not apply all of the Vault's objects. */
 const STOPS_ROLLOUT = ['ObjectRefused', 'DataKeyMissing'];
@@ -68,17 +62,12 @@ const outdatedVault = (advice = "Set the chart's image.vault to the agent's rele
 
 /** Returns undefined if the Vault enforces the present spec. */
 export const whyNotEnforced = (facts: EnforcementFacts, report: EnforcementReport): Diagnosis | undefined => {
-  const { vault, pod, unapplied } = facts;
+  const { vault, unapplied } = facts;
   const spec = VaultSpec.parse(withAllowedRights(vault, facts).spec);
   if (report.specDigest === specDigest(spec)) return awaitedNames(facts);
   const rolloutProblem = unapplied && STOPS_ROLLOUT.includes(unapplied.reason) ? unapplied.message : undefined;
-  // A Vault of an old release reports no digest, so only its pod tells which spec it has.
-  if (report.specDigest === undefined) {
-    const podDigest = pod?.metadata.annotations?.[RESTART_DIGEST];
-    if (podDigest === formerRestartDigest(spec)) return undefined;
-    // No restart will help: the rollout is stuck, or the present pod still runs the old release.
-    if (rolloutProblem || podDigest === restartDigest(spec)) return outdatedVault(rolloutProblem);
-  }
+  // A pod that a stuck rollout has left behind may enforce any earlier manifest.
+  if (report.specDigest === undefined) return outdatedVault(rolloutProblem);
   return whySpecDiffers(vault, report, rolloutProblem);
 };
 

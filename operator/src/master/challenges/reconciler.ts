@@ -13,7 +13,7 @@ import { createWorkQueue, type Requeue, type WorkQueue } from '../../kube/work-q
 import type { AnchoredLog } from '../log/anchored-log.ts';
 import type { Rules } from '../log/rules-port.ts';
 import type { MasterOptions } from '../startup/master-options.ts';
-import { ReadyBackfill, sameStatus } from '../projection/compare-status.ts';
+import { sameStatus } from '../projection/compare-status.ts';
 import { writeStatus } from '../projection/write-object.ts';
 import type { TaskIndex } from '../task-index.ts';
 import { checkSum, type SumChecker } from './check-sum.ts';
@@ -48,7 +48,6 @@ const RETRY = { requeueAfterMs: 500 };
 const FOLLOW_MS = 4_000;
 
 export class ChallengeReconciler {
-  readonly #backfill = new ReadyBackfill();
   readonly #options: ChallengeReconcilerOptions;
   readonly #queue: WorkQueue<ChallengeKey>;
   readonly #informers: ReadonlyMap<string, Informer<ChallengeObject>>;
@@ -120,7 +119,7 @@ export class ChallengeReconciler {
     const { cluster, genesis, genesisDigest } = this.#options;
     const next = this.#nextStep(object);
     if (next.kind !== 'status') return;
-    if (!sameStatus(object.status, next.status, genesisDigest, committeeOf(genesis)) || this.#backfill.isDue(object))
+    if (!sameStatus(object.status, next.status, genesisDigest, committeeOf(genesis)))
       await writeStatus(cluster, 'Challenge', object, next.status);
   }
 

@@ -2,8 +2,6 @@
 import { hash } from 'node:crypto';
 import { digestFault, entryDigest, type CertifiedDigest, type Committee } from '@scs/protocol/core';
 import { BoundedMap } from '@scs/runtime';
-import { READINESS_TYPES } from '../../kube/conditions.ts';
-import type { KubeObject } from '../../kube/objects.ts';
 import { sameJson } from '../../kube/same-json.ts';
 import type { StatusProof } from './results/proof.ts';
 
@@ -14,36 +12,10 @@ interface Status {
   readonly conditions?: readonly { readonly type: string }[] | undefined;
 }
 
-/**
- * Older builds do not write these fields and conditions. During an upgrade, the two builds would
- * keep overwriting each other's objects. An object that lacks them is therefore left alone until
- * something else in it changes.
- */
-const NEWER_FIELDS = [
-  'deadline',
-  'finalDeadline',
-  'suppression',
-  'until',
-  'away',
-  'heldBy',
-  'places',
-  'observedGeneration',
-];
-const NEWER_CONDITIONS: readonly string[] = READINESS_TYPES;
-
 /** Drops the proof, which is compared separately, and sorts the conditions by type. */
 const comparablePart = (status: Status): object => {
   const { proof: _proof, conditions = [], ...rest } = status;
   return { ...rest, conditions: conditions.toSorted((a, b) => (a.type < b.type ? -1 : 1)) };
-};
-/** Returns `wanted` without those newer fields and conditions that `found` lacks. */
-const withoutMissingNewerFields = (found: Status, wanted: Status): Status => {
-  // Older builds give a Task no reason before it has a state.
-  const newer = 'state' in wanted ? NEWER_FIELDS : [...NEWER_FIELDS, 'reason'];
-  const fields = Object.entries(wanted).filter(([field]) => field in found || !newer.includes(field));
-  const hasNewer = found.conditions?.some(({ type }) => NEWER_CONDITIONS.includes(type)) ?? false;
-  const conditions = wanted.conditions?.filter(({ type }) => hasNewer || !NEWER_CONDITIONS.includes(type));
-  return { ...Object.fromEntries(fields), conditions };
 };
 
 /**
@@ -93,19 +65,5 @@ const verifyProofCached = (proof: StatusProof, entry: string, genesis: string, c
 /** Returns whether two statuses are equal, allowing for an older proof that is still valid. */
 export const sameStatus = (found: Status | undefined, wanted: Status, genesis: string, committee: Committee): boolean =>
   found !== undefined &&
-  sameJson(comparablePart(found), comparablePart(withoutMissingNewerFields(found, wanted))) &&
+  sameJson(comparablePart(found), comparablePart(wanted)) &&
   isEquivalentProof(found.proof, wanted.proof, genesis, committee);
-
-/**
- * Finds the objects whose status an older build wrote without Ready. A master of that build removes
- * the condition again, so each object is due only once. The last master to be upgraded prevails.
- */
-export class ReadyBackfill {
-  readonly #tried = new Set<string | undefined>();
-
-  isDue({ metadata: { uid }, status }: KubeObject & { readonly status?: Status }): boolean {
-    if (status?.conditions?.some(({ type }) => type === 'Ready') || this.#tried.has(uid)) return false;
-    this.#tried.add(uid);
-    return true;
-  }
-}

@@ -153,11 +153,9 @@ describe('conditions', () => {
   test.each([
     ['WaitingForMasters', 'Reconciling'],
     ['SpecInvalid', 'Stalled'],
-  ])("outside the log, %s is %s, and an older build's status is left alone", (reason, type) => {
+  ])('outside the log, %s is %s', (reason, type) => {
     const status = unadmittedStatus({ reason, message: '' }, undefined);
     expect(status.conditions?.filter((c) => c.status === 'True')).toMatchObject([{ type }]);
-    const older = { conditions: status.conditions?.filter((c) => c.type === 'Accepted') };
-    expect(sameStatus(older, status, '', committee)).toBe(true);
   });
 });
 
@@ -190,36 +188,36 @@ describe('status', () => {
     expect(same({ ...whole, value: '00', digest: entryDigest(leaf.value) })).toBe(false);
   });
 
-  test('N6: what masters of an older build wrote is left alone, or both would fix it for ever', () => {
+  test('N6: a status is repaired if it lacks or changes anything, but not for the order of its conditions', () => {
     const world = World.ready();
-    const uid = world.submit(aTask().named('older').signed(world.genesis));
+    const uid = world.submit(aTask().named('shown').signed(world.genesis));
     world.runTo(uid, 'dispatched');
     const status = taskStatus(world.task(uid), undefined);
     const { deadline, finalDeadline, suppression, ...rest } = status;
     expect([deadline, finalDeadline, suppression]).not.toContain(undefined);
-    const older = { ...rest, conditions: status.conditions!.toSorted((a, b) => (a.type < b.type ? -1 : 1)) };
+    const sorted = { ...status, conditions: status.conditions!.toSorted((a, b) => (a.type < b.type ? -1 : 1)) };
     const same = (found: TaskStatus) => sameStatus(found, status, world.genesisDigest, committee);
-    expect(same(older)).toBe(true);
-    expect(same({ ...older, conditions: [...taskConditions(world.task(uid))] })).toBe(true);
-    expect(same({ ...older, conditions: older.conditions.filter((c) => c.type !== 'Reconciling') })).toBe(false);
-    expect(same({ ...older, deadline: '2000-01-01T00:00:00Z' })).toBe(false);
-    expect(same({ ...older, conditions: older.conditions.slice(1) })).toBe(false);
+    expect(same(sorted)).toBe(true);
+    expect(same(rest)).toBe(false);
+    expect(same({ ...sorted, conditions: sorted.conditions.filter((c) => c.type !== 'Reconciling') })).toBe(false);
+    expect(same({ ...sorted, deadline: '2000-01-01T00:00:00Z' })).toBe(false);
+    expect(same({ ...sorted, conditions: sorted.conditions.slice(1) })).toBe(false);
   });
 
-  test('N6: an older proof that holds is as good; an altered one, or another word, is not', () => {
+  test('N6: an sorted proof that holds is as good; an altered one, or another word, is not', () => {
     const world = World.ready();
     const uid = world.submit(aTask().named('proved').signed(world.genesis));
-    const older = taskStatus(world.task(uid), certifiedLeaf(world, `task/${uid}`));
+    const sorted = taskStatus(world.task(uid), certifiedLeaf(world, `task/${uid}`));
     world.observe();
     const newer = taskStatus(world.task(uid), certifiedLeaf(world, `task/${uid}`));
-    expect(older.proof?.head.height).not.toBe(newer.proof?.head.height);
+    expect(sorted.proof?.head.height).not.toBe(newer.proof?.head.height);
     const same = (found: TaskStatus) => sameStatus(found, newer, world.genesisDigest, committee);
-    expect(same(older)).toBe(true);
-    expect(same({ ...older, state: 'completed' })).toBe(false);
+    expect(same(sorted)).toBe(true);
+    expect(same({ ...sorted, state: 'completed' })).toBe(false);
     expect(
-      same({ ...older, proof: { ...older.proof!, siblings: older.proof!.siblings.map(() => '0'.repeat(64)) } }),
+      same({ ...sorted, proof: { ...sorted.proof!, siblings: sorted.proof!.siblings.map(() => '0'.repeat(64)) } }),
     ).toBe(false);
-    const { proof: _, ...unproved } = older;
+    const { proof: _, ...unproved } = sorted;
     expect(same(unproved)).toBe(false);
   });
 });

@@ -14,7 +14,7 @@ import { createWorkQueue, type Requeue } from '../../kube/work-queue.ts';
 import type { AnchoredLog } from '../log/anchored-log.ts';
 import type { MasterOptions } from '../startup/master-options.ts';
 import { decideProposalStep, proposalConditions } from './proposal-status.ts';
-import { ReadyBackfill, sameJson, sameStatus } from './compare-status.ts';
+import { sameJson, sameStatus } from './compare-status.ts';
 import { writeSpec, writeStatus } from './write-object.ts';
 import type { OwnHome } from '../homes/own-home.ts';
 
@@ -39,7 +39,6 @@ const reconcile = async (
   name: string,
   found: ProposalObject | undefined,
   options: Options,
-  backfill: ReadyBackfill,
 ): Promise<Requeue | void> => {
   const { log, cluster, genesis, genesisDigest, clock } = options;
   // A master that is behind would write an outdated status.
@@ -65,7 +64,7 @@ const reconcile = async (
   const fields = { ...next.status, observedGeneration: found.metadata.generation ?? 1 };
   const conditions = withTransitionTimes(proposalConditions(fields), found.status?.conditions, now.time);
   const status = { ...fields, conditions };
-  if (!sameStatus(found.status, status, genesisDigest, committeeOf(genesis)) || backfill.isDue(found))
+  if (!sameStatus(found.status, status, genesisDigest, committeeOf(genesis)))
     await writeStatus(cluster, 'Proposal', found, status);
 };
 
@@ -84,10 +83,8 @@ export const followProposals = async (options: Options, signal: AbortSignal): Pr
     logger,
     onChange: ({ object }) => enqueue(object.metadata.name),
   });
-  const backfill = new ReadyBackfill();
   const queue = createWorkQueue<string>({
-    reconcile: (name) =>
-      objects.hasSynced().then(() => reconcile(name, objects.get(undefined, name), options, backfill)),
+    reconcile: (name) => objects.hasSynced().then(() => reconcile(name, objects.get(undefined, name), options)),
     concurrency: 2,
     clock,
     logger,

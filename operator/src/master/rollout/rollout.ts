@@ -75,7 +75,7 @@ const mayRestartNow = (
   states: readonly (MasterPod | undefined)[],
 ): boolean => reports.remoteSeats.length === 0 || states[seat]?.readyForMs === undefined || isTurnOf(seat, clock.now());
 
-const NO_LINKS = 'no master reports its links, so only readiness counts: they run release 9, or port 8080 is blocked';
+const NO_LINKS = 'no master reports its links, so only readiness counts: see whether port 8080 is blocked';
 const NO_MARK = `a master's StatefulSet is missing, or lacks this upgrade's annotation ${MARK}; apply the whole chart again`;
 const SEE_MASTERS = 'kubectl symphony masters says why';
 

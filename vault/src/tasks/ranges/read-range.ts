@@ -5,7 +5,6 @@
 import { SEGMENT_TAG_BYTES } from '@scs/protocol/task';
 import type { Contents, StoredRange, StoredSegment } from '../../store/snapshots/segment-rows.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
-import { sealedWholeFile } from '../legacy/whole-file.ts';
 import { refusal, type Refusal } from '../../refusal.ts';
 import { sealedBytes } from './opened-ranges.ts';
 import { paddedChunks } from './sealed-stream.ts';
@@ -42,7 +41,7 @@ export const readRange = async (
 ): Promise<AsyncIterable<Uint8Array> | Refusal> => {
   const contents = await contentsOfTask(store, request);
   const segments = contents && segmentsAt(contents, request.range);
-  if (!segments) return (await sealedWholeFile(store, request)) ?? SNAPSHOT_REPLACED;
+  if (!segments) return SNAPSHOT_REPLACED;
   const files = async function* (): AsyncGenerator<Uint8Array, void> {
     for (const segment of segments) yield* sealedBytes(store, segment);
   };

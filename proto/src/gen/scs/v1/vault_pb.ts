@@ -36,7 +36,7 @@ export type OpenSliceRequest = Message<"scs.v1.OpenSliceRequest"> & {
   held: string;
 
   /**
-   * False for a sidecar of release 3 or earlier, which takes the snapshot as one file.
+   * Always true. A Vault of release 10 sends the snapshot as one file otherwise.
    *
    * @generated from field: bool reads_ranges = 4;
    */
