@@ -214,7 +214,7 @@ topics:
           `settlement.maxDelay` of the policy).
         fix: |-
           If no batch ever closes, see
-          [the limits of older protocol versions](operate/upgrade-notes.md#under-an-older-version).
+          [the limits of older protocol versions](older/data.md#until-the-vote).
       WaitingForChain:
         cause: The batch is certified, and its transaction is not final.
         fix: |-
@@ -316,15 +316,13 @@ topics:
           `kubectl get actor NAME -o jsonpath='{.spec.kubernetesUsers}'` lists. A pod presents Tasks as its service
           account; [The plugin in a CronJob](guides/serve.md#set-it-up) says how to register that.
       ClassNotSupported:
-        cause: |-
-          The group's protocol version does not serve this class. Class `parse` takes no Task, because
-          [pictures go to a Vault](guides/receipts.md).
-        fix: Ask the masters to [activate a later version](operate/upgrading.md#protocol-versions).
+        cause: Class `parse` takes no Task.
+        fix: Send [the pictures to a Vault](guides/receipts.md).
       WaitingForProtocol:
         cause: |-
           The group runs a protocol version below 10, under which no Task starts.
           The task runs and is charged once the group has stepped up, unless you delete it.
-        fix: Ask the masters to [step up](operate/upgrading.md#protocol-versions), or delete the Task.
+        fix: Ask the masters to [step up](operate/upgrading.md#step-up-from-a-version-below-10), or delete the Task.
       SpecInvalid:
         cause: The spec has a fault that the CRD's schema can't see. The message says which.
         fix: Correct it, and submit again.
@@ -543,7 +541,6 @@ topics:
         fix: |-
           If the message names [more pods](operate/vault-operations.md#large-vaults) or a longer time, set that.
           Otherwise split it, compute less for each record, or sort by fewer free texts.
-          [Below protocol version 6](older/data.md#until-the-vote), far less fits.
       JoinTooLarge:
         cause: |-
           In the Vault's size band, the rows for this join may exceed 1 GiB. On a Slice, the rows exceed the memory of
@@ -557,7 +554,7 @@ topics:
         fix: Ask the owner to add it to `spec.programs`.
       ProtocolVersionOld:
         cause: The command needs a later protocol version than the group runs.
-        fix: Ask the masters to [step up](operate/upgrading.md#protocol-versions).
+        fix: Ask the masters to [step up](operate/upgrading.md#step-up-from-a-version-below-10).
       FeaturesUnknown:
         cause: The Vault lacks the [kept features](guides/compute.md#kept-features) that the Task reads.
         fix: Compute them again.
@@ -2237,7 +2234,7 @@ topics:
       NotReplayable:
         cause: |-
           The Task can't be replayed. It read a picture, or ran in a pilot or under
-          [an older protocol version](operate/upgrade-notes.md#under-an-older-version).
+          [an older protocol version](older/data.md#until-the-vote).
         fix: Check it with `kubectl symphony verify` instead.
       DisclosureMissing:
         cause: The masters must read the result to check its aggregation.

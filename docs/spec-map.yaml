@@ -1449,14 +1449,18 @@ X3:
 X4:
   says: >-
     The state names the version of the protocol in force, and a build carries every version since
-    the first. The next version begins at the end of an epoch, after all three masters have
-    announced it and two have approved it.
+    the first. Versions 1 to 10 are frozen as release 10 ran them. A version begins at the end of an
+    epoch, after all three masters have announced it and two have approved it. One vote takes any
+    earlier version to version 11, and later ones follow one at a time. Below version 10, the
+    masters admit no new task.
   code:
     - protocol/src/rules/common/versions.ts#activateVersion
     - protocol/src/core/protocol-version.ts#NEWEST_PROTOCOL
+    - protocol/src/rules/legacy/frozen-rules.ts#frozenRules
     - operator/src/master/announce-version.ts#keepAnnounced
   test:
     - protocol/src/rules/common/versions.test.ts
+    - protocol/src/rules/legacy/frozen-rules.test.ts
     - protocol/src/rules/earlier-versions.test.ts
     - test/integration/two-builds.long.test.ts
     - protocol/src/rules/lying-proposer.test.ts

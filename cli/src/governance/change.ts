@@ -25,7 +25,7 @@ export const CHANGE_OPTIONS = {
     value: 'HEX',
     help: 'a measurement or host data that is no longer allowed. These three repeat and combine',
   },
-  protocol: { value: 'VERSION', help: 'the next version of the protocol. From 4 on it combines with the three above' },
+  protocol: { value: 'VERSION', help: 'the version of the protocol to move to. It combines with the three above' },
   replenish: { value: 'USAGE', help: 'spent privacy budgets of that usage come back' },
   dismiss: { value: 'ADDRESS', help: 'that enterprise finishes its tasks and leaves, or that submitter asks no more' },
   'close-epoch': {

@@ -32,7 +32,7 @@ interface CollateralCheckInput extends Collateral, TdxPlatform {
   readonly quote: TdxQuote;
   readonly period: ValidityPeriod;
   readonly policy: FirmwarePolicy['tdx'];
-  /** Whether the present TCB counts too, from protocol version 10 on. */
+  /** Whether the present TCB counts too, as for a new enclave. */
   readonly isStrict: boolean;
 }
 type Check = (given: CollateralCheckInput) => string | undefined;

@@ -69,7 +69,6 @@ export const guestOf = (
     : machine;
 };
 
-/** A policy before protocol version 4 can name no paravisor, so its rules are unchanged (X4). */
 const paravisorProblem = ({ paravisor }: Guest, { azure }: Policy['enclave']): string | undefined => {
   if (!paravisor) return undefined;
   if (!azure?.paravisors?.includes(paravisor.measurement))

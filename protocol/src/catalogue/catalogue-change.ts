@@ -23,7 +23,7 @@ import { TableDefinition } from './tables/definition.ts';
 
 const name = z.string().min(1).max(100);
 export const CatalogueChange = z.discriminatedUnion('kind', [
-  /** Adds a table, or makes it what its file says. It needs protocol version 5. */
+  /** Adds a table, or makes it what its file says. */
   z.strictObject({ kind: z.literal('setTable'), table: TableDefinition }),
   z.strictObject({ kind: z.literal('addDomain'), domain: Domain }),
   z.strictObject({ kind: z.literal('addCanonical'), attribute: CanonicalAttribute }),

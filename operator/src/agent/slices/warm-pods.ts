@@ -36,7 +36,7 @@ export interface WarmContext extends Omit<WarmPodOptions, 'vault' | 'subjects' |
   readonly loadOf: (task: string, vault: string | undefined) => TaskLoad;
   /** How long after dispatch a task can wait and still have time for a new pod to start. */
   readonly patienceMs: number;
-  /** A slice's time limit. Up to protocol version 3 it also runs while the slice is in line. */
+  /** A slice's time limit. */
   readonly executionMs: number;
   /** Called when a place is free for the task, or when it has failed in its pod. */
   readonly onNews: (task: string) => void;
