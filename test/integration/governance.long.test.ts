@@ -1,5 +1,5 @@
 /**
- * G1, G2, G5, X4: a group of version 10 votes its way to new images, version 11 and other fees. The
+ * G1, G2, G5, X4: a group of version 2 votes its way to new images, version 11 and other fees. The
  * plugin, an API server, three masters, and Vaults whose enclaves the genesis does not allow.
  * It then forgets the tasks that it ran before (T9).
  */
@@ -53,10 +53,9 @@ const vote = (name: string, verdict: string, master: number, ...more: string[]) 
   plugin('group', 'vote', name, verdict, '--keys', at(`m${master}`), ...more);
 const accept = (name: string, ...change: string[]) => propose(name, ...change).then(() => vote(name, 'yes', 2));
 
-const run = async (name: string): Promise<VerifyInput> => {
-  await until('the task is created', () =>
-    plugin('submit', '-f', at('task.yaml'), '--name', name, '--keys', at('keys')),
-  );
+const submit = (name: string): Promise<string> =>
+  until('the task is created', () => plugin('submit', '-f', at('task.yaml'), '--name', name, '--keys', at('keys')));
+const proofOf = async (name: string): Promise<VerifyInput> => {
   await Promise.race([
     until('a result', () => plugin('result', `task/${name}`, '--save', at(`${name}.json`))),
     fault.promise,
@@ -75,7 +74,7 @@ const run = async (name: string): Promise<VerifyInput> => {
 beforeAll(async () => {
   const made = await aFolder();
   folder = made.folder;
-  group = await InProcessGroup.start('governance', undefined, 10);
+  group = await InProcessGroup.start('governance', undefined, 2);
   stops.push(made.remove, () => group.stop());
   const masters = await Promise.all([0, 1, 2].map((i) => group.startMaster(i)));
   kubeconfig = group.plane.user('roastery', ['system:masters']);
@@ -142,20 +141,24 @@ test('G7: a manifest with a change that is none gets its reason', async () => {
   );
 });
 
-test('X4, G2: from the next epoch on the new image serves, still under version 10', async () => {
+test('X4, G2: from the next epoch on the new image is allowed, and a Task waits for the step up', async () => {
   await accept('close-0', '--close-epoch');
   const words = await untilSaid('Version 2 of the policy', 'group', 'policy');
   expect(words).toMatch(
     new RegExp(`commit ${COMMIT}[^]*images got a yes from master 0 .* and master 2 .* a no from master 1`),
   );
-  const proof = await run('second');
+  await submit('second');
+  await untilSaid('group propose step-up --reason Upgrade --protocol 11', 'status', 'task/second');
+});
+
+test('X4: one vote steps the group up, and the new image answers the Task that waited', async () => {
+  await accept('step-up', '--protocol', '11');
+  await accept('close-1', '--close-epoch');
+  const proof = await proofOf('second');
   expect([proof.task.status?.policyVersion, failedChecks(verifyTask(proof))]).toEqual([2, []]);
 });
 
-test('G1: under version 11 fees and thresholds change, and resolve, Vaults and verify follow', async () => {
-  await accept('third', '--protocol', '11');
-  await accept('close-1', '--close-epoch');
-  await untilSaid('it holds since epoch 2', 'group', 'proposals', 'third');
+test('G1: fees and thresholds change, and resolve, Vaults and verify follow', async () => {
   await accept(
     'costlier',
     '--set',
@@ -168,7 +171,8 @@ test('G1: under version 11 fees and thresholds change, and resolve, Vaults and v
   await accept('close-2', '--close-epoch');
   await untilSaid('fees.query.base=3', 'group', 'policy', '--parameters');
   expect(await plugin('resolve', '-f', at('task.yaml'))).toMatch(/policy version +3/);
-  const proof = await run('third');
+  await submit('third');
+  const proof = await proofOf('third');
   expect(proof.task.status).toMatchObject({ policyVersion: 3, fee: { charged: '7.25' } });
   expect(failedChecks(verifyTask(proof))).toEqual([]);
   const { policy } = proof.bundle;

@@ -41,8 +41,11 @@ interface MasterParts {
   readonly contractsWatch: ContractsWatch | undefined;
 }
 
-/** The first homes give waiting Tasks new IDs, and any change may make this master a writer. */
-const homesChanged = ({ objects, proposer }: MasterInputs, { projector }: LogConsumers): void => {
+/**
+ * The first homes give waiting Tasks new IDs, any change of homes may make this master a writer, and a step up admits
+ * the Tasks that waited for it. The informers would deliver those only after ten minutes.
+ */
+const judgeTasksAgain = ({ objects, proposer }: MasterInputs, { projector }: LogConsumers): void => {
   for (const uid of objects.uids()) proposer.changed({ type: 'added', object: objects.byUid(uid)! });
   projector.enqueueAll();
 };
@@ -82,8 +85,12 @@ const assemble = (
     onStanding: () => consumers.projector.standingChanged(),
   });
   const consumers: LogConsumers = createLogConsumers({ ...options, log, peers, world: inputs });
+  let lastVersion: number | undefined;
   log.onDecided(({ block, touched }) => {
-    if (touched.includes('homes/')) homesChanged(inputs, consumers);
+    const { protocolVersion } = log.state().must('meta');
+    if (touched.includes('homes/') || protocolVersion !== (lastVersion ?? protocolVersion))
+      judgeTasksAgain(inputs, consumers);
+    lastVersion = protocolVersion;
     activity.note(block.commands);
     proposer.decided(block.commands);
     if (block.commands.some((c) => c.type === 'chain.observed' || c.type === 'actor.register')) reader?.drop();
