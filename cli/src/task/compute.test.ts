@@ -118,10 +118,3 @@ test.each([
     warnings: warnings.map((text: unknown) => ({ text })),
   });
 });
-
-test('X4: without a cluster, resolve warns that a genesis of version 3 may not keep features yet', async () => {
-  put('old.bin', encodeGenesis(aGenesis({ catalogue: aCatalogueOfNumbers(), protocolVersion: 3 })));
-  const old = await symphony(['resolve', '-f', join(folder, 'keep-habits.yaml'), '--genesis', join(folder, 'old.bin')]);
-  expect(old.out).toContain('Keeping features needs version 4');
-  expect((await resolve('keep-habits')).out).not.toContain('version 4');
-});

@@ -199,7 +199,6 @@ const OF_QUOTES = {
   'vaults-away': 'warning',
   'vaults-lacking': 'warning',
   'vaults-not-asked': 'warning',
-  'version-unknown': 'warning',
 } as const;
 
 const OF_FITS = {

@@ -17,8 +17,8 @@ import { aSlot, CATALOGUE, SettlingGroup, type Published } from './settling-grou
 import { signerIn, signerSteps } from './signer-steps.ts';
 
 /**
- * Most front ends print only sentences. Three codes of quotes are missing, because no question in
- * SQL has them: escrow-unchecked, program-unknown and version-unknown.
+ * Most front ends print only sentences. Two codes of quotes are missing, because no question in
+ * SQL has them: escrow-unchecked and program-unknown.
  */
 const PHRASES = {
   'approval-lacking': /needs the approval of/,

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { API_VERSION } from '@scs/protocol/resources';
 import { aCatalogueOfNumbers, aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
-import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
+import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
@@ -203,20 +203,4 @@ test('C5: resolve gives no price for a program that the Vaults refuse', async ()
   expect([allowed.code, allowed.out.includes('warning')]).toEqual([0, false]);
   const unknown = await scs(own, ['resolve'], { places: vaultNames.map(() => ({ programs: undefined })) });
   expect(unknown.out).toContain('it is not known here whether these Vaults do');
-});
-
-test('X4: resolve and submit say that keeping features needs version 4', async () => {
-  const keeps = readFileSync(resolve(import.meta.dirname, '../../../../examples/compute/keep-habits.yaml'), 'utf8');
-  const actors = [actorKey('roastery').address];
-  const version3 = { places: vaultNames.map(() => ({ actors, programs: undefined })) };
-  const version4 = { places: vaultNames.map(() => ({ actors })) };
-  expect(await scs(keeps, ['resolve'], version3)).toMatchObject({
-    code: 1,
-    err: expect.stringMatching(/needs version 4 .*\(ProtocolVersionOld\)$/),
-  });
-  expect((await scs(keeps, ['submit'], version3)).out).toMatch(/will be rejected.*version 4/);
-  expect(await scs(keeps, ['resolve'], version4)).toMatchObject({
-    code: 0,
-    out: expect.not.stringContaining('version 4'),
-  });
 });

@@ -1,10 +1,7 @@
 /** Reads from a group what the quotes of reports, fits and audiences all need. */
-import { parseOwnName } from '@scs/protocol/catalogue';
-import { INTRODUCED_IN, noteOf, type Note, type ProtocolFeature } from '@scs/protocol/core';
+import { noteOf, type Note, type ProtocolFeature } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
-import { FEW_DIMENSIONS } from '@scs/protocol/sql';
-import { distinctAggregates, relationsIn, type Report } from '@scs/planner';
-import { ScsError } from '../errors.ts';
+import type { Report } from '@scs/planner';
 import { isOffline, tryCluster } from '../genesis/optional-cluster.ts';
 import { groupHas } from '../governance/policy.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
@@ -49,49 +46,17 @@ const thresholdNotes = (asked: number, { terms: { minimum }, setting }: QuoteCon
   return asked > 1 && why !== undefined ? [noteOf('threshold-raised', why)] : [];
 };
 
-/** Refuses a directly queryable attribute before anything is paid, if the group's masters would reject it. */
-const checkDirectColumns = async (
-  tables: Report['tables'],
-  { kube, has }: Pick<GroupView, 'kube' | 'has'>,
-): Promise<void> => {
-  const named = tables.flatMap(({ columns, further = [] }) =>
-    further.filter(({ name }) => columns.some((one) => one.name === name)),
-  );
-  const direct = named.find(({ name }) => !parseOwnName(name));
-  if (!direct || !kube || (await has('directColumns'))) return;
-  const message = `SQL can ask ${direct.name} once the group has protocol version ${INTRODUCED_IN.directColumns}. Until then, ask it with spec.query.`;
-  throw new ScsError('SqlUnsupported', message);
-};
-
 /** Reads the Vaults that offer the planned tables, and the budget that they have left. */
 export const readOffers = async (
   planned: Pick<Report, 'tables' | 'join'>,
   terms: Terms,
-  { genesis, catalogue, policy, kube, keys, has }: GroupView,
+  { genesis, catalogue, policy, kube, keys }: GroupView,
 ): Promise<QuoteContext> => {
-  await checkDirectColumns(planned.tables, { kube, has });
   const submitter = terms.submitter ?? (keys && (await readPublicFile(keys)).address);
   const affiliation = affiliationInGenesis(genesis, submitter);
   const offers = await reportQuoteContext(planned, policy, { ...terms, submitter, affiliation }, kube);
   const context = await withAbsentSites(offers, planned.tables, catalogue, kube);
   return { ...context, catalogue, termsNotes: thresholdNotes(terms.minimum, context) };
-};
-
-/** Refuses a table of many keys before anything is paid, if the group's masters would reject it. */
-const checkDimensions = async ({ statements }: Report, { kube, has }: GroupView): Promise<void> => {
-  const isWide = statements.some(({ aggregates }) => aggregates.some((one) => one.dimensions.length > FEW_DIMENSIONS));
-  if (!isWide || !kube || (await has('manyDimensions'))) return;
-  const message = `GROUP BY takes at most ${FEW_DIMENSIONS} expressions until the group has protocol version ${INTRODUCED_IN.manyDimensions}. Leave some out, or ask several statements.`;
-  throw new ScsError('SqlTooManyCells', message);
-};
-
-/** Refuses a join that puts rows together before anything is paid, if the group's masters would reject it. */
-const checkUnions = async ({ join, statements }: Report, { kube, has }: GroupView): Promise<void> => {
-  const trees = join ? distinctAggregates(statements).map(({ relation }) => relation) : [];
-  const hasUnion = relationsIn(trees).some(({ operator }) => operator.op === 'union');
-  if (!hasUnion || !kube || (await has('joinedUnions'))) return;
-  const message = `Across Vaults, UNION ALL and FULL JOIN of single rows come with protocol version ${INTRODUCED_IN.joinedUnions}. Until then, give each side one row a person by GROUP BY ${join!.identifier.name}, and write FULL JOIN.`;
-  throw new ScsError('SqlUnsupported', message);
 };
 
 /** Reads the Vaults' offers for a report, and their rules for this submitter. Throws ScsError. */
@@ -102,8 +67,6 @@ export const readReportContext = async (
 ): Promise<QuoteContext> => {
   const offers = await readOffers(report, termsOf(request, undefined, report), view);
   const form = await approvedForm(report, offers, view);
-  await checkDimensions(form, view);
-  await checkUnions(form, view);
   const ruled = await withOwnRules(offers, form, view);
   const setting = { ...ruled.setting, approvesLosses: await approvesLosses(form, offers, view) };
   const context = { ...ruled, setting, planner: form.planner };

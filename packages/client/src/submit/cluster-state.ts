@@ -3,7 +3,7 @@
  * their budgets, and the longest deadline.
  */
 import type { Genesis, Policy } from '@scs/protocol/governance';
-import { domainsRead, featuresToKeep, type Plan } from '@scs/protocol/plan';
+import { domainsRead, type Plan } from '@scs/protocol/plan';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { ScsError } from '../errors.ts';
 import type { Settings } from '../settings.ts';
@@ -35,7 +35,6 @@ export const vaultRequirementsOf = (spec: TaskSpec, plan: Plan | undefined): Vau
   choice: spec.coordination.vaults,
   vault: plan?.vault,
   program: plan && ownProgram(plan),
-  keepsFeatures: plan !== undefined && featuresToKeep(plan) !== undefined,
 });
 
 /**

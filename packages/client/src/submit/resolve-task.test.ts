@@ -125,14 +125,12 @@ test.each([
   [3, 4, undefined],
 ])('if two of four Vaults have budget, a quorum of %i expects %i', (quorum, vaults, price) => {
   const able = [1, 2, 3, 0].map((sizeBand) => ({ vault: `v${sizeBand}`, sizeBand }));
-  const warnings = (['program-unknown', 'version-unknown', 'attribute-deprecated'] as const).map((code) =>
-    noteOf(code, ''),
-  );
+  const warnings = (['program-unknown', 'attribute-deprecated'] as const).map((code) => noteOf(code, ''));
   expect(
     withAvailability(
       { ...resolved, warnings },
-      stub({ able, asked: able.slice(0, 2), unable: [], hindered: [], away: [], isVersionKnown: true }),
+      stub({ able, asked: able.slice(0, 2), unable: [], hindered: [], away: [] }),
       quorum,
     ),
-  ).toMatchObject({ price, expected: { vaults }, warnings: [warnings[2]] });
+  ).toMatchObject({ price, expected: { vaults }, warnings: [warnings[1]] });
 });

@@ -12,7 +12,6 @@ import {
   parseSym,
   percentText,
   textsOf,
-  versionHas,
   type Note,
   type Rejection,
 } from '@scs/protocol/core';
@@ -22,7 +21,6 @@ import {
   planDigest,
   sharedNoiseOf,
   spendingOf,
-  featuresToKeep,
   trainingOf,
   withRecordCap,
   type NoiseShares,
@@ -51,7 +49,6 @@ import {
   expectedShares,
   ownProgram,
   PROGRAM_WARNING,
-  VERSION_WARNING,
   type VaultAvailability,
 } from '../task/vault-availability.ts';
 import { expectedError, type ExpectedError } from './expected-error.ts';
@@ -135,7 +132,7 @@ const resolvePlan = (spec: TaskSpec, genesis: Genesis, own: OwnAttributesOf): { 
   if (!resolution.ok) return refuse(resolution.rejection);
   const priced = withPriceFactor(resolution.value.plan);
   return {
-    plan: versionHas(genesis.protocolVersion, 'recordCap') ? withRecordCap(priced) : priced,
+    plan: withRecordCap(priced),
     deprecations: resolution.value.warnings.map((text) => noteOf('attribute-deprecated', text)),
   };
 };
@@ -155,14 +152,6 @@ const checkVaults = (plan: Plan, quorum: number, sizeBands: readonly number[] | 
   const possible = sizeBands.length;
   if (possible < quorum)
     refuse({ code: 'QuorumUnreachable', quorum, possible, why: 'no more Vaults were given in --vaults' });
-};
-
-/** Warns of what the Vaults or the group's protocol may not support. */
-const supportWarnings = (plan: Plan, { protocolVersion }: Genesis): Note[] => {
-  const warnings: Note[] = [];
-  if (ownProgram(plan)) warnings.push(PROGRAM_WARNING);
-  if (featuresToKeep(plan) && !versionHas(protocolVersion, 'keptFeatureEvidence')) warnings.push(VERSION_WARNING);
-  return warnings;
 };
 
 /**
@@ -210,7 +199,7 @@ export const resolveTask = (
       ...(forecast ? forecastWarnings(forecast, plan.epsilon) : []),
       ...aboveShareWarnings(plan, share),
       ...expected.warnings,
-      ...supportWarnings(plan, genesis),
+      ...(ownProgram(plan) ? [PROGRAM_WARNING] : []),
     ],
     ...(forecast && { forecast }),
     suppression: suppressionOf(spec, plan),
@@ -272,11 +261,7 @@ export const withAvailability = (
   const bands = answering.map(({ sizeBand }) => sizeBand);
   const shares = expectedShares(plan, answering, { quorum, submitter, affiliation }, policy);
   const expected = bands.length > 0 ? expectedOf(plan, policy, bands, bands.length, shares) : resolved.expected;
-  const superseded = [
-    PROGRAM_WARNING,
-    ...(availability.isVersionKnown ? [VERSION_WARNING] : []),
-    ...resolved.expected.warnings,
-  ];
+  const superseded = [PROGRAM_WARNING, ...resolved.expected.warnings];
   const others = resolved.warnings.filter(({ code }) => superseded.every((one) => one.code !== code));
   return {
     ...resolved,

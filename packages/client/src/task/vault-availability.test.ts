@@ -44,7 +44,6 @@ test.each<[Partial<PublishedSlot>, Partial<VaultRequirements>, string, string]>(
   [{ usages: ['training'] }, {}, 'QuorumUnreachable', 'NotOffered'],
   [{ actors: [] }, {}, 'QuorumUnreachable', 'ActorNotPermitted'],
   [{ active: false }, {}, 'QuorumUnreachable', 'EnterpriseNotActive'],
-  [{}, { keepsFeatures: true }, 'ProtocolVersionOld', 'version'],
   [{ programs: ['q'] }, { program: 'p' }, 'ProgramNotAllowed', 'program'],
 ])('a Vault with %j refuses %j as %s', (offer, asking, code, reason) => {
   const availability = availabilityOf({ ...ASKING, ...asking }, [[{ ...slots[0]!, ...offer }]])!;
@@ -53,7 +52,7 @@ test.each<[Partial<PublishedSlot>, Partial<VaultRequirements>, string, string]>(
 });
 
 test.each<[Partial<PublishedSlot>, Partial<VaultRequirements>, string[]]>([
-  [{ actors: [], programs: [] }, { submitter: undefined, keepsFeatures: true }, []],
+  [{ actors: [], programs: [] }, { submitter: undefined }, []],
   [{ programs: ['all'] }, { program: 'p' }, []],
   [{ programs: ['p'] }, { program: 'p' }, []],
   [{}, { program: 'p' }, ['program-unknown']],

@@ -3,7 +3,7 @@
  * those that it would lack. Each Domain object publishes a slot for each of its Vaults, which says
  * what that Vault accepts.
  */
-import { ifSettable, INTRODUCED_IN, msg, nearestName, noteOf, type Message, type Note } from '@scs/protocol/core';
+import { ifSettable, msg, nearestName, noteOf, type Message, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { noiseSharesOf, sharedNoiseOf, type NoiseShares, type Plan } from '@scs/protocol/plan';
 import {
@@ -40,8 +40,6 @@ export interface VaultAvailability {
   readonly away: readonly string[];
   /** Whether the task has its own program and some Vault does not show which programs it allows. */
   readonly programUnknown: boolean;
-  /** Whether the slots show if the protocol version in force lets a task keep features. */
-  readonly isVersionKnown: boolean;
 }
 export interface VaultRequirements extends Pick<TaskSpec, 'class' | 'usage'> {
   readonly submitter: string | undefined;
@@ -50,36 +48,23 @@ export interface VaultRequirements extends Pick<TaskSpec, 'class' | 'usage'> {
   readonly vault: string | undefined;
   /** The digest of the submitter's own program. */
   readonly program: string | undefined;
-  readonly keepsFeatures?: boolean;
 }
 
 const NO_PROGRAM = 'does not allow this program';
-const FEATURES_VERSION = `version ${INTRODUCED_IN.keptFeatureEvidence} of the protocol`;
-const OLD_VERSION = `keeps features only under ${FEATURES_VERSION}`;
-export const VERSION_WARNING = noteOf(
-  'version-unknown',
-  `Keeping features needs ${FEATURES_VERSION}. This group began with an earlier one, and the version in force is not known here. Until it is activated, the Vaults refuse the task, which costs nothing.`,
-);
 
 export const ownProgram = ({ compute }: Plan): string | undefined =>
   compute?.program.kind === 'module' ? compute.program.digest : undefined;
 
-/**
- * Says why a Vault would not take the task, given its slot in each domain. Masters of an older
- * build show fewer fields, and a missing field excludes no Vault.
- */
+/** Says why a Vault would not take the task, given its slot in each domain. A missing field excludes no Vault. */
 const exclusionReasonOf = (
   slots: readonly (PublishedSlot | undefined)[],
-  { class: taskClass, usage, submitter, program, keepsFeatures }: VaultRequirements,
+  { class: taskClass, usage, submitter, program }: VaultRequirements,
 ): string | undefined => {
   const offers = slots.every((slot) => slot?.classes?.includes(taskClass) && (slot.usages?.includes(usage) ?? true));
   if (!offers) return 'NotOffered';
   const { actors, active, programs } = slots[0]!;
   if (submitter !== undefined && actors && !actors.includes(submitter)) return 'ActorNotPermitted';
   if (active === false) return 'EnterpriseNotActive';
-  // Slots list `programs` from the protocol version that introduced kept features. So a slot with
-  // `actors` but without `programs` shows that an older version is in force.
-  if (keepsFeatures && actors && !programs) return OLD_VERSION;
   if (program === undefined || !programs) return undefined;
   return programs.includes('all') || programs.includes(program) ? undefined : NO_PROGRAM;
 };
@@ -175,7 +160,6 @@ export const availabilityOf = (
       .map(({ vault }) => ({ vault, reason: 'BudgetExhausted' })),
     away: able.filter(({ state }) => state === 'Away').map(({ vault }) => vault),
     programUnknown: asking.program !== undefined && able.some(({ programs }) => programs === undefined),
-    isVersionKnown: serving.some(({ actors }) => actors !== undefined),
   };
 };
 
@@ -203,11 +187,6 @@ const shortfall = ({ able, unable }: VaultAvailability, quorum: number): string 
 export const checkQuorum = (availability: VaultAvailability, quorum: number, plan: Plan): void => {
   const { able, unable } = availability;
   if (able.length >= quorum) return;
-  if (unable.some(({ reason }) => reason === OLD_VERSION))
-    throw new ScsError(
-      'ProtocolVersionOld',
-      `Keeping features needs ${FEATURES_VERSION}, and this group runs an earlier one. Two masters activate it first.`,
-    );
   const why = shortfall(availability, quorum);
   if (unable.some(({ reason }) => reason === NO_PROGRAM))
     throw new ScsError(

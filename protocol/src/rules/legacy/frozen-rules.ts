@@ -14,6 +14,7 @@ let loaded: Release10 | undefined;
 const release10 = (): Release10 => (loaded ??= load());
 const frozen = ({ map }: State) => new (release10().State)(map);
 
+/** A command that came with a later version than the state's has the fault `ProtocolVersionOld`. */
 export const frozenRules: RuleSet = {
   apply: (state, command, ctx) => {
     const applied = release10().apply(frozen(state), command, ctx);
