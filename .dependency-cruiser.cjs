@@ -87,6 +87,7 @@ const usersOfLegacy = [
   'packages/client/src/sql/task-answer.ts',
   'packages/client/src/sql/text-check.ts',
   'packages/client/src/status/task-summary.ts',
+  'packages/client/src/study/plan.ts',
   'packages/ingest/src/index.ts',
   'packages/ingest/src/subject-names.ts',
   'packages/planner/src/entry-points/formats.ts',

@@ -2753,6 +2753,13 @@ topics:
           There is proof that a master voted for two blocks at one height. The other masters store it and bring it to
           the contracts (G4).
         fix: Treat that master's durable key as stolen.
+      OlderRunsOpen:
+        cause: |-
+          The named Tasks have no result yet, and their plans are of a planner that this release lacks. Release 10 made
+          such plans for audiences, fits, a study's tables and some approved reports.
+        fix: |-
+          Before you upgrade, let them end, and the studies and signer's runs that they belong to. Otherwise a run may
+          stop with `PlanChanged`, or an owner can't approve a waiting one. Its submitter then asks again.
       RegisterUnfit:
         cause: |-
           For more than two minutes, a master's condition has been [RegisterAway](#registeraway),

@@ -104,7 +104,7 @@ test("a study's saved runs answer its steps, with the released estimates", async
   expect(code).toBe(0);
 });
 
-test("a manifest's approvals of a study and of a report pass their check", async () => {
+test("a manifest's entries have plans that no planner gives, and pass their check once they are printed again", async () => {
   const example = parse(readFileSync('examples/hospitals/vault.yaml', 'utf8'));
   const spec = {
     ...example.spec,
@@ -112,9 +112,15 @@ test("a manifest's approvals of a study and of a report pass their check", async
     rules: [{ actor: 'roastery', statements: 'approved' }],
     approvals: parse(readFileSync(ofStudy('approvals.yaml'), 'utf8')),
   };
-  const { out, err } = await symphony(['vault', 'check', '-f', '-'], {
-    environment,
-    input: stringify({ ...example, spec }),
-  });
-  expect(out.match(/^ok /gm), out + err).toHaveLength(2);
+  const check = (approvals: unknown) =>
+    symphony(['vault', 'check', '-f', '-'], {
+      environment,
+      input: stringify({ ...example, spec: { ...spec, approvals } }),
+    });
+  expect((await check(spec.approvals)).out.match(/earlier release's plans. Replace it/g)).toHaveLength(2);
+
+  const { sql } = (spec.approvals as { sql?: string }[]).find((entry) => entry.sql)!;
+  const print = ['vault', 'approve', 'hospital', '-f', '-', '--for', 'roastery', '--print'];
+  const { out, err } = await check(parse((await symphony(print, { environment, input: sql! })).out));
+  expect(out, err).toMatch(/^ok /);
 });

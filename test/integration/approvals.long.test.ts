@@ -151,21 +151,6 @@ test('a fit waits for one approval, which covers all its rounds', async () => {
   expect(out, err).toMatch(/^young [^]*answered by 3 of 3 Vaults/m);
 });
 
-test('a fit keeps the legacy method where only that is approved', async () => {
-  const rows = `SELECT subject, bool_or(age_group = 'under_45') AS young, least(count(*), 9) AS lines
-    FROM purchase GROUP BY subject`;
-  // The other tests need all of the rule's share for analytics.
-  const asking = ['fit', 'linear', '--label', 'lines', rows, '-n', 'roastery', '--usage', 'training', '--budget', '5%'];
-  const explained = async (...more: string[]) => (await run([...asking, '--explain', ...more])).out;
-  const [, price] = /^price +([\d.]+)/m.exec(await explained()) ?? [];
-  const fitting = run([...asking, '--max-fee', (0.9 * Number(price)).toFixed(2)]);
-  for (const name of OWNERS) await asOwner(name, 'approve', String((await waitingAt(name)).number));
-  expect((await fitting).err).toMatch(/older method.* above your limit/);
-  expect(await explained()).toMatch(/older method.* it is stored/);
-  for (const name of OWNERS) await offerNotes(system.group, contexts.get(`${name}/shoppers`)!);
-  await expect.poll(() => explained('--fresh'), { timeout: 60_000 }).toMatch(/^rounds +3$[^]*approved only that/m);
-});
-
 test('another is declined and costs nothing', async () => {
   const before = (await system.tasks()).map(({ metadata }) => metadata.name);
   const asking = sql('SELECT sum(spend) FROM purchase', '--vaults', 'alder/shoppers');

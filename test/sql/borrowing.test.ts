@@ -22,7 +22,6 @@ interface Period extends AskOptions {
   readonly week: number;
   readonly days?: number;
   readonly select?: string;
-  readonly planner?: number;
   /** Each of 400 people counts so many times, and spends `spend` times as much. */
   readonly copies?: number;
   readonly spend?: number;
@@ -32,23 +31,14 @@ interface Period extends AskOptions {
 
 const anAnalyst = (seed = 0) => {
   const submitter = new Submitter(productionPolicy(), 2);
-  return async ({
-    week,
-    days = 7,
-    select = 'sum(spend)',
-    planner,
-    copies = 500,
-    spend = 1,
-    extra = 0,
-    ...options
-  }: Period) => {
+  return async ({ week, days = 7, select = 'sum(spend)', copies = 500, spend = 1, extra = 0, ...options }: Period) => {
     const [first, last] = [dayOf(7 * week), dayOf(7 * week + days - 1)];
     const rows = SPENDING.map((cents, subject) => ({ subject, purchase_day: first, spend: Math.round(spend * cents) }));
     rows[0]!.spend += extra;
     using snapshot = await snapshotOf(catalogue, rows);
     const group = groupOf(catalogue, multiplied(snapshot, copies), 20);
     const text = `SELECT ${select} FROM purchase WHERE purchase_day BETWEEN '${first}' AND '${last}'`;
-    const report = planReport({ text, name: 'it', ...(planner && { planner }) }, catalogue, postgres);
+    const report = planReport({ text, name: 'it' }, catalogue, postgres);
     const { preparation, runner } = await submitter.quote(report, options, group.runner({ seed: 100 * seed + week }));
     const { statements, tables, paid } = await ask(preparation, runner, postgres);
     const [number] = compared(statements[0]!.result, (await group.truth(report, postgres))[0]!);
@@ -95,7 +85,6 @@ test.each<[first: Partial<Period>, second: Partial<Period>, tasks: number]>([
   [{ budget: 2 }, { budget: 2 }, 1],
   [{ days: 31 }, { week: 5, days: 28 }, 1],
   [{}, { fresh: true }, 2],
-  [{}, { planner: 7 }, 2],
   [{ within: '2%' }, { within: '2%' }, 2],
   [{ within: 15e6 }, { within: 15e6 }, 2],
   [{}, { days: 10 }, 2],

@@ -22,12 +22,8 @@ const anAnalyst = (sizeBand: number, people: number) => {
   const group = groupOf(catalogue, multiplied(snapshot, people / PEOPLE), 20);
   const submitter = new Submitter(productionPolicy(), sizeBand);
   const vaults = group.runner({ seed: 1, noise: 'normal' });
-  const quote = (text: string, options: AskOptions = {}, planner?: number) =>
-    submitter.quote(
-      planReport({ text, name: 'it', ...(planner && { planner }) }, catalogue, postgres),
-      options,
-      vaults,
-    );
+  const quote = (text: string, options: AskOptions = {}) =>
+    submitter.quote(planReport({ text, name: 'it' }, catalogue, postgres), options, vaults);
   const answer = async (...question: Parameters<typeof quote>) => {
     const { preparation, runner, obstacle, cost, quoteContext } = await quote(...question);
     if (obstacle) throw obstacle;
@@ -51,20 +47,19 @@ const COUNT = 'SELECT count(DISTINCT subject) FROM purchase';
 const BY_BRAND = 'SELECT brand, sum(spend) FROM purchase GROUP BY 1';
 const SPREAD = 'SELECT stddev(spend) FROM purchase';
 
-test.each<[string, AskOptions, sizeBand: number, percent: number, planner?: number]>([
+test.each<[string, AskOptions, sizeBand: number, percent: number]>([
   [BY_BRAND, {}, 0, 10],
   [BY_BRAND, {}, 1, 10],
   [BY_BRAND, {}, 2, 1],
   // The size bands give 0.1 %, which is too little for two Tasks and for the sampler.
   [BY_BRAND, {}, 3, 0.7],
   [COUNT, {}, 3, 0.5],
-  [BY_BRAND, {}, 2, 10, 7],
   [SPREAD, {}, 2, 10],
   [`${SPREAD}; ${COUNT}`, {}, 2, 5.5],
   [BY_BRAND, { within: '5%' }, 2, 10],
   [BY_BRAND, { questions: 10 }, 2, 10],
-])('%s with %j in size band %i is quoted at %d %%', async (text, options, sizeBand, percent, planner) => {
-  const { cost, quoteContext } = await anAnalyst(sizeBand, PEOPLE).quote(text, options, planner);
+])('%s with %j in size band %i is quoted at %d %%', async (text, options, sizeBand, percent) => {
+  const { cost, quoteContext } = await anAnalyst(sizeBand, PEOPLE).quote(text, options);
   expect((100 * cost.rho) / quoteContext.epochRho).toBeCloseTo(percent, 1);
 });
 
@@ -80,30 +75,28 @@ describe('a plain count', () => {
   test('of a small group takes its limit in one Task', async () =>
     expect(await anAnalyst(0, 3000).answer(COUNT)).toMatchObject({ tasks: 1, percent: expect.closeTo(10, 1) }));
 
-  test.each([4500, 10_000])('of %i people in the next size band is as fine as under release 9', async (people) => {
-    const [now, before] = [await anAnalyst(1, people).answer(COUNT), await anAnalyst(1, people).answer(COUNT, {}, 7)];
-    expect(now.halfWidth / before.halfWidth).toBeCloseTo(1, 1);
+  test.each([4500, 10_000])('of %i people in the next size band is as fine as with its whole limit', async (people) => {
+    const sized = await anAnalyst(1, people).answer(COUNT);
+    const whole = await anAnalyst(1, people).answer(COUNT, { budget: 10 });
+    expect(sized.halfWidth / whole.halfWidth).toBeCloseTo(1, 1);
   });
 });
 
-describe("a question that release 9's planner answers", () => {
+describe('a question that is sized first', () => {
   const RARE = "purchase WHERE purchase_day BETWEEN '2016-03-07' AND '2016-03-13' AND category = 'COFFEE'";
   test.each<[string, AskOptions, sizeBand: number, people: number]>([
     [`SELECT sum(spend) FROM ${RARE}`, {}, 2, 100_000],
     [`SELECT count(DISTINCT subject) FROM ${RARE}`, { questions: 30 }, 1, 16_000],
     [Array.from({ length: 6 }, (_, i) => `${BY_BRAND.replace('spend', `spend + ${i}`)}`).join(';'), {}, 3, 1e6],
   ])('is answered, and its stored answer is free: %s with %j', async (text, options, sizeBand, people) => {
-    const upgraded = anAnalyst(sizeBand, people);
-    await upgraded.answer(text, options, 7);
-    expect((await upgraded.answer(text, options)).tasks).toBe(0);
     const analyst = anAnalyst(sizeBand, people);
     expect((await analyst.answer(text, options)).tasks).toBe(2);
     expect((await analyst.answer(text, options)).tasks).toBe(0);
   });
 
-  test('is answered within the same maximum fee', async () => {
+  test('is answered within the fee of one Task', async () => {
     const analyst = anAnalyst(1, 16_000);
-    const maxFee = formatSym((await analyst.quote(COUNT, {}, 7)).cost.price);
+    const maxFee = formatSym((await analyst.quote(COUNT, { budget: 10 })).cost.price);
     expect((await analyst.answer(COUNT, { maxFee })).tasks).toBe(1);
   });
 });

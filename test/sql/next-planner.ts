@@ -10,12 +10,13 @@ const EDITS = [
   {
     file: '/planner/src/version.ts',
     after: /const ROWS = \[(?=\s+\{\s*number: (\d+))/,
-    added: "{ number: $1 + 1, since: 'homes', changes: ['madeUp'] },",
+    added: "{ number: $1 + 1, changes: ['madeUp'] },",
   },
   {
     file: '/planner/src/split/private-sums.ts',
     after: /add\(of: Contribution, .*\{/,
-    added: `if (plansWith(this.#scope.context, 'madeUp') && this.list.length > 0)
+    imports: "import { plansWith as plansWithMadeUp } from '../version.ts';",
+    added: `if (plansWithMadeUp(this.#scope.context, 'madeUp') && this.list.length > 0)
       of = { ...of, filter: { op: 'and', args: [of.filter ?? ${JSON.stringify(ALWAYS)}, ${JSON.stringify(ALWAYS)}] } };`,
   },
 ];
@@ -27,6 +28,6 @@ registerHooks({
     if (!edit) return loaded;
     const source = typeof loaded.source === 'string' ? loaded.source : new TextDecoder().decode(loaded.source);
     if (!edit.after.test(source)) throw new Error(`${url} lacks ${edit.after}.`);
-    return { ...loaded, source: source.replace(edit.after, `$& ${edit.added}`) };
+    return { ...loaded, source: (edit.imports ?? '') + source.replace(edit.after, `$& ${edit.added}`) };
   },
 });

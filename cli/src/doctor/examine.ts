@@ -2,7 +2,7 @@
 import { CoreV1Api, CustomObjectsApi } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { GROUP, VERSION } from '@scs/protocol/resources';
-import { withTexts } from '@scs/client/core';
+import { ignoring, withTexts } from '@scs/client/core';
 import { apiCaller, connect, findGenesis, kubeConfig, type KubeAccess, type Kubeconfig } from '@scs/client/cluster';
 import { ShownVault, type HealthStatus } from '@scs/console/api';
 import type { Genesis } from '@scs/protocol/governance';
@@ -16,6 +16,7 @@ import { contractsOf } from '../masters/contracts.ts';
 import { lastComparison } from '../money/code-comparison.ts';
 import { loadBalancerFindings } from './load-balancers.ts';
 import { journalDiskFindings } from './journal-disk.ts';
+import { NOT_COMPLETED, olderRunFindings } from './older-runs.ts';
 import { timeOf, workloadFindings, type Installed, type Workloads } from './workloads.ts';
 
 /** The namespace under examination, with the clients that read it. */
@@ -93,6 +94,14 @@ const masterFindings = async (
   return [...groupStanding(metrics), ...settlementAlarms(metrics), ...contractFindings(contractsOf(metrics), own)];
 };
 
+/** The role "view" of one namespace does not show the submitters' Tasks. */
+const taskFindings = async ({ config, callApi }: Target): Promise<readonly HealthStatus[]> => {
+  const tasks = { group: GROUP, version: VERSION, plural: 'tasks', fieldSelector: NOT_COMPLETED };
+  const list = (): Promise<unknown> => config.makeApiClient(CustomObjectsApi).listClusterCustomObject(tasks);
+  const listed = await callApi('the Tasks of all namespaces', list).catch(ignoring('Forbidden', 'NotFound'));
+  return listed === undefined ? [] : olderRunFindings(listed);
+};
+
 const vaultFindings = async (
   { invocation, namespace, config, core, callApi }: Target,
   workloads: Workloads,
@@ -128,6 +137,7 @@ export const examine = async (
     findings.push(...(await loadBalancerFindings(invocation, namespace)));
     const isAnyRunning = workloads.pods.some(({ status }) => status?.phase === 'Running');
     if (isAnyRunning) findings.push(...(await attempt('masters', () => masterFindings(target, genesis))));
+    findings.push(...(await attempt('open runs', () => taskFindings(target), 'waiting')));
   }
   if (installed.agent) findings.push(...(await attempt('Vaults', () => vaultFindings(target, workloads))));
   return withoutRepeats(findings);

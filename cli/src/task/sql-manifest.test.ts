@@ -56,11 +56,10 @@ describe('a regression that was not planned before', () => {
   const signedWith = async (fit: object): Promise<Task> =>
     sign(manifestOf({ ...(await saved('fit-linear')).training!.parent.spec, sqlPlan: undefined, fit }));
 
-  test('gets the legacy method in an older group, and keeps a method that it names', async () => {
+  test('gets the weighted method, in its newest revision', async () => {
     const released = (await saved('fit-linear')).training!.parent.spec.fit;
-    expect((await signedWith({ ...released, columns: undefined })).spec.fit).toEqual(released);
-    const weighted = await signedWith({ ...released, columns: undefined, method: 'weighted' });
-    expect(weighted.spec.fit).toEqual({ ...released, method: 'weighted' });
+    const weighted = await signedWith({ ...released, columns: undefined });
+    expect(weighted.spec.fit).toEqual({ ...released, method: 'weighted', revision: 2 });
     expect(await objectionTo(weighted)).toBeUndefined();
   });
 });

@@ -8,6 +8,7 @@
 import { hash } from 'node:crypto';
 import { isPilot, PILOT_CAVEAT, type Genesis } from '@scs/protocol/governance';
 import { templateOf, type Decision, type StatementRequest } from '@scs/protocol/rules';
+import { PLANNER_VERSION } from '@scs/client/planner';
 import { besideVault, connect, type RulesInForce } from '@scs/client/cluster';
 import { vaultNamesOf } from '@scs/client/fit';
 import type { SqlSource } from '@scs/client/planner';
@@ -87,5 +88,5 @@ export const reviewStudy = async (
   const digest = hash('sha256', JSON.stringify(decision));
   const facts: Fact[] = [...study.page, ...earlierVersionFacts(requests, submitter, study.name), ['digest', [digest]]];
   // The digest leaves out the planner, so that an upgrade keeps it while the plans stay.
-  return { decision: { ...decision, planner: planned.steps[0]?.planner }, digest, facts };
+  return { decision: { ...decision, planner: PLANNER_VERSION }, digest, facts };
 };

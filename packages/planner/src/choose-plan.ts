@@ -1,9 +1,9 @@
 /** Chooses among the planners' plans of one question, so that an upgrade costs no second payment or approval. */
 
 /** The caller's knowledge of a plan. By default, a plan is unpaid, fits, and needs no approval. */
-export interface Evidence<Plan> {
+interface Evidence<Plan> {
   readonly isPaid?: ((plan: Plan) => boolean | Promise<boolean>) | undefined;
-  /** Whether the plan can be asked now, above all under the group's protocol version. */
+  /** Whether the plan can be asked now. */
   readonly fits?: (plan: Plan) => boolean | Promise<boolean>;
   /** Zero if all owners have approved the plan, and higher the more they have left to decide. */
   readonly approvalsLacking?: (plan: Plan) => number | Promise<number>;
@@ -33,7 +33,7 @@ export const plansBy = <Plan>(planners: number[], planOf: (planner: number) => P
   [Symbol.iterator]: () => planners.values().flatMap((planner) => [planOf(planner)].filter((one) => one !== undefined)),
 });
 
-/** Lists a report or a study's step, and then its older forms. */
+/** Lists a report, and then its older forms. */
 export const formsOf = <Plan extends { readonly older: Iterable<Plan> }>(plan: Plan): Iterable<Plan> => ({
   *[Symbol.iterator]() {
     yield plan;

@@ -199,7 +199,7 @@ export interface Report {
   readonly isPart?: true;
   /** Set if its Tasks ask only these of the question's Vaults. */
   readonly only?: readonly string[];
-  /** Whether its Task may release the loss of each cell in all `measurableSums`. Older planners measure fewer. */
+  /** Whether its Task may release the loss of each cell in all `measurableSums`, for which a large plan has no room. */
   readonly measuresLosses?: boolean;
   /** The number of the planner that gave these plans. */
   readonly planner: number;

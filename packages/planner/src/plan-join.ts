@@ -1,6 +1,6 @@
 /**
  * The physical planning of a join across Vaults. It tries the readings of the statement in turn, and gives each fewer
- * events for a person until the joiner's work fits. The first attempt is the plan of earlier planners.
+ * events for a person until the joiner's work fits.
  */
 import type { Identifier } from '@scs/protocol/catalogue';
 import { noteOf, type Note } from '@scs/protocol/core';
@@ -13,9 +13,8 @@ import type { PlannedStatement } from './model.ts';
 import type { ParsedStatement } from './parse/parse.ts';
 import { placementIn } from './parse/placement.ts';
 import { Refusal, withSubjectAs } from './refusal.ts';
-import { plansWith } from './version.ts';
 
-type Base = Pick<Context, 'tables' | 'planner'>;
+type Base = Pick<Context, 'tables'>;
 /** Plans a fresh copy of the statement. Throws Refusal. */
 type Attempt = (matching: Matching) => PlannedStatement;
 /** How a statement's subjects are read. */
@@ -111,10 +110,9 @@ export const planJoin = (
   attempt: Attempt,
 ): PlannedJoin => {
   const tables = tablesNamedIn(parsed.select, base.tables);
-  const isPhysical = plansWith(base, 'physicalJoins');
-  const rooms = isPhysical ? roomsFor(parsed, tables, identifier) : [];
+  const rooms = roomsFor(parsed, tables, identifier);
   const refusals: Refusal[] = [];
-  for (const reading of isPhysical ? readingsOf(parsed, tables, identifier) : [{}]) {
+  for (const reading of readingsOf(parsed, tables, identifier)) {
     const plan = (asksFirst: boolean): PlannedJoin | Refusal =>
       withFittingRoom(
         () => ({ ...matchingBy(identifier, parsed, base.tables), ...reading, asksFirst }),
@@ -122,7 +120,7 @@ export const planJoin = (
         rooms,
       );
     const direct = plan(false);
-    const result = isPhysical && direct instanceof Refusal && needsAnswer(direct) ? plan(true) : direct;
+    const result = direct instanceof Refusal && needsAnswer(direct) ? plan(true) : direct;
     if (!(result instanceof Refusal)) return result;
     // The first refusal says how to bound the key, which needs no search.
     refusals.push(direct instanceof Refusal && direct.code === 'SqlCellsUnknown' ? direct : result);

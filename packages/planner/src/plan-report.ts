@@ -34,7 +34,7 @@ import { withNearestJoin } from './nearest-join.ts';
 import { commonChoice, type TableChoices } from './parse/vault-choice.ts';
 import { withCentredIndicators } from './assemble/indicators.ts';
 import { plansBy } from './choose-plan.ts';
-import { plannersFrom, plansWith } from './version.ts';
+import { plannersFrom } from './version.ts';
 
 /** A statement that was planned alone, with all that must agree with the other statements. */
 interface ReportPart {
@@ -62,7 +62,7 @@ const planPart = (
     matching,
     sites,
   } = planStatement({ ...parsed, ...rewritten }, { postgres, tables, planner, catalogue });
-  const statement = plansWith({ planner }, 'centredIndicators') ? withCentredIndicators(plain) : plain;
+  const statement = withCentredIndicators(plain);
   const choices = choicesWithLists(parsed.choices, { reads, ...(sites && { sites }) });
   const read = (matching?.reads ?? reads).map(({ table }) => table);
   return {
@@ -132,8 +132,7 @@ const planOnce = (
     }
     const combined = combineParts(parts, source.text, catalogue, knownTables);
     const asked = distinctAggregates(combined.statements.flatMap(withItsPreliminaries));
-    const measuresLosses =
-      plansWith(given, 'measuredLosses') && hasRoomForLosses(asked, overOf(combined), knownTables, source.text);
+    const measuresLosses = hasRoomForLosses(asked, overOf(combined), knownTables, source.text);
     const planned = { source, today: signed.today, planner: plannersFrom(planner)[0]!, older: [] };
     const report = { ...planned, ...combined, measuresLosses };
     return preliminariesOf(report).length > 0 ? { ...report, catalogue } : report;

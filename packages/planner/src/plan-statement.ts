@@ -12,7 +12,6 @@ import { PostgresError, type Postgres } from './postgres/postgres.ts';
 import { identifierIn, identifierBetween, tablesOfSides } from './bind/join-identifier.ts';
 import { columnWarnings } from './bind/column-warnings.ts';
 import { siteUseIn } from './bind/site-column.ts';
-import { plansWith } from './version.ts';
 import { withPlainIdentifier } from './bind/identifier-spellings.ts';
 import { tablesNamedIn } from './bind/links.ts';
 import type { Over } from './assemble/assemble.ts';
@@ -224,8 +223,7 @@ export const planStatement = (parsed: ParsedStatement, base: BaseContext, hasSit
     const identifier = identifierIn(parsed.select, base.tables);
     if (identifier) return planAcrossVaults(parsed, base, identifier);
     // The column comes only now, so that it hides no name of the statement's own, and changes no star.
-    if (!hasSites && isUnknownColumn(error, 'vault') && plansWith(base, 'siteColumn'))
-      return planStatement(withFreshTree(parsed), base, true);
+    if (!hasSites && isUnknownColumn(error, 'vault')) return planStatement(withFreshTree(parsed), base, true);
     const paired = error.detail?.kind === 'joinedKey' ? planWithPairedRows(parsed, base, newReport()) : undefined;
     if (!paired) throw error;
     return paired;

@@ -31,11 +31,11 @@ afterAll(() => {
   folder.remove();
 });
 const trial = new Trial(records);
-const ask = (text: string, options: TrialOptions = {}, planner?: number) =>
-  trial.ask({ text: `SELECT ${text}`, name: 'It', planner }, { seed: 1, ...options });
+const ask = (text: string, options: TrialOptions = {}) =>
+  trial.ask({ text: `SELECT ${text}`, name: 'It' }, { seed: 1, ...options });
 const tableOf = async (...question: Parameters<typeof ask>) => (await ask(...question)).tables[0]!;
-const exactly = async (targets: string, planner?: number) =>
-  (await tableOf(`${targets} FROM customer`, { noise: false, budget: 10 }, planner)).result.rows[0]!;
+const exactly = async (targets: string) =>
+  (await tableOf(`${targets} FROM customer`, { noise: false, budget: 10 })).result.rows[0]!;
 const widthOf = ({ interval }: ResultValue): number => interval!.high - interval!.low;
 
 const YES = 'count(*) FILTER (WHERE renewed)';
@@ -66,12 +66,9 @@ test.each(SPELLINGS.slice(0, LONG_RUN ? undefined : 5))(
   },
 );
 
-test('beside a rate, its part gains and no other number loses', async () => {
-  const targets = `${YES}, count(*), sum(least(greatest(coalesce(amount, 0), 0), 50))`;
-  const [part, ...others] = (await exactly(targets)).map(widthOf);
-  const [plainPart, ...plainOthers] = (await exactly(targets, 6)).map(widthOf);
-  expect(part! / plainPart!).toBeCloseTo(Math.SQRT1_2, 1);
-  expect(others).toEqual(plainOthers);
+test('beside a rate, its part gains from centring', async () => {
+  const [part, whole] = (await exactly(`${YES}, count(*)`)).map(widthOf);
+  expect(part! / whole!).toBeCloseTo(Math.SQRT1_2, 1);
 });
 
 test('a row agrees with itself, however it spells one count', async () => {

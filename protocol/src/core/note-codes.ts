@@ -105,6 +105,7 @@ const OF_ANSWERS = {
   'no-test-of-association': 'warning',
   'noise-size': 'info',
   'noised-text': 'warning',
+  'older-plan': 'info',
   'outdated-result': 'warning',
   'part-of-answer': 'warning',
   'people-capped': 'warning',

@@ -33,8 +33,8 @@ const visits = async (name: string, people: number, rowsOf: (person: number) => 
     }),
   );
 
-const asked = async (trial: Trial, text: string, options: TrialOptions = {}, planner?: number) => {
-  const answer = await trial.ask({ text, name: 'statement', planner }, { noise: false, ...options });
+const asked = async (trial: Trial, text: string, options: TrialOptions = {}) => {
+  const answer = await trial.ask({ text, name: 'statement' }, { noise: false, ...options });
   const [json] = answerOf(answer, NOW).statements;
   const numbers = json!.rows
     .flatMap((row) => Object.values(row))
@@ -202,7 +202,7 @@ describe('where clipping falls on the loyal customers', () => {
     );
   });
 
-  test('a join measures the loss too, and where an older planner does not, every format marks the column', async () => {
+  test('a join measures the loss too', async () => {
     const uniform = seededUniform(5);
     const orders = written('shop/orders.csv', 'email,channel,amount', 9000, (i) => [
       ...['app', 'web'].map((channel) => `p${i}@example.org,${channel},${Math.round(20 + 60 * uniform())}`),
@@ -214,12 +214,6 @@ describe('where clipping falls on the loyal customers', () => {
     const measured = await asked(new Trial(records), `${text} ORDER BY 1`);
     expect(measured.json.rows[1]).toMatchObject({ channel: 'phone', sum: { noiseOnly: true } });
     expect(measured.text).not.toContain('not measured');
-
-    const older = await asked(new Trial(records), text, {}, 7);
-    expect(older.json.rows).toMatchObject(Array.from({ length: 3 }, () => ({ sum: { noiseOnly: true } })));
-    expect(older.numbers.filter((number) => number.low > number.truth! || number.high < number.truth!)).toEqual([]);
-    expect(older.text).toContain('May be biased: sum, because people were clipped, and it was not measured');
-    expect(older.csv.split('\n').filter((line) => line.includes(',sum,'))).toHaveLength(4);
   });
 
   test.each([

@@ -22,6 +22,7 @@ const UNTOUCHED = 'FROM person WHERE age > 30';
 const QUESTIONS: [string, (rows: string) => string[]][] = [
   ['a report', (rows) => ['sql', `SELECT count(*) ${rows}`]],
   ['a preliminary Task', (rows) => ['sql', `SELECT count(*) FROM person WHERE age < (SELECT avg(age) ${rows})`]],
+  ['a fit', (rows) => ['fit', 'linear', `SELECT subject, age, left_us ${rows}`, '--label', 'age']],
 ];
 
 test.each(QUESTIONS)('%s is asked again only if the fault touches it', async (_, argsOf) => {

@@ -1,13 +1,13 @@
 /** A question buys the loss of each cell wherever the protocol and the owners allow it. */
 import { afterAll, expect, test } from 'vitest';
-import { plannedForApproval } from '@scs/client/internal/permissions/whole-plan.ts';
+import { plannedForApproval, wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { signManifest } from '@scs/client/submit';
-import { PLANNER_VERSION } from '@scs/planner';
+import { planReport } from '@scs/planner';
 import { sealRuleNote } from '@scs/proto';
 import type { Task } from '@scs/protocol/resources';
 import { isCovered, partsOf, questionOf, type Pattern } from '@scs/protocol/rules';
-import { decodeReportPlan } from '@scs/protocol/sql';
+import { decodeReportPlan, encodeSqlPlan } from '@scs/protocol/sql';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { aManifest, aSlot, CATALOGUE, SettlingGroup, TWO_SIDES, type Published } from './settling-group.ts';
@@ -19,12 +19,14 @@ afterAll(() => Promise.all(Object.values(groups).map((group) => group[Symbol.asy
 
 const BY_KIND = 'SELECT kind, avg(cents) FROM sale GROUP BY 1';
 
-const approvalOf = (planner = PLANNER_VERSION): Pattern => {
-  const { sqlPlan } = plannedForApproval({ text: BY_KIND, name: 'it', planner }, {}, CATALOGUE, postgres)!;
+const approvalOf = (sqlPlan: string): Pattern => {
   const request = { sqlPlan, usage: 'analytics' as const, partners: [], parameters: [] };
   return { ...request, state: 'approved', parts: partsOf(request) };
 };
-const [OLDER, NEWER] = [approvalOf(7), approvalOf()];
+const source = { text: BY_KIND, name: 'it' };
+/** Approvals of release 9 and earlier have no losses. */
+const OLDER = approvalOf(encodeSqlPlan(wholePlan(planReport(source, CATALOGUE, postgres))!));
+const NEWER = approvalOf(plannedForApproval(source, {}, CATALOGUE, postgres)!.sqlPlan);
 
 /** Each Vault takes only approved statements, and has one of these lists. */
 const approving = async (...lists: readonly Pattern[][]): Promise<Published> => {
@@ -45,7 +47,6 @@ test.each<[string, 9 | 10, Pattern[][], boolean]>([
   ['new approvals in an older group', 9, [[NEWER]], true],
   ['one older approval', 10, [[NEWER], [OLDER]], false],
   ['approvals that are still to come', 10, [[]], true],
-  ['owners whose plugins may be older', 9, [[]], false],
 ])('with %s, under protocol version %i', async (_, version, lists, isBought) => {
   const group = groups[version];
   group.reset(await approving(...lists));
@@ -59,7 +60,7 @@ test.each<[string, 9 | 10, Pattern[][], boolean]>([
   expect(group.created).toHaveLength(2);
 });
 
-test('a new approval also holds the statement without losses, which a Vault of release 9 needs', () => {
+test('a new approval also holds the statement without losses', () => {
   const { statements } = decodeReportPlan(NEWER.sqlPlan!);
   expect(statements.slice(0, -1)).toEqual(decodeReportPlan(OLDER.sqlPlan!).statements);
 });

@@ -14,7 +14,7 @@ import { loadPostgres } from '@scs/client/postgres';
 import { forbidden, notFound, testApiServer, type FakeApiResponse } from '@scs/client/testing/api-server.ts';
 import { recordedFile } from '@scs/client/testing/recorded.ts';
 import { settledTask, submitterFolder } from '@scs/client/testing/settled-task.ts';
-import { identifiersOf } from '@scs/protocol/catalogue';
+import { identifiersOf, semanticVersion } from '@scs/protocol/catalogue';
 import { encodeGenesis, usages, type Genesis } from '@scs/protocol/governance';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { aCatalogue, aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
@@ -191,7 +191,8 @@ export class SettlingGroup implements AsyncDisposable {
   async #replayFit(): Promise<Task> {
     const last = await readSavedResult(recordedFile(7, 'fit-linear.saved'));
     for (const round of [...last.training!.earlier, last]) this.#keep(round);
-    return last.training!.parent;
+    const { parent } = last.training!;
+    return { ...parent, status: { ...parent.status, semanticVersion: semanticVersion(this.#genesis.catalogue) } };
   }
 
   #keep({ task, files }: Pick<SavedResult, 'task' | 'files'>): void {

@@ -15,7 +15,7 @@ import type { Task } from '@scs/protocol/resources';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { partsOf, type RuleNote } from '@scs/protocol/rules';
+import { partsOf, type RuleNote, withoutLosses } from '@scs/protocol/rules';
 import { aManifest, aSlot, CATALOGUE, SettlingGroup, TWO_SIDES, type Published } from './settling-group.ts';
 import { signerSteps } from './signer-steps.ts';
 
@@ -55,7 +55,8 @@ const underRule = async (rule: RuleNote['rule'], statements: RuleNote['statement
   const unspent = { limit: '500000', actorShare: '500000', reserved: '0', spent: '0', actors: [] };
   return { slots: () => slots, odometers: vaultNames.map((vault) => ({ vault, usage: 'analytics', ...unspent })) };
 };
-const { sqlPlan } = plannedForApproval({ text: SUM, name: 'it', planner: 6 }, {}, CATALOGUE, await loadPostgres())!;
+// Release 8's approvals had no losses.
+const { sqlPlan } = withoutLosses(plannedForApproval({ text: SUM, name: 'it' }, {}, CATALOGUE, await loadPostgres())!);
 const approval = { sqlPlan, usage: 'analytics' as const, partners: [], parameters: [] };
 const UNDER_APPROVAL = await underRule({ statements: 'approved' }, [
   { ...approval, state: 'approved', parts: partsOf(approval) },

@@ -47,17 +47,13 @@ export const readPins = (): Pins => {
 export const pinnedFor = (digests: Readonly<Record<number, string>>, planner: number): string | undefined =>
   Object.entries(digests).findLast(([number]) => Number(number) <= planner)?.[1];
 
-interface Section {
-  /** The oldest planner that can still be asked for such a case. */
-  readonly oldest: number;
-  readonly plan: (text: string, planner: number, group: SettlingGroup) => unknown;
-}
+type Section = (text: string, planner: number, group: SettlingGroup) => unknown;
 
 const TODAY = '2027-01-01';
 
-const reportsOver = (catalogue: Catalogue): Section => ({
-  oldest: 6,
-  plan: async (text, planner) => {
+const reportsOver =
+  (catalogue: Catalogue): Section =>
+  async (text, planner) => {
     const source = { text, name: 'it', planner };
     const report = planning.planReport(source, catalogue, postgres, TODAY);
     const budget = { rho: 0.01, maxRho: 0.01, fresh: true };
@@ -68,8 +64,7 @@ const reportsOver = (catalogue: Catalogue): Section => ({
       tasks: plannedRequests(preparation).map(({ plan }) => encodeSqlPlan(plan)),
       approved: plannedForApproval(source, {}, catalogue, postgres, TODAY)!.sqlPlan,
     };
-  },
-});
+  };
 
 const LINKED_TABLES = `table: film
 rows: without-people
@@ -91,31 +86,29 @@ export const CATALOGUES: Readonly<Record<string, Catalogue>> = {
   links: withTableFile(LINKED_TABLES, 'tables.yaml', 'CatalogueInvalid'),
 };
 
-const planFit: Section['plan'] = (text, planner) => {
+const planFit: Section = (text) => {
   const { sql, ...options } = parse(text) as { sql: string };
-  const spec = planning.methodsOf(FitSpec.parse(options)).find((method) => method.planner <= planner)?.spec;
-  if (!spec) return undefined;
+  const spec = planning.withNewestMethod(FitSpec.parse(options));
   const { fit, plan, training } = planning.planFit({ text: sql, name: 'it' }, spec, CATALOGUE, postgres);
   return { fit, training, plan: encodeSqlPlan(plan) };
 };
 
 const COHORT = { sql: 'SELECT subject, sex, ward, died, age, age - 20 AS change FROM study.patient' };
 
-const planStudy: Section['plan'] = (text, planner) => {
+const planStudy: Section = (text, planner) => {
   const steps: unknown = parse(text);
   const cohort = { ...COHORT, criteria: { adults: 'age >= 18' } };
   const file = readStudy(JSON.stringify({ name: 'a', title: 'A', purpose: 'B', budget: '20%', cohort, steps }), 'a');
   const { catalogue, context, SITES } = studies;
-  const study = planSteps(planCohort({ file, catalogue, postgres, planner: Math.max(6, planner) }), SITES);
-  const asked = study.steps.map((step) => [...step.older].find((older) => older.planner === planner) ?? step);
+  const study = planSteps(planCohort({ file, catalogue, postgres, planner }), SITES);
   return {
-    asked: asked.map((step) => [step.source.text, step.question.sqlPlan, digestsOf(step)]),
+    asked: study.steps.map((step) => [step.source.text, step.question.sqlPlan, digestsOf(step)]),
     approved: studyToApprove(study, context, { allows: [], limits: [] }).steps,
   };
 };
 
 /** The signer gives a manifest that names only its question to `signManifest`, which fills in the defaults. */
-const signByDefault: Section['plan'] = async (text, planner, group) => {
+const signByDefault: Section = async (text, planner, group) => {
   // This group runs no join, so a join gets stand-ins for its bounds.
   const isJoin = text.includes('contact');
   group.reset(isJoin ? TWO_SIDES : {});
@@ -128,17 +121,14 @@ const signByDefault: Section['plan'] = async (text, planner, group) => {
 
 export const SECTIONS: Readonly<Record<string, Section>> = {
   ...Object.fromEntries(Object.entries(CATALOGUES).map(([name, catalogue]) => [name, reportsOver(catalogue)])),
-  fit: { oldest: 4, plan: planFit },
-  lookalike: {
-    oldest: 6,
-    plan: (text, planner, group) => {
-      const fit = { kind: 'logistic', label: 'member' } as const;
-      const { source } = planLookalike({ text, name: 'it' }, fit, CATALOGUE, postgres)!;
-      return reportsOver(CATALOGUE).plan(source.text, planner, group);
-    },
+  fit: planFit,
+  lookalike: (text, planner, group) => {
+    const fit = { kind: 'logistic', label: 'member' } as const;
+    const { source } = planLookalike({ text, name: 'it' }, fit, CATALOGUE, postgres)!;
+    return reportsOver(CATALOGUE)(source.text, planner, group);
   },
-  study: { oldest: 5, plan: planStudy },
-  signer: { oldest: 6, plan: signByDefault },
+  study: planStudy,
+  signer: signByDefault,
 };
 
 const digestOf = (planned: unknown): string => {
@@ -152,9 +142,9 @@ export const digestsUnder = async (
   text: string,
   group: SettlingGroup,
 ): Promise<[number, string][]> => {
-  const { oldest, plan } = SECTIONS[section]!;
+  const plan = SECTIONS[section]!;
   const digests: [number, string][] = [];
-  for (let planner = oldest; planner <= planning.PLANNER_VERSION; planner++) {
+  for (const planner of planning.plannersFrom().toReversed()) {
     try {
       digests.push([planner, digestOf(await plan(text, planner, group))]);
     } catch (error) {

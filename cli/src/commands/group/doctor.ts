@@ -53,7 +53,8 @@ export const doctor = defineCommand({
   about: `Looks at the genesis, pods, volumes, masters and Vaults in a namespace, and ends with 1 if something is wrong. It changes
 nothing, and reads no Secret. It needs the role "view" there, and for the masters "get" on pods/proxy.
 With "get" on persistentvolumes, it also sees whether a journal lies on its Vault's node. It names other resources that
-share a name with one of SCS's, and says what to type for each.
+share a name with one of SCS's, and says what to type for each. With "list" on the Tasks of all namespaces, it names the
+open runs that must end before an upgrade to this release.
 
 With -f it checks the cluster before you install: version, storage class and clocks. Short-lived pods in the namespace
 then try the images, DNS, the masters and the chain, under the chart's NetworkPolicies.

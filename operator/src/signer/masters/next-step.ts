@@ -34,9 +34,6 @@ export interface RunQuote {
   readonly obstacle?: ScsError | undefined;
 }
 
-/** Release 9 had this planner, and was the last to record none. */
-const LAST_UNRECORDED_PLANNER = 7;
-
 /** The characters kept of a name. This leaves room for the id and for a round's suffix. */
 const KEPT_NAME_LENGTH = 32;
 const KEPT_ID_LENGTH = 10;
@@ -294,8 +291,7 @@ export const nextStep = async (group: GroupClient, applied: AppliedTask, questio
   });
   // A run goes on with plans that give the steps which it has paid for, if possible those that the approvals call for.
   // If none does, the newest says so.
-  const [first] = question.steps;
-  const planners = plannersFrom(first && (first.planner ?? LAST_UNRECORDED_PLANNER));
+  const planners = plannersFrom(question.steps[0]?.planner);
   const choices = [false, true].flatMap((keepsPlanner) => planners.map((planner) => ({ planner, keepsPlanner })));
   const isPaid = async (choice: PlanChoice): Promise<boolean> =>
     (await stepBy(choice).catch(ignoring('PlanChanged'))) !== undefined;

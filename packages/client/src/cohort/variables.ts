@@ -185,7 +185,7 @@ export const medianVariable = (column: RowColumn, bins: number, isFiner = true):
   const { low, nullable } = column.values;
   const name = quoteIdentifier(column.name);
   const edges = coarseEdges(column.values, bins, isFiner);
-  // Planner 7's approvals hold `x + 0`, by which their notes tell its bins from planner 6's.
+  // Stored approvals and runs hold `x + 0` where the bins get finer toward zero.
   const mark = edges.join() === coarseEdges(column.values, bins, false).join() ? '' : ' + 0';
   const nullCode = low - 1;
   const betweenNullAndRange = low - 0.5;

@@ -11,6 +11,7 @@ export {
   overOf,
   planAudience,
   planMismatch,
+  OLDEST_PLANNER,
   PLANNER_VERSION,
   plannersFrom,
   planReport,

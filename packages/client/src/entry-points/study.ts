@@ -16,7 +16,7 @@ export { studyJsonSchema } from '../study/schema.ts';
 export { sitesTable } from '../study/sites.ts';
 export { studyStarter } from '../study/starter.ts';
 export { folderFor } from '../study/old-keys.ts';
-export { asAnswered } from '../study/older-forms.ts';
+export { asAnswered } from '../study/as-answered.ts';
 export type { MeasuredLimits } from '@scs/planner';
 export { needsLimits } from '../cohort/columns.ts';
 export { cappedOutcomeOf, capText } from '../study/outcomes.ts';

@@ -6,7 +6,7 @@ export {
   fetchLongestDeadline,
   vaultRequirementsOf,
 } from '../submit/cluster-state.ts';
-export { plannerOf } from '../task/annotation.ts';
+export { plannerOf, plannerOfFixes } from '../task/annotation.ts';
 export { planManifest, type MissingBounds } from '../submit/plan-manifest.ts';
 export { resolveSpec, type PlanOptions } from '../submit/plan-options.ts';
 export {

@@ -114,11 +114,11 @@ export const fitOfProof = (
   };
 };
 
-/** The fields in which two Tasks must agree to be the same fit. */
+/** The fields in which two Tasks must agree to be the same fit. An earlier release may have used another method. */
 const questionOf = ({ usage, sqlPlan, fit, privacy, coordination }: TrainingQuote['spec']): unknown[] => [
   usage,
   sqlPlan,
-  fit,
+  fit && { ...fit, method: undefined, revision: undefined },
   privacy.minimumResultCardinality,
   vaultChoiceText(coordination.vaults),
 ];

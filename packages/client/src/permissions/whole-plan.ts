@@ -88,22 +88,38 @@ const approvalKeyOf = (aggregate: PrivateAggregate): string =>
   JSON.stringify([aggregate.key, withCentredParts(aggregate).sums.map(({ of }) => of)]);
 
 /**
+ * Lists the aggregates without centring, and then those that it changes. A Task that asks for a part without its whole
+ * does not centre it. The uncentred ones are left out if one plan has no room for both.
+ */
+const withUncentredParts = (report: Report, catalogue: Catalogue): PrivateAggregate[] => {
+  const aggregates = distinctAggregates(report.statements);
+  const centred = aggregates.filter(({ sums }) => sums.some(({ centring }) => centring));
+  if (centred.length === 0) return aggregates;
+  const plain = aggregates.map((one) => ({ ...one, sums: one.sums.map(({ centring: _centring, ...sum }) => sum) }));
+  const both = [...plain, ...centred];
+  return fitsOnePlan(assemble(overOf(report), both.flatMap(draftsOf)), tablesOf(catalogue)) ? both : aggregates;
+};
+
+/**
  * The plan that an owner approves, and the newest planner whose aggregates it holds. It begins with the oldest, because
  * a submitter's plugin or another Vault's approval may need those. Each later planner's are added while they fit.
  *
- * The losses come last, in statements of their own. A Vault of release 9 would hold every Task to a statement's losses.
+ * The losses come last, in statements of their own, as stored approvals have them.
  */
 export const planToApprove = (
   report: Report,
   catalogue: Catalogue,
 ): { plan: ReportPlan | undefined; planner: number; hasLosses?: true } => {
   const [oldest = report, ...later] = [...formsOf(report)].toReversed();
-  let approved = { plan: wholePlan(oldest), planner: oldest.planner };
-  const held = distinctAggregates(oldest.statements);
+  const held = withUncentredParts(oldest, catalogue);
+  let approved = {
+    plan: held.length > 0 ? assemble(overOf(oldest), held.flatMap(draftsOf)) : undefined,
+    planner: oldest.planner,
+  };
   for (const form of later) {
     if (!isDeepStrictEqual(overOf(form), overOf(oldest))) break;
     const known = new Set(held.map(approvalKeyOf));
-    held.push(...distinctAggregates(form.statements).filter((one) => !known.has(approvalKeyOf(one))));
+    held.push(...withUncentredParts(form, catalogue).filter((one) => !known.has(approvalKeyOf(one))));
     const plan = held.length > known.size ? assemble(overOf(form), held.flatMap(draftsOf)) : undefined;
     if (plan && !fitsOnePlan(plan, tablesOf(catalogue))) break;
     approved = { plan: plan ?? approved.plan, planner: form.planner };

@@ -30,7 +30,7 @@ import { errorAt, percentOf, percentText } from './file.ts';
 import { requireFolderFor, type KeyFolders } from './old-keys.ts';
 import { withOutcome } from './outcomes.ts';
 import { printedCohort, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
-import { asAnswered } from './older-forms.ts';
+import { asAnswered } from './as-answered.ts';
 import type { PaidRun, Spending, StepAnswer, StepResult, StudyResult } from './result.ts';
 import { answeringRun, Run } from './runs.ts';
 import { microRhoOf } from '../sql/asking/sites/charge.ts';
@@ -224,7 +224,7 @@ export const resultOfRuns = async (
 ): Promise<StudyResult> => {
   const steps: StepResult[] = [];
   const caveats = new Set<Note>();
-  for (const step of (await asAnswered(study, runs)).steps) {
+  for (const step of asAnswered(study, runs).steps) {
     const { stepAnswer, sources } = await openStep(study, step, runs, proofs);
     const used = runsUsedBy(study, step, runs);
     const warnings = sources.flatMap((source) => source.warnings);

@@ -4,13 +4,13 @@ import { ScsError } from '../errors.ts';
 import type { OwnRule } from '../permissions/own-rules.ts';
 import { approvalObstacles } from './approval.ts';
 import { aQuote } from './testing/a-quote.ts';
-import { asPlannedBy, aRun, aStudy, MODEL } from './testing/a-study.ts';
+import { aRun, aStudy, MODEL } from './testing/a-study.ts';
 
 // The two steps need 45,000 micro-rho each.
 const study = aStudy({ first: MODEL, second: { ...MODEL, formula: 'died ~ age' } });
 const quote = await aQuote(study);
 const TERMS = { usage: 'analytics' as const, parameters: [], partners: [] };
-const [first, second] = [asPlannedBy(5, study.steps[0]!).question, study.steps[1]!.question].map((question) => ({
+const [first, second] = study.steps.map(({ question }) => ({
   ...TERMS,
   state: 'approved',
   parts: partsOf({ ...question, ...TERMS }),

@@ -19,10 +19,6 @@ const howToApprove = (vault: string): string => {
   return `Send the file to its owners, who run: kubectl symphony vault approve ${name} -n ${namespace} -f FILE --for SUBMITTER. An approval shows here within half a minute.`;
 };
 
-/** The forms in which a step may reach a Vault. SQL and fits choose their plan again when they are asked. */
-const questionsAsked = (step: PlannedStep): PlannedStep['question'][] =>
-  step.kind === 'sql' || step.kind === 'fit' ? questionsOf(step) : [step.question];
-
 /** The open orders that would ask the Vault, and that none of these approvals covers. */
 const unapprovedOrders = (quote: StudyQuote, vault: string, approvals: OwnRule['statements'], now: number): Order[] => {
   const { usage } = quote.study.file.spec;
@@ -30,7 +26,7 @@ const unapprovedOrders = (quote: StudyQuote, vault: string, approvals: OwnRule['
     !obstacle && context.vaults.some((one) => one.vault === vault);
   const isApproved = (step: PlannedStep, { context }: Order): boolean => {
     const partners = (context.terms.joined ?? []).map((member) => member.vault).filter((other) => other !== vault);
-    return questionsAsked(step).some(
+    return questionsOf(step).some(
       (form) => standingOf({ ...form, usage, partners }, approvals, now).state === 'approved',
     );
   };

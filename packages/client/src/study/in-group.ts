@@ -13,7 +13,6 @@ import type { WaitOptions } from '../api/options.ts';
 import { Ledger } from '../chain/ledger.ts';
 import { ignoring, ScsError } from '../errors.ts';
 import { vaultNamesOf } from '../fit/quote.ts';
-import { groupHas } from '../governance/policy.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
 import { connect, type KubeAccess } from '../kube/client.ts';
 import { withRetries } from '../kube/outage.ts';
@@ -48,7 +47,7 @@ import {
   type StepQuote,
   type StudyQuote,
 } from './quote.ts';
-import { asContinued } from './older-forms.ts';
+import { asAnswered } from './as-answered.ts';
 import type { StudyResult } from './result.ts';
 import { answeringRun, cohortKeyOf, forAttempt, noteOn, runsIn, tasksOfStudy, type Run, type RunNote } from './runs.ts';
 import { messageIn } from '../sql/output/tools.ts';
@@ -202,19 +201,13 @@ export class GroupStudy {
 
   /** Plans the study, and reads its Vaults and earlier runs. */
   async #standing(): Promise<Standing> {
-    const [{ catalogue, policy, genesis }, postgres] = await Promise.all([this.#session.rules(), loadPostgres()]);
+    const [{ catalogue, policy }, postgres] = await Promise.all([this.#session.rules(), loadPostgres()]);
     const cohort = planCohort({ file: this.#file, catalogue, postgres });
     const context = await cohortContext(cohort, policy, this.#kube, await this.#submitter());
     const runs = await this.#runs();
     const key = cohortKeyOf(cohort);
     const ofCohort = runs.filter((run) => run.cohort === key);
-    const study = await asContinued(planSteps(cohort, sitesOf(ofCohort, vaultNamesOf(context))), {
-      runs,
-      rules: await ownRulesIn(context.vaults, keysIfGiven(this.#settings)),
-      now: this.#settings.now(),
-      // The feature `leftOutCounts` came with protocol version 8.
-      isBelowVersion8: !(await groupHas(this.#kube && this.#settings, genesis, 'leftOutCounts')),
-    });
+    const study = asAnswered(planSteps(cohort, sitesOf(ofCohort, vaultNamesOf(context))), runs);
     return { study, context, runs };
   }
 

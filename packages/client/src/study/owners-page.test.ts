@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { partsOf, standingOf } from '@scs/protocol/rules';
 import { loadPostgres } from '@scs/planner/postgres';
 import { LOSS_AT_DELTA_9 } from '@scs/protocol/testing/privacy/opendp-losses.ts';
 import { aPolicyWith } from '@scs/protocol/testing/privacy/shared-noise.ts';
@@ -59,18 +58,6 @@ test('owners read which columns the steps use, and which steps leave the cohort 
     limits: ['no enclaves'],
     'also allows': expect.arrayContaining(['other days']),
   });
-});
-
-test("a study's approval has both revisions of a regression, and the first alone permits no new sum", async () => {
-  const file = readStudy(`${STUDY}\n  model: { kind: logistic, formula: died ~ sex }`, 'a.yaml');
-  const context = await cohortContext(cohort, policy, undefined);
-  const { steps } = studyToApprove(planSteps({ ...cohort, file }, []), context, { allows: [], limits: [] });
-  const questions = steps
-    .slice(3)
-    .map((step) => ({ ...step, usage: 'analytics' as const, partners: [], parameters: [] }));
-  const patterns = questions.map((one) => ({ ...one, state: 'approved' as const, parts: partsOf(one) }));
-  expect(questions.map((one) => standingOf(one, patterns, 0).state)).toEqual(['approved', 'approved']);
-  expect(questions.map((one) => standingOf(one, patterns.slice(0, 1), 0).state)).toEqual(['approved', 'new']);
 });
 
 test('the page has its parts in order, and says when a step reads no column or names each Vault', async () => {

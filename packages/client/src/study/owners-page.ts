@@ -65,18 +65,17 @@ const SAFEGUARDS = [
 const FREEDOM = 'any split of the total among the steps, repeating a step, and asking this Vault alone';
 
 /**
- * Lists each step in all its forms, because other owners' approvals, older plugins and older protocol versions may need
- * any. The forms that exceed the approval's limit are left out. Entries in manifests pin this order: one form of each
- * step, then the regressions' revisions, then the other steps' older plans, and last the losses of SQL's cells.
+ * Lists each step under each planner, because other owners' approvals may hold only the older one's plan. The forms that
+ * exceed the approval's limit are left out. Entries in manifests pin this order: the newest form of each step, then the
+ * older forms, and last the losses of SQL's cells.
  */
 const listedSteps = (steps: readonly PlannedStep[]): ApprovedStudy['steps'] => {
-  const ranked = steps.flatMap((step) => {
-    const [questions, laterRank] = step.kind === 'fit' ? [questionsOf(step).toReversed(), 1] : [questionsOf(step), 2];
-    return questions.map((question, i) => ({ rank: i === 0 ? 0 : laterRank, name: step.name, ...question }));
-  });
+  const ranked = steps.flatMap((step) =>
+    questionsOf(step).map((question, i) => ({ rank: i === 0 ? 0 : 1, name: step.name, ...question })),
+  );
   const losses = steps.flatMap((step) => {
     const plan = step.kind === 'sql' && planOfLosses(step.report);
-    return plan ? { rank: 3, name: step.name, sqlPlan: encodeSqlPlan(plan) } : [];
+    return plan ? { rank: 2, name: step.name, sqlPlan: encodeSqlPlan(plan) } : [];
   });
   const inOrder = [...ranked, ...losses].toSorted((a, b) => a.rank - b.rank);
   return inOrder.slice(0, MAX_STUDY_STEPS).map(({ rank: _rank, ...step }) => step);

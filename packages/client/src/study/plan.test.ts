@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { partsOf } from '@scs/protocol/rules';
 import { tablesOf } from '@scs/protocol/sql';
 import { nameQuoter } from '@scs/planner/internal/postgres/names.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
@@ -9,10 +8,10 @@ import { ScsError } from '../errors.ts';
 import { withTableFile } from '../tables/table-file.ts';
 import { readStudy } from './file.ts';
 import { planCohort, planSteps, sitesAsked } from './plan.ts';
-import { asContinued } from './older-forms.ts';
+import { asAnswered } from './as-answered.ts';
 import { digestsOf, type Run } from './runs.ts';
 import { studyStarter } from './starter.ts';
-import { asPlannedBy, aStudy, COUNT, CRUDE, MODEL, SITES } from './testing/a-study.ts';
+import { aStudy, COUNT, CRUDE, MODEL, SITES } from './testing/a-study.ts';
 
 const tables = readFileSync(new URL('../../../../examples/hospitals/tables.yaml', import.meta.url), 'utf8');
 const catalogue = withTableFile(tables, 'tables.yaml', 'CatalogueInvalid');
@@ -139,7 +138,7 @@ test('a rare outcome raises the need of a comparison and of a fit alike', () => 
 });
 
 const compared = planned(STUDY.replace(/^steps:.*/ms, 'steps:\n  crude: { kind: comparison, by: sex, outcome: age }'));
-const FORMS = { newer: compared.steps[0]!, older: asPlannedBy(5, compared.steps[0]!) };
+const FORMS = { newer: compared.steps[0]!, older: compared.steps[0]!.earlier!()! };
 const RUN: Run = {
   step: 'flow',
   attempt: '',
@@ -152,28 +151,19 @@ const RUN: Run = {
   microRho: 1,
   vaults: [],
 };
-const ANSWER: Run = { ...RUN, answers: { ...digestsOf(FORMS.older), usage: 'analytics', choice: '' } };
 
-test.each<{ runs: Run[]; approved: (keyof typeof FORMS)[]; asks: keyof typeof FORMS }>([
-  { runs: [{ ...RUN, format: 8 }], approved: [], asks: 'newer' },
-  { runs: [RUN], approved: [], asks: 'older' },
-  { runs: [], approved: ['older'], asks: 'older' },
-  { runs: [RUN], approved: ['older', 'newer'], asks: 'newer' },
-  { runs: [ANSWER], approved: ['newer'], asks: 'older' },
-])(
-  'after release 7, a comparison approved as $approved asks the $asks statement (%#)',
-  async ({ runs, approved, asks }) => {
-    const rules = approved.map((form) => {
-      const terms = { usage: 'analytics' as const, parameters: [], partners: [] };
-      return {
-        statements: [{ ...terms, state: 'approved' as const, parts: partsOf({ ...FORMS[form].question, ...terms }) }],
-      };
-    });
-    const { steps } = await asContinued(compared, { runs, rules, now: new Date(0), isBelowVersion8: false });
-    expect(FORMS.older.source.text).not.toBe(FORMS.newer.source.text);
-    expect(steps[0]!.source.text).toBe(FORMS[asks].source.text);
-  },
-);
+test.each<{ answered: (keyof typeof FORMS)[]; has: keyof typeof FORMS }>([
+  { answered: [], has: 'newer' },
+  { answered: ['older'], has: 'older' },
+  { answered: ['older', 'newer'], has: 'newer' },
+])('a comparison whose $answered texts have runs has the $has one', ({ answered, has }) => {
+  const runs = answered.map((form) => ({
+    ...RUN,
+    answers: { ...digestsOf(FORMS[form]), plan: 'of another planner', usage: 'analytics', choice: '' },
+  }));
+  expect(FORMS.older.source.text).not.toBe(FORMS.newer.source.text);
+  expect(asAnswered(compared, [RUN, ...runs]).steps[0]!.source.text).toBe(FORMS[has].source.text);
+});
 
 test.each<[object, object]>([
   [{ kind: 'flow' }, { weight: 0.5, isOnCohort: true }],

@@ -3,7 +3,7 @@
  * the Vaults, so an analyst and an owner get the same plans.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { distinctNotes, quoteIdentifier, remembered, type Note } from '@scs/protocol/core';
+import { distinctNotes, once, quoteIdentifier, type Note } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
 import { encodeSqlPlan, type Table } from '@scs/protocol/sql';
 import type { BaselineTable, Comparison } from '@scs/statistics/cohort';
@@ -13,16 +13,10 @@ import {
   fitOfRows,
   formsOf,
   named,
-  OLDEST_SQL_PLANNER,
-  PLANNER_VERSION,
-  plannersFrom,
   planReport,
   planRows,
-  plansBy,
-  plansWith,
   preliminariesOf,
   withNewestMethod,
-  withoutRevision,
   type MeasuredLimits,
   type PlannedRows,
   type Report,
@@ -32,17 +26,18 @@ import { type Postgres } from '@scs/planner/postgres';
 import type { FitOptions } from '../api/options.ts';
 import { planBaseline } from '../cohort/baseline.ts';
 import { columnNamed } from '../cohort/columns.ts';
-import { planComparison, planComparisonWithoutLeftOut } from '../cohort/comparison.ts';
+import { planComparison } from '../cohort/comparison.ts';
 import { checkExpectations } from '../cohort/expected.ts';
 import type { CohortAnalysis } from '../cohort/analysis.ts';
 import { ignoring } from '../errors.ts';
-import { useOfRows, wholePlan } from '../permissions/whole-plan.ts';
+import { approvableForm, useOfRows, wholePlan } from '../permissions/whole-plan.ts';
 import { markConfusable } from '@scs/planner/marks';
 import { SqlPrinter } from '../review/sql-printer.ts';
 import { agreedChoice, vaultsOption } from '../sql/asking/budget-request.ts';
 import { expectationsOf, fitNeed, forForecast, rolesIn } from './expectations.ts';
 import { atField, errorAt, invalid, type Path, type StudyFile } from './file.ts';
 import { planFlow, type Criterion } from './flow.ts';
+import { earlierAnalysisOf } from './legacy/earlier-analyses.ts';
 import type { Flow } from './result.ts';
 import type { StepSpec } from './schema.ts';
 import { filtered, pieceOf, readsCohort, withCohort } from './sql-text.ts';
@@ -112,9 +107,8 @@ export type PlannedStep = Asked &
     readonly warnings: readonly Note[];
     /** The people of the cohort or of its subgroup. */
     readonly rows: PlannedRows;
-    readonly planner: number;
-    /** The step under each older planner that takes it, the newest first. Each is planned when it is first read. */
-    readonly older: Iterable<PlannedStep>;
+    /** Gives the step with the SQL that an earlier release wrote for it, if that differs. */
+    readonly earlier?: () => PlannedStep | undefined;
   };
 
 export interface PlannedStudy extends PlannedCohort {
@@ -260,7 +254,7 @@ const planModel = (cohort: PlannedCohort, spec: FitStepSpec, path: Path, sites: 
     fitOfRows(rows, withNewestMethod(asked), sites),
   );
   const { source, tables, vaults, fit, plan, training } = planned;
-  const terms = JSON.stringify({ fit: plansWith(cohort, 'revisedFits') ? fit : withoutRevision(fit) });
+  const terms = JSON.stringify({ fit });
   const { outcome, exposure } = rolesIn(fit, rows);
   // A subgroup may narrow a column, so that the cohort's figures are impossible in it.
   const ofCohort = where === undefined ? forForecast(fit, study.cohort.expect) : {};
@@ -274,7 +268,7 @@ const planModel = (cohort: PlannedCohort, spec: FitStepSpec, path: Path, sites: 
     weight: isCurves ? WEIGHTS.curves : WEIGHTS.regression + WEIGHTS.term * training.features.length,
     need: fitNeed(fit, rows, expectationsOf(study, spec)),
     mainColumns: [outcome, exposure].flatMap((column) => column?.name ?? []),
-    outputs: [useOfRows(JSON.stringify({ fit }))],
+    outputs: [useOfRows(terms)],
     isOnCohort: true,
   };
 };
@@ -288,15 +282,11 @@ const planMethod = (cohort: PlannedCohort, spec: StepSpec, path: Path, sites: re
       );
     case 'baseline':
     case 'sites':
-      return atField(file, path, () =>
-        planAnalysis(cohort, spec.kind, planBaseline(spec, rows, plansWith(cohort, 'finerBins'))),
-      );
+      return atField(file, path, () => planAnalysis(cohort, spec.kind, planBaseline(spec, rows)));
     case 'comparison':
       return atField(file, path, () => {
         checkExpectations(rows, spec.expect);
-        const analysis = plansWith(cohort, 'leftOutCounts')
-          ? planComparison(spec, rows, expectationsOf(file.spec, spec))
-          : planComparisonWithoutLeftOut(spec, rows);
+        const analysis = planComparison(spec, rows, expectationsOf(file.spec, spec));
         return { ...planAnalysis(cohort, spec.kind, analysis), mainColumns: [spec.outcome, spec.by] };
       });
     case 'sql':
@@ -355,20 +345,16 @@ const planStep = (cohort: PlannedCohort, name: string, spec: StepSpec, sites: re
     warnings: distinctNotes(ownSql?.warnings ?? [], cohort.rows.warnings),
     rows: people.rows,
   };
-  // Planner 5 had other comparisons and regressions.
-  const oldest = method.kind === 'comparison' || method.kind === 'fit' ? 5 : OLDEST_SQL_PLANNER;
-  const stepOf = (planned: Asked & Method, planner: number): PlannedStep => {
-    const older = plansBy(plannersFrom(planner, oldest).slice(1), olderStep);
-    return { ...planned, ...description, planner, older };
-  };
-  const olderStep = remembered((planner: number): PlannedStep | undefined => {
+  const step = { ...method, ...description };
+  const earlier = once((): PlannedStep | undefined => {
     try {
-      return stepOf(planMethod({ ...people, planner }, spec, path, sites), planner);
+      const older = earlierAnalysisOf(spec, people.rows);
+      return older && { ...step, ...reportOf(people, older.analysis.sql), ...older };
     } catch (error) {
       return ignoring()(error);
     }
   });
-  return stepOf(method, cohort.planner ?? PLANNER_VERSION);
+  return { ...step, earlier };
 };
 
 /** Throws ScsError. */
@@ -378,10 +364,11 @@ export const planSteps = (cohort: PlannedCohort, sites: readonly string[]): Plan
   steps: Object.entries(cohort.file.spec.steps).map(([name, spec]) => planStep(cohort, name, spec, sites)),
 });
 
-/** The distinct questions of a step that a new approval holds, the newest first. Planner 5's comparison is none. */
+/** The distinct questions of a step under each planner, the newest first. A new approval holds them all. */
 export const questionsOf = (step: PlannedStep): Asked['question'][] => {
-  const forms = [...formsOf(step)].filter(({ kind, planner }) => kind === 'fit' || planner >= OLDEST_SQL_PLANNER);
-  return [...new Map(forms.map(({ question }) => [JSON.stringify(question), question])).values()];
+  if (step.kind === 'fit') return [step.question];
+  const plans = Array.from(formsOf(approvableForm(step.report)), (form) => encodeSqlPlan(wholePlan(form)!));
+  return Array.from(new Set(plans), (sqlPlan) => ({ sqlPlan }));
 };
 
 /** The cohort's statement and criteria, as printed for people. */

@@ -5,6 +5,7 @@
  * already, and a `RunNote` is the annotation that ties a Task to its step. `site` names one Vault
  * for a step that asks each Vault alone, and is undefined otherwise.
  */
+import { PLANNER_VERSION } from '@scs/planner';
 import { asMicroRho, asRho, epsilonFor, formatEpsilon, noteOf, type Note } from '@scs/protocol/core';
 import { budgetName } from '@scs/protocol/governance';
 import type { SqlSource } from '@scs/planner';
@@ -312,7 +313,7 @@ export const quoteStudy = async (standing: Standing, quoterFor: (note: RunNote) 
     const orders: Order[] = [];
     for (const site of openSites) {
       const attempt = attemptOf(study, step, site, percent);
-      const note = { ...studyNote, step: step.name, planner: step.planner, site, attempt };
+      const note = { ...studyNote, step: step.name, planner: PLANNER_VERSION, site, attempt };
       const lostSite = lostSitesObstacle(study, step, site, lost);
       firstLostSite ??= lostSite;
       // A step that names a Vault which is gone can't even be priced.

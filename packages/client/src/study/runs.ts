@@ -39,7 +39,7 @@ const RunNote = z.object({
   sites: z.array(z.string()),
   /** Absent in the notes of release 7. */
   format: z.int().optional(),
-  /** The planner of the step's statement. Absent up to release 9. */
+  /** The planner of the release that asked it. Absent up to release 9. */
   planner: z.int().optional(),
 });
 export type RunNote = z.infer<typeof RunNote>;

@@ -3,7 +3,6 @@
  * contribution bounds. They run before the planned Task, so they are called earlier Tasks.
  * Normally the client submits them itself. Here the caller does, so that it can record each.
  */
-import { plansWith } from '@scs/planner';
 import { once, parseEpsilon } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
 import { openProof } from '../result/open-proof.ts';
@@ -43,7 +42,7 @@ export const delegatingRunner = (
   let nextIndex = 0;
   return {
     isResuming,
-    stored: (report) => Promise.resolve(report && !report.only && plansWith(report, 'borrowedHistograms') ? lent : []),
+    stored: (report) => Promise.resolve(report && !report.only ? lent : []),
     run: async (request) => {
       const index = nextIndex;
       nextIndex += 1;

@@ -18,31 +18,25 @@ import {
   rhoFor,
   type Message,
   type Note,
-  type ProtocolFeature,
 } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, EpsilonText, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
 import {
   asksEachSite,
-  choosePlan,
   nextToAsk,
   planAudience,
   planFit,
   planMismatch,
-  plannersFrom,
   planReport,
-  planRows,
   reportBehind,
-  suitsGroup,
   todayOf,
   withKeysOf,
-  type PlannedFit,
+  withNewestMethod,
   type Report,
   type SqlSource,
 } from '@scs/planner';
 import { loadPostgres, type Postgres } from '@scs/planner/postgres';
-import { onlyPredicts, type FitSpec } from '@scs/protocol/plan';
 import { connect } from '../kube/client.ts';
 import { isOffline } from '../genesis/optional-cluster.ts';
 import { ScsError, UsageError } from '../errors.ts';
@@ -67,7 +61,7 @@ import { submitterOf } from './cluster-state.ts';
 import { delegatingRunner } from './earlier-tasks.ts';
 import { refuse } from './resolve-task.ts';
 import { rulesFor, type PlanOptions } from './plan-options.ts';
-import { quoteInGroup, quotePlannedFit } from '../fit/in-group.ts';
+import { quotePlannedFit } from '../fit/in-group.ts';
 import { asFitQuote } from '../fit/joined/ask.ts';
 import { fitTerms } from '../fit/quote.ts';
 import { quoteAudience } from './audience.ts';
@@ -349,15 +343,11 @@ const quoteReport = async (
   const hasCellLosses = await (options.earlierTasks ? cellLossesInGroup : cellLossesInGroup.catch(withoutFeature));
   const setting = { ...context.setting, keepsRanges: !runner || missingBounds !== 'find', hasCellLosses };
   const asked = planning.manifest.lookalike ? withWholeBudget(request, context) : request;
-  // Nor does anything show its approvals, which may be as old as the group.
-  const hasFromStart: GroupView['has'] = (feature) => groupHas(undefined, rules.genesis, feature);
-  const fits = async (planner: number): Promise<boolean> =>
-    runner !== undefined || suitsGroup(planner, hasFromStart, true);
-  const planner = await choosePlan(plannersFrom(options.keepsPlanner ? options.planner : context.planner), { fits });
+  const planner = options.keepsPlanner ? options.planner : context.planner;
   const quote = await quoteOf(
     report,
     asked,
-    { ...context, setting, planner, lost: options.lost },
+    { ...context, setting, ...(planner !== undefined && { planner }), lost: options.lost },
     settings.now(),
     runner,
   );
@@ -430,20 +420,6 @@ const planManifestReport = async (planning: Planning, source: SqlSource): Promis
   return (await withOwnPlan(planning, spec, ofOwnPlan)) ?? withNewPlan(planning, spec, report);
 };
 
-/** Chooses the method as `fit` would for all Vaults, unless the manifest settles it. */
-const planManifestFit = async (planning: Planning, source: SqlSource, fit: FitSpec): Promise<PlannedFit> => {
-  const { manifest, rules, postgres, today } = planning;
-  if (fit.columns || onlyPredicts(fit.kind) || fit.kind === 'survival')
-    return planFit(source, fit, rules.catalogue, postgres, today);
-  const rows = planRows(source, rules.catalogue, postgres, today);
-  const options = { ...fit, ...requestOf(planning, withSignedText(manifest, rows), true) };
-  const named: Partial<Record<ProtocolFeature, unknown>> = { weightedFits: fit.method, revisedFits: fit.revision };
-  const { planned } = await inGroup(planning, (view) =>
-    quoteInGroup(rows, options, { ...view, has: async (feature) => named[feature] !== undefined || view.has(feature) }),
-  );
-  return planned;
-};
-
 /** Plans an audience, a fit or a report. Returns a spec without SQL unchanged. Throws ScsError. */
 export const planManifest = async (
   userSettings: Settings,
@@ -473,7 +449,8 @@ export const planManifest = async (
   if (!fit) return planManifestReport(planning, source);
   const lookalike = planLookalike(source, fit, inForce.catalogue, postgres, today);
   if (lookalike) return planManifest(userSettings, asJoin(manifest, lookalike), genesis, missingBounds, options);
-  const planned = await planManifestFit(planning, source, fit);
+  // A manifest with columns was planned before, and keeps its method.
+  const planned = planFit(source, fit.columns ? fit : withNewestMethod(fit), inForce.catalogue, postgres, today);
   const complete = { ...withSignedText(manifest, planned), fit: planned.fit, sqlPlan: encodeSqlPlan(planned.plan) };
   return withQuote(planning, complete, planned.warnings, async (request, view) => {
     const asked = { ...fit, ...request };

@@ -143,3 +143,9 @@ export const presentationIn = ({ metadata, spec }: Pick<Task, 'metadata' | 'spec
   const presentation = contentIn(annotation);
   return presentation ? { kind: 'valid', planner, presentation } : invalid('is signed, but holds no presentation');
 };
+
+/** Undefined unless an earlier release has signed the presentation. */
+export const olderPresentationOf = (task: Pick<Task, 'metadata' | 'spec'>): Presentation | undefined => {
+  const carried = plannerOfFixes(task) < PLANNER_VERSION ? presentationIn(task) : undefined;
+  return carried?.kind === 'valid' ? carried.presentation : undefined;
+};

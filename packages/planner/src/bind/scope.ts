@@ -13,7 +13,6 @@ import type { EventRoom, PersonRelation } from '../algebra/relation.ts';
 import { keyOf, type Value } from '../algebra/value.ts';
 import type { TableChoices } from '../parse/vault-choice.ts';
 import type { Placement } from '../parse/placement.ts';
-import { plansWith } from '../version.ts';
 import type { Finding } from '../parse/findings.ts';
 
 export interface Binding {
@@ -176,11 +175,8 @@ export const isDeclaredKey = ({ source }: Value, { context }: Scope): boolean =>
   source?.attribute.key === true && !source.linked && !context.report.matching;
 
 /** Whether no two people share the value. In a join that holds too, though two Vaults' keys can't be compared. */
-export const belongsToOnePerson = (value: Value, scope: Scope): boolean => {
-  const { type, source } = value;
-  if (type === 'key' || isDeclaredKey(value, scope)) return true;
-  return source?.attribute.key === true && !source.linked && plansWith(scope.context, 'physicalJoins');
-};
+export const belongsToOnePerson = ({ type, source }: Value): boolean =>
+  type === 'key' || (source?.attribute.key === true && !source.linked);
 
 /** A warning comes before payment, and a note stays with the stored answer. */
 export const warnAndNote = ({ warnings, preliminary }: Context, note: Note): void => {

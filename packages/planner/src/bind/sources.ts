@@ -31,7 +31,6 @@ import type { NamedColumn } from './further-columns.ts';
 import { withoutPeople } from './links.ts';
 import { identifiersText } from './several-tables.ts';
 import { scan, SUBJECT, VAULT, type TableUse } from '../algebra/relation.ts';
-import { plansWith } from '../version.ts';
 import { isUnshared, namesIn } from './join-identifier.ts';
 import type { Binding, Context, Matching, NamedQuery, PrivateQuery, PublicQuery, Query } from './scope.ts';
 import { column, INSTANT, TRUE, type SqlType, type Value } from '../algebra/value.ts';
@@ -208,7 +207,7 @@ const joinedTable = (
     events,
     room,
     ...(hasSubject && { hasSubject }),
-    isUnshared: plansWith(context, 'physicalJoins') && isUnshared(table, identifier),
+    isUnshared: isUnshared(table, identifier),
   };
   return { kind: 'private', relation: scan(table, use), columns };
 };

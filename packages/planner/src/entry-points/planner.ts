@@ -38,12 +38,12 @@ export {
 export { withDeclaredMeaning } from '../bind/declared/statement.ts';
 export { withPlainIdentifier } from '../bind/identifier-spellings.ts';
 export { identifierIn } from '../bind/join-identifier.ts';
-export { choosePlan, formsOf, plansBy, type Evidence } from '../choose-plan.ts';
+export { choosePlan, formsOf } from '../choose-plan.ts';
 export { findTable } from '../find-table.ts';
 export { named } from '../fit/columns.ts';
 export { columnsUsed } from '../fit/formula-columns.ts';
 export { parseFormula } from '../fit/formula.ts';
-export { methodsOf, withNewestMethod, withoutRevision } from '../fit/method.ts';
+export { withNewestMethod } from '../fit/method.ts';
 export { checkDistinct, fitOfRows, fitSpecOf, modelColumns, planFit, type PlannedFit } from '../fit/plan-fit.ts';
 export {
   isOfPlainSums,
@@ -75,6 +75,6 @@ export { describePlan } from '../plan-text.ts';
 export { Refusal, SqlError, withinLimit, type LookupRows, type RefusalCode, type SqlSource } from '../refusal.ts';
 export { COARSE_BINS, coarseEdges } from '../split/percentile-grid.ts';
 export { withConditions, withTableNames } from '../table-conditions.ts';
-export { OLDEST_SQL_PLANNER, PLANNER_VERSION, plannersFrom, plansWith, suitsGroup } from '../version.ts';
+export { OLDEST_PLANNER, PLANNER_VERSION, plannersFrom, plansWith } from '../version.ts';
 export { textWithScores } from '../parse/score-text.ts';
 export { fitsOnePlan } from '../assemble/check-plan.ts';

@@ -16,7 +16,6 @@ import { joinLinked, linkedTable, type LinkedTable } from './linked-tables.ts';
 import { lookUpRows, publicTable, type PublicTable } from './lookups.ts';
 import { condition } from './operators.ts';
 import { inOrderOf, withOwnJoinsFirst } from './own-joins-first.ts';
-import { plansWith } from '../version.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter, type PersonRelation } from '../algebra/relation.ts';
 import { withoutPeople } from '../bind/links.ts';
@@ -261,8 +260,7 @@ const startingItem = (items: readonly Node[], context: Context): Node => {
  * a condition ties it to those that are joined already.
  */
 export const fromScope = (given: SelectStmt, context: Context): { scope: Scope; conditions: readonly Node[] } => {
-  const isPhysical = context.report.matching && plansWith(context, 'physicalJoins');
-  const select = isPhysical ? withOwnJoinsFirst(given, context) : given;
+  const select = context.report.matching ? withOwnJoinsFirst(given, context) : given;
   const items = select.fromClause!;
   const where = conditionsOf(select.whereClause, context);
   const first = startingItem(items, context);

@@ -28,7 +28,6 @@ import { notAlongLink, selectOf, tableOfValue, withoutPeople } from '../bind/lin
 import { findBinding, selectList, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { columnsOf, renamed } from '../bind/sources.ts';
 import { Refusal } from '../refusal.ts';
-import { plansWith } from '../version.ts';
 import { forEachMatch, withRowPerMatch, type ChooseMatch } from './bridges.ts';
 import { conditionsOf, sidesOf, usedColumn } from './equalities.ts';
 import { besideOuter, isPlainSelect } from './federated-joins.ts';
@@ -91,11 +90,11 @@ const isVerbatim = ({ attribute: { derivation }, range }: TableColumn): boolean 
   derivation.kind === 'text' || (derivation.kind === 'number' && !range);
 
 /** A key without a list has the values of the column that links to it, if that lists them all. */
-const listedKeys = (used: readonly Key[], { context }: Scope): [string, ValueSet][] =>
+const listedKeys = (used: readonly Key[]): [string, ValueSet][] =>
   used.flatMap(({ binding, value: { source } }) => {
     const key = binding?.value.source;
     const listsAll = source?.values && !source.nullable && !mergesValues(source);
-    if (!listsAll || key?.type !== source.type || !isVerbatim(key) || !plansWith(context, 'ruledOutCells')) return [];
+    if (!listsAll || key?.type !== source.type || !isVerbatim(key)) return [];
     return [[key.name, { ...ofColumn(source), nullable: true }]];
   });
 
@@ -116,7 +115,7 @@ const followLink = (table: Table, scope: Scope, keys: readonly Key[], choose: Ch
       scope.relation,
       expressions,
       steps[choose(steps.length)]!,
-      new Map([...wanted, ...listedKeys(used, scope)]),
+      new Map([...wanted, ...listedKeys(used)]),
     );
     if (!linked) continue;
     scope.relation = linked.relation;
@@ -333,7 +332,7 @@ const withDeclaredNulls = ({ relation, context }: Scope, { bindings }: LookedUp)
     const isKey = isVerbatim(source) && tableOfValue(value, context)?.key?.includes(source.name);
     return isKey || !source.nullable ? [isNotNull(expression)] : [];
   });
-  if (present.length === 0 || !plansWith(context, 'ruledOutCells')) return relation;
+  if (present.length === 0) return relation;
   return { ...relation, facts: present.reduce(assuming, relation.facts) };
 };
 

@@ -120,7 +120,7 @@ export const aggregateInput = (
   if (!argument) return { value: undefined, isSubject: false, isPerSubject: false, filter: and(...filters) };
   const guard = { holds: and(...filters), fail: [] };
   const value = underGuard(scope, guard, () => translate(soleBranch?.result ?? argument, scope));
-  const isPerSubject = belongsToOnePerson(value, scope);
+  const isPerSubject = belongsToOnePerson(value);
   if (value.type === 'subject')
     return { value: undefined, isSubject: true, isPerSubject, filter: and(...filters, value.expression) };
   return { value, isSubject: false, isPerSubject, filter: and(...filters) };
@@ -256,8 +256,7 @@ const aggregatePerPerson = (
 
 /** Whether grouping by this value keeps people apart. A subject that may be NULL would not. */
 export const separatesPeople = (value: Value, scope: Scope): boolean =>
-  belongsToOnePerson(value, scope) ||
-  (value.type === 'subject' && isAlwaysTrue(value.expression, scope.relation.facts));
+  belongsToOnePerson(value) || (value.type === 'subject' && isAlwaysTrue(value.expression, scope.relation.facts));
 
 /** Whether the value is left out of a person's group keys, as a subject or a constant is. */
 const isFixed = ({ type, expression }: Value): boolean => type === 'subject' || expression.op === 'constant';

@@ -9,7 +9,6 @@ import { Refusal, SUBJECT } from '../refusal.ts';
 import { filter, VAULT, type Ordering, type PersonRelation } from '../algebra/relation.ts';
 import { relationsIn, tablesUnder } from '../algebra/tables-read.ts';
 import { hasOneSubjectEach } from '../bind/join-identifier.ts';
-import { plansWith } from '../version.ts';
 import { windowed, type Sorting } from '../algebra/window.ts';
 import { namedTarget, translate, type Scope, type Target } from '../bind/scope.ts';
 import {
@@ -86,7 +85,7 @@ const reachOf = (keys: readonly Value[], { context, relation }: Scope): Sorting[
   if (relation.facts.get(keyOf(column(VAULT)))?.points?.length === 1) return undefined;
   const tables = context.tables.filter(({ name }) => tablesUnder([relation]).includes(name));
   const areSubjects = tables.every((table) => hasOneSubjectEach(table, matching.identifier, matching.placement));
-  if (!areSubjects || !plansWith(context, 'physicalJoins')) return 'person';
+  if (!areSubjects) return 'person';
   for (const { name } of tables) matching.inOneVault.add(name);
   return undefined;
 };

@@ -13,7 +13,6 @@ import { tableOfValue } from '../bind/links.ts';
 import type { Scope } from '../bind/scope.ts';
 import { isListed, placesOfCell, type KeyDependency } from '../formats/key-dependencies.ts';
 import type { Grouping } from '../model.ts';
-import { plansWith } from '../version.ts';
 
 /** Each value takes a pass over a lookup. The key with fewer values mostly tells the same. */
 const MAX_TRIED_VALUES = 512;
@@ -116,7 +115,6 @@ export const dependenciesOf = (
   const labels = labelDependencies(keys, select, scope).filter((one) => !isKnown(one));
   if (listed.length + labels.length === 0) return {};
   const dependencies = [...listed, ...labels];
-  if (!plansWith(scope.context, 'ruledOutCells')) return { dependencies };
   const cells = Array.from({ length }, (_, i) => placesOfCell(dimensions, i));
   const unlabelled = cells
     .filter((places) => isListed(listed, places))

@@ -9,13 +9,7 @@
  */
 import type { Node, SelectStmt } from 'libpg-query';
 import { noteOf } from '@scs/protocol/core';
-import {
-  FEW_DIMENSIONS,
-  MAX_SQL_OUTPUT_VALUES,
-  type Constant,
-  type Dimension,
-  type Expression,
-} from '@scs/protocol/sql';
+import { MAX_SQL_OUTPUT_VALUES, type Constant, type Dimension, type Expression } from '@scs/protocol/sql';
 import { OTHER_KEY } from '../formats/found-keys.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { pointsOf, toConstant, type ValueSet } from '../algebra/value-set.ts';
@@ -24,7 +18,6 @@ import { dependsOn } from '../bind/dependent-columns.ts';
 import type { GroupKey, Scope } from '../bind/scope.ts';
 import { Refusal } from '../refusal.ts';
 import { countsIn, isAmong, SHARES } from './found-values.ts';
-import { plansWith } from '../version.ts';
 
 /** Keeps the search small: its plan lists every cell, and its answer goes into the SQL text. */
 const MAX_SEARCH_CELLS = 4000;
@@ -71,8 +64,7 @@ export const labelledKey = (
   const sizes = keys.map(
     (key) => (listOf(key, scope)?.length ?? MAX_LABELLED_VALUES) + Number(setOf(key, scope).nullable),
   );
-  const hasRoom = keys.length <= FEW_DIMENSIONS || plansWith(scope.context, 'manyDimensions');
-  const fits = hasRoom && sizes.reduce((a, b) => a * b, numbers()) <= MAX_SQL_OUTPUT_VALUES;
+  const fits = sizes.reduce((a, b) => a * b, numbers()) <= MAX_SQL_OUTPUT_VALUES;
   return fits ? undefined : best;
 };
 

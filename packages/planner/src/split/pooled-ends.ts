@@ -14,7 +14,6 @@ import { call, column, constant, keyOf, TRUE } from '../algebra/value.ts';
 import type { GroupKey, Scope } from '../bind/scope.ts';
 import type { PooledEnd } from '../formats/presentation.ts';
 import { directionOf, findOwn } from '../postgres/syntax-tree.ts';
-import { plansWith } from '../version.ts';
 import { axisOf, countsIn, foundNumbers, hasFoundValue, type Axis } from './found-values.ts';
 import { runningOrder, type GroupingSelect } from './running-order.ts';
 import { evenSieve, hullOf, type Span } from './sieves.ts';
@@ -103,7 +102,7 @@ const withPooledEnds = (key: GroupKey, search: Search): PooledKey => {
 
 /** The direction of the key's running total, if pooling can narrow its intervals. */
 const pooledOrder = (key: GroupKey, { expression, set }: Axis, grouping: GroupingSelect, scope: Scope) => {
-  if (!plansWith(scope.context, 'pooledEnds') || keyOf(expression) !== keyOf(key.value.expression)) return undefined;
+  if (keyOf(expression) !== keyOf(key.value.expression)) return undefined;
   // A pooled cell counts a person once, and would understate a total of distinct counts.
   const hasDistinct = findOwn('FuncCall', grouping.select.targetList).some((one) => one.agg_distinct);
   const order = hasDistinct && !hasOneRowPerSubject(scope.relation) ? undefined : runningOrder(key, grouping, scope);

@@ -18,7 +18,6 @@ import type { Scope } from '../bind/scope.ts';
 import type { ValueSet } from '../algebra/value-set.ts';
 import { and, call, filterField, isNotNull, isTrue, TRUE, type Value } from '../algebra/value.ts';
 import { indicatorOf } from '../algebra/indicator.ts';
-import { plansWith } from '../version.ts';
 
 /** An expression as a label shows it, with its subqueries left out. No expression gives `*`. */
 export const labelText = (node: Node | undefined, { context }: Scope): string => {
@@ -88,7 +87,7 @@ export class PrivateSums {
   /** Finds a sum that counts the same people in other words. Returns -1 if there is none. */
   #sameIndicator(of: Contribution): number {
     const { relation, context } = this.#scope;
-    if (context.report.matching || !plansWith(context, 'sharedIndicators') || !this.isPerPerson) return -1;
+    if (context.report.matching || !this.isPerPerson) return -1;
     const wanted = indicatorOf(of, relation.facts);
     return wanted ? this.list.findIndex((sum) => isDeepStrictEqual(indicatorOf(sum.of, relation.facts), wanted)) : -1;
   }

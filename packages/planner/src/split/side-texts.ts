@@ -12,7 +12,6 @@ import { aboutColumn, findBinding, type GroupKey, type Scope } from '../bind/sco
 import { commonDimension, OTHER_KEY, standInKeys } from '../formats/found-keys.ts';
 import { as, columnNode, conjuncts, findAll, locationOf, rewrite } from '../postgres/syntax-tree.ts';
 import { Refusal } from '../refusal.ts';
-import { plansWith } from '../version.ts';
 import { commonValuesOf } from './searched-dimensions.ts';
 
 const unsearchable = (node: Node): Refusal =>
@@ -63,7 +62,7 @@ const inItsSlice = (text: Expression, cell: (text: Expression) => Expression): E
 export const sideDimension = (key: GroupKey, room: number, select: SelectStmt, scope: Scope): Dimension => {
   const { node, value } = key;
   const { sideSearches, postgres } = scope.context;
-  if (!sideSearches || !plansWith(scope.context, 'sideTexts')) throw unsearchable(node);
+  if (!sideSearches) throw unsearchable(node);
   const common = commonValuesOf(key);
   const found = common ?? sideSearches.keysOf(searchesFor(key, select, scope));
   const keys = (found ?? standInKeys(room)).slice(0, room);

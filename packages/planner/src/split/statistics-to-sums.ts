@@ -46,7 +46,6 @@ import {
 } from '../algebra/value.ts';
 import { inDays } from '../lower/timestamps.ts';
 import { labelText, PrivateSums } from './private-sums.ts';
-import { plansWith } from '../version.ts';
 import { meetsFault } from '../known-faults.ts';
 
 const SPREADS: Readonly<Record<string, Statistic>> = {
@@ -281,11 +280,11 @@ export class Measures {
       const grid = binned ? binnedEdges(binned, set, this.#scope, isFiner) : value.source?.grid;
       return percentileGrid(set, grid, this.#cells, isDeclaredRange(set, this.#scope.relation), isFiner);
     };
-    const edges = edgesOf(plansWith(this.#scope.context, 'finerBins'));
+    const edges = edgesOf(true);
     const isMarked = edges.join() !== edgesOf(false).join();
     const of: Contribution = {
       fn: 'histogram',
-      // Planner 7's approvals hold `x + 0`, by which their notes tell its bins from planner 6's. Add no such mark.
+      // Stored approvals hold `x + 0` where the bins get finer toward zero. Add no such mark.
       value: isMarked ? call('add', value.expression, integer(0)) : value.expression,
       edges: edges.slice(1, -1).map(decimalText),
       ...filterField(input.filter),

@@ -6,7 +6,9 @@ import { textsOf } from '@scs/protocol/core';
 import { withFinding } from '@scs/client/internal/sql/asking/preliminary.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
+import { planReport } from '@scs/planner';
 import { fileRecords, Trial } from '../index.ts';
+import { catalogueOf } from '../testing/tables.ts';
 
 const PEOPLE = 2000;
 const csv = (headings: string, count: number, row: (i: number) => readonly (string | number | bigint)[]): string =>
@@ -102,9 +104,14 @@ test('a join of tables that find their person through a link raises no alarm abo
 test('a film whose title the search has missed keeps its row', async () => {
   const text =
     'SELECT f.film_id, title, count(*) FROM rental JOIN film f USING (film_id) WHERE f.film_id BETWEEN 1 AND 159 GROUP BY 1';
-  // Later planners see that only two films are rented, and need no search for so few.
+  // The trial sees that only two films are rented, and needs no search for so few.
   expect((await trial.plan({ text, name: 'statement' })).statements[0]!.preliminary).toEqual([]);
-  const report = await trial.plan({ text, name: 'statement', planner: 6 });
+  const titles = Array.from({ length: 150 }, (_, i) => `T${i}`).join();
+  const catalogue = catalogueOf(
+    `table: film\nrows: without-people\nkey: film_id\ncolumns: { film_id: integer, title: [${titles}] }`,
+    'table: rental\nlinks: { film_id: film }\ncolumns: { film_id: integer }',
+  );
+  const report = planReport({ text, name: 'statement' }, catalogue, await loadPostgres());
   const missed = await withFinding(report, report.statements[0]!.preliminary![0]!.id, { rows: [] });
   const { aggregates, postProcessing } = missed.statements[0]!;
   expect(aggregates[0]!.dimensions.map(({ cells }) => cells.length)).toEqual([159]);

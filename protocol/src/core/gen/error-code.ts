@@ -404,6 +404,7 @@ export type ErrorCode =
   | 'ObjectRefused'
   | 'OdometersMissing'
   | 'OfferInvalid'
+  | 'OlderRunsOpen'
   | 'Opening'
   | 'OrderMissing'
   | 'OriginRefused'

@@ -195,17 +195,27 @@ const factorsOf = (of: Contribution): readonly Expression[] => {
   return value.op === 'multiply' ? value.args : [value];
 };
 
+/** The planner writes a histogram of `x + 0` for some bins. A parameter can lead to such bins, or away from them. */
+const withoutMark = (of: Contribution): Contribution => {
+  if (of.fn !== 'histogram' || of.value.op !== 'add') return of;
+  const [value, added] = of.value.args;
+  return value && added?.op === 'constant' && added.value === '0' ? { ...of, value } : of;
+};
+
 const reduceSum = (
-  { of, weight: _share, ...otherFields }: Pick<Sum, 'of' | 'weight'>,
+  { of: written, weight: _share, ...otherFields }: Pick<Sum, 'of' | 'weight'>,
   countedBounds: readonly string[],
   scope: Scope,
-): ReleasedSum => ({
-  of,
-  term: termOf(describeContribution(of, scope), otherFields),
-  factors: factorsOf(of).map((factor) => scope.values.reduce(factor, scope.rows)),
-  bins: of.fn === 'histogram' ? of.edges : [],
-  counted: countedBounds.map(Number),
-});
+): ReleasedSum => {
+  const of = withoutMark(written);
+  return {
+    of,
+    term: termOf(describeContribution(of, scope), otherFields),
+    factors: factorsOf(of).map((factor) => scope.values.reduce(factor, scope.rows)),
+    bins: of.fn === 'histogram' ? of.edges : [],
+    counted: countedBounds.map(Number),
+  };
+};
 
 /**
  * Reduces a statement's sums, and notes for each the bounds above which people are counted. Sums

@@ -35,11 +35,9 @@ const REFUSALS = new Set(['AccuracyUnreachable', 'BudgetExhausted', 'BudgetTooSm
 interface Spending {
   readonly name: string;
   readonly options: (questionsLeft: number) => AskOptions;
-  readonly planner?: number;
 }
 
 const THE_DEFAULT: Spending = { name: 'the default', options: () => ({}) };
-const RELEASE_9: Spending = { name: "release 9's default", options: () => ({}), planner: 7 };
 
 /** Each has 40 people for each of the 2,469 households. */
 interface Population {
@@ -58,7 +56,7 @@ const POPULATIONS: readonly Population[] = [
     variants: 1,
     copies: 40,
     factor: '1',
-    spendings: [RELEASE_9, THE_DEFAULT, { name: 'with --questions', options: (questions) => ({ questions }) }],
+    spendings: [THE_DEFAULT, { name: 'with --questions', options: (questions) => ({ questions }) }],
   },
   {
     name: 'with a long tail',
@@ -66,7 +64,7 @@ const POPULATIONS: readonly Population[] = [
     copies: 10,
     // A Pareto distribution of index 2.
     factor: '((hash(subject, variant) % 1000003 + 0.5) / 1000003) ** -0.5',
-    spendings: [RELEASE_9, THE_DEFAULT],
+    spendings: [THE_DEFAULT],
   },
 ];
 
@@ -132,8 +130,8 @@ const askQuestion = async (
   const postgres = await loadPostgres();
   let truth: StatementResult | undefined;
   for (const way of ways) {
-    const { name, planner } = way;
-    const report = planReport({ text, name: 'question', ...(planner && { planner }) }, catalogue, postgres);
+    const { name } = way;
+    const report = planReport({ text, name: 'question' }, catalogue, postgres);
     const vaults = group.runner({ seed: `${name} ${text}`, noise: 'normal' });
     const answered = await answerOf(way, report, vaults);
     let answer: Outcome['answer'];

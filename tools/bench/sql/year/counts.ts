@@ -17,10 +17,10 @@ const POLICY = productionPolicy();
 const catalogue = aSqlCatalogue();
 
 /** The medians of the Tasks, the share of the budget and the half width. */
-const measure = async (group: LocalGroup, people: number, runs: number, planner?: number): Promise<string[]> => {
+const measure = async (group: LocalGroup, people: number, runs: number): Promise<string[]> => {
   const postgres = await loadPostgres();
   const text = 'SELECT count(DISTINCT subject) FROM purchase';
-  const report = planReport({ text, name: 'count', ...(planner && { planner }) }, catalogue, postgres);
+  const report = planReport({ text, name: 'count' }, catalogue, postgres);
   const band = POLICY.fees.query.perSizeBand.findIndex((_, i) => people / VAULTS <= bandSubjects(POLICY, i));
   const figures: (readonly [tasks: number, share: number, halfWidth: number])[] = [];
   for (let seed = 1; seed <= runs; seed++) {
@@ -39,10 +39,9 @@ export const sqlCounts = async (runs: number, cases: number): Promise<BenchRepor
   const rows: string[][] = [];
   for (const people of PEOPLE.slice(0, cases)) {
     const group = groupOf(catalogue, multiplied(snapshot, people / COPIED), POLICY.privacy.minimumResultCardinality);
-    const [now, before] = [await measure(group, people, runs), await measure(group, people, runs, 7)];
-    rows.push([people.toLocaleString('en-US'), ...now, ...before.slice(1)]);
+    rows.push([people.toLocaleString('en-US'), ...(await measure(group, people, runs))]);
   }
-  const head = ['people', 'Tasks', 'budget', 'half width', "release 9's budget", "release 9's half width"];
+  const head = ['people', 'Tasks', 'budget', 'half width'];
   return {
     name: 'sql-counts',
     work: [

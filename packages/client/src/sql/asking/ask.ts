@@ -38,6 +38,7 @@ import { reportAnswer, type ReportAnswer } from './report-answer.ts';
 import type { ReleasedTask, TaskRequest, TaskRunner } from './runner.ts';
 import { askParts } from './sites/ask.ts';
 import { chargesOf, microRhoOf } from './sites/charge.ts';
+import type { StoredStatement } from './stored/by-text.ts';
 import { answerIn, histogramsIn, type AnsweredStatement, type ReleasedAnswer } from './stored/reuse.ts';
 import { plannedRequests, requestFor } from './tasks.ts';
 
@@ -175,7 +176,7 @@ export type PostProcessor = (
 const collectAnswers = (
   { statements }: Report,
   parts: readonly AnsweredPart[],
-): (Pick<AnsweredStatement, 'statement' | 'answers'> & { readonly byPart: ReleasedAnswer[][] })[] =>
+): (StoredStatement & { readonly byPart: ReleasedAnswer[][] })[] =>
   statements.map((planned, i) => {
     const aggregates = parts.map(({ bounded }) => bounded.report.statements[i]!.aggregates);
     const byPart = parts.map(({ bounded: { reused }, release }, at) =>
@@ -193,6 +194,14 @@ export const ask = async (
   runner: TaskRunner,
   engine: Postgres | PostProcessor,
 ): Promise<ReportAnswer> => {
+  const resultOf = async ({ statement, answers }: StoredStatement, all: readonly StoredStatement[]) =>
+    typeof engine === 'function' ? engine(statement, answers) : statementResult(statement, answers, engine, all);
+  const { storedByText } = preparation;
+  if (storedByText) {
+    const statements: AnsweredStatement[] = [];
+    for (const one of storedByText) statements.push({ ...one, result: await resultOf(one, storedByText) });
+    return reportAnswer(statements, []);
+  }
   const paid: ReleasedTask[] = [];
   const paying = recording(runner, paid);
   const whole = await askPart(preparation, paying);
@@ -206,11 +215,7 @@ export const ask = async (
   );
   const statements: AnsweredStatement[] = [];
   for (const [i, { statement, answers, byPart }] of answered.entries()) {
-    const result =
-      typeof engine === 'function'
-        ? await engine(statement, answers)
-        : statementResult(statement, answers, engine, answered);
-    const computed = { statement, answers, result };
+    const computed = { statement, answers, result: await resultOf({ statement, answers }, answered) };
     const misses = parts
       .values()
       .map(({ bounded }, at) =>

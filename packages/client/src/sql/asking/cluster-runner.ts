@@ -33,6 +33,7 @@ import { hasFailed, labelTasks, listTasks, reportPlanOf } from './stored/listed-
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';
 import { isSuppliedSince, storedWithGaps } from '../../result/unsupplied.ts';
 import { waitForResult, type Waiting } from './waiting.ts';
+import { olderPresentationOf } from '../../task/annotation.ts';
 import { carriedNotes } from '../../task/carried-notes.ts';
 
 export interface Connection extends Waiting {
@@ -186,7 +187,9 @@ const storedTasks = async (
     const epsilon = parseEpsilon(task.spec.privacy.epsilon);
     if (!plan) return [];
     const open = once(() => openStored(task, connection, quoteContext, tables));
-    return [{ plan, epsilon, isRunning: !task.status?.result, open }];
+    return [
+      { plan, epsilon, isRunning: !task.status?.result, olderPresentation: () => olderPresentationOf(task), open },
+    ];
   });
 };
 

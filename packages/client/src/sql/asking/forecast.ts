@@ -250,7 +250,15 @@ const forecastOfParts = (statement: PlannedStatement, parts: readonly StatementF
 });
 
 export const forecastIn = (preparation: Preparation, quoteContext: QuoteContext): StatementForecast[] => {
-  const { report, parts } = preparation;
+  const { report, parts, storedByText } = preparation;
+  if (storedByText)
+    return report.statements.map((statement, i) => ({
+      statement,
+      cells: statement.aggregates.reduce((sum, aggregate) => sum + possibleCellsIn(aggregate), 0),
+      storedIn: [...new Set(storedByText[i]!.answers.map(({ release }) => release.task))],
+      columns: [],
+      warnings: statementWarnings({ ...statement, tables: report.tables }, quoteContext),
+    }));
   if (!parts) return forecast(preparation, peopleOf(withOnly(quoteContext, report.only))?.most, quoteContext.periods);
   const byPart = parts.map((part) => forecastIn(part, quoteContext));
   return report.statements.map((statement, i) =>

@@ -8,7 +8,6 @@ import {
   asksEachSite,
   distinctAggregates,
   overOf,
-  plansWith,
   searchesOf,
   type PreliminaryQuestion,
   type Report,
@@ -29,6 +28,7 @@ import { requestOf } from './request.ts';
 import type { TaskRequest, TaskRunner } from './runner.ts';
 import { partsOf } from './sites/plan.ts';
 import { borrowedFor } from './stored/borrowed-histograms.ts';
+import type { StoredStatement } from './stored/by-text.ts';
 import { derivedAnswer } from './stored/derived-answers.ts';
 import { guessedResults, weightsFrom } from './stored/earlier-breakdowns.ts';
 import { earlierResultsIn, type EarlierResults } from './stored/earlier-results.ts';
@@ -86,6 +86,8 @@ export interface Preparation extends BudgetedReport, Knowledge {
   readonly preliminary?: readonly PreparedQuestion[];
   /** Set for GROUP BY vault. These then have all budgets, bounds and reused answers. */
   readonly parts?: readonly Preparation[];
+  /** Set if an earlier planner has answered each statement of the text. Nothing is asked then. */
+  readonly storedByText?: readonly StoredStatement[];
 }
 
 /** `left` is the budget that the question leaves to the report. */
@@ -264,7 +266,7 @@ const sumsToGuess = ({ budgets, earlier }: Allocation, { target }: BudgetRequest
   return budgets.flatMap(unknownSums).filter((key) => !earlier.has(key));
 };
 
-const withoutSums = (question: BudgetedReport): Preparation => ({
+export const withoutSums = (question: BudgetedReport): Preparation => ({
   ...question,
   limit: question.budgetRequest.rho,
   known: { histograms: new Map(), given: new Map() },
@@ -313,7 +315,7 @@ export const prepareSums = async (
   };
 
   const newest = await earlierResultsIn(history, unanswered);
-  if (mayBorrow(budgetRequest) && history.tasks.length > 0 && plansWith(report, 'borrowedHistograms')) {
+  if (mayBorrow(budgetRequest) && history.tasks.length > 0) {
     const borrowing = await prepareWith(newest, true);
     if (!accuracyRefusal(borrowing)) return borrowing;
   }

@@ -1,5 +1,5 @@
 /** The price of a report, its expected errors, and the reason why asking it would fail. */
-import { distinctNotes, noteOf, remembered, type Note } from '@scs/protocol/core';
+import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { costProblem } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
@@ -11,12 +11,10 @@ import {
   distinctAggregates,
   formsOf,
   overOf,
-  preliminariesOf,
-  SqlError,
   sumsStatement,
   type Report,
 } from '@scs/planner';
-import { ignoring, ScsError } from '../../errors.ts';
+import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import { prepare } from './ask.ts';
 import { budgetRequestOf, type QuoteRequest } from './budget-request.ts';
@@ -24,10 +22,11 @@ import { accuracyRefusal } from './budget/accuracy-refusal.ts';
 import { paceWarning } from './budget/pace-warning.ts';
 import { forecastIn, likelyRho, type StatementForecast } from './forecast.ts';
 import { reportQuoteContext } from './join-quote-context.ts';
-import { hasAllSumsStored, needsEarlierTasks, partsIn, type Preparation } from './preparation.ts';
+import { hasAllSumsStored, needsEarlierTasks, partsIn, withoutSums, type Preparation } from './preparation.ts';
 import { costOf, obstacleTo, specOf, type QuoteContext, type Terms } from './quote-context.ts';
-import type { TaskRunner } from './runner.ts';
+import type { StoredTask, TaskRunner } from './runner.ts';
 import { sitesIn } from './sites/context.ts';
+import { storedByText } from './stored/by-text.ts';
 import { plannedRequests } from './tasks.ts';
 import { deprecationsIn, lastingNotes, quoteAt, type Quote } from '../quote/quote.ts';
 
@@ -60,29 +59,7 @@ const isFree = (preparation: Preparation): boolean => hasAllSumsStored(preparati
 
 const NOTHING_STORED = { stored: () => Promise.resolve([]) };
 
-/** A bound, a budget or a subquery's answer may suit only some planners' plans. */
-const unlessUnsuited = (error: unknown): undefined =>
-  error instanceof SqlError ? undefined : ignoring('Usage', 'BudgetTooSmall', 'SqlTooLarge')(error);
-
-const keysOf = ({ aggregates }: Report['statements'][number]): string => aggregates.map(({ key }) => key).join();
-
-/**
- * Whether an older form saves budget by the statements that it has stored. Each other statement must have the same sums
- * in both forms, because the newer planner may have corrected it.
- */
-const savesBudget = (older: Preparation, newer: Preparation, context: QuoteContext): boolean => {
-  const rhoOf = (preparation: Preparation): number => costOf(plannedRequests(preparation), context).rho;
-  return (
-    older.reused.size > newer.reused.size &&
-    older.report.statements.every(
-      (one, i) =>
-        one.aggregates.every(({ key }) => older.reused.has(key)) || keysOf(one) === keysOf(newer.report.statements[i]!),
-    ) &&
-    rhoOf(older) < rhoOf(newer)
-  );
-};
-
-/** Prepares the plans whose answer is stored, wholly or in part, or else the newest that the context allows. */
+/** Prepares the newest plans that the context allows, unless an earlier planner's answer to the text is stored. */
 const prepareChosen = async (
   report: Report,
   options: QuoteRequest,
@@ -96,24 +73,18 @@ const prepareChosen = async (
     ...(joined && { joined }),
     ...(asksEachSite(report) && { sites: sitesIn(context) }),
   };
-  const prepared = remembered((form: Report) => prepare(form, request, setting, runner));
-  const sought = new Set<string>();
-  const searched: Preparation[] = [];
-  const isPaid = async (form: Report): Promise<boolean> => {
-    // The same keys would find the same answers, unless a preliminary answer changes the keys.
-    const keys = JSON.stringify(distinctAggregates(form.statements).map(({ key }) => key));
-    if (sought.has(keys) && preliminariesOf(form).length === 0) return false;
-    sought.add(keys);
-    const preparation = await prepared(form).catch(unlessUnsuited);
-    if (preparation) searched.push(preparation);
-    return preparation !== undefined && isFree(preparation);
+  const form = await choosePlan(formsOf(report), { fits: ({ planner }) => planner <= (context.planner ?? planner) });
+  const listed = new Set<StoredTask>();
+  const stored: TaskRunner['stored'] = async (asked) => {
+    const tasks = await runner.stored(asked);
+    if (!asked?.only) for (const task of tasks) listed.add(task);
+    return tasks;
   };
-  const fits = ({ planner }: Report): boolean => planner <= (context.planner ?? planner);
-  const mayBePaid = runner !== NOTHING_STORED && !request.fresh;
-  const chosen = await prepared(await choosePlan(formsOf(report), { isPaid: mayBePaid ? isPaid : undefined, fits }));
-  // The owners' approvals may hold only the chosen form.
-  if (setting.needsApproval) return chosen;
-  return searched.find((other) => fits(other.report) && savesBudget(other, chosen, context)) ?? chosen;
+  const preparation = await prepare(form, request, setting, { stored });
+  const found = request.fresh || isFree(preparation) ? undefined : await storedByText(preparation, [...listed]);
+  return found
+    ? { ...withoutSums({ report: form, budgetRequest: request, setting }), storedByText: found }
+    : preparation;
 };
 
 /**

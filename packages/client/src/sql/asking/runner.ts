@@ -51,6 +51,8 @@ export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
   readonly isRunning?: boolean;
   /** Set if it only lends its histograms and sizes, and must not answer. */
   readonly onlyLends?: boolean;
+  /** Gives its presentation, if an earlier release has signed it. */
+  readonly olderPresentation?: () => Presentation | undefined;
   /**
    * Waits if the Task is still running. Undefined if its result is invalid or wrong, of other Vaults,
    * or of fewer than the quorum. Throws ScsError if it is out of reach.

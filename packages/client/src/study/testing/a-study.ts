@@ -30,9 +30,6 @@ export const aStudy = (steps: object, ofCohort: object = {}, sites = SITES): Pla
   return planSteps(planCohort({ file: readStudy(text, 'a.yaml'), catalogue, postgres }), sites);
 };
 
-export const asPlannedBy = (planner: number, step: PlannedStep): PlannedStep =>
-  [...step.older].find((older) => older.planner === planner)!;
-
 const offline = await cohortContext(aStudy({ flow: { kind: 'flow' } }), policy, undefined);
 export const context: QuoteContext = {
   ...offline,

@@ -85,7 +85,7 @@ export interface Setting {
   readonly hasCellLosses?: boolean;
   /** With `needsApproval`, set if the owners' approvals cover those losses too. */
   readonly approvesLosses?: boolean;
-  /** Set for an older planner, which buys no loss for `sample_avg`. */
+  /** Set for a large plan, which buys no loss for `sample_avg`. */
   readonly measuresNoSamples?: boolean;
 }
 

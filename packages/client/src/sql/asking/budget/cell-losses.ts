@@ -18,7 +18,7 @@ export const featureOfLosses = ({ join }: Report): ProtocolFeature => (join ? 'j
 export const settingForLosses = ({ measuresLosses, join, statements }: Report, setting: Setting): Setting => {
   const { hasCellLosses = false, needsApproval, approvesLosses = false } = setting;
   if (measuresLosses) return { ...setting, hasCellLosses: hasCellLosses && (!needsApproval || approvesLosses) };
-  // Planners up to 7 measure no more than this.
+  // A plan without room for all losses still has room for these.
   const isPlain = !needsApproval && !join && hasFewNumbers(distinctAggregates(statements));
   return { ...setting, hasCellLosses: hasCellLosses && isPlain, measuresNoSamples: true };
 };

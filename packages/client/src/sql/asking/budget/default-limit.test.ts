@@ -38,5 +38,4 @@ test.each<[Partial<Target> | undefined, object]>([
   [{}, {}],
   [{ partOfLimit: 1 }, {}],
   [{ partOfLimit: 0.1 }, { join: {} }],
-  [{ partOfLimit: 0.1 }, { planner: 7 }],
 ])('no limit falls under %j, for a report with %j', (target, more) => expect(lowered(target, more)).toBe(limits));

@@ -2,7 +2,7 @@
  * Lowers the default limit of counts, sums and means as the Vaults' size bands rise. Noise does not
  * grow with the people, so many people need less budget. Budgets are in rho.
  */
-import { plansWith, type Report } from '@scs/planner';
+import type { Report } from '@scs/planner';
 import { BOUND_SEARCH, DEFAULT_LIMIT } from '@scs/statistics/tuning';
 import { evenBudget, rhoOf, type AggregateBudget, type Basis } from './split.ts';
 import { leastLimitOf, pricedAmong, type Target } from './target-error.ts';
@@ -21,7 +21,7 @@ export const loweredLimits = (
   target: Target | undefined,
   basis: Basis,
 ): AggregateBudget[] => {
-  if (!target || report.join || !plansWith(report, 'limitsBySize')) return limits;
+  if (!target || report.join) return limits;
   // The first Task's share of the limit should cover the policy's least charge.
   const leastPart = (MARGIN * target.leastCharge) / BOUND_SEARCH.share / rhoOf(limits);
   const part = Math.max(target.partOfLimit ?? 1, leastPart);

@@ -10,7 +10,7 @@
 import type { Rho } from '@scs/protocol/core';
 import type { BudgetPeriod } from '@scs/protocol/governance';
 import { total } from '@scs/statistics/numbers';
-import { isMeasured, isOfPlainSums, plansWith, type PrivateAggregate, type Report } from '@scs/planner';
+import { isMeasured, isOfPlainSums, type PrivateAggregate, type Report } from '@scs/planner';
 import { BOUND_SEARCH, DEFAULT_LIMIT, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
 import { unitNoise } from '../bounds/sum-bound.ts';
 import { earlierResultsIn } from '../stored/earlier-results.ts';
@@ -248,7 +248,7 @@ export const pricingFor = (
   const sizedToSave = new Set<string>();
   for (const limit of limits.filter(({ aggregate }) => priced.has(aggregate.key))) {
     const isNeeded = mustBeSized(target, limit, knowledge);
-    const maySave = plansWith(report, 'sizedCounts') && maySaveBySizing(target, limit, knowledge);
+    const maySave = maySaveBySizing(target, limit, knowledge);
     const keys = isNeeded || maySave ? sumsToSize(limit, knowledge) : [];
     for (const key of keys) toSize.add(key);
     // A question that is asked again after its first Task must be priced alike.

@@ -140,7 +140,7 @@ export const histogramsIn = (release: ReleasedTask): Map<string, NormHistogram> 
  * A stored answer counts as equally accurate if it had this share of the budget. The rest went to
  * its search for bounds, and 0.01 allows for rounded weights.
  */
-const SAME_BUDGET = 1 - BOUND_SEARCH.share - 0.01;
+export const SAME_BUDGET = 1 - BOUND_SEARCH.share - 0.01;
 /** Budgets are rounded, so a stored half width may exceed the wanted one by this factor. */
 const WITHIN_TOLERANCE = 1.001;
 

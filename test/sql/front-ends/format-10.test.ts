@@ -1,4 +1,4 @@
-/** Each front end finds release 9's answers and approvals. `../next-planner.long.test.ts` runs this too. */
+/** Each front end finds release 10's answers and approvals. `../next-planner.long.test.ts` runs this too. */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,8 +13,7 @@ import { Session } from '@scs/client/sql';
 import { plannerOf } from '@scs/client/submit';
 import { settingsWith } from '@scs/client/testing/surroundings.ts';
 import { sqlRoutes } from '@scs/console/internal/sql/sql-routes.ts';
-import { choosePlan, PLANNER_VERSION, plannersFrom, suitsGroup } from '@scs/planner';
-import { versionHas } from '@scs/protocol/core';
+import { PLANNER_VERSION, plannersFrom } from '@scs/planner';
 import { API_VERSION } from '@scs/protocol/resources';
 import { isCovered, patternsOf, questionOf, type StatementRequest } from '@scs/protocol/rules';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
@@ -24,17 +23,14 @@ import { signerSteps } from './signer-steps.ts';
 
 await loadPostgres();
 
-const FOLDER = join(repository, 'cli/src/testing/format-9');
+const FOLDER = join(repository, 'cli/src/testing/format-10');
 const read = (file: string): string => readFileSync(join(FOLDER, file), 'utf8');
-const RATE = read('questions/rate.sql');
-/** Release 9 printed this rate in its first row. */
-const ANSWERED = /65\.9/;
+const SUM = read('questions/sum.sql');
+/** Release 10 printed this sum in its first row. */
+const ANSWERED = /1,?414,?446/;
 const APPROVALS = (JSON.parse(read('requests.json')) as StatementRequest[]).flatMap(patternsOf);
 /** A later planner may give the approved plan too, and then the Task names that one. */
-const FROM_PLANNER_7 = expect.toBeOneOf(plannersFrom(PLANNER_VERSION, 7));
-const NEWEST_FOR_OWNERS = await choosePlan(plannersFrom(), {
-  fits: (planner) => suitsGroup(planner, (feature) => Promise.resolve(versionHas(9, feature)), true),
-});
+const FROM_PLANNER_8 = expect.toBeOneOf(plannersFrom());
 
 /** Asks a statement, and returns all that the front end says. It may reject if the cluster refuses a Task. */
 type FrontEnd = (cluster: ReleasedCluster, sql: string) => Promise<unknown>;
@@ -96,7 +92,7 @@ const submit: FrontEnd = ({ files }, sql) => {
   const input = JSON.stringify({
     apiVersion: API_VERSION,
     kind: 'Task',
-    metadata: { name: 'rate' },
+    metadata: { name: 'sum' },
     spec: { sql },
   });
   const flags = Object.entries(files).flatMap(([name, file]) => [`--${name}`, file]);
@@ -108,32 +104,43 @@ const ASKING = Object.entries({ command, library, ...(LONG_RUN && { serve, pytho
 describe(`under planner ${PLANNER_VERSION}`, () => {
   test.each(ASKING)('%s gives the stored answer', async (_, ask) => {
     const cluster = await releasedCluster(FOLDER);
-    expect(JSON.stringify(await ask(cluster, RATE))).toMatch(ANSWERED);
+    expect(JSON.stringify(await ask(cluster, SUM))).toMatch(ANSWERED);
     expect(cluster.created).toEqual([]);
   });
 
+  test('the stored answer is paid for again with --fresh, or if the budget is larger than its own', async () => {
+    const { run, created } = await releasedCluster(FOLDER);
+    const counts = [];
+    for (const flags of [['--budget', '0.5%'], ['--fresh'], ['--budget', '20%']]) {
+      await run('sql', SUM, ...flags);
+      counts.push(created.length);
+    }
+    expect(counts).toEqual([0, 1, 2]);
+  });
+
   test('the console quotes the answer as stored', async () =>
-    expect(await inConsole(await releasedCluster(FOLDER), RATE)).toMatchObject({ estimate: { stored: true } }));
+    expect(await inConsole(await releasedCluster(FOLDER), SUM)).toMatchObject({ estimate: { stored: true } }));
 
   test.each([...ASKING, ['submit', submit]])(
-    "%s asks planner 7's approved plan if the answer is gone",
+    "%s asks planner 8's approved plan if the answer is gone",
     async (_, ask) => {
       const cluster = await releasedCluster(FOLDER, /^sql-/);
-      const said = await ask(cluster, RATE).catch(String);
-      expect(cluster.created.map(plannerOf), JSON.stringify(said)).toEqual([FROM_PLANNER_7]);
+      const said = await ask(cluster, SUM).catch(String);
+      expect(cluster.created.map(plannerOf), JSON.stringify(said)).toEqual([FROM_PLANNER_8]);
       expect(isCovered(questionOf(cluster.created[0]!.spec, 'alder/shoppers'), APPROVALS)).toBe(true);
     },
   );
 
-  test("the signer signs planner 7's approved plan, and records its planner", async () => {
-    const [step] = await signerSteps(await releasedCluster(FOLDER), { sql: RATE });
-    expect(step!.planner).toEqual(FROM_PLANNER_7);
-    expect(isCovered(questionOf(JSON.parse(step!.unsent!).spec, 'alder/shoppers'), APPROVALS)).toBe(true);
+  test("the signer signs planner 8's approved plan", async () => {
+    const cluster = await releasedCluster(FOLDER);
+    await signerSteps(cluster, { sql: SUM }).catch(String);
+    expect(cluster.created.map(plannerOf)).toEqual([FROM_PLANNER_8]);
+    expect(isCovered(questionOf(cluster.created[0]!.spec, 'alder/shoppers'), APPROVALS)).toBe(true);
   });
 
-  test.each(ASKING)('%s gives a statement without answer or approval the newest planner that suits', async (_, ask) => {
+  test.each(ASKING)('%s gives a statement without answer or approval the newest planner', async (_, ask) => {
     const cluster = await releasedCluster(FOLDER);
-    const said = await ask(cluster, 'SELECT sum(quantity) FROM retail.purchase').catch(String);
-    expect(cluster.created.map(plannerOf), JSON.stringify(said)).toEqual([NEWEST_FOR_OWNERS]);
+    const said = await ask(cluster, 'SELECT avg(spend) FROM retail.purchase').catch(String);
+    expect(cluster.created.map(plannerOf), JSON.stringify(said)).toEqual([PLANNER_VERSION]);
   });
 });

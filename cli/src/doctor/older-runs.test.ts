@@ -1,0 +1,25 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { releasedTasks } from '../testing/released-cluster.ts';
+import { olderRunFindings } from './older-runs.ts';
+
+const TASKS = releasedTasks(join(import.meta.dirname, '../testing/format-10'));
+
+/** Release 10's Tasks, as they were while those of one name ran. */
+const whileRunning = (prefix: string, state = 'dispatched') => ({
+  items: TASKS.map((task) => (task.metadata.name.startsWith(prefix) ? { ...task, status: { state } } : task)),
+});
+
+test.each([
+  ['audience-aa54a402', true],
+  ['fit-8d3436c7', true],
+  ['prices-crude-b057a429', true],
+  ['prices-households-e4de6eb4', false],
+  ['sql-b8169173', false],
+])('an open %s has a plan of planner 6: %s', (name, isNamed) => {
+  const named = { reason: 'OlderRunsOpen', message: expect.stringContaining(`: roastery/${name}. Let`) };
+  expect(olderRunFindings(whileRunning(name))).toMatchObject(isNamed ? [named] : []);
+});
+
+test('a Task that has failed is not open', () =>
+  expect(olderRunFindings(whileRunning('audience', 'rejected'))).toEqual([]));
