@@ -148,6 +148,11 @@ test('B7: a long vector is scaled down to its bound, and one of exactly that nor
   }
 });
 
+test('B7: a person at the ends of a row stays within the bound', async () => {
+  const [, scaled, count] = await answer(attributionPlan(3), [[contacted('ann')], [spending('ann', 1e18, -1e18, 1)]]);
+  expect([Math.hypot(...scaled!) <= 1e5, count]).toEqual([true, [1]]);
+});
+
 test.each([
   ['within the bound', [30_000, -40_000, 0], 0],
   ['a quarter above it', [75_000, 0, -100_000], 1 / 4],

@@ -49,7 +49,7 @@ test('J3: a row has the greatest groups of its subject, and says whether there w
       [{ day: '2017-03-04', spent: '5' }, { day: '2017-03-03', spent: '10' }, {}],
       [
         { day: '2017-03-01', spent: null },
-        { day: null, spent: String(10 ** 12) },
+        { day: null, spent: String(10n ** 18n) },
       ],
       [{ day: '1969-12-31', spent: '-3' }],
     ].map((groups) => rowFields(layout, [groups])),

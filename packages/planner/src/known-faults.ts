@@ -117,7 +117,12 @@ export const KNOWN_FAULTS = {
   },
   carriedIntegers: {
     lastPlanner: 8,
-    wrong: 'Across Vaults, whole numbers that WHERE or the catalogue puts above 10^12 all counted as 10^12.',
+    wrong:
+      "Across Vaults, large numbers were cut: a person's sums and extremes at 10^12, which is 11.5 days for intervals, their mean of intervals at 17 minutes, and differences of timestamps at 31 years.",
+  },
+  vaultOrder: {
+    lastPlanner: 8,
+    wrong: "Across Vaults, `<`, `min` and the like put a Vault's name after all texts that the statement names.",
   },
 } as const satisfies Record<string, FaultRow>;
 

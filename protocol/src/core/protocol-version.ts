@@ -234,6 +234,10 @@ export const INTRODUCED_IN = {
   directColumns: 10,
   /** The refusals that the state keeps advise `account deposit` and `account stake`, by these names. */
   accountAdvice: 10,
+
+  // Version 11
+  /** A join's numbers have the range of a report's, and its joiner orders Vaults' names like other texts. */
+  revisedJoins: 11,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

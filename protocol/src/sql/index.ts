@@ -31,7 +31,7 @@ export {
   type SignedPlan,
 } from './encoding.ts';
 export { resolveJoin } from './join/check.ts';
-export { circuitOf, type Circuit } from './join/circuit.ts';
+export { checkCircuitSize, circuitOf, type Circuit } from './join/circuit.ts';
 export type { Gate } from './join/gates.ts';
 export {
   isJoin,
@@ -43,7 +43,7 @@ export {
   SidePlan,
   type JoinMember,
 } from './join/plan.ts';
-export { MAX_CARRIED_INTEGER, rowLayout, sidePlan, type RowField } from './join/row.ts';
+export { rowLayout, sidePlan, UNREVISED_LIMITS, type RowField } from './join/row.ts';
 export {
   binCount,
   cellCount,

@@ -76,6 +76,9 @@ test.each([
   'SELECT least(greatest(floor((cents - 50) / 30.0), -3), 3), count(*) FROM (SELECT email, sum(spend) AS cents FROM purchase GROUP BY 1) p GROUP BY 1',
   // The page on privacy asks this, to see in how many Vaults people are.
   'SELECT least(n, 5) AS vaults, count(*) AS people FROM (SELECT email, count(DISTINCT vault) AS n FROM retail.purchase GROUP BY 1) p GROUP BY 1',
+  `SELECT count(*) FROM purchase a JOIN purchase b USING (email) WHERE b.vault = 'birch/main' AND a.vault < b.vault`,
+  `SELECT count(*) FILTER (WHERE a.vault <= b.vault), count(*) FILTER (WHERE a.vault >= b.vault AND b.vault <> 'alder/main'), count(*) FILTER (WHERE a.vault < b.age) FROM purchase a JOIN purchase b USING (email)`,
+  `SELECT count(*) FROM (SELECT email, min(vault) AS first FROM purchase GROUP BY 1) p WHERE first = 'birch/main'`,
   'SELECT count(*) FROM (SELECT email FROM contact UNION SELECT email FROM purchase) anywhere',
   `${THREE} SELECT n, count(*) FROM (SELECT email, least(count(a.email) + count(b.email) + count(c.email), 3) AS n
      FROM a FULL JOIN b USING (email) FULL JOIN c USING (email) GROUP BY 1) p GROUP BY 1`,

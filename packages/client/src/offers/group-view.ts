@@ -1,7 +1,8 @@
 /** Reads from a group what the quotes of reports, fits and audiences all need. */
-import { noteOf, type Note, type ProtocolFeature } from '@scs/protocol/core';
+import { INTRODUCED_IN, noteOf, type Note, type ProtocolFeature } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
-import type { Report } from '@scs/planner';
+import { distinctAggregates, unrevisedFaults, type Report } from '@scs/planner';
+import { ScsError } from '../errors.ts';
 import { isOffline, tryCluster } from '../genesis/optional-cluster.ts';
 import { groupHas } from '../governance/policy.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
@@ -59,6 +60,19 @@ export const readOffers = async (
   return { ...context, catalogue, termsNotes: thresholdNotes(terms.minimum, context) };
 };
 
+/** Refuses a join before anything is paid, if the group's joiner would answer it wrongly. */
+export const checkJoiner = async ({ join, statements }: Report, has: GroupView['has']): Promise<void> => {
+  const asked = statements.flatMap((one) => [one, ...(one.preliminary ?? []).map(({ statement }) => statement)]);
+  const [fault] = join ? distinctAggregates(asked).flatMap(unrevisedFaults) : [];
+  if (!fault || (await has('revisedJoins'))) return;
+  const [cause, advice] =
+    fault === 'vaultOrder'
+      ? ["orders Vaults' names wrongly here", 'name the Vaults of each table with vaults => in FROM']
+      : ['cuts numbers as large as these', 'subtract dates in place of timestamps, or count in larger units'];
+  const message = `Below protocol version ${INTRODUCED_IN.revisedJoins}, a join across Vaults ${cause}. Ask the masters to vote for that version. Until then, ${advice}.`;
+  throw new ScsError('SqlUnsupported', message);
+};
+
 /** Reads the Vaults' offers for a report, and their rules for this submitter. Throws ScsError. */
 export const readReportContext = async (
   report: Report,
@@ -67,6 +81,7 @@ export const readReportContext = async (
 ): Promise<QuoteContext> => {
   const offers = await readOffers(report, termsOf(request, undefined, report), view);
   const form = await approvedForm(report, offers, view);
+  if (view.kube) await checkJoiner(form, view.has);
   const ruled = await withOwnRules(offers, form, view);
   const setting = { ...ruled.setting, approvesLosses: await approvesLosses(form, offers, view) };
   const context = { ...ruled, setting, planner: form.planner };

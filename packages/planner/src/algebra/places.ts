@@ -7,7 +7,7 @@ import { valuesOf } from './facts.ts';
 import type { PersonRelation } from './relation.ts';
 import { column } from './value.ts';
 
-/** A Vault sends numbers of 12 digits, so six places leave room for amounts up to a million. */
+/** The joiner's numbers have 15 exact digits, so six places leave nine before the point. */
 export const MAX_JOINED_PLACES = 6;
 
 export const placesOfConstant = (value: unknown): number => String(value).split('.')[1]?.length ?? 0;

@@ -3,9 +3,9 @@ import type { ZodType } from 'zod';
 import { checkResultSize } from '@scs/protocol/rules';
 import { msg } from '@scs/protocol/core';
 import {
+  checkCircuitSize,
   checkPlan,
   checkRowsPlan,
-  circuitOf,
   decodeSignedPlan,
   encodeSqlPlan,
   isJoin,
@@ -200,7 +200,7 @@ const longestDraft = (aggregate: PrivateAggregate): DraftStatement => {
 const checkCircuit = (join: ResolvedJoin): void => {
   // The Vaults are chosen later, and each table has one at least.
   const members = join.sides.map(({ domain }) => ({ vault: '', domain }));
-  circuitOf(join, members);
+  checkCircuitSize(join, members);
 };
 
 /** Throws PlanError. */

@@ -78,3 +78,4 @@ export { withConditions, withTableNames } from '../table-conditions.ts';
 export { OLDEST_PLANNER, PLANNER_VERSION, plannersFrom, plansWith } from '../version.ts';
 export { textWithScores } from '../parse/score-text.ts';
 export { fitsOnePlan } from '../assemble/check-plan.ts';
+export { unrevisedFaults } from '../split/federated/unrevised-faults.ts';

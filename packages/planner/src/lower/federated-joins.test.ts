@@ -27,7 +27,7 @@ test.each([
     'SqlUnsupported',
     'vaults =>',
   ],
-  ['JOIN contact USING (email) WHERE n > 1700000000000 AND n < cost', 'SqlUnsupported', 'at most 10^12'],
+  ['JOIN contact USING (email) WHERE n > 17000000000000000 AND n < cost', 'SqlUnsupported', 'keeps 15 digits'],
 ])('sale %s gives %s', (rest, code, reason) =>
   expectRefusal(`SELECT count(*) FROM sale s ${rest.replace('#', 'FROM contact WHERE email = s.email')}`, code, reason),
 );

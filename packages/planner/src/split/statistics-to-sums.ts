@@ -63,7 +63,7 @@ const OF_TWO: Readonly<Record<string, Statistic>> = {
   regr_slope: { kind: 'slope' },
   regr_intercept: { kind: 'intercept' },
 };
-/** A Vault's integers saturate at 10^12, so a larger value keeps fewer places. */
+/** Under protocol version 10 a Vault's integers saturate at 10^12, so a larger value keeps fewer places. */
 const MAX_FINELY_ROUNDED = 1000;
 const ROUNDED_PLACES = 4;
 const OF_SAMPLES = ['sample_avg', 'sample_median'];

@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { explain } from '../../core/rejection.ts';
+import { encodePlan } from '../../plan/plan.ts';
+import { resolveTerms } from '../classes/task-classes.ts';
+import { asCertified } from '../resolution/compute-load.ts';
 import { MAX_JOINED_VAULTS } from '../../sql/join/plan.ts';
 import { joinSetOf } from '../../task/join.ts';
 import { economyOf } from '../../economy/parameters.ts';
@@ -97,6 +100,17 @@ describe('a join that may not run is rejected before it costs anything', () => {
     expect(reasonOf(world, uid)).toMatch(/^SpecInvalid.*the joiner would take \d+ s/);
   });
 });
+
+test.each([10, 11])(
+  'X4: a Vault arrives at the join that the masters of version %i have resolved',
+  (protocolVersion) => {
+    const world = joiningWorld({ protocolVersion });
+    const { spec, plan, epoch } = world.task(world.submit(aJoin()));
+    const own = resolveTerms(spec, world.genesis.catalogue, world.genesis.policy, epoch);
+    expect('revised' in plan!.sql!).toBe(protocolVersion === 11);
+    expect(own.ok && encodePlan(asCertified(own.value.plan, plan))).toEqual(encodePlan(plan!));
+  },
+);
 
 test('J2, M2: only a host that every Vault lists gets a turn, and never the submitter', () => {
   const world = joiningWorld({

@@ -11,7 +11,7 @@ import { programMs } from '../../plan/programs/limits.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { costProblem, priceFactorOf } from '../../sql/cost/expensive-plans.ts';
 import { joinWork } from '../../sql/join/circuit.ts';
-import { isJoin } from '../../sql/join/plan.ts';
+import { isJoin, unrevised } from '../../sql/join/plan.ts';
 import { subjectsOfBand } from '../settlement/dividend-pots.ts';
 
 /** The fuel that a built-in program is charged per feature and subject. */
@@ -94,10 +94,13 @@ export const withPriceFactor = (plan: Plan): Plan => {
 
 /**
  * Adds the price factor, the record cap and shared noise to a locally resolved plan, wherever the
- * masters' `certified` plan has them. The two plans can then be compared.
+ * masters' `certified` plan has them. A join stays `revised` only if that plan is. The two plans can
+ * then be compared.
  */
 export const asCertified = (plan: Plan, certified: Plan | undefined): Plan => {
-  const priced = certified?.priceFactor ? withPriceFactor(plan) : plan;
+  const isOfVersion10 = certified?.sql && isJoin(certified.sql) && !certified.sql.revised;
+  const own = isOfVersion10 && plan.sql && isJoin(plan.sql) ? { ...plan, sql: unrevised(plan.sql) } : plan;
+  const priced = certified?.priceFactor ? withPriceFactor(own) : own;
   const capped = certified?.recordCap ? withRecordCap(priced) : priced;
   return withSharedNoise(capped, certified?.sharedNoise);
 };

@@ -278,5 +278,5 @@ export const resolveJoin = (
     sources: sourcesOf(side, tables, hashKeyOf),
     carries: side.carries.map((carry) => ({ ...carry, columns: carriedColumns(checkedSides[index]![carry.input]!) })),
   }));
-  return { ...plan, sides };
+  return { ...plan, sides, revised: true };
 };

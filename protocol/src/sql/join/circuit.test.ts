@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { Chance } from '../../testing/sql/sql-generator.ts';
 import {
@@ -22,7 +23,7 @@ import { PlanError } from '../problem.ts';
 import { monthsLater, partOf, startOf } from './calendar.ts';
 import { circuitOf } from './circuit.ts';
 import { Gates } from './gates.ts';
-import type { JoinPlan } from './plan.ts';
+import { unrevised, type JoinPlan } from './plan.ts';
 import { rowLayout } from './row.ts';
 
 /** `groups` has the groups of the only carry for each Vault, the brand first. */
@@ -77,6 +78,22 @@ describe('the entries of one person', () => {
       1, 1, 7,
     ]);
   });
+});
+
+test('X4: a plan of protocol version 10 keeps its rows and its circuits', () => {
+  const built = [overlapPlan(), reachPlan(), attributionPlan(), liftPlan()].map((plan) => {
+    const resolved = unrevised(resolvedJoin(plan));
+    const ends = rowLayout(resolved, plan.sides.length - 1).map((one) => [
+      one.low,
+      one.high,
+      'ifNull' in one && one.ifNull,
+    ]);
+    return [ends, circuitOf(resolved, membersOf(plan, 2))];
+  });
+  // Release 10 gives this digest.
+  expect(hash('sha256', JSON.stringify(built))).toBe(
+    '99da56ef9ee38b6f17b36cfede29f7e8a190897c9231be788d9e65df79b2e517',
+  );
 });
 
 test('the calendar agrees with Date on leap days, on the ends of years and at its own ends', () => {

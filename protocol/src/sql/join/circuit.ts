@@ -11,14 +11,15 @@
 import { hex, utf8 } from '../../core/encoding/bytes.ts';
 import { sha3 } from '../../core/encoding/hash.ts';
 import { RecentCache } from '../../core/recent-cache.ts';
+import { compareTexts } from '../constants.ts';
 import { outputVectors } from '../layout.ts';
 import type { Statement } from '../plan.ts';
-import { Gates, type Gate } from './gates.ts';
+import { Gates, MAX_GATES, type Gate } from './gates.ts';
 import { constantWires, flagWires, lowerExpression, type Lowering, type Wires } from './lower-expression.ts';
 import { lowerAggregate, type Slot } from './lower-groups.ts';
 import { lowerPair } from './lower-pair.ts';
 import { lowerVectors } from './lower-statement.ts';
-import type { JoinerRelation, JoinMember, ResolvedJoin } from './plan.ts';
+import { unrevised, type JoinerRelation, type JoinMember, type ResolvedJoin } from './plan.ts';
 import { rowLayout, textsOf, type RowField } from './row.ts';
 
 /** One person's entries before they are scaled, as indices of gates. */
@@ -46,18 +47,29 @@ interface Inputs extends Lowering {
   readonly senders: readonly Sender[];
 }
 
+/** Numbers the texts in their order. Rows hold the plan's texts by index, so Vaults' names take fractions between. */
+const textCodes = (plan: ResolvedJoin, members: readonly JoinMember[]): ReadonlyMap<string, number> => {
+  const texts = textsOf(plan);
+  const codes = new Map(texts.map((text, code) => [text, code]));
+  const unnamed = [...new Set(members.map(({ vault }) => vault))].filter((vault) => !codes.has(vault));
+  for (const vault of unnamed) {
+    const placeIn = (list: readonly string[]): number => list.filter((text) => compareTexts(text, vault) < 0).length;
+    codes.set(vault, plan.revised ? placeIn(texts) - 1 + (placeIn(unnamed) + 1) / (unnamed.length + 1) : codes.size);
+  }
+  return codes;
+};
+
 const inputsFor = (plan: ResolvedJoin, members: readonly JoinMember[]): Inputs => {
-  const texts = new Set([...textsOf(plan), ...members.map(({ vault }) => vault)]);
-  const codes = new Map([...texts].map((text, code) => [text, code]));
+  const codes = textCodes(plan, members);
   const layouts = plan.sides.map((_, side) => rowLayout(plan, side));
   const senders = members.map((member, index) => {
     const side = plan.sides.findIndex(({ domain }) => domain === member.domain);
     return { ...member, index, side, fields: layouts[side]! };
   });
-  return { g: new Gates(), codeOf: (text) => codes.get(text) ?? codes.size, senders };
+  return { g: new Gates(plan.revised === true), codeOf: (text) => codes.get(text) ?? codes.size, senders };
 };
 
-/** Reads the field at `place` of the sender's row. NULL is the number just below its range. */
+/** Reads the field at `place` of the sender's row. NULL is a number below its range. */
 const fieldWires = (g: Gates, sender: Sender, place: number, field: Extract<RowField, { kind: 'value' }>): Wires => {
   const { type, low, high, ifNull } = field;
   const raw = g.input(sender.index, place, { low: ifNull ?? low, high });
@@ -174,6 +186,13 @@ export const circuitOf = (plan: ResolvedJoin, members: readonly JoinMember[]): C
   for (const relation of plan.relations) relations.push(fillable(inputs.g, lowerRelation(inputs, relation, relations)));
   const statements = plan.statements.map((statement) => lowerStatement(inputs, statement, relations));
   return pruned(inputs.g, statements);
+};
+
+/** Throws a PlanError unless the circuit fits under every protocol version that a group may run. */
+export const checkCircuitSize = (plan: ResolvedJoin, members: readonly JoinMember[]): void => {
+  const { gates } = circuitOf(unrevised(plan), members);
+  // The revised circuit has about as many gates, so only a large one is worth building twice.
+  if (gates.length > MAX_GATES / 2) circuitOf(plan, members);
 };
 
 /**

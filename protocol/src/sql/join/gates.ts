@@ -1,6 +1,7 @@
 /**
  * A circuit is a list of gates that runs from top to bottom, the same for every person. Each gate
- * gives a whole number, and means what its operation means for doubles in IEEE 754.
+ * means what its operation means for doubles in IEEE 754. It gives a whole number, except for the code
+ * of a Vault's name, which is only compared and selected.
  */
 import { tooLarge, type PlanError } from '../problem.ts';
 
@@ -72,6 +73,12 @@ export class Gates {
   #steps = 0;
   readonly zero = this.constant(0);
   readonly one = this.constant(1);
+  /** Whether the plan is `revised`. */
+  readonly isRevised: boolean;
+
+  constructor(isRevised = true) {
+    this.isRevised = isRevised;
+  }
 
   /** Counts work that may add no gate. */
   spend(steps: number): void {

@@ -15,10 +15,10 @@ import type { Constant, Expression } from '../plan-expressions.ts';
 import { caseParts, type ValueType } from '../types.ts';
 import { monthsLater, partOf, spansBetween, startOf } from './calendar.ts';
 import type { Gates } from './gates.ts';
-import { JOINED_TIMES } from './row.ts';
+import { JOINED_TIMES, UNREVISED_LIMITS } from './row.ts';
 
-/** Doubles hold every whole number up to nine times this, so sums of two are exact. */
-export const MAX_JOINER_INTEGER = 10 ** 15;
+/** The product of two carried numbers fits, and no product or square reaches infinity. */
+const MAX_JOINER_INTEGER = 1e36;
 
 /**
  * A SQL value as the indices of two gates. A boolean that is NULL has the number 0. Any other NULL
@@ -42,7 +42,8 @@ export interface Lowering {
 /** Clamps the gate to the range of its type. */
 export const saturated = (g: Gates, type: ValueType, number: number): number => {
   if (type === 'timestamp') return g.clamp(number, ...JOINED_TIMES);
-  return type === 'date' ? g.clamp(number, MIN_DAY, MAX_DAY) : g.clamp(number, -MAX_JOINER_INTEGER, MAX_JOINER_INTEGER);
+  const limit = g.isRevised ? MAX_JOINER_INTEGER : UNREVISED_LIMITS.joiner;
+  return type === 'date' ? g.clamp(number, MIN_DAY, MAX_DAY) : g.clamp(number, -limit, limit);
 };
 
 const DAY = Number(DAY_MICROS);
@@ -108,7 +109,14 @@ export const extreme = (g: Gates, op: 'min' | 'max', values: readonly Wires[]): 
 /** The joiner's functions that give NULL for any NULL. */
 type StrictFunction = 'not' | Exclude<FunctionOfKind<'comparison' | 'arithmetic'>, 'same' | 'toDecimal'>;
 
-const strictNumber = (g: Gates, op: StrictFunction, type: ValueType, a: number, b: number): number => {
+/** Whether a <= b means a < b + 1, which takes fewer gates. That fails beyond 2^53, and between Vaults' names. */
+const hasSuccessor = (g: Gates, { type, number }: Wires): boolean => {
+  const { low, high } = g.range(number);
+  return !g.isRevised || (type !== 'text' && Number.isSafeInteger(Math.max(-low, high)));
+};
+
+const strictNumber = (g: Gates, op: StrictFunction, type: ValueType, { number: a }: Wires, second: Wires): number => {
+  const b = second.number;
   // A divisor of 0 is replaced by 1. The caller makes that result NULL.
   const quotient = (): number => g.apply('divide', a, g.select(g.by('equal', b, 0), g.one, b));
   const numbers: Record<StrictFunction, () => number> = {
@@ -116,9 +124,9 @@ const strictNumber = (g: Gates, op: StrictFunction, type: ValueType, a: number, 
     eq: () => g.apply('equal', a, b),
     ne: () => g.not(g.apply('equal', a, b)),
     lt: () => g.apply('less', a, b),
-    le: () => g.apply('less', a, g.by('add', b, 1)),
+    le: () => (hasSuccessor(g, second) ? g.apply('less', a, g.by('add', b, 1)) : g.not(g.apply('less', b, a))),
     gt: () => g.apply('less', b, a),
-    ge: () => g.apply('less', g.by('subtract', b, 1), a),
+    ge: () => (hasSuccessor(g, second) ? g.apply('less', g.by('subtract', b, 1), a) : g.not(g.apply('less', a, b))),
     add: () => g.apply('add', a, b),
     subtract: () => g.apply('subtract', a, b),
     multiply: () => g.apply('multiply', a, b),
@@ -206,7 +214,7 @@ const callWires = (g: Gates, op: FunctionName, args: readonly Wires[]): Wires =>
   const type = resultType(op, argTypes)!;
   const isDefined = op === 'divide' || op === 'modulo' ? g.not(g.by('equal', b.number, 0)) : g.one;
   // The joiner has no fractions, so there is nothing to round.
-  const exact = isOfKind(op, 'rounding') ? a.number : strictNumber(g, op, type, a.number, b.number);
+  const exact = isOfKind(op, 'rounding') ? a.number : strictNumber(g, op, type, a, b);
   const number = saturated(g, type, exact);
   return onlyWhere(g, g.and(a.known, b.known, isDefined), { type, number, known: g.one });
 };

@@ -8,8 +8,8 @@
  *
  * No expression can name the identifier. A subject without one adds nothing.
  *
- * The joiner takes every expression but those of decimals. Its integers saturate at plus or minus
- * 10^15. Its work is the same for each identifier, so it may group and pair by any expression.
+ * The joiner takes every expression but those of decimals. Its integers are doubles: exact up to 2^53,
+ * and rounded beyond. Its work is the same for each identifier, so it may group and pair by any expression.
  */
 import * as z from 'zod';
 import { Expression, name } from '../plan-expressions.ts';
@@ -34,7 +34,7 @@ const [, filter, project, aggregate] = Relation.options;
  *    with a day as the first key, the latest groups remain.
  *
  * No column is a key or a decimal, and `countDistinct` counts a key, which no two subjects share.
- * Counts saturate at 10^9, and other integers at plus or minus 10^12. Timestamps saturate at the
+ * Counts saturate at 10^9, and other integers at plus or minus 10^18. Timestamps saturate at the
  * ends of `JOINED_TIMES`.
  */
 export const PartialAggregate = z.strictObject({ input: index, limit: z.int().min(1).max(MAX_CARRIED_GROUPS) });
@@ -52,9 +52,8 @@ export type SidePlan = z.infer<typeof SidePlan>;
 export const JoinerRelation = z.discriminatedUnion('op', [
   /**
    * The carried groups of all Vaults of the side, as by UNION ALL, with the aggregate's columns.
-   * `vault` names a further column with the Vault's name; names that the plan does not hold as
-   * constants sort after all other texts. `clipped` names one that is true where the Vault left
-   * out groups of this identifier.
+   * `vault` names a further column with the Vault's name. `clipped` names one that is true where
+   * the Vault left out groups of this identifier.
    */
   z.strictObject({
     op: z.literal('carried'),
@@ -118,8 +117,16 @@ export const ResolvedJoin = JoinPlan.extend({
     )
     .min(1)
     .max(MAX_JOINED_VAULTS),
+  /**
+   * Absent in a plan that protocol version 10 has resolved. Its integers saturate at 10^12 in a row and at 10^15 in
+   * the joiner, and a Vault's name that it does not hold as a constant sorts after all other texts.
+   */
+  revised: z.literal(true).exactOptional(),
 });
 export type ResolvedJoin = z.infer<typeof ResolvedJoin>;
+
+/** The plan as protocol version 10 resolves it. */
+export const unrevised = ({ revised: _revised, ...plan }: ResolvedJoin): ResolvedJoin => plan;
 
 /** A Vault of a join, and the domain of its side. */
 export interface JoinMember {

@@ -17,7 +17,9 @@ import { nodesIn } from './parts.ts';
 import type { ResolvedJoin } from './plan.ts';
 
 export const MAX_CARRIED_COUNT = 10 ** 9;
-export const MAX_CARRIED_INTEGER = 10 ** 12;
+const MAX_CARRIED_INTEGER = 1e18;
+/** The ends of the integers of a plan that is not `revised`. */
+export const UNREVISED_LIMITS = { carried: 1e12, joiner: 1e15 };
 /** The years 1900 to 2179, in microseconds. A double holds the difference of any two exactly. */
 export const JOINED_TIMES = [-2_208_988_800_000_000, 6_626_966_400_000_000] as const;
 export const MAX_ROW_FIELDS = 512;
@@ -28,7 +30,6 @@ interface GroupsField {
   readonly carry: number;
   readonly low: 0;
   readonly high: number;
-  readonly wide: false;
 }
 
 /**
@@ -46,10 +47,8 @@ interface ValueField {
   /** Values saturate at these ends. */
   readonly low: number;
   readonly high: number;
-  /** The number for NULL, which is `low - 1`. A count has none. */
+  /** The number for NULL, which lies below `low`. A count has none. */
   readonly ifNull: number | undefined;
-  /** Whether it needs more than 32 bits. */
-  readonly wide: boolean;
   readonly texts?: readonly string[];
 }
 
@@ -110,12 +109,18 @@ const mergeFunctionOf = (relation: Relation, column: string): ValueField['fn'] =
   return aggregate.fn === 'countDistinct' ? 'count' : aggregate.fn;
 };
 
-const rangeOf = (type: ValueType, texts: readonly string[]): readonly [low: number, high: number] => {
+/** The values that a plan's rows can hold. */
+interface Carried {
+  readonly texts: readonly string[];
+  readonly maxInteger: number;
+}
+
+const rangeOf = (type: ValueType, { texts, maxInteger }: Carried): readonly [low: number, high: number] => {
   const ranges: Readonly<Record<ValueType, readonly [number, number]>> = {
     boolean: [0, 1],
     date: [MIN_DAY, MAX_DAY],
     text: [0, Math.max(0, texts.length - 1)],
-    integer: [-MAX_CARRIED_INTEGER, MAX_CARRIED_INTEGER],
+    integer: [-maxInteger, maxInteger],
     // The plan's check lets no side carry a decimal.
     decimal: [0, 0],
     timestamp: JOINED_TIMES,
@@ -126,12 +131,13 @@ const rangeOf = (type: ValueType, texts: readonly string[]): readonly [low: numb
 /** The part of a field that is the same in every slot. */
 type ColumnFormat = Omit<ValueField, 'kind' | 'carry' | 'slot'>;
 
-const formatOf = (relation: Relation, column: string, type: ValueType, texts: readonly string[]): ColumnFormat => {
+const formatOf = (relation: Relation, column: string, type: ValueType, carried: Carried): ColumnFormat => {
   const fn = mergeFunctionOf(relation, column);
-  const [low, high] = fn === 'count' ? [0, MAX_CARRIED_COUNT] : rangeOf(type, texts);
-  const ifNull = fn === 'count' ? undefined : low - 1;
-  const format = { column, fn, type, low, high, ifNull, wide: high >= 2 ** 31 };
-  return type === 'text' ? { ...format, texts } : format;
+  const [low, high] = fn === 'count' ? [0, MAX_CARRIED_COUNT] : rangeOf(type, carried);
+  // Beyond 2^53, `low - 1` would be rounded to `low`.
+  const belowLow = Number.isSafeInteger(low) ? low - 1 : 2 * low;
+  const format = { column, fn, type, low, high, ifNull: fn === 'count' ? undefined : belowLow };
+  return type === 'text' ? { ...format, texts: carried.texts } : format;
 };
 
 /**
@@ -139,12 +145,12 @@ const formatOf = (relation: Relation, column: string, type: ValueType, texts: re
  * slot.
  */
 export const rowLayout = (plan: ResolvedJoin, side: number): readonly RowField[] => {
-  const texts = textsOf(plan);
+  const carried = { texts: textsOf(plan), maxInteger: plan.revised ? MAX_CARRIED_INTEGER : UNREVISED_LIMITS.carried };
   const { carries, relations } = plan.sides[side]!;
   const fields: RowField[] = [];
   for (const [carry, { input, limit, columns }] of carries.entries()) {
-    fields.push({ kind: 'groups', carry, low: 0, high: limit + 1, wide: false });
-    const formats = columns.map(({ name, type }) => formatOf(relations[input]!, name, type, texts));
+    fields.push({ kind: 'groups', carry, low: 0, high: limit + 1 });
+    const formats = columns.map(({ name, type }) => formatOf(relations[input]!, name, type, carried));
     for (let slot = 0; slot < limit; slot++)
       for (const format of formats) fields.push({ kind: 'value', carry, slot, ...format });
   }

@@ -26,7 +26,7 @@ import { privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
 import type { VaultChoice } from '@scs/protocol/resources';
 import { bandSubjects, priceOf } from '@scs/protocol/rules';
 import {
-  circuitOf,
+  checkCircuitSize,
   costProblem,
   encodeSqlPlan,
   isJoin,
@@ -348,7 +348,7 @@ const joinerProblem = ({ plan }: TaskRequest, { joinedTables = [], terms }: Quot
   if (!terms.joined) return undefined;
   try {
     const resolved = resolvedPlan(plan, joinedTables);
-    if (isJoin(resolved)) circuitOf(resolved, terms.joined);
+    if (isJoin(resolved)) checkCircuitSize(resolved, terms.joined);
     return undefined;
   } catch (error) {
     if (!(error instanceof PlanError)) throw error;

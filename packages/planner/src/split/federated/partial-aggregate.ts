@@ -7,7 +7,7 @@
  * computed in parts (pushdown.ts). A subject is a person as one Vault knows them.
  */
 import { msg } from '@scs/protocol/core';
-import { isTime, MAX_CARRIED_INTEGER, type Aggregate, type Expression } from '@scs/protocol/sql';
+import { isTime, type Aggregate, type Expression } from '@scs/protocol/sql';
 import {
   aggregate,
   filter,
@@ -209,15 +209,15 @@ const checkTextsStayInVault = (
   }
 };
 
-/** Refuses a whole number that is known to be cut on its way to the joiner. All such numbers would arrive as one. */
+/** Refuses a whole number that is known to be rounded on its way to the joiner. Neighbours would arrive as one. */
 const checkCarriedSize = (value: Expression, { facts }: PersonRelation): void => {
   const { type, points = [], low, high } = valuesOf(value, facts);
-  const isTooLarge = (number: unknown): boolean => Math.abs(Number(number)) > MAX_CARRIED_INTEGER;
-  const isAllBeyond = low <= high && (low > MAX_CARRIED_INTEGER || high < -MAX_CARRIED_INTEGER);
+  const isTooLarge = (number: unknown): boolean => Math.abs(Number(number)) > Number.MAX_SAFE_INTEGER;
+  const isAllBeyond = low <= high && (low > Number.MAX_SAFE_INTEGER || high < Number.MIN_SAFE_INTEGER);
   if (type !== 'integer' || !(isAllBeyond || points.some(isTooLarge))) return;
   meetsFault('carriedIntegers');
   const message =
-    'Across Vaults, a whole number is at most 10^12, and this one is larger. Count each value with a FILTER of its own table. Import Unix times as timestamps.';
+    'Across Vaults, a whole number keeps 15 digits, and this one has more. Count each value with a FILTER of its own table.';
   throw new Refusal('SqlUnsupported', message, origins.get(value));
 };
 

@@ -38,6 +38,8 @@ import {
 } from '../../algebra/value.ts';
 import { describedCuts } from '../../algebra/cuts.ts';
 import { overflowsIn } from '../../algebra/overflows.ts';
+import { meetsFault } from '../../known-faults.ts';
+import { unrevisedFaults } from './unrevised-faults.ts';
 import { inWholeNumbers } from './whole-numbers.ts';
 import { clippingOf, pushIntoSlice, localUse, subjectLeavesVault } from './partial-aggregate.ts';
 import { withoutWindow } from './windows.ts';
@@ -348,8 +350,10 @@ export const splitFederatedJoin = (
     const split = splitGrouping(grouping, relation, options);
     const whole = inWholeNumbers(split);
     // A grouping that needs true fractions comes back as it is.
-    if (whole !== split || options.sumsBeforeScaling) return whole;
-    return splitFederatedJoin(grouping, relation, { ...options, sumsBeforeScaling: true });
+    if (whole === split && !options.sumsBeforeScaling)
+      return splitFederatedJoin(grouping, relation, { ...options, sumsBeforeScaling: true });
+    for (const fault of unrevisedFaults(whole)) meetsFault(fault);
+    return whole;
   } catch (error) {
     const remedy = error instanceof Refusal ? REMEDIES[error.detail?.kind ?? ''] : undefined;
     if (!remedy || options[remedy]) throw error;
