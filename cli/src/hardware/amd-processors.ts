@@ -1,7 +1,7 @@
 import { parseAmdProcessor } from '@scs/protocol/governance';
 
 /**
- * The default of `amdProcessors` in a genesis of version 8. It follows AMD-SB-3027 (microcode),
+ * The default of `amdProcessors` in a genesis. It follows AMD-SB-3027 (microcode),
  * AMD-SB-3020 (SNP firmware and mitigation bit) and AMD-SB-3015 (alias check), as other verifiers
  * quote them. A group's file must keep giving its genesis, so later figures need a later version.
  */

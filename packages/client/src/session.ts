@@ -30,7 +30,6 @@ import { fitInGroup, quoteInGroup } from './fit/in-group.ts';
 import { askLookalike, quoteLookalike } from './fit/joined/ask.ts';
 import { planLookalike } from './fit/joined/plan.ts';
 import { withCatalogueHint } from './governance/in-force.ts';
-import { withoutFeature } from './governance/policy.ts';
 import type { FitQuote, TrainingQuote } from './fit/quote.ts';
 import { fitOfProof } from './fit/task-fit.ts';
 import { connect, taskName, type KubeAccess } from './kube/client.ts';
@@ -52,7 +51,6 @@ import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/askin
 import { clusterRunner, OpenedResults, type Connection } from './sql/asking/cluster-runner.ts';
 import { waitForResult } from './sql/asking/waiting.ts';
 import { placedReport, placementOf } from './sql/asking/placed-report.ts';
-import { featureOfLosses } from './sql/asking/budget/cell-losses.ts';
 import { domainObject, withCellLosses } from './sql/asking/quote-context.ts';
 import { notesOfTask, quoteOf, type ReportQuote } from './sql/asking/quote.ts';
 import type { TaskRequest, TaskRunner } from './sql/asking/runner.ts';
@@ -249,9 +247,8 @@ export class Session {
     const view = this.#view(rules, options);
     const { kube, keys, now } = view;
     const report = await placedReport(planned, await placementOf(planned, kube), rules.catalogue);
-    const { has } = rules.isCurrent ? view : viewOf(this.#settings, rules, undefined);
     const context = await readReportContext(report, options, view);
-    const quoteContext = withCellLosses(context, await has(featureOfLosses(report)).catch(withoutFeature));
+    const quoteContext = withCellLosses(context);
     const created: TaskRequest[] = [];
     const onCreate = (request: TaskRequest): number => created.push(request);
     const runner =

@@ -182,6 +182,4 @@ export const bodyField = ({ signed }: TdxQuote, name: keyof typeof BODY): Uint8A
   const bodyOffset = version === 4 ? HEADER_BYTES : HEADER_BYTES + BODY_DESCRIPTOR_BYTES;
   return field(signed.subarray(bodyOffset), BODY[name]);
 };
-/** Whether the body is of type 4. */
-export const isExtended = (quote: TdxQuote): boolean => bodyField(quote, 'vmId').length > 0;
 export const qeField = ({ qeReport }: TdxQuote, name: keyof typeof QE): Uint8Array => field(qeReport, QE[name]);

@@ -96,7 +96,6 @@ export {
   Aggregate,
   Contribution,
   Dimension,
-  FEW_DIMENSIONS,
   MAX_DIMENSIONS,
   MAX_EDGES,
   MAX_EXPRESSION_DEPTH,

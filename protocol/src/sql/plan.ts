@@ -17,8 +17,6 @@ export const MAX_RELATIONS = 256;
 export const MAX_STATEMENTS = 64;
 /** The cells of a statement mostly reach their limit long before its dimensions do. */
 export const MAX_DIMENSIONS = 32;
-/** The limit without the feature `manyDimensions`. */
-export const FEW_DIMENSIONS = 4;
 export const MAX_SUMS = 32;
 export const MAX_COLUMNS = 64;
 export const MAX_EDGES = 1024;

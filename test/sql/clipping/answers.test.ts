@@ -218,7 +218,7 @@ describe('where clipping falls on the loyal customers', () => {
 
   test.each([
     ['people may be in several cells', BY_TIER, {}, true],
-    ['the protocol is older', BY_TIER, { hasCellLosses: false }, false],
+    ['it may buy no losses', BY_TIER, { hasCellLosses: false }, false],
     ['an approval lacks them', BY_TIER, { needsApproval: true }, false],
     ['the approvals have them', BY_TIER, { needsApproval: true, approvesLosses: true }, true],
     ['there is one cell', 'SELECT sum(amount) FROM sales', {}, false],

@@ -1,4 +1,4 @@
-/** A question buys the loss of each cell wherever the protocol and the owners allow it. */
+/** A question buys the loss of each cell wherever the owners allow it, also before the vote for version 11. */
 import { afterAll, expect, test } from 'vitest';
 import { plannedForApproval, wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
 import { loadPostgres } from '@scs/client/postgres';
@@ -14,8 +14,8 @@ import { aManifest, aSlot, CATALOGUE, SettlingGroup, TWO_SIDES, type Published }
 import { signerIn } from './signer-steps.ts';
 
 const postgres = await loadPostgres();
-const groups = { 9: await SettlingGroup.start({ protocolVersion: 9 }), 10: await SettlingGroup.start() };
-afterAll(() => Promise.all(Object.values(groups).map((group) => group[Symbol.asyncDispose]())));
+const group = await SettlingGroup.start({ protocolVersion: 10 });
+afterAll(() => group[Symbol.asyncDispose]());
 
 const BY_KIND = 'SELECT kind, avg(cents) FROM sale GROUP BY 1';
 
@@ -42,13 +42,11 @@ const approving = async (...lists: readonly Pattern[][]): Promise<Published> => 
 const hasLosses = (sqlPlan = ''): boolean => decodeReportPlan(sqlPlan).statements.some((one) => 'losses' in one);
 const covers = (approval: Pattern, { spec }: Task): boolean => isCovered(questionOf(spec, ''), [approval]);
 
-test.each<[string, 9 | 10, Pattern[][], boolean]>([
-  ['new approvals', 10, [[NEWER]], true],
-  ['new approvals in an older group', 9, [[NEWER]], true],
-  ['one older approval', 10, [[NEWER], [OLDER]], false],
-  ['approvals that are still to come', 10, [[]], true],
-])('with %s, under protocol version %i', async (_, version, lists, isBought) => {
-  const group = groups[version];
+test.each<[string, Pattern[][], boolean]>([
+  ['new approvals', [[NEWER]], true],
+  ['one older approval', [[NEWER], [OLDER]], false],
+  ['approvals that are still to come', [[]], true],
+])('with %s', async (_, lists, isBought) => {
   group.reset(await approving(...lists));
   const { err } = await group.run(['sql', BY_KIND, '--budget', '5%']);
   const answer = group.created[1]!;
@@ -65,8 +63,8 @@ test('a new approval also holds the statement without losses', () => {
   expect(statements.slice(0, -1)).toEqual(decodeReportPlan(OLDER.sqlPlan!).statements);
 });
 
-/** These groups run no join, so the plan gets stand-ins for its bounds. */
-const isSignedWithLosses = async (group: SettlingGroup, published: Published, sql: string): Promise<boolean> => {
+/** The group runs no join, so the plan gets stand-ins for its bounds. */
+const isSignedWithLosses = async (published: Published, sql: string): Promise<boolean> => {
   group.reset(published);
   const { settings, genesis } = await signerIn(group);
   const yaml = JSON.stringify(aManifest({ sql, coordination: undefined }));
@@ -78,18 +76,15 @@ const isSignedWithLosses = async (group: SettlingGroup, published: Published, sq
   return hasLosses(task.spec.sqlPlan);
 };
 
-test.each([9, 10] as const)(
-  'a join under protocol version %i buys losses if the masters take them',
-  async (version) => {
-    const sql = 'SELECT kind, sum(cents) FROM sale JOIN contact USING (email) GROUP BY 1';
-    expect(await isSignedWithLosses(groups[version], TWO_SIDES, sql)).toBe(version === 10);
-  },
-);
+test('a join buys losses', async () => {
+  const sql = 'SELECT kind, sum(cents) FROM sale JOIN contact USING (email) GROUP BY 1';
+  expect(await isSignedWithLosses(TWO_SIDES, sql)).toBe(true);
+});
 
 test.each([
   ['sum(cents)', true],
   ['sum(cents), count(*), count(code), count(cents), sum(cents % 7)', false],
 ])('a report of over a thousand cells with %s buys losses if its Task has room', async (columns, hasRoom) => {
   const sql = `SELECT day, kind, ${columns} FROM sale WHERE day BETWEEN '2025-01-01' AND '2025-12-31' GROUP BY 1, 2`;
-  expect(await isSignedWithLosses(groups[10], {}, sql)).toBe(hasRoom);
+  expect(await isSignedWithLosses({}, sql)).toBe(hasRoom);
 });

@@ -90,7 +90,7 @@ const leaves = (kind: LeafKind, options: LanesOptions): SettlementLane =>
 /**
  * After a recovery the contracts take a root that lacks coins, in place of written-off debts. So a
  * root must not overtake the batches that pay for it. Later batches don't hold it up. Only a root
- * that was decided without `rootsFollowBatches` needs this.
+ * that was decided below protocol version 9 needs this.
  */
 const dividends = (options: LanesOptions): SettlementLane => {
   const lane = leaves('dividends', options);

@@ -1,12 +1,11 @@
 /** Quotes a fit from what a cluster shows, and runs it there as one Task. */
 import { randomBytes } from 'node:crypto';
-import { ifSettable, INTRODUCED_IN, mention, msg, noteOf, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import type { FitSpec } from '@scs/protocol/plan';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { encodeSqlPlan } from '@scs/protocol/sql';
 import { fitOfRows, withNewestMethod, type PlannedFit, type PlannedRows } from '@scs/planner';
 import type { FitOptions } from '../api/options.ts';
-import { UsageError } from '../errors.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
 import { withRulesOn } from '../permissions/ruled-quote.ts';
 import { openProof } from '../result/open-proof.ts';
@@ -30,10 +29,6 @@ export const quotePlannedFit = async (
   view: GroupView,
 ): Promise<TrainingQuote> => {
   const { source, tables, plan, fit } = planned;
-  if (fit.kind === 'predictor' && !(await view.has('predictors')))
-    throw new UsageError(
-      `A predictor needs version ${INTRODUCED_IN.predictors} of the protocol, which this group has not begun. Until then, fit a logistic or linear regression.`,
-    );
   const asked = { sql: source.text, tables, plan: () => plan, terms: JSON.stringify({ fit }) };
   const context = await withRulesOn(offers, asked, view);
   return fitQuoteOf(planned, options, context, view.catalogue);

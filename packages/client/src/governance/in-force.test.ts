@@ -11,7 +11,7 @@ import { forbidden } from '../testing/api-server.ts';
 import { containing, failureOf, stub } from '../testing/stubs.ts';
 import { aCluster } from '../testing/surroundings.ts';
 import { policyInForce, rulesInForce, withCatalogueHint } from './in-force.ts';
-import { certifiedPolicy, groupHas, withoutFeature } from './policy.ts';
+import { certifiedPolicy, groupHas } from './policy.ts';
 
 const genesis = aGenesis();
 const world = World.ready(genesis);
@@ -101,17 +101,12 @@ test.each<[Parameters<typeof showing>[0], boolean, string[]]>([
 });
 
 test.each([
-  [7, false],
-  [8, true],
-])('a group that began with version 7 and shows %i has the losses of cells: %s', async (protocolVersion, has) => {
+  [10, false],
+  [11, true],
+])('a group that began with version 10 and shows %i has the revised joins: %s', async (protocolVersion, has) => {
   const settings = await showing({ policyversions: list(version(2), version(1, { protocolVersion })) });
-  expect(await groupHas(settings, { ...genesis, protocolVersion: 7 }, 'cellLosses')).toBe(has);
-  expect(await groupHas(undefined, { ...genesis, protocolVersion }, 'cellLosses')).toBe(has);
-});
-
-test('a refusal counts as a missing feature, and a bug does not', () => {
-  expect(withoutFeature(new ScsError('Forbidden', ''))).toBe(false);
-  expect(() => withoutFeature(new TypeError('bug'))).toThrow('bug');
+  expect(await groupHas(settings, { ...genesis, protocolVersion: 10 }, 'revisedJoins')).toBe(has);
+  expect(await groupHas(undefined, { ...genesis, protocolVersion }, 'revisedJoins')).toBe(has);
 });
 
 test.each([

@@ -63,12 +63,6 @@ export const versionsInForce = async (
   };
 };
 
-/** Catches a failure of `groupHas`, for a caller that can do without the feature. */
-export const withoutFeature = (error: unknown): false => {
-  if (error instanceof ScsError) return false;
-  throw error;
-};
-
 /** Returns the given version, or else the newest that the cluster shows. Throws ScsError. */
 export const certifiedPolicy = async (settings: Settings, genesis: Genesis, wanted?: number): Promise<PolicyRecord> => {
   const first = genesis.policy.version;

@@ -44,7 +44,6 @@ import { withTexts, keysIfGiven, type Settings } from '../settings.ts';
 import { agreedChoice, budgetRequestOf, type QuoteRequest } from '../sql/asking/budget-request.ts';
 import { clusterRunner } from '../sql/asking/cluster-runner.ts';
 import { costOf, specOf, specTermsOf, type QuoteContext } from '../sql/asking/quote-context.ts';
-import { featureOfLosses } from '../sql/asking/budget/cell-losses.ts';
 import { askPart, findBounds } from '../sql/asking/ask.ts';
 import { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
 import { guessedWarning } from '../sql/output/notes.ts';
@@ -52,7 +51,6 @@ import { mayBeJoin, placedReport, placementOf } from '../sql/asking/placed-repor
 import { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.ts';
 import { accuracyRefusal } from '../sql/asking/budget/accuracy-refusal.ts';
 import { presentationOf } from '../sql/asking/present.ts';
-import { groupHas, withoutFeature } from '../governance/policy.ts';
 import type { TaskRunner } from '../sql/asking/runner.ts';
 import { planLookalike } from '../fit/joined/plan.ts';
 import type { ShortForm, Term } from '../task/short-form.ts';
@@ -331,16 +329,12 @@ const quoteReport = async (
   request: QuoteRequest,
   report: Report,
 ): Promise<{ quote: ReportQuote; runner: TaskRunner | undefined }> => {
-  const { settings, rules, missingBounds, options } = planning;
+  const { settings, missingBounds, options } = planning;
   const context = await inGroup(planning, (view) => readReportContext(report, request, view));
   const keys = keysIfGiven(settings);
   const runner = context.availability && keys ? runnerFor(planning, context, keys) : undefined;
-  // Measuring what clipping takes from each cell needs a newer protocol. It stays off without a
-  // runner, because nothing then shows whether a Vault takes only approved statements.
-  const cellLossesInGroup = runner
-    ? groupHas(settings, rules.genesis, featureOfLosses(report))
-    : Promise.resolve(false);
-  const hasCellLosses = await (options.earlierTasks ? cellLossesInGroup : cellLossesInGroup.catch(withoutFeature));
+  // Without a runner, nothing shows whether a Vault takes only approved statements, which may lack the losses.
+  const hasCellLosses = runner !== undefined;
   const setting = { ...context.setting, keepsRanges: !runner || missingBounds !== 'find', hasCellLosses };
   const asked = planning.manifest.lookalike ? withWholeBudget(request, context) : request;
   const planner = options.keepsPlanner ? options.planner : context.planner;

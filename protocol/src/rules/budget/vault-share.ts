@@ -8,9 +8,6 @@
  *
  * With `vaultsPerPerson` in the policy, the sum is over any m Vaults only (ADR 0081). The worst m
  * are those that have spent most.
- *
- * Before `limitAcrossDomains`, the share is the limit divided by the domain's overlap bound, so the
- * limit holds only per domain.
  */
 import { usages, type Policy, type Usage } from '../../governance/policy.ts';
 import { isActiveEnterprise } from '../members/active-enterprise.ts';

@@ -25,8 +25,8 @@ const holdsReservation = ({ state }: VaultPart): boolean =>
   state === 'asked' || state === 'reserved' || state === 'ready';
 
 /**
- * Ends a part's reservation, if it has one, and records how the part ended. With `failedSlicesPay`,
- * a part with an enclave spends its whole reservation: the enclave may have opened the Vault's
+ * Ends a part's reservation, if it has one, and records how the part ended. A part with
+ * an enclave spends its whole reservation: the enclave may have opened the Vault's
  * snapshot (rule B2), and its failure could leak information about the records (rule B4).
  */
 export const withoutReservation = (

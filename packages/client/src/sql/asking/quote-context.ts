@@ -231,13 +231,10 @@ export const quoteContextOf = async (
   };
 };
 
-/**
- * Records whether the group's protocol can release what clipping took from each cell. A new context
- * assumes that it can't, until the caller has learned the protocol version.
- */
-export const withCellLosses = (context: QuoteContext, hasCellLosses = true): QuoteContext => ({
+/** Lets a question buy what clipping took from each cell. A new context buys none. */
+export const withCellLosses = (context: QuoteContext): QuoteContext => ({
   ...context,
-  setting: { ...context.setting, hasCellLosses },
+  setting: { ...context.setting, hasCellLosses: true },
 });
 
 /** The context of an ordinary Task that asks `only` some of the question's Vaults, and needs them all. */

@@ -81,7 +81,7 @@ export interface Setting {
   readonly keepsRanges?: boolean;
   /** Set if the maximum fee has no room for a first Task that only saves budget. */
   readonly savesFees?: boolean;
-  /** Set if the group's protocol can release what clipping took from each cell. */
+  /** Set if the question may buy what clipping took from each cell. */
   readonly hasCellLosses?: boolean;
   /** With `needsApproval`, set if the owners' approvals cover those losses too. */
   readonly approvesLosses?: boolean;

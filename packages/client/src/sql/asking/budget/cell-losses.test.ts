@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { reportOn } from '../../../testing/small-reports.ts';
 import { stub } from '../../../testing/stubs.ts';
-import { featureOfLosses, settingForLosses, sumsWithLosses } from './cell-losses.ts';
+import { settingForLosses, sumsWithLosses } from './cell-losses.ts';
 
 const report = reportOn('SELECT sum(n) FROM sale GROUP BY kind');
 const OLDER = { measuresLosses: false };
@@ -19,10 +19,6 @@ test.each<[object, object, boolean, true | undefined]>([
 ])('a report with %j under %j measures losses: %s', (more, given, ...expected) => {
   const setting = settingForLosses({ ...report, ...more }, stub({ hasCellLosses: true, ...given }));
   expect([setting.hasCellLosses, setting.measuresNoSamples]).toEqual(expected);
-});
-
-test("a join's losses need their own feature", () => {
-  expect([report, stub({ join: {} })].map(featureOfLosses)).toEqual(['cellLosses', 'joinedLosses']);
 });
 
 test.each<[string, object, number]>([

@@ -1,5 +1,4 @@
 /** Decides for which sums a question buys the noised loss of each cell. */
-import type { ProtocolFeature } from '@scs/protocol/core';
 import {
   distinctAggregates,
   hasFewNumbers,
@@ -10,9 +9,6 @@ import {
   type Report,
 } from '@scs/planner';
 import type { Setting, SumBudget } from '../bounds/sum-bound.ts';
-
-/** The feature that the group's protocol needs to release the report's losses. */
-export const featureOfLosses = ({ join }: Report): ProtocolFeature => (join ? 'joinedLosses' : 'cellLosses');
 
 /** Leaves the losses out where the report has no room for them, or an owner has not approved them. */
 export const settingForLosses = ({ measuresLosses, join, statements }: Report, setting: Setting): Setting => {
