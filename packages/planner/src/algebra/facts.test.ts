@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { lowered } from '../testing/few-rows.ts';
 import { valuesOf } from './facts.ts';
-import { toConstant } from './value-set.ts';
+import { pointsOf, toConstant } from './value-set.ts';
 
 /** Writes up to five values as a list, and more as their ends. */
 const possible = (value: string, where: string): string => {
@@ -88,3 +88,16 @@ test.each([
   ['power(x, -1)', 'x BETWEEN 0 AND 2', '.. NULL'],
   ['power(x, 3)', 'x BETWEEN -1 AND 2', '.. NULL'],
 ])('%s under %j may be %s', (value, where, values) => expect(possible(value, where)).toBe(values));
+
+const LONG = 23_851_234_567_890_121n;
+test.each([
+  [`n - ${LONG - 121n}`, `n IN (${LONG}, ${LONG + 1n})`, [121, 122]],
+  [`n - ${LONG - 121n}`, `n IN (${LONG}, ${LONG + 1n}) AND n <> ${LONG}`, [122]],
+  [`n - ${LONG - 121n}`, `n IN (${LONG}, ${LONG + 1n}) AND n NOT IN (${LONG}, 1)`, [122]],
+  [`n - ${LONG - 121n}`, `n BETWEEN ${LONG} AND ${LONG + 1n}`, [121, 122]],
+  ['n / 1000000', 'n = 23851234567999999', [23_851_234_567]],
+  [`(size + ${LONG}) - ${LONG}`, 'size > 0', [1, 2, 3]],
+])('%s where %s keeps its values, although a float rounds the operands', (value, where, values) => {
+  const { relation, values: selected } = lowered(`SELECT ${value} FROM sale WHERE ${where}`);
+  expect(pointsOf(valuesOf(selected[0]!.expression, relation.facts))).toEqual(expect.arrayContaining(values));
+});

@@ -21,6 +21,7 @@ import {
   toPoint,
   union,
   within,
+  without,
   type ValueSet,
 } from './value-set.ts';
 import { keyOf } from './value.ts';
@@ -153,7 +154,7 @@ const isComparison = (op: string): op is Comparison => op in NEGATED;
 /** Narrows `set` to the values that can satisfy the comparison with some value of `other`. */
 const compared = (set: ValueSet, op: Comparison, other: ValueSet): ValueSet => {
   if (op === 'eq') return intersection(set, { ...other, nullable: true });
-  if (op === 'ne') return other.points?.length === 1 ? keeping(set, (point) => point !== other.points![0]) : set;
+  if (op === 'ne') return other.points?.length === 1 ? without(set, other.points) : set;
   if (op === 'le') return within(set, -Infinity, other.high);
   if (op === 'ge') return within(set, other.low, Infinity);
   const nextAbove = (x: number): number => (set.type === 'decimal' ? x + DECIMAL_STEP : Math.floor(x) + 1);
@@ -192,8 +193,7 @@ const narrowed = (facts: Facts, condition: Expression, outcome: boolean, orNull:
   if (condition.op === 'in')
     return narrowOperand(facts, condition.value, orNull, (set) => {
       const listed = ofConstants(set.type, condition.list);
-      const points = new Set(listed.points);
-      return outcome ? intersection(set, listed) : keeping(set, (point) => !points.has(point));
+      return outcome ? intersection(set, listed) : without(set, listed.points ?? []);
     });
   if (!('args' in condition))
     return narrowOperand(facts, condition, orNull, (set) => keeping(set, (point) => point === outcome));

@@ -12,7 +12,7 @@ import {
   type FunctionName,
 } from '@scs/protocol/sql';
 import { realValues } from './real-values.ts';
-import { addMonths, anyOf, listOf, pointsOf, union, within, type ValueSet } from './value-set.ts';
+import { addMonths, anyOf, isRounded, listOf, pointsOf, union, within, type ValueSet } from './value-set.ts';
 import { meetsFault } from '../known-faults.ts';
 
 export const MAX_COMBINATIONS = 40_000;
@@ -43,6 +43,28 @@ const image = (type: ColumnType, a: ValueSet, b: ValueSet, apply: (x: number, y:
   const corners = [a.low, a.high].flatMap((x) => [b.low, b.high].map((y) => tidy(apply(x, y))));
   if (corners.some(Number.isNaN)) return anyOf(type, nullable);
   return { type, nullable, low: Math.min(...corners), high: Math.max(...corners) };
+};
+
+/** Four times the most that a float is off, so that the errors of an operand and of the result both fit. */
+const ROUNDING = 2 ** -51;
+
+/** A set with a rounded end becomes a range that holds every number that the end may stand for. */
+const loosened = (set: ValueSet): ValueSet => {
+  const { type, nullable, low, high } = set;
+  const slack = (end: number): number => (isRounded(type, end) ? Math.abs(end) * ROUNDING : 0);
+  return slack(low) + slack(high) > 0 ? { type, nullable, low: low - slack(low), high: high + slack(high) } : set;
+};
+
+/** Like `image`, for arithmetic, which can bring the lost digits of a long number to the front. */
+const arithmetic: typeof image = (type, a, b, apply) => {
+  const [x, y] = [loosened(a), loosened(b)];
+  if (x === a && y === b) return image(type, a, b, apply);
+  const corners = [x.low, x.high].flatMap((one) => [y.low, y.high].map((other) => tidy(apply(one, other))));
+  const nullable = a.nullable || b.nullable;
+  if (corners.some(Number.isNaN) || x.low > x.high || y.low > y.high) return image(type, a, b, apply);
+  const set = { type, nullable, low: Math.min(...corners), high: Math.max(...corners) };
+  if (pointsOf(a) && pointsOf(b) && pointsOf(set)?.some((point) => !isRounded(type, point))) meetsFault('longIntegers');
+  return set;
 };
 
 const ZERO = listOf('integer', [0], false);
@@ -78,7 +100,7 @@ const quotients = (type: ColumnType, a: ValueSet, b: ValueSet): ValueSet => {
   if (spansZero(b)) return anyOf(type, true);
   if (type === 'decimal' && a.low >= 0 && isWideDivisor(b))
     return within(anyOf(type, a.nullable || b.nullable), 0, Infinity);
-  return image(type, a, b, (x, y) => (type === 'integer' ? Math.trunc(x / y) : x / y));
+  return arithmetic(type, a, b, (x, y) => (type === 'integer' ? Math.trunc(x / y) : x / y));
 };
 
 const remainders = (type: ColumnType, a: ValueSet, b: ValueSet): ValueSet => {
@@ -124,12 +146,12 @@ export const functionValues = (op: Exclude<FunctionName, 'case'>, sets: readonly
   if (isRealFunction(op)) return realValues(op, a, b);
   switch (op) {
     case 'add':
-      return image(b.type === 'date' ? 'date' : type, a, b, (x, y) => x + y);
+      return arithmetic(b.type === 'date' ? 'date' : type, a, b, (x, y) => x + y);
     case 'subtract':
-      return image(isTime(b.type) ? 'integer' : type, a, b, (x, y) => x - y);
+      return arithmetic(isTime(b.type) ? 'integer' : type, a, b, (x, y) => x - y);
     case 'multiply':
       // Zero times an infinite bound would be NaN.
-      return image(type, a, b, (x, y) => (x === 0 || y === 0 ? 0 : x * y));
+      return arithmetic(type, a, b, (x, y) => (x === 0 || y === 0 ? 0 : x * y));
     case 'divide':
       return quotients(type, a, b);
     case 'modulo':

@@ -56,10 +56,13 @@ export const toConstant = (type: ColumnType, point: Point): Constant => {
   return type === 'date' ? formatDay(point) : exactDecimalText(String(point));
 };
 
+/** Whether the point may stand for several numbers, because a float has lost their last digits. */
+export const isRounded = (type: ColumnType, point: Point): boolean =>
+  type !== 'timestamp' && Number.isFinite(point) && Math.abs(Number(point)) > Number.MAX_SAFE_INTEGER;
+
 /** Like `toConstant`, for a value that rows must equal. Throws Refusal if a float may have lost its last digits. */
 export const toExactConstant = (type: ColumnType, point: Point, at: object): Constant => {
-  if (typeof point !== 'number' || type === 'timestamp' || Math.abs(point) <= Number.MAX_SAFE_INTEGER)
-    return toConstant(type, point);
+  if (!isRounded(type, point)) return toConstant(type, point);
   meetsFault('longIntegers');
   const message =
     'A cell or a case holds a number of at most 15 digits. Group by a text itself, or name each number with CASE.';
@@ -104,6 +107,12 @@ export const within = (set: ValueSet, low: number, high: number): ValueSet => {
 export const keeping = (set: ValueSet, keep: (point: Point) => boolean): ValueSet => {
   const points = pointsOf(set);
   return points ? listOf(set.type, points.filter(keep), set.nullable) : set;
+};
+
+/** A rounded point stays, since it also stands for its neighbours. */
+export const without = (set: ValueSet, points: readonly Point[]): ValueSet => {
+  const excluded = new Set(points);
+  return keeping(set, (point) => !excluded.has(point) || isRounded(set.type, point));
 };
 
 export const intersection = (a: ValueSet, b: ValueSet): ValueSet => {
