@@ -86,7 +86,7 @@ export const KNOWN_FAULTS = {
   hiddenNames: {
     lastPlanner: 8,
     wrong:
-      "A nested subquery, or one over a lookup, read the outermost row's column where a nearer one had the same name.",
+      "A nested subquery, or one over a lookup or a further column, read the outermost row's column where a nearer one had the same name.",
   },
   optionalSubjects: {
     lastPlanner: 8,

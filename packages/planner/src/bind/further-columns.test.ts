@@ -65,3 +65,12 @@ test.each([
   ['sale WHERE "alder/main/big"; ^SELECT count(*) FROM sale', 'SqlUnsupported', 'one set of Vaults'],
   ['sale JOIN contact USING (email) WHERE ^"alder/main/big"', 'SqlUnsupported', "A join across Vaults can't use"],
 ])('FROM %s is refused', (from, code, reason) => expectRefusal(`SELECT count(*) FROM ${from}`, code, reason, planned));
+
+test("a short name in a subquery is not taken for the outer query's column", () => {
+  const buyers = (shop: string): string =>
+    `SELECT count(*) FROM person p WHERE EXISTS (SELECT FROM sale s WHERE s.subject = p.subject AND ${shop} = 'a')`;
+  const readOfSale = (shop: string) => planned(buyers(shop)).tables.find(({ name }) => name === 'sale')!.columns.length;
+  expectRefusal(buyers('^shop'), 'SqlInvalid', "Write its table's name or alias before it", planned);
+  expect(['s.shop', 'p.shop'].map(readOfSale)).toEqual([2, 1]);
+  expect(() => planned(buyers('shop').replace('sale s', 'sale s JOIN person USING (subject)'))).not.toThrow();
+});

@@ -6,12 +6,15 @@
  *
  * A text is first planned without them. So a new attribute can't change a star, or make a name ambiguous.
  */
+import type { SelectStmt } from 'libpg-query';
 import { parseOwnName } from '@scs/protocol/catalogue';
 import type { Table, TableColumn } from '@scs/protocol/sql';
 import type { ParsedStatement } from '../parse/parse.ts';
 import { onlyNames, type TableChoice, type TableChoices } from '../parse/vault-choice.ts';
-import { findAll, lastName, namesOf } from '../postgres/syntax-tree.ts';
+import { findAll, findOwn, lastName, namesOf } from '../postgres/syntax-tree.ts';
+import { meetsFault } from '../known-faults.ts';
 import { Refusal } from '../refusal.ts';
+import { tablesNamedIn } from './links.ts';
 
 /** A further column, with the names under which the text reads it. */
 export interface NamedColumn extends TableColumn {
@@ -32,12 +35,14 @@ const namesIn = ({ select }: ParsedStatement): string[] => [
 const choosesOnly = ({ choices }: ParsedStatement, vault: string): boolean =>
   choices.values().some((choice) => onlyNames(choice)?.join() === vault);
 
+const ordinaryNames = ({ subject = 'subject', columns, identifiers = [] }: Table): string[] => [
+  'subject',
+  subject,
+  ...[...columns, ...identifiers].map(({ name }) => name),
+];
+
 const withNamedColumns = (table: Table, statements: readonly ParsedStatement[]): Table => {
-  const taken = new Set([
-    'subject',
-    table.subject,
-    ...[...table.columns, ...(table.identifiers ?? [])].map(({ name }) => name),
-  ]);
+  const taken = new Set(ordinaryNames(table));
   const named = (table.further ?? []).flatMap((column): NamedColumn[] => {
     const vault = vaultOf(column);
     const calledAs = statements.flatMap((statement) => {
@@ -70,22 +75,55 @@ const checkOneVault = (tables: readonly Table[]): void => {
   throw new Refusal('SqlUnsupported', message, undefined);
 };
 
+/** A short name that only a further column of the subquery's own tables has. */
+const furtherNameIn = (subquery: SelectStmt, statement: ParsedStatement, tables: readonly Table[]) => {
+  const { fromClause, targetList, whereClause, havingClause } = subquery;
+  const own = tablesNamedIn(fromClause, tables);
+  // Any other source could have an ordinary column of that name.
+  const ctes = findAll('CommonTableExpr', statement.select).map(({ ctename }) => ctename);
+  const hasOtherSource =
+    findAll('RangeVar', fromClause).some(({ relname, alias }) => ctes.includes(relname) || alias?.colnames) ||
+    [...findAll('RangeSubselect', fromClause), ...findAll('RangeFunction', fromClause)].length > 0;
+  if (hasOtherSource) return undefined;
+  const columns: readonly NamedColumn[] = own.flatMap((table) => withNamedColumns(table, [statement]).columns);
+  const ordinary = new Set(own.flatMap(ordinaryNames));
+  const names = new Set(columns.flatMap(({ calledAs = [] }) => calledAs)).difference(ordinary);
+  return findOwn('ColumnRef', [fromClause, targetList, whereClause, havingClause]).find(
+    ({ fields }) => fields?.length === 1 && names.has(lastName(fields)),
+  );
+};
+
+/** Planned without further columns, such a name has gone to the outer query. PostgreSQL would take the nearer table. */
+const checkNotOuter = (statement: ParsedStatement, tables: readonly Table[]): void => {
+  for (const subquery of findAll('SelectStmt', statement.select)) {
+    const reference = furtherNameIn(subquery, statement, tables);
+    if (!reference) continue;
+    meetsFault('hiddenNames');
+    const message = `${lastName(reference.fields)} is a column of the outer query, and an attribute of the subquery's table. Write its table's name or alias before it.`;
+    throw new Refusal('SqlInvalid', message, reference);
+  }
+};
+
 /** Plans over the tables' ordinary columns, and failing that with the further ones too. Throws Refusal. */
 export const withFurtherColumns = <Plan>(
   tables: readonly Table[],
   parse: () => readonly ParsedStatement[],
   plan: (tables: readonly Table[]) => Plan,
 ): Plan => {
+  if (!tables.some(({ further }) => further)) return plan(tables);
+  let planned: Plan;
   try {
-    return plan(tables);
+    planned = plan(tables);
   } catch (error) {
-    if (!(error instanceof Refusal) || !tables.some(({ further }) => further)) throw error;
+    if (!(error instanceof Refusal)) throw error;
     const statements = parse();
     const wider = tables.map((table) => withNamedColumns(table, statements));
     if (wider.every((table, i) => table === tables[i])) throw withAdviceOnVault(error, tables);
     checkOneVault(wider);
     return plan(wider);
   }
+  for (const statement of parse()) checkNotOuter(statement, tables);
+  return planned;
 };
 
 /**
