@@ -28,11 +28,10 @@ import { requestOf } from './request.ts';
 import type { TaskRequest, TaskRunner } from './runner.ts';
 import { partsOf } from './sites/plan.ts';
 import { borrowedFor } from './stored/borrowed-histograms.ts';
-import type { StoredStatement } from './stored/by-text.ts';
 import { derivedAnswer } from './stored/derived-answers.ts';
 import { guessedResults, weightsFrom } from './stored/earlier-breakdowns.ts';
 import { earlierResultsIn, type EarlierResults } from './stored/earlier-results.ts';
-import { storedAnswer, type History, type ReleasedAnswer } from './stored/reuse.ts';
+import { storedAnswer, type History, type ReleasedAnswer, type StoredStatement } from './stored/reuse.ts';
 
 export interface BudgetRequest {
   /** The rho that the whole report may cost a person in each Vault. */

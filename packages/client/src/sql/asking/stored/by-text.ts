@@ -9,10 +9,7 @@ import { noteOf, rhoOfEpsilon, asRho, ifSettable, mention, msg } from '@scs/prot
 import { itemAt, printableStatement } from '@scs/statistics/answer';
 import type { Preparation } from '../preparation.ts';
 import type { StoredTask } from '../runner.ts';
-import { answersByIndex, readOnce, SAME_BUDGET, type AnsweredStatement } from './reuse.ts';
-
-/** A statement with its released sums, before its rows are computed. */
-export type StoredStatement = Pick<AnsweredStatement, 'statement' | 'answers'>;
+import { answersByIndex, readOnce, SAME_BUDGET, type StoredStatement } from './reuse.ts';
 
 const OLDER_PLAN = noteOf(
   'older-plan',

@@ -44,6 +44,9 @@ export interface AnsweredStatement {
   readonly missedTarget?: Note | undefined;
 }
 
+/** A statement with its released sums, before its rows are computed. */
+export type StoredStatement = Pick<AnsweredStatement, 'statement' | 'answers'>;
+
 /** A report, and the earlier Tasks that may help to answer it. The newest comes first. */
 export interface History {
   readonly report: Report;
