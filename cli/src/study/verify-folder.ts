@@ -70,7 +70,8 @@ const readSavedStudy = async (folder: string): Promise<SavedStudy> => {
 const isOfOlderRelease = ({ release, runs }: SavedStudy): boolean =>
   (release.startsWith('0.7.') && runs.every(({ format }) => format === undefined)) ||
   (release.startsWith('0.8.') && runs.every(({ format = 7 }) => format <= 8)) ||
-  (release.startsWith('0.9.') && runs.every(({ planner }) => planner === undefined));
+  (release.startsWith('0.9.') && runs.every(({ planner }) => planner === undefined)) ||
+  (release.startsWith('0.10.') && release !== VERSION && runs.every(({ planner = 0 }) => planner <= 8));
 
 interface TaskCheck {
   readonly task: string;

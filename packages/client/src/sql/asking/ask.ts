@@ -38,7 +38,13 @@ import { reportAnswer, type ReportAnswer } from './report-answer.ts';
 import type { ReleasedTask, TaskRequest, TaskRunner } from './runner.ts';
 import { askParts } from './sites/ask.ts';
 import { chargesOf, microRhoOf } from './sites/charge.ts';
-import { answerIn, histogramsIn, type AnsweredStatement, type ReleasedAnswer, type StoredStatement } from './stored/reuse.ts';
+import {
+  answerIn,
+  histogramsIn,
+  type AnsweredStatement,
+  type ReleasedAnswer,
+  type StoredStatement,
+} from './stored/reuse.ts';
 import { plannedRequests, requestFor } from './tasks.ts';
 
 /** A runner with the same stored Tasks, which runs new ones by `run`. */
