@@ -60,3 +60,13 @@ test.each([
   const statement = planned(`SELECT count(*) FROM ${from}`);
   expect([statement.preliminary?.length, statement.mayBeBiased]).toEqual([length, mayBeBiased]);
 });
+
+test.each(['(SELECT max(day) FROM sale WHERE subject = s.subject)', 'max(day) OVER (PARTITION BY subject)'])(
+  'a label of %s is refused, and the advice runs',
+  (day) => {
+    const inPlace = `SELECT m, count(*) FROM (SELECT to_char(${day}, 'YYYY') m FROM sale s) t GROUP BY 1`;
+    expect(() => planned(inPlace)).toThrow(refusal('SqlCellsUnknown', 'as a column of a subquery'));
+    const advised = `SELECT to_char(d, 'YYYY'), count(*) FROM (SELECT ${day} d FROM sale s) t GROUP BY 1`;
+    expect(planned(advised).preliminary).toHaveLength(1);
+  },
+);

@@ -17,6 +17,7 @@ import { filter } from '../algebra/relation.ts';
 import { dayOf, startOfPeriod, toConstant, type ValueSet } from '../algebra/value-set.ts';
 import {
   call,
+  columnsIn,
   constant,
   integer,
   isNotNull,
@@ -274,6 +275,9 @@ export const hasCommonValue = (dimension: Dimension, scope: Scope, at: Node): Ex
   return isAmong(value, list, cells.includes(null), at);
 };
 
+const LABEL_OF_SUBQUERY =
+  "The values of a subquery or a window can't be searched for in this place. Select it as a column of a subquery in FROM, and apply the function to that column.";
+
 /**
  * Translates an expression like `translate`, but also accepts a label such as to_char(day,
  * 'YYYY-MM'), which needs a list of its argument's values. It searches for that list, and changes
@@ -283,6 +287,7 @@ export const hasCommonValue = (dimension: Dimension, scope: Scope, at: Node): Ex
  * label that nothing reads (`isUnused`) is worth no search, and becomes NULL.
  */
 export const translateLabel = (node: Node, scope: Scope, isKey: boolean, isUnused?: () => boolean): Value => {
+  const { columns } = scope.relation;
   try {
     return translate(node, scope);
   } catch (error) {
@@ -292,6 +297,9 @@ export const translateLabel = (node: Node, scope: Scope, isKey: boolean, isUnuse
     const axis = axisOf(error.needed, scope);
     const room = Math.min(error.needed.most, MAX_FOUND_VALUES);
     if (!axis || !preliminary || (axis.set.points?.length ?? Infinity) <= room) throw error;
+    // A subquery or a window gets a new column in each translation, so no search would ever narrow it.
+    if (!columnsIn(axis.expression).every((name) => columns.includes(name)))
+      throw new Refusal('SqlCellsUnknown', LABEL_OF_SUBQUERY, error.location);
     scope.relation = filter(scope.relation, hasFoundValue(axis, room, scope, node));
     preliminary.mayBeBiased ||= !isKey;
     return translateLabel(node, scope, isKey);
