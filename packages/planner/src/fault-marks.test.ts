@@ -71,6 +71,7 @@ test.each<[KnownFault, string, string]>([
     '(SELECT kind a, kind b FROM sale) s GROUP BY CUBE (a, b)',
     'sale GROUP BY kind, CUBE (sale.kind)',
   ],
+  ['groupingSetKeys', '(SELECT kind, kind AS k FROM sale GROUP BY CUBE (1, 2)) s', 'sale GROUP BY ROLLUP (kind), kind'],
   [
     'pairedExtremes',
     '(SELECT max(DISTINCT subject || kind) AS k FROM sale GROUP BY subject) s GROUP BY k',

@@ -115,9 +115,11 @@ const setsOfItem = (item: Node): Node[][] => {
 };
 
 /** Two columns with one definition are one key, but a grouping set may show one of them and leave out the other. */
-const checkSameColumn = (node: Node, earlier: Node, { bindings }: Scope): void => {
-  const [name, other] = [node, earlier].map((one) => 'ColumnRef' in one && findBinding(one.ColumnRef, bindings)?.name);
-  if (name === other) return;
+const checkSameColumn = (node: Node, earlier: Node, targets: readonly Target[], { bindings }: Scope): void => {
+  const nameOf = (one: Node) => 'ColumnRef' in one && findBinding(one.ColumnRef, bindings)?.name;
+  const selected = [node, earlier].flatMap((one) => targets.find((target) => target.node === one)?.name ?? []);
+  const [name, other] = selected.length === 2 ? selected : [node, earlier].map(nameOf);
+  if (node === earlier || (name === other && selected.length < 2)) return;
   meetsFault('groupingSetKeys');
   throw new Refusal('SqlUnsupported', `${name} is the same as ${other}. Group by one of them.`, node);
 };
@@ -135,7 +137,7 @@ const aggregationOf = (
     const node = groupedNode(item, targets, scope);
     const print = fingerprint(node, scope.bindings);
     if (!keys.has(print)) keys.set(print, { node, value: translateLabel(node, scope, isKeyOfAll) });
-    if (written.length > 1) checkSameColumn(node, keys.get(print)!.node, scope);
+    if (written.length > 1) checkSameColumn(node, keys.get(print)!.node, targets, scope);
     return [...keys.keys()].indexOf(print);
   };
   const all = written.map((set) => [...new Set(set.map(indexOf))]);
