@@ -29,3 +29,6 @@ test.each([
   ['SqlUnsupported', 'any_value(n ORDER BY i)'],
   ['SqlNamesPerson', 'max(DISTINCT subject || kind)'],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text} FROM sale GROUP BY subject`)).toThrow(refusal(code)));
+
+test('DISTINCT may follow a GROUP BY that dropped the subject of an outer join', () =>
+  expectMeaning('SELECT DISTINCT s.subject FROM sale s LEFT JOIN person USING (subject) GROUP BY s.subject, s.kind'));

@@ -314,7 +314,8 @@ export const groupPerPerson = (
     context: scope.context,
     relation: grouped.relation,
     bindings: scope.bindings.map((binding) => {
-      const value = afterGrouping(binding.value, columns, scope);
+      // DISTINCT groups again, and the columns that GROUP BY dropped are no longer in the rows.
+      const value = !binding.ungrouped && afterGrouping(binding.value, columns, scope);
       return value ? { ...binding, value } : { ...binding, ungrouped: true };
     }),
     computed: (node) => {
