@@ -9,7 +9,7 @@ import { as, outputName, targetsOf } from './postgres/syntax-tree.ts';
 import { call, constant, integer, isDay, isNumber } from './algebra/value.ts';
 import { namedTarget } from './bind/scope.ts';
 import { planRows, type PlannedRows, type RowColumn } from './plan-rows.ts';
-import { Refusal, type SqlSource } from './refusal.ts';
+import { Refusal, SqlError, type SqlSource } from './refusal.ts';
 
 export interface PlannedAudience extends Pick<
   PlannedRows,
@@ -91,6 +91,24 @@ const scoreOf = ({ name, type, expression, refusal }: RowColumn): Expression => 
   return call(name === DESCENDING ? 'add' : 'subtract', integer(MAX_AUDIENCE_SCORE / 2), steps);
 };
 
+/**
+ * An audience ignores repeated rows. So a join that could leave out matches is tried again with DISTINCT, under which
+ * its tables are first reduced to their distinct rows.
+ */
+const asWrittenOrDistinct = (rowsOf: (form: (select: SelectStmt) => SelectStmt) => PlannedRows): PlannedRows => {
+  try {
+    return rowsOf((select) => select);
+  } catch (error) {
+    if (!(error instanceof SqlError) || error.code !== 'SqlTooLarge') throw error;
+    try {
+      // The parser gives a plain DISTINCT as a list with one empty node.
+      return rowsOf((select) => (select.larg ? select : { distinctClause: [{} as Node], ...select }));
+    } catch (again) {
+      throw again instanceof SqlError ? error : again;
+    }
+  }
+};
+
 /** Plans an audience. A person with several rows is ranked by the best one. Throws SqlError. */
 export const planAudience = (
   given: SqlSource,
@@ -100,8 +118,12 @@ export const planAudience = (
   today?: string,
 ): PlannedAudience => {
   const takesBest = best !== undefined;
-  const options = { mergesRows: true, rewrite: (select: SelectStmt) => rewritten(select, takesBest) };
-  const { columns, plan, refusal, ...rows } = planRows(given, catalogue, postgres, today, options);
+  const rowsOf = (form: (select: SelectStmt) => SelectStmt): PlannedRows =>
+    planRows(given, catalogue, postgres, today, {
+      mergesRows: true,
+      rewrite: (one) => form(rewritten(one, takesBest)),
+    });
+  const { columns, plan, refusal, ...rows } = asWrittenOrDistinct(rowsOf);
   const key = columns.findLast(({ name }) => name === ASCENDING || name === DESCENDING);
   if (takesBest && !key) throw refusal('SqlInvalid', NEEDS_ONE_KEY);
   const planned = plan([takesBest && key ? scoreOf(key) : integer(1)]);

@@ -119,6 +119,7 @@ test.each([
   "SELECT subject FROM diagnosis WHERE code = 'E11'",
   "SELECT subject FROM patient EXCEPT SELECT subject FROM prescription WHERE drug = 'insulin'",
   'SELECT subject FROM patient WHERE age > 5 UNION SELECT subject FROM prescription WHERE dose > 40',
+  "SELECT subject FROM diagnosis JOIN prescription USING (subject) WHERE code = 'E11' AND dose > 5",
   'SELECT DISTINCT subject, code FROM diagnosis JOIN prescription USING (subject) WHERE started > seen',
   `SELECT subject FROM (${PEOPLE}) p WHERE score(odds, p) > 0.5`,
 ])('T1: the audience has the people of %s', async (text) => {
