@@ -98,6 +98,12 @@ simulate: ## The masters' log under SEEDS seeds of faults and lies, from START, 
 	@node test/simulation/main.ts --seeds $(SEEDS) --start $(START)
 	@SCS_DIFFERENTIAL_OPERATIONS=100000 vitest run --project contracts contracts/differential.test.ts
 
+ACCEPTED ?= 20000
+.PHONY: fuzz
+fuzz: ## Random SQL beside PostgreSQL, until ACCEPTED statements agree in a row. SEED=n chooses the first
+	@$(call prepare,all)
+	@node test/sql/fuzz/main.ts --accepted $(ACCEPTED) $(if $(SEED),--seed $(SEED))
+
 .PHONY: bench
 bench: ## Figures beside their baselines, into docs/reference/benchmarks.md
 	@$(call prepare,all,python linux-x64)

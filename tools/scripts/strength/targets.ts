@@ -75,6 +75,8 @@ const ANALYSIS_PACKAGES = ['planner', 'statistics', 'client', 'trial', 'study-re
 
 export const NAMED_TARGETS: Readonly<Record<string, Target>> = {
   ...GUARDS,
+  // The share of the planner that the fuzzer's statements reach.
+  grammar: { sources: ['packages/planner/'], tests: ['test/sql/fuzz/'] },
   // A fault here gives an analyst a wrong answer.
   analysis: {
     sources: ANALYSIS_PACKAGES,
