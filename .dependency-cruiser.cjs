@@ -52,7 +52,10 @@ const planner = '^packages/planner/src/';
 /** The parts of the planner that the reader of a result needs too. */
 const sharedByPlanner = `${planner}(entry-points/|)(errors|formats|marks|postgres)[/.]`;
 const pure = { path: '^protocol/src/', pathNot: tests };
-/** Where the protocol may use node:crypto (ADR 0002): hashing, signatures, certificates, keyed noise. */
+/**
+ * Where the protocol may use node:crypto (docs/design/agreement.md, "Encodings and cryptography"): hashing, signatures,
+ * certificates, keyed noise.
+ */
 const cryptography =
   '^protocol/src/((core/encoding/hash|core/keys|attestation/x509|privacy/keyed-random)\\.ts|rules/legacy/gen/[^/]+\\.js)$';
 /** These files serve every kind of Task, and hand `spec.query` to its own folder. */
@@ -183,7 +186,7 @@ module.exports = {
     },
     {
       name: 'printing-needs-no-planner',
-      comment: 'A result must open after the planner has changed (ADR 0093).',
+      comment: 'A result must open after the planner has changed (docs/design/planner.md).',
       severity: 'error',
       from: { path: '^packages/client/src/sql/(output|legacy)/', pathNot: tests },
       to: {
@@ -253,7 +256,7 @@ module.exports = {
     },
     {
       name: 'protocol-uses-no-node',
-      comment: 'Of Node, protocol/ uses node:crypto alone, in the files named in ADR 0002.',
+      comment: 'Of Node, protocol/ uses node:crypto alone, in the files that `cryptography` names.',
       severity: 'error',
       from: { path: '^protocol/src/', pathNot: `${tests}|${cryptography}` },
       to: { dependencyTypes: ['core'] },
@@ -272,7 +275,7 @@ module.exports = {
     },
     {
       name: 'libraries-import-no-program',
-      comment: 'ADR 0005',
+      comment: 'docs/design/agreement.md, "Reading from the masters"',
       severity: 'error',
       from: { path: `^(${libraries})/` },
       to: { path: `^(${programs}|contracts|charts|test|tools/(bench|cluster|demo))/` },
@@ -324,7 +327,7 @@ module.exports = {
     },
     {
       name: 'the-trial-borrows-computation',
-      comment: 'It runs only the executor and the sidecar, through their entry points (ADR 0117).',
+      comment: 'It runs only the executor and the sidecar, through their entry points (docs/design/clients.md).',
       severity: 'error',
       from: { path: '^packages/trial/', pathNot: tests },
       to: {

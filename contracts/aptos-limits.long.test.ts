@@ -1,6 +1,6 @@
 /**
- * Holds the largest transactions of masters and plugin to 70 % of Aptos' limits on execution and IO
- * (rules P1, K5, K7). A decided batch above a limit could never land (ADR 0108).
+ * Holds the largest transactions of masters and plugin to 70 % of Aptos' limits on execution and IO (rules P1, K5, K7).
+ * A decided batch above a limit could never land (docs/design/settlement.md, "The size of a batch").
  */
 import { MAX_TRANSFERS, packClaims, type Transfer } from '@scs/protocol/economy';
 import { dividendTree, UNRESTRICTED_TERMS } from '@scs/protocol/testing/economy/dividend-tree.ts';

@@ -1,7 +1,7 @@
 /**
- * Packs the chunks of a split bundle into one file, which compiles a chunk when it is first
- * imported (ADR 0113). Each lies compressed in a comment, because Node passes over those fastest.
- * The file has four parts:
+ * Packs the chunks of a split bundle into one file, which compiles a chunk when it is first imported
+ * (docs/design/tooling.md, "The plugin's bundle"). Each lies compressed in a comment, because Node passes over those
+ * fastest. The file has four parts:
  *
  *   scsCache   keeps V8's compiled code between runs (code-cache.ts)
  *   scsBytes   a function for each embedded file, which returns its bytes

@@ -1,7 +1,7 @@
 /**
- * Keeps V8's compiled code for the plugin's chunks in the user's cache folder (ADR 0127). A file
- * holds a checksum and bytecode, and nothing that a command has read. The loader carries this
- * module unbundled, so it imports only Node's.
+ * Keeps V8's compiled code for the plugin's chunks in the user's cache folder
+ * (docs/design/tooling.md, "The plugin's start"). A file holds a checksum and bytecode, and nothing that a command has
+ * read. The loader carries this module unbundled, so it imports only Node's.
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';

@@ -1,6 +1,6 @@
 /**
- * Keeps rarely needed code from slowing every command's start (ADR 0066). Node parses the whole
- * bundle at startup, so this file makes parsing cheaper in two ways:
+ * Keeps rarely needed code from slowing every command's start (docs/design/tooling.md, "The plugin's start").
+ * Node parses the whole bundle at startup, so this file makes parsing cheaper in two ways:
  *
  * - `latePackages` embeds a package as compressed bytes, which are unpacked at its first use;
  * - `withBytesInComments` moves embedded bytes into comments, which Node skips fastest.

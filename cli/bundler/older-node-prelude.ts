@@ -1,4 +1,7 @@
-/** Lets the bundles run on Node 20 and 22, and costs Node 24 only a comment to skip (ADR 0087). */
+/**
+ * Lets the bundles run on Node 20 and 22, and costs Node 24 only a comment to skip
+ * (docs/design/clients.md, "Reaching the cluster").
+ */
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build, type Metafile } from 'esbuild';

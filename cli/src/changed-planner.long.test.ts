@@ -1,4 +1,4 @@
-/** Saved results outlive the planner that made them (ADR 0093). */
+/** Saved results outlive the planner that made them (docs/design/planner.md, "Results outlive the planner"). */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -20,7 +20,8 @@ const { released, printed } = results;
 const MODELS = ['fit-linear', 'fit-logistic', 'fit-trees', 'lookalike'];
 
 testGenesis(results, '5d55c837b18fc109de49a7f16d233c7cbe6faf6222e5109cd573182149d94632', 5);
-// Only the planner that made a plan can say that it follows from its text (ADR 0093).
+// Only the planner that made a plan can say that it follows from its text
+// (docs/design/planner.md, "Results outlive the planner").
 testChecks(results, PLANNER_VERSION === 3 ? [] : ['sql']);
 testSqlAnswers(results, ['sql-tables', 'sql-windows', 'sql-text', 'sql-lookup', 'join-overlap']);
 testQueryAnswers(results, ['audience']);

@@ -30,7 +30,8 @@ const results = savedResults('format-6', new Date('2026-12-30T12:00:00Z'));
 const { at } = results;
 
 testGenesis(results, DIGEST, 6);
-// Only the planner that made a plan can say that it follows from its text (ADR 0093).
+// Only the planner that made a plan can say that it follows from its text
+// (docs/design/planner.md, "Results outlive the planner").
 testChecks(results, PLANNER_VERSION === 4 ? [] : ['sql']);
 testSqlAnswers(results, ['sql-sums', 'sql-links', 'sql-cohort', 'sql-text']);
 testFits(results, ['fit-linear', 'fit-clipped', 'fit-logistic', 'fit-trees'], ['fit-survival', 'fit-cox']);

@@ -29,7 +29,8 @@ const results = savedResults('format-7', new Date('2026-12-30T12:00:00Z'));
 const { at } = results;
 
 testGenesis(results, 'b5e6877b1301e50e37e37a19f00e44164f59b78278ea1ce5818a7f7fc08be0f6', 7);
-// Only the planner that made a plan can say that it follows from its text (ADR 0093).
+// Only the planner that made a plan can say that it follows from its text
+// (docs/design/planner.md, "Results outlive the planner").
 testChecks(results, PLANNER_VERSION === 5 ? [] : ['sql']);
 testSqlAnswers(results, ['sql-computed', 'sql-limited', 'sql-text']);
 testFits(results, ['fit-linear', 'fit-logistic'], ['fit-poisson', 'fit-cox']);

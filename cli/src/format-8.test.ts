@@ -27,7 +27,8 @@ const results = savedResults('format-8', new Date('2027-01-03T12:00:00Z'));
 const { at, printed } = results;
 
 testGenesis(results, 'e51b25f0a19292ce3d1386923a336213c5b759cf78249403987194c25176df48', 8);
-// Only the planner that made a plan can say that it follows from its text (ADR 0093).
+// Only the planner that made a plan can say that it follows from its text
+// (docs/design/planner.md, "Results outlive the planner").
 testChecks(results, PLANNER_VERSION === 6 ? [] : ['sql']);
 testSqlAnswers(results, ['sql-cells']);
 testFits(results, ['fit-linear'], []);

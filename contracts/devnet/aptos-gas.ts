@@ -1,7 +1,7 @@
 /**
- * Estimates how much of Aptos' limits on execution and IO a call would use, by the gas schedule of
- * v1.48 (ADR 0108). The devnet's VM charges Aptos' prices for instructions and native functions,
- * but its own prices for storage. The estimate therefore swaps the storage charges.
+ * Estimates how much of Aptos' limits on execution and IO a call would use, by the gas schedule of v1.48
+ * (docs/design/settlement.md, "The size of a batch"). The devnet's VM charges Aptos' prices for instructions and native
+ * functions, but its own prices for storage. The estimate therefore swaps the storage charges.
  */
 import { bytesOf } from './bytes.ts';
 import { overlay, type Overlay } from './state/overlay.ts';

@@ -46,8 +46,8 @@ const measureValue = (sums: readonly bigint[], cell: number, { measure, offset, 
 };
 
 /**
- * An element of a vector may come from very few subjects. It is shown only if reaching its sum
- * takes at least the minimum number of subjects, each contributing the maximum (S5, ADR 0058).
+ * An element of a vector may come from very few subjects. It is shown only if reaching its sum takes at least the
+ * minimum number of subjects, each contributing the maximum (S5; docs/design/models.md, "Selecting the top scores").
  */
 const isElementSuppressed = (plan: Plan, vector: PlanVector, index: number, sum: bigint): boolean => {
   const { program } = plan.compute!;

@@ -1,6 +1,6 @@
 /**
- * Passes a model from one round's aggregator to the next round's enclaves, which don't exist yet
- * (rule I2, ADR 0039). The model is encrypted under a fresh key, which is wrapped with the model
+ * Passes a model from one round's aggregator to the next round's enclaves, which don't exist yet (rule I2;
+ * docs/design/models.md, "Rounds are Tasks"). The model is encrypted under a fresh key, which is wrapped with the model
  * key of each Vault that delivered. A Vault gives its model key only to attested slices.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';

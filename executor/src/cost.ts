@@ -1,6 +1,6 @@
 /**
- * Estimates the longest time that a job takes on one core of the reference machine. The executor
- * delays its answer accordingly, so that the time reveals nothing (rule B4, ADR 0100).
+ * Estimates the longest time that a job takes on one core of the reference machine. The executor delays its answer
+ * accordingly, so that the time reveals nothing (rule B4; docs/design/side-channels.md, "Timing padding").
  *
  * A job has two parts. The scan decodes the records in batches, through DuckDB or directly from the
  * files (`isDirect`). The kernel then runs the plan's routines for each person, in memory called

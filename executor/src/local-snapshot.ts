@@ -1,7 +1,7 @@
 /**
- * Runs any number of plans on local files, without an enclave or noise (ADR 0117). The snapshot is
- * a Parquet file with the column `subject` and the fields that a Vault stores. All its subjects are
- * eligible. A Vault of several tables has one such file for each table.
+ * Runs any number of plans on local files, without an enclave or noise (docs/design/clients.md, "Trials"). The snapshot
+ * is a Parquet file with the column `subject` and the fields that a Vault stores. All its subjects are eligible. A
+ * Vault of several tables has one such file for each table.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

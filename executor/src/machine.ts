@@ -1,6 +1,6 @@
 /**
- * The machine's clock, and its speed relative to the reference machine. The executor scales its
- * timing padding by that speed, so the speed is measured without any record (rule B4, ADR 0100).
+ * The machine's clock, and its speed relative to the reference machine. The executor scales its timing padding by that
+ * speed, so the speed is measured without any record (rule B4; docs/design/side-channels.md, "Timing padding").
  */
 import type { LockedDatabase } from './locked-database.ts';
 

@@ -1,8 +1,7 @@
 /**
- * Timing padding: the executor holds its answer back until a public time, so that the duration
- * reveals nothing about the records (rule B4, ADR 0100). That time follows from the plan's
- * worst-case cost, the padded sizes of the files, and the machine's speed. Work that takes longer
- * is an overrun.
+ * Timing padding: the executor holds its answer back until a public time, so that the duration reveals nothing about
+ * the records (rule B4; docs/design/side-channels.md, "Timing padding"). That time follows from the plan's worst-case
+ * cost, the padded sizes of the files, and the machine's speed. Work that takes longer is an overrun.
  */
 import { paddedCount } from '@scs/protocol/core';
 import { programMs, type Plan } from '@scs/protocol/plan';

@@ -1,6 +1,6 @@
 /**
- * In a warm pod, an executor process serves one task after another. A submitter's module runs in a
- * process that serves no other task, before or after (rule A2, ADR 0035).
+ * In a warm pod, an executor process serves one task after another. A submitter's module runs in a process that serves
+ * no other task, before or after (rule A2; docs/design/lifecycle.md, "Warm pods").
  */
 import { status } from '@grpc/grpc-js';
 import type { Work } from '@scs/proto';

@@ -1,6 +1,7 @@
 /**
- * Builds src/sql/legacy/gen/release-4-planner.js again, from the commit of release 4 (ADR 0093).
- * The bundler and all packages are those of that commit, so the bytes come out the same.
+ * Builds src/sql/legacy/gen/release-4-planner.js again, from the commit of release 4
+ * (docs/design/planner.md, "Results outlive the planner"). The bundler and all packages are those of that commit, so
+ * the bytes come out the same.
  *
  *   git worktree add ../release-4 7f3db1ca && (cd ../release-4 && npm ci)
  *   node packages/client/freeze-planner.ts ../release-4

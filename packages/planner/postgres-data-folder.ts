@@ -1,8 +1,8 @@
 /**
- * Runs initdb, and writes the data folder as a tar file to standard output. PostgreSQL stamps its
- * files with the time and with random bytes, and a release must give the same bytes on every
- * machine (ADR 0051). So this process fixes the clock and the random bytes. The folder holds no
- * secret.
+ * Runs initdb, and writes the data folder as a tar file to standard output. PostgreSQL stamps its files with the time
+ * and with random bytes, and a release must give the same bytes on every machine
+ * (docs/design/attestation.md, "Reproducible releases"). So this process fixes the clock and the random bytes. The
+ * folder holds no secret.
  */
 import crypto from 'node:crypto';
 

@@ -1,4 +1,4 @@
-"""Puts the plugin and DuckDB into the wheel (ADR 0118).
+"""Puts the plugin and DuckDB into the wheel (docs/design/clients.md, "One session for every tool").
 
 `make release` has built them for each platform, and names their folder and the wheel's platform in
 the environment. Otherwise they are built here for this machine, by the Node that pip has fetched.

@@ -1,7 +1,7 @@
 /**
- * Lets a submitter disclose one false result to the masters, and nothing else (rules H3, M5; ADR
- * 0044). The submitter seals that message's HPKE secret to each master. It keeps its result key,
- * and the log holds only ciphertexts.
+ * Lets a submitter disclose one false result to the masters, and nothing else (rules H3, M5;
+ * docs/design/lifecycle.md, "Challenges"). The submitter seals that message's HPKE secret to each master. It keeps its
+ * result key, and the log holds only ciphertexts.
  */
 import { fromHex, hex, unlessMalformed } from '@scs/protocol/core';
 import {

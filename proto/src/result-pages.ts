@@ -1,8 +1,8 @@
 /**
- * A ConfigMap holds 1 MiB, and the proof of a task over many Vaults can be larger (ADR 0083). So
- * the masters cut the proof's large files into pages, each compressed in its own ConfigMap.
- * `pages.json` in the result's ConfigMap counts them. Pages need no digests, because the task's
- * certified head covers each file.
+ * A ConfigMap holds 1 MiB, and the proof of a task over many Vaults can be larger
+ * (docs/design/lifecycle.md, "Tasks over many Vaults"). So the masters cut the proof's large files into pages, each
+ * compressed in its own ConfigMap. `pages.json` in the result's ConfigMap counts them. Pages need no digests, because
+ * the task's certified head covers each file.
  */
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import * as z from 'zod';

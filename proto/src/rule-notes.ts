@@ -1,7 +1,7 @@
 /**
- * Encrypts the note in which a Vault tells a submitter the rule, quotas and approved statements
- * that apply to that submitter (ADR 0119). The masters know only a submitter's Ed25519 key. It is
- * mapped to X25519 as in RFC 7748, section 4.1, and as libsodium and age do.
+ * Encrypts the note in which a Vault tells a submitter the rule, quotas and approved statements that apply to that
+ * submitter (docs/design/governance.md, "Rules and approved statements"). The masters know only a submitter's Ed25519
+ * key. It is mapped to X25519 as in RFC 7748, section 4.1, and as libsodium and age do.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { utf8 } from '@scs/protocol/core';

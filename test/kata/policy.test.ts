@@ -1,6 +1,6 @@
 /**
- * The policy that the plugin prepares admits the agent's pods. No registry has genpolicy, so
- * `generated` writes the part of its output that the plugin reads (ADR 0088 has the real run).
+ * The policy that the plugin prepares admits the agent's pods. No registry has genpolicy, so `generated` writes the
+ * part of its output that the plugin reads ("Kata's agent policy" in docs/design/attestation.md has the real run).
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

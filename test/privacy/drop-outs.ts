@@ -1,7 +1,7 @@
 /**
- * Runs a task of shared noise in the masters' rules while Vaults drop out (B9, M3; ADR 0082). The
- * observer is an aggregator with a broken enclave, which also has the keys of the colluders'
- * slices. It keeps each message of the sidecar's, even one that it reports as missing.
+ * Runs a task of shared noise in the masters' rules while Vaults drop out (B9, M3;
+ * docs/design/noise.md, "Shared noise"). The observer is an aggregator with a broken enclave, which also has the keys
+ * of the colluders' slices. It keeps each message of the sidecar's, even one that it reports as missing.
  */
 import { hash } from 'node:crypto';
 import { decodeCanonical } from '@scs/protocol/core';

@@ -1,4 +1,4 @@
-/** The search for keys on data that differ in one person (B7, ADR 0115). */
+/** The search for keys on data that differ in one person (B7; docs/design/plans.md, "Free text"). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { resolveTerms } from '@scs/protocol/rules';
 import { fingerprintOf, type Expression, type KeyBits } from '@scs/protocol/sql';

@@ -1,7 +1,7 @@
 /**
- * Measures what a release costs one person, in rho, by sampling its noise (ADR 0059). The long run
- * does so as a second opinion: nothing here reads a scale, a bound or an epsilon from the code
- * under test. Seeds are fixed, so every run gives the same estimates.
+ * Measures what a release costs one person, in rho, by sampling its noise
+ * (docs/design/noise.md, "Auditing the privacy loss"). The long run does so as a second opinion: nothing here reads a
+ * scale, a bound or an epsilon from the code under test. Seeds are fixed, so every run gives the same estimates.
  */
 import { hash } from 'node:crypto';
 import { outputParts } from '@scs/protocol/plan';

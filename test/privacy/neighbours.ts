@@ -1,7 +1,7 @@
 /**
- * Sends the same questions to two Vaults whose data differ in one person (B4; ADR 0059). All their
- * output must be equal, except for the noised numbers and a noised threshold. Those may distinguish
- * the two by no more than the ledger charged that person.
+ * Sends the same questions to two Vaults whose data differ in one person (B4;
+ * docs/design/noise.md, "Auditing the privacy loss"). All their output must be equal, except for the noised numbers and
+ * a noised threshold. Those may distinguish the two by no more than the ledger charged that person.
  */
 import fc from 'fast-check';
 import { excess } from './excess.ts';

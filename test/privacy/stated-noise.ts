@@ -1,7 +1,7 @@
 /**
- * The scale and the bound that the code states for each run of an output's numbers (ADR 0059).
- * Neither is believed. A sampler is keyed by its scale, so only the true scale gives the noise that
- * was released. And one person's real difference is held against the bound.
+ * The scale and the bound that the code states for each run of an output's numbers
+ * (docs/design/noise.md, "Auditing the privacy loss"). Neither is believed. A sampler is keyed by its scale, so only
+ * the true scale gives the noise that was released. And one person's real difference is held against the bound.
  */
 import { fromHex, rhoOfEpsilon } from '@scs/protocol/core';
 import {

@@ -113,7 +113,9 @@ test('B4, C2: the work is the same whether or not her records pair, also when sh
 const rowsOfAnn = ({ rows, isOnePerSubject }: GeneratedTable): GeneratedTable['rows'] =>
   [...rows, ...rows, ...rows].slice(0, isOnePerSubject ? 2 : 100).map((row) => ({ ...row, subject: ANN }));
 
-/** With 256 MiB, the executor refuses one of these products for its worst case (ADR 0110). */
+/**
+ * With 256 MiB, the executor refuses one of these products for its worst case (docs/design/plans.md, "Several tables").
+ */
 const MEMORY_BYTES = 2 ** 30;
 
 test.for([1, 2, 3, 4, 5, 6])(

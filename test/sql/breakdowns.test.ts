@@ -1,4 +1,7 @@
-/** Ranks, suppression and totals don't mislead, on generated visits to a clinic (ADR 0098). */
+/**
+ * Ranks, suppression and totals don't mislead, on generated visits to a clinic
+ * (docs/design/intervals.md, "Breakdowns").
+ */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';

@@ -1,4 +1,7 @@
-/** A cohort's table is one Task, and its differences hold those of the population (ADR 0125). */
+/**
+ * A cohort's table is one Task, and its differences hold those of the population
+ * (docs/design/intervals.md, "Sampling error").
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -1,4 +1,7 @@
-/** Intervals hold the true value, on generated patients with long tails (ADR 0096). */
+/**
+ * Intervals hold the true value, on generated patients with long tails
+ * (docs/design/intervals.md, "Correcting for clipping").
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';

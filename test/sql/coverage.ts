@@ -1,4 +1,7 @@
-/** Holds answers against the truth, for the tests and the benchmark of intervals (ADR 0096). */
+/**
+ * Holds answers against the truth, for the tests and the benchmark of intervals
+ * (docs/design/intervals.md, "Correcting for clipping").
+ */
 import type { Catalogue, QueryAttribute } from '@scs/protocol/catalogue';
 import type { StatementResult } from '@scs/statistics/internal/answer/result.ts';
 

@@ -1,4 +1,7 @@
-/** A stored table tells how to weigh cells, and which questions are not worth asking (ADR 0099). */
+/**
+ * A stored table tells how to weigh cells, and which questions are not worth asking
+ * (docs/design/intervals.md, "Weighting cells").
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';

@@ -1,4 +1,7 @@
-/** Bounds, intervals and suppression where noise hides much of the data (ADR 0096, ADR 0098). */
+/**
+ * Bounds, intervals and suppression where noise hides much of the data
+ * (docs/design/intervals.md, "Correcting for clipping" and "Breakdowns").
+ */
 import { expect, test } from 'vitest';
 import {
   afterSelection,

@@ -1,4 +1,7 @@
-/** A submitter with a budget and many people, for the tests and the benchmark of ADR 0097. */
+/**
+ * A submitter with a budget and many people, for the tests and the benchmark of
+ * "The target error" in docs/design/intervals.md.
+ */
 import { rhoFor } from '@scs/protocol/core';
 import type { AskOptions } from '@scs/client';
 import type { PublishedSlot } from '@scs/client/internal/kube/objects.ts';

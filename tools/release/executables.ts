@@ -1,6 +1,6 @@
 /**
- * Builds the plugin as a Node single executable application for each platform, and the Krew
- * manifest that lists them. Each carries DuckDB's native library (ADR 0113).
+ * Builds the plugin as a Node single executable application for each platform, and the Krew manifest that lists them.
+ * Each carries DuckDB's native library (docs/design/tooling.md, "The plugin's bundle").
  */
 import { copyFileSync, mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

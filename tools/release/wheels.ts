@@ -1,4 +1,7 @@
-/** Builds the Python package for each platform, with the plugin and DuckDB in it (ADR 0118). */
+/**
+ * Builds the Python package for each platform, with the plugin and DuckDB in it
+ * (docs/design/clients.md, "One session for every tool").
+ */
 import { cpSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -53,9 +53,3 @@ test('the design index lists every design page', () => {
   expect(pages).toContain('joins.md');
   expect(pages.filter((page) => !designIndex.includes(`(${page})`))).toEqual([]);
 });
-
-test('the design index has each decision that the code cites by number', () => {
-  const cited = files.flatMap((file) => read(file).match(/(?<=ADR )\d{4}/g) ?? []);
-  expect(cited).toContain('0074');
-  expect(cited.filter((number) => !designIndex.includes(`- ${number}: [`))).toEqual([]);
-});

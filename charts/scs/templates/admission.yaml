@@ -67,9 +67,10 @@ spec:
   policyName: scs-check-stamp
   validationActions: [Deny]
 ---
-# A Task that names a registered actor may be presented only by that actor's Kubernetes users, and nobody else ends it: deleting a Task cancels it and
-# deletes its result. The users stand here as the genesis and admission.presenters list them, so no object that a master can write decides who is let in (ADR 0009). They
-# come in parts of twenty actors, because an expression may have 100,000 characters.
+# A Task that names a registered actor may be presented only by that actor's Kubernetes users, and nobody else ends it:
+# deleting a Task cancels it and deletes its result. The users stand here as the genesis and admission.presenters list
+# them, so no object that a master can write decides who is let in (docs/design/lifecycle.md, "Admission"). They come in
+# parts of twenty actors, because an expression may have 100,000 characters.
 # Whoever may delete the namespace may delete what is in it: administrators, and Kubernetes' own controllers.
 {{- $users := list }}
 {{- $genesis := splitList "\n" .Values.genesis | first | fromJson }}

@@ -1,4 +1,7 @@
-/** `rpc` lets the Python package call the library and `try`, in lines of JSON (ADR 0118). */
+/**
+ * `rpc` lets the Python package call the library and `try`, in lines of JSON
+ * (docs/design/clients.md, "One session for every tool").
+ */
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import * as z from 'zod';

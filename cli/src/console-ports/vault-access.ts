@@ -1,4 +1,7 @@
-/** Lets the owners' console reach a Vault as the commands do, by `kubectl exec` (ADR 0120). */
+/**
+ * Lets the owners' console reach a Vault as the commands do, by `kubectl exec`
+ * (docs/design/governance.md, "A Vault's audit log").
+ */
 import { text } from 'node:stream/consumers';
 import { semanticVersion } from '@scs/protocol/catalogue';
 import { ListedAudience, VaultSummary } from '@scs/protocol/rules';

@@ -1,6 +1,6 @@
 /**
- * Judges the policy of Kata's agent before its digest enters a genesis, where a mistake takes a
- * vote to fix (ADR 0088). It reads the data that genpolicy appends to Kata's rules.
+ * Judges the policy of Kata's agent before its digest enters a genesis, where a mistake takes a vote to fix
+ * (docs/design/attestation.md, "Kata's agent policy"). It reads the data that genpolicy appends to Kata's rules.
  *
  * Kata Containers runs an enclave's pod in a confidential VM, the guest. The policy says which
  * requests of the untrusted host the guest obeys, and Kata's tool genpolicy generates it. A good

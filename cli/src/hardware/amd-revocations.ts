@@ -1,4 +1,7 @@
-/** Reads AMD's revocation lists, which name signing keys (ASK, ASVK) and no chips (ADR 0089). */
+/**
+ * Reads AMD's revocation lists, which name signing keys (ASK, ASVK) and no chips
+ * (docs/design/attestation.md, "Azure and AMD's revocations").
+ */
 import { readFile } from 'node:fs/promises';
 import { anyCertificate, revocationList, type RevocationList } from '@scs/protocol/attestation';
 import { revocationListIn } from '@scs/proto';

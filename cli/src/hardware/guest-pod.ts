@@ -1,7 +1,8 @@
 /**
- * Describes the containers, variables and mounts that an enclave's pod may have (ADR 0088). Kata
- * Containers runs the pod in a confidential VM, the guest, whose policy is generated from this
- * description. test/kata/policy.test.ts compares it with the pods that the agent really starts.
+ * Describes the containers, variables and mounts that an enclave's pod may have
+ * (docs/design/attestation.md, "Kata's agent policy"). Kata Containers runs the pod in a confidential VM, the guest,
+ * whose policy is generated from this description. test/kata/policy.test.ts compares it with the pods that the agent
+ * really starts.
  */
 import { GUEST_ANNOTATIONS, PEER_POD_ANNOTATIONS } from '@scs/runtime';
 import { ScsError } from '@scs/client/core';

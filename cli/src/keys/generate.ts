@@ -61,7 +61,10 @@ export const enterpriseKeys = async (name: string, now: Date, chip: string | und
   };
 };
 
-/** Generates an agent's keys. They exclude the key that moves the enterprise's money (ADR 0032). */
+/**
+ * Generates an agent's keys. They exclude the key that moves the enterprise's money
+ * (docs/design/governance.md, "The agent's key").
+ */
 export const agentKeys = async (name: string | undefined, now: Date, folder: string) => {
   const enterprise = await readPublicFile(folder);
   if (enterprise.kind !== 'enterprise' || !enterprise.tlsAuthority)

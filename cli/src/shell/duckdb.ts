@@ -1,6 +1,7 @@
 /**
- * Finds DuckDB's native library for the bundled plugin, which can't hold it (ADR 0113). The bundler
- * puts `loadDuckDb` in the place of `@duckdb/node-bindings`. Sources need none of this.
+ * Finds DuckDB's native library for the bundled plugin, which can't hold it
+ * (docs/design/tooling.md, "The plugin's bundle"). The bundler puts `loadDuckDb` in the place of
+ * `@duckdb/node-bindings`. Sources need none of this.
  */
 import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,4 +1,7 @@
-/** A command as the help lists it. Its code is loaded only when it is needed (ADR 0113). */
+/**
+ * A command as the help lists it. Its code is loaded only when it is needed
+ * (docs/design/tooling.md, "The plugin's bundle").
+ */
 import type { CliCommand } from './command.ts';
 
 export interface ListedCommand {

@@ -1,7 +1,8 @@
 /**
- * Prints the values that a policy must allow for a release's images, and the release's commit (ADR
- * 0052). A simulated enclave attests a measurement of its program. On hardware, a file called
- * initdata pins the images, and an enclave attests that file's digest as its host data.
+ * Prints the values that a policy must allow for a release's images, and the release's commit
+ * (docs/design/attestation.md, "From a result to its commit"). A simulated enclave attests a measurement of its
+ * program. On hardware, a file called initdata pins the images, and an enclave attests that file's digest as its host
+ * data.
  */
 import { ScsError, UsageError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';

@@ -1,6 +1,6 @@
 /**
- * `verify --rebuild`: builds the commits that a policy names, and compares the images with what
- * enclaves attested (ADR 0052).
+ * `verify --rebuild`: builds the commits that a policy names, and compares the images with what enclaves attested
+ * (docs/design/attestation.md, "From a result to its commit").
  *
  * A simulated enclave attests a measurement, which is the digest of its sidecar's program. On
  * hardware, an enclave attests host data: the digest of an initdata file, which pins its images.

@@ -1,5 +1,6 @@
 /**
- * Runs the Vault's own command in its pod, through the kubectl that runs this plugin (ADR 0048).
+ * Runs the Vault's own command in its pod, through the kubectl that runs this plugin
+ * (docs/design/clients.md, "Tools for owners and subjects").
  */
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';

@@ -1,4 +1,7 @@
-/** Reads and decides a Vault's requests for approval, with the user's own rights (ADR 0119). */
+/**
+ * Reads and decides a Vault's requests for approval, with the user's own rights
+ * (docs/design/governance.md, "Rules and approved statements").
+ */
 import { isCovered, patternsOf, StatementRequest, type Decision, type Parameter } from '@scs/protocol/rules';
 import type { ReviewedRequest } from '@scs/client/sql';
 import type { Invocation } from '../shell/command.ts';

@@ -1,6 +1,6 @@
 /**
- * Computes the sum of one mask set, whose members are the slices that mask their outputs together
- * (rules M2, M3; ADR 0036):
+ * Computes the sum of one mask set, whose members are the slices that mask their outputs together (rules M2, M3;
+ * docs/design/lifecycle.md, "Secure aggregation"):
  *
  *   collect masked outputs -> check them -> have the set closed -> collect keys -> unmask
  *

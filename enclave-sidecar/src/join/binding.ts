@@ -1,7 +1,6 @@
 /**
- * Binds a join's noise to its inputs (rule J6, ADR 0103). The slices compute the binding from the
- * rows that they send, each Vault accepts one binding for a task, and the joiner computes it again
- * from the rows that it has read.
+ * Binds a join's noise to its inputs (rule J6). The slices compute the binding from the rows that they send, each Vault
+ * accepts one binding for a task, and the joiner computes it again from the rows that it has read.
  */
 import { createHash, type Hash } from 'node:crypto';
 import { digest, encodeCanonical, fromHex } from '@scs/protocol/core';

@@ -1,6 +1,6 @@
 /**
- * Runs a join across Vaults in one process, without masters or a network (ADR 0117). Each Vault's
- * rows are prepared and encrypted as its slice would do it, and then go through the joiner's code.
+ * Runs a join across Vaults in one process, without masters or a network (docs/design/clients.md, "Trials"). Each
+ * Vault's rows are prepared and encrypted as its slice would do it, and then go through the joiner's code.
  */
 import { randomBytes } from 'node:crypto';
 import { outputSize, rowLayout, type JoinMember, type ResolvedJoin } from '@scs/protocol/sql';

@@ -1,6 +1,6 @@
 /**
- * The joiner is the enclave that matches people across Vaults. The Vaults' slices are the members
- * of its set. It takes these steps, also when a review replays it (rules J3, J4, J6; ADR 0079):
+ * The joiner is the enclave that matches people across Vaults. The Vaults' slices are the members of its set. It takes
+ * these steps, also when a review replays it (rules J3, J4, J6):
  *
  * 1. It checks the members' attestations.
  * 2. It collects each member's head: a signed message with the noise, and the key to the rows.

@@ -1,7 +1,6 @@
 /**
- * Turns a slice's rows into what the joiner reads: one row for each identifier, under its
- * pseudonym, sorted, and padded range by range (ADR 0079). The slice's host owns these records, so
- * this code need not hide its accesses.
+ * Turns a slice's rows into what the joiner reads: one row for each identifier, under its pseudonym, sorted, and padded
+ * range by range. The slice's host owns these records, so this code need not hide its accesses.
  *
  * A row is `width` words of 32 bits: a key of four words, and then its fields. The key is first the
  * identifier's digest, and then its pseudonym. There are two passes:

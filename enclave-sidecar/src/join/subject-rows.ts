@@ -1,6 +1,6 @@
 /**
- * A slice's rows of a join as the executor made them: one for each eligible subject, in ascending
- * order, under the digest of their identifier (rules B3, C2; ADR 0079).
+ * A slice's rows of a join as the executor made them: one for each eligible subject, in ascending order, under the
+ * digest of their identifier (rules B3, C2).
  */
 import { createHash } from 'node:crypto';
 import type { SubjectSet } from '@scs/protocol/task';

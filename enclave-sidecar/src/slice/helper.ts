@@ -1,6 +1,6 @@
 /**
- * A helper is an extra pod that counts some ranges of a large Vault's subjects (ADR 0071). It works
- * for the lead, which is the enclave that the masters have certified for the slice or review:
+ * A helper is an extra pod that counts some ranges of a large Vault's subjects (docs/design/storage.md, "Helper pods").
+ * It works for the lead, which is the enclave that the masters have certified for the slice or review:
  *
  * 1. It attests itself, waits for a lead, and checks that the lead runs the same program.
  * 2. It opens the slice's input at the Vault.

@@ -1,7 +1,8 @@
 /**
- * Tells the Vault when work on its records fails, or overruns its padded time (rule B4, ADR 0132).
- * Either could reveal something about a record, so the Vault may suspend the submitter. The report
- * goes out before the slice ends or releases, and so before the submitter can act on the incident.
+ * Tells the Vault when work on its records fails, or overruns its padded time (rule B4;
+ * docs/design/side-channels.md, "Suspension after a failure"). Either could reveal something about a record, so the
+ * Vault may suspend the submitter. The report goes out before the slice ends or releases, and so before the submitter
+ * can act on the incident.
  */
 import { hostname } from 'node:os';
 import { CPU_OVERRUN } from '@scs/protocol/rules';

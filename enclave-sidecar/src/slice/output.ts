@@ -31,8 +31,9 @@ const unpackBits = (bitmap: Uint8Array, count: number): Uint8Array =>
   new Uint8Array(count).map((_, i) => (bitmap[i >> 3]! >> (i & 7)) & 1);
 
 /**
- * If the plan asks for the subjects with the best scores, selects them as the audience (ADR 0058).
- * In `exact`, the features are then everybody's scores, and the audience marks who takes part.
+ * If the plan asks for the subjects with the best scores, selects them as the audience
+ * (docs/design/models.md, "Selecting the top scores"). In `exact`, the features are then everybody's scores, and the
+ * audience marks who takes part.
  */
 export const withBestPart = (
   { plan, noiseSeed }: Pick<SnapshotInput, 'plan' | 'noiseSeed'>,

@@ -1,9 +1,9 @@
 /**
- * Computes a slice's output, and asks the Vault to store and release it (rules A3, B3, B6, C2; ADR
- * 0070). The snapshot is counted only once. If subjects revoke their consent meanwhile, the Vault
- * refuses the release. The slice then subtracts their part, draws the noise from the seed for the
- * shorter list of subjects, and asks again. If that keeps happening, the slice asks for a hold,
- * during which the Vault delays revocations.
+ * Computes a slice's output, and asks the Vault to store and release it (rules A3, B3, B6, C2;
+ * docs/design/storage.md, "Revocations during a task"). The snapshot is counted only once. If subjects revoke their
+ * consent meanwhile, the Vault refuses the release. The slice then subtracts their part, draws the noise from the seed
+ * for the shorter list of subjects, and asks again. If that keeps happening, the slice asks for a hold, during which
+ * the Vault delays revocations.
  */
 import type { Attestation } from '@scs/protocol/attestation';
 import { encodeCanonical, paddedDurationMs } from '@scs/protocol/core';

@@ -1,8 +1,8 @@
 /**
- * A reader slice reads shop receipts from their pictures, and this is its enclave (rules T1, A1,
- * A3; ADR 0043). It attests once, and then serves its Vault's parse tasks in turn. For each, it
- * decrypts the picture, passes it to the reader container, signs the evidence, and seals the answer
- * for the Vault. It never contacts the masters.
+ * A reader slice reads shop receipts from their pictures, and this is its enclave (rules T1, A1, A3;
+ * docs/design/imports.md, "Receipts"). It attests once, and then serves its Vault's parse tasks in turn. For each, it
+ * decrypts the picture, passes it to the reader container, signs the evidence, and seals the answer for the Vault. It
+ * never contacts the masters.
  */
 import { buffer } from 'node:stream/consumers';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';

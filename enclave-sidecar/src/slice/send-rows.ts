@@ -1,7 +1,7 @@
 /**
- * Sends a slice's rows to the joiner, the enclave that matches people across Vaults (rules J3, J4,
- * J6; ADR 0079, 0103). The join's slices are the members of a set. Each takes these steps, also
- * when a review replays it:
+ * Sends a slice's rows to the joiner, the enclave that matches people across Vaults (rules J3, J4, J6;
+ * docs/design/joins.md, "The oblivious joiner" and "One answer for each join"). The join's slices are the members of a
+ * set. Each takes these steps, also when a review replays it:
  *
  * 1. It checks the attestations of the joiner and the other members.
  * 2. It agrees with the members on the key that turns identifiers into pseudonyms.

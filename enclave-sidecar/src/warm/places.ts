@@ -1,6 +1,6 @@
 /**
- * A warm pod stays running to serve many tasks, which its enterprise's agent assigns (ADR 0035).
- * Each task occupies one of the pod's places until it ends.
+ * A warm pod stays running to serve many tasks, which its enterprise's agent assigns
+ * (docs/design/lifecycle.md, "Warm pods"). Each task occupies one of the pod's places until it ends.
  */
 import type { FreshProcesses } from '@scs/runtime';
 import { faultOf } from '../fault.ts';

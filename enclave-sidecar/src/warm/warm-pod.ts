@@ -1,6 +1,6 @@
 /**
- * The sidecar of a warm pod (ADR 0035). It serves the tasks that the agent assigns, in this process
- * or, with SCS_FRESH_PROCESSES, each in a child process.
+ * The sidecar of a warm pod (docs/design/lifecycle.md, "Warm pods"). It serves the tasks that the agent assigns, in
+ * this process or, with SCS_FRESH_PROCESSES, each in a child process.
  */
 import { once } from 'node:events';
 import { readdir, rm } from 'node:fs/promises';

@@ -1,7 +1,7 @@
 /**
- * Runs a submitter's WebAssembly module in a sandbox, once for each subject's records (ADR 0037).
- * The module controls its own running time, so `release-time.ts` pads that time. The padding allows
- * for `bandSubjects`, the most subjects that the Vault's public size band can have.
+ * Runs a submitter's WebAssembly module in a sandbox, once for each subject's records
+ * (docs/design/models.md, "The sandbox"). The module controls its own running time, so `release-time.ts` pads that
+ * time. The padding allows for `bandSubjects`, the most subjects that the Vault's public size band can have.
  */
 import { hash } from 'node:crypto';
 import {

@@ -1,4 +1,4 @@
-/** PaddleOCR's three networks on ONNX Runtime, with one thread (ADR 0042). */
+/** PaddleOCR's three networks on ONNX Runtime, with one thread (docs/design/imports.md, "The receipt reader"). */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

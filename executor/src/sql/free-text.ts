@@ -1,7 +1,7 @@
 /**
- * Free text and keys (rule B4, ADR 0115). No operator ever holds a text. A value only points to
- * one, by the index of its origin and a row there. The scan computes each number that the plan
- * needs of a text, for every record and before any condition.
+ * Free text and keys (rule B4; docs/design/plans.md, "Free text"). No operator ever holds a text. A value only points
+ * to one, by the index of its origin and a row there. The scan computes each number that the plan needs of a text, for
+ * every record and before any condition.
  *
  * So for `lower(CASE WHEN c THEN a ELSE b END) LIKE 'x%'`, the scan matches both `lower(a)` and
  * `lower(b)`, and the condition chooses between two flags.

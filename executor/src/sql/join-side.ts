@@ -1,7 +1,7 @@
 /**
- * A person's row on one side of a join across Vaults, in the fields of `rowLayout` (ADR 0079). The
- * row has a fixed width. It carries an identifier, by which the joiner matches people, and a fixed
- * number of slots for the person's groups of each partial aggregate.
+ * A person's row on one side of a join across Vaults, in the fields of `rowLayout`
+ * (docs/design/joins.md, "The oblivious joiner"). The row has a fixed width. It carries an identifier, by which the
+ * joiner matches people, and a fixed number of slots for the person's groups of each partial aggregate.
  */
 import type { CarriedColumn, PartialShape } from '@scs/proto';
 import type { Aggregate } from '@scs/protocol/sql';

@@ -1,6 +1,6 @@
 /**
- * Joins within one person (ADR 0110). The right side is sorted by the join's keys, and each row of
- * the left side searches it. Rows are paired whether they are live or not (rule B4).
+ * Joins within one person (docs/design/plans.md, "Several tables"). The right side is sorted by the join's keys, and
+ * each row of the left side searches it. Rows are paired whether they are live or not (rule B4).
  *
  * An index counts the rows of a side, a position the sorted right rows, and a place the output.
  *

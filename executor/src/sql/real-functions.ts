@@ -1,7 +1,7 @@
 /**
- * exp, ln, log, sqrt and power, with the same bits on every machine (rules B4, X3, ADR 0111). A
- * machine's own exp and log may differ in the last bit. So these are series of the operations that
- * IEEE 754 defines exactly, with as many terms for every value.
+ * exp, ln, log, sqrt and power, with the same bits on every machine (rules B4, X3;
+ * docs/design/plans.md, "Windows, functions and lookups"). A machine's own exp and log may differ in the last bit. So
+ * these are series of the operations that IEEE 754 defines exactly, with as many terms for every value.
  *
  * A `Word` is a 64-bit expression in the compiled code. Here it mostly holds the bits of a double,
  * and `of` makes such a word from a constant.

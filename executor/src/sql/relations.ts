@@ -1,5 +1,5 @@
 /**
- * Compiles the relations of a checked plan, for one person (rule B4, ADR 0131).
+ * Compiles the relations of a checked plan, for one person (rule B4; docs/design/side-channels.md, "The kernel").
  *
  * Each relation becomes a `Frame`, whose `at` builds the expressions of the row at an index. A
  * filter drops no row, and only clears its flag `live`. A row's `ties` break the ties of a window's

@@ -1,7 +1,8 @@
 /**
- * Compiles SQL's window functions for one person (rules B4, X3, ADR 0111). Rows that a filter has
- * rejected are not `live`. They are sorted too, in partitions of their own. Only indistinguishable
- * rows tie in the sort, so no result depends on the order of the files.
+ * Compiles SQL's window functions for one person (rules B4, X3;
+ * docs/design/plans.md, "Windows, functions and lookups"). Rows that a filter has rejected are not `live`. They are
+ * sorted too, in partitions of their own. Only indistinguishable rows tie in the sort, so no result depends on the
+ * order of the files.
  *
  * Each function takes the same steps for a window frame of any width. The type `Frame` is no window
  * frame: it holds all of the person's rows of a relation.

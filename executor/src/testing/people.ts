@@ -41,8 +41,8 @@ const recordsOf = (subject: string, least: number): fc.Arbitrary<readonly Purcha
 /** Ann's records come first in the file, so that they can displace the records of others. */
 export const neighbours = (kind: Neighbours['kind'], people: number): fc.Arbitrary<Neighbours> => {
   const others = fc.tuple(...Array.from({ length: people }, (_, i) => recordsOf(`subject ${i}`, 1)));
-  // Each record keeps its age, because the number of cells that a person's records fall into
-  // affects the time of every query (ADR 0030).
+  // Each record keeps its age, because the number of cells that a person's records fall into affects the time of every
+  // query (docs/design/side-channels.md, "The same work whoever matches").
   const own = fc.array(fc.tuple(values, values), { minLength: 1, maxLength: MAX_RECORDS });
   return fc.tuple(others, own).map(([all, hers]) => {
     const rest = all.flat();

@@ -1,4 +1,6 @@
-/** Tests which key the agent signs with, and that the masters accept it (ADR 0032). */
+/**
+ * Tests which key the agent signs with, and that the masters accept it (docs/design/governance.md, "The agent's key").
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * An upgrade brings enclave images that the policy does not allow until the masters have voted
- * (rules A2, X4; ADR 0091). Meanwhile the agent runs those of an earlier release, which it reads
+ * An upgrade brings enclave images that the policy does not allow until the masters have voted (rules A2, X4;
+ * docs/design/tooling.md, "Rolling upgrades"). Meanwhile the agent runs those of an earlier release, which it reads
  * from the ReplicaSets of its own Deployment.
  *
  * A policy names the enclaves that it allows. In simulation the agent goes by the sidecar's

@@ -1,6 +1,7 @@
 /**
- * Tells whether the group is idle, in which case a master asks its chain node only every few
- * minutes (ADR 0086). This affects only speed and cost. A group without a chain is never idle.
+ * Tells whether the group is idle, in which case a master asks its chain node only every few minutes
+ * (docs/design/settlement.md, "Requests to the node"). This affects only speed and cost. A group without a chain is
+ * never idle.
  */
 import { leafKinds } from '@scs/protocol/core';
 import type { Command, State } from '@scs/protocol/log';

@@ -1,6 +1,6 @@
 /**
- * A submitter's session with one group: it quotes, asks, opens and verifies. The commands, the
- * console, `serve` and the library all ask through it (ADR 0066). Its methods throw ScsError.
+ * A submitter's session with one group: it quotes, asks, opens and verifies. The commands, the console, `serve` and the
+ * library all ask through it (docs/design/clients.md, "One session for every tool"). Its methods throw ScsError.
  *
  * - A report is the planned statements of one SQL text.
  * - A quote is a question's price and budget. Its `obstacle` is the error that asking would throw.

@@ -1,6 +1,6 @@
 /**
  * The console's HTTP server on 127.0.0.1. An authorized caller can spend money and open results.
- * ADR 0047 describes the safeguards.
+ * "The console" in docs/design/clients.md describes the safeguards.
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';

@@ -1,9 +1,9 @@
 /**
- * Turns an e-mail address, a phone number or a shared code into the digest by which joins match a
- * person: the first half of the SHA-256 of its normal form, written as a UUID. Stored digests and
- * the partners' own hashes depend on these rules (ADR 0080, 0107). The normal form follows one of
- * three conventions: `uid2` (Unified ID 2.0), `google` or `meta`. If a file's cells are hashes
- * already, the mapping's `hashed` says by which convention.
+ * Turns an e-mail address, a phone number or a shared code into the digest by which joins match a person: the first
+ * half of the SHA-256 of its normal form, written as a UUID. Stored digests and the partners' own hashes depend on
+ * these rules (docs/design/joins.md, "Identifiers and consent"). The normal form follows one of three conventions:
+ * `uid2` (Unified ID 2.0), `google` or `meta`. If a file's cells are hashes already, the mapping's `hashed` says by
+ * which convention.
  */
 import { hash } from 'node:crypto';
 import type { IdentifierForm } from '@scs/protocol/catalogue';

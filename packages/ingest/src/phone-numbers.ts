@@ -1,6 +1,6 @@
 /**
- * Reads phone numbers by the rules of libphonenumber (ADR 0107). A number must be possible: it
- * has a calling code that exists, and a length that occurs there. It need not be in service.
+ * Reads phone numbers by the rules of libphonenumber. A number must be possible: it has a calling code that exists, and
+ * a length that occurs there. It need not be in service.
  */
 import {
   getCountries,

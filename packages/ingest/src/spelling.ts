@@ -1,6 +1,6 @@
 /**
- * Patterns for the ways in which files write values. An import parses cells in SQL and a guess in
- * JavaScript, so each pattern must mean the same in RE2 and JavaScript (ADR 0041).
+ * Patterns for the ways in which files write values. An import parses cells in SQL and a guess in JavaScript, so each
+ * pattern must mean the same in RE2 and JavaScript.
  */
 import { DAY_MS } from '@scs/protocol/core';
 import type { Mapping } from '@scs/protocol/resources';

@@ -1,8 +1,7 @@
 /**
- * The normal form of a person's name, so that all its spellings are one subject (rules B5, C4).
- * E-mail addresses and phone numbers follow "Normalization and Encoding" of Unified ID 2.0. Stored
- * names and hashes depend on these rules (ADR 0073, 0107). A "name" is whatever identifies the
- * person in a Vault: an e-mail address, a phone number, a hash or a code.
+ * The normal form of a person's name, so that all its spellings are one subject (rules B5, C4). E-mail addresses and
+ * phone numbers follow "Normalization and Encoding" of Unified ID 2.0. Stored names and hashes depend on these rules. A
+ * "name" is whatever identifies the person in a Vault: an e-mail address, a phone number, a hash or a code.
  */
 import type { SubjectNaming } from '@scs/protocol/resources';
 import { formerPhoneNumber } from './legacy/former-phone-numbers.ts';

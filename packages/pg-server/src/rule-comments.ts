@@ -1,4 +1,7 @@
-/** Tells SQL clients what the Vaults' rules let this submitter ask (ADR 0119). */
+/**
+ * Tells SQL clients what the Vaults' rules let this submitter ask
+ * (docs/design/governance.md, "Rules and approved statements").
+ */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { ShownTable } from '@scs/client/sql';
 

@@ -1,4 +1,4 @@
-/** Runs the server for `kubectl symphony serve`, until it is interrupted (ADR 0067). */
+/** Runs the server for `kubectl symphony serve`, until it is interrupted. */
 import { once } from 'node:events';
 import { setFlagsFromString } from 'node:v8';
 import { formatSym } from '@scs/protocol/core';

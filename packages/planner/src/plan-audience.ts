@@ -1,4 +1,7 @@
-/** Plans an audience: the people of a SELECT, or the first of them by its ORDER BY (ADR 0124). */
+/**
+ * Plans an audience: the people of a SELECT, or the first of them by its ORDER BY
+ * (docs/design/models.md, "One row for each person").
+ */
 import type { Node, SelectStmt } from 'libpg-query';
 import { ifSettable, mention, msg } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';

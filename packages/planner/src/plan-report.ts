@@ -1,7 +1,7 @@
 /**
- * Plans a report (ADR 0065). Each statement is split into the person's part, the private aggregates
- * and the post-processing. Planning asks no cluster, and follows from the text and the catalogue
- * alone. Each phase has a folder, and imports only the phases before it:
+ * Plans a report. Each statement is split into the person's part, the private aggregates and the post-processing.
+ * Planning asks no cluster, and follows from the text and the catalogue alone. Each phase has a folder, and imports
+ * only the phases before it:
  *
  *   parse      text -> syntax trees
  *   bind       names -> the catalogue's tables and columns

@@ -1,6 +1,6 @@
 /**
- * Plans a SELECT whose rows stay in the Vaults, one for each person (ADR 0124). It goes through a
- * report's phases, but nothing is split off: a model or an audience takes the rows.
+ * Plans a SELECT whose rows stay in the Vaults, one for each person (docs/design/models.md, "One row for each person").
+ * It goes through a report's phases, but nothing is split off: a model or an audience takes the rows.
  */
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';

@@ -1,6 +1,6 @@
 /**
- * Writes a Task's plan for people. The plan is what runs, and the masters never read the SQL text
- * beside it. So everybody but the submitter is shown this in the text's place (ADR 0105).
+ * Writes a Task's plan for people. The plan is what runs, and the masters never read the SQL text beside it. So
+ * everybody but the submitter is shown this in the text's place (docs/design/governance.md, "Owners see the plan").
  */
 import {
   cellCount,

@@ -1,4 +1,7 @@
-/** The parts of a confidential guest's pod on which agent and plugin must agree (ADR 0088). */
+/**
+ * The parts of a confidential guest's pod on which agent and plugin must agree
+ * (docs/design/attestation.md, "Kata's agent policy").
+ */
 import zlib from 'node:zlib';
 
 const HYPERVISOR = 'io.katacontainers.config.hypervisor';

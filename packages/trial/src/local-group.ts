@@ -1,6 +1,6 @@
 /**
- * A group without a cluster, keys or a chain (ADR 0117). It protects nothing and keeps no budget,
- * but each number comes from the code that a real group runs:
+ * A group without a cluster, keys or a chain. It protects nothing and keeps no budget, but each number comes from the
+ * code that a real group runs:
  *
  *   resolve.ts   the masters' rules check the plan, and fix its minimum and its noise
  *   exact.ts     each Vault's executor bounds and adds its people; for a join, the joiner does

@@ -1,6 +1,6 @@
 /**
- * Asks questions of a trial's records as a `Session` asks a group, and compares each answer with
- * the truth (ADR 0117). Every question finds the whole budget, and gets new noise.
+ * Asks questions of a trial's records as a `Session` asks a group, and compares each answer with the truth. Every
+ * question finds the whole budget, and gets new noise.
  *
  *   using records = await fileRecords({ data: ['north.csv', 'south.csv'] });
  *   const answer = await new Trial(records).ask({ text, name: 'The statement' });

@@ -1,5 +1,5 @@
 /**
- * The keys of free texts for a true answer (ADR 0115). A GROUP BY over free text has no listed
+ * The keys of free texts for a true answer (docs/design/plans.md, "Free text"). A GROUP BY over free text has no listed
  * values, so a noised answer searches for the common ones, and puts all others into one row.
  */
 import { MAX_TEXT_CHARACTERS } from '@scs/protocol/sql';

@@ -1,7 +1,6 @@
 /**
- * A group in the test's own process (ADR 0117). A test begins with the masters, and adds the Vaults
- * and enclaves that it needs. Each part lies beside its program, and works with either kind of the
- * others:
+ * A group in the test's own process (docs/design/clients.md, "Trials"). A test begins with the masters, and adds the
+ * Vaults and enclaves that it needs. Each part lies beside its program, and works with either kind of the others:
  *
  *              real                                      fake
  *   masters    InProcessGroup   test/integration         WorldGroup      here

@@ -1,4 +1,7 @@
-/** TLS authorities of enterprises that joined after the genesis (rules N3, N10; ADR 0046). */
+/**
+ * TLS authorities of enterprises that joined after the genesis (rules N3, N10;
+ * docs/design/governance.md, "Membership").
+ */
 import { X509Certificate } from 'node:crypto';
 import { addressOf } from '@scs/protocol/core';
 import { isPilot, type Genesis } from '@scs/protocol/governance';

@@ -1,6 +1,6 @@
 /**
- * A confidential VM of Azure (rules A2, A5; ADR 0089). The processor measures only Microsoft's
- * paravisor, whose virtual TPM measures the rest:
+ * A confidential VM of Azure (rules A2, A5). The processor measures only Microsoft's paravisor, whose virtual TPM
+ * measures the rest:
  *
  *   PCRs and nonce <- TPM quote <- attestation key <- runtime claims <- report of SEV-SNP or TDX
  */

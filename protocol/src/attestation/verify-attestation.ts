@@ -114,8 +114,8 @@ const chipRegistered: Check = ({ guest: { chip, cloud }, identity, member, genes
   if (!identity) return cloud ? 'the report is not signed by a VCEK' : undefined;
   const { subject, signedChips } = identity;
   const actor = member ?? enterpriseInGenesis(genesis, subject);
-  // The chips of an enterprise that joined later are in the state, and the masters check them (ADR
-  // 0046).
+  // The chips of an enterprise that joined later are in the state, and the masters check them
+  // (docs/design/governance.md, "Membership").
   if (!actor) return undefined;
   if (signedChips && !areChipsSignedBy(actor.publicKey, identity.genesis, signedChips))
     return 'the enterprise did not sign its amended chips';

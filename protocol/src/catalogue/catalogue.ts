@@ -33,7 +33,7 @@ const state = z.enum(attributeStates);
 export const KeyColumns = z.array(name).min(1).max(8);
 /** Limits a link's `maxMatches`. Each match needs its own columns, and a scan has only 64. */
 export const MAX_MATCHES = 16;
-/** A foreign key. Its columns meet the key of `table`, in order (ADR 0133). */
+/** A foreign key. Its columns meet the key of `table`, in order (docs/design/imports.md, "Linked tables"). */
 const Link = z.strictObject({
   columns: KeyColumns,
   table: tableName,
@@ -58,7 +58,10 @@ export const Domain = z.strictObject({
    * it, and no further Vault can join (B1).
    */
   overlapBound: z.int().min(1).max(1000),
-  /** No slice relies on `one-per-subject` (ADR 0109). Rows without people count as disclosed. */
+  /**
+   * No slice relies on `one-per-subject` (docs/design/governance.md, "Table definitions"). Rows without people count as
+   * disclosed.
+   */
   rows: z.enum(['one-per-subject', 'without-people']).exactOptional(),
   /**
    * The most rows of one subject that an answer counts. Vaults may store more rows, and no slice

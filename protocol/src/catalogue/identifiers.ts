@@ -1,7 +1,7 @@
 /**
- * Identifiers are the canonical attributes by which a join finds one person in several Vaults
- * (rules S1, S4). Nothing derives from one, so no other question can read it (ADR 0080). An
- * identifier belongs to its home domains (`homesOf`), and to all domains below them.
+ * Identifiers are the canonical attributes by which a join finds one person in several Vaults (rules S1, S4). Nothing
+ * derives from one, so no other question can read it (docs/design/joins.md, "Identifiers and consent"). An identifier
+ * belongs to its home domains (`homesOf`), and to all domains below them.
  */
 import { isServed, lineageOf, type CanonicalAttribute, type Catalogue, type IdentifierForm } from './catalogue.ts';
 import { homesOf, shareRecords } from './lookup.ts';

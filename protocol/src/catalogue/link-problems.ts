@@ -1,5 +1,5 @@
 /**
- * Checks a table's person, key and links (ADR 0133). Each problem says what to write.
+ * Checks a table's person, key and links (docs/design/imports.md, "Linked tables"). Each problem says what to write.
  *
  * A link is a foreign key. A table names its person in a column (orders), finds its person through
  * an `owner` link (the items of an order), or has no people (products).

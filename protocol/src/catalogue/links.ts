@@ -1,4 +1,4 @@
-/** The keys of tables and the links between them (rule S4, ADR 0133). */
+/** The keys of tables and the links between them (rule S4; docs/design/imports.md, "Linked tables"). */
 import { isServed, lineageOf, type Catalogue, type Domain, type Link, type QueryAttribute } from './catalogue.ts';
 import { queryAttributeOf } from './lookup.ts';
 

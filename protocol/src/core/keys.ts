@@ -1,6 +1,6 @@
 /**
- * Ed25519 keys and Aptos addresses (rules N5, G4). Verification is a pure function; node:crypto is
- * used because it is 13-20 times faster than a pure JavaScript curve (ADR 0002). Keys and
+ * Ed25519 keys and Aptos addresses (rules N5, G4). Verification is a pure function; node:crypto is used because it is
+ * 13-20 times faster than a pure JavaScript curve (docs/design/agreement.md, "Encodings and cryptography"). Keys and
  * signatures are bare lowercase hex.
  */
 import {

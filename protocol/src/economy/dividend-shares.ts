@@ -1,7 +1,7 @@
 /**
- * Divides a Vault's pot of dividends among producers, the accounts that supplied its records (rule
- * K6, ADR 0034). A subject is a person in those records, and is charged when a task spends some of
- * their privacy budget. A producer's amount follows from two numbers:
+ * Divides a Vault's pot of dividends among producers, the accounts that supplied its records (rule K6;
+ * docs/design/settlement.md, "Dividend amounts"). A subject is a person in those records, and is charged when a task
+ * spends some of their privacy budget. A producer's amount follows from two numbers:
  *
  * - The rate is public if the Vault has no more subjects than its public size band says. If it may
  *   have more, a noised count chooses among a few public rates.

@@ -1,4 +1,7 @@
-/** Packs claims of dividends into as few transactions as the limits allow (rule K5, ADR 0108). */
+/**
+ * Packs claims of dividends into as few transactions as the limits allow (rule K5;
+ * docs/design/settlement.md, "The size of a batch").
+ */
 import type { DividendClaim } from './dividends.ts';
 
 /** The contract's bound. */

@@ -198,8 +198,8 @@ export const Policy = z.strictObject({
     /** Allowed launch measurements, hex of 48 bytes. */
     measurements: z.array(measurement).min(1).max(32),
     /**
-     * The source commit of each image, keyed by host data on hardware and by measurement in
-     * simulation (ADR 0052).
+     * The source commit of each image, keyed by host data on hardware and by measurement in simulation
+     * (docs/design/attestation.md, "From a result to its commit").
      */
     sources: z
       .record(z.string().regex(/^(?:[0-9a-f]{64}|[0-9a-f]{96})$/), z.string().regex(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/))

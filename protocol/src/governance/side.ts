@@ -1,4 +1,7 @@
-/** The one definition of who stands with an actor (rules M2, B9, J2, N3, H2; ADR 0104). */
+/**
+ * The one definition of who stands with an actor (rules M2, B9, J2, N3, H2;
+ * docs/design/budgets.md, "The submitter's side").
+ */
 import type { Genesis } from './genesis.ts';
 
 interface Affiliated {

@@ -1,4 +1,7 @@
-/** A policy states one limit for a year, and no vote or epoch gets round it (rule B1, ADR 0101). */
+/**
+ * A policy states one limit for a year, and no vote or epoch gets round it (rule B1;
+ * docs/design/budgets.md, "The yearly limit").
+ */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { epsilonOfRho, largestRhoWithin } from '../privacy/accounting.ts';

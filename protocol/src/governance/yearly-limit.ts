@@ -1,5 +1,6 @@
 /**
- * The privacy loss that a policy allows in a year, and has allowed so far (rule B1, ADR 0101).
+ * The privacy loss that a policy allows in a year, and has allowed so far (rule B1;
+ * docs/design/budgets.md, "The yearly limit").
  *
  * A limit is stated as an epsilon, but enforced in millionths of rho (zCDP), in which losses add
  * up. Each usage gets a fresh budget in each period. With a yearly limit, periods follow the

@@ -141,7 +141,8 @@ export const VaultAnswer = z.strictObject({
       journal: z.strictObject({ sequence: z.bigint().min(0n), head: key }),
     }),
     z.strictObject({ kind: z.literal('refused'), code: z.string().regex(/^[A-Z][A-Za-z]{2,40}$/), message: sentence }),
-    // These two come before a task is resolved (ADR 0123). `until` is in milliseconds since 1970.
+    // These two come before a task is resolved (docs/design/governance.md, "Waiting for approval"). `until` is in
+    // milliseconds since 1970.
     z.strictObject({ kind: z.literal('willing') }),
     z.strictObject({ kind: z.literal('waiting'), until: z.int().min(0) }),
   ]),
@@ -199,7 +200,10 @@ export const VersionAnnouncement = z.strictObject({
 export type VersionAnnouncement = z.infer<typeof VersionAnnouncement>;
 /** The masters' approval of the version after the active one (G5). */
 export const VersionActivation = z.strictObject({ version: z.int().min(2) });
-/** Names the key of an enterprise's agent. The enterprise's actor key signs it (ADR 0032). */
+/**
+ * Names the key of an enterprise's agent. The enterprise's actor key signs it
+ * (docs/design/governance.md, "The agent's key").
+ */
 export const AgentAppointment = z.strictObject({
   enterprise: address,
   key,

@@ -1,8 +1,8 @@
 /**
- * The certified record of a task, as an enterprise reads it (rule N6, ADR 0083). A narrow task's
- * leaf is its whole record. A wide task's leaf is its head, and comes with the pieces that the
- * reader asked for, so that no Vault has to read what the others state. A task is wide if it
- * asks many Vaults. `wide-task.ts` describes its pieces.
+ * The certified record of a task, as an enterprise reads it (rule N6;
+ * docs/design/lifecycle.md, "Tasks over many Vaults"). A narrow task's leaf is its whole record. A wide task's leaf is
+ * its head, and comes with the pieces that the reader asked for, so that no Vault has to read what the others state. A
+ * task is wide if it asks many Vaults. `wide-task.ts` describes its pieces.
  */
 import type { CertifiedLeaf, LeafPiece } from '../core/certificate.ts';
 import { fromHex } from '../core/encoding/bytes.ts';

@@ -1,6 +1,6 @@
 /**
- * Stores the record of a wide task in pieces (rule N6, ADR 0083), so that a Vault's statement
- * rewrites that Vault's piece alone. `State` splits and joins them, and the rules see one record.
+ * Stores the record of a wide task in pieces (rule N6; docs/design/lifecycle.md, "Tasks over many Vaults"), so that a
+ * Vault's statement rewrites that Vault's piece alone. `State` splits and joins them, and the rules see one record.
  *
  *   task/<uid>                        the head: the record without its lists, and their outline
  *   piece/<uid>/roster                the Vaults that were asked, and those left out

@@ -122,7 +122,7 @@ type Computing = { readonly compute?: PlanCompute };
 export const featuresToKeep = ({ compute }: Computing): Extract<PlanOutput, { kind: 'features' }> | undefined =>
   compute?.output.kind === 'features' ? compute.output : undefined;
 
-/** Whether the plan selects an audience by a noised threshold (ADR 0058). */
+/** Whether the plan selects an audience by a noised threshold (docs/design/models.md, "Selecting the top scores"). */
 export const hasThreshold = ({ compute }: Computing): boolean =>
   compute?.output.kind === 'audience' && compute.output.bestPerMillion !== undefined;
 

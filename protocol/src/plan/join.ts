@@ -1,4 +1,7 @@
-/** The Vaults of a join, and the part of the plan that concerns each (rule J1, ADR 0078). */
+/**
+ * The Vaults of a join, and the part of the plan that concerns each (rule J1;
+ * docs/design/joins.md, "A join in the protocol").
+ */
 import * as z from 'zod';
 import { VaultName } from '../core/schemas.ts';
 import { MAX_JOINED_VAULTS } from '../sql/join/plan.ts';

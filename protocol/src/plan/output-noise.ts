@@ -1,6 +1,6 @@
 /**
- * The noise of a slice's output (rules B6, B7, S8; ADR 0016). Epsilon is shared equally among the
- * counts and the measures. A subject enters at most k cells.
+ * The noise of a slice's output (rules B6, B7, S8; docs/design/noise.md, "The mechanism for spec.query"). Epsilon is
+ * shared equally among the counts and the measures. A subject enters at most k cells.
  *
  * - Counts have L1 sensitivity k, and get discrete Laplace noise of scale k / share.
  * - Sums and means have L1 sensitivity s = k max(|low|, |high|), and get discrete Laplace noise of

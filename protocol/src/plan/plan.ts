@@ -133,7 +133,7 @@ type Reading = Pick<Plan, 'domain' | 'sql'>;
 const partOf = ({ domain, sql }: Reading) =>
   sql && isJoin(sql) ? sql.sides.find((side) => side.domain === domain) : sql;
 
-/** Returns the tables whose records the plan reads, its domain first (ADR 0110). */
+/** Returns the tables whose records the plan reads, its domain first (docs/design/plans.md, "Several tables"). */
 export const tablesRead = (plan: Reading): readonly [string, ...string[]] => [
   plan.domain,
   ...(partOf(plan)?.tables ?? []),

@@ -1,8 +1,7 @@
 /**
- * The mechanism of shared noise (rules B6, B7, B9; ADR 0082). A Vault adds only a share of the
- * variance that it would add alone, and relies on the other Vaults of the sum for the rest. Laplace
- * noise has no shares that the sampler can draw, so every number gets discrete Gaussian noise at
- * the rho that its part costs.
+ * The mechanism of shared noise (rules B6, B7, B9; docs/design/noise.md, "Shared noise"). A Vault adds only a share of
+ * the variance that it would add alone, and relies on the other Vaults of the sum for the rest. Laplace noise has no
+ * shares that the sampler can draw, so every number gets discrete Gaussian noise at the rho that its part costs.
  *
  * A sum of discrete Gaussians is not one. Kairouz, Liu and Steinke (2021, theorem 1) show that n
  * shares of variance s on d numbers of sensitivity D are e^2 / 2-zCDP, with

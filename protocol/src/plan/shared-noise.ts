@@ -1,7 +1,7 @@
 /**
- * Decides when Vaults share their noise (rule B9, ADR 0082). A person is in at most m Vaults, so a
- * sum needs m times the variance that one Vault would add. If h of the Vaults in the sum are sure
- * to be honest, each adds the share m/h. The code calls m `overlapBound`, and h `honest`.
+ * Decides when Vaults share their noise (rule B9; docs/design/noise.md, "Shared noise"). A person is in at most m
+ * Vaults, so a sum needs m times the variance that one Vault would add. If h of the Vaults in the sum are sure to be
+ * honest, each adds the share m/h. The code calls m `overlapBound`, and h `honest`.
  */
 import * as z from 'zod';
 import { NEWEST_PROTOCOL, versionHas } from '../core/protocol-version.ts';

@@ -49,7 +49,7 @@ test('B7: how much looser than an accountant that tracks RDP orders', () => {
   // ln(1/delta)) would say 5.7565.
   expect(rows[0]).toMatchObject({ gaussian: [[100, 100]], rdp: 5.22154 });
   expect(ours[0]).toBeCloseTo(5.2215, 3);
-  // ADR 0013 states these figures.
+  // "Accounting in zCDP" in docs/design/budgets.md states these figures.
   const figures = (values: readonly number[]) =>
     [median(values), Math.max(...values)].map((v) => Math.max(0, v).toFixed(2));
   expect(figures(looser((row) => row.laplace.length === 0))).toEqual(['0.00', '0.00']);

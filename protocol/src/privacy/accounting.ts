@@ -1,7 +1,7 @@
 /**
  * Converts a zCDP cost in micro-rho to (epsilon, delta), rounding up (rules B5, B7).
- * ADR 0013 explains why one number is enough. The masters' rules derive
- * limits with it, so its results must never change (rule X4).
+ * "Accounting in zCDP" in docs/design/budgets.md explains why one number is enough. The masters' rules derive limits
+ * with it, so its results must never change (rule X4).
  *
  * Each Rényi order a > 1 gives a valid bound, and the conversion takes the best one:
  *

@@ -1,7 +1,7 @@
 /**
- * A faster form of the discrete Gaussian in `gaussian.ts`, for long vectors (rules B6, B7; ADR
- * 0011). It uses the same thresholds, but generates only the first 32 bits of each draw. These
- * decide the comparison unless they equal the threshold's, and only then are the other bits drawn.
+ * A faster form of the discrete Gaussian in `gaussian.ts`, for long vectors (rules B6, B7). It uses the same
+ * thresholds, but generates only the first 32 bits of each draw. These decide the comparison unless they equal the
+ * threshold's, and only then are the other bits drawn.
  *
  * The method is rejection sampling. A draw is a uniform integer of 384 bits, and gives a biased
  * bit: 1 if it is below its threshold. These bits form a discrete Laplace candidate y. The

@@ -1,8 +1,7 @@
 /**
- * Discrete Gaussian noise for vectors (rules B6, B7). An integer x has a probability proportional
- * to exp(-x^2 / (2 s)), where the variance parameter s is rational. The sampler uses only integers,
- * is keyed, and does a fixed amount of work. ADR 0011 has the
- * proof and the bounds.
+ * Discrete Gaussian noise for vectors (rules B6, B7). An integer x has a probability proportional to exp(-x^2 / (2 s)),
+ * where the variance parameter s is rational. The sampler uses only integers, is keyed, and does a fixed amount of
+ * work. "The discrete Gaussian sampler" in docs/design/noise.md has the proof and the bounds.
  *
  * It uses rejection sampling from the discrete Laplace (Canonne, Kamath, Steinke 2020, algorithm
  * 3). A candidate y of scale t is accepted with probability exp(-(|y| - s/t)^2 / (2 s)) =

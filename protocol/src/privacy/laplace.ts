@@ -1,8 +1,8 @@
 /**
- * Discrete Laplace noise for counts (rules B6, B7). An integer x has the probability (1-p)/(1+p) *
- * p^|x|, where p = exp(-1/b) and the scale b = sensitivity / epsilon is rational. The sampler uses
- * only integers and is keyed. Its amount of work depends only on the public scale.
- * ADR 0003 has the proof and the bounds.
+ * Discrete Laplace noise for counts (rules B6, B7). An integer x has the probability (1-p)/(1+p) * p^|x|, where
+ * p = exp(-1/b) and the scale b = sensitivity / epsilon is rational. The sampler uses only integers and is keyed. Its
+ * amount of work depends only on the public scale. "The discrete Laplace sampler" in docs/design/noise.md has the proof
+ * and the bounds.
  *
  * A geometric variable has independent bits: P(bit i = 1) = r/(1+r) with r = exp(-2^i/b). Drawing
  * one therefore takes one comparison per bit, and the difference of two is discrete Laplace. The

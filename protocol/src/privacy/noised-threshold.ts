@@ -1,5 +1,6 @@
 /**
- * Selects about the best share of subjects by a noised threshold (rules B6, B7, T1; ADR 0058).
+ * Selects about the best share of subjects by a noised threshold (rules B6, B7, T1;
+ * docs/design/models.md, "Selecting the top scores").
  *
  * The threshold is drawn by the exponential mechanism (McSherry and Talwar 2007; for quantiles,
  * Smith 2011). A threshold that misses the wanted number of subjects by d has the weight

@@ -1,6 +1,6 @@
 /**
- * A submitter's choice among the Vaults of a domain (rule C1, ADR 0081). Manifests hold it as an
- * object. SQL, flags and the console write it as a text, such as `region=north, largest 10`.
+ * A submitter's choice among the Vaults of a domain (rule C1; docs/design/budgets.md, "Many Vaults"). Manifests hold it
+ * as an object. SQL, flags and the console write it as a text, such as `region=north, largest 10`.
  */
 import * as z from 'zod';
 

@@ -1,4 +1,4 @@
-/** A Vault's rule for one submitter (rule C5, ADR 0119). */
+/** A Vault's rule for one submitter (rule C5; docs/design/governance.md, "Rules and approved statements"). */
 import * as z from 'zod';
 import { ActorReference, Address, CoveredPeriod } from '../core/schemas.ts';
 import { usages } from '../governance/policy.ts';

@@ -1,4 +1,4 @@
-/** Free text, whose values nobody lists, and the limits of its functions (ADR 0115). */
+/** Free text, whose values nobody lists, and the limits of its functions (docs/design/plans.md, "Free text"). */
 
 /** A plan sees so many characters of a text, which bounds the cost of each step. */
 export const MAX_TEXT_CHARACTERS = 128;

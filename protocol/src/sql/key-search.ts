@@ -1,5 +1,5 @@
 /**
- * The sums that find the common values of a free text (ADR 0115).
+ * The sums that find the common values of a free text (docs/design/plans.md, "Free text").
  *
  * The output consists of runs, each with one number per bit, highest bit first. Each of a person's
  * distinct texts adds the same amount to all numbers of one run: plus for a bit that is set, and

@@ -1,6 +1,6 @@
 /**
- * A scan of a table of people can name a column of a table without people, by the links that lead
- * there. It is looked up, so the kernel sees one more column of the person's rows (ADR 0133).
+ * A scan of a table of people can name a column of a table without people, by the links that lead there. It is looked
+ * up, so the kernel sees one more column of the person's rows (docs/design/imports.md, "Linked tables").
  *
  *   supplier>nation>name        the name of the nation of the row's supplier
  *   supplier>nation>            whether there is such a nation

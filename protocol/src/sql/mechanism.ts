@@ -3,8 +3,8 @@
  * L, with discrete Gaussian noise of variance L^2 / (2 rho), costs rho in zCDP (Canonne, Kamath and
  * Steinke 2020, theorem 14). The vectors' shares of rho add up to the task's.
  *
- * A person above the record cap moves only the count of such people, and nobody else moves that
- * count. So it takes all of rho once more, by parallel composition (ADR 0131).
+ * A person above the record cap moves only the count of such people, and nobody else moves that count. So it takes all
+ * of rho once more, by parallel composition (docs/design/side-channels.md, "The kernel").
  */
 import { ceilDivide } from '../privacy/interval-arithmetic.ts';
 import { fastGaussian } from '../privacy/fast-gaussian.ts';

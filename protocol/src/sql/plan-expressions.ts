@@ -1,4 +1,4 @@
-/** The expressions of a SQL plan (ADR 0064). */
+/** The expressions of a SQL plan (docs/design/plans.md, "What a plan guarantees"). */
 import * as z from 'zod';
 import { MAX_LISTED_VALUES } from '../catalogue/catalogue.ts';
 import { FUNCTIONS, isFunction, type FunctionName } from './functions.ts';

@@ -1,4 +1,7 @@
-/** The tables of a report, or of a join's side. All of them lie in the same Vault (ADR 0110). */
+/**
+ * The tables of a report, or of a join's side. All of them lie in the same Vault
+ * (docs/design/plans.md, "Several tables").
+ */
 import type { SqlPlan } from './plan.ts';
 import { malformed, type PlanPath } from './problem.ts';
 import type { Table } from './tables.ts';

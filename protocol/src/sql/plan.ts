@@ -1,6 +1,6 @@
 /**
- * The typed plan of a SQL report (ADR 0064). The client parses SQL into it, and the submitter signs
- * it. Masters, Vaults and slices read the plan and never the SQL text.
+ * The typed plan of a SQL report (docs/design/plans.md, "What a plan guarantees"). The client parses SQL into it, and
+ * the submitter signs it. Masters, Vaults and slices read the plan and never the SQL text.
  *
  *   relations    the person's part: operators that never mix two subjects
  *   statements   the private aggregates: sums over people into public cells
@@ -74,7 +74,7 @@ export type WindowFunction = z.infer<typeof WindowFunction>;
 const input = z.int().min(0).max(MAX_RELATIONS);
 
 const tableName = z.string().min(1).max(100);
-/** The tables that a Vault reads beside the `domain`, sorted by name (ADR 0110). */
+/** The tables that a Vault reads beside the `domain`, sorted by name (docs/design/plans.md, "Several tables"). */
 const furtherTables = z
   .array(tableName)
   .min(1)

@@ -1,6 +1,6 @@
 /**
- * A plan that gives each person one row of integers at most (ADR 0124). It releases nothing by
- * itself. The task's program takes the rows, and sums them for a model or selects an audience.
+ * A plan that gives each person one row of integers at most (docs/design/models.md, "One row for each person"). It
+ * releases nothing by itself. The task's program takes the rows, and sums them for a model or selects an audience.
  */
 import * as z from 'zod';
 import { Expression } from './plan-expressions.ts';

@@ -27,7 +27,7 @@ export const ColumnSource = z.strictObject({
     aggregate.extend(source),
     ...others,
   ]),
-  /** The column comes from a table without people (ADR 0133). */
+  /** The column comes from a table without people (docs/design/imports.md, "Linked tables"). */
   linked: LinkPath.exactOptional(),
   /** The key of a hashed attribute in the epoch of admission. */
   hashKey: Hex32.exactOptional(),

@@ -1,6 +1,6 @@
 /**
- * The public sizes of a Vault's rows in a join (ADR 0079). The joiner's accesses, time and messages
- * follow from these and from the plan.
+ * The public sizes of a Vault's rows in a join (docs/design/joins.md, "The oblivious joiner"). The joiner's accesses,
+ * time and messages follow from these and from the plan.
  */
 import { integerSqrt } from '../privacy/gaussian.ts';
 import { MAX_JOIN_BLOB_BYTES, MAX_JOIN_CHUNKS } from './join.ts';

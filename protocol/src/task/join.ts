@@ -1,6 +1,6 @@
 /**
- * The enclaves of a join, the names of their messages, and the commitment to its result (rules J3,
- * J4; ADR 0078). A run and its replay in a challenge take the same way:
+ * The enclaves of a join, the names of their messages, and the commitment to its result (rules J3, J4;
+ * docs/design/joins.md, "A join in the protocol"). A run and its replay in a challenge take the same way:
  *
  *   each member --share of the key, then digest of its rows--> other members
  *   each member --rows, head--> joiner --> commitment (and in a run, the sealed result)

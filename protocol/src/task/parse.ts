@@ -1,6 +1,6 @@
 /**
- * The statements of class `parse` that pass between a Vault, its reader slices and the masters
- * (rules T1, K1, K4; ADR 0043). Each task reads one picture.
+ * The statements of class `parse` that pass between a Vault, its reader slices and the masters (rules T1, K1, K4;
+ * docs/design/imports.md, "Receipts"). Each task reads one picture.
  */
 import * as z from 'zod';
 import { Attestation, type EnclaveIdentity } from '../attestation/attestation.ts';

@@ -146,8 +146,8 @@ export interface TaskRecord {
   readonly warnings?: readonly string[];
   readonly parts: readonly VaultPart[];
   /**
-   * The task asks many Vaults (ADR 0083). Its record lies in several leaves, and each slice's
-   * evidence comes with its release rather than with the aggregate.
+   * The task asks many Vaults (docs/design/lifecycle.md, "Tasks over many Vaults"). Its record lies in several leaves,
+   * and each slice's evidence comes with its release rather than with the aggregate.
    */
   readonly wide?: true;
   /**

@@ -75,9 +75,9 @@ export const mayAggregate = (
 ): boolean => aggregators?.[aggregator] === enterprise || standbyAggregators.includes(enterprise);
 
 /**
- * Returns the period in which a task's attestation collateral must be valid. It depends only on the
- * record, so masters, Vaults and enclaves always agree. A task dispatched before version 3 has no
- * period, and keeps the rules of its version (ADR 0049).
+ * Returns the period in which a task's attestation collateral must be valid. It depends only on the record, so masters,
+ * Vaults and enclaves always agree. A task dispatched before version 3 has no period, and keeps the rules of its
+ * version (docs/design/attestation.md, "SEV-SNP and TDX").
  */
 export const periodOf = ({ masked, history, finalDeadline }: TaskRecord): ValidityPeriod | undefined =>
   masked && { from: history.find(({ state }) => state === 'dispatched')?.time ?? finalDeadline, until: finalDeadline };

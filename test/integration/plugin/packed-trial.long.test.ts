@@ -1,4 +1,7 @@
-/** The built plugin runs `try` outside the checkout, with an empty environment (ADR 0113). */
+/**
+ * The built plugin runs `try` outside the checkout, with an empty environment
+ * (docs/design/tooling.md, "The plugin's bundle").
+ */
 import { execFile } from 'node:child_process';
 import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

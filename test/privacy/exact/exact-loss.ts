@@ -1,4 +1,7 @@
-/** Computes what a release costs one person, in rho, without sampling (B7; ADR 0059). */
+/**
+ * Computes what a release costs one person, in rho, without sampling (B7;
+ * docs/design/noise.md, "Auditing the privacy loss").
+ */
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { hasThreshold, reportOf, thresholdEpsilon, type Plan } from '@scs/protocol/plan';
@@ -19,7 +22,7 @@ export interface Observation {
 
 /** Rounding in doubles. The smallest charge and the smallest weight are far above it. */
 const ROUNDING = 1e-9;
-/** A sum of discrete Gaussians of less variance is too far from being one (ADR 0082). */
+/** A sum of discrete Gaussians of less variance is too far from being one (docs/design/noise.md, "Shared noise"). */
 const MIN_SHARE_VARIANCE = 4096;
 
 export const rhoOf = (microRho: bigint): number => Number(microRho) / 1e6;

@@ -1,6 +1,6 @@
 /**
- * The real executor on one set of records with and without Ann. It needs no Vault and no slice, so
- * a plan takes milliseconds (ADR 0059).
+ * The real executor on one set of records with and without Ann. It needs no Vault and no slice, so a plan takes
+ * milliseconds (docs/design/noise.md, "Auditing the privacy loss").
  */
 import type { Plan } from '@scs/protocol/plan';
 import { aCatalogueOfNumbers } from '@scs/protocol/testing/genesis.ts';

@@ -1,7 +1,7 @@
 /**
- * Joins three Vaults whose data differ in one person (J3, J5; ADR 0059). The masters' rules resolve
- * the plan and its charge, and the real executor, pseudonyms and joiner give the exact numbers. The
- * observer knows the noise of every Vault that Ann has not left, as if it were their own.
+ * Joins three Vaults whose data differ in one person (J3, J5; docs/design/noise.md, "Auditing the privacy loss"). The
+ * masters' rules resolve the plan and its charge, and the real executor, pseudonyms and joiner give the exact numbers.
+ * The observer knows the noise of every Vault that Ann has not left, as if it were their own.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Catalogue } from '@scs/protocol/catalogue';

@@ -1,6 +1,6 @@
 /**
- * A join from the slices to the submitter's opened result, over real gRPC, sealing and rules. The
- * Vaults are stand-ins, and the executors hand in the given rows (ADR 0059).
+ * A join from the slices to the submitter's opened result, over real gRPC, sealing and rules. The Vaults are stand-ins,
+ * and the executors hand in the given rows (docs/design/noise.md, "Auditing the privacy loss").
  */
 import type { Plan } from '@scs/protocol/plan';
 import type { JoinPlan } from '@scs/protocol/sql';

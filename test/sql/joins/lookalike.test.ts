@@ -1,4 +1,4 @@
-/** A model whose label comes from a join, through the real joiner and noise (ADR 0126). */
+/** A model whose label comes from a join, through the real joiner and noise (docs/design/models.md, "Lookalikes"). */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';

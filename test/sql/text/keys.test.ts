@@ -1,4 +1,4 @@
-/** Keys that nobody listed are found by `ask`, over the real executor and noise (ADR 0115). */
+/** Keys that nobody listed are found by `ask`, over the real executor and noise (docs/design/plans.md, "Free text"). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { rhoFor, textsOf } from '@scs/protocol/core';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';

@@ -1,4 +1,7 @@
-/** A mean over a declared range is priced, stored and approved as any other mean (ADR 0114). */
+/**
+ * A mean over a declared range is priced, stored and approved as any other mean
+ * (docs/design/intervals.md, "Declared ranges").
+ */
 import { afterAll, expect, test } from 'vitest';
 import { rhoFor } from '@scs/protocol/core';
 import { wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';

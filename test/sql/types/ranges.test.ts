@@ -1,4 +1,6 @@
-/** A declared range gives intervals that hold, however long the tail is (ADR 0114). */
+/**
+ * A declared range gives intervals that hold, however long the tail is (docs/design/intervals.md, "Declared ranges").
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { estimateNotes } from '@scs/client/internal/sql/output/clipping-notes.ts';

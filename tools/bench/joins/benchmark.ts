@@ -1,4 +1,7 @@
-/** A lift study over two Vaults, beside DuckDB in the clear and OpenMined PSI (ADR 0079). */
+/**
+ * A lift study over two Vaults, beside DuckDB in the clear and OpenMined PSI
+ * (docs/design/joins.md, "The oblivious joiner").
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';

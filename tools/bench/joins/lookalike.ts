@@ -1,4 +1,7 @@
-/** How well a model from a partner's list ranks new people, beside pooled training (ADR 0126). */
+/**
+ * How well a model from a partner's list ranks new people, beside pooled training
+ * (docs/design/models.md, "Lookalikes").
+ */
 import { step } from '../../scripts/host/progress.ts';
 import {
   aucOf,

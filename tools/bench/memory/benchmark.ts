@@ -1,4 +1,4 @@
-/** Measures how much memory and disk a master uses for finished tasks (ADR 0026). */
+/** Measures how much memory and disk a master uses for finished tasks (docs/design/agreement.md, "Finished tasks"). */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** Measures what a master holds after many tasks, most of which it has forgotten (ADR 0085). */
+/**
+ * Measures what a master holds after many tasks, most of which it has forgotten
+ * (docs/design/agreement.md, "Retention").
+ */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';

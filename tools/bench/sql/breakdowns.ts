@@ -1,6 +1,6 @@
 /**
- * Asks for the top three departments of each age group in the demo's data. It measures how often
- * the noised list misleads, and which cells of the whole table are shown (ADR 0098).
+ * Asks for the top three departments of each age group in the demo's data. It measures how often the noised list
+ * misleads, and which cells of the whole table are shown (docs/design/intervals.md, "Breakdowns").
  */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
 /**
- * Measures private partition selection, which finds the keys for a GROUP BY on free text. It counts
- * how many of the ten commonest values an answer shows (ADR 0115).
+ * Measures private partition selection, which finds the keys for a GROUP BY on free text. It counts how many of the ten
+ * commonest values an answer shows (docs/design/plans.md, "Free text").
  */
 import { searchesKeys } from '@scs/protocol/sql';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';

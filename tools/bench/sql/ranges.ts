@@ -1,4 +1,6 @@
-/** Prints coverage and half width of means and deviations of lab values (ADR 0114). */
+/**
+ * Prints coverage and half width of means and deviations of lab values (docs/design/intervals.md, "Declared ranges").
+ */
 import { askedOften, labCatalogue, labSnapshot } from '../../../test/sql/types/lab-values.ts';
 
 const DRAWS = Number(process.argv[2] ?? 100);

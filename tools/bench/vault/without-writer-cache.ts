@@ -1,6 +1,7 @@
 /**
- * Measures the statements that each reservation of privacy budget would need if the Vault's writer
- * kept nothing in memory (ADR 0006). Each figure is labelled with the file that avoids its cost.
+ * Measures the statements that each reservation of privacy budget would need if the Vault's writer kept nothing in
+ * memory (docs/design/storage.md, "One file and one writer"). Each figure is labelled with the file that avoids its
+ * cost.
  */
 import { accessRow } from '@scs/vault/internal/store/subjects/access-log.ts';
 import { entryAfter } from '@scs/vault/internal/journal/chain.ts';

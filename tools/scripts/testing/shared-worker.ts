@@ -1,6 +1,6 @@
 /**
- * Runs before each file of unit and contract tests. The files share their worker process and its
- * modules (ADR 0094), so this also undoes what a file may have changed in that process.
+ * Runs before each file of unit and contract tests. The files share their worker process and its modules
+ * (docs/design/tooling.md, "Tiers of tests"), so this also undoes what a file may have changed in that process.
  */
 import { flushCompileCache } from 'node:module';
 import { relative } from 'node:path';

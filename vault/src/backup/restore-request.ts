@@ -1,7 +1,7 @@
 /**
- * Restores a Vault at startup, on a request from `kubectl symphony vault restore` (ADR 0055). The
- * backup is unpacked to a staging folder and catches up with the journal there. Only then does it
- * replace the Vault's files, so a failed restore changes nothing.
+ * Restores a Vault at startup, on a request from `kubectl symphony vault restore`
+ * (docs/design/storage.md, "Safe restores"). The backup is unpacked to a staging folder and catches up with the journal
+ * there. Only then does it replace the Vault's files, so a failed restore changes nothing.
  */
 import { readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -35,9 +35,9 @@ const producersSql = (table: string): string => {
 };
 
 /**
- * Selects the subjects whose records were already imported for another person (K4). It compares
- * each subject's smallest key hash. Two subjects share it with a probability equal to their
- * overlap, and one person's records affect at most one other subject (ADR 0034).
+ * Selects the subjects whose records were already imported for another person (K4). It compares each subject's smallest
+ * key hash. Two subjects share it with a probability equal to their overlap, and one person's records affect at most
+ * one other subject (docs/design/settlement.md, "Dividend amounts").
  */
 const duplicateSubjectsSql = (tables: readonly string[]): string => {
   const keys = tables

@@ -86,7 +86,7 @@ export const owedSince = ({ consentsDueAt = Infinity, refused }: Owing): number 
 /** Returns the time from which the Vault takes no new Task, unless the source is read before. */
 export const overdueAt = (owing: Owing): number =>
   owedSince(owing) + (owing.source?.overdueAfterHours ?? DEFAULT_OVERDUE_HOURS) * HOUR_MS;
-/** Whether a source that was read in parts is to be compared whole (ADR 0106). */
+/** Whether a source that was read in parts is to be compared whole. */
 export const isComparisonDue = ({ source, digest, history: { compared } }: SourceState, now: number): boolean => {
   const hours = source.schedule?.compareAfterHours ?? DEFAULT_COMPARE_HOURS;
   if (hours === 0) return false;

@@ -65,8 +65,8 @@ export const dutyOf = (
 };
 
 /**
- * Checks whether another Vault's request for approval ended the task before this Vault answered.
- * Its own owners are then asked too, so that all can decide at the same time (ADR 0119).
+ * Checks whether another Vault's request for approval ended the task before this Vault answered. Its own owners are
+ * then asked too, so that all can decide at the same time (docs/design/governance.md, "Rules and approved statements").
  */
 export const endedForApproval = (record: TaskRecord, vault: string): boolean =>
   record.state === 'rejected' &&

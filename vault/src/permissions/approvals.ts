@@ -1,6 +1,7 @@
 /**
- * The Vault's requests for approval and its owners' decisions (rule C5, ADR 0119). A change is
- * journaled before it counts, so a restart or a restore loses none.
+ * The Vault's requests for approval and its owners' decisions (rule C5;
+ * docs/design/governance.md, "Rules and approved statements"). A change is journaled before it counts, so a restart or
+ * a restore loses none.
  *
  *   waiting ──> approved <──> declined
  *      └──> expired, at its deadline. An approval expires when its rule or its entry is removed.

@@ -1,6 +1,6 @@
 /**
- * Answers held tasks (rule C5, ADR 0123). The masters hold a task back while its Vaults say whether
- * they would run it. The answer is `willing`, `refused`, or `waiting` while the owners decide on
+ * Answers held tasks (rule C5; docs/design/governance.md, "Waiting for approval"). The masters hold a task back while
+ * its Vaults say whether they would run it. The answer is `willing`, `refused`, or `waiting` while the owners decide on
  * the task's statement.
  *
  * Only the request for approval is stored. The tasks stay in memory, because the masters' stream of

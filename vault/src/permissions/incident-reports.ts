@@ -1,7 +1,7 @@
 /**
- * A task that fails or overruns while it reads records can leak something about them. The Vault
- * takes reports of such incidents, and refuses the submitters and tasks that it has suspended for
- * them (rule B4, ADR 0132).
+ * A task that fails or overruns while it reads records can leak something about them. The Vault takes reports of such
+ * incidents, and refuses the submitters and tasks that it has suspended for them (rule B4;
+ * docs/design/side-channels.md, "Suspension after a failure").
  */
 import { Incident } from '@scs/protocol/rules';
 import type { Logger } from '@scs/runtime';

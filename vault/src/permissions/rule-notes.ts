@@ -1,8 +1,8 @@
 /**
- * Writes a note to each submitter for whom the Vault's owner has set a rule (ADR 0119). The note
- * lists that rule, the submitter's quotas, and their requests for the approval of statements. It is
- * encrypted to the submitter's key, and published in the Vault's offer: the tables and terms that
- * the Vault registers with the masters.
+ * Writes a note to each submitter for whom the Vault's owner has set a rule
+ * (docs/design/governance.md, "Rules and approved statements"). The note lists that rule, the submitter's quotas, and
+ * their requests for the approval of statements. It is encrypted to the submitter's key, and published in the Vault's
+ * offer: the tables and terms that the Vault registers with the masters.
  */
 import { ruleFor, SubmitterRule, type RulesReport, type VaultSpec } from '@scs/protocol/resources';
 import { usages, type Genesis } from '@scs/protocol/governance';

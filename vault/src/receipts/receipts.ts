@@ -1,7 +1,7 @@
 /**
- * The Vault's side of the task class `parse` (rules T1, K1, C1; ADR 0043). The Vault admits a
- * picture under the certified policy, has a reader slice parse it, and stores the picture, result
- * and evidence in one transaction. It reports the tasks to the masters later, in batches.
+ * The Vault's side of the task class `parse` (rules T1, K1, C1; docs/design/imports.md, "Receipts"). The Vault admits a
+ * picture under the certified policy, has a reader slice parse it, and stores the picture, result and evidence in one
+ * transaction. It reports the tasks to the masters later, in batches.
  *
  * A stored picture has one of three states: `read` (waiting for its person to check it), `kept`
  * (stored as records that tasks can use), or `document` (not a receipt).

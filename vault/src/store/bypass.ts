@@ -1,7 +1,7 @@
 /**
- * DuckDB takes no write while it commits an import or makes a checkpoint. A revocation then goes to
- * the journal's copy alone, and is acknowledged from there (rules B8, C2; ADR 0129). The
- * writer stores it before any other step, and a start after a crash replays it.
+ * DuckDB takes no write while it commits an import or makes a checkpoint. A revocation then goes to the journal's copy
+ * alone, and is acknowledged from there (rules B8, C2). The writer stores it before any other step, and a start after a
+ * crash replays it.
  */
 import { entryAfter, type JournalEntry, type JournalHead } from '../journal/chain.ts';
 import type { JournalCopy } from '../journal/copy.ts';

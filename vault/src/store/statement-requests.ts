@@ -1,4 +1,7 @@
-/** Keeps the requests for approval and the owners' decisions (rule C5, ADR 0119). */
+/**
+ * Keeps the requests for approval and the owners' decisions (rule C5;
+ * docs/design/governance.md, "Rules and approved statements").
+ */
 import { utf8 } from '@scs/protocol/core';
 import { StatementRequest } from '@scs/protocol/rules';
 import type { Sql } from './database/database.ts';

@@ -1,7 +1,8 @@
 /**
- * Keeps the incidents of tasks, and so who is suspended (rule B4, ADR 0132). An incident is a run
- * of a task that failed or overran while it read records. It is either `tolerated`, or it has
- * `suspended` its submitter until an owner of the Vault marks it `resumed`.
+ * Keeps the incidents of tasks, and so who is suspended (rule B4;
+ * docs/design/side-channels.md, "Suspension after a failure"). An incident is a run of a task that failed or overran
+ * while it read records. It is either `tolerated`, or it has `suspended` its submitter until an owner of the Vault
+ * marks it `resumed`.
  */
 import { randomUUID } from 'node:crypto';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';

@@ -109,7 +109,10 @@ const firstRefusal = async (record: TaskRecord, context: AnswerContext): Promise
   return missing;
 };
 
-/** A task that lacks nothing but approval leaves a request for the owners (ADR 0119). */
+/**
+ * A task that lacks nothing but approval leaves a request for the owners
+ * (docs/design/governance.md, "Rules and approved statements").
+ */
 export const refusalOrRequest = async (record: TaskRecord, context: AnswerContext): Promise<Refusal | undefined> => {
   const { genesis, manifest, approvals, signatureClock } = context;
   const expired = signatureClock && signatureAgeRefusal(record, genesis, signatureClock());

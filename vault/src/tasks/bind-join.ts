@@ -1,8 +1,8 @@
 /**
- * The Vault's last check before its rows and its noise go to a joiner, the enclave that matches the
- * rows of several Vaults (rules J2, J6, C5; ADR 0103). It checks the host, the enterprise at which
- * the joiner runs. It then stores the binding, a digest of the join's inputs, so that its noise is
- * added to one set of inputs only. No refusal depends on who matches.
+ * The Vault's last check before its rows and its noise go to a joiner, the enclave that matches the rows of several
+ * Vaults (rules J2, J6, C5; docs/design/joins.md, "One answer for each join"). It checks the host, the enterprise at
+ * which the joiner runs. It then stores the binding, a digest of the join's inputs, so that its noise is added to one
+ * set of inputs only. No refusal depends on who matches.
  */
 import type { BindJoinRequest } from '@scs/proto';
 import { isDigest } from '@scs/protocol/core';

@@ -1,4 +1,4 @@
-/** Gathers the figures of the owners' console (ADR 0120). */
+/** Gathers the figures of the owners' console (docs/design/governance.md, "A Vault's audit log"). */
 import { permittedActors, ruleFor, type SourceStatus, type VaultSpec } from '@scs/protocol/resources';
 import { shownMonths, type VaultSummary } from '@scs/protocol/rules';
 import type { Sql } from '../store/database/database.ts';

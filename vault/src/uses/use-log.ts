@@ -1,10 +1,11 @@
 /**
- * Keeps the Vault's log of uses, with one line for each task (rule C5, ADR 0120). The Vault
- * journals a task's line before it answers. It then keeps merging the masters' record into the line
- * until the line is final, so a crash, a restore and an upgrade need no step of their own.
+ * Keeps the Vault's log of uses, with one line for each task (rule C5;
+ * docs/design/governance.md, "A Vault's audit log"). The Vault journals a task's line before it answers. It then keeps
+ * merging the masters' record into the line until the line is final, so a crash, a restore and an upgrade need no step
+ * of their own.
  *
- * A missed task is one that the Vault never answered. The masters keep these in a linked list, from
- * which the log fetches them (ADR 0123).
+ * A missed task is one that the Vault never answered. The masters keep these in a linked list, from which the log
+ * fetches them (docs/design/governance.md, "Waiting for approval").
  */
 import {
   encodeTaskProof,

@@ -1,6 +1,6 @@
 /**
- * `group appoint-agent` lets an enterprise set or replace its agent's key (ADR 0032). The agent is
- * the program that runs the enterprise's Vaults.
+ * `group appoint-agent` lets an enterprise set or replace its agent's key
+ * (docs/design/governance.md, "The agent's key"). The agent is the program that runs the enterprise's Vaults.
  */
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';

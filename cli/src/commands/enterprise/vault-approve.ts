@@ -1,5 +1,6 @@
 /**
- * `vault approve` lets a submitter ask statements (ADR 0119). It has four forms:
+ * `vault approve` lets a submitter ask statements (docs/design/governance.md, "Rules and approved statements"). It has
+ * four forms:
  *
  *   NUMBER           approves a request that waits in the Vault
  *   -f FILE          approves SQL or a study in advance

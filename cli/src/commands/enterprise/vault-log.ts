@@ -1,4 +1,4 @@
-/** `vault log` lists the uses of a Vault (ADR 0120). */
+/** `vault log` lists the uses of a Vault (docs/design/governance.md, "A Vault's audit log"). */
 import { useOutcomes } from '@scs/protocol/rules';
 import { ScsError, UsageError } from '@scs/client/core';
 import type { ShownUse } from '@scs/console/api';

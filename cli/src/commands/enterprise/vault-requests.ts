@@ -1,6 +1,6 @@
 /**
- * `vault requests` lists the statements that wait for an owner's approval, and `vault decline`
- * refuses one (ADR 0119). vault-approve.ts has the command that approves them.
+ * `vault requests` lists the statements that wait for an owner's approval, and `vault decline` refuses one
+ * (docs/design/governance.md, "Rules and approved statements"). vault-approve.ts has the command that approves them.
  */
 import { stateAt } from '@scs/protocol/rules';
 import { UsageError } from '@scs/client/core';

@@ -1,5 +1,6 @@
 /**
- * `vault restore` requests a restore by annotating the Vault, and follows it to its end (ADR 0055).
+ * `vault restore` requests a restore by annotating the Vault, and follows it to its end
+ * (docs/design/storage.md, "Safe restores").
  *
  * The enterprise's agent sees the annotation and restarts the Vault's pod. The pod reads a backup
  * and replays the journal, which has consents, erasures and budget charges, but no records. The

@@ -1,4 +1,7 @@
-/** `vault resume` shows why submitters are suspended, and ends a suspension (ADR 0132). */
+/**
+ * `vault resume` shows why submitters are suspended, and ends a suspension
+ * (docs/design/side-channels.md, "Suspension after a failure").
+ */
 import { Incident } from '@scs/protocol/rules';
 import { defineCommand } from '../../shell/command.ts';
 import { GENESIS_OPTIONS, VAULT_OPTIONS } from '../../shell/options.ts';

@@ -1,5 +1,6 @@
 /**
- * Reads a Vault's log with the user's own rights, and checks its lines here (ADR 0120).
+ * Reads a Vault's log with the user's own rights, and checks its lines here
+ * (docs/design/governance.md, "A Vault's audit log").
  *
  * Each line is a use: the record of one Task that asked the Vault. The Vault and the masters may be
  * in different clusters. `given` reaches the Vault, and `besideVault(given)` reaches the masters.

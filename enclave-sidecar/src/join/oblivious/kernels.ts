@@ -1,6 +1,6 @@
 /**
- * All code of the joiner that reads a row (ADR 0079). Every address and every branch in it follows
- * from its arguments, which are public. Data decide only masks.
+ * All code of the joiner that reads a row. Every address and every branch in it follows from its arguments, which are
+ * public. Data decide only masks.
  *
  *   a row        16 bytes of key, then a double for each field
  *   its key      a pseudonym, whose byte 8 is replaced by the index of the row's Vault

@@ -1,6 +1,6 @@
 /**
- * Joins the Vaults' sorted rows so that no memory access depends on who matches (ADR 0079). Each
- * Vault is one side. For each range of pseudonyms, the WebAssembly of `kernels.ts` does this:
+ * Joins the Vaults' sorted rows so that no memory access depends on who matches. Each Vault is one side. For each range
+ * of pseudonyms, the WebAssembly of `kernels.ts` does this:
  *
  * 1. `spread` copies each side's rows into one array, at a common width.
  * 2. `merge` combines the sides in pairs, until a person's rows lie next to each other.

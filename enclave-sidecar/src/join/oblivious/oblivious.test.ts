@@ -1,4 +1,4 @@
-/** The joiner's accesses, branches and messages follow from public sizes alone (ADR 0079). */
+/** The joiner's accesses, branches and messages follow from public sizes alone. */
 import { expect, test } from 'vitest';
 import { formatDay } from '@scs/protocol/sql';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';

@@ -1,7 +1,7 @@
 /**
- * Counts all ranges of subjects in a snapshot (ADR 0071). A large Vault's slice may have helper
- * pods, and this enclave need not know how many. It claims ranges from the Vault as the helpers do,
- * and the Vault passes their sums on. In the end it counts every range whose helper stays silent.
+ * Counts all ranges of subjects in a snapshot (docs/design/storage.md, "Helper pods"). A large Vault's slice may have
+ * helper pods, and this enclave need not know how many. It claims ranges from the Vault as the helpers do, and the
+ * Vault passes their sums on. In the end it counts every range whose helper stays silent.
  */
 import type { Attestation } from '@scs/protocol/attestation';
 import { MAX_SUBJECTS_READ, type SubjectSet } from '@scs/protocol/task';

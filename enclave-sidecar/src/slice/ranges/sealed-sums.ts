@@ -1,8 +1,8 @@
 /**
- * Passes the exact sum of a range from a helper pod to the lead, the enclave that the masters have
- * certified for the slice. The lead takes sums only from helpers that run its own program (rules
- * A1, A2; ADR 0071). Each checks the other's attestation itself, because the Vault carries the sums
- * and the masters never see a helper.
+ * Passes the exact sum of a range from a helper pod to the lead, the enclave that the masters have certified for the
+ * slice. The lead takes sums only from helpers that run its own program (rules A1, A2;
+ * docs/design/storage.md, "Helper pods"). Each checks the other's attestation itself, because the Vault carries the
+ * sums and the masters never see a helper.
  */
 import { attestationFault, guestOf, type Attestation } from '@scs/protocol/attestation';
 import { verifyStatement } from '@scs/protocol/core';

@@ -1,7 +1,7 @@
 /**
- * The exact, not yet noised result of a slice (rules B7, C2; ADR 0070). Every number of a plan is a
- * sum of whole numbers over subjects, and each subject's term depends on that subject alone. So the
- * sums of ranges add up to the same result in any order, and a subject's part can be subtracted.
+ * The exact, not yet noised result of a slice (rules B7, C2; docs/design/storage.md, "Revocations during a task").
+ * Every number of a plan is a sum of whole numbers over subjects, and each subject's term depends on that subject
+ * alone. So the sums of ranges add up to the same result in any order, and a subject's part can be subtracted.
  */
 import { hasThreshold, featuresToKeep, keepsInVault, outputLength, type Plan } from '@scs/protocol/plan';
 import { joinRowBytes, SubjectSet, type SnapshotRange } from '@scs/protocol/task';

@@ -1,6 +1,6 @@
 /**
- * The columns of a program that come from tables without people (ADR 0133). The scan decodes only
- * the row numbers that lead there, and `fill.ts` does the rest. Nothing here reads a file.
+ * The columns of a program that come from tables without people (docs/design/imports.md, "Linked tables"). The scan
+ * decodes only the row numbers that lead there, and `fill.ts` does the rest. Nothing here reads a file.
  */
 import { linkedSources, type Plan } from '@scs/protocol/plan';
 import { hopFiles, linkedField, rowField, valueFile, type LinkedSize } from '@scs/protocol/sql';

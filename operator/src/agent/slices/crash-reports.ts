@@ -1,6 +1,7 @@
 /**
- * Tells a Vault that a pod of its slices has crashed (rule B4, ADR 0132). A killed process can't
- * say so itself, and only Kubernetes knows why it ended.
+ * Tells a Vault that a pod of its slices has crashed (rule B4;
+ * docs/design/side-channels.md, "Suspension after a failure"). A killed process can't say so itself, and only
+ * Kubernetes knows why it ended.
  */
 import { AGAIN, errorCode, retry, type Clock, type Logger } from '@scs/runtime';
 import type { Pod } from '../../kube/objects.ts';

@@ -1,7 +1,7 @@
 /**
- * Decides which helpers a large Vault's slice needs (ADR 0071). A helper is an extra pod that
- * counts the records of some ranges of subjects. The Vault hands out ranges on demand, so a helper
- * that is late, missing or replaced only makes the slice slower.
+ * Decides which helpers a large Vault's slice needs (docs/design/storage.md, "Helper pods"). A helper is an extra pod
+ * that counts the records of some ranges of subjects. The Vault hands out ranges on demand, so a helper that is late,
+ * missing or replaced only makes the slice slower.
  */
 import type { Slice } from '@scs/protocol/resources';
 import { runningReview, type TaskRecord } from '@scs/protocol/task';

@@ -21,7 +21,7 @@ const MAX_SHORT_AT_ONCE = 2;
 export const loadOf = (record: TaskRecord | undefined, vault: string | undefined, policy: Policy): TaskLoad => {
   const part = record?.parts.find((one) => one.vault === vault);
   if (record?.state !== 'dispatched' || (part?.state !== 'reserved' && part?.state !== 'ready')) return 'none';
-  // A module's answer is delayed for as long as the slowest module could take (ADR 0037).
+  // A module's answer is delayed for as long as the slowest module could take (docs/design/models.md, "The sandbox").
   const isModule = record.plan?.compute?.program.kind === 'module';
   return isModule || bandSubjects(policy, part.sizeBand) > MAX_SHORT_SUBJECTS ? 'long' : 'short';
 };

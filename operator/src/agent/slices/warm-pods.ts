@@ -1,6 +1,6 @@
 /**
- * Manages warm pods (ADR 0035), which start before there is a task and serve many. A pod does not
- * trust the agent: it follows the certified record of each task.
+ * Manages warm pods (docs/design/lifecycle.md, "Warm pods"), which start before there is a task and serve many. A pod
+ * does not trust the agent: it follows the certified record of each task.
  *
  * Each Vault has a pool of pods and a line of tasks. `vault` is undefined for the aggregators'.
  */
@@ -87,7 +87,10 @@ export class WarmPods {
   readonly #workers: WarmWorkers;
   readonly #demands = new Map<string | undefined, Demand>();
   readonly #templates = new Map<string, string | undefined>();
-  /** The settings from which `#templates` were made. They change with the policy (ADR 0091). */
+  /**
+   * The settings from which `#templates` were made. They change with the policy
+   * (docs/design/tooling.md, "Rolling upgrades").
+   */
   #templatesConfig: AgentConfig | undefined;
   /** Pods that we created or removed, until the watch shows the change. */
   readonly #made = new Map<string, Pod>();

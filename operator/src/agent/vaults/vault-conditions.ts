@@ -102,20 +102,29 @@ const enclavesAccepted = ({ vault, health, startVerdict }: VaultInput): NewCondi
 const volumesSized = ({ undersized }: VaultInput): NewCondition[] =>
   undersized ? unmet('VolumesSized', undersized.reason, undersized.message) : [];
 
-/** This condition exists only while a source differs from its records (ADR 0106). */
+/**
+ * This condition exists only while a source differs from its records
+ * (docs/design/imports.md, "Checking against the source").
+ */
 const sourcesMatch = (sources: NonNullable<VaultStatus['sources']>): NewCondition[] => {
   const message = sources.flatMap(({ name, differs }) => (differs ? [`${name}: ${differs}.`] : [])).join(' ');
   return message ? unmet('SourcesMatch', 'SourceDiffers', message) : [];
 };
 
-/** This condition exists only while statements wait for approval (ADR 0119). */
+/**
+ * This condition exists only while statements wait for approval
+ * (docs/design/governance.md, "Rules and approved statements").
+ */
 const requestsAnswered = ({ metadata: { name, namespace } }: Vault, waiting = 0): NewCondition[] => {
   const count = waiting === 1 ? 'A statement waits' : `${waiting} statements wait`;
   const message = `${count} for approval. See kubectl symphony vault requests ${name} -n ${namespace}.`;
   return waiting > 0 ? unmet('RequestsAnswered', 'ApprovalRequested', message) : [];
 };
 
-/** This condition exists only while a submitter is suspended (ADR 0132). */
+/**
+ * This condition exists only while a submitter is suspended
+ * (docs/design/side-channels.md, "Suspension after a failure").
+ */
 const submittersServed = ({ vault: { metadata }, health }: VaultInput): NewCondition[] => {
   const suspended = health?.suspended?.length ?? 0;
   const count = suspended === 1 ? 'A submitter is' : `${suspended} submitters are`;

@@ -1,7 +1,7 @@
 /**
- * The part of a master's archive that holds what the state has forgotten (rule T9, ADR 0085). An
- * archive batch is stored with its block, and becomes a file afterwards. The file is read back
- * before the stored bytes go, so a crash at any point only repeats a step.
+ * The part of a master's archive that holds what the state has forgotten (rule T9;
+ * docs/design/agreement.md, "Retention"). An archive batch is stored with its block, and becomes a file afterwards. The
+ * file is read back before the stored bytes go, so a crash at any point only repeats a step.
  *
  * An item, such as `task/UID`, stands for the entries of the state that are forgotten together.
  * `batch-index.ts` lists the states of an archive batch, which stored names call a `fold`.

@@ -1,6 +1,6 @@
 /**
- * The program of the Deployment scs-rollout, which restarts the masters after `helm upgrade` and
- * waits until they are ready (ADR 0091). It never gives up, and says whom it waits for.
+ * The program of the Deployment scs-rollout, which restarts the masters after `helm upgrade` and waits until they are
+ * ready (docs/design/tooling.md, "Rolling upgrades"). It never gives up, and says whom it waits for.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { brokenLinks, describeLink, errorFields, type Clock, type Logger } from '@scs/runtime';

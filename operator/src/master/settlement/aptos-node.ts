@@ -1,6 +1,6 @@
 /**
- * A read-only client of an Aptos fullnode. It needs only what a default node serves: no indexer and
- * limited history (ADR 0028). Every failure is a ChainError.
+ * A read-only client of an Aptos fullnode. It needs only what a default node serves: no indexer and limited history
+ * (docs/design/settlement.md, "A default node is enough"). Every failure is a ChainError.
  */
 import { APTOS_COIN, AptosApiError, getAptosFullNode } from '@aptos-labs/ts-sdk';
 import type {

@@ -3,8 +3,9 @@
  * a batch settles, the decided reading gets old or a fresh one is requested. Reads never overlap
  * and are at least `soonestMs` apart.
  *
- * An idle group reads rarely, and lets the decided reading grow old (ADR 0086). Its last reading is
- * kept as a spare, which goes into the same block as the next task.
+ * An idle group reads rarely, and lets the decided reading grow old
+ * (docs/design/settlement.md, "Requests to the node"). Its last reading is kept as a spare, which goes into the same
+ * block as the next task.
  *
  * The decided reading is the latest one in the log, and the candidate is the one to propose next.
  * The economy comprises bonds, minted SYM, and which of the masters' certified decisions (leaves)

@@ -1,4 +1,7 @@
-/** Reaches the API server as kubectl does, where client-node by itself differs (ADR 0087). */
+/**
+ * Reaches the API server as kubectl does, where client-node by itself differs
+ * (docs/design/clients.md, "Reaching the cluster").
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Opens the rules that Vaults have for this submitter, and puts them in words (ADR 0119). */
+/**
+ * Opens the rules that Vaults have for this submitter, and puts them in words
+ * (docs/design/governance.md, "Rules and approved statements").
+ */
 import { budgetName, type Policy } from '@scs/protocol/governance';
 import { DEFAULT_WAIT_DAYS, MAX_SEALED_RULE_LENGTH, type SealedRule } from '@scs/protocol/resources';
 import { allowsTable, hasEnded, type Parameter, type RuleNote } from '@scs/protocol/rules';

@@ -1,8 +1,8 @@
 /**
- * Predicts how the Vaults' rules will judge a question, before any Task is made (ADR 0119). A rule
- * is a limit that a Vault's owner sets for one submitter, and may demand that the owners approve
- * each statement. The approvals that a Vault has published may be out of date, so a missing
- * approval only gives a warning here, and the Vault decides.
+ * Predicts how the Vaults' rules will judge a question, before any Task is made
+ * (docs/design/governance.md, "Rules and approved statements"). A rule is a limit that a Vault's owner sets for one
+ * submitter, and may demand that the owners approve each statement. The approvals that a Vault has published may be out
+ * of date, so a missing approval only gives a warning here, and the Vault decides.
  */
 import { identifierName } from '@scs/protocol/catalogue';
 import { asRho, noteOf, type Note, type Rho } from '@scs/protocol/core';

@@ -1,4 +1,7 @@
-/** Narrows a table to what the Vaults' rules let this submitter ask (ADR 0119). */
+/**
+ * Narrows a table to what the Vaults' rules let this submitter ask
+ * (docs/design/governance.md, "Rules and approved statements").
+ */
 import type { Policy } from '@scs/protocol/governance';
 import { allowsColumn, hasEnded } from '@scs/protocol/rules';
 import type { PublishedSlot } from '../kube/objects.ts';

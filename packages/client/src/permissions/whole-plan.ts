@@ -1,8 +1,8 @@
 /**
- * Prepares a submitter's request for the owners who must approve it (ADR 0119). A request holds a
- * SQL text and a plan. The owners read the text, but only the plan runs. So the text is planned
- * again here, and is shown only if it covers the request's plan. An approval then stands for the
- * text's whole plan: all that any of its Tasks reads and releases.
+ * Prepares a submitter's request for the owners who must approve it
+ * (docs/design/governance.md, "Rules and approved statements"). A request holds a SQL text and a plan. The owners read
+ * the text, but only the plan runs. So the text is planned again here, and is shown only if it covers the request's
+ * plan. An approval then stands for the text's whole plan: all that any of its Tasks reads and releases.
  *
  * A preliminary question is one that must be answered before the rest of a report can be planned.
  * Its results, the findings, then become part of the text.

@@ -1,6 +1,6 @@
 /**
- * Writes the statement that compares two groups of a cohort, column by column (ADR 0125). The user
- * edits it before asking. Its answer has rows such as these:
+ * Writes the statement that compares two groups of a cohort, column by column
+ * (docs/design/intervals.md, "Sampling error"). The user edits it before asking. Its answer has rows such as these:
  *
  *   characteristic   not treated   treated   difference
  *   age median                61        64            3

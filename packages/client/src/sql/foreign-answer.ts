@@ -1,7 +1,7 @@
 /**
- * Anybody can sign a Task whose result is sealed to another party's key. The reader then sees SQL
- * text and column names that the signer chose, so this file checks them against the plan that ran
- * (ADR 0105).
+ * Anybody can sign a Task whose result is sealed to another party's key. The reader then sees SQL text and column names
+ * that the signer chose, so this file checks them against the plan that ran
+ * (docs/design/governance.md, "Owners see the plan").
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { noteOf, type Note } from '@scs/protocol/core';

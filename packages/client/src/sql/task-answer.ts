@@ -1,6 +1,6 @@
 /**
- * Turns a SQL Task that has run into its answer. The Task carries a presentation: an annotation
- * that says how to compute and print the rows from its noised sums (ADR 0093).
+ * Turns a SQL Task that has run into its answer. The Task carries a presentation: an annotation that says how to
+ * compute and print the rows from its noised sums (docs/design/planner.md, "Results outlive the planner").
  *
  * "Release 4" is a version of this product, whereas a variable `release` is a Task's opened result.
  */

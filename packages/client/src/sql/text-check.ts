@@ -1,6 +1,7 @@
 /**
- * Checks that a Task's plan and its presentation follow from its SQL text, by planning the text
- * again (ADR 0093). The presentation is the annotation that says how to print the result.
+ * Checks that a Task's plan and its presentation follow from its SQL text, by planning the text again
+ * (docs/design/planner.md, "Results outlive the planner"). The presentation is the annotation that says how to print
+ * the result.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Catalogue } from '@scs/protocol/catalogue';

@@ -111,11 +111,14 @@ const drowningWarnings = (drowned: readonly NumberError[]): Note[] =>
   });
 
 /**
- * A noised threshold is off by about `misses` / epsilon subjects. It takes `needs` / epsilon
- * subjects to select any (ADR 0058).
+ * A noised threshold is off by about `misses` / epsilon subjects. It takes `needs` / epsilon subjects to select any
+ * (docs/design/models.md, "Selecting the top scores").
  */
 const THRESHOLD = { misses: 5, needs: 15, instead: 'chance or a rule' };
-/** The scores of SQL lie far apart, so a threshold leans toward the edge of a tie (ADR 0124). */
+/**
+ * The scores of SQL lie far apart, so a threshold leans toward the edge of a tie
+ * (docs/design/models.md, "One row for each person").
+ */
 const THRESHOLD_IN_SQL = { misses: 15, needs: 20, instead: 'WHERE' };
 /** A threshold causes no warning if a Vault may hold this many times the subjects it needs. */
 const AMPLE_FOR_THRESHOLD = 10;

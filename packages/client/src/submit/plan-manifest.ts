@@ -254,7 +254,7 @@ const withSignedText = ({ spec, file }: SqlManifest, planned: Pick<Report, 'sour
   return { ...spec, sql: planned.source.text, coordination: { ...spec.coordination, ...(vaults && { vaults }) } };
 };
 
-/** A fit across Vaults is signed as the join that adds up its moments (ADR 0126). */
+/** A fit across Vaults is signed as the join that adds up its moments (docs/design/models.md, "Lookalikes"). */
 const asJoin = (manifest: SqlManifest, { source }: Report): SqlManifest => {
   const { fit: _, ...spec } = manifest.spec;
   const usage = omits(manifest, 'usage') ? 'training' : spec.usage;

@@ -1,4 +1,4 @@
-/** Reads a file that describes tables, one in each YAML document (ADR 0109). */
+/** Reads a file that describes tables, one in each YAML document (docs/design/governance.md, "Table definitions"). */
 import type { ErrorCode } from '@scs/protocol/core';
 import {
   SUBJECT,

@@ -1,6 +1,6 @@
 /**
- * How a Task stores a presentation (ADR 0093). It is an annotation, so masters and CRDs of any
- * release keep it without reading it:
+ * How a Task stores a presentation (docs/design/planner.md, "Results outlive the planner"). It is an annotation, so
+ * masters and CRDs of any release keep it without reading it:
  *
  *   {"format":1,"planner":2,"content":"<JSON, compressed by Brotli, in base64>","signature":"..."}
  *

@@ -1,4 +1,7 @@
-/** Reads from a Task's status what the owners of its Vaults have decided (ADR 0123). */
+/**
+ * Reads from a Task's status what the owners of its Vaults have decided
+ * (docs/design/governance.md, "Waiting for approval").
+ */
 import type { Task } from '@scs/protocol/resources';
 import { relayedError, type ScsError } from '../errors.ts';
 

@@ -1,6 +1,6 @@
 /**
- * A Task carries the histograms that its bounds came from, so that its result prints the same
- * numbers whenever it is opened (ADR 0096). They are paid answers, so they are sealed like one.
+ * A Task carries the histograms that its bounds came from, so that its result prints the same numbers whenever it is
+ * opened (docs/design/intervals.md, "Correcting for clipping"). They are paid answers, so they are sealed like one.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';

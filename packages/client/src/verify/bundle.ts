@@ -6,7 +6,7 @@
  * - evidence.json: the signed evidence {aggregate, slices}, with slices in the survivors' order.
  * - task.leaf, envelope.leaf and, once settled, batch.leaf: a CertifiedLeaf each.
  * - parts.json: the rest of a wide task's record, whose head is in task.leaf.
- * - pages.json: counts the further ConfigMaps that hold a wide task's large files (ADR 0083).
+ * - pages.json: counts the further ConfigMaps that hold a wide task's large files.
  * - installment-<n>.leaf: the batches before batch.leaf, if the task settled in several.
  * - catalogue.json: the catalogue that resolved the task, unless it is the one in the genesis.
  * - policy.leaf: the certified policy at admission, unless it is the one in the genesis.

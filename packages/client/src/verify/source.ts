@@ -1,6 +1,6 @@
 /**
- * The last check of `verify` names the commit that a task's enclaves were built from, and who
- * vouches for that (ADR 0052).
+ * The last check of `verify` names the commit that a task's enclaves were built from, and who vouches for that
+ * (docs/design/attestation.md, "From a result to its commit").
  */
 import type { Genesis } from '@scs/protocol/governance';
 import { guestOf, listedHostData } from '@scs/protocol/attestation';

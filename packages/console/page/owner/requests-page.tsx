@@ -1,4 +1,7 @@
-/** The screen on which owners approve and decline statements (ADR 0119). */
+/**
+ * The screen on which owners approve and decline statements
+ * (docs/design/governance.md, "Rules and approved statements").
+ */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { RequestCard } from '../../src/owner/api.ts';

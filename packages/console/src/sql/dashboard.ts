@@ -1,4 +1,4 @@
-/** Writes saved questions as one report, limited to a period (ADR 0121). */
+/** Writes saved questions as one report, limited to a period. */
 import * as z from 'zod';
 import { formatDay, parseDay, tablesOf, type Table } from '@scs/protocol/sql';
 import { ScsError, UsageError } from '@scs/client/core';

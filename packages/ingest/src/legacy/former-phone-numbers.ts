@@ -1,7 +1,4 @@
-/**
- * How release 4 read phone numbers. Vaults still hold the names and digests that it made, so this
- * never changes (ADR 0107).
- */
+/** How release 4 read phone numbers. Vaults still hold the names and digests that it made, so this never changes. */
 import { readPhoneNumber } from '../phone-numbers.ts';
 
 const TRUNK_PREFIXES: ReadonlyMap<number, RegExp> = new Map([

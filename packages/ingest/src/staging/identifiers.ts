@@ -1,7 +1,7 @@
 /**
- * Hashes a file's identifiers, such as e-mail addresses, into the digests by which joins match
- * people (ADR 0080). SQL hashes the cells that are plainly in their normal form. All other cells,
- * called doubtful, go through JavaScript, because only `../identifiers.ts` has the rules.
+ * Hashes a file's identifiers, such as e-mail addresses, into the digests by which joins match people
+ * (docs/design/joins.md, "Identifiers and consent"). SQL hashes the cells that are plainly in their normal form. All
+ * other cells, called doubtful, go through JavaScript, because only `../identifiers.ts` has the rules.
  */
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import {

@@ -1,6 +1,6 @@
 /**
- * Uses the ranges that a catalogue declares (ADR 0114). Noise grows with the most that one person
- * adds, so a value in [0, 100] is added up as x - 50, which is called centring. If a range is wide,
+ * Uses the ranges that a catalogue declares (docs/design/intervals.md, "Declared ranges"). Noise grows with the most
+ * that one person adds, so a value in [0, 100] is added up as x - 50, which is called centring. If a range is wide,
  * most values may lie far below its end, and it pays to search for a smaller bound.
  */
 import type { Expression } from '@scs/protocol/sql';

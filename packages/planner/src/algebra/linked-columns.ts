@@ -1,6 +1,6 @@
 /**
- * Brings the columns of a table without people to the rows that link to it (ADR 0133). Only a scan
- * can read them, so they travel from there beside the link's own columns.
+ * Brings the columns of a table without people to the rows that link to it (docs/design/imports.md, "Linked tables").
+ * Only a scan can read them, so they travel from there beside the link's own columns.
  *
  * For example, purchase.product_id links to the table product. To give a subquery over purchases
  * the product's brand, `withLinked` follows product_id down to the scan, reads the brand there, and

@@ -1,6 +1,6 @@
 /**
- * Pairs the rows of one subject in two relations, where several may match several (ADR 0110). The
- * operator is called a product, and its right side a factor.
+ * Pairs the rows of one subject in two relations, where several may match several
+ * (docs/design/plans.md, "Several tables"). The operator is called a product, and its right side a factor.
  *
  * The number of pairs needs a public bound. `boundedSides` has three ways to get one:
  * 1. The left rows are unique on the join's keys, so no right row is paired twice.

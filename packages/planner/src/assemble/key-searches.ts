@@ -1,6 +1,6 @@
 /**
- * A report is planned with stand-ins for the keys that nobody listed (ADR 0115). This file lists
- * the searches that it needs, and puts the keys in their places.
+ * A report is planned with stand-ins for the keys that nobody listed (docs/design/plans.md, "Free text"). This file
+ * lists the searches that it needs, and puts the keys in their places.
  *
  * For GROUP BY city over a free text, the cells are at first '(key 1)', '(key 2)' and so on. A
  * search is a private partition selection, which finds the common cities. `KeySearch.key` is not

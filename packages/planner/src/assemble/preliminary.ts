@@ -1,6 +1,6 @@
 /**
- * Collects the questions that must be answered before a statement can be planned (ADR 0065).
- * Planning goes on with placeholders, so that mistakes and the price show before anything is paid.
+ * Collects the questions that must be answered before a statement can be planned. Planning goes on with placeholders,
+ * so that mistakes and the price show before anything is paid.
  *
  * For example, WHERE spend > (SELECT avg(spend) FROM purchase) needs the noised mean first. Such an
  * answer is called a finding. It is written into the text, which is then planned again.

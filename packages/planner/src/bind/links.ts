@@ -1,7 +1,7 @@
 /**
- * Finds the links of a statement's tables, and the tables without people (ADR 0133). A link is a
- * declared foreign key. A table without people, such as a list of products, is read only by a join
- * along a link from people's rows.
+ * Finds the links of a statement's tables, and the tables without people (docs/design/imports.md, "Linked tables"). A
+ * link is a declared foreign key. A table without people, such as a list of products, is read only by a join along a
+ * link from people's rows.
  */
 import type { Node, SelectStmt } from 'libpg-query';
 import { MAX_MATCHES } from '@scs/protocol/catalogue';

@@ -1,4 +1,4 @@
-/** Checks that the tables which one Vault must read may go together (ADR 0110). */
+/** Checks that the tables which one Vault must read may go together (docs/design/plans.md, "Several tables"). */
 import { unapprovedTables, type Catalogue } from '@scs/protocol/catalogue';
 import { MAX_TABLES, type Table } from '@scs/protocol/sql';
 import { Refusal } from '../refusal.ts';

@@ -1,6 +1,7 @@
 /**
  * Plans a fit, such as a regression or survival curves, from its statement and the catalogue alone
- * (ADR 0122). The statement selects one row per person, whose columns are encoded as integers.
+ * (docs/design/models.md, "Fits for inference"). The statement selects one row per person, whose columns are encoded as
+ * integers.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { explain, joinMessages, mention, msg, perTool, SETTINGS, type Message } from '@scs/protocol/core';

@@ -1,6 +1,6 @@
 /**
- * Weights keep a dominant cell from setting the noise of all (ADR 0099). The plan multiplies each
- * row by its cell's weight, and the reader divides the noised cell by it:
+ * Weights keep a dominant cell from setting the noise of all (docs/design/intervals.md, "Weighting cells"). The plan
+ * multiplies each row by its cell's weight, and the reader divides the noised cell by it:
  *
  *   sum(spend)   becomes   sum(spend * coalesce(lookup(department: GROCERY -> 1, FLORAL -> 6)))
  *   count(*)     becomes   sum(coalesce(lookup(...)))

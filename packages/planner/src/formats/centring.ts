@@ -1,6 +1,6 @@
 /**
- * Noise grows with the most that one person adds, so a value with a range is added up around the
- * middle of that range (ADR 0114). Stored results rely on these formulas, which must never change.
+ * Noise grows with the most that one person adds, so a value with a range is added up around the middle of that range
+ * (docs/design/intervals.md, "Declared ranges"). Stored results rely on these formulas, which must never change.
  *
  * A Task may clip the values to a narrower range, by a smaller bound around that range's middle.
  * From [0, 100] to [0, 24], for example:

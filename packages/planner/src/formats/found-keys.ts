@@ -1,6 +1,6 @@
 /**
- * Builds the cells (groups) for GROUP BY over a free text, whose values neither the catalogue nor
- * the statement lists (ADR 0115). An earlier Task searches for the frequent values, called keys.
+ * Builds the cells (groups) for GROUP BY over a free text, whose values neither the catalogue nor the statement lists
+ * (docs/design/plans.md, "Free text"). An earlier Task searches for the frequent values, called keys.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Dimension, Expression } from '@scs/protocol/sql';

@@ -19,7 +19,7 @@ export type ModelTerm = z.infer<typeof ModelTerm>;
  */
 export const MAX_JOINED_TERMS = 16;
 
-/** The label and the terms of a lookalike model. Its Task stores them (ADR 0126). */
+/** The label and the terms of a lookalike model. Its Task stores them (docs/design/models.md, "Lookalikes"). */
 export const LookalikeDesign = z.strictObject({
   label: z.string(),
   terms: z.array(ModelTerm).min(1).max(MAX_JOINED_TERMS),

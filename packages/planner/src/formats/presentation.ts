@@ -1,6 +1,6 @@
 /**
- * A presentation is all that printing a Task's result needs beside the signed plan (ADR 0093). It
- * is stored with the Task, so a released format never changes.
+ * A presentation is all that printing a Task's result needs beside the signed plan. It is stored with the Task, so a
+ * released format never changes.
  *
  * For SELECT brand, avg(spend) FROM purchase GROUP BY 1, it says in short:
  *
@@ -172,8 +172,8 @@ export const PresentedStatement = z.strictObject({
   /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses again. */
   aggregatesChosenRows: z.boolean(),
   /**
-   * Whether cells that may be empty are hidden, and totals add up (ADR 0098). Release 4 did
-   * neither.
+   * Whether cells that may be empty are hidden, and totals add up (docs/design/intervals.md, "Breakdowns"). Release 4
+   * did neither.
    */
   refinesCells: z.boolean().optional(),
   /** Whether intervals allow for suppression and bias, as those of release 5 did not. */

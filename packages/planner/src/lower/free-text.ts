@@ -1,6 +1,6 @@
 /**
- * The functions and patterns of free text (ADR 0115). Where the values are known, as those of a
- * list or under WHERE code IN (...), `evaluate` takes any function instead.
+ * The functions and patterns of free text (docs/design/plans.md, "Free text"). Where the values are known, as those of
+ * a list or under WHERE code IN (...), `evaluate` takes any function instead.
  */
 import type { A_Expr, Node } from 'libpg-query';
 import { quoteIdentifier } from '@scs/protocol/core';

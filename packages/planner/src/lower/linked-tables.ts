@@ -1,8 +1,8 @@
 /**
- * Joins of private rows with tables without people (ADR 0133). A link is a declared foreign key,
- * such as the one from a purchase to its product. A join along a link finds one row at most, so it
- * becomes further columns of the person's own table, and the plan has no join. A bridge table has
- * several matches for a row, and `choose` picks the one that is being planned (bridges.ts).
+ * Joins of private rows with tables without people (docs/design/imports.md, "Linked tables"). A link is a declared
+ * foreign key, such as the one from a purchase to its product. A join along a link finds one row at most, so it becomes
+ * further columns of the person's own table, and the plan has no join. A bridge table has several matches for a row,
+ * and `choose` picks the one that is being planned (bridges.ts).
  */
 import type { Node, SelectStmt } from 'libpg-query';
 import { waysFrom, type Expression, type Step, type Table, type TableColumn } from '@scs/protocol/sql';

@@ -1,7 +1,7 @@
 /**
- * Joins of private rows with a public table, such as VALUES (ADR 0111). PostgreSQL computes the
- * table here. Each of its columns then becomes a `lookup` of the private key, so the plan has no
- * join, and a row never multiplies.
+ * Joins of private rows with a public table, such as VALUES (docs/design/plans.md, "Windows, functions and lookups").
+ * PostgreSQL computes the table here. Each of its columns then becomes a `lookup` of the private key, so the plan has
+ * no join, and a row never multiplies.
  */
 import type { Node, SelectStmt } from 'libpg-query';
 import { quoteLiteral } from '@scs/protocol/core';

@@ -1,4 +1,4 @@
-/** Windows and DISTINCT ON over the rows of one person (ADR 0111). */
+/** Windows and DISTINCT ON over the rows of one person (docs/design/plans.md, "Windows, functions and lookups"). */
 import type { FuncCall, Node, SelectStmt, WindowDef } from 'libpg-query';
 import { msg, noteOf, type Message } from '@scs/protocol/core';
 import { MAX_WINDOW_OFFSET, type Expression, type WindowFunction } from '@scs/protocol/sql';

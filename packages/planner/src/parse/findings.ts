@@ -1,6 +1,6 @@
 /**
- * The answers to a statement's preliminary questions (ADR 0065). They stand in a comment at its
- * end, so the signed text alone decides the plan, and is still the user's SQL.
+ * The answers to a statement's preliminary questions. They stand in a comment at its end, so the signed text alone
+ * decides the plan, and is still the user's SQL.
  */
 import { parseJsonAs } from '@scs/protocol/core';
 import * as z from 'zod';

@@ -1,6 +1,6 @@
 /**
- * Writes the submitter's tables into each statement that names them, as WITH name AS (VALUES ...).
- * That text is planned and signed, so `result` and `verify` need no file (ADR 0111).
+ * Writes the submitter's tables into each statement that names them, as WITH name AS (VALUES ...). That text is planned
+ * and signed, so `result` and `verify` need no file (docs/design/plans.md, "Windows, functions and lookups").
  */
 import type { RangeVar, ScanToken, SelectStmt } from 'libpg-query';
 import type { Catalogue } from '@scs/protocol/catalogue';

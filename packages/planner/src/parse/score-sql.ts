@@ -1,4 +1,4 @@
-/** Writes a model's prediction as an expression of plain SQL (ADR 0124). */
+/** Writes a model's prediction as an expression of plain SQL (docs/design/models.md, "One row for each person"). */
 import { quoteLiteral } from '@scs/protocol/core';
 import type { ModelTerm, ModelTree, TermModel } from '../formats/model-file.ts';
 

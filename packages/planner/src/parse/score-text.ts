@@ -1,6 +1,6 @@
 /**
- * Writes a model's formula in place of each score(name). That text is planned and signed, so
- * neither `verify` nor a Vault's owner needs the model's file (ADR 0124).
+ * Writes a model's formula in place of each score(name). That text is planned and signed, so neither `verify` nor a
+ * Vault's owner needs the model's file (docs/design/models.md, "One row for each person").
  */
 import type { FuncCall } from 'libpg-query';
 import { mention, msg, perTool, quoteIdentifier, quoteLiteral } from '@scs/protocol/core';

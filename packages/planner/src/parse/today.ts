@@ -1,6 +1,6 @@
 /**
- * Writes a date in the place of current_date and its kin (ADR 0066). The text with the date is
- * planned and signed, so it means the same on every later day.
+ * Writes a date in the place of current_date and its kin (docs/design/clients.md, "One session for every tool"). The
+ * text with the date is planned and signed, so it means the same on every later day.
  */
 import type { RangeFunction, ResTarget, ScanToken } from 'libpg-query';
 import { DAY_MS, mention, msg } from '@scs/protocol/core';

@@ -1,4 +1,7 @@
-/** Reads the choice of Vaults in `FROM retail.purchase(vaults => 'region=north')` (ADR 0081). */
+/**
+ * Reads the choice of Vaults in `FROM retail.purchase(vaults => 'region=north')`
+ * (docs/design/budgets.md, "Many Vaults").
+ */
 import type { Alias, FuncCall, Node, RangeVar } from 'libpg-query';
 import { parseVaultChoice, VAULT_CHOICE_FORM, vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
 import { MAX_CARRIED_GROUPS } from '@scs/protocol/sql';

@@ -1,7 +1,7 @@
 /**
- * Finds the values of a number or a period that the statement does not limit (ADR 0065). GROUP BY
- * needs them, because its groups, the cells, are fixed before any Vault is asked. The found values
- * become a condition, as if the user had written WHERE x IN (...).
+ * Finds the values of a number or a period that the statement does not limit. GROUP BY needs them, because its groups,
+ * the cells, are fixed before any Vault is asked. The found values become a condition, as if the user had written
+ * WHERE x IN (...).
  *
  * A preliminary Task counts people in coarse bins, which a sieve defines (sieves.ts). If the bins
  * that stand out from the noise hold too many numbers, a second Task counts in finer bins. The

@@ -1,7 +1,7 @@
 /**
- * Collects the sums of one SELECT that get noise. Each has a `maxNorm`, the most that one person is
- * known to contribute. A value with a declared range may be centred to lower that bound: x in
- * [0, 100] is added up as x - 50 (ADR 0114).
+ * Collects the sums of one SELECT that get noise. Each has a `maxNorm`, the most that one person is known to
+ * contribute. A value with a declared range may be centred to lower that bound: x in [0, 100] is added up as x - 50
+ * (docs/design/intervals.md, "Declared ranges").
  *
  * `context.report.matching` is set in a join across Vaults, where no sum is centred.
  */

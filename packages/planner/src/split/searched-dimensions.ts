@@ -1,5 +1,5 @@
 /**
- * Makes room in GROUP BY for the values of free texts, which a search finds later (ADR 0115).
+ * Makes room in GROUP BY for the values of free texts, which a search finds later (docs/design/plans.md, "Free text").
  *
  * A free text is a text whose possible values are not listed. A plan still needs a dimension for
  * each key: the key with a fixed list of values, its cells. So stand-in values fill that list until

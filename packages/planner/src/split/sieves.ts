@@ -1,6 +1,6 @@
 /**
- * A sieve sorts whole numbers into public bins, whose people a preliminary Task counts. A number
- * stays a candidate for a cell if its bin stands out from the noise (ADR 0065).
+ * A sieve sorts whole numbers into public bins, whose people a preliminary Task counts. A number stays a candidate for
+ * a cell if its bin stands out from the noise.
  */
 import type { Dimension, Expression } from '@scs/protocol/sql';
 import { call, integer } from '../algebra/value.ts';

@@ -1,6 +1,6 @@
 /**
- * Describes tables from their files, for `try` and `table new` (ADR 0118). A proposal becomes
- * public, so it holds no value of fewer than `minimumPeople` people.
+ * Describes tables from their files, for `try` and `table new`. A proposal becomes public, so it holds no value of
+ * fewer than `minimumPeople` people.
  */
 import { mention, msg, textsOf } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/core';

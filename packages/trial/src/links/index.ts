@@ -1,5 +1,5 @@
 /**
- * Describes the tables of a normalised database from its files (ADR 0118).
+ * Describes the tables of a normalised database from its files.
  *
  *   candidates.ts   copies the columns that could be keys
  *   person.ts       finds the tables that name the person

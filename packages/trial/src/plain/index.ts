@@ -1,6 +1,6 @@
 /**
- * The truth of a trial: the user's own statement, run in their database or on the pooled rows
- * (ADR 0117). Neither the planner nor the executor computes it, so it can show their faults.
+ * The truth of a trial: the user's own statement, run in their database or on the pooled rows. Neither the planner nor
+ * the executor computes it, so it can show their faults.
  */
 import { noteOf, type Note } from '@scs/protocol/core';
 import type { Table } from '@scs/protocol/sql';

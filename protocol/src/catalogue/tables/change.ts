@@ -1,6 +1,7 @@
 /**
- * The change `setTable` makes a table what its definition says (rules S1, S2, S4, ADR 0109). A
- * column's rule is applied when a task reads it, so a new rule needs nothing of stored records.
+ * The change `setTable` makes a table what its definition says (rules S1, S2, S4;
+ * docs/design/governance.md, "Table definitions"). A column's rule is applied when a task reads it, so a new rule needs
+ * nothing of stored records.
  *
  * The catalogue holds a table as a domain. A field, which Vaults store, is a canonical attribute.
  * A column, which derives from a field, is a query attribute. `edit.refuse` records a fault without

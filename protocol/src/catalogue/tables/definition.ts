@@ -1,6 +1,7 @@
 /**
- * A table as its file describes it, and as the change `setTable` carries it (ADR 0109). A field is
- * a value that records hold, and a column is a value that a question may ask of a field.
+ * A table as its file describes it, and as the change `setTable` carries it
+ * (docs/design/governance.md, "Table definitions"). A field is a value that records hold, and a column is a value that
+ * a question may ask of a field.
  */
 import * as z from 'zod';
 import { CanonicalAttribute, Domain, IdentifierForm, QueryAttribute, type DerivationRule } from '../catalogue.ts';

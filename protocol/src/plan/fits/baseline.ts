@@ -1,6 +1,6 @@
 /**
- * The baseline hazard of a Cox model (ADR 0122). It is constant within each step of time: the
- * hazard of all people together, times two trends that are fitted beside the features.
+ * The baseline hazard of a Cox model (docs/design/models.md, "Fits for inference"). It is constant within each step of
+ * time: the hazard of all people together, times two trends that are fitted beside the features.
  *
  * A free number for each step would drown in noise. The trends are enough, because an error of the
  * baseline moves a coefficient only as far as it goes with the mean feature of the people at risk,

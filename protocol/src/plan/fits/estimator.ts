@@ -1,5 +1,5 @@
 /**
- * The interface of a statistical fit with standard errors (ADR 0122).
+ * The interface of a statistical fit with standard errors (docs/design/models.md, "Fits for inference").
  *
  * A fit runs in rounds. In each, every person contributes a vector of integers, the Vaults add the
  * vectors up with noise, and `step` computes the next model from the totals. A segment is a part of

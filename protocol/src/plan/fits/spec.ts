@@ -1,4 +1,7 @@
-/** A model that is fitted to the rows of `spec.sql`, as a Task specifies it (rule T1, ADR 0122). */
+/**
+ * A model that is fitted to the rows of `spec.sql`, as a Task specifies it (rule T1;
+ * docs/design/models.md, "Fits for inference").
+ */
 import * as z from 'zod';
 import { MAX_FEATURES, MAX_ROUNDS } from '../models/spec.ts';
 

@@ -1,6 +1,6 @@
 /**
- * The one round behind survival curves (ADR 0122). It counts each group's events and censored
- * people at equally spaced times.
+ * The one round behind survival curves (docs/design/models.md, "Fits for inference"). It counts each group's events and
+ * censored people at equally spaced times.
  *
  * An event counts at the next of these times. A person who is censored a third into a step was at
  * risk for a third of it, and so counts two thirds at its start and one third at its end.

@@ -1,6 +1,6 @@
 /**
- * Logistic regression in a few rounds (ADR 0040). The input x is the
- * constant 1/2, followed by each scaled feature minus 1/2.
+ * Logistic regression in a few rounds (docs/design/models.md, "Models for prediction"). The input x is the constant
+ * 1/2, followed by each scaled feature minus 1/2.
  *
  * - Round 0 sums x x' and +-x, and solves for Fisher's linear discriminant.
  * - Later rounds sum (label - probability) x, and take a Newton step with the curvature

@@ -185,9 +185,9 @@ const rememberNonce = (draft: Draft, task: Admit): void => {
 };
 
 /**
- * Applies `task.admit`. A rejected task can be submitted again once the cause is fixed, unless its
- * nonce allows a single try. A task that has waited for owners is admitted a second time,
- * under the policy, the catalogue and the escrow of that day (ADR 0123).
+ * Applies `task.admit`. A rejected task can be submitted again once the cause is fixed, unless its nonce allows a
+ * single try. A task that has waited for owners is admitted a second time, under the policy, the catalogue and the
+ * escrow of that day (docs/design/governance.md, "Waiting for approval").
  */
 export const admit: Rule<'task.admit'> = (draft, task, ctx) => {
   const known = draft.get('task', task.uid);

@@ -1,6 +1,6 @@
 /**
- * Adds up every budget that a person has had, across versions of the policy (rule B1, ADR 0101).
- * The sum is an upper bound on the person's privacy loss since the genesis.
+ * Adds up every budget that a person has had, across versions of the policy (rule B1). The sum is an upper bound on the
+ * person's privacy loss since the genesis.
  */
 import { usages, type Policy, type Usage } from '../../governance/policy.ts';
 import type { PolicyRecord } from '../../governance/proposal.ts';

@@ -1,7 +1,7 @@
 /**
- * Under a schedule, a policy's limits are those of a whole year, and odometers run from January
- * (rules B1, B2; ADR 0101). These functions say how much of that year's budget may be spent by now.
- * The schedule `atOnce` opens all of it in January, and `carryOver` adds a fourth each quarter.
+ * Under a schedule, a policy's limits are those of a whole year, and odometers run from January (rules B1, B2). These
+ * functions say how much of that year's budget may be spent by now. The schedule `atOnce` opens all of it in January,
+ * and `carryOver` adds a fourth each quarter.
  *
  * If an older group votes for `carryOver` in May, its first quarter has lapsed. So one fourth is
  * open until June, and three fourths from October.

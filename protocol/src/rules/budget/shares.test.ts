@@ -1,4 +1,4 @@
-/** No submitter empties a Vault's budget alone, or for free (rules B4, K10, ADR 0102). */
+/** No submitter empties a Vault's budget alone, or for free (rules B4, K10). */
 import { describe, expect, test } from 'vitest';
 import { parseSym } from '../../core/amounts.ts';
 import { batchKey, decodeBatch } from '../../economy/settlement-layout.ts';

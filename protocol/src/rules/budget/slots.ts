@@ -1,7 +1,6 @@
 /**
- * The slots of a domain (rule B1, ADR 0029). The overlap bound says how many Vaults may hold one
- * person, and each gets an equal share of that person's limit. A Vault may join only if, for every
- * usage, these amounts add up to at most the limit:
+ * The slots of a domain (rule B1). The overlap bound says how many Vaults may hold one person, and each gets an equal
+ * share of that person's limit. A Vault may join only if, for every usage, these amounts add up to at most the limit:
  *
  * - A serving or joining Vault counts with its share, or with what it has spent if that is more,
  *   which happens after the bound was raised.

@@ -1,13 +1,11 @@
 /**
- * The share of a person's limit that one Vault may spend (rule B1, ADR 0033). Any Vault that serves
- * a usage may hold the person, in any domain. The share is therefore the largest one that keeps the
- * sum over all Vaults within the limit:
+ * The share of a person's limit that one Vault may spend (rule B1). Any Vault that serves a usage may hold the person,
+ * in any domain. The share is therefore the largest one that keeps the sum over all Vaults within the limit:
  *
  * - A Vault that serves the usage counts with the share, or with what it has spent if that is more.
  * - Any other Vault counts with what it has spent.
  *
- * With `vaultsPerPerson` in the policy, the sum is over any m Vaults only (ADR 0081). The worst m
- * are those that have spent most.
+ * With `vaultsPerPerson` in the policy, the sum is over any m Vaults only. The worst m are those that have spent most.
  */
 import { usages, type Policy, type Usage } from '../../governance/policy.ts';
 import { isActiveEnterprise } from '../members/active-enterprise.ts';

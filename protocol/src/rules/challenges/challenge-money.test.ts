@@ -1,5 +1,6 @@
 /**
- * Challenges give nobody free results, and outages take no honest enterprise's stake (ADR 0060).
+ * Challenges give nobody free results, and outages take no honest enterprise's stake
+ * (docs/design/lifecycle.md, "Unanswered challenges").
  */
 import { describe, expect, test } from 'vitest';
 import { parseSym } from '../../core/amounts.ts';

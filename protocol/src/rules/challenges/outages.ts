@@ -1,6 +1,7 @@
 /**
- * Detects enterprises that are down, which are skipped as aggregators (rule M4, ADR 0062). Masters
- * can't probe an enterprise, so they rely on the log. An enterprise is down in either case:
+ * Detects enterprises that are down, which are skipped as aggregators (rule M4;
+ * docs/design/lifecycle.md, "Waiting for pods"). Masters can't probe an enterprise, so they rely on the log. An
+ * enterprise is down in either case:
  *
  * 1. It has Vaults, and all of them are absent or have not answered this task.
  * 2. It failed to start a pod in time within the last `windows.maxTask`, and has started no such

@@ -1,7 +1,7 @@
 /**
- * Schedules reviews (rules H3, H5, T3). A Vault runs one review at a time and queues the others, so
- * that a flood of challenges can't crowd out its tasks. A review that can wait no longer starts out
- * of turn, so that a Vault gains nothing from a long queue (ADR 0060).
+ * Schedules reviews (rules H3, H5, T3). A Vault runs one review at a time and queues the others, so that a flood of
+ * challenges can't crowd out its tasks. A review that can wait no longer starts out of turn, so that a Vault gains
+ * nothing from a long queue (docs/design/lifecycle.md, "Unanswered challenges").
  *
  * A review goes from `waiting` to `running` to `overdue`, and then ends as ReviewMissed. A finding
  * ends it in either of the last two periods.

@@ -105,8 +105,8 @@ const verdictOf = (reviews: readonly Review[]): Verdict => {
 export const REPAIR_TIME_MS = 7 * 86_400_000;
 
 /**
- * Whether a finding of this severity voids the result. Without proof of a wrong result, only the
- * offender's share is refunded (ADR 0060).
+ * Whether a finding of this severity voids the result. Without proof of a wrong result, only the offender's share is
+ * refunded (docs/design/lifecycle.md, "Unanswered challenges").
  */
 const invalidates = (severity: FindingSeverity): boolean => severity === 'confirmed_challenge';
 

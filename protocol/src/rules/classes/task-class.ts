@@ -16,7 +16,9 @@ export interface TaskDescription {
 export interface TaskClassRules {
   /** The fields of the spec that belong to this class. Its tasks need one, and others have none. */
   readonly sections: readonly (keyof TaskSpec)[];
-  /** The one of its sections that takes its people from `spec.sql` (ADR 0124). */
+  /**
+   * The one of its sections that takes its people from `spec.sql` (docs/design/models.md, "One row for each person").
+   */
   readonly rowsSection?: keyof TaskSpec;
   /**
    * Returns the first problem that the schema can't detect, as a sentence. The sentence is stored

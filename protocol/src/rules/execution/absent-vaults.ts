@@ -1,9 +1,9 @@
 /**
- * Tracks absent Vaults (rule M4, ADR 0029). A Vault that misses a task's answer window, or its
- * grace, is marked absent. Later tasks still ask it, but continue as soon as the others reach the
- * quorum. Any answer within an answer window clears the mark, even if its task has moved on, and so
- * does the Vault's own report (`vault-return.ts`). If all of a task's Vaults are absent, as after
- * an outage of the masters, the task waits for all of them.
+ * Tracks absent Vaults (rule M4; docs/design/budgets.md, "Removing a Vault"). A Vault that misses a task's answer
+ * window, or its grace, is marked absent. Later tasks still ask it, but continue as soon as the others reach the
+ * quorum. Any answer within an answer window clears the mark, even if its task has moved on, and so does the Vault's
+ * own report (`vault-return.ts`). If all of a task's Vaults are absent, as after an outage of the masters, the task
+ * waits for all of them.
  *
  * The grace is the shorter wait that applies once a task has its quorum (`grace.ts`). The mark is
  * the Vault's `away`: the block heights at which it went absent (`since`) and came back (`until`).

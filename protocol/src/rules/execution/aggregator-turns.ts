@@ -1,8 +1,8 @@
 /**
- * Decides which enterprise aggregates (rule M4, ADR 0062). Turns follow the envelope's list and
- * skip enterprises that are down. An enterprise whose turn passes while it waits for a pod stays on
- * standby, and the first attested enclave takes the task. Otherwise slow pods would send a task
- * from the end of one queue to the end of the next.
+ * Decides which enterprise aggregates (rule M4; docs/design/lifecycle.md, "Waiting for pods"). Turns follow the
+ * envelope's list and skip enterprises that are down. An enterprise whose turn passes while it waits for a pod stays on
+ * standby, and the first attested enclave takes the task. Otherwise slow pods would send a task from the end of one
+ * queue to the end of the next.
  *
  * `task.aggregators` is that list, and `task.aggregator` is the index of the current turn. A turn's
  * time runs only once `task.survivors`, the list of the Vaults to add up, is set.

@@ -1,7 +1,7 @@
 /**
- * A task that has its quorum waits only a short grace for its other Vaults (rule M4, ADR 0084),
- * first for their answers and then for their outputs. The grace begins again whenever a Vault makes
- * progress, and never outlasts the stage's window.
+ * A task that has its quorum waits only a short grace for its other Vaults (rule M4;
+ * docs/design/lifecycle.md, "Slow Vaults"), first for their answers and then for their outputs. The grace begins again
+ * whenever a Vault makes progress, and never outlasts the stage's window.
  */
 import { graceMsOf } from '../../governance/policy.ts';
 import type { TaskRecord, VaultPart } from '../../task/task-record.ts';

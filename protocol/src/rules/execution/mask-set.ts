@@ -1,6 +1,6 @@
 /**
- * The certified set of enclaves that mask their outputs together (rules M3, M4; ADR 0036). A set is
- * in one of three stages:
+ * The certified set of enclaves that mask their outputs together (rules M3, M4;
+ * docs/design/lifecycle.md, "Secure aggregation"). A set is in one of three stages:
  *
  * - open: Outputs also carry self masks, so even their sum reveals nothing. The next set may have
  *   fewer Vaults.

@@ -1,6 +1,6 @@
 /**
- * parse.batch (rules T1, K1, K4; ADR 0043): the masters verify the evidence of many parse tasks at
- * once, count them against the Vault's quota, and score those that claim a reward. Nobody pays.
+ * parse.batch (rules T1, K1, K4; docs/design/imports.md, "Receipts"): the masters verify the evidence of many parse
+ * tasks at once, count them against the Vault's quota, and score those that claim a reward. Nobody pays.
  *
  * In a parse task, an enclave reads one receipt. Its claim for a reward carries a mark, which is a
  * digest by which the masters recognise a receipt that is handed in twice.

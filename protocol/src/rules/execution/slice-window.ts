@@ -1,7 +1,7 @@
 /**
- * The execution window of a task's slices (rules T5, M4; ADR 0062). It counts from the moment a
- * slice gets its first enclave, so time spent waiting for a pod does not use it up. A deadline
- * never lies more than one window ahead, because `removeVault` finds running tasks by that bound.
+ * The execution window of a task's slices (rules T5, M4; docs/design/lifecycle.md, "Waiting for pods"). It counts from
+ * the moment a slice gets its first enclave, so time spent waiting for a pod does not use it up. A deadline never lies
+ * more than one window ahead, because `removeVault` finds running tasks by that bound.
  */
 import type { VaultPart } from '../../task/task-record.ts';
 import { isReleased, isReserved, type DispatchedTask } from '../../task/task-stages.ts';

@@ -1,5 +1,5 @@
 /**
- * The lifecycle of a proposal (rule G5, ADR 0045). It enters the log with its first vote.
+ * The lifecycle of a proposal (rule G5). It enters the log with its first vote.
  *
  *     open <-> accepted -> enacted     two masters say yes, and the epoch ends
  *      |           '-----> refused     by then it can no longer be made

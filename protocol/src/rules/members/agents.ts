@@ -1,7 +1,7 @@
 /**
- * Applies `agent.appoint`, in which an enterprise names the key that its agent signs with (rules
- * N3, C5; ADR 0032). The enterprise's own key controls its funds and can thus stay outside the
- * cluster. Appointments are numbered, and each permanently replaces the previous one.
+ * Applies `agent.appoint`, in which an enterprise names the key that its agent signs with (rules N3, C5;
+ * docs/design/governance.md, "The agent's key"). The enterprise's own key controls its funds and can thus stay outside
+ * the cluster. Appointments are numbered, and each permanently replaces the previous one.
  */
 import { verifyStatement, type StatementKind } from '../../core/statements.ts';
 import { fault, type Rule, type RuleContext } from '../common/context.ts';

@@ -1,7 +1,7 @@
 /**
- * Applies `actor.register` and the vote that admits an enterprise (rules N3, N4, G5; ADR 0046). An
- * actor is identified by its key. Escrow, bond, credits and penalties belong to its address, so a
- * new name escapes none of them.
+ * Applies `actor.register` and the vote that admits an enterprise (rules N3, N4, G5;
+ * docs/design/governance.md, "Membership"). An actor is identified by its key. Escrow, bond, credits and penalties
+ * belong to its address, so a new name escapes none of them.
  */
 import { formatSym } from '../../core/amounts.ts';
 import type { CommandOf } from '../../log/commands.ts';

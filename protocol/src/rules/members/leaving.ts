@@ -1,7 +1,7 @@
 /**
- * Applies `enterprise.leave` and the vote that dismisses an enterprise (rules N3, G3, B1; ADR
- * 0046). A `leaving` enterprise finishes its tasks and gets no new ones. It becomes `left` at the
- * end of the first epoch in which no task needs it. Its records and its Vaults' odometers are kept.
+ * Applies `enterprise.leave` and the vote that dismisses an enterprise (rules N3, G3, B1;
+ * docs/design/governance.md, "Membership"). A `leaving` enterprise finishes its tasks and gets no new ones. It becomes
+ * `left` at the end of the first epoch in which no task needs it. Its records and its Vaults' odometers are kept.
  */
 import { verifyStatement } from '../../core/statements.ts';
 import type { Dismissal } from '../../governance/membership.ts';

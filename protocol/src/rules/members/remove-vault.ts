@@ -1,7 +1,7 @@
 /**
  * Applies `vault.remove`, in which an enterprise reports that a Vault was deleted (rules B1, M4;
- * ADR 0029). No new task selects it, and running tasks continue without it at once. Its record and
- * odometers are kept, and apply again if it is registered again.
+ * docs/design/budgets.md, "Removing a Vault"). No new task selects it, and running tasks continue without it at once.
+ * Its record and odometers are kept, and apply again if it is registered again.
  */
 import type { VaultPart } from '../../task/task-record.ts';
 import { isIn, isReleased, isUnreleased, type DispatchedTask, type ResolvedTask } from '../../task/task-stages.ts';

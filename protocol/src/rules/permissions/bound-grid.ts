@@ -1,5 +1,6 @@
 /**
- * The grid of contribution bounds that a task may use under an owner's approval (ADR 0119).
+ * The grid of contribution bounds that a task may use under an owner's approval
+ * (docs/design/governance.md, "Rules and approved statements").
  *
  * A task can count the people whose contribution exceeds a bound. Counts for the bounds 1233.5 and
  * 1234.5 would tell how many people have exactly 1234, so a submitter can't choose bounds freely.

@@ -1,7 +1,7 @@
 /**
- * Holds an accepted task whose quorum needs Vaults that have a rule for its submitter (rule C5,
- * ADR 0123). Nothing is reserved meanwhile. A hold permits nothing: once the task is resolved, each
- * Vault checks it like any other.
+ * Holds an accepted task whose quorum needs Vaults that have a rule for its submitter (rule C5;
+ * docs/design/governance.md, "Waiting for approval"). Nothing is reserved meanwhile. A hold permits nothing: once the
+ * task is resolved, each Vault checks it like any other.
  *
  *   held ──enough are willing──────────────────────────────────────> resolved
  *     └──one waits: the lock is freed ──enough are willing──> admitted again ──> resolved

@@ -1,6 +1,6 @@
 /**
- * Reduces a plan to a normal form that holds only what the plan asks. An owner's approval thus
- * stays valid when a later planner writes the same statement differently (ADR 0119).
+ * Reduces a plan to a normal form that holds only what the plan asks. An owner's approval thus stays valid when a later
+ * planner writes the same statement differently (docs/design/governance.md, "Rules and approved statements").
  *
  * Each relation and each value becomes a term, which has a digest of its meaning. Generated names,
  * projections, the order of relations, and the order and nesting of conditions do not enter the
@@ -83,7 +83,7 @@ interface Scope {
   readonly values: ValueReducer;
 }
 
-/** A free text, and those of its values that a search found (ADR 0115). */
+/** A free text, and those of its values that a search found (docs/design/plans.md, "Free text"). */
 interface FoundKeys {
   readonly text: Term;
   readonly keys: readonly Constant[];

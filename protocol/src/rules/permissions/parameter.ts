@@ -1,4 +1,7 @@
-/** The limits that an owner sets for the constants of one column (ADR 0119). */
+/**
+ * The limits that an owner sets for the constants of one column
+ * (docs/design/governance.md, "Rules and approved statements").
+ */
 import type { Parameter } from '../../resources/vault-approvals.ts';
 import type { Comparison } from './term.ts';
 

@@ -1,5 +1,6 @@
 /**
- * The statements that a Vault's owners were asked for, and what they decided (C5, ADR 0119).
+ * The statements that a Vault's owners were asked for, and what they decided (C5;
+ * docs/design/governance.md, "Rules and approved statements").
  *
  * A Vault stores each as a request. A new task is a question, which is compared with the patterns
  * of the requests. For that, both are reduced to pieces, such as a column that is read or a

@@ -1,6 +1,6 @@
 /**
- * An approval is a plan with holes (C5, ADR 0119). A Task fits if it releases some of the plan's
- * sums, and differs in nothing but these:
+ * An approval is a plan with holes (C5; docs/design/governance.md, "Rules and approved statements"). A Task fits if it
+ * releases some of the plan's sums, and differs in nothing but these:
  *
  *   constant   a parameter's constants in one comparison, within the owner's limits
  *   cells      the groups of a value that follows a parameter, and with them a percentile's bins

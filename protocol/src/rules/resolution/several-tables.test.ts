@@ -1,4 +1,6 @@
-/** The masters' checks of a plan that reads several tables, or multiplies rows (ADR 0110). */
+/**
+ * The masters' checks of a plan that reads several tables, or multiplies rows (docs/design/plans.md, "Several tables").
+ */
 import { expect, test } from 'vitest';
 import type { Catalogue } from '../../catalogue/catalogue.ts';
 import { explain } from '../../core/rejection.ts';

@@ -1,4 +1,7 @@
-/** The number of Vaults that a task may ask, and from which on it is wide (rule A5, ADR 0083). */
+/**
+ * The number of Vaults that a task may ask, and from which on it is wide (rule A5;
+ * docs/design/lifecycle.md, "Tasks over many Vaults").
+ */
 import { someOf } from '../../core/lists.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import type { VaultRecord } from '../../log/state.ts';

@@ -1,8 +1,8 @@
 /**
- * Applies `records.forget`, which takes finished items out of the state (rule T9, ADR 0085). Each
- * command makes one archive batch. The state keeps only the root of the last one, which covers
- * its entries and the root before it. The masters keep the entries in their archives.
- * Stored records and messages call an archive batch a fold.
+ * Applies `records.forget`, which takes finished items out of the state (rule T9;
+ * docs/design/agreement.md, "Retention"). Each command makes one archive batch. The state keeps only the root of the
+ * last one, which covers its entries and the root before it. The masters keep the entries in their archives. Stored
+ * records and messages call an archive batch a fold.
  */
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { digest } from '../../core/encoding/hash.ts';

@@ -1,4 +1,7 @@
-/** The failures and overruns for which a Vault suspends a submitter (rule B4, ADR 0132). */
+/**
+ * The failures and overruns for which a Vault suspends a submitter (rule B4;
+ * docs/design/side-channels.md, "Suspension after a failure").
+ */
 import * as z from 'zod';
 
 export const CPU_OVERRUN = 'CpuOverrun';

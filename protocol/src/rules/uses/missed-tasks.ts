@@ -1,6 +1,6 @@
 /**
- * Links the tasks that ended or went on without a Vault's answer, so that the Vault can add them to
- * its log when it is back (rule C5, ADR 0123). The state has one uid for each Vault.
+ * Links the tasks that ended or went on without a Vault's answer, so that the Vault can add them to its log when it is
+ * back (rule C5; docs/design/governance.md, "Waiting for approval"). The state has one uid for each Vault.
  */
 import type { VaultPart } from '../../task/task-record.ts';
 import type { Draft } from '../common/draft.ts';

@@ -1,5 +1,6 @@
 /**
- * Checks a line of a Vault's log against the masters' certificate, offline (ADR 0120).
+ * Checks a line of a Vault's log against the masters' certificate, offline
+ * (docs/design/governance.md, "A Vault's audit log").
  *
  * Each line is a `VaultUse`, which describes one task that asked the Vault. Its proof is the task's
  * record, as a leaf of the state that the masters certified. The record of a task with many Vaults

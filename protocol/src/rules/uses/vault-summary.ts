@@ -1,4 +1,7 @@
-/** The figures that a Vault gives to its owners' console (ADR 0120). They never leave the owner. */
+/**
+ * The figures that a Vault gives to its owners' console (docs/design/governance.md, "A Vault's audit log"). They never
+ * leave the owner.
+ */
 import * as z from 'zod';
 import { SourceStatus } from '../../resources/source-reading.ts';
 import { useOutcomes } from './vault-use.ts';

@@ -1,7 +1,7 @@
 /**
- * Defines a line of a Vault's log, which describes one task that asked the Vault (C5, ADR 0120).
- * The Vault's "own line" comes from its journal. `certifiedUse` derives the same kind of line from
- * the masters' record of the task, so that the two can be compared.
+ * Defines a line of a Vault's log, which describes one task that asked the Vault (C5;
+ * docs/design/governance.md, "A Vault's audit log"). The Vault's "own line" comes from its journal. `certifiedUse`
+ * derives the same kind of line from the masters' record of the task, so that the two can be compared.
  */
 import * as z from 'zod';
 import type { FeeShares } from '../../economy/settlement.ts';
@@ -60,7 +60,10 @@ export const VaultUse = z.object({
   task: z.string().optional(),
   class: z.string().optional(),
   round: z.int().optional(),
-  /** The SQL text, which is only the submitter's claim. Only the plan runs (ADR 0105). */
+  /**
+   * The SQL text, which is only the submitter's claim. Only the plan runs
+   * (docs/design/governance.md, "Owners see the plan").
+   */
   sql: z.string().optional(),
   sqlPlan: z.string().optional(),
   /** For a task that is no report, its terms as JSON, with a program's digest for its code. */

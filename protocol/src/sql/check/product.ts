@@ -1,6 +1,6 @@
 /**
- * Checks the one operator that multiplies a person's rows (rules S2, B4, ADR 0110). A product is a
- * one-to-many or many-to-many join, and the number of its rows must have a public bound.
+ * Checks the one operator that multiplies a person's rows (rules S2, B4). A product is a one-to-many or many-to-many
+ * join, and the number of its rows must have a public bound.
  *
  * The check also carries cuts and traces across the product. A cut is a place where a condition
  * divides an attribute's values, and a trace says how a value depends on an attribute. Cuts with

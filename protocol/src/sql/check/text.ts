@@ -1,5 +1,5 @@
 /**
- * Checks the functions and the sums of free text (rules S2, B4, ADR 0115).
+ * Checks the functions and the sums of free text (rules S2, B4).
  *
  * Free text, which messages call open text, is a column whose values the catalogue does not list.
  */

@@ -1,6 +1,5 @@
 /**
- * Checks a window (rules S2, B4, ADR 0111). A window keeps every row, so no condition decides its
- * work.
+ * Checks a window (rules S2, B4). A window keeps every row, so no condition decides its work.
  *
  * The check collects cuts and traces for the rule of granularity (granularity.ts). A cut is a place
  * where the plan divides an attribute's values, and a trace says how a value depends on an

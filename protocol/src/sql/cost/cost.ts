@@ -1,6 +1,6 @@
 /**
- * Computes the cost of a signed plan by the masters' tariff (rule K1, ADR 0100). The cost decides
- * the plan's price and whether it is too expensive. It does not limit a run's time or memory.
+ * Computes the cost of a signed plan by the masters' tariff (rule K1; docs/design/side-channels.md, "Timing padding").
+ * The cost decides the plan's price and whether it is too expensive. It does not limit a run's time or memory.
  *
  * The tariff models a general SQL engine, "the database", which groups each person's rows and hands
  * the groups out ("fetches" them). The unit is a nanosecond of that engine, over a standard table

@@ -1,6 +1,6 @@
 /**
- * The price and the limit of a plan's cost (rule K1, ADR 0100). Both go by the signed plan alone,
- * over a table of one standard size, so a client knows them before it knows the Vaults.
+ * The price and the limit of a plan's cost (rule K1; docs/design/side-channels.md, "Timing padding"). Both go by the
+ * signed plan alone, over a table of one standard size, so a client knows them before it knows the Vaults.
  */
 import { reportCost, rowsCost, sideCost } from './cost.ts';
 import type { SignedPlan } from '../encoding.ts';

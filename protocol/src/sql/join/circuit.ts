@@ -1,6 +1,6 @@
 /**
- * Lowers the joiner's part of a plan to a circuit (ADR 0077). The circuit follows from the plan and
- * the Vaults alone, and has no branch. So the joiner's accesses and its time tell nothing of a row.
+ * Lowers the joiner's part of a plan to a circuit. The circuit follows from the plan and the Vaults alone, and has no
+ * branch. So the joiner's accesses and its time tell nothing of a row.
  *
  * A relation becomes a fixed list of slots. A slot has the gates of one possible row's columns, and
  * a gate that tells whether the person has that row.

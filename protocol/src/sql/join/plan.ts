@@ -1,5 +1,5 @@
 /**
- * The typed plan of a report that matches people across Vaults (ADR 0077).
+ * The typed plan of a report that matches people across Vaults.
  *
  *   sides        run in the slices, for each subject, as the relations of any report do
  *   carries      are partial aggregates: the groups that a slice sends for each identifier

@@ -1,6 +1,6 @@
 /**
- * A snapshot holds a link as a row number (ADR 0133). Each column that a plan reads of a table
- * without people is a Parquet file of its own, and so is each further link of that table.
+ * A snapshot holds a link as a row number (docs/design/imports.md, "Linked tables"). Each column that a plan reads of a
+ * table without people is a Parquet file of its own, and so is each further link of that table.
  *
  *   a line's segment     product: its supplier     supplier: country
  *   subject  product     row  value                row  value

@@ -1,6 +1,6 @@
 /**
- * Masks a slice's output before the aggregator sees it (rule M3, ADR 0036). The scheme follows
- * Bonawitz et al., "Practical Secure Aggregation" (CCS 2017), with commitments added.
+ * Masks a slice's output before the aggregator sees it (rule M3; docs/design/lifecycle.md, "Secure aggregation"). The
+ * scheme follows Bonawitz et al., "Practical Secure Aggregation" (CCS 2017), with commitments added.
  *
  *   pair masks   one with each other member; one of the two adds it and the other subtracts it
  *   own mask     used while the set may still lose members; a majority of them can remove it

@@ -1,4 +1,4 @@
-/** How often the intervals of SQL hold the true value (ADR 0096). */
+/** How often the intervals of SQL hold the true value (docs/design/intervals.md, "Correcting for clipping"). */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

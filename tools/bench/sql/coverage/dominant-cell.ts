@@ -1,6 +1,6 @@
 /**
- * One dominant cell sets a table's contribution bound, and so the noise of its small cells. This
- * measures how much it helps to weight the cells by an earlier answer (ADR 0099).
+ * One dominant cell sets a table's contribution bound, and so the noise of its small cells. This measures how much it
+ * helps to weight the cells by an earlier answer (docs/design/intervals.md, "Weighting cells").
  */
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';

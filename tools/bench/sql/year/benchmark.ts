@@ -1,4 +1,7 @@
-/** How many useful answers a year's budget gives, for each way to spend it (ADR 0097). */
+/**
+ * How many useful answers a year's budget gives, for each way to spend it
+ * (docs/design/intervals.md, "The target error").
+ */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 /**
- * The steps that an import adds for a table with a key or with links (ADR 0133). For example, an
- * order's line names no person. It finds one through its `owner` link to the order, its parent.
- * Until the order arrives, the line is stored under a negative subject.
+ * The steps that an import adds for a table with a key or with links. For example, an order's line names no person. It
+ * finds one through its `owner` link to the order, its parent. Until the order arrives, the line is stored under a
+ * negative subject.
  */
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
 import { importNote, matchRateText, saySentence, sentence, type ImportNote } from '@scs/ingest';

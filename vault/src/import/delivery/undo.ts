@@ -1,4 +1,4 @@
-/** Decides whether an import can be taken back, and takes it back (ADR 0074). */
+/** Decides whether an import can be taken back, and takes it back. */
 import type { Source } from '@scs/protocol/resources';
 import { hasOneRowPerSubject, ImportError, saySentence, sentence, type Sentence } from '@scs/ingest';
 import type { Row, Sql } from '../../store/database/database.ts';

@@ -1,6 +1,6 @@
 /**
- * Release 4 hashed some addresses and phone numbers wrongly (ADR 0107). A row that comes again
- * must still be a repeat of its record, or it would refuse its file or count twice.
+ * Release 4 hashed some addresses and phone numbers wrongly. A row that comes again must still be a repeat of its
+ * record, or it would refuse its file or count twice.
  */
 import { attributesOf, formerColumn } from '@scs/ingest/staging';
 import { quoteIdentifier } from '@scs/protocol/core';

@@ -1,7 +1,7 @@
 /**
- * An engine is a DuckDB in a process of its own, which copies the rows of a database or table into
- * a Parquet file. The Vault's own database reaches no network and loads none of these extensions. A
- * crash or a hanging connection thus ends one read, and not the Vault (ADR 0075).
+ * An engine is a DuckDB in a process of its own, which copies the rows of a database or table into a Parquet file. The
+ * Vault's own database reaches no network and loads none of these extensions. A crash or a hanging connection thus ends
+ * one read, and not the Vault.
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';

@@ -1,7 +1,7 @@
 /**
- * Reads a Delta Lake or Iceberg table at its current version. If files were only added since the
- * last read, it delivers their rows. After any other change it delivers the whole table, which
- * replaces what the source had. Each copy is checked against the table's log (ADR 0106).
+ * Reads a Delta Lake or Iceberg table at its current version. If files were only added since the last read, it delivers
+ * their rows. After any other change it delivers the whole table, which replaces what the source had. Each copy is
+ * checked against the table's log.
  */
 import { randomUUID } from 'node:crypto';
 import { ImportError, LOGGED, type Progress } from '@scs/ingest';

@@ -1,6 +1,6 @@
 /**
- * Checks that detect an incomplete or wrong read from PostgreSQL (ADR 0106). A cursor is a growing
- * column, such as `updated_at`. Its floor is the value below which all rows count as read.
+ * Checks that detect an incomplete or wrong read from PostgreSQL. A cursor is a growing column, such as `updated_at`.
+ * Its floor is the value below which all rows count as read.
  */
 import { ImportError } from '@scs/ingest';
 import { quoteLiteral } from '@scs/protocol/core';

@@ -1,5 +1,5 @@
 /**
- * Decides where the next read of a database begins (ADR 0075).
+ * Decides where the next read of a database begins.
  *
  * A transaction takes its cursor values before it commits, so its rows may appear below the highest
  * value that a read has seen. A read therefore notes that highest value, less a margin, and then

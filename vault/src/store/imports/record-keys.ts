@@ -3,7 +3,7 @@
  * - `import/key`: 64 bits of the key's keyed hash;
  * - `import/line`: the same for the key with its further columns (`keyWith`), if it has any;
  * - `import/range`: the key's digits, coarsened. Most keys count up, so the ranges of a delivery
- *   let a scan pass over all older records (ADR 0074).
+ *   let a scan pass over all older records (docs/design/imports.md, "Corrections").
  */
 import { normalizeName } from '@scs/ingest';
 import { KEY_SEPARATOR } from '@scs/ingest/staging';

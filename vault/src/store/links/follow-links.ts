@@ -1,8 +1,8 @@
 /**
- * Some tables find their person through a link to a parent table: a line belongs to the person of
- * its order. While there is no such order, the line waits unused under a negative `subject`
- * (ADR 0133, `key-owners.ts`). Every transaction that changes records keeps this true. So owners
- * follow from what the tables hold, and not from the order of imports.
+ * Some tables find their person through a link to a parent table: a line belongs to the person of its order. While
+ * there is no such order, the line waits unused under a negative `subject` (`key-owners.ts`;
+ * docs/design/imports.md, "Linked tables"). Every transaction that changes records keeps this true. So owners follow
+ * from what the tables hold, and not from the order of imports.
  *
  * A table's `owner` is its link to that parent. The negative `subject` is a hash of the missing
  * parent's key (`keyNumberSql`).

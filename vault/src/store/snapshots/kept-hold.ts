@@ -1,7 +1,7 @@
 /**
- * Hides how long a segment with kept features takes to write (rule B4, ADR 0100). A submitter's
- * program chose who has values and how they compress, and the submitter sees when the Vault
- * answers. So the Vault first writes the same records with made-up values, and that sets the time.
+ * Hides how long a segment with kept features takes to write (rule B4; docs/design/side-channels.md, "Timing padding").
+ * A submitter's program chose who has values and how they compress, and the submitter sees when the Vault answers. So
+ * the Vault first writes the same records with made-up values, and that sets the time.
  */
 import { quoteIdentifier } from '@scs/protocol/core';
 import { keptColumn } from '@scs/protocol/plan';

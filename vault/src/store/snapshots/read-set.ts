@@ -5,7 +5,7 @@
  * - `retail.purchase+bank.account:account.income` when an approved derivation fetches a column from
  *   another domain (rule S4), or a join its identifier, which then replaces the tables' own;
  * - `study.diagnosis+study.patient:*` for several tables, whose rows then lie in one snapshot;
- * - `+:` and the paths of the linked columns in base64url, if there are any (ADR 0133);
+ * - `+:` and the paths of the linked columns in base64url, if there are any;
  * - `+>` and the links that are stored as row numbers, likewise. Without this part, the linked
  *   columns are joined into the segments;
  * - `+@task:place:name` appended for each kept feature.

@@ -1,8 +1,8 @@
 /**
- * Adopts the manifest's naming, which says whether subjects' names are e-mail addresses, phone
- * numbers, digests or codes (ADR 0073). Under a new naming, `Pat@example.org` and `pat@example.org`
- * may turn out to be one person. No subject is renamed or merged, so each keeps its records,
- * consents and spent budget (rules B5, C4).
+ * Adopts the manifest's naming, which says whether subjects' names are e-mail addresses, phone numbers, digests or
+ * codes (docs/design/imports.md, "Names of subjects"). Under a new naming, `Pat@example.org` and `pat@example.org` may
+ * turn out to be one person. No subject is renamed or merged, so each keeps its records, consents and spent budget
+ * (rules B5, C4).
  *
  * The table `spellings` leads from a normal form (`name`) to an account whose stored name
  * (`subject`) differs. An alias is a hash by which such an account is found after a restore.
@@ -59,8 +59,8 @@ export const journalCarriedRevocations = async (sql: Sql, subjectKey: string, ch
 };
 
 /**
- * Normalizes a stored name. Release 4 misread some phone numbers into numbers that can't exist, and
- * such a name gets the number that was meant (ADR 0107).
+ * Normalizes a stored name. Release 4 misread some phone numbers into numbers that can't exist, and such a name gets
+ * the number that was meant (docs/design/imports.md, "Phone numbers").
  */
 const readStored = (name: string, naming: SubjectNaming): string | undefined =>
   normalizeSubject(name, naming) ?? (naming.kind === 'phone' ? meantPhoneNumber(name, naming.countryCode) : undefined);

@@ -1,7 +1,7 @@
 /**
- * Several spellings of one person's name identify one subject (rules B5, C4). New names are stored
- * in their normal form. A name that was stored in another form keeps its account, and the table
- * `spellings` leads there from its normal form (ADR 0073).
+ * Several spellings of one person's name identify one subject (rules B5, C4). New names are stored in their normal
+ * form. A name that was stored in another form keeps its account, and the table `spellings` leads there from its normal
+ * form (docs/design/imports.md, "Names of subjects").
  *
  * A naming says whether a Vault's names are e-mail addresses, phone numbers, digests or codes, such
  * as customer numbers. A name appears here in four forms: `written` as it was given, `tidy` without
@@ -29,7 +29,9 @@ export const NAMING_KEY = 'subjects/naming';
 const SavedNaming = SubjectNaming.extend({
   /** Release 4 saved neither of these. */
   rules: z.string().optional(),
-  /** The accounts up to this ID may have the name that release 4 gave them (ADR 0107). */
+  /**
+   * The accounts up to this ID may have the name that release 4 gave them (docs/design/imports.md, "Phone numbers").
+   */
   formerAccounts: z.int().optional(),
 });
 type SavedNaming = z.infer<typeof SavedNaming>;

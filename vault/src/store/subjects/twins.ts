@@ -1,7 +1,7 @@
 /**
- * One person may have several accounts: under spellings that were stored before the Vault knew the
- * kind of its names, or under codes that differ in letter case alone. A revocation reaches all of
- * them (rule C4; ADR 0073).
+ * One person may have several accounts: under spellings that were stored before the Vault knew the kind of its names,
+ * or under codes that differ in letter case alone. A revocation reaches all of them (rule C4;
+ * docs/design/imports.md, "Names of subjects").
  */
 import { guessSubjectKind } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';

@@ -1,6 +1,6 @@
 /**
- * A binding is a digest of a join's inputs. The Vault stores the first binding of each task, so
- * that its noise is added to one set of inputs only (rule J6, ADR 0103).
+ * A binding is a digest of a join's inputs. The Vault stores the first binding of each task, so that its noise is added
+ * to one set of inputs only (rule J6; docs/design/joins.md, "One answer for each join").
  */
 import * as z from 'zod';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';

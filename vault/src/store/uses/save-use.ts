@@ -1,7 +1,7 @@
 /**
- * The writer's steps that store a line of the Vault's log (ADR 0120). The log has one line, a
- * `VaultUse`, for each task that asked this Vault. A stored line with a `computation` (a digest of
- * the task) is the Vault's own. A line without one only repeats the masters' record.
+ * The writer's steps that store a line of the Vault's log (docs/design/governance.md, "A Vault's audit log"). The log
+ * has one line, a `VaultUse`, for each task that asked this Vault. A stored line with a `computation` (a digest of the
+ * task) is the Vault's own. A line without one only repeats the masters' record.
  */
 import type { CertifiedValues, VaultUse } from '@scs/protocol/rules';
 import { chargeOf } from '../budget/reservations.ts';

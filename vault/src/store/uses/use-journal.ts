@@ -1,4 +1,6 @@
-/** Checks the lines of the Vault's log against its journal (rule B8, ADR 0120). */
+/**
+ * Checks the lines of the Vault's log against its journal (rule B8; docs/design/governance.md, "A Vault's audit log").
+ */
 import { decodeCanonical } from '@scs/protocol/core';
 import type { ListedUse } from '@scs/protocol/rules';
 import { EMPTY_JOURNAL_HEAD, nextHead, type JournalEntry } from '../../journal/chain.ts';

@@ -1,6 +1,7 @@
 /**
- * Reads the Vault's log, which has one line (a use) for each task that asked this Vault (ADR 0120).
- * If a task has a reservation but no line yet, a line is made from the reservation.
+ * Reads the Vault's log, which has one line (a use) for each task that asked this Vault
+ * (docs/design/governance.md, "A Vault's audit log"). If a task has a reservation but no line yet, a line is made from
+ * the reservation.
  */
 import { VaultUse, type UseFilter, type UseQuery, type VaultSummary } from '@scs/protocol/rules';
 import { chargeOf, reservationOf, type Reservation } from '../budget/reservations.ts';

@@ -1,6 +1,6 @@
 /**
- * Writes the lines of the Vault's log (ADR 0120). The table `uses` has each task's latest line. The
- * journal has the first line, and the final one together with the masters' certified record.
+ * Writes the lines of the Vault's log (docs/design/governance.md, "A Vault's audit log"). The table `uses` has each
+ * task's latest line. The journal has the first line, and the final one together with the masters' certified record.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import * as z from 'zod';

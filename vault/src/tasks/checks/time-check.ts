@@ -1,7 +1,7 @@
 /**
- * Predicts whether a task might not fit into a slice's memory, or into its window (rule B4, ADR
- * 0100). The Vault checks this before it reserves, because a slice finds out only when the budget
- * is spent.
+ * Predicts whether a task might not fit into a slice's memory, or into its window (rule B4;
+ * docs/design/side-channels.md, "Timing padding"). The Vault checks this before it reserves, because a slice finds out
+ * only when the budget is spent.
  */
 import { estimateSlice, type SliceEstimate, type SliceFacts } from '../slice-estimate.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Deals the ranges of a snapshot out among the pods of a slice, and passes the helpers' sealed sums
- * on to the enclave that leads (rule M1, ADR 0071). That enclave checks every sum, and counts by
- * itself what nobody hands in. So the dealer is trusted with nothing, and may forget everything.
+ * Deals the ranges of a snapshot out among the pods of a slice, and passes the helpers' sealed sums on to the enclave
+ * that leads (rule M1; docs/design/storage.md, "Helper pods"). That enclave checks every sum, and counts by itself what
+ * nobody hands in. So the dealer is trusted with nothing, and may forget everything.
  */
 import { sleep } from '@scs/runtime';
 import type { SnapshotOfTask } from './read-range.ts';

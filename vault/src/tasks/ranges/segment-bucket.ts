@@ -1,8 +1,8 @@
 /**
- * Copies the sealed segments that slices read into a bucket, so that later slices read them from
- * there and the Vault's network card does not bound them (ADR 0071). The bucket is a cache of
- * ciphertext. A slice checks every segment, and asks the Vault for one that the bucket lacks. The
- * sealed rows of a large join also wait there, until their task ends.
+ * Copies the sealed segments that slices read into a bucket, so that later slices read them from there and the Vault's
+ * network card does not bound them (docs/design/storage.md, "Helper pods"). The bucket is a cache of ciphertext. A
+ * slice checks every segment, and asks the Vault for one that the bucket lacks. The sealed rows of a large join also
+ * wait there, until their task ends.
  */
 import { readdir } from 'node:fs/promises';
 import { basename } from 'node:path';

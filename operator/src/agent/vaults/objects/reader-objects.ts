@@ -1,7 +1,7 @@
 /**
- * Builds the reader slices of a Vault that accepts shop receipts (rules T1, A2; ADR 0043). A reader
- * is a slice pod that runs the reader as its executor. Readers fetch their work from the Vault, so
- * a StatefulSet runs them and the agent does nothing per task.
+ * Builds the reader slices of a Vault that accepts shop receipts (rules T1, A2; docs/design/imports.md, "Receipts"). A
+ * reader is a slice pod that runs the reader as its executor. Readers fetch their work from the Vault, so a StatefulSet
+ * runs them and the agent does nothing per task.
  */
 import type { Vault } from '@scs/protocol/resources';
 import type { StatefulSet } from '../../../kube/objects.ts';

@@ -1,6 +1,6 @@
 /**
- * The extra parts for a Vault's databases and catalogs: passwords and egress. None of them is in
- * the pod's template, so a source can be added or changed while the Vault runs (ADR 0076).
+ * The extra parts for a Vault's databases and catalogs: passwords and egress. None of them is in the pod's template, so
+ * a source can be added or changed while the Vault runs (docs/design/imports.md, "Changing sources").
  */
 import { hash } from 'node:crypto';
 import { kindOfSource, VaultSpec, type Vault } from '@scs/protocol/resources';

@@ -1,7 +1,7 @@
 /**
- * Creates claims for a Vault's journal and backups if the manifest names no location (rule B8, ADR
- * 0055). They are separate claims because a StatefulSet's claim templates are immutable. For the
- * same reason, a larger size goes to the claims themselves.
+ * Creates claims for a Vault's journal and backups if the manifest names no location (rule B8;
+ * docs/design/storage.md, "Safe restores"). They are separate claims because a StatefulSet's claim templates are
+ * immutable. For the same reason, a larger size goes to the claims themselves.
  *
  * The journal records a Vault's budgets, consents and erasures. Its claim holds a second copy.
  */

@@ -1,8 +1,8 @@
 /**
- * One master's archive (rule X1; ADR 0025). Old blocks move from the live file into
- * content-addressed files. A file is synced before the index names it, and the same transaction
- * drops the live rows. A crash therefore leaves at most one extra file, which the next start
- * removes. Damaged or missing blocks are fetched from a peer and verified by their certificates.
+ * One master's archive (rule X1). Old blocks move from the live file into content-addressed files. A file is synced
+ * before the index names it, and the same transaction drops the live rows. A crash therefore leaves at most one extra
+ * file, which the next start removes. Damaged or missing blocks are fetched from a peer and verified by their
+ * certificates.
  */
 import { certificateFault, type Committee } from '@scs/protocol/core';
 import type { Disk, StoredBlock } from '../storage/disk.ts';

@@ -1,7 +1,6 @@
 /**
- * An `ArchiveStore` in a bucket (ADR 0085). Each file is written to a folder first and sent later,
- * so a bucket that is down delays no step of the archive. A file leaves the folder once the bucket
- * has given it back unchanged.
+ * An `ArchiveStore` in a bucket. Each file is written to a folder first and sent later, so a bucket that is down delays
+ * no step of the archive. A file leaves the folder once the bucket has given it back unchanged.
  */
 import { equalBytes } from '@scs/protocol/core';
 import { errorCode, errorFields, type Clock, type Logger } from '@scs/runtime';

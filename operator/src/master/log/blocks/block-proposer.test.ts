@@ -1,4 +1,4 @@
-/** Tests when a proposer delays its block (ADR 0053). */
+/** Tests when a proposer delays its block. */
 import { expect, test } from 'vitest';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { BlockProposer, type BlockProposerOptions } from './block-proposer.ts';

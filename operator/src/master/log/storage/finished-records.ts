@@ -1,7 +1,6 @@
 /**
- * Evicts finished records from a master's memory (T7, ADR 0026). The state keeps each one's digest,
- * so the root and all paths are unchanged. The bytes are read from disk on demand and checked
- * against the digest.
+ * Evicts finished records from a master's memory (T7). The state keeps each one's digest, so the root and all paths are
+ * unchanged. The bytes are read from disk on demand and checked against the digest.
  *
  * The lists of receipts' marks are never finished, but they grow with the number of people. So they
  * are evicted too, each time that a block has written them.

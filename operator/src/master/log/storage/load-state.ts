@@ -1,4 +1,4 @@
-/** Reads the stored state, and keeps only the digests of finished records (ADR 0026). */
+/** Reads the stored state, and keeps only the digests of finished records. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { MerkleMap } from '@scs/protocol/core';
 import { State } from '@scs/protocol/log';

@@ -1,6 +1,6 @@
 /**
- * Plans a lookalike: a fit whose statement matches people across Vaults (ADR 0126). It runs as one
- * join, which releases the moments: the sums of the features and of their products.
+ * Plans a lookalike: a fit whose statement matches people across Vaults (docs/design/models.md, "Lookalikes"). It runs
+ * as one join, which releases the moments: the sums of the features and of their products.
  */
 import { mention, msg } from '@scs/protocol/core';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';

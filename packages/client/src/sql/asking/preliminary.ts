@@ -1,7 +1,7 @@
 /**
- * Some statements can be planned only after a preliminary question, which asks for the values of a
- * key or for a subquery across people (ADR 0065). This file turns its answer into a finding, writes
- * that into the report's text, and plans the report again.
+ * Some statements can be planned only after a preliminary question, which asks for the values of a key or for a
+ * subquery across people (docs/design/planner.md, "Planning in the client"). This file turns its answer into a finding,
+ * writes that into the report's text, and plans the report again.
  */
 import { Z95 } from '@scs/statistics/numbers';
 import type { StatementResult } from '@scs/statistics/answer';

@@ -1,6 +1,6 @@
 /**
- * Release 4 stored no presentation with a Task. So a frozen copy of its planner plans the text
- * again, and this file turns what comes out into a presentation (ADR 0093).
+ * Release 4 stored no presentation with a Task. So a frozen copy of its planner plans the text again, and this file
+ * turns what comes out into a presentation (docs/design/planner.md, "Results outlive the planner").
  */
 import type * as Frozen from './gen/release-4-planner.js';
 import type { Catalogue } from '@scs/protocol/catalogue';

@@ -1,4 +1,7 @@
-/** Reads what the Tasks of release 5 keep outside of a presentation (ADR 0093). */
+/**
+ * Reads what the Tasks of release 5 keep outside of a presentation
+ * (docs/design/planner.md, "Results outlive the planner").
+ */
 import { parseJsonAs } from '@scs/protocol/core';
 import { LookalikeDesign } from '@scs/planner/formats';
 

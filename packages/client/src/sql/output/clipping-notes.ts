@@ -1,4 +1,7 @@
-/** The sentences that say what clipping did to an answer, and how much (ADR 0096). */
+/**
+ * The sentences that say what clipping did to an answer, and how much
+ * (docs/design/intervals.md, "Correcting for clipping").
+ */
 import {
   ifSettable,
   joinMessages,

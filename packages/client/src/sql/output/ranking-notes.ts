@@ -1,6 +1,7 @@
 /**
- * Writes the notes about ranks, top lists, filters and faint rows that can't be trusted (ADR 0098). A
- * top list is the result of ORDER BY with LIMIT. A rival is another group that may rank above a shown row.
+ * Writes the notes about ranks, top lists, filters and faint rows that can't be trusted
+ * (docs/design/intervals.md, "Breakdowns"). A top list is the result of ORDER BY with LIMIT. A rival is another group
+ * that may rank above a shown row.
  */
 import { MORE_BUDGET, noteOf, withAdvice, type Advice, type Note } from '@scs/protocol/core';
 import type { StatementResult } from '@scs/statistics/answer';

@@ -1,7 +1,7 @@
 /**
- * Splits an aggregation over a join across Vaults into two stages (ADR 0077). Each slice, an
- * enclave with one Vault's rows, computes partial aggregates for each person. The joiner, the
- * enclave that matches people across Vaults, merges them.
+ * Splits an aggregation over a join across Vaults into two stages (docs/design/joins.md, "From SQL to a circuit"). Each
+ * slice, an enclave with one Vault's rows, computes partial aggregates for each person. The joiner, the enclave that
+ * matches people across Vaults, merges them.
  *
  * A request (`Pushdown`) travels down the tree of relations. It has conditions, keys to group by,
  * and terms, which are aggregates that can be computed in parts. Each relation answers with

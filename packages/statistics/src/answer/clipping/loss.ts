@@ -1,5 +1,5 @@
 /**
- * Estimates how much of a sum is lost when people above its bound are clipped (ADR 0096).
+ * Estimates how much of a sum is lost when people above its bound are clipped.
  *
  * A person's norm is the L2 norm of all that they add to the sum's cells. Clipping multiplies their
  * values by the factor bound / norm, so a norm of 30 under a bound of 10 loses 20. Only a noised

@@ -1,6 +1,6 @@
 /**
- * Estimates the true sum of each cell from the clipped and noised one: it adds back what clipping
- * took, and widens the interval by the doubt about that (ADR 0096).
+ * Estimates the true sum of each cell from the clipped and noised one: it adds back what clipping took, and widens the
+ * interval by the doubt about that.
  *
  * It is a ratio estimator: each cell grows by the share that the whole table lost. The interval
  * adds three errors in quadrature, for each side apart (MOVER, Zou and Donner 2008): the noise, the

@@ -1,7 +1,7 @@
 /**
- * The prior for the upper tail of a histogram of people's contributions (ADR 0096). Noise hides the
- * few people in that tail. This file draws candidate tails from fixed seeds, and tail.ts weighs
- * them by the noised counts. A bin is visible if its count stands out from the noise.
+ * The prior for the upper tail of a histogram of people's contributions. Noise hides the few people in that tail. This
+ * file draws candidate tails from fixed seeds, and tail.ts weighs them by the noised counts. A bin is visible if its
+ * count stands out from the noise.
  */
 import { once } from '@scs/protocol/core';
 import { TAIL, TAIL_PRIOR } from '../../tuning.ts';

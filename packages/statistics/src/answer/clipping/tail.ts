@@ -1,5 +1,5 @@
 /**
- * Draws the true histograms that could have given a noised one (ADR 0096).
+ * Draws the true histograms that could have given a noised one.
  *
  *   people   #                    Noise hides the heaviest people, who matter most. So many smooth
  *            # #                  tails are fitted to the last visible bins, and each is drawn as

@@ -1,7 +1,7 @@
 /**
- * Estimates the aggregates of a statement beside those of its report (ADR 0098). Faint cells are
- * marked or hidden, and tables of one Task that split the same total are made to add up. Such tables,
- * as sales by brand and sales by age, form a family.
+ * Estimates the aggregates of a statement beside those of its report. Faint cells are marked or hidden, and tables of
+ * one Task that split the same total are made to add up. Such tables, as sales by brand and sales by age, form a
+ * family.
  *
  * A report is the statements that were asked together. An aggregate is one GROUP BY across people,
  * and its answer is a table. A faint cell may have reached the minimum of people by noise alone.

@@ -1,6 +1,6 @@
 /**
- * Adjusts the noised estimates of one sum in several tables so that they agree (ADR 0098). For
- * example, sales by brand and sales by age then have the same total.
+ * Adjusts the noised estimates of one sum in several tables so that they agree. For example, sales by brand and sales
+ * by age then have the same total.
  */
 import { SIMULATIONS } from '../../numbers/gaussian.ts';
 import { total } from '../../numbers/total.ts';

@@ -1,7 +1,7 @@
 /**
- * Finds the faint cells of a table, which noise alone may have lifted over the minimum (ADR 0098).
- * Sum 0 counts each cell's people. The Task has already suppressed, as null, each cell whose noised
- * count is below that minimum, `release.threshold`.
+ * Finds the faint cells of a table, which noise alone may have lifted over the minimum. Sum 0 counts each cell's
+ * people. The Task has already suppressed, as null, each cell whose noised count is below that minimum,
+ * `release.threshold`.
  *
  * Suppressed cells tell how many are nearly empty: if noise lifts one empty cell in three and 100
  * are suppressed, about 50 more pass. A cell is clear if its people or one of its sums stand out

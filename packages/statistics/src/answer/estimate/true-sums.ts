@@ -1,6 +1,5 @@
 /**
- * Estimates the true sums of one aggregate from its clipped and noised ones (ADR 0096). Each sum is
- * one of three kinds:
+ * Estimates the true sums of one aggregate from its clipped and noised ones. Each sum is one of three kinds:
  *
  *   nobody can be clipped         its interval is that of the noise
  *   its histogram is known        the loss is added back, and the interval holds the doubt too

@@ -1,7 +1,6 @@
 /**
- * Finds the ranks and the rows of a top list or a filter that can't be trusted (ADR 0098). It knows
- * nothing of partitions and orders. It runs the post-processing over other cells, and sees which
- * rows change:
+ * Finds the ranks and the rows of a top list or a filter that can't be trusted. It knows nothing of partitions and
+ * orders. It runs the post-processing over other cells, and sees which rows change:
  *
  *   suppressed cells, filled with extreme numbers   a row that changes has a hidden rival
  *   without the cells that are mostly noise         a row that goes is one of them

@@ -1,6 +1,7 @@
 /**
- * Fisher's linear discriminant, from noised moments of terms that lie between 0 and 1 (ADR 0126).
- * Its score is the label's log-odds if both groups are normal, with one covariance.
+ * Fisher's linear discriminant, from noised moments of terms that lie between 0 and 1
+ * (docs/design/models.md, "Lookalikes"). Its score is the label's log-odds if both groups are normal, with one
+ * covariance.
  */
 import { eigenpairs, inner, times, withEigenvalues } from '@scs/protocol/plan';
 import { total } from '../../numbers/total.ts';

@@ -1,5 +1,6 @@
 /**
- * The interval of any weighted sum of a regression's standardized coefficients (ADR 0122).
+ * The interval of any weighted sum of a regression's standardized coefficients
+ * (docs/design/models.md, "Fits for inference").
  *
  * The estimate is start + H^-1 g, from the noised Hessian H and gradient g. If the true step is d,
  * then g - H d is normal around zero. Its variance has a part from sampling, one from the noise of

@@ -1,6 +1,6 @@
 /**
- * Proportional hazards, as a piecewise-exponential model (ADR 0122). Let z be 1, a person's
- * standardized features, and the trends of the baseline hazard.
+ * Proportional hazards, as a piecewise-exponential model (docs/design/models.md, "Fits for inference"). Let z be 1, a
+ * person's standardized features, and the trends of the baseline hazard.
  *
  *   first round    counts, the means and spreads of the people with an event, and a life table
  *   later rounds   the gradient, z times observed minus expected events, and the Hessian

@@ -1,6 +1,6 @@
 /**
- * Linear and logistic regression with standard errors (ADR 0122). Let x be 1 followed by a person's
- * standardized features, y the label, and r the residual.
+ * Linear and logistic regression with standard errors (docs/design/models.md, "Fits for inference"). Let x be 1
+ * followed by a person's standardized features, y the label, and r the residual.
  *
  *   first round      counts, means and spreads (standardize.ts)
  *   rounds between   linear: the products of all pairs from x and y, once

@@ -1,7 +1,7 @@
 /**
- * Finds the weights under which a dominant cell would not drown the others (ADR 0099). All cells of
- * a sum get the same noise. So a small cell is multiplied by a weight before the noise is added,
- * and divided by it afterwards.
+ * Finds the weights under which a dominant cell would not drown the others
+ * (docs/design/intervals.md, "Weighting cells"). All cells of a sum get the same noise. So a small cell is multiplied
+ * by a weight before the noise is added, and divided by it afterwards.
  *
  * If a person adds n times less to a cell than to the largest, its weight is sqrt(n). This gives
  * the least squared error over all cells where people are in all of them. A cell that is small

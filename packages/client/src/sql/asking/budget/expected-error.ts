@@ -1,6 +1,6 @@
 /**
- * Predicts the error of an aggregate as a share of its typical cell (ADR 0097). An error is the
- * half width of the 95 % interval. The typical cell is the root mean square of the cells.
+ * Predicts the error of an aggregate as a share of its typical cell (docs/design/intervals.md, "The target error"). An
+ * error is the half width of the 95 % interval. The typical cell is the root mean square of the cells.
  *
  * A histogram counts people by their norm, the length of what they add to all cells. Its `amount`
  * is the sum of those norms. A centred sum adds up distances from the middle of the values' range.

@@ -1,4 +1,4 @@
-/** Warns a submitter whose budget would run out at this pace (ADR 0101). */
+/** Warns a submitter whose budget would run out at this pace (docs/design/budgets.md, "The yearly limit"). */
 import { ifSettable, mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import { nextBudgetTime } from '@scs/protocol/governance';
 import type { AskOptions } from '../../../api/options.ts';

@@ -1,7 +1,7 @@
 /**
- * Reads fingerprints and texts from the noised sums of their bits (ADR 0115). Each person adds to
- * the sum of a set bit, and subtracts from that of a clear one. So the signs of the sums spell the
- * commonest value: 41, -38, 2, 40 reads 1011, and its third bit is weak.
+ * Reads fingerprints and texts from the noised sums of their bits (docs/design/plans.md, "Free text"). Each person adds
+ * to the sum of a set bit, and subtracts from that of a clear one. So the signs of the sums spell the commonest value:
+ * 41, -38, 2, 40 reads 1011, and its third bit is weak.
  *
  * A fingerprint is a short hash of a text that also gives its length. A sketch spreads the texts
  * over buckets by their fingerprints, and adds up the fingerprints' bits in each bucket.

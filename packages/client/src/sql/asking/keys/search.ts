@@ -1,7 +1,7 @@
 /**
- * Finds the common values of free texts in two Tasks (ADR 0115). The first, the sketch, finds their
- * fingerprints: short hashes that also give a text's length. The second, the spelling, finds the
- * bytes of those texts. decode.ts reads both results. Later questions reuse them for free.
+ * Finds the common values of free texts in two Tasks (docs/design/plans.md, "Free text"). The first, the sketch, finds
+ * their fingerprints: short hashes that also give a text's length. The second, the spelling, finds the bytes of those
+ * texts. decode.ts reads both results. Later questions reuse them for free.
  */
 import { rhoFor } from '@scs/protocol/core';
 import {

@@ -1,6 +1,6 @@
 /**
- * Learns from stored tables that split the same sum by a listed column, under the same conditions
- * and for any days (ADR 0099). Spend by category tells how to weigh the categories, and about how
+ * Learns from stored tables that split the same sum by a listed column, under the same conditions and for any days
+ * (docs/design/intervals.md, "Weighting cells"). Spend by category tells how to weigh the categories, and about how
  * many people a question on one of them will find.
  */
 import { isDeepStrictEqual } from 'node:util';

@@ -1,6 +1,6 @@
 /**
- * Finds what earlier Tasks tell about the size of a sum (ADR 0097). An earlier result asked the
- * same sum with the same conditions and cells, perhaps for another period of the same length.
+ * Finds what earlier Tasks tell about the size of a sum (docs/design/intervals.md, "The target error"). An earlier
+ * result asked the same sum with the same conditions and cells, perhaps for another period of the same length.
  */
 import { encodeSqlPlan, isJoin, type ReportPlan } from '@scs/protocol/sql';
 import { releasedSum, type AggregateAnswer, type NormHistogram } from '@scs/statistics/answer';
